@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep import _storage
 from hillsweep._job import JobLike, read
 from hillsweep._page import Page, make_page
 from hillsweep._plan import Points, Progress, follow, make_arrays, warn_of_failures
@@ -22,8 +23,6 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _WIDE = 1e3  # largest over middle value, from which on colours follow the logarithm
-_OTHER_FILES = (".csv", ".tsv", ".txt", ".dat", ".npy", ".npz", ".mat", ".json", ".h5", ".xlsx")
-_PICTURES = (".png", ".pdf", ".svg", ".jpg")
 _SEEN = 1e-3  # of a picture's height
 _CELLS = 2000  # of a picture in each direction: matplotlib takes seconds for so many
 _STATUS = "not_done done failed overflow limited_by_rounding"
@@ -183,7 +182,7 @@ class Chart(Points):
             sizes = dict(zip(dims, self.times.shape, strict=True))
             of = tuple(name for name in dims if sizes[name] > 1)
             times = self.times.reshape([sizes[name] for name in of])
-            coordinates[_name_times({*dims, *self})] = (of, times)
+            coordinates[_storage.name_times({*dims, *self})] = (of, times)
         return xarray.Dataset(data, coordinates, {"job": json.dumps(self.job)})
 
     def save(self, path: str | os.PathLike[str]) -> None:
@@ -199,31 +198,7 @@ class Chart(Points):
         ...     bool((hs.load(folder + "/driven")["F"] == chart["F"]).all())
         True
         """
-        file = os.fspath(path)
-        if file.endswith(".nc"):
-            self.to_xarray().to_netcdf(path)
-            return
-        if file.endswith(_PICTURES):
-            raise ValueError(f"a picture is that of plot: plot().figure.savefig({file!r})")
-        if file.endswith(_OTHER_FILES):
-            raise ValueError(
-                "a chart is saved as NetCDF, F.nc, or as a folder; for others there are "
-                'np.save("F.npy", chart["F"]) and chart.to_xarray().to_dataframe().to_csv("F.csv")'
-            )
-        was_saved = os.path.exists(os.path.join(path, "job.json"))
-        was_run = os.path.exists(os.path.join(path, "tiles.crc"))
-        os.makedirs(path, exist_ok=was_saved and not was_run)
-        arrays: dict[str, NDArray[Any]] = {**self._values, "status": self.status, **self.axes}
-        arrays |= {f"{name}.error": error for name, error in self.error.items()}
-        if self.times is not None:
-            arrays["t"] = self.times
-        for name, array in arrays.items():
-            final = os.path.join(path, f"{name}.npy")
-            with open(f"{final}.part", "wb") as f:  # charts that were loaded still read the old one
-                np.save(f, array)
-            os.replace(f"{final}.part", final)
-        with open(os.path.join(path, "job.json"), "w", encoding="utf-8") as f:
-            json.dump(self.job, f, indent=2)
+        _storage.save(self, path)
 
 
 def _draw_errors(
@@ -327,68 +302,9 @@ def load(path: str | os.PathLike[str]) -> Chart:
     ``driven.json`` means the results that `run` left beside it. Arrays of a folder stay on the disk
     until they are used.
     """
-    file = os.fspath(path)
-    if file.endswith(".json") and os.path.isdir(file[:-5]):
-        path = file[:-5]
-    if not os.path.isdir(path):
-        with open(path, "rb") as f:
-            if not f.read(4).startswith((b"CDF", b"\x89HDF")):
-                raise ValueError(
-                    f"{file} has no chart: load takes a folder of `hillsweep run`, or a NetCDF "
-                    "file, F.nc; solve takes a job"
-                )
-        return _load_netcdf(path)
-    with open(os.path.join(path, "job.json"), encoding="utf-8") as f:
-        job = json.load(f)
-    try:
-        return make_chart(job, lambda name: np.load(os.path.join(path, name), mmap_mode="r"))
-    except FileNotFoundError as e:
-        raise FileNotFoundError(f"{os.fspath(path)} is not finished: {e}") from None
-
-
-def _list_axes(job: dict[str, Any]) -> list[str]:
-    """Names of a job's axes, in the order of the arrays: that of the text, but q before a."""
-    names = [name for name in job.get("grid", {}) if name[0].isalpha() and name != "comment"]
-    if {"q", "a"} <= set(names) and names.index("a") < names.index("q"):
-        i, j = names.index("a"), names.index("q")
-        names[i], names[j] = "q", "a"
-    return names
+    return Chart(*_storage.load(path))
 
 
 def make_chart(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) -> Chart:
     """The chart of a folder of results, whose files read_array reads."""
-    values = {name: read_array(f"{name}.npy") for name in job["output"]}
-    error = {}
-    if job.get("errors", True):
-        error = {name: read_array(f"{name}.error.npy") for name in values}
-    axes = {name: np.array(read_array(f"{name}.npy")) for name in _list_axes(job)}
-    has_series = any(x.ndim > len(axes) for x in values.values())
-    times = np.array(read_array("t.npy")) if has_series else None
-    return Chart(values, error, read_array("status.npy"), axes, job, times)
-
-
-def _name_times(taken: set[str]) -> str:
-    """What a NetCDF file calls times that depend on axes: the names of a job's own are taken."""
-    name = "time"
-    while name in taken:
-        name += "_"
-    return name
-
-
-def _load_netcdf(path: str | os.PathLike[str]) -> Chart:
-    import xarray
-
-    with xarray.open_dataset(path, mask_and_scale=False) as data:
-        data.load()
-    job = json.loads(data.attrs["job"])
-    values = {name: data[name].values for name in job["output"]}
-    error = {name: data[f"{name}.error"].values for name in values if f"{name}.error" in data}
-    axes = {str(name): data[name].values for name in data["status"].dims}
-    times = None
-    varying = _name_times({*axes, *values})
-    if varying in data:  # they depend on some of the axes
-        sizes = {str(name): n for name, n in data[varying].sizes.items()}
-        times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
-    elif any(x.ndim > len(axes) for x in values.values()):
-        times = data["t"].values
-    return Chart(values, error, data["status"].values, axes, job, times)
+    return Chart(*_storage.read_arrays(job, read_array))
