@@ -27,13 +27,28 @@ add_custom_command(OUTPUT ${CORPUS}.made
     DEPENDS fuzz/make_corpus fuzz/JSONTestSuite.tar.xz system/house.py system/peer.py)
 add_custom_target(corpus ALL DEPENDS ${CORPUS}.made)
 
+# Tests lie in folders that mirror the source and are named after their file. Files of the same
+# name also get their folder's name: taylor/step_test.c and hill/step_test.c give taylor_step_test
+# and hill_step_test.
+function(name_test result source all_sources)
+    cmake_path(GET source STEM name)
+    list(FILTER all_sources INCLUDE REGEX "/${name}\\.[a-z]+$")
+    list(LENGTH all_sources count)
+    if(count GREATER 1)
+        cmake_path(GET source PARENT_PATH folder)
+        cmake_path(GET folder FILENAME folder)
+        set(name ${folder}_${name})
+    endif()
+    set(${result} ${name} PARENT_SCOPE)
+endfunction()
+
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS unit/*_test.c)
 file(GLOB_RECURSE UNIT_HELPERS CONFIGURE_DEPENDS unit/*.c)
 list(FILTER UNIT_HELPERS EXCLUDE REGEX "_test\\.c$")
 add_library(unit_helpers STATIC ${UNIT_HELPERS})
 target_link_libraries(unit_helpers PUBLIC broker_lib worker_lib client_lib library leaf)
 foreach(source ${UNIT_TESTS})
-    get_filename_component(name ${source} NAME_WE)
+    name_test(name ${source} "${UNIT_TESTS}")
     if(UNDER_TSAN AND NOT name MATCHES ${THREADS})
         continue()
     endif()
@@ -74,9 +89,9 @@ if(NOT HILLSWEEP_SANITIZE)
     target_link_libraries(faults PRIVATE ${CMAKE_DL_LIBS})
 endif()
 
-file(GLOB PYTHON_TESTS CONFIGURE_DEPENDS python/*_test.py)
+file(GLOB_RECURSE PYTHON_TESTS CONFIGURE_DEPENDS python/*_test.py)
 foreach(source ${PYTHON_TESTS})
-    get_filename_component(name ${source} NAME_WE)
+    name_test(name ${source} "${PYTHON_TESTS}")
     if(HILLSWEEP_SANITIZE) # python itself has none
         continue()
     endif()
@@ -85,12 +100,12 @@ foreach(source ${PYTHON_TESTS})
         "PYTHONPATH=${CMAKE_BINARY_DIR}/python;HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
 
-file(GLOB SYSTEM_TESTS CONFIGURE_DEPENDS system/*_test.py)
+file(GLOB_RECURSE SYSTEM_TESTS CONFIGURE_DEPENDS system/*_test.py)
 foreach(source ${SYSTEM_TESTS})
-    get_filename_component(name ${source} NAME_WE)
+    name_test(name ${source} "${SYSTEM_TESTS}")
     # What is about files, packages and other programs is the same in each build.
     if(HILLSWEEP_SANITIZE AND
-       name MATCHES "^(bits|deploy|ends|hosts|htcondor|install|page|released|script|slurm|ssh|systemd|words)_test$")
+       name MATCHES "^(bits|deploy|ends|hosts|htcondor|install|lint|page|released|slurm|ssh|systemd|words)_test$")
         continue()
     endif()
     # For TSan: in which threads of broker and worker meet in a way of their own.

@@ -100,7 +100,7 @@ class Axes(House):
         edges = {c["name"]: c["pieces"][0] for c in said["curves"]}
         # mu changes its sign there.
         for name, inwards in ("lower_1", 1), ("upper_1", -1):
-            for om, k in zip(edges[name]["q"], edges[name]["a"]):
+            for om, k in zip(edges[name]["q"], edges[name]["a"], strict=False):
                 job = dict(JOB, grid={"Om": [om], "eps": [1], "k": [k - 1e-6 * inwards,
                                                                    k + 1e-6 * inwards]})
                 self.client("run", self.write_job(job, "edge.json"), "-o", f"{name}{om}",

@@ -1,0 +1,97 @@
+#!/usr/bin/python3
+"""tests/lint rejects faulty new files and ignores exempt ones, in a small tree without git history."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).parents[2]
+COPIED = ["tests/lint", ".clang-format", ".clang-tidy", "pyproject.toml", "CMakePresets.json",
+          "client/page/.eslintrc.json", "client/page/jsconfig.json"]
+GOOD_C = "int main(void)\n{\n    return 0;\n}\n"
+BAD_HEADER = "static inline int same(int x)\n{\n    return x - x;\n}\n"
+BAD_SHELL = "#!/bin/sh\nrm $1\n"
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        self.tree = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hs lint é")))
+        for name in COPIED:
+            self.write(name, "")
+            shutil.copy(ROOT / name, self.tree / name)
+        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+                                     "add_executable(old old.c)\n")
+        self.write("old.c", "int main(void){return 0;}\n")
+        self.write("old.h", BAD_HEADER)
+        self.write("old.sh", BAD_SHELL)
+        self.write("tests/lint-exempt", "# comment\nold.c\nold.h\nold.sh\ntests/lint\n")
+
+    def write(self, name, text):
+        (self.tree / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.tree / name).write_text(text)
+
+    def lint(self, *args, status, **env):
+        done = subprocess.run([self.tree / "tests/lint", *args], cwd=self.tree, env=os.environ | env, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def git(self, *args):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *args], cwd=self.tree,
+                       check=True, capture_output=True)
+
+    def test_each_linter_rejects_a_new_file(self):
+        faults = {
+            "layout.c": ("int main(void){return 0;}\n", "clang-format-violations"),
+            "null.c": ("int main(void)\n{\n    int *p = 0;\n    return *p;\n}\n", "core.NullDereference"),
+            "new.h": (BAD_HEADER, "misc-redundant-expression"),
+            "tests/unused.py": ("import os\n", "F401"),
+            "tests/script": ("#!/usr/bin/env python3\nprint(undefined)\n", "F821"),
+            "untyped.py": ("def f(x):\n    return x\n", "no-untyped-def"),
+            "deploy/script": (BAD_SHELL, "SC2086"),
+            "client/page/script/style.js": ("export var a = 1;\n", "no-var"),
+            "client/page/script/types.js": ('export const b = Math.abs("1");\n', "TS2345"),
+        }
+        for name, (text, _) in faults.items():
+            self.write(name, text)
+        output = self.lint(status=1)
+        for name, (_, finding) in faults.items():
+            self.assertIn(name, output)
+            self.assertIn(finding, output)
+        for tool in ["clang-format-19", "clang-tidy-19", "ruff", "mypy", "shellcheck", "eslint", "tsc"]:
+            self.assertIn(f"lint: {tool} failed", output)
+
+    def test_exempt_files_and_untyped_tests_pass(self):
+        self.write("new.c", '#include "old.h"\n\n' + GOOD_C)
+        self.write("tests/untyped.py", "def f(x):\n    return x\n")
+        self.assertIn("files checked: 2", self.lint(status=0))
+
+    def test_only_named_files_are_checked(self):
+        self.write("bad.sh", BAD_SHELL)
+        self.write("good.sh", "#!/bin/sh\ntrue\n")
+        self.lint("good.sh", "old.sh", status=0)
+        self.lint("bad.sh", status=1)
+        self.assertIn("not a file", self.lint("absent.sh", status=2))
+
+    def test_missing_linter_fails(self):
+        self.write("good.sh", "#!/bin/sh\ntrue\n")
+        self.assertIn("not installed: shellcheck", self.lint(status=1, PATH=str(self.tree)))
+
+    def test_moved_file_stays_exempt(self):
+        self.git("init")
+        self.git("add", ".")
+        self.git("commit", "-m", "old files")
+        self.git("mv", "old.sh", "tests/moved.sh")
+        self.git("rm", "old.h")
+        self.assertIn("lists missing files: old.h, old.sh", self.lint(status=1))
+        self.lint("--moved", status=0)
+        self.lint(status=0)
+        self.write("old.sh", BAD_SHELL)
+        self.lint(status=1)
+
+
+if __name__ == "__main__":
+    unittest.main()
