@@ -44,7 +44,7 @@ struct loop {
     uv_loop_t uv;
     uv_check_t check;
     uv_idle_t idle;
-    uv_timer_t timer, watch, watchdog;
+    uv_timer_t timer, watch, watchdog, idle_exit;
     struct wakeup wake;
     uv_poll_t lifeline;
     uv_signal_t signals[3];
@@ -115,6 +115,19 @@ static void check_connector(struct loop *l)
         log_warnx("%s", err_format(&err, text, sizeof text));
 }
 
+static void on_idle_exit(uv_timer_t *handle);
+
+/* Keeps the timer of --idle-exit running while the solver threads have no task. */
+static void track_idle_time(struct loop *l)
+{
+    if (l->config->idle_exit_ms == 0 || l->leaving)
+        return;
+    if (pool_out(l->pool) > 0)
+        uv_timer_stop(&l->idle_exit);
+    else if (!uv_is_active((uv_handle_t *)&l->idle_exit))
+        uv_timer_start(&l->idle_exit, on_idle_exit, (uint64_t)l->config->idle_exit_ms, 0);
+}
+
 static void run_turn(struct loop *l)
 {
     struct err err;
@@ -123,6 +136,7 @@ static void run_turn(struct loop *l)
     if (session_has_ended(l->session, &err))
         uv_stop(&l->uv);
     report_waiting(l);
+    track_idle_time(l);
 }
 
 /* --- what wakes the loop -------------------------------------------------------------------- */
@@ -213,6 +227,15 @@ static void on_signal(uv_signal_t *handle, int number)
     l->leaving = true;
 }
 
+static void on_idle_exit(uv_timer_t *handle)
+{
+    struct loop *l = handle->data;
+    systemd_notify("STOPPING=1");
+    l->leaving = true;
+    begin_leaving(l, LEAVE_MS, "no work within the time of --idle-exit");
+    run_turn(l);
+}
+
 static void on_lifeline(uv_poll_t *handle, int status, int events)
 {
     struct loop *l = handle->data;
@@ -275,8 +298,9 @@ static int open_handles(struct loop *l, struct err *err)
     uv_check_init(&l->uv, &l->check);
     uv_idle_init(&l->uv, &l->idle);
     uv_timer_init(&l->uv, &l->timer);
+    uv_timer_init(&l->uv, &l->idle_exit);
     systemd_watchdog(&l->uv, &l->watchdog);
-    l->check.data = l->timer.data = l;
+    l->check.data = l->timer.data = l->idle_exit.data = l;
     uv_check_start(&l->check, on_check); /* before the socket's, see above */
     l->socket = zmq_loop_create(&l->uv, connector_socket(l->connector), false, on_message, NULL, l);
     for (size_t i = 0; i < sizeof signal_numbers / sizeof *signal_numbers; i++) {

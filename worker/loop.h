@@ -19,13 +19,14 @@ struct loop_config {
     struct yield_policy rules; /* when to rest */
     const char *root;          /* of activity_open; NULL: this machine */
     int lifeline;              /* a pipe whose end ends the worker; -1: none */
+    int64_t idle_exit_ms;      /* exit after this long without a task; 0: never */
     uint64_t hold_bytes;       /* 0: the default */
     int64_t silence_ms;        /* 0: the protocol's */
 };
 
-/* Works until SIGTERM, SIGINT or the end of the lifeline (0), or until the broker refuses it for
- * good (-1 with the broker's code and sentence). Ends the process itself, with that code, when a
- * solver thread cannot be brought to an end. */
+/* Works until SIGTERM, SIGINT, the end of the lifeline or idle_exit_ms (0), or until the broker
+ * refuses it for good (-1 with the broker's code and sentence). Ends the process itself, with that
+ * code, when a solver thread cannot be brought to an end. */
 int loop_run(const struct loop_config *config, struct err *err);
 
 #endif

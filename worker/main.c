@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/base/log.h"
 #include "worker/loop.h"
+#include "common/cli/duration.h"
 #include "common/cli/manual.h"
 #include "common/base/number.h"
 #include "common/problem/probe.h"
@@ -23,6 +24,7 @@ struct settings {
     unsigned threads;
     double share;
     int lifeline;
+    int64_t idle_exit_ms;
     bool probe, boundaries, full, no_sandbox;
     struct yield_policy rules;
 };
@@ -40,6 +42,17 @@ static int parse_limit(const char *text, double *share, struct err *err)
     }
     *share = percent / 100;
     return 0;
+}
+
+/* Reads an option's positive duration; *ms stays as it is when the option is not given. */
+static int read_duration(const struct args *args, const char *name, int64_t *ms, struct err *err)
+{
+    const char *text = args_value(args, name);
+    if (!text)
+        return 0;
+    if (duration_parse(text, ms, err))
+        return err_prefix(err, "--%s", name);
+    return *ms > 0 ? 0 : err_set(err, ERR_USAGE, "--%s must be longer than 0 s", name);
 }
 
 static int read_settings(const struct args *args, struct settings *s, struct err *err)
@@ -70,7 +83,8 @@ static int read_settings(const struct args *args, struct settings *s, struct err
     if (!yield && !s->full)
         yield = YIELD_POLICY_DEFAULT;
     if ((limit && parse_limit(limit, &s->share, err)) ||
-        (yield && yield_policy_parse(yield, &s->rules, err)))
+        (yield && yield_policy_parse(yield, &s->rules, err)) ||
+        read_duration(args, "idle-exit", &s->idle_exit_ms, err))
         return -1;
     if (!s->full || !(yield_policy_needs_activity(&s->rules) || s->rules.used[RULE_CORE]))
         return 0;
@@ -88,6 +102,7 @@ static const struct option_spec OPTIONS[] = {
      "rest on owner=60s, load=50%, cpu=50%, memory=10%, battery, core=1%; a list with "
      "commas (default memory=10%,battery,core)"},
     {"full", 0, NULL, "this machine is the worker's alone: all cores, normal priority"},
+    {"idle-exit", 0, "TIME", "exit with code 0 after this long without work: 30s, 10min, 2h"},
     {"no-sandbox", 0, NULL, "may go on doing what a worker never does (for debuggers)"},
     {"lifeline", 0, "FD", "leave when this pipe ends"},
     {"log", 0, "warn|info|debug", "how much it says on standard error (default info)"},
@@ -110,7 +125,8 @@ static const struct manual MANUAL = {
         "  hillsweep-worker --probe < job.json                      what would it cost here?\n",
     .about =
         "A worker solves tiles of the broker's jobs, only while nobody else wants the processor,\n"
-        "and keeps each answer until the broker has it on disk. It waits for a broker for ever.\n"
+        "and keeps each answer until the broker has it on disk. It waits for a broker and for\n"
+        "work indefinitely, unless --idle-exit is given.\n"
         "It also rests while memory is short or the machine runs on its battery; --yield has more\n"
         "such rules (all, none). `hillsweep workers` shows why a worker rests.\n"
         "Stop it with Ctrl-C or SIGTERM at any time: what it has begun is given back.\n",
@@ -213,6 +229,7 @@ static int work(const struct settings *s, struct err *err)
         .rules = s->rules,
         .root = getenv("HILLSWEEP_SIGNS"),
         .lifeline = s->lifeline,
+        .idle_exit_ms = s->idle_exit_ms,
     };
     return loop_run(&config, err);
 }

@@ -2,6 +2,7 @@
 #define CLIENT_TERMINAL_TEXT_H
 
 #include "common/base/err.h"
+#include "common/cli/duration.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -9,10 +10,6 @@
 /* Quantities as people write and read them. Pure. */
 
 #define TEXT_MAX 48 /* bytes that a *_format function may write, NUL included */
-
-/* "30s", "500ms", "2min", "1h30m", "1:30:00", "2d", "90" (seconds) -> milliseconds.
- * Each unit at most once, the larger ones first. ERR_USAGE on anything else. */
-int duration_parse(const char *text, int64_t *ms, struct err *err);
 
 /* A decimal integer in [low, high]; `what` names it in the message. ERR_USAGE otherwise. */
 int integer_parse(const char *text, long low, long high, const char *what, long *value,

@@ -6,6 +6,7 @@
 #   sbatch --array=1-200%20 --cpus-per-task=32 --time=1:00:00 deploy/slurm/worker.sbatch
 #
 # That keeps 20 workers at work through 200 allocations; scancel the array when the sweep is done.
+# With `export HILLSWEEP_IDLE_EXIT=10min` a task ends after that long without work.
 #SBATCH --job-name=hillsweep-worker
 #SBATCH --ntasks=1
 #SBATCH --requeue
@@ -19,4 +20,5 @@ set -eu
 # The cores of the allocation are ours: no standing back (--full), but not one thread more.
 exec srun --ntasks=1 --cpus-per-task="${SLURM_CPUS_PER_TASK:-1}" --kill-on-bad-exit=0 \
     "${HILLSWEEP_WORKER:-hillsweep-worker}" --full --threads "${SLURM_CPUS_PER_TASK:-1}" \
+    ${HILLSWEEP_IDLE_EXIT:+--idle-exit "$HILLSWEEP_IDLE_EXIT"} \
     --name "$(hostname -s)-${SLURM_ARRAY_JOB_ID:-$SLURM_JOB_ID}_${SLURM_ARRAY_TASK_ID:-0}"

@@ -91,7 +91,7 @@ class Deploy(House):
         self.assertEqual(os.path.basename(settings["executable"]), "hillsweep-worker")
         self.assert_runs(["hillsweep-worker"] + shlex.split(settings["arguments"].strip('"')))
         asked = set(re.findall(r"\$\((\w+)\)|\$F\w+\((\w+)\)", text))
-        asked = {a or b for a, b in asked} - {"ClusterId", "ProcId", "Cpus"}
+        asked = {a or b for a, b in asked} - {"ClusterId", "ProcId", "Cpus", "idle_exit", "idle_option"}
         told = set(re.findall(r"(\w+)=", re.search(r"condor_submit (.*)", text).group(1)))
         self.assertEqual(asked, told)
         self.assertRegex(text, r"(?m)^queue \$\(workers\)$")
@@ -99,7 +99,7 @@ class Deploy(House):
     def test_slurm(self):
         text = read("slurm/worker.sbatch")
         options = set(re.findall(r"--[a-z-]+", text[text.index("hillsweep-worker}"):]))
-        self.assertEqual(options, {"--full", "--threads", "--name"})
+        self.assertEqual(options, {"--full", "--threads", "--idle-exit", "--name"})
         self.assertLessEqual(options, options_of(["hillsweep-worker"]))
 
 

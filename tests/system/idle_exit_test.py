@@ -1,0 +1,55 @@
+#!/usr/bin/python3
+"""hillsweep-worker --idle-exit: a worker without work exits with code 0, one with work does not."""
+
+import json
+import os
+import time
+import unittest
+
+from house import HANGS_S, ROOT, House, program, said_by, until
+
+SLOW_JOB = {
+    "z": {"ddz": "-0.2*dz - sin(z) + f*cos(om*t)", "start": [0.1, 0], "t": 300},
+    "grid": {"f": {"from": 0.05, "to": 0.3, "count": 1000}, "om": {"from": 1.2, "to": 2, "count": 1000}},
+    "output": {"x": "z(300)"},
+}
+
+
+class IdleExit(House):
+    def test_it_exits_without_a_broker(self):
+        worker = self.worker("--idle-exit", "100ms")
+        self.assertEqual(worker.wait(HANGS_S), 0)
+        self.assertIn("no work within the time of --idle-exit", said_by(worker))
+
+    def test_it_stays_while_it_has_work_and_then_leaves_in_order(self):
+        self.broker()
+        job = self.submit(SLOW_JOB)
+        worker = self.worker("--idle-exit", "2s", "--limit", "10%")
+        until(lambda: "joined" in said_by(worker), "the worker has joined")
+        with_work_until = time.monotonic() + 3
+        until(lambda: time.monotonic() > with_work_until or worker.poll() is not None, "the idle time has passed")
+        self.assertIsNone(worker.poll())
+        self.client("cancel", job)
+        self.assertEqual(worker.wait(HANGS_S), 0)
+        until(lambda: json.loads(self.client("workers", "--json").stdout)["workers"] == [], "it has left")
+        self.assertEqual(json.loads(self.client("workers", "--json").stdout)["lost"], [])
+
+    def test_the_slurm_script_passes_the_time_on(self):
+        with open(self.path("srun"), "w") as f:  # drops the options of srun, and runs the rest
+            f.write('#!/bin/sh\nshift 3\nexec "$@"\n')
+        os.chmod(self.path("srun"), 0o755)
+        self.env.update(PATH=f"{self.folder}:{self.env['PATH']}", SLURM_JOB_ID="1", HILLSWEEP_IDLE_EXIT="100 ms",
+                        HILLSWEEP_BROKER=self.endpoint, HILLSWEEP_WORKER=program("hillsweep-worker"))
+        task = self.start("sh", f"{ROOT}/deploy/slurm/worker.sbatch")
+        self.assertEqual(task.wait(HANGS_S), 0)
+        self.assertIn("--idle-exit", said_by(task))
+
+    def test_wrong_times_are_refused(self):
+        for text, message in (("soon", '--idle-exit: "soon" is not a duration'), ("0", "must be longer than 0 s")):
+            p = self.program("hillsweep-worker", "--broker", self.endpoint, "--idle-exit", text)
+            self.assertEqual(p.returncode, 2)
+            self.assertIn(message, p.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
