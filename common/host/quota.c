@@ -9,18 +9,24 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define NONE ((double)INFINITY)
 
 enum { PATH_BYTES = 1024 };
 
+struct controller {
+    const char *name;                            /* between commas */
+    double (*read)(const char *folder, bool v2); /* the quota of one group */
+};
+
 /* A list such as "rw,cpu,cpuacct". */
-static bool has_cpu(const char *list)
+static bool has_controller(const char *list, const struct controller *c)
 {
     char all[PATH_BYTES + 3];
     snprintf(all, sizeof all, ",%s,", list);
-    return strstr(all, ",cpu,") != NULL;
+    return strstr(all, c->name) != NULL;
 }
 
 /* Numbers that are not there stay as they are. */
@@ -36,7 +42,7 @@ static void read_numbers(const char *folder, const char *name, double *first, do
     fclose(f);
 }
 
-static double quota_of(const char *folder, bool v2)
+static double read_cpu(const char *folder, bool v2)
 {
     double quota = 0, period = 0; /* none is "max 100000" in v2, -1 in v1 */
     read_numbers(folder, v2 ? "cpu.max" : "cpu.cfs_quota_us", &quota, v2 ? &period : NULL);
@@ -45,8 +51,15 @@ static double quota_of(const char *folder, bool v2)
     return quota > 0 && period > 0 ? quota / period : NONE;
 }
 
+static double read_memory(const char *folder, bool v2)
+{
+    double bytes = NONE; /* none is "max" in v2, a huge number in v1 */
+    read_numbers(folder, v2 ? "memory.max" : "memory.limit_in_bytes", &bytes, NULL);
+    return bytes;
+}
+
 /* The path of this process's group, "" when it is not known. */
-static void find_group(const char *root, bool v2, char *group)
+static void find_group(const char *root, const struct controller *c, bool v2, char *group)
 {
     char path[PATH_BYTES], line[2 * PATH_BYTES], controllers[PATH_BYTES];
     snprintf(path, sizeof path, "%s/proc/self/cgroup", root);
@@ -55,7 +68,7 @@ static void find_group(const char *root, bool v2, char *group)
     while (f && !found && fgets(line, sizeof line, f))
         found = v2 ? sscanf(line, "0::%1023[^\n]", group) == 1
                    : sscanf(line, "%*d:%1023[^:]:%1023[^\n]", controllers, group) == 2 &&
-                         has_cpu(controllers);
+                         has_controller(controllers, c);
     if (!found)
         *group = '\0';
     if (f)
@@ -64,7 +77,7 @@ static void find_group(const char *root, bool v2, char *group)
 
 /* The least quota on the way from this process's group up to the folder where a line of mountinfo
  * has its hierarchy: "36 32 0:33 TOP FOLDER rw - cgroup cgroup rw,cpu". */
-static double quota_below(const char *root, const char *line)
+static double quota_below(const char *root, const struct controller *c, const char *line)
 {
     char top[PATH_BYTES], mount[PATH_BYTES], type[16], options[PATH_BYTES], group[PATH_BYTES];
     char folder[3 * PATH_BYTES];
@@ -73,31 +86,52 @@ static double quota_below(const char *root, const char *line)
         sscanf(rest, " - %15s %*s %1023s", type, options) != 2)
         return NONE;
     bool v2 = strcmp(type, "cgroup2") == 0;
-    if (!v2 && (strcmp(type, "cgroup") != 0 || !has_cpu(options)))
+    if (!v2 && (strcmp(type, "cgroup") != 0 || !has_controller(options, c)))
         return NONE;
-    find_group(root, v2, group);
+    find_group(root, c, v2, group);
     size_t above = strcmp(top, "/") == 0 ? 0 : strlen(top);
     bool inside = strncmp(group, top, above) == 0 && (group[above] == '/' || !group[above]);
     snprintf(folder, sizeof folder, "%s%s%s", root, mount, inside ? group + above : "");
-    double least = quota_of(folder, v2);
+    double least = c->read(folder, v2);
     while (strlen(folder) > strlen(root) + strlen(mount)) {
         *strrchr(folder, '/') = '\0';
-        least = fmin(least, quota_of(folder, v2));
+        least = fmin(least, c->read(folder, v2));
     }
     return least;
 }
 
-double quota_read(const char *root)
+static double find_least(const char *root, const struct controller *c)
 {
     char path[PATH_BYTES], line[8 * PATH_BYTES]; /* what is longer names no such hierarchy */
     double least = NONE;
     snprintf(path, sizeof path, "%s/proc/self/mountinfo", root);
     FILE *f = fopen(path, "re");
     while (f && fgets(line, sizeof line, f))
-        least = fmin(least, quota_below(root, line));
+        least = fmin(least, quota_below(root, c, line));
     if (f)
         fclose(f);
     return least;
+}
+
+double quota_read(const char *root)
+{
+    return find_least(root, &(struct controller){",cpu,", read_cpu});
+}
+
+double quota_read_memory(const char *root)
+{
+    return find_least(root, &(struct controller){",memory,", read_memory});
+}
+
+double quota_memory_bytes(void)
+{
+    double bytes = (double)sysconf(_SC_PHYS_PAGES) * (double)sysconf(_SC_PAGESIZE);
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_AS, &limit) == 0)
+        bytes = fmin(bytes, (double)limit.rlim_cur);
+    if (getrlimit(RLIMIT_DATA, &limit) == 0)
+        bytes = fmin(bytes, (double)limit.rlim_cur);
+    return fmin(bytes, quota_read_memory(""));
 }
 
 static bool is_desktop(void)

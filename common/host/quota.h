@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-/* How much of this machine's processor the process may use. */
+/* How much of this machine's processor and memory the process may use. */
 
 /* Returns the processor time that control groups leave to this process, in cores (0.5: half of
  * one): the least quota of its group and of all above it that are to be seen, of cgroup v1 or v2;
@@ -12,6 +12,13 @@ double quota_read(const char *root);
 
 /* Returns how many cores' time it may use: those of its affinity, and no more than quota_read. */
 double quota_cores(void);
+
+/* Returns the memory limit of control groups in bytes, found as in quota_read. */
+double quota_read_memory(const char *root);
+
+/* Returns the bytes that the process may use: the least of the machine's memory, quota_read_memory
+ * and its resource limits (ulimit -v, -d). */
+double quota_memory_bytes(void);
 
 /* Solver threads by default: one a core, and at least 1. One less where a graphical session runs,
  * unless the machine is the worker's alone (`full`). */

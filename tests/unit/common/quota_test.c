@@ -117,9 +117,23 @@ static void old_and_new_groups_side_by_side(void **state)
     check(1);
 }
 
+static void memory_limits_are_read_in_both_versions(void **state)
+{
+    (void)state;
+    put("/proc/self/mountinfo", V2 "34 32 0:31 / /v1 rw - cgroup cgroup rw,memory\n");
+    put("/proc/self/cgroup", "2:memory:/job\n0::/a/b\n");
+    put("/sys/fs/cgroup/a/b/memory.max", "max\n");
+    assert_true(isinf(quota_read_memory(root)));
+    put("/sys/fs/cgroup/a/memory.max", "268435456\n");
+    assert_int_equal(quota_read_memory(root), 268435456);
+    put("/v1/job/memory.limit_in_bytes", "67108864\n");
+    assert_int_equal(quota_read_memory(root), 67108864);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(memory_limits_are_read_in_both_versions, setup, teardown),
         cmocka_unit_test_setup_teardown(without_any_there_is_no_limit, setup, teardown),
         cmocka_unit_test_setup_teardown(the_least_of_all_groups_above_counts_in_v2, setup,
                                         teardown),
