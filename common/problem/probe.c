@@ -3,7 +3,10 @@
  * Nine tiles, spread evenly over the grid's, stand for it. Each is tried as it is; one that does
  * not end within its share of the time is tried again as a sixteenth of its points (a quarter of
  * the rows and columns in its middle), and so on down to one point. Time is processor time, so that
- * a busy machine is told the same as an idle one, only later; but not for ever. */
+ * a busy machine is told the same as an idle one, only later; but not for ever.
+ *
+ * Each tile stands for an equal area of the grid, so the mean cost of a point is the mean over the
+ * tiles, however few points of an expensive tile were solved. */
 #include "common/problem/probe.h"
 
 #include "common/base/clock.h"
@@ -24,10 +27,13 @@ struct estimate {
     struct slices slices;
     struct sweep *sweep; /* of the first slice */
     struct slice_solver *solver;
-    int64_t end_ns, sample_end_ns; /* of processor time: of this tile, and of this try */
-    int64_t last_ns;               /* when all of it ends, done or not */
-    double seconds;                /* spent on samples that ended */
-    size_t points;
+    int64_t end_ns, sample_end_ns;  /* of processor time: of this tile, and of this try */
+    int64_t last_ns;                /* when all of it ends, done or not */
+    size_t points;                  /* of the tries that ended */
+    size_t try_points;              /* solved so far in this try */
+    size_t tile_points;             /* solved by the try that gives this tile's cost, */
+    double tile_point_ns;           /* and the cost of a point in that try */
+    double point_ns;                /* the mean over the tiles */
     double sent_bytes, sent_points; /* answers to whole tiles, as another machine would send them */
     size_t counts[POINT_LIMITED + 1];
     struct worst {
@@ -48,8 +54,8 @@ static bool is_over(const struct estimate *s, int64_t end_ns)
 
 static int on_yield(void *arg, size_t points_done)
 {
-    const struct estimate *s = arg;
-    (void)points_done;
+    struct estimate *s = arg;
+    s->try_points = points_done;
     return is_over(s, s->sample_end_ns);
 }
 
@@ -100,6 +106,20 @@ static void weigh_answer(struct estimate *s, struct tile_result *result, size_t 
     s->sent_points += (double)points;
 }
 
+/* Takes a tile's cost from its last, most central try that filled the solver's lanes, even if that
+ * try was stopped; failing that, from the try that solved the most points. If no try solves a
+ * point, the longest try is a lower bound. */
+static void note_cost(struct estimate *s, size_t points, int64_t ns)
+{
+    enum { FULL_LANES = 32 };
+    if (points >= FULL_LANES || points > s->tile_points) {
+        s->tile_points = points;
+        s->tile_point_ns = (double)ns / (double)points;
+    } else if (s->tile_points == 0) {
+        s->tile_point_ns = fmax(s->tile_point_ns, (double)ns);
+    }
+}
+
 /* True: solved, or there is no time for anything. */
 static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
 {
@@ -118,13 +138,14 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
     }
     int64_t start = clock_cpu_ns();
     s->sample_end_ns = start + (s->end_ns - start) / 2;
+    s->try_points = 0;
     bool solved = !(whole ? slice_solver_tile(s->solver, b, fields, s->job->errors ? errors : NULL,
                                               tile_result_status(result),
                                               tile_result_leaves(result), on_yield, s)
                           : slice_solver_solve(s->solver, b, fields, s->job->errors ? errors : NULL,
                                                tile_result_status(result), on_yield, s));
+    note_cost(s, solved ? points : s->try_points, clock_cpu_ns() - start);
     if (solved) {
-        s->seconds += (double)(clock_cpu_ns() - start) * 1e-9;
         s->points += points;
         judge_sample(s, b, result, points);
         if (whole)
@@ -153,6 +174,18 @@ static void solve_sample(struct estimate *s, uint32_t tile)
     }
 }
 
+/* Returns sample i of SAMPLES. The samples form a Latin hypercube: each has its own ninth of the
+ * tile rows and its own ninth of the tile columns. */
+static uint32_t choose_tile(const struct job *job, uint32_t i)
+{
+    enum { STRIDE = 4 }; /* coprime to SAMPLES */
+    if (job_tile_count(job) <= SAMPLES)
+        return i;
+    uint32_t k = (STRIDE * i + SAMPLES / 2) % SAMPLES;
+    uint32_t row = (2 * i + 1) * job->row_blocks / (2 * SAMPLES);
+    return row * job->column_blocks + (2 * k + 1) * job->column_blocks / (2 * SAMPLES);
+}
+
 static void sample_all(struct estimate *s)
 {
     int64_t start = clock_cpu_ns();
@@ -161,7 +194,10 @@ static void sample_all(struct estimate *s)
     uint32_t samples = tiles < SAMPLES ? tiles : SAMPLES;
     for (uint32_t i = 0; i < samples; i++) {
         s->end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS * (i + 1) / samples;
-        solve_sample(s, (uint32_t)((uint64_t)(2 * i + 1) * tiles / (2 * samples)));
+        s->tile_points = 0;
+        s->tile_point_ns = 0;
+        solve_sample(s, choose_tile(s->job, i));
+        s->point_ns += s->tile_point_ns / samples;
     }
 }
 
@@ -264,7 +300,7 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
 {
     uint64_t points = job_points(s->job);
     double planned = s->sweep ? sweep_point_cost_ns(s->sweep) : (double)NAN;
-    double cost = s->points > 0 ? s->seconds * 1e9 / (double)s->points : planned;
+    double cost = s->points > 0 ? s->point_ns : planned;
     size_t point_bytes = job_point_bytes(s->job);
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
     return (struct probe_report){

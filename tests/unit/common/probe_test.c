@@ -80,6 +80,23 @@ static void a_large_grid_is_sampled(void **state)
     job_destroy(job);
 }
 
+/* The last of nine tiles is far too expensive to be solved whole, but counts for a ninth of the
+ * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. */
+static void an_expensive_region_counts_by_its_area(void **state)
+{
+    (void)state;
+#define PENDULUM(k, rows)                                                                          \
+    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", 0], \"t\": 20}, \"tiles\": [" #rows     \
+    ", 1], \"grid\": {\"k\": " k ", \"x\": {\"from\": 0.1, \"to\": 1, \"count\": 2048}},"          \
+    " \"output\": {\"F\": \"z(20)\"}}"
+    static const char uneven[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
+    static const char cheap[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);
+    struct job *a = read_job(uneven, strlen(uneven)), *b = read_job(cheap, strlen(cheap));
+    assert_true(probe(a, 2).point_ns > 8 * probe(b, 2).point_ns);
+    job_destroy(a);
+    job_destroy(b);
+}
+
 /* Two threads that may use half a core take as long as half a thread. */
 static void a_quota_makes_it_longer(void **state)
 {
@@ -146,6 +163,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_text_and_its_document),
         cmocka_unit_test(a_large_grid_is_sampled),
+        cmocka_unit_test(an_expensive_region_counts_by_its_area),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
         cmocka_unit_test(an_interpolation_is_priced),
