@@ -161,6 +161,19 @@ void worker_ban(struct worker *w, uint32_t job, const char *reason)
     w->banned[w->banned_count++] = job;
 }
 
+void worker_lift_bans(struct queue *q, uint32_t job)
+{
+    for (size_t i = 0; i < q->worker_count; i++) {
+        struct worker *w = q->workers[i];
+        size_t before = w->banned_count;
+        for (size_t k = before; k-- > 0;)
+            if (w->banned[k] == job)
+                w->banned[k] = w->banned[--w->banned_count];
+        if (before > 0 && w->banned_count == 0 && w->state == WORKER_UP)
+            w->reason[0] = '\0';
+    }
+}
+
 /* Learns a worker's rate by the wall clock, so that one that is throttled gets no more than it can
  * solve: points that arrived over the time for which it had work. */
 void worker_learn(struct worker *w, int64_t now_ms, uint64_t points, uint32_t solve_us)

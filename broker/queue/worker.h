@@ -90,6 +90,8 @@ bool worker_is_lost(const struct worker *w, int64_t now_ms);
 
 /* It gets no more of a job. */
 void worker_ban(struct worker *w, uint32_t job, const char *reason);
+/* Lifts the bans of all workers from a job. */
+void worker_lift_bans(struct queue *q, uint32_t job);
 /* A result of so many points, solved in so much processor time, has come. */
 void worker_learn(struct worker *w, int64_t now_ms, uint64_t points, uint32_t solve_us);
 

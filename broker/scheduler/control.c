@@ -70,6 +70,7 @@ void scheduler_job_remove(struct queue *q, int64_t now_ms, uint32_t job)
         return;
     recall_leases(q, j);
     ack_end_job(q, j);
+    worker_lift_bans(q, job);
     job_remove(q, j);
 }
 

@@ -446,6 +446,14 @@ void scheduler_worker_return(struct queue *q, int64_t now_ms, uint32_t worker,
     }
 }
 
+static bool can_any_worker_do(const struct queue *q, uint32_t job)
+{
+    for (size_t i = 0; i < q->worker_count; i++)
+        if (q->workers[i]->state != WORKER_GONE && worker_can_work(q->workers[i], job))
+            return true;
+    return false;
+}
+
 void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
                                const struct wire_msg *m)
 {
@@ -473,6 +481,8 @@ void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
     }
     if (j->state != JOB_DONE)
         snprintf(j->reason, sizeof j->reason, "worker %s cannot do it: %s", w->host, text);
+    if (m->job_fail.code == ERR_NO_MEMORY && !can_any_worker_do(q, j->id))
+        scheduler_job_fail(q, now_ms, j->id, text);
     ready_add_worker(q, w);
     ready_note_work(q);
 }
