@@ -1,11 +1,11 @@
 # What the programs share. The pure part (no sockets, no threads) and the part that knows ZeroMQ and
 # libuv are two archives, so that the solver and the queue can link the first alone.
 file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
-     base/*.c cli/*.c expr/*.c host/*.c job/*.c json/*.c protocol/*.c results/*.c table/*.c)
+     base/*.c cli/*.c expr/*.c host/*.c job/*.c json/*.c protocol/*.c results/*.c simd/*.c table/*.c)
 add_library(common STATIC ${COMMON_SOURCES} outputs/quantities.c)
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
 # The values do not change.
-set_source_files_properties(expr/op.c expr/trig.c PROPERTIES
+set_source_files_properties(expr/op.c simd/elementary.c simd/exponential.c simd/trig.c PROPERTIES
     COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
 target_link_libraries(common PUBLIC house m)
 
@@ -15,10 +15,9 @@ if(HILLSWEEP_PROGRAMS)
     target_link_libraries(common_net PUBLIC common PkgConfig::ZMQ PkgConfig::UV)
 endif()
 
-# isa_variants(ARCHIVE SOURCES TABLES): objects of the sources once per instruction set, with a macro
-# for each table, TABLE=table_avx2, and VECTOR_BYTES the width. fma stays off, because the stored
-# numbers may not depend on the machine.
-function(isa_variants archive sources tables)
+# isa_variants(ARCHIVE SOURCE...): compiles the sources again for each instruction set beyond the portable
+# one (simd/isa.h). fma stays off, because the stored numbers may not depend on the machine.
+function(isa_variants archive)
     if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
         return()
     endif()
@@ -27,18 +26,16 @@ function(isa_variants archive sources tables)
     set(avx512_flags -mavx512f -mavx512dq)
     set(avx512_bytes 64)
     foreach(isa avx2 avx512)
-        set(defines VECTOR_BYTES=${${isa}_bytes})
-        foreach(table ${tables})
-            string(TOUPPER ${table} macro)
-            list(APPEND defines ${macro}=${table}_${isa} ${macro}_NAME="${isa}")
-        endforeach()
-        add_library(${archive}_${isa} OBJECT ${sources})
-        target_link_libraries(${archive}_${isa} PRIVATE house common)
+        string(TOUPPER ISA_${isa} constant)
+        add_library(${archive}_${isa} OBJECT ${ARGN})
+        target_link_libraries(${archive}_${isa} PRIVATE house)
         target_compile_options(${archive}_${isa} PRIVATE ${${isa}_flags})
-        target_compile_definitions(${archive}_${isa} PRIVATE ${defines})
+        target_compile_definitions(${archive}_${isa} PRIVATE
+            ISA_SUFFIX=${isa} ISA_COMPILED=${constant} VECTOR_BYTES=${${isa}_bytes})
         target_sources(${archive} PRIVATE $<TARGET_OBJECTS:${archive}_${isa}>)
     endforeach()
 endfunction()
+isa_variants(common simd/exponential.c simd/trig.c)
 
 # What a leaf of a chart is expanded by, and what outputs ask for: a pure archive (no sockets, no
 # files, no clock). The worker's solver and the broker have it in common.
@@ -50,7 +47,7 @@ set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c P
 # Nobody looks at errno: sqrt is one instruction.
 set_source_files_properties(outputs/floquet.c outputs/monodromy.c
     PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
-isa_variants(leaf "outputs/kernel.c;outputs/monodromy.c" "leaf_kernel;monodromy")
+isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
 add_subdirectory(solver)
 
 # A job in the solver's terms, for all who solve one.

@@ -63,6 +63,7 @@ static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
         .start = {job->z_start[0], job->z_start[1]},
         .tolerance = job->tolerance,
         .errors = job->errors,
+        .isa = isa_default(),
     };
     struct leaf_decoder *e = leaf_decoder_create(&spec, err);
     free(q);

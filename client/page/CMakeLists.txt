@@ -23,7 +23,7 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS module/*.c)
 list(APPEND sources ${CMAKE_SOURCE_DIR}/client/plot/colour.c ${CMAKE_SOURCE_DIR}/client/plot/scale.c
      ${CMAKE_SOURCE_DIR}/client/plot/shade.c ${CMAKE_SOURCE_DIR}/client/library/alone.c)
-set(pure "/client/library/|/common/(expr|job|json|leaf|outputs|problem|solver)/|/base/(buf|err|number|shortest)\\.c")
+set(pure "/client/library/|/common/(expr|job|json|leaf|outputs|problem|simd|solver)/|/base/(buf|err|number|shortest)\\.c")
 foreach(target library problem solver leaf common)
     get_target_property(files ${target} SOURCES)
     get_target_property(folder ${target} SOURCE_DIR)
@@ -55,7 +55,7 @@ foreach(source ${sources})
     get_filename_component(folder ${object} DIRECTORY)
     file(MAKE_DIRECTORY ${folder})
     set(size -Os)
-    if(source MATCHES "common/(leaf|outputs|solver)/|expr/(op|trig)|page/module/view" AND NOT source MATCHES "${once}")
+    if(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
         set(size -O2) # solves and paints
     endif()
     add_custom_command(OUTPUT ${object}

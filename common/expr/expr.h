@@ -146,12 +146,6 @@ struct expr_switch {
 /* Returns whether step i can be such, and then fills *out. */
 int expr_switch(const struct expr *e, size_t i, struct expr_switch *out);
 
-/* f[i] = sin(x[i]), cos(x[i]), each from x[i] alone; within 0.8 ulp, the same bits everywhere for
- * |x| <= 1.6e6 (but within 2^-16 of a multiple of pi/2). */
-void expr_sin(size_t n, const double *x, double *restrict f);
-void expr_cos(size_t n, const double *x, double *restrict f);
-void expr_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c);
-
 /* The names an expression may call or use, for messages and completion; NULL-terminated. */
 const char *const *expr_function_names(void);
 

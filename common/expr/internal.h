@@ -13,7 +13,6 @@
  *   hint.c    "did you mean"
  *   expr.c    operands to code: folding, registers; the compiled expression
  *   op.c      the operations: values, slopes, rounding
- *   trig.c    sin and cos
  *   eval.c    runs the code
  *   switch.c  where it has kinks, jumps and narrow features
  */

@@ -4,6 +4,7 @@
  * Where a function has a kink its slope is the one to the right (abs at 0: 1), not the mean: slopes
  * carry errors, and a zero would hide them. Where it jumps (step, floor) the slope is 0. */
 #include "common/expr/internal.h"
+#include "common/simd/elementary.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -164,28 +165,28 @@ static inline double cosh_inverse(double x)
 static void sin_value(size_t n, const double *a, const double *b, double *restrict f)
 {
     (void)b;
-    expr_sin(n, a, f);
+    elementary_sin(n, a, f);
 }
 
 static void sin_slope(size_t n, const double *a, const double *b, const double *f,
                       double *restrict fa, double *restrict fb)
 {
     (void)b, (void)f;
-    expr_cos(n, a, fa);
+    elementary_cos(n, a, fa);
     memset(fb, 0, n * sizeof *fb);
 }
 
 static void cos_value(size_t n, const double *a, const double *b, double *restrict f)
 {
     (void)b;
-    expr_cos(n, a, f);
+    elementary_cos(n, a, f);
 }
 
 static void cos_slope(size_t n, const double *a, const double *b, const double *f,
                       double *restrict fa, double *restrict fb)
 {
     (void)b, (void)f;
-    expr_sin(n, a, fa);
+    elementary_sin(n, a, fa);
     for (size_t i = 0; i < n; i++)
         fa[i] = -fa[i];
     memset(fb, 0, n * sizeof *fb);

@@ -24,7 +24,6 @@ struct leaf_decoder {
     struct output_text *texts; /* the spec's arrays: copies */
     double *axis_q, *axis_a;   /* LANES more may be read of a */
     double *times;
-    const struct leaf_kernel *kernel;
     struct expr *start[2];
     int starts_alike;          /* they are in the strip already */
     double a_most, q_most;     /* largest |a| and |q| of the grid */
@@ -66,8 +65,9 @@ static struct reader *reader_create(const struct leaf_decoder *e, int half, stru
     }
     outputs_number(&r->outputs, &e->spec.outputs, half, NULL, 0);
     margin_init(&r->margin, r->outputs.probe_count, 0);
-    r->surface = surface_create(&r->outputs, e->kernel, &r->margin, e->spec.tolerance);
-    r->fields = fields_create(&r->outputs, e->kernel);
+    r->surface =
+        surface_create(&r->outputs, leaf_kernel_for(e->spec.isa), &r->margin, e->spec.tolerance);
+    r->fields = fields_create(&r->outputs, e->spec.isa);
     r->value = lanes_array(r->outputs.quantity_count * STRIP);
     r->error = lanes_array(r->outputs.quantity_count * STRIP);
     return r;
@@ -123,7 +123,6 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
     struct leaf_decoder *e = mem_alloc(1, sizeof *e);
     e->spec = *spec;
     copy_arrays(e);
-    e->kernel = spec->kernel != NULL ? spec->kernel : leaf_kernel_find(NULL);
     if (starts_compile(spec->start, spec->outputs.parameter, spec->outputs.names, e->start, err) ==
         0)
         e->readers[0] = reader_create(e, 0, err);
@@ -228,7 +227,7 @@ static int take_facts(struct leaf_decoder *e, struct bytes *in, struct err *err)
                                   .a_most = e->a_most,
                                   .q_most = e->q_most,
                                   .damped = (e->flags & LEAVES_DAMPED) != 0};
-    e->floquet = floquet_create(&facts, &e->reader->outputs, e->start, e->kernel);
+    e->floquet = floquet_create(&facts, &e->reader->outputs, e->start, e->spec.isa);
     return 0;
 }
 

@@ -18,8 +18,8 @@ struct leaf_decoder_spec {
     struct outputs_spec outputs;
     const char *start[2]; /* expressions of z and z' at the first time */
     double tolerance;
-    bool errors;                      /* they are asked for */
-    const struct leaf_kernel *kernel; /* NULL: the best here; for tests */
+    bool errors; /* they are asked for */
+    enum isa isa;
 };
 
 /* NULL with err when no tile of the job can come as leaves. Returns owned. */

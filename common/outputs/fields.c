@@ -34,11 +34,11 @@ static bool is_shift(const struct output *o, struct expr_shift *shift)
            o->quantity[shift->input - 2] < QUANTITY_PHASE;
 }
 
-struct fields *fields_create(const struct outputs *o, const struct leaf_kernel *kernel)
+struct fields *fields_create(const struct outputs *o, enum isa isa)
 {
     struct fields *f = mem_alloc(1, sizeof *f);
     f->outputs = o;
-    f->kernel = kernel;
+    f->kernel = leaf_kernel_for(isa);
     f->grad = mem_alloc((o->quantity_count + 6) * STRIP, sizeof(double));
     f->grad_of = mem_alloc(o->quantity_count + 8, sizeof *f->grad_of);
     f->in = mem_alloc(o->quantity_count + 8, sizeof *f->in);

@@ -34,8 +34,8 @@ struct target {
 
 struct fields;
 
-/* Borrows both; returns owned. */
-struct fields *fields_create(const struct outputs *o, const struct leaf_kernel *kernel);
+/* Borrows the outputs; returns owned. */
+struct fields *fields_create(const struct outputs *o, enum isa isa);
 void fields_destroy(struct fields *f);
 
 /* Forgets the reason of an earlier block. */

@@ -66,13 +66,13 @@ static int starts_moderate(struct expr *const start[2])
 }
 
 struct floquet *floquet_create(const struct floquet_facts *facts, const struct outputs *o,
-                               struct expr *const start[2], const struct leaf_kernel *kernel)
+                               struct expr *const start[2], enum isa isa)
 {
     struct floquet *f = mem_alloc(1, sizeof *f);
     double most = omega_at(facts, facts->a_most, facts->q_most);
     f->facts = *facts;
     f->outputs = o;
-    f->kernel = monodromy_kernel_of(kernel);
+    f->kernel = monodromy_kernel_for(isa);
     f->may_be_large = !(facts->period * most < FEW_FOLDS);
     f->starts_moderate = starts_moderate(start);
     f->damping = 0.5 * facts->damping;

@@ -46,7 +46,7 @@ struct floquet_facts {
 
 /* Borrows the outputs; start are the expressions of z and z'. */
 struct floquet *floquet_create(const struct floquet_facts *facts, const struct outputs *o,
-                               struct expr *const start[2], const struct leaf_kernel *kernel);
+                               struct expr *const start[2], enum isa isa);
 void floquet_destroy(struct floquet *f);
 
 /* Derives all there is to derive at the points at[0..n) of the strip, whose other quantities

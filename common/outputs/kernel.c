@@ -1,4 +1,4 @@
-/* Compiled once per instruction set, with LEAF_KERNEL naming the table and VECTOR_BYTES the width:
+/* Compiled once per instruction set:
  * GCC's vector extensions, no intrinsics. A lane's bits depend neither on the width nor on its
  * place. */
 #include "common/outputs/kernel.h"
@@ -6,13 +6,7 @@
 #include <float.h>
 #include <string.h>
 
-#ifndef LEAF_KERNEL
-#define LEAF_KERNEL      leaf_kernel_portable
-#define LEAF_KERNEL_NAME "portable"
-#define VECTOR_BYTES     16
-#endif
-
-#include "common/base/vector.h"
+#include "common/simd/vector.h"
 
 #define CHAINS 8 /* vectors in flight: they hide the latency of a sum */
 
@@ -111,5 +105,4 @@ static int deliver(const double *value, const double *error, double sign, double
     return found == 0;
 }
 
-extern const struct leaf_kernel LEAF_KERNEL;
-const struct leaf_kernel LEAF_KERNEL = {LEAF_KERNEL_NAME, evaluate, weigh, spread, deliver};
+ISA_DEFINE(leaf_kernel) = {evaluate, weigh, spread, deliver};

@@ -1,6 +1,7 @@
 #ifndef COMMON_OUTPUTS_KERNEL_H
 #define COMMON_OUTPUTS_KERNEL_H
 
+#include "common/simd/isa.h"
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,7 +11,6 @@
 #define KERNEL_KNOT 8 /* points between two given bounds */
 
 struct leaf_kernel {
-    const char *name;
     /* value[n] = polynomial of degree na at x[n], n a multiple of 64. */
     void (*evaluate)(const double *row, int na, const double *x, size_t n, double *value);
     /* Errors along a row: two bounds, `stated` and `doubt`, given at every eighth point and linear
@@ -26,8 +26,6 @@ struct leaf_kernel {
                    double *field, float *errors);
 };
 
-/* "portable", "avx2" or "avx512"; NULL when this processor or build lacks it. NULL asks for the
- * best, or what HILLSWEEP_ISA names. */
-const struct leaf_kernel *leaf_kernel_find(const char *name);
+ISA_DECLARE(leaf_kernel)
 
 #endif

@@ -5,12 +5,7 @@
 #include <float.h>
 #include <math.h>
 
-#ifndef MONODROMY
-#define MONODROMY    monodromy_portable
-#define VECTOR_BYTES 16
-#endif
-
-#include "common/base/vector.h"
+#include "common/simd/vector.h"
 
 #define GROUPS   (LANES / WIDTH)
 #define TOGETHER 4 /* vectors in flight: they hide the latency of a power's steps */
@@ -336,6 +331,5 @@ static void carry(const struct monodromy *m, const struct roots *r, const struct
             carry_lane(m, r, d, l, k, 0);
 }
 
-extern const struct monodromy_kernel MONODROMY;
-const struct monodromy_kernel MONODROMY = {large, moderate, whole,  half, find_roots,
-                                           power, carry,    finish, check};
+ISA_DEFINE(monodromy_kernel) = {large, moderate, whole,  half, find_roots,
+                                power, carry,    finish, check};

@@ -100,7 +100,7 @@ struct monodromy_kernel {
     int (*check)(const double *value, const double *error, const double *scale, double promised);
 };
 
-const struct monodromy_kernel *monodromy_kernel_of(const struct leaf_kernel *k);
+ISA_DECLARE(monodromy_kernel)
 
 #define MONODROMY_MODEST 0x1p+200
 

@@ -5,9 +5,9 @@ add_library(solver STATIC ${SOLVER_SOURCES})
 target_link_libraries(solver PUBLIC house leaf m)
 set_source_files_properties(drive/gauss.c propagator/kernel.c propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
 # Nobody looks at errno: sqrt is one instruction.
-set_source_files_properties(ode/elementary.c ode/ode_work.c ode/points.c ode/shares.c ode/slides.c ode/switches.c ode/tape_kernel.c ode/taylor.c
+set_source_files_properties(ode/ode_work.c ode/points.c ode/shares.c ode/slides.c ode/switches.c ode/tape_kernel.c ode/taylor.c
     phase/coefficients.c phase/coefficients_kernel.c phase/kernel.c phase/states_kernel.c turns/conditions.c turns/extremes.c turns/kernel.c turns/places.c turns/work.c
     PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
 
-isa_variants(solver "ode/tape_kernel.c;ode/taylor.c;phase/coefficients_kernel.c;phase/kernel.c;phase/states_kernel.c;propagator/kernel.c;turns/kernel.c"
-             "kernel;leaf_kernel;phase_coefficients_kernel;phase_kernel;phase_states_kernel;tape_kernel;taylor;turns_kernel")
+isa_variants(solver ode/tape_kernel.c ode/taylor.c phase/coefficients_kernel.c phase/kernel.c
+             phase/states_kernel.c propagator/kernel.c turns/kernel.c)

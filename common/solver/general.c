@@ -98,11 +98,11 @@ struct general_work {
 };
 
 struct general_work *general_work_create(const struct general *g, const struct sweep *s,
-                                         const struct kernel *kernel)
+                                         enum isa isa)
 {
     struct general_work *w = mem_alloc(1, sizeof *w);
     w->sweep = s;
-    w->ode = ode_work_create(g->ode, kernel->leaf->name);
+    w->ode = ode_work_create(g->ode, isa);
     w->batch = ode_batch_create(g->outputs);
     w->batch->seen[0] = w->a;
     w->batch->seen[1] = w->q;
@@ -238,7 +238,7 @@ static int stop_late(void *arg, size_t done)
 
 static struct general_work *try_points(const struct general *g, const struct sweep *s)
 {
-    struct general_work *w = general_work_create(g, s, kernel_find(NULL));
+    struct general_work *w = general_work_create(g, s, isa_default());
     struct ode_batch *p = w->batch;
     size_t points = s->ivp.q_count * s->ivp.a_count;
     int calls = 0;

@@ -30,7 +30,7 @@ double general_point_cost_ns(const struct general *g, const struct sweep *s);
 struct general_work; /* one thread's */
 
 struct general_work *general_work_create(const struct general *g, const struct sweep *s,
-                                         const struct kernel *kernel);
+                                         enum isa isa);
 void general_work_destroy(struct general_work *w);
 
 /* See solver_block. */

@@ -50,7 +50,7 @@ int sweep_adopt_lot(struct sweep *s, const unsigned char *table, size_t len, str
 struct floquet_facts sweep_facts(const struct sweep *s);
 
 /* With the kernel of a given instruction set, for tests. */
-struct solver *solver_create_with(const struct sweep *s, const struct kernel *kernel);
+struct solver *solver_create_with(const struct sweep *s, enum isa isa);
 
 /* ---- one thread's work: solver.c, solver_points.c, solver_deferred.c, solver_lots.c ---- */
 

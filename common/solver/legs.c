@@ -203,11 +203,11 @@ struct legs_work {
     double q[LANES], a[LANES], room[2 * LANES];
 };
 
-struct legs_work *legs_work_create(const struct legs *l, const struct kernel *kernel)
+struct legs_work *legs_work_create(const struct legs *l, enum isa isa)
 {
     struct legs_work *w = mem_alloc(1, sizeof *w);
     w->legs = l;
-    w->nodes = solver_create_with(l->nodes, kernel);
+    w->nodes = solver_create_with(l->nodes, isa);
     w->course = course_create(l->outputs, l->tolerance);
     for (int i = 0; i < 2; i++) {
         w->value[i] = mem_alloc(LANES * (l->count + 1), sizeof *w->value[i]);

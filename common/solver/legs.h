@@ -25,7 +25,7 @@ double legs_point_cost_ns(const struct legs *l);
 
 struct legs_work; /* one thread's */
 
-struct legs_work *legs_work_create(const struct legs *l, const struct kernel *kernel);
+struct legs_work *legs_work_create(const struct legs *l, enum isa isa);
 void legs_work_destroy(struct legs_work *w);
 
 /* Fills the reductions of the strip's points at[0..count), (q[at[i]], a[at[i]]) as outputs see

@@ -18,8 +18,9 @@ static void load_starts(struct solver *s, size_t count)
         expr_eval_batch(s->sweep->ivp.start[c], count, in, s->strip.start[c]);
 }
 
-struct solver *solver_create_with(const struct sweep *s, const struct kernel *kernel)
+struct solver *solver_create_with(const struct sweep *s, enum isa isa)
 {
+    const struct kernel *kernel = kernel_for(isa);
     struct solver *solver = mem_alloc(1, sizeof *solver);
     size_t quantities = s->ivp.outputs.quantity_count;
     solver->sweep = s;
@@ -28,21 +29,20 @@ struct solver *solver_create_with(const struct sweep *s, const struct kernel *ke
         solver->tile =
             tile_create(&s->ivp, s->cost_model, levels_parts(s->levels, LEVEL_FINE), kernel);
     if (s->general != NULL)
-        solver->general = general_work_create(s->general, s, kernel);
+        solver->general = general_work_create(s->general, s, isa);
     solver->kernel = kernel;
     if (s->turns != NULL)
-        solver->turns = turns_work_create(s->turns, kernel);
+        solver->turns = turns_work_create(s->turns, isa);
     if (s->phase != NULL)
-        solver->phase = phase_work_create(s->phase, kernel);
+        solver->phase = phase_work_create(s->phase, isa);
     if (s->ivp.outputs.derived_count > 0) {
         solver->strip.exponent = mem_alloc(quantities * STRIP, sizeof(double));
         solver->facts = sweep_facts(s);
-        solver->floquet =
-            floquet_create(&solver->facts, &s->ivp.outputs, s->ivp.start, kernel->leaf);
+        solver->floquet = floquet_create(&solver->facts, &s->ivp.outputs, s->ivp.start, isa);
     }
     solver->strip.value = lanes_array(quantities * STRIP);
     solver->strip.error = lanes_array(quantities * STRIP);
-    solver->fields = fields_create(&s->ivp.outputs, kernel->leaf);
+    solver->fields = fields_create(&s->ivp.outputs, isa);
     solver->starts_alike = starts_alike(s->ivp.start);
     if (solver->starts_alike)
         load_starts(solver, STRIP);
@@ -55,18 +55,18 @@ struct solver *solver_create_with(const struct sweep *s, const struct kernel *ke
     }
     solver->chunk_ns = LANES * sweep_point_cost_ns(s);
     if (s->rest != NULL)
-        solver->rest = solver_create_with(s->rest, kernel);
+        solver->rest = solver_create_with(s->rest, isa);
     return solver;
 }
 
 struct solver *solver_create(const struct sweep *s)
 {
-    return solver_create_with(s, kernel_find(NULL));
+    return solver_create_with(s, isa_default());
 }
 
 const char *solver_isa(void)
 {
-    return kernel_find(NULL)->leaf->name;
+    return isa_name(isa_default());
 }
 
 void solver_destroy(struct solver *s)

@@ -30,11 +30,11 @@ int solver_reduce(struct solver *s, const double *q, const struct caller *c)
     left = s->turns != NULL ? left : count;
     if (s->sweep->legs != NULL) {
         if (s->legs == NULL)
-            s->legs = legs_work_create(s->sweep->legs, s->kernel);
+            s->legs = legs_work_create(s->sweep->legs, s->kernel->isa);
         return legs_reduce(s->legs, &s->strip, s->q, s->a, wanted, left, c->yield, c->arg, c->done);
     }
     if (s->reducer == NULL)
-        s->reducer = general_work_create(s->sweep->reducer, s->sweep, s->kernel);
+        s->reducer = general_work_create(s->sweep->reducer, s->sweep, s->kernel->isa);
     return general_reduce(s->reducer, &s->strip, s->q, s->a, wanted, left, &s->sweep->ivp.outputs,
                           s->fault, c->yield, c->arg, c->done);
 }

@@ -111,8 +111,8 @@ static double lot_cost_ns(const struct sweep *s)
                      : s->reducer != NULL ? general_point_cost_ns(s->reducer, s)
                                           : 0;
     /* Measured on one core of a server of 2023; other machines differ by a factor of two or so. */
-    const char *isa = solver_isa();
-    double per_operation = strcmp(isa, "avx512") == 0 ? 0.06 : strcmp(isa, "avx2") == 0 ? 0.1 : 0.2;
+    enum isa isa = isa_default();
+    double per_operation = isa == ISA_AVX512 ? 0.06 : isa == ISA_AVX2 ? 0.1 : 0.2;
     if (s->phase != NULL)
         return reduced + s->point_ns * per_operation / 0.06;
     /* Where tiles are solved whole the coarse level may never be made. */

@@ -47,6 +47,7 @@ static struct leaf_decoder *make(int period)
         .start = {"1", period ? "1/a" : "0"},
         .tolerance = 1e-9,
         .errors = true,
+        .isa = isa_default(),
     };
     struct leaf_decoder *e = leaf_decoder_create(&spec, NULL);
     assert(e);

@@ -477,8 +477,8 @@ static void test_adopt(void **state)
         travelling_job(&three, kinds[k]);
         job_create(&three);
         assert_int_equal(sweep_table_adopt(three.sweep, same, len, &err), 0);
-        job_solve_with(&one, NULL);
-        job_solve_with(&three, kernel_find("portable"));
+        job_solve_with(&one, isa_default());
+        job_solve_with(&three, ISA_PORTABLE);
         assert_memory_equal(one.field[0], three.field[0], 4 * 33 * sizeof(double));
         assert_memory_equal(one.error[0], three.error[0], 4 * 33 * sizeof(float));
         free(table);
@@ -514,7 +514,7 @@ static void test_adopt_refuses(void **state)
             table[i] ^= 0x40;
         }
         assert_int_equal(sweep_table_adopt(one.sweep, table, len, &err), 0);
-        job_solve_with(&one, NULL);
+        job_solve_with(&one, isa_default());
         free(table);
         free(other);
         job_fini(&one);

@@ -212,7 +212,7 @@ static void test_fast(void **state)
 
 /* ---- the same bits everywhere ---- */
 
-static void chart_with(struct solver_job *j, const char *isa, double last)
+static void chart_with(struct solver_job *j, enum isa isa, double last)
 {
     job_init(j, 0, 4, 20, -8000, last, 150);
     j->spec.w_to = j->spec.period = M_PI;
@@ -222,17 +222,17 @@ static void chart_with(struct solver_job *j, const char *isa, double last)
     j->outputs[3] = (struct output_text){"l", "lnabs(1000)"};
     j->spec.output_count = 4;
     job_create(j);
-    if (kernel_find(isa) != NULL)
-        job_solve_with(j, kernel_find(isa));
+    if (isa_is_supported(isa))
+        job_solve_with(j, isa);
 }
 
 static void test_bits(void **state)
 {
     struct solver_job j, other;
-    static const char *const names[] = {"avx2", "avx512"};
+    static const enum isa names[] = {ISA_AVX2, ISA_AVX512};
     (void)state;
-    for (int i = 0; i < 2 && kernel_find(names[i]) != NULL; i++) {
-        chart_with(&j, "portable", 27);
+    for (int i = 0; i < 2 && isa_is_supported(names[i]); i++) {
+        chart_with(&j, ISA_PORTABLE, 27);
         chart_with(&other, names[i], 27);
         for (size_t k = 0; k < 4; k++) {
             assert_memory_equal(j.field[k], other.field[k], 3000 * sizeof(double));

@@ -337,7 +337,7 @@ static void test_blocks(void **state)
     struct solver_job j, k;
     pendulum(&j);
     pendulum(&k);
-    job_solve_with(&j, NULL);
+    job_solve_with(&j, isa_default());
     struct solver *s = solver_create(k.sweep);
     for (size_t q = 0; q < 17; q += 5)
         for (size_t a = 0; a < 23; a += 3) {
@@ -385,15 +385,15 @@ static void test_coarse_chart(void **state)
 static void test_instruction_sets(void **state)
 {
     (void)state;
-    static const char *const names[] = {"portable", "avx2", "avx512"};
+    static const enum isa names[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
     struct solver_job j, k;
     pendulum(&j);
-    job_solve_with(&j, NULL);
+    job_solve_with(&j, isa_default());
     for (int i = 0; i < 3; i++) {
-        if (kernel_find(names[i]) == NULL)
+        if (!isa_is_supported(names[i]))
             continue;
         pendulum(&k);
-        job_solve_with(&k, kernel_find(names[i]));
+        job_solve_with(&k, names[i]);
         assert_memory_equal(k.field[0], j.field[0], 17 * 23 * sizeof(double));
         assert_memory_equal(k.error[0], j.error[0], 17 * 23 * sizeof(float));
         job_fini(&k);

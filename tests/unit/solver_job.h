@@ -77,11 +77,10 @@ static inline void job_create(struct solver_job *j)
     j->status = malloc(n);
 }
 
-/* Solves the whole grid with a kernel (NULL: the default one). */
-static inline void job_solve_with(struct solver_job *j, const struct kernel *kernel)
+/* Solves the whole grid with the given instruction set. */
+static inline void job_solve_with(struct solver_job *j, enum isa isa)
 {
-    struct solver *s =
-        kernel != NULL ? solver_create_with(j->sweep, kernel) : solver_create(j->sweep);
+    struct solver *s = solver_create_with(j->sweep, isa);
     struct block all = {0, j->spec.q_count, 0, j->spec.a_count};
     assert_int_equal(solver_block(s, &all, j->field, j->error, j->status, NULL, NULL), 0);
     solver_destroy(s);
@@ -90,7 +89,7 @@ static inline void job_solve_with(struct solver_job *j, const struct kernel *ker
 static inline void job_run(struct solver_job *j)
 {
     job_create(j);
-    job_solve_with(j, NULL);
+    job_solve_with(j, isa_default());
 }
 
 /* Output k at a point against its truth. */

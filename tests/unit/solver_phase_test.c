@@ -170,18 +170,17 @@ static void same(const struct solver_job *x, const struct solver_job *y, size_t 
 static void test_bits(void **state)
 {
     (void)state;
-    static const char *const names[] = {"portable", "avx2", "avx512"};
+    static const enum isa names[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
     struct solver_job j, other;
     init_mixed(&j);
     init_mixed(&other);
     job_create(&j);
     job_create(&other);
-    job_solve_with(&j, kernel_find("portable"));
+    job_solve_with(&j, ISA_PORTABLE);
     for (size_t n = 0; n < 3; n++) {
-        const struct kernel *kernel = kernel_find(names[n]);
-        if (kernel == NULL)
+        if (!isa_is_supported(names[n]))
             continue;
-        job_solve_with(&other, kernel);
+        job_solve_with(&other, names[n]);
         for (size_t i = 0; i < j.spec.q_count * j.spec.a_count; i++)
             same(&j, &other, i, i);
     }

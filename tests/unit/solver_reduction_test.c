@@ -175,7 +175,7 @@ static void backgrounds_may_be_fast(void **state)
     double times[2];
     (void)state;
     start_beside_cosine(&j, rates, "(y^2 + s^2)*2^120", times, 3 * 0x1p-60);
-    job_solve_with(&j, NULL);
+    job_solve_with(&j, isa_default());
     job_check(&j, 0, 0, 1, 1e-9);
     job_fini(&j);
 }
@@ -218,8 +218,8 @@ static void backgrounds_travel(void **state)
         u->coef[i] = nextafter(u->coef[i], 9);
     unsigned char *table = sweep_table_encode(there.sweep, &len);
     assert_int_equal(sweep_table_adopt(here.sweep, table, len, &err), 0);
-    job_solve_with(&here, NULL);
-    job_solve_with(&there, NULL);
+    job_solve_with(&here, isa_default());
+    job_solve_with(&there, isa_default());
     job_check_apart(&here, &there, 0, 0);
     free(table);
     job_fini(&here);

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include "common/solver/ode/tape_kernel.h"
 #include <math.h>
 #include <stdio.h>
@@ -102,7 +102,7 @@ static void test_series(void **state)
             want[wanted++] = (struct tape_want){n, TAPE_START};
             want[wanted++] = (struct tape_want){g.node[n].a, TAPE_START};
         }
-    struct tape *t = tape_build(&g, &f, 1, ORDER, want, wanted, 1, tape_kernel_find("portable"));
+    struct tape *t = tape_build(&g, &f, 1, ORDER, want, wanted, 1, tape_kernel_for(ISA_PORTABLE));
     for (int k = 0; k < LANES; k++)
         tape_row_of(t, GRAPH_T)[k] = 0.401 + 0.002 * k;
     set_switches(&g, t);

@@ -226,7 +226,7 @@ static void test_blocks(void **state)
 static void test_instruction_sets(void **state)
 {
     (void)state;
-    static const char *const names[] = {"avx2", "avx512"};
+    static const enum isa names[] = {ISA_AVX2, ISA_AVX512};
     struct solver_job j;
     size_t n = 11 * 150;
     job_init(&j, 0, 40, 11, -900, 70, 150);
@@ -235,9 +235,7 @@ static void test_instruction_sets(void **state)
     j.outputs[2] = (struct output_text){"L", "lnabs(9.99)"};
     j.spec.output_count = 3;
     job_create(&j);
-    assert_string_equal(kernel_find("portable")->leaf->name, "portable");
-    assert_null(kernel_find("abacus"));
-    job_solve_with(&j, kernel_find("portable"));
+    job_solve_with(&j, ISA_PORTABLE);
     struct solver_job other = j;
     for (int k = 0; k < 3; k++) {
         other.field[k] = malloc(n * sizeof(double));
@@ -245,10 +243,9 @@ static void test_instruction_sets(void **state)
     }
     other.status = malloc(n);
     for (int i = 0; i < 2; i++) {
-        const struct kernel *kernel = kernel_find(names[i]);
-        if (kernel == NULL)
+        if (!isa_is_supported(names[i]))
             continue;
-        job_solve_with(&other, kernel);
+        job_solve_with(&other, names[i]);
         for (int k = 0; k < 3; k++) {
             assert_memory_equal(j.field[k], other.field[k], n * sizeof(double));
             assert_memory_equal(j.error[k], other.error[k], n * sizeof(float));

@@ -79,7 +79,7 @@ static void judge_of(struct solver_job *judge, const struct solver_job *j)
     judge->spec.method = SWEEP_POINT;
     judge->spec.tolerance = 1e-14;
     job_create(judge);
-    job_solve_with(judge, NULL);
+    job_solve_with(judge, isa_default());
 }
 
 /* Compares all points; returns how many the stated errors do not cover. Those of the judge count by
@@ -235,19 +235,19 @@ static void test_pieces(void **state)
 static void test_instruction_sets(void **state)
 {
     (void)state;
-    static const char *const names[] = {"portable", "avx2", "avx512"};
+    static const enum isa names[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
     struct solver_job first, other;
     rich(&first, 1e-10, 40);
     first.spec.force[FORCE_BY_A] = "cos(t)";
     job_create(&first);
-    job_solve_with(&first, kernel_find("portable"));
+    job_solve_with(&first, ISA_PORTABLE);
     for (int i = 1; i < 3; i++) {
-        if (kernel_find(names[i]) == NULL)
+        if (!isa_is_supported(names[i]))
             continue;
         rich(&other, 1e-10, 40);
         other.spec.force[FORCE_BY_A] = "cos(t)";
         job_create(&other);
-        job_solve_with(&other, kernel_find(names[i]));
+        job_solve_with(&other, names[i]);
         assert_same(&first, &other);
         job_fini(&other);
     }

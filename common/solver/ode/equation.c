@@ -287,7 +287,7 @@ static int moves_with_state(const struct graph *g, int node, int count)
     return !is_mark && depends_on_state(g, g->node[node].a, count);
 }
 
-void equation_init(struct equation *e, const struct ode *o, int with_z, const char *isa)
+void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa isa)
 {
     int f[GRAPH_COMPONENTS];
     struct slopes slopes[GRAPH_COMPONENTS];
@@ -314,7 +314,7 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, const ch
                         !depends_on_state(&e->graph, slopes[c].by_dz, e->count);
     }
     e->tape = tape_build(&e->graph, f, e->count, e->order, wants.want, wants.count, o->w_terms,
-                         tape_kernel_find(isa));
+                         tape_kernel_for(isa));
     free(wants.want);
     e->w = find_row(e, w);
     e->w_terms = w != GRAPH_NONE ? find_fewer(e->graph.node[w].degree + 1, e->order) : 0;

@@ -2,7 +2,7 @@
  * derivative, which is another node; what has kinks or jumps is made of switches. */
 #include "common/solver/ode/graph.h"
 
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include <assert.h>
 #include <math.h>
 #include <string.h>

@@ -91,7 +91,7 @@ struct equation {
 };
 
 /* with_z: 0 is y alone. */
-void equation_init(struct equation *e, const struct ode *o, int with_z, const char *isa);
+void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa isa);
 void equation_fini(struct equation *e);
 
 /* ---- lanes (ode_work.c) ---- */
@@ -159,6 +159,7 @@ struct ode_work {
     uint32_t stopped;            /* those whose last step did not end smoothly, */
     uint32_t early;              /* and those whose f became another one a moment ago */
     const struct ode *o;
+    enum isa isa;
     const struct taylor *taylor;
     struct equation equation;
     struct ode_batch *batch;

@@ -4,7 +4,7 @@
 /* Rows of 32 lanes as vectors, for the files that are compiled once per instruction set. */
 
 #include "common/outputs/strip.h"
-#include "common/base/vector.h"
+#include "common/simd/vector.h"
 
 #define VECTORS (LANES / WIDTH)     /* in a row */
 #define FLIGHT  4                   /* vectors that are worked on at a time, ... */
@@ -21,19 +21,6 @@ static inline vector get(const double *row, int g)
 static inline void put(double *row, int g, vector v)
 {
     *(vector *)(void *)(row + g * WIDTH) = v;
-}
-
-/* The lanes of a mask as bits. */
-static inline uint32_t find_lanes(bits mask)
-{
-#if defined(__AVX__) && VECTOR_BYTES == 32
-    return (uint32_t)__builtin_ia32_movmskpd256((vector)mask);
-#else
-    uint32_t lanes = 0;
-    for (int i = 0; i < WIDTH; i++)
-        lanes |= (uint32_t)(mask[i] & 1) << i;
-    return lanes;
-#endif
 }
 
 #endif

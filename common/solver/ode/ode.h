@@ -79,8 +79,7 @@ static inline size_t ode_batch_at(const struct ode_batch *b, size_t quantity, si
 
 struct ode_work; /* one thread's */
 
-/* isa: "portable", "avx2" or "avx512", whose numbers are the same. */
-struct ode_work *ode_work_create(const struct ode *o, const char *isa);
+struct ode_work *ode_work_create(const struct ode *o, enum isa isa);
 void ode_work_destroy(struct ode_work *w);
 
 /* Called between slices of work with the number of points that are done; non-zero stops it. */

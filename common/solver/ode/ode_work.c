@@ -22,11 +22,12 @@
 #define EARLY_GROWTH 8       /* and of the time since */
 #define GAP          1e-6    /* of what is left when the last terms fade as the others do */
 
-struct ode_work *ode_work_create(const struct ode *o, const char *isa)
+struct ode_work *ode_work_create(const struct ode *o, enum isa isa)
 {
     struct ode_work *w = (void *)lanes_array(sizeof *w / sizeof(double) + 1);
     w->o = o;
-    w->taylor = taylor_find(isa);
+    w->isa = isa;
+    w->taylor = taylor_for(isa);
     equation_init(&w->equation, o, 1, isa);
     w->stretches = o->outputs->reduction_count > 0 ? stretches_create(o) : NULL;
     if (o->count == 1 && o->first == 0)
@@ -440,10 +441,7 @@ int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yi
 double ode_work_cost_ns(const struct ode_work *w)
 {
     /* Measured on one core of a server of 2023; other machines differ by a factor of two or so. */
-    const char *isa = w->taylor->name;
-    double per_operation = strcmp(isa, "avx512") == 0 ? 0.04
-                           : strcmp(isa, "avx2") == 0 ? 0.07
-                                                      : 0.16;
+    double per_operation = w->isa == ISA_AVX512 ? 0.04 : w->isa == ISA_AVX2 ? 0.07 : 0.16;
     double step = 20 + per_operation * (double)tape_operations(w->equation.tape);
     step += COURSE_NS * (double)w->o->outputs->reduction_count;
     double points = w->ended, span = w->o->last - w->o->from;

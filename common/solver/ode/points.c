@@ -1,5 +1,5 @@
 /* Points come onto lanes, are read at the output times, judged, sent again or left. See ode.h. */
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include "common/solver/ode/internal.h"
 
 #include <float.h>

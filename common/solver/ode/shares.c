@@ -3,7 +3,7 @@
  * What becomes of a step's error differs by orders of magnitude over a chart, as where damping
  * makes it fade. Points that are tried first tell: a plane through the logarithms of their errors
  * over the two axes. */
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include "common/solver/ode/internal.h"
 
 #include <math.h>

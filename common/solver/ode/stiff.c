@@ -10,7 +10,7 @@
  *
  * That sees what happens at 16 places of a step. Equations with switches or marks, which could be
  * passed between these, are left to explicit steps, and so are reductions, which want a series. */
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include "common/solver/ode/internal.h"
 
 #include "common/base/buf.h"

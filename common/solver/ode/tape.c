@@ -1,7 +1,7 @@
 /* See tape.h. A tape is planned in four rounds: which nodes are needed to which order, in which
  * order they come, which of them are mere parts of sums, and where their rows are. Then follow the
  * instructions of each order. */
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 #include "common/solver/ode/tape_kernel.h"
 
 #include "common/base/buf.h"

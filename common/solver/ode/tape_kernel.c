@@ -1,13 +1,8 @@
 /* See tape_kernel.h. Compiled once per instruction set. Sums run over several vectors at a time, so
  * that additions do not wait for each other. */
 #include "common/solver/ode/tape_kernel.h"
-#include "common/solver/ode/elementary.h"
+#include "common/simd/elementary.h"
 
-#ifndef TAPE_KERNEL
-#define TAPE_KERNEL      tape_kernel_portable
-#define TAPE_KERNEL_NAME "portable"
-#define VECTOR_BYTES     16
-#endif
 #include "common/solver/ode/lanes_vector.h"
 
 static inline __attribute__((always_inline)) void add_terms(const struct tape_code *c, int n)
@@ -230,7 +225,7 @@ static void run_held(const struct tape_code *c)
 
 static void turn_0(const struct tape_code *c)
 {
-    expr_sin_cos(LANES, c->a, c->to, c->to2);
+    elementary_sin_cos(LANES, c->a, c->to, c->to2);
 }
 
 static void run_phase(const struct tape_code *c)
@@ -343,29 +338,26 @@ static void run_power(const struct tape_code *c)
     elementary_power(LANES, c->a, c->b, c->to);
 }
 
-extern const struct tape_kernel TAPE_KERNEL;
-const struct tape_kernel TAPE_KERNEL = {
-    .name = TAPE_KERNEL_NAME,
-    .sum = {run_sum, run_sum_1, run_sum_2, run_sum_3, run_sum_4},
-    .convolve = run_product,
-    .square = run_square,
-    .product_pair = product_pair,
-    .square_pair = square_pair,
-    .product_rest = product_rest,
-    .divide = run_quotient,
-    .over = run_over,
-    .root = root_term,
-    .root_0 = root_0,
-    .seed = run_seed,
-    .power = run_power,
-    .hidden = run_hidden,
-    .size = run_size,
-    .step = run_step,
-    .held = run_held,
-    .turn_0 = turn_0,
-    .phase = run_phase,
-    .turn_steadily = turn_steadily,
-    .turn = run_turn,
-    .turn_pair = turn_pair,
-    .turn_rest = turn_rest,
-    .drive = run_drive};
+ISA_DEFINE(tape_kernel) = {.sum = {run_sum, run_sum_1, run_sum_2, run_sum_3, run_sum_4},
+                           .convolve = run_product,
+                           .square = run_square,
+                           .product_pair = product_pair,
+                           .square_pair = square_pair,
+                           .product_rest = product_rest,
+                           .divide = run_quotient,
+                           .over = run_over,
+                           .root = root_term,
+                           .root_0 = root_0,
+                           .seed = run_seed,
+                           .power = run_power,
+                           .hidden = run_hidden,
+                           .size = run_size,
+                           .step = run_step,
+                           .held = run_held,
+                           .turn_0 = turn_0,
+                           .phase = run_phase,
+                           .turn_steadily = turn_steadily,
+                           .turn = run_turn,
+                           .turn_pair = turn_pair,
+                           .turn_rest = turn_rest,
+                           .drive = run_drive};

@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_ODE_TAPE_KERNEL_H
 #define COMMON_SOLVER_ODE_TAPE_KERNEL_H
 
+#include "common/simd/isa.h"
 #include "common/solver/ode/tape.h"
 
 /* The instructions of a tape. `a`, `b`, `to` are rows; the next coefficient is LANES further on. */
@@ -10,7 +11,6 @@ typedef void tape_fn(const struct tape_code *);
 #define TAPE_SUMS 5 /* sums of fewer terms have an instruction each */
 
 struct tape_kernel {
-    const char *name;
     /* to = scale (sum of row by), n terms; to2, if any, = scale2 to. [0]: of any number */
     tape_fn *sum[TAPE_SUMS];
     tape_fn *convolve; /* to = scale sum_{j < n} a[j] b[-j] */
@@ -37,7 +37,6 @@ struct tape_kernel {
     tape_fn *drive; /* to[0 .. n): w about the time `a`, of a struct tape_drive at b */
 };
 
-/* The one compiled with the instruction set of that name. */
-const struct tape_kernel *tape_kernel_find(const char *name);
+ISA_DECLARE(tape_kernel)
 
 #endif

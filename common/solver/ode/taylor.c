@@ -1,11 +1,6 @@
 /* See taylor.h. Compiled once per instruction set. */
 #include "common/solver/ode/taylor.h"
 
-#ifndef TAYLOR
-#define TAYLOR       taylor_portable
-#define TAYLOR_NAME  "portable"
-#define VECTOR_BYTES 16
-#endif
 #include "common/solver/ode/lanes_vector.h"
 
 #define UNIT       0x1p-53
@@ -556,6 +551,4 @@ static void look_ahead(const struct taylor_rows *c, const struct taylor_errors *
     state[1] = a.dz[k % WIDTH];
 }
 
-extern const struct taylor TAYLOR;
-const struct taylor TAYLOR = {TAYLOR_NAME,   choose_step, limit_step,
-                              settle_errors, move_errors, look_ahead};
+ISA_DEFINE(taylor) = {choose_step, limit_step, settle_errors, move_errors, look_ahead};

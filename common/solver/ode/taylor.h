@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_ODE_TAYLOR_H
 #define COMMON_SOLVER_ODE_TAYLOR_H
 
+#include "common/simd/isa.h"
 #include "common/solver/ode/tape.h"
 
 /* Steps of Taylor's series over 32 lanes, each with its own time and step, and what they are off
@@ -45,7 +46,6 @@ struct taylor_errors {
 };
 
 struct taylor {
-    const char *name;
     /* h becomes at most the step whose last terms are 2^tolerance of the speed. */
     void (*choose)(const struct taylor_rows *c, const struct taylor_errors *e, int order,
                    const double *tolerance, double *h);
@@ -63,7 +63,6 @@ struct taylor {
                  double h, double *state, struct taylor_errors *to);
 };
 
-/* The one compiled with the instruction set of that name. */
-const struct taylor *taylor_find(const char *name);
+ISA_DECLARE(taylor)
 
 #endif

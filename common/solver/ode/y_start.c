@@ -82,8 +82,8 @@ int y_start_find(struct ode *o, const struct ode_spec *spec, struct err *err)
 {
     struct flow *f = (void *)lanes_array(sizeof *f / sizeof(double) + 1);
     f->errors = (void *)lanes_array(sizeof *f->errors / sizeof(double));
-    f->taylor = taylor_find("portable");
-    equation_init(&f->equation, o, 0, "portable");
+    f->taylor = taylor_for(ISA_PORTABLE);
+    equation_init(&f->equation, o, 0, ISA_PORTABLE);
     int result = bring_y(f, o, spec, err);
     equation_fini(&f->equation);
     free(f->errors);

@@ -4,11 +4,7 @@
  */
 #include "common/solver/phase/kernel.h"
 
-#ifndef PHASE_COEFFICIENTS_KERNEL
-#define PHASE_COEFFICIENTS_KERNEL phase_coefficients_kernel_portable
-#define VECTOR_BYTES              16
-#endif
-#include "common/solver/phase/vector.h"
+#include "common/simd/double_double.h"
 
 /* One vector of stretches. */
 struct stretches {
@@ -102,8 +98,8 @@ static int put_taylor(const struct phase_atom *p, const struct stretches *e, dou
             trim = (bits)all(0);
         if (any(~trim) && k + 1 > terms)
             terms = k + 1;
-        set(b->taylor[k][0], g, choose(trim, all(0), -0.25 * e->h * e->h * (u[k] + q * w[k])));
-        set(b->taylor[k][1], g, choose(trim, all(0), -0.25 * e->h * e->h * v[k]));
+        store(b->taylor[k][0], g, choose(trim, all(0), -0.25 * e->h * e->h * (u[k] + q * w[k])));
+        store(b->taylor[k][1], g, choose(trim, all(0), -0.25 * e->h * e->h * v[k]));
     }
     return terms;
 }
@@ -114,15 +110,15 @@ static void put_points(const struct phase_atom *p, const struct stretches *e, do
     for (int i = 0; i < PHASE_POINTS; i++) {
         vector w = e->value[PHASE_W][i], u = e->value[PHASE_U][i], product = q * w;
         struct two sum = two_sum(u, product);
-        set(b->k[i], g, sum.high);
-        set(b->k_low[i], g, sum.low + product_error(product, halves(all(q)), halves(w)));
-        set(b->k1[i], g, e->first[PHASE_U][i] + q * e->first[PHASE_W][i]);
-        set(b->k2[i], g, e->second[PHASE_U][i] + q * e->second[PHASE_W][i]);
+        store(b->k[i], g, sum.high);
+        store(b->k_low[i], g, sum.low + product_error(product, halves(all(q)), halves(w)));
+        store(b->k1[i], g, e->first[PHASE_U][i] + q * e->first[PHASE_W][i]);
+        store(b->k2[i], g, e->second[PHASE_U][i] + q * e->second[PHASE_W][i]);
         if (!p->has[PHASE_V])
             continue;
-        set(b->v[i], g, e->value[PHASE_V][i]);
-        set(b->v1[i], g, e->first[PHASE_V][i]);
-        set(b->v2[i], g, e->second[PHASE_V][i]);
+        store(b->v[i], g, e->value[PHASE_V][i]);
+        store(b->v1[i], g, e->first[PHASE_V][i]);
+        store(b->v2[i], g, e->second[PHASE_V][i]);
     }
 }
 
@@ -130,12 +126,12 @@ static void put_drag(const struct phase_atom *p, const struct stretches *e, size
                      struct phase_block *b)
 {
     vector zero = all(0);
-    set(b->drag, g, zero);
-    set(b->drag_exponent, g, zero);
-    set(b->drag_noise, g, zero);
-    set(b->d[0], g, zero);
-    set(b->d[1], g, zero);
-    set(b->damping_error, g, zero);
+    store(b->drag, g, zero);
+    store(b->drag_exponent, g, zero);
+    store(b->drag_noise, g, zero);
+    store(b->d[0], g, zero);
+    store(b->d[1], g, zero);
+    store(b->damping_error, g, zero);
     if (!p->has_damping)
         return;
     vector x = -0.5 * e->h * e->d_mean, n = x * 0x1.71547652b82fep+0 + 0.5, sum = all(1);
@@ -144,12 +140,12 @@ static void put_drag(const struct phase_atom *p, const struct stretches *e, size
     vector r = (x - n * 0x1.62e42feep-1) - n * 0x1.a39ef35793c76p-33;
     for (int k = 14; k > 0; k--)
         sum = 1 + sum * r / k;
-    set(b->drag, g, sum);
-    set(b->drag_exponent, g, n);
-    set(b->drag_noise, g, 0.5 * e->h * absolute(e->d_mean));
-    set(b->d[0], g, e->d[0]);
-    set(b->d[1], g, e->d[1]);
-    set(b->damping_error, g, e->h * (p->damping.error * e->h / e->h));
+    store(b->drag, g, sum);
+    store(b->drag_exponent, g, n);
+    store(b->drag_noise, g, 0.5 * e->h * absolute(e->d_mean));
+    store(b->d[0], g, e->d[0]);
+    store(b->d[1], g, e->d[1]);
+    store(b->damping_error, g, e->h * (p->damping.error * e->h / e->h));
 }
 
 static void fill(const struct phase_atom *p, double q, const double *t0, const double *t1,
@@ -161,7 +157,7 @@ static void fill(const struct phase_atom *p, double q, const double *t0, const d
     b->has_damping = p->has_damping;
     b->whole = 1;
     for (size_t g = 0; g < PHASE_BLOCK; g += WIDTH) {
-        struct stretches e = {.t0 = get(t0, g), .t1 = get(t1, g)};
+        struct stretches e = {.t0 = load(t0, g), .t1 = load(t1, g)};
         e.taylor[PHASE_V][0] = all(1);
         e.h = e.t1 - e.t0;
         for (int c = 0; c < PHASE_CURVES; c++)
@@ -174,17 +170,17 @@ static void fill(const struct phase_atom *p, double q, const double *t0, const d
         vector error[PHASE_CURVES];
         for (int c = 0; c < PHASE_CURVES; c++)
             error[c] = p->curve[c].error * e.h / e.h;
-        set(b->h, g, e.h);
-        set(b->h_low, g, two_sum(e.t1, -e.t0).low);
-        set(b->off[0], g, all(0));
-        set(b->off[1], g, all(0));
-        set(b->bend[0], g, all(0));
-        set(b->bend[1], g, all(0));
-        set(b->noise[0], g, e.bound[PHASE_U] + size * e.bound[PHASE_W]);
-        set(b->noise[1], g, e.bound[PHASE_V]);
-        set(b->drive[0], g, e.h * (error[PHASE_U] + size * error[PHASE_W]));
-        set(b->drive[1], g, e.h * error[PHASE_V]);
+        store(b->h, g, e.h);
+        store(b->h_low, g, two_sum(e.t1, -e.t0).low);
+        store(b->off[0], g, all(0));
+        store(b->off[1], g, all(0));
+        store(b->bend[0], g, all(0));
+        store(b->bend[1], g, all(0));
+        store(b->noise[0], g, e.bound[PHASE_U] + size * e.bound[PHASE_W]);
+        store(b->noise[1], g, e.bound[PHASE_V]);
+        store(b->drive[0], g, e.h * (error[PHASE_U] + size * error[PHASE_W]));
+        store(b->drive[1], g, e.h * error[PHASE_V]);
     }
 }
 
-const struct phase_coefficients_kernel PHASE_COEFFICIENTS_KERNEL = {fill};
+ISA_DEFINE(phase_coefficients_kernel) = {fill};

@@ -4,11 +4,7 @@
 #include <math.h>
 #include <string.h>
 
-#ifndef PHASE_KERNEL
-#define PHASE_KERNEL phase_kernel_portable
-#define VECTOR_BYTES 16
-#endif
-#include "common/solver/phase/vector.h"
+#include "common/simd/double_double.h"
 #include "common/solver/phase/elementary.h"
 
 #define TERMS          28   /* of a Taylor series; 1.5^28 / 28! is below rounding */
@@ -37,7 +33,7 @@ struct work {
     bits done, failed;
 };
 
-#define OF(member) get(s->member, w->g)
+#define OF(member) load(s->member, w->g)
 
 static inline void take_k(const struct phase_block *s, struct work *w)
 {
@@ -420,7 +416,7 @@ static void solve(const struct phase_tables *t, const struct phase_stretch *s, s
     struct phase_block block;
     spread(s, &block);
     for (size_t at = 0; at < lanes; at += WIDTH) {
-        struct work w = {.a = get(a, at)};
+        struct work w = {.a = load(a, at)};
         *(bits *)(void *)(solved + at) = solve_vector(t, &block, &w, target, force, at, out);
     }
 }
@@ -430,9 +426,9 @@ static void solve_each(const struct phase_tables *t, const struct phase_block *b
                        int64_t *solved)
 {
     for (size_t at = 0; at < lanes; at += WIDTH) {
-        struct work w = {.g = at, .a = get(a, at)};
+        struct work w = {.g = at, .a = load(a, at)};
         *(bits *)(void *)(solved + at) = solve_vector(t, block, &w, target, force, at, out);
     }
 }
 
-const struct phase_kernel PHASE_KERNEL = {solve, solve_each};
+ISA_DEFINE(phase_kernel) = {solve, solve_each};

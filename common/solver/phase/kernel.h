@@ -132,7 +132,7 @@ struct phase_states_kernel {
                       const double (*state)[3][LANES], size_t lanes, struct phase_arrival *r);
 };
 
-const struct phase_states_kernel *phase_states_kernel_of(const struct kernel *k);
+ISA_DECLARE(phase_states_kernel)
 /* Functions of time in an atom, each a Legendre series over a segment (coefficients_kernel.c). */
 enum phase_curve { PHASE_W, PHASE_U, PHASE_V, PHASE_CURVES };
 
@@ -160,7 +160,7 @@ struct phase_coefficients_kernel {
                  struct phase_block *b);
 };
 
-const struct phase_coefficients_kernel *phase_coefficients_kernel_of(const struct kernel *k);
-const struct phase_kernel *phase_kernel_of(const struct kernel *k);
+ISA_DECLARE(phase_coefficients_kernel)
+ISA_DECLARE(phase_kernel)
 
 #endif

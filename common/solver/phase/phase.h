@@ -33,7 +33,7 @@ size_t phase_together(const struct phase *p);
 
 struct phase_work; /* one thread's */
 
-struct phase_work *phase_work_create(const struct phase *p, const struct kernel *kernel);
+struct phase_work *phase_work_create(const struct phase *p, enum isa isa);
 void phase_work_destroy(struct phase_work *w);
 
 /* As lanes_solve, but up to a strip of points at once, and at levels of its own: each a thousandth

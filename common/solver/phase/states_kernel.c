@@ -3,11 +3,7 @@
  * height are crossed. Compiled once per instruction set. */
 #include "common/solver/phase/kernel.h"
 
-#ifndef PHASE_STATES_KERNEL
-#define PHASE_STATES_KERNEL phase_states_kernel_portable
-#define VECTOR_BYTES        16
-#endif
-#include "common/solver/phase/vector.h"
+#include "common/simd/double_double.h"
 
 #define LARGE 0x1p+200
 
@@ -32,17 +28,18 @@ static void forwards(size_t count, const double (*entry)[PHASE_ENTRIES][LANES], 
                      double (*state)[3][LANES])
 {
     for (size_t at = 0; at < lanes; at += WIDTH) {
-        vector z = get(state[0][0], at), dz = get(state[0][1], at), exponent = get(state[0][2], at);
+        vector z = load(state[0][0], at), dz = load(state[0][1], at),
+               exponent = load(state[0][2], at);
         for (size_t n = 0; n < count; n++) {
             const double(*m)[LANES] = entry[n];
-            vector next = get(m[PHASE_ZZ], at) * z + get(m[PHASE_ZP], at) * dz;
-            dz = get(m[PHASE_PZ], at) * z + get(m[PHASE_PP], at) * dz;
+            vector next = load(m[PHASE_ZZ], at) * z + load(m[PHASE_ZP], at) * dz;
+            dz = load(m[PHASE_PZ], at) * z + load(m[PHASE_PP], at) * dz;
             z = next;
-            exponent += get(m[PHASE_EXPONENT], at);
+            exponent += load(m[PHASE_EXPONENT], at);
             rescale(&z, &dz, &exponent);
-            set(state[n + 1][0], at, z);
-            set(state[n + 1][1], at, dz);
-            set(state[n + 1][2], at, exponent);
+            store(state[n + 1][0], at, z);
+            store(state[n + 1][1], at, dz);
+            store(state[n + 1][2], at, exponent);
         }
     }
 }
@@ -63,37 +60,37 @@ static void backwards(size_t count, const double (*entry)[PHASE_ENTRIES][LANES],
                       const double (*state)[3][LANES], size_t lanes, struct phase_arrival *r)
 {
     for (size_t at = 0; at < lanes; at += WIDTH) {
-        vector z = get(r->row[0], at), dz = get(r->row[1], at), exponent = get(r->row[2], at);
-        vector method = {0}, rounding = {0}, drive = {0}, kappa = get(r->kappa, at);
-        vector last = get(r->last, at), home = get(r->exponent, at);
+        vector z = load(r->row[0], at), dz = load(r->row[1], at), exponent = load(r->row[2], at);
+        vector method = {0}, rounding = {0}, drive = {0}, kappa = load(r->kappa, at);
+        vector last = load(r->last, at), home = load(r->exponent, at);
         for (size_t n = count; n-- > 0;) {
             const double(*m)[LANES] = entry[n], (*x)[LANES] = state[n];
-            vector x_z = get(x[0], at), x_dz = get(x[1], at), own = get(m[PHASE_EXPONENT], at);
-            vector s = get(m[PHASE_BEFORE], at), f = get(m[PHASE_AFTER], at);
+            vector x_z = load(x[0], at), x_dz = load(x[1], at), own = load(m[PHASE_EXPONENT], at);
+            vector s = load(m[PHASE_BEFORE], at), f = load(m[PHASE_AFTER], at);
             bits here = (double)n < last;
-            vector weight = weigh(here, exponent + own + get(x[2], at) - home);
+            vector weight = weigh(here, exponent + own + load(x[2], at) - home);
             vector size = (absolute(z) + absolute(dz) * f * f) *
                           (absolute(x_z) * s * s + absolute(x_dz)) / (f * s) * weight;
-            vector next_z = z * get(m[PHASE_ZZ], at) + dz * get(m[PHASE_PZ], at);
-            vector next_dz = z * get(m[PHASE_ZP], at) + dz * get(m[PHASE_PP], at);
+            vector next_z = z * load(m[PHASE_ZZ], at) + dz * load(m[PHASE_PZ], at);
+            vector next_dz = z * load(m[PHASE_ZP], at) + dz * load(m[PHASE_PP], at);
             vector product = (absolute(next_z * x_z) + absolute(next_dz * x_dz)) * weight;
-            method += size * get(m[PHASE_METHOD], at);
-            rounding += size * get(m[PHASE_ROUNDING], at);
-            drive += size * get(m[PHASE_DRIVE], at);
+            method += size * load(m[PHASE_METHOD], at);
+            rounding += size * load(m[PHASE_ROUNDING], at);
+            drive += size * load(m[PHASE_DRIVE], at);
             kappa = choose(product > kappa, product, kappa);
             z = choose(here, next_z, z);
             dz = choose(here, next_dz, dz);
             exponent = choose(here, exponent + own, exponent);
             rescale(&z, &dz, &exponent);
         }
-        set(r->row[0], at, z);
-        set(r->row[1], at, dz);
-        set(r->row[2], at, exponent);
-        set(r->method, at, method);
-        set(r->rounding, at, rounding);
-        set(r->drive, at, drive);
-        set(r->kappa, at, kappa);
+        store(r->row[0], at, z);
+        store(r->row[1], at, dz);
+        store(r->row[2], at, exponent);
+        store(r->method, at, method);
+        store(r->rounding, at, rounding);
+        store(r->drive, at, drive);
+        store(r->kappa, at, kappa);
     }
 }
 
-const struct phase_states_kernel PHASE_STATES_KERNEL = {forwards, backwards};
+ISA_DEFINE(phase_states_kernel) = {forwards, backwards};

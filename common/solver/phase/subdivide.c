@@ -18,13 +18,13 @@ struct place {
     int depth;
 };
 
-struct phase_work *phase_work_create(const struct phase *p, const struct kernel *kernel)
+struct phase_work *phase_work_create(const struct phase *p, enum isa isa)
 {
     struct phase_work *w = mem_alloc(1, sizeof *w);
     w->p = p;
-    w->kernel = phase_kernel_of(kernel);
-    w->states_kernel = phase_states_kernel_of(kernel);
-    w->coefficients_kernel = phase_coefficients_kernel_of(kernel);
+    w->kernel = phase_kernel_for(isa);
+    w->states_kernel = phase_states_kernel_for(isa);
+    w->coefficients_kernel = phase_coefficients_kernel_for(isa);
     w->lane = mem_alloc(STRIP, sizeof *w->lane);
     w->limit = INFINITY;
     w->a = lanes_array(STRIP);
@@ -280,7 +280,7 @@ static double walk_samples(struct phase_work *w, double *stretches)
 double phase_subdivide_samples(struct phase *p)
 {
     const struct ivp *ivp = p->ivp;
-    struct phase_work *w = phase_work_create(p, kernel_find(NULL));
+    struct phase_work *w = phase_work_create(p, isa_default());
     w->target = phase_target(p, 0);
     w->lanes = SAMPLES;
     for (size_t i = 0; i < SAMPLES; i++)

@@ -1,12 +1,6 @@
-/* Compiled once per instruction set, with KERNEL naming the table and VECTOR_BYTES the width: GCC's
+/* Compiled once per instruction set: GCC's
  * vector extensions, no intrinsics. A lane's bits depend neither on the width nor on its place. */
 #include "common/solver/propagator/kernel.h"
-
-#ifndef KERNEL
-#define KERNEL       kernel_portable
-#define LEAF_KERNEL  leaf_kernel_portable
-#define VECTOR_BYTES 16
-#endif
 
 #include "common/solver/propagator/vector.h"
 
@@ -385,9 +379,10 @@ static int read(const double *state, const double *sum, size_t lanes, struct rea
     return found != 0;
 }
 
-extern const struct leaf_kernel LEAF_KERNEL;
-extern const struct kernel KERNEL;
-const struct kernel KERNEL = {
-    &LEAF_KERNEL, contract,       contract_rows, propagate,       propagate_each,
-    forward,      forward_forced, backward,      backward_forced, multiply,
-    conditioning, accumulate,     read};
+ISA_DEFINE(kernel) = {ISA_COMPILED, &ISA_TABLE(leaf_kernel),
+                      contract,     contract_rows,
+                      propagate,    propagate_each,
+                      forward,      forward_forced,
+                      backward,     backward_forced,
+                      multiply,     conditioning,
+                      accumulate,   read};

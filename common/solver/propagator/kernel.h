@@ -30,6 +30,7 @@ struct reading {
 };
 
 struct kernel {
+    enum isa isa;
     const struct leaf_kernel *leaf; /* of the same instruction set */
     /* The polynomials in (a, q) at one q, whose powers or Chebyshev polynomials are `weight`
      * (parts_weights): row[parts->row_count]. */
@@ -85,8 +86,6 @@ struct kernel {
 #define KERNEL_LARGE  0x1p+300
 #define KERNEL_SMALL  0x1p-300
 
-/* "portable", "avx2" or "avx512"; NULL when this processor or build lacks it. NULL asks for the
- * best, or what HILLSWEEP_ISA names. */
-const struct kernel *kernel_find(const char *name);
+ISA_DECLARE(kernel)
 
 #endif

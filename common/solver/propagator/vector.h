@@ -4,7 +4,7 @@
 /* Rows of 32 lanes as vectors, and a part's matrix on them, for the files that are compiled once
  * per instruction set. */
 
-#include "common/base/vector.h"
+#include "common/simd/vector.h"
 #include "common/outputs/strip.h"
 
 #define GROUPS (LANES / WIDTH)

@@ -87,7 +87,7 @@ int shoot_create(const struct drive *d, const struct grid *g, double from, doubl
         return -1;
     }
     size_t nodes = s->parts->count + 1;
-    s->kernel = kernel_find(NULL);
+    s->kernel = kernel_for(isa_default());
     s->unit = exp(-loss / 2);
     s->row = lanes_array(s->parts->row_count);
     s->part = mem_alloc(nodes, sizeof *s->part);

@@ -1,12 +1,7 @@
-/* Compiled once per instruction set, with TURNS_KERNEL naming the table and VECTOR_BYTES the width.
+/* Compiled once per instruction set.
  */
 #include "common/solver/turns/kernel.h"
 
-#ifndef TURNS_KERNEL
-#define TURNS_KERNEL      turns_kernel_portable
-#define TURNS_KERNEL_NAME "portable"
-#define VECTOR_BYTES      16
-#endif
 #include "common/solver/propagator/vector.h"
 
 #define EACH   for (int g = 0; g < groups; g++)
@@ -544,6 +539,5 @@ static uint32_t find_passes(const struct turns_way *way, size_t from, size_t to,
     return sum_bits(doubtful);
 }
 
-extern const struct turns_kernel TURNS_KERNEL;
-const struct turns_kernel TURNS_KERNEL = {TURNS_KERNEL_NAME, follow_lanes,  find_tops,  choose_tops,
-                                          find_dips,         search_places, find_passes};
+ISA_DEFINE(turns_kernel) = {follow_lanes, find_tops,     choose_tops,
+                            find_dips,    search_places, find_passes};

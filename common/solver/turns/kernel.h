@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_TURNS_KERNEL_H
 
 #include "common/solver/drive/powers.h"
+#include "common/simd/isa.h"
 #include "common/solver/propagator/propagator.h"
 
 /* The loops of turns.c over 32 lanes, compiled once per instruction set (kernel.c), with the same
@@ -67,7 +68,6 @@ struct turns_passes {
 };
 
 struct turns_kernel {
-    const char *name;
     /* States and errors from state[0] on. row: of the parts' polynomials at x, [32]; or NULL, and
      * matrix has the parts' matrices. */
     void (*follow)(const struct turns_way *way, const double *row, const double *x,
@@ -91,7 +91,6 @@ struct turns_kernel {
                      const double *error, struct turns_passes *passes);
 };
 
-/* The one compiled with the instruction set of that name. */
-const struct turns_kernel *turns_kernel_find(const char *name);
+ISA_DECLARE(turns_kernel)
 
 #endif

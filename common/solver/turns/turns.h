@@ -25,7 +25,7 @@ double turns_point_cost_ns(const struct turns *t);
 
 struct turns_work; /* one thread's */
 
-struct turns_work *turns_work_create(const struct turns *t, const struct kernel *kernel);
+struct turns_work *turns_work_create(const struct turns *t, enum isa isa);
 void turns_work_destroy(struct turns_work *w);
 
 /* The next rows; see workspace_make_rows. */

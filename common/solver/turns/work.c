@@ -7,13 +7,13 @@
 
 #define NUDGE 1e-100 /* what starts at rest has the sign of z' that it gets */
 
-struct turns_work *turns_work_create(const struct turns *t, const struct kernel *kernel)
+struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
 {
     struct turns_work *w = (void *)lanes_array(sizeof *w / sizeof(double) + 1);
     size_t count = t->parts->count;
     w->turns = t;
-    w->kernel = kernel;
-    w->loops = turns_kernel_find(kernel->leaf->name);
+    w->kernel = kernel_for(isa);
+    w->loops = turns_kernel_for(isa);
     workspace_set_parts(&w->space, t->parts);
     w->square = lanes_array((count + 1) * LANES);
     w->x = lanes_array(LANES);

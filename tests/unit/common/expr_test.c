@@ -1,4 +1,5 @@
 /* Expressions: grammar, values, inputs, and the same bits one by one and in batches. */
+#include "common/simd/elementary.h"
 #include "tests/unit/common/expr_rig.h"
 
 static double value_at(const char *text, double a, double q)

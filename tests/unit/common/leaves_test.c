@@ -18,7 +18,7 @@
 
 enum { FIELDS = 4, ROOM = 1 << 18 };
 
-static const char *const SETS[] = {"portable", "avx2", "avx512"};
+static const enum isa SETS[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
 
 struct bench {
     struct job *job;
@@ -65,7 +65,7 @@ static void end(struct bench *b)
     job_destroy(b->job);
 }
 
-static struct leaf_decoder *expander(struct bench *b, const char *set)
+static struct leaf_decoder *expander(struct bench *b, enum isa set)
 {
     struct leaf_decoder_spec spec = {
         .q = b->job->axis[0].values.values,
@@ -82,7 +82,7 @@ static struct leaf_decoder *expander(struct bench *b, const char *set)
         .start = {b->job->z_start[0], b->job->z_start[1]},
         .tolerance = b->job->tolerance,
         .errors = b->job->errors,
-        .kernel = leaf_kernel_find(set),
+        .isa = set,
     };
     struct err err;
     struct leaf_decoder *e = leaf_decoder_create(&spec, &err);
@@ -185,9 +185,9 @@ static void compare_among_others(struct bench *b, struct leaf_decoder *e, uint32
 
 /* Every tile of the job, solved and expanded by these instruction sets. Returns the bytes of all
  * leaves for a point. */
-static double all_tiles(struct bench *b, const char *solves, const char *expands)
+static double all_tiles(struct bench *b, enum isa solves, enum isa expands)
 {
-    struct solver *s = solver_create_with(b->sweep, kernel_find(solves));
+    struct solver *s = solver_create_with(b->sweep, solves);
     struct leaf_decoder *e = expander(b, expands);
     struct err err;
     double bytes = 0, points = 0;
@@ -212,8 +212,8 @@ static void all_sets(const char *text, double most_bytes, int has_exceptions)
     struct bench b;
     begin(&b, text);
     for (int i = 0; i < 3; i++) {
-        const char *solves = SETS[i], *expands = SETS[2 - i];
-        if (kernel_find(solves) != NULL && kernel_find(expands) != NULL)
+        enum isa solves = SETS[i], expands = SETS[2 - i];
+        if (isa_is_supported(solves) && isa_is_supported(expands))
             assert_true(all_tiles(&b, solves, expands) < most_bytes);
     }
     assert_true(!has_exceptions || b.exceptions > 0);
@@ -415,7 +415,7 @@ static void test_malformed(void **state)
               "\"t\": [0]}," GRID("\"from\": -8, \"to\": 8", 100, "\"from\": -6, \"to\": 27",
                                   210) ", \"output\": {\"m\": \"mu\"}, \"tolerance\": 1e-11}");
     struct solver *s = solver_create(b.sweep);
-    struct leaf_decoder *e = expander(&b, NULL);
+    struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;
     solve(&b, s, 0);
     size_t len = b.out.len, leaf = LEAVES_HEAD_BYTES + 64; /* where the first one begins */
@@ -476,7 +476,7 @@ static void test_overlap(void **state)
                   "\"from\": 0, \"to\": 4", 40, "\"from\": -2, \"to\": 7",
                   64) ", \"output\": {\"F\": \"z(1)\"}}");
     struct solver *s = solver_create(b.sweep);
-    struct leaf_decoder *e = expander(&b, NULL);
+    struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;
     solve(&b, s, 0);
     size_t len = b.out.len, leaf = len - LEAVES_HEAD_BYTES;

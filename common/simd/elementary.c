@@ -1,110 +1,32 @@
-/* See elementary.h. exp, expm1, log and atan are written out, the others follow from them.
+/* See elementary.h. sin, cos, exp and log are kernels (elementary_kernel.h). atan and erf are
+ * written out here, and the other functions follow from these.
  *
- * exp: x = k ln 2 + r, ln 2 in two pieces (W. J. Cody, W. Waite, Software Manual for the Elementary
- * Functions, 1980), Taylor's series in |r| < 0.35. log and atan: reduction and minimax polynomials
- * of FDLIBM (K. C. Ng, Sun Microsystems 1993). erf: its series of positive terms, and the continued
- * fraction of erfc (NIST Handbook of Mathematical Functions, 7.6.2 and 7.9.2). */
-#include "common/solver/ode/elementary.h"
+ * atan: reduction and minimax polynomials of FDLIBM (K. C. Ng, Sun Microsystems 1993). erf: its
+ * series of positive terms, and the continued fraction of erfc (NIST Handbook of Mathematical
+ * Functions, 7.6.2 and 7.9.2). */
+#include "common/simd/elementary.h"
 
-#include "common/base/clones.h"
-#include "common/expr/expr.h"
+#include "common/simd/bits.h"
+#include "common/simd/elementary_kernel.h"
 #include <math.h>
 #include <stdint.h>
 
-#define ROUND     0x1.8p52 /* added and taken away, it rounds to a whole number */
-#define LN2_HIGH  6.93147180369123816490e-01
-#define LN2_LOW   1.90821492927058770002e-10
-#define BY_LN2    1.44269504088896338700
-#define ROOT_HALF 0.70710678118654752440
-
-/* 2^k of the whole number that `shifted` holds above ROUND, |k| < 1023. */
-static inline double power_of_two(double shifted)
-{
-    return of_bits((bits_of(shifted) - bits_of(ROUND) + 1023) << 52);
-}
-
-/* e^r - 1 for x = k ln 2 + r; *shifted = k + ROUND. */
-static inline double reduce_exponent(double x, double *shifted)
-{
-    *shifted = x * BY_LN2 + ROUND;
-    double k = *shifted - ROUND, high = x - k * LN2_HIGH, low = k * LN2_LOW, r = high - low;
-    double lost = (high - r) - low, p = 1.0 / 87178291200;
-    p = p * r + 1.0 / 6227020800;
-    p = p * r + 1.0 / 479001600;
-    p = p * r + 1.0 / 39916800;
-    p = p * r + 1.0 / 3628800;
-    p = p * r + 1.0 / 362880;
-    p = p * r + 1.0 / 40320;
-    p = p * r + 1.0 / 5040;
-    p = p * r + 1.0 / 720;
-    p = p * r + 1.0 / 120;
-    p = p * r + 1.0 / 24;
-    p = p * r + 1.0 / 6;
-    p = p * r + 0.5;
-    return r + (r * r * p + (lost + lost * r));
-}
-
-static inline double clamp_value(double x, double from, double to)
-{
-    x = x < from ? from : x;
-    return x > to ? to : x;
-}
-
-FOR_EACH_ISA
-void elementary_exp(size_t n, const double *x, double *f)
-{
-    for (size_t i = 0; i < n; i++) {
-        double shifted, y = clamp_value(x[i], -746, 710), p = reduce_exponent(y, &shifted);
-        double half = (shifted - ROUND) * 0.5 + ROUND, rest = (shifted - (half - ROUND));
-        f[i] = (1 + p) * power_of_two(half) * power_of_two(rest); /* also where 2^k is no double */
+#define DISPATCH(name, kernel)                                                                     \
+    void elementary_##name(size_t n, const double *x, double *f)                                   \
+    {                                                                                              \
+        kernel##_for(isa_default())->name(n, x, f);                                                \
     }
-}
 
-FOR_EACH_ISA
-void elementary_expm1(size_t n, const double *x, double *f)
-{
-    for (size_t i = 0; i < n; i++) {
-        double shifted, y = clamp_value(x[i], -40, 710), p = reduce_exponent(y, &shifted);
-        double half = power_of_two(shifted - 1); /* 2^k itself may be no double */
-        f[i] = 2 * (half * p + (half - 0.5));
-    }
-}
+DISPATCH(sin, trig_kernel)
+DISPATCH(cos, trig_kernel)
+DISPATCH(exp, exponential_kernel)
+DISPATCH(expm1, exponential_kernel)
+DISPATCH(log, exponential_kernel)
+DISPATCH(log1p, exponential_kernel)
 
-/* log(x), x > 0 and not subnormal */
-static inline double find_logarithm(double x)
+void elementary_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c)
 {
-    uint64_t u = bits_of(x);
-    int64_t k = (int64_t)(u - bits_of(ROOT_HALF)) >> 52; /* x = 2^k m, m from sqrt(1/2) on */
-    double m = of_bits(u - ((uint64_t)k << 52)), e = (double)(int)k;
-    double g = m - 1, s = g / (2 + g), z = s * s, w = z * z;
-    double t1 = w * (3.999999999940941908e-01 +
-                     w * (2.222219843214978396e-01 + w * 1.531383769920937332e-01));
-    double t2 = z * (6.666666666666735130e-01 +
-                     w * (2.857142874366239149e-01 +
-                          w * (1.818357216161805012e-01 + w * 1.479819860511658591e-01)));
-    double half = 0.5 * g * g;
-    return e * LN2_HIGH - ((half - (s * (half + (t1 + t2)) + e * LN2_LOW)) - g);
-}
-
-FOR_EACH_ISA
-void elementary_log(size_t n, const double *x, double *f)
-{
-    for (size_t i = 0; i < n; i++) {
-        double tiny = x[i] < 0x1p-1000 ? 0x1p100 : 1, y = x[i] * tiny;
-        double v = find_logarithm(y) - (tiny != 1 ? 69.314718055994530942 : 0);
-        f[i] = x[i] > 0 ? (x[i] < INFINITY ? v : INFINITY) : x[i] == 0 ? -INFINITY : NAN;
-    }
-}
-
-/* log(1 + x): what 1 + x rounds away is put back (W. Kahan). */
-FOR_EACH_ISA
-void elementary_log1p(size_t n, const double *x, double *f)
-{
-    for (size_t i = 0; i < n; i++) {
-        double u = 1 + x[i], lost = x[i] > 1 ? 1 - (u - x[i]) : x[i] - (u - 1);
-        double v = find_logarithm(u > 0 ? u : 1) + lost / u;
-        f[i] = u > 0 ? (u < INFINITY ? v : u) : u == 0 ? -INFINITY : NAN;
-    }
+    trig_kernel_for(isa_default())->sin_cos(n, x, s, c);
 }
 
 /* From e = exp(|x|) - 1, a block at a time. */
@@ -128,14 +50,14 @@ void elementary_log1p(size_t n, const double *x, double *f)
 
 FROM_EXPM1(sinh, fabs(x[at + i]), copysign(e < INFINITY ? 0.5 * (e + e / (e + 1)) : e, y))
 FROM_EXPM1(cosh, fabs(x[at + i]), e < INFINITY ? 1 + 0.5 * e * (e / (e + 1)) : e)
-FROM_EXPM1(tanh, clamp_value(2 * fabs(x[at + i]), 0, 100), copysign(e / (e + 2), y))
+FROM_EXPM1(tanh, fabs(x[at + i]) > 50 ? 100 : 2 * fabs(x[at + i]), copysign(e / (e + 2), y))
 
 void elementary_tan(size_t n, const double *x, double *f)
 {
     double s[BLOCK], c[BLOCK];
     for (size_t at = 0; at < n; at += BLOCK) {
         size_t m = n - at < BLOCK ? n - at : BLOCK;
-        expr_sin_cos(m, x + at, s, c);
+        elementary_sin_cos(m, x + at, s, c);
         for (size_t i = 0; i < m; i++)
             f[at + i] = s[i] / c[i];
     }

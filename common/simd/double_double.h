@@ -1,23 +1,12 @@
-#ifndef COMMON_SOLVER_PHASE_VECTOR_H
-#define COMMON_SOLVER_PHASE_VECTOR_H
+#ifndef COMMON_SIMD_DOUBLE_DOUBLE_H
+#define COMMON_SIMD_DOUBLE_DOUBLE_H
 
-/* What points by phase and amplitude need of vectors beside common/base/vector.h, two doubles among
- * it. */
+/* Double-double arithmetic on vectors. */
 
-#include "common/base/vector.h"
+#include "common/simd/vector.h"
 
 #define UNIT  0x1p-53
 #define SPLIT 134217729.0
-
-static inline vector get(const double *p, size_t at)
-{
-    return *(const vector *)(const void *)(p + at);
-}
-
-static inline void set(double *p, size_t at, vector v)
-{
-    *(vector *)(void *)(p + at) = v;
-}
 
 /* A number in two doubles. */
 struct two {

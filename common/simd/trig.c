@@ -1,6 +1,6 @@
 /* sin and cos over vectors, with the same bits on every machine: libm's differ between versions and
- * take one value at a time. + - * alone, so that compilers vectorise it, for each instruction set
- * that they can choose between when the program is loaded.
+ * take one value at a time. + - * alone, so that compilers vectorise it, for each instruction set.
+ *
  *
  * x = k pi/2 + r, pi/2 in four pieces of 33 bits each (W. J. Cody, W. Waite, Software Manual for
  * the Elementary Functions, 1980), so that the first two products with |k| < 2^20 are exact; r and
@@ -8,9 +8,9 @@
  * error comes in, are those of FDLIBM, K. C. Ng, Sun Microsystems 1993). The error stays below 0.8
  * ulp. Beyond that range, and within 2^-16 of a multiple of pi/2 where the fourth piece would not
  * do, it is libm's turn: there bits are libm's. */
-#include "common/expr/internal.h"
-#include "common/base/clones.h"
+#include "common/simd/elementary_kernel.h"
 
+#include "common/simd/bits.h"
 #include <math.h>
 
 #define FARTHEST 1.6e6 /* |x|, for |k| < 2^20 */
@@ -88,8 +88,7 @@ static inline int for_libm(double x)
     return !(fabs(x) <= FARTHEST && (fabs(a) >= NEAREST || k == 0));
 }
 
-FOR_EACH_ISA
-void expr_sin(size_t n, const double *x, double *restrict f)
+static void run_sin(size_t n, const double *x, double *restrict f)
 {
     if (!all(n, 0, x, f))
         return;
@@ -98,8 +97,7 @@ void expr_sin(size_t n, const double *x, double *restrict f)
             f[i] = sin(x[i]);
 }
 
-FOR_EACH_ISA
-void expr_cos(size_t n, const double *x, double *restrict f)
+static void run_cos(size_t n, const double *x, double *restrict f)
 {
     if (!all(n, 1, x, f))
         return;
@@ -108,8 +106,7 @@ void expr_cos(size_t n, const double *x, double *restrict f)
             f[i] = cos(x[i]);
 }
 
-FOR_EACH_ISA
-void expr_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c)
+static void run_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c)
 {
     uint64_t any = 0;
     for (size_t i = 0; i < n; i++) {
@@ -125,3 +122,5 @@ void expr_sin_cos(size_t n, const double *x, double *restrict s, double *restric
             c[i] = cos(x[i]);
         }
 }
+
+ISA_DEFINE(trig_kernel) = {run_sin, run_cos, run_sin_cos};

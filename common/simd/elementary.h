@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_ODE_ELEMENTARY_H
-#define COMMON_SOLVER_ODE_ELEMENTARY_H
+#ifndef COMMON_SIMD_ELEMENTARY_H
+#define COMMON_SIMD_ELEMENTARY_H
 
 #include <stddef.h>
 
@@ -13,6 +13,11 @@ elementary_fn elementary_exp, elementary_expm1, elementary_log, elementary_log1p
     elementary_cosh, elementary_tanh, elementary_tan, elementary_atan, elementary_asin,
     elementary_acos, elementary_asinh, elementary_acosh, elementary_atanh, elementary_erf,
     elementary_erfc;
+
+/* Within 0.8 ulp. The C library takes over, and bits may depend on it, for |x| > 1.6e6 and within
+ * 2^-16 of a multiple of pi/2. The results must not overlap x. */
+elementary_fn elementary_sin, elementary_cos;
+void elementary_sin_cos(size_t n, const double *x, double *restrict s, double *restrict c);
 
 /* f = x^y; 0^0 is 1, and a negative x needs a whole y. */
 void elementary_power(size_t n, const double *x, const double *y, double *f);
