@@ -2,6 +2,8 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 pkg_check_modules(GSL REQUIRED IMPORTED_TARGET gsl)
 
+include(suites.cmake)
+
 set(TRUTH ${CMAKE_CURRENT_SOURCE_DIR}/truth)
 set(UNDER_TSAN OFF)
 if(HILLSWEEP_SANITIZE MATCHES thread)
@@ -27,21 +29,6 @@ add_custom_command(OUTPUT ${CORPUS}.made
     DEPENDS fuzz/make_corpus fuzz/JSONTestSuite.tar.xz system/house.py system/peer.py)
 add_custom_target(corpus ALL DEPENDS ${CORPUS}.made)
 
-# Tests lie in folders that mirror the source and are named after their file. Files of the same
-# name also get their folder's name: taylor/step_test.c and hill/step_test.c give taylor_step_test
-# and hill_step_test.
-function(name_test result source all_sources)
-    cmake_path(GET source STEM name)
-    list(FILTER all_sources INCLUDE REGEX "/${name}\\.[a-z]+$")
-    list(LENGTH all_sources count)
-    if(count GREATER 1)
-        cmake_path(GET source PARENT_PATH folder)
-        cmake_path(GET folder FILENAME folder)
-        set(name ${folder}_${name})
-    endif()
-    set(${result} ${name} PARENT_SCOPE)
-endfunction()
-
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS unit/*_test.c)
 file(GLOB_RECURSE UNIT_HELPERS CONFIGURE_DEPENDS unit/*.c)
 list(FILTER UNIT_HELPERS EXCLUDE REGEX "_test\\.c$")
@@ -57,7 +44,7 @@ foreach(source ${UNIT_TESTS})
                           PkgConfig::CAIRO PkgConfig::GSL PkgConfig::SQLITE m)
     target_compile_definitions(${name} PRIVATE TRUTH_FOLDER="${TRUTH}"
         CORPUS_FOLDER="${CORPUS}")
-    add_test(NAME unit.${name} COMMAND ${name})
+    add_cmocka_suite(unit.${name} ${name})
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT 240
         ENVIRONMENT "${FEWER}${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
@@ -95,7 +82,7 @@ foreach(source ${PYTHON_TESTS})
     if(HILLSWEEP_SANITIZE) # python itself has none
         continue()
     endif()
-    add_test(NAME system.python.${name} COMMAND /usr/bin/python3 ${source})
+    add_python_suite(system.python.${name} ${source})
     set_tests_properties(system.python.${name} PROPERTIES TIMEOUT 300 ENVIRONMENT
         "PYTHONPATH=${CMAKE_BINARY_DIR}/python;HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
@@ -105,7 +92,7 @@ foreach(source ${SYSTEM_TESTS})
     name_test(name ${source} "${SYSTEM_TESTS}")
     # What is about files, packages and other programs is the same in each build.
     if(HILLSWEEP_SANITIZE AND
-       name MATCHES "^(bits|deploy|ends|hosts|htcondor|install|lint|page|released|slurm|ssh|systemd|words)_test$")
+       name MATCHES "^(bits|deploy|ends|hosts|htcondor|install|lint|page|released|slurm|ssh|summary|systemd|words)_test$")
         continue()
     endif()
     # For TSan: in which threads of broker and worker meet in a way of their own.
@@ -120,7 +107,7 @@ foreach(source ${SYSTEM_TESTS})
     if(name MATCHES "^(slow|path|chaos)") # the longest begin first
         set(cost 100)
     endif()
-    add_test(NAME system.${name} COMMAND /usr/bin/python3 ${source})
+    add_python_suite(system.${name} ${source})
     set_tests_properties(system.${name} PROPERTIES TIMEOUT 900 COST ${cost}
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};HILLSWEEP_SLOW=${SLOW}")
 endforeach()

@@ -266,7 +266,7 @@ class Disks(Chaos):
         self.mounted = True
 
     def broker_on_a_bad_disk(self):
-        self.env.update(LD_PRELOAD=self.library, HILLSWEEP_FAULT="write:0",
+        self.env.update(LD_PRELOAD=self.preloadable(self.library), HILLSWEEP_FAULT="write:0",
                         HILLSWEEP_FAULT_IN="hillsweep-broker", HILLSWEEP_DISK_FLAG=self.flag)
 
     def fill(self):

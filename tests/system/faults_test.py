@@ -91,6 +91,7 @@ class Faults(House):
         super().setUp()
         if not os.path.exists(LIBRARY):
             self.skipTest("the library is not built under sanitizers")
+        self.library = self.preloadable(LIBRARY)
         self.write_job(driven(grid__q__count=12, grid__a__count=12,
                               z__t={"from": 0, "to": 10, "count": 201}))
 
@@ -98,7 +99,7 @@ class Faults(House):
         """One command with this fault: its exit code, its output and what it said."""
         env = dict(self.env)
         if fault:
-            env.update(LD_PRELOAD=LIBRARY, HILLSWEEP_FAULT="%s:%d" % fault[1:],
+            env.update(LD_PRELOAD=self.library, HILLSWEEP_FAULT="%s:%d" % fault[1:],
                        HILLSWEEP_FAULT_IN=fault[0], HILLSWEEP_FAULT_STATE=folder + "/state")
         try:
             p = subprocess.run([program("hillsweep"), *args], env=env, stdin=subprocess.DEVNULL,

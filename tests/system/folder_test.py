@@ -18,9 +18,9 @@ class Folder(House):
         """A client whose user may only read what is here: root may do all."""
         os.chmod(self.folder, 0o755)
         user = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}
-        return subprocess.run([program("hillsweep"), *args], cwd=cwd, env=dict(self.env, XDG_RUNTIME_DIR=""),
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=HANGS_S, **user)
+        return subprocess.run([self.public_program("hillsweep"), *args], cwd=cwd,
+                              env=dict(self.env, XDG_RUNTIME_DIR=""), stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=HANGS_S, **user)
 
     def closed(self, path):
         for folder, _, _ in os.walk(path):

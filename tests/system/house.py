@@ -134,6 +134,22 @@ class House(unittest.TestCase):
     def path(self, name):
         return os.path.join(self.folder, name)
 
+    def public_program(self, name):
+        """Returns a copy of a program that other users can run: the build may be in a private folder."""
+        if not os.path.exists(self.path("bin")):
+            os.mkdir(self.path("bin"))
+            os.chmod(self.path("bin"), 0o755)
+            for each in ("hillsweep", "hillsweep-broker", "hillsweep-worker"):
+                os.chmod(shutil.copy(program(each), self.path("bin")), 0o755)
+        return self.path(f"bin/{name}")
+
+    def preloadable(self, library):
+        """Returns a path for LD_PRELOAD, which splits its value at spaces and colons."""
+        link = self.path(os.path.basename(library))
+        if not os.path.lexists(link):
+            os.symlink(library, link)
+        return link
+
     def write_job(self, job, name="job.json"):
         with open(self.path(name), "w") as f:
             f.write(job if isinstance(job, str) else json.dumps(job))

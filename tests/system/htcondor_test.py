@@ -9,7 +9,7 @@ import signal
 import subprocess
 import unittest
 
-from house import ROOT, SLOW, House, free_port, program, until
+from house import ROOT, SLOW, House, free_port, until
 
 CONF = """
 RELEASE_DIR = /usr
@@ -72,6 +72,7 @@ class HTCondor(House):
         shutil.copy(f"{self.keys}/gone.key", self.folder)
         self.client("keys", "revoke", "gone", "--keys", self.keys, broker=False)
         self.broker("--keys", self.keys)
+        self.submit_file = shutil.copy(f"{ROOT}/deploy/htcondor/worker.sub", self.folder)
         if SOMEBODY:  # a pool takes no jobs of root's
             subprocess.run(["chown", "-R", "nobody:nogroup", self.folder], check=True)
         self.start("condor_master", "-f", **SOMEBODY)
@@ -85,9 +86,9 @@ class HTCondor(House):
         return p.stdout
 
     def submit_workers(self, key):
-        return self.condor("condor_submit", "-terse", f"{ROOT}/deploy/htcondor/worker.sub",
+        return self.condor("condor_submit", "-terse", self.submit_file,
                            f"broker={self.endpoint}", f"key={key}", "workers=1", "-append",
-                           f"executable={program('hillsweep-worker')}").split(".")[0]
+                           f"executable={self.public_program('hillsweep-worker')}").split(".")[0]
 
     def workers(self):
         """Their processes."""

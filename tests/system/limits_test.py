@@ -45,7 +45,7 @@ class Limits(House):
         limit = ["prlimit", f"--pid={broker.pid}"]  # a user may change those of his own processes
         subprocess.run([*limit, "--nproc=1:"], check=True, **self.user)
         self.assertIn("no more processes", self.client("results", job, code=1).stderr)
-        subprocess.run([*limit, "--nproc=100:"], check=True, **self.user)
+        subprocess.run([*limit, f"--nproc={resource.getrlimit(resource.RLIMIT_NPROC)[0]}:"], check=True, **self.user)
         self.client("results", job)
 
     def test_no_home(self) -> None:

@@ -11,7 +11,7 @@ import socket
 import subprocess
 import unittest
 
-from house import BIN, HANGS_S, ROOT, House, program, stopped, until
+from house import HANGS_S, ROOT, House, program, stopped, until
 
 UNITS = os.path.join(ROOT, "deploy/systemd")
 
@@ -108,12 +108,13 @@ class Units(House):
 
     def test_they_are_sound(self):
         """With the programs of this build in their place."""
+        programs = os.path.dirname(self.public_program("hillsweep"))  # a path without spaces
         for path in glob.glob(f"{UNITS}/**/hillsweep*", recursive=True):
             folder = self.path("user" if "/user/" in path else "system")
             os.makedirs(folder, exist_ok=True)
             text = self.unit(path)
             with open(os.path.join(folder, os.path.basename(path)), "w") as f:
-                f.write(re.sub(r"^(ExecStart=)/usr/bin/", rf"\1{BIN}/", text, flags=re.M))
+                f.write(re.sub(r"^(ExecStart=)/usr/bin/", rf"\1{programs}/", text, flags=re.M))
         os.makedirs(self.path("user"), exist_ok=True)
         shutil.copy(os.path.join(UNITS, "hillsweep.slice"), self.path("user"))
         for folder, words in (("system", []), ("user", ["--user"])):

@@ -3,6 +3,7 @@
 
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import unittest
@@ -57,7 +58,7 @@ class Shells(House):
                    HOME=self.folder)
         t = Terminal([shutil.which("zsh"), "-f", "-i"], env, self.folder, columns=120, lines=100)
         self.addCleanup(lambda: (t.type(b"\x15exit\n"), t.finish()))
-        t.type((ZSH % self.file("zsh/site-functions")).encode())
+        t.type((ZSH % shlex.quote(self.file("zsh/site-functions"))).encode())
         t.until(lambda t: t.text().endswith("READY\n>"), "zsh")
         return t
 

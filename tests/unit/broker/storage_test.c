@@ -2,6 +2,7 @@
  * what workers may not do. */
 #include "broker/storage/internal.h"
 #include "tests/unit/broker/storage_rig.h"
+#include "tests/unit/skip.h"
 
 #include "common/leaf/encoder.h"
 
@@ -145,10 +146,8 @@ static void test_a_band_is_written_as_one(void **state)
 static void test_numpy_reads_all(void **state)
 {
     struct rig *r = *state;
-    if (system("/usr/bin/python3 -c 'import numpy' 2>/dev/null") != 0) {
-        print_message("no numpy here: skipped\n");
-        skip();
-    }
+    if (system("/usr/bin/python3 -c 'import numpy' 2>/dev/null") != 0)
+        skip_because("numpy is not installed");
     struct content c = {.salt = 1};
     struct job *job = make_job(5, 9, 1, true, 1e6);
     const double table[5] = {0, 1, 0.5, 2, 0.25};

@@ -9,6 +9,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
+
+#include "tests/unit/skip.h"
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -372,7 +374,7 @@ static void every_address_leads_in(void **state)
                                         NULL};
     (void)state;
     if (!has_ipv6())
-        skip();
+        skip_because("the machine has no IPv6");
     assert_true(is_reached_at(hosts));
 }
 

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "tests/unit/setting.h"
+#include "tests/unit/skip.h"
 
 static uint64_t bits(double x)
 {
@@ -265,7 +266,7 @@ static void test_locale(void **state)
     for (size_t i = 0; !set && i < sizeof comma / sizeof comma[0]; i++)
         set = setlocale(LC_ALL, comma[i]);
     if (!set)
-        skip();
+        skip_because("no locale with a decimal comma is installed");
     assert_formats(1.5, "1.5");
     assert_parses("1.5", 0, 3, 1.5);
     char after[16];

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+
+#include "tests/unit/skip.h"
 #include <stdio.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -51,7 +53,7 @@ static void a_session_with_a_display_uses_it(void **state)
     static const char SESSION[] = "IS_SEAT0=1\nCAN_GRAPHICAL=1\nACTIVE=2\nACTIVE_UID=1000\n";
     (void)state;
     if (!dlopen("libsystemd.so.0", RTLD_NOW | RTLD_LOCAL) || look("", false) == NOT_ALLOWED)
-        skip(); /* no systemd, or not root */
+        skip_because("needs root and libsystemd");
     assert_int_equal(look(SESSION, false), IN_USE);
     assert_int_equal(look(SESSION, true), IN_USE);
     assert_int_equal(look("IS_SEAT0=1\nCAN_GRAPHICAL=1\n", false), EMPTY);

@@ -12,6 +12,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
+
+#include "tests/unit/skip.h"
 #include <netdb.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -148,7 +150,7 @@ static void it_can_do_no_more(void **state)
     for (size_t i = 0; i < sizeof deeds / sizeof *deeds; i++) {
         int inside = try(deeds[i].deed, true);
         if (inside == 2)
-            skip(); /* a sanitized build, or a machine without seccomp */
+            skip_because("a sanitized build, or a machine without seccomp");
         if (inside != 0)
             fail_msg("%s: %d", deeds[i].name, inside);
     }
@@ -163,7 +165,7 @@ static void it_can_work(void **state)
     (void)state;
     int inside = try(cannot_work, true);
     if (inside == 2)
-        skip();
+        skip_because("a sanitized build, or a machine without seccomp");
     assert_int_equal(inside, 0);
 }
 
@@ -191,7 +193,7 @@ static void newer_libraries_find_the_older_way(void **state)
     (void)state;
     int inside = try(young_calls_seem_forbidden, true);
     if (inside == 2)
-        skip();
+        skip_because("a sanitized build, or a machine without seccomp");
     assert_int_equal(inside, 0);
 }
 
@@ -216,7 +218,7 @@ static void the_sandbox_comes_before_the_loop(void **state)
 {
     (void)state;
     if (try(cannot_work, true) == 2)
-        skip();
+        skip_because("a sanitized build, or a machine without seccomp");
     assert_int_equal(try(the_loop_may_have_a_ring, false), 0);
 }
 
