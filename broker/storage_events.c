@@ -151,5 +151,6 @@ void storage_events_recover(struct server *s)
         free(known->tile_done);
         known->tile_done = NULL;
     }
+    *catalogue_deleted(s->catalogue) = storage_take_deleted(s->storage);
     s->next_job = storage_next_job(s->storage);
 }

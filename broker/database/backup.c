@@ -204,13 +204,25 @@ int backup_write(const struct disk *disk, const char *data, const struct databas
     return rc;
 }
 
-enum backup_found backup_read(const struct disk *disk, const char *data, uint32_t job,
-                              struct database_job *row, struct buf *memory)
+static enum backup_found read_job(const struct disk *disk, const char *data, uint32_t job,
+                                  const char *ending, struct database_job *row, struct buf *memory)
 {
-    enum backup_found found = read_copy(disk, data, job, "job", memory, JOB_MAGIC);
+    enum backup_found found = read_copy(disk, data, job, ending, memory, JOB_MAGIC);
     if (found == BACKUP_SOUND && (!decode_job(memory, row) || row->id != job))
         found = BACKUP_DAMAGED;
     return found;
+}
+
+enum backup_found backup_read(const struct disk *disk, const char *data, uint32_t job,
+                              struct database_job *row, struct buf *memory)
+{
+    return read_job(disk, data, job, "job", row, memory);
+}
+
+enum backup_found backup_read_deleted(const struct disk *disk, const char *data, uint32_t job,
+                                      struct database_job *row, struct buf *memory)
+{
+    return read_job(disk, data, job, "del", row, memory);
 }
 
 /* --- a drive --------------------------------------------------------------------------------- */

@@ -31,6 +31,9 @@ enum backup_found backup_read_drive(const struct disk *disk, const char *data, u
 /* Renames N.job to N.del, durably: from then on the job counts as deleted, whatever else is left of
  * it. That takes no room on the disk, which may be full. */
 int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job, struct err *err);
+/* As backup_read, for a job that is marked as deleted. */
+enum backup_found backup_read_deleted(const struct disk *disk, const char *data, uint32_t job,
+                                      struct database_job *row, struct buf *memory);
 /* Removes all of these files of a job, durably. */
 int backup_remove(const struct disk *disk, const char *data, uint32_t job, struct err *err);
 

@@ -1,6 +1,7 @@
 #ifndef BROKER_DATABASE_DATABASE_H
 #define BROKER_DATABASE_DATABASE_H
 
+#include "broker/database/deleted_jobs.h"
 #include "common/base/buf.h"
 #include "common/base/disk.h"
 #include "common/base/err.h"
@@ -55,6 +56,9 @@ struct database_job {
 };
 int database_add_job(struct database *d, const struct database_job *job, struct err *err);
 int database_delete_job(struct database *d, uint32_t job, struct err *err); /* and its tiles */
+/* Records a deleted job's owner and name. The last DELETED_JOBS_MAX records are kept. */
+int database_add_deleted(struct database *d, uint32_t job, const char *owner, const char *name,
+                         struct err *err);
 int database_set_drive(struct database *d, uint32_t job, const void *table, size_t bytes,
                        struct err *err);
 int database_set_frontier(struct database *d, uint32_t job, uint32_t frontier, struct err *err);
@@ -81,6 +85,8 @@ int database_set_seq(struct database *d, uint64_t seq, struct err *err);
 typedef int database_job_fn(void *arg, const struct database_job *job);
 typedef int database_tile_fn(void *arg, const struct database_tile *tile);
 int database_read_jobs(struct database *d, database_job_fn *fn, void *arg, struct err *err);
+/* Adds the records of deleted jobs to *out, oldest first. */
+int database_read_deleted(struct database *d, struct deleted_jobs *out, struct err *err);
 /* Reads all tiles of a job in order, but statuses only where seq is beyond `status_after`. */
 int database_read_tiles(struct database *d, uint32_t job, uint64_t status_after,
                         database_tile_fn *fn, void *arg, struct err *err);

@@ -1,6 +1,7 @@
 #ifndef BROKER_JOB_CATALOGUE_H
 #define BROKER_JOB_CATALOGUE_H
 
+#include "broker/database/deleted_jobs.h"
 #include "broker/job/assembly.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
@@ -53,9 +54,10 @@ struct catalogue_job *catalogue_get_by_key(const struct catalogue *c,
                                            uint64_t key);                /* NULL: none */
 struct catalogue_job *catalogue_at(const struct catalogue *c, size_t i); /* NULL: past the end */
 size_t catalogue_count_before(const struct catalogue *c, int64_t id); /* jobs with lower numbers */
+size_t catalogue_count(const struct catalogue *c);
 
-/* Finds a READY job by a user's word for it: its number, "last", its name, or a unique prefix of a
- * name (the newest of several jobs with the very same name). NULL with ERR_NO_SUCH_JOB. */
-struct catalogue_job *catalogue_find(const struct catalogue *c, const char *word, struct err *err);
+struct deleted_jobs *catalogue_deleted(struct catalogue *c); /* borrowed */
+/* As deleted_jobs_find. */
+uint32_t catalogue_find_deleted(const struct catalogue *c, const char *owner, const char *name);
 
 #endif

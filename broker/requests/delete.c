@@ -13,6 +13,7 @@ void delete_job(struct server *s, struct catalogue_job *job)
     assembly_forget_pieces(s->assembly, id, ASSEMBLY_ALL_TILES);
     storage_delete(s->storage, id); /* its entry here goes when the files are removed */
     job->stage = CATALOGUE_DELETED;
+    deleted_jobs_add(catalogue_deleted(s->catalogue), id, job->owner, job->job->name);
 }
 
 int64_t delete_time_s(const struct server *s, const struct catalogue_job *job)

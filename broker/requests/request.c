@@ -1,6 +1,7 @@
 /* See request.h. A table of operations. */
 #include "broker/requests/internal.h"
 
+#include "broker/job/lookup.h"
 #include "broker/requests/verify.h"
 #include "common/base/log.h"
 #include <inttypes.h>
@@ -19,7 +20,7 @@ static void answer_status(struct request *r, const struct catalogue_job *job)
 }
 
 /* Returns the job that the arguments name ("job": a number or a word), or NULL with r->err. */
-static struct catalogue_job *find_named_job(struct request *r)
+static struct catalogue_job *find_job(struct request *r, bool to_change)
 {
     const struct json *v = json_get(r->args, "job");
     char number[24];
@@ -33,13 +34,21 @@ static struct catalogue_job *find_named_job(struct request *r)
         err_set(&r->err, ERR_USAGE, "the request names no job");
         return NULL;
     }
-    return catalogue_find(r->s->catalogue, word, &r->err);
+    char user[KEY_NAME_MAX + 1];
+    auth_name(r->s->auth, r->from->user, user);
+    return lookup_job(r->s->catalogue, &(struct lookup){word, user, to_change}, &r->err);
+}
+
+/* Returns the job for reading. A client that looks it up in order to change it says so. */
+static struct catalogue_job *find_named_job(struct request *r)
+{
+    return find_job(r, json_get_bool(r->args, "to_change", false));
 }
 
 /* Returns it only to a user that may change it. */
 static struct catalogue_job *find_own_job(struct request *r)
 {
-    struct catalogue_job *job = find_named_job(r);
+    struct catalogue_job *job = find_job(r, true);
     if (!job || access_owns_job(r->s, r->from, job))
         return job;
     err_set(&r->err, ERR_NOT_AUTHORISED, "job %u was submitted by %s", job->id, job->owner);
@@ -272,7 +281,10 @@ static int op_verify(struct request *r)
     if (fresh)
         storage_verify(r->s->storage, job->id);
     bool over = info.state == JOB_FAILED || info.state == JOB_CANCELLED;
-    reply_json(r->s, r->from, r->tag, verification_report(v, job_tile_count(job->job), over));
+    struct json_out *report = verification_report(v, job_tile_count(job->job), over);
+    json_put_integer(report, "id", job->id);
+    json_put_string(report, "owner", job->owner);
+    reply_json(r->s, r->from, r->tag, report);
     return 0;
 }
 

@@ -111,7 +111,8 @@ struct storage {
 
     struct recovered_job *recovered; /* the caller's thread */
     size_t recovered_count;
-    uint32_t next_job; /* the caller's thread, as are those below */
+    struct deleted_jobs deleted; /* found at the start, until the caller takes them */
+    uint32_t next_job;           /* the caller's thread, as are those below */
     struct event_queue taken;
     size_t taken_next;
 

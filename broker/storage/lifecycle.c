@@ -168,7 +168,9 @@ static int try_delete(struct storage *s, void *arg, struct err *err)
     struct storage_job *j = arg;
     if (remove_files(s, j, err) != 0 || database_begin(s->database, err) != 0)
         return -1;
-    if (database_delete_job(s->database, j->id, err) == 0 && database_commit(s->database, err) == 0)
+    if (database_delete_job(s->database, j->id, err) == 0 &&
+        database_add_deleted(s->database, j->id, j->record.owner, j->spec->name, err) == 0 &&
+        database_commit(s->database, err) == 0)
         return 0;
     database_rollback(s->database);
     return -1;

@@ -148,6 +148,22 @@ static int add_row(void *arg, const struct database_job *row)
     return rc;
 }
 
+/* Records the owner and name of a job that is marked as deleted, if its copy can be read. */
+static int record_deleted(struct storage *s, uint32_t id, struct err *err)
+{
+    struct database_job row;
+    struct buf memory = {0};
+    struct job *spec = NULL;
+    struct err unreadable;
+    int rc = 0;
+    if (backup_read_deleted(s->disk, s->data, id, &row, &memory) == BACKUP_SOUND &&
+        job_decode_lean(row.document, row.document_bytes, &spec, &unreadable) == 0)
+        rc = database_add_deleted(s->database, id, row.owner, spec->name, err);
+    job_destroy(spec);
+    buf_fini(&memory);
+    return rc;
+}
+
 /* Ends a deletion that was cut off: removes the files, then the rows, then the mark. */
 static int end_deletion(void *arg, uint32_t id)
 {
@@ -161,7 +177,7 @@ static int end_deletion(void *arg, uint32_t id)
         return 0;
     pending_remove_files(s, id);
     if (database_begin(s->database, r->err) == 0 &&
-        database_delete_job(s->database, id, r->err) == 0 &&
+        database_delete_job(s->database, id, r->err) == 0 && record_deleted(s, id, r->err) == 0 &&
         database_commit(s->database, r->err) == 0)
         return backup_remove(s->disk, s->data, id, r->err);
     database_rollback(s->database);
@@ -286,6 +302,7 @@ int recover_jobs(struct storage *s, struct err *err)
 {
     struct recovery r = {.s = s, .err = err};
     if (backup_each(s->data, true, end_deletion, &r, err) != 0 ||
+        database_read_deleted(s->database, &s->deleted, err) != 0 ||
         database_read_jobs(s->database, add_row, &r, err) != 0 ||
         backup_each(s->data, false, add_backup, &r, err) != 0)
         return -1;
@@ -310,4 +327,5 @@ void recover_free(struct storage *s)
     free(s->recovered);
     s->recovered = NULL;
     s->recovered_count = 0;
+    deleted_jobs_fini(&s->deleted);
 }

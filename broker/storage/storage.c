@@ -209,6 +209,13 @@ struct recovered_job *storage_recovered(struct storage *s, size_t i)
     return &s->recovered[i];
 }
 
+struct deleted_jobs storage_take_deleted(struct storage *s)
+{
+    struct deleted_jobs deleted = s->deleted;
+    s->deleted = (struct deleted_jobs){0};
+    return deleted;
+}
+
 /* --- orders ---------------------------------------------------------------------------------- */
 
 void storage_submit(struct storage *s, uint32_t id, uint64_t key, int32_t priority,

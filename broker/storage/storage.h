@@ -2,6 +2,7 @@
 #define BROKER_STORAGE_STORAGE_H
 
 #include "common/base/err.h"
+#include "broker/database/deleted_jobs.h"
 #include "broker/results/result.h"
 #include "common/job/job.h"
 #include "common/protocol/wire.h"
@@ -63,6 +64,8 @@ struct recovered_job {
 };
 size_t storage_recovered_count(const struct storage *s);
 struct recovered_job *storage_recovered(struct storage *s, size_t i); /* by number */
+/* Returns the records of the jobs that were deleted before the start, owned. */
+struct deleted_jobs storage_take_deleted(struct storage *s);
 
 int storage_start(struct storage *s, struct err *err); /* starts the thread */
 

@@ -117,7 +117,10 @@ static int write_edges(const struct request *r, const struct boundaries *e, cons
 {
     struct buf text = {0};
     if (r->form == FORM_JSON) {
-        edges_json(e, name, &text);
+        struct json_out *o = edges_json(e, name);
+        if (strcmp(r->file, "-") == 0)
+            session_put_job(r->session, o);
+        json_print(o, false, &text);
         buf_str(&text, "\n");
     } else if (r->form == FORM_CSV) {
         edges_csv(e, &text);
@@ -162,6 +165,7 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
     json_put_string(o, "file", r->file);
     json_put_integer(o, "curves", (int64_t)e->count);
     json_put_integer(o, "values", (int64_t)values);
+    session_put_job(r->session, o);
     session_print(o);
 }
 

@@ -76,7 +76,7 @@ static int find_named(const struct session *s, struct connection *connection, si
     *views = mem_alloc(words, sizeof **views);
     for (size_t i = 0; i < words && rc == 0; i++) {
         buf_clear(&json);
-        rc = follow_find_job(connection, s->args->words[i], &(*views)[i], &json, err);
+        rc = follow_find_job_to_change(connection, s->args->words[i], &(*views)[i], &json, err);
     }
     buf_fini(&json);
     return rc;
@@ -112,10 +112,10 @@ static int control_jobs(struct session *s, const char *op, size_t words, may_fn 
 static void say_cancelled(const struct session *s, const struct job_status *view)
 {
     if (view->points_done > 0)
-        session_say(s, "job %u is cancelled; what is done stays: hillsweep results %u --partial",
-                    view->id, view->id);
+        session_say(s, "%s is cancelled; what is done stays: hillsweep results %u --partial",
+                    STATUS_LABEL(view), view->id);
     else
-        session_say(s, "job %u is cancelled", view->id);
+        session_say(s, "%s is cancelled", STATUS_LABEL(view));
 }
 
 int command_cancel(struct session *s, struct err *err)
@@ -125,7 +125,7 @@ int command_cancel(struct session *s, struct err *err)
 
 static void say_paused(const struct session *s, const struct job_status *view)
 {
-    session_say(s, "job %u rests; to let it go on: hillsweep resume %u", view->id, view->id);
+    session_say(s, "%s rests; to let it go on: hillsweep resume %u", STATUS_LABEL(view), view->id);
 }
 
 int command_pause(struct session *s, struct err *err)
@@ -135,7 +135,7 @@ int command_pause(struct session *s, struct err *err)
 
 static void say_resumed(const struct session *s, const struct job_status *view)
 {
-    session_say(s, "job %u goes on; to follow it: hillsweep watch %u", view->id, view->id);
+    session_say(s, "%s goes on; to follow it: hillsweep watch %u", STATUS_LABEL(view), view->id);
 }
 
 int command_resume(struct session *s, struct err *err)
@@ -145,7 +145,7 @@ int command_resume(struct session *s, struct err *err)
 
 static void say_priority(const struct session *s, const struct job_status *view)
 {
-    session_say(s, "job %u has the priority %d", view->id, view->priority);
+    session_say(s, "%s has the priority %d", STATUS_LABEL(view), view->priority);
 }
 
 int command_priority(struct session *s, struct err *err)
@@ -171,7 +171,7 @@ static bool may_delete(const struct session *s, const struct job_status *views)
     }
     bool yes =
         s->args->word_count == 1
-            ? terminal_confirm("delete job %u%s%s, %s of %s points, and its results?", v->id,
+            ? terminal_confirm("delete %s%s%s, %s of %s points, and its results?", STATUS_LABEL(v),
                                *v->name ? " " : "", v->name, count_format(v->points_done, done),
                                count_format(v->points_total, total))
             : terminal_confirm("delete the jobs %s with their results, %s points?",
@@ -182,7 +182,7 @@ static bool may_delete(const struct session *s, const struct job_status *views)
 
 static void say_deleted(const struct session *s, const struct job_status *view)
 {
-    session_say(s, "job %u is deleted, and its results", view->id);
+    session_say(s, "%s is deleted, and its results", STATUS_LABEL(view));
 }
 
 int command_delete(struct session *s, struct err *err)

@@ -224,6 +224,8 @@ static void write_json(const struct curve *c, struct buf *out)
     json_put_numbers(o, "dz", c->dz, n);
     put_errors(o, "error", c->error, n);
     put_errors(o, "dz_error", c->error + n, n);
+    if (strcmp(c->file, "-") == 0)
+        session_put_job(c->session, o);
     json_print(o, false, out);
     buf_str(out, "\n");
 }
@@ -325,6 +327,7 @@ static void report_curve(const struct curve *c)
     struct json_out *o = json_object();
     json_put_string(o, "file", c->file);
     json_put_integer(o, "times", (int64_t)c->t.count);
+    session_put_job(c->session, o);
     session_print(o);
 }
 

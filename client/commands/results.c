@@ -355,6 +355,7 @@ static void say_result(const struct export *x, const char *to)
     json_put_integer(out, "points", (int64_t)x->done);
     json_put_integer(out, "points_failed", (int64_t)x->failed);
     json_put_bool(out, "final", x->source.final);
+    session_put_job(x->session, out);
     session_print(out);
 }
 

@@ -31,7 +31,8 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
         session_print_json(&json);
     } else if (rc == 0) {
         printf("%u\n", view.id);
-        session_say(s, "job %u is queued; to follow it: hillsweep watch %u", view.id, view.id);
+        session_say(s, "%s is queued; to follow it: hillsweep watch %u", STATUS_LABEL(&view),
+                    view.id);
     }
     buf_fini(&json);
     return rc;

@@ -209,9 +209,9 @@ static int conclude(struct verification *v, struct err *err)
 static int verify(struct verification *v, const char *word, struct err *err)
 {
     struct job_status view;
-    int rc = follow_find_job(v->connection, word, &view, &v->json, err);
+    int rc = follow_find_job_to_change(v->connection, word, &view, &v->json, err);
     if (rc == 0 && !*v->label)
-        snprintf(v->label, sizeof v->label, "job %" PRIu32, view.id);
+        status_label(&view, v->label);
     if (rc == 0) {
         v->open = (int64_t)view.tiles_total - view.tiles_done;
         rc = follow(v, view.id, err);

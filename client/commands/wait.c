@@ -18,14 +18,14 @@ static void say_end(const struct session *s, const struct job_status *view)
 {
     char total[TEXT_MAX], failed[TEXT_MAX];
     if (view->state == JOB_DONE && view->points_failed == 0)
-        session_say(s, "job %u is done: %s points; hillsweep results %u -o FILE.npy", view->id,
-                    count_format(view->points_total, total), view->id);
+        session_say(s, "%s is done: %s points; hillsweep results %u -o FILE.npy",
+                    STATUS_LABEL(view), count_format(view->points_total, total), view->id);
     else if (view->state == JOB_DONE)
-        session_say(s, "job %u is done: %s points, %s of them failed (nan)", view->id,
+        session_say(s, "%s is done: %s points, %s of them failed (nan)", STATUS_LABEL(view),
                     count_format(view->points_total, total),
                     count_format(view->points_failed, failed));
     else
-        session_say(s, "job %u has %s%s%s", view->id,
+        session_say(s, "%s has %s%s%s", STATUS_LABEL(view),
                     view->state == JOB_CANCELLED ? "been cancelled" : "failed",
                     *view->reason ? ": " : "", view->reason);
 }

@@ -249,8 +249,8 @@ static void print_why(const struct why *why)
     char done[TEXT_MAX], total[TEXT_MAX], rate[TEXT_MAX];
     const struct job_status *v = &why->view;
     struct buf line = {0};
-    buf_printf(&line, "job %u%s%s is %s, %s of %s points", v->id, *v->name ? " " : "", v->name,
-               job_state_name(v->state), count_format(v->points_done, done),
+    buf_printf(&line, "%s%s%s is %s, %s of %s points", STATUS_LABEL(v), *v->name ? " " : "",
+               v->name, job_state_name(v->state), count_format(v->points_done, done),
                count_format(v->points_total, total));
     if (v->state == JOB_RUNNING && v->rate > 0)
         buf_printf(&line, ", %s", rate_format(v->rate, rate));
@@ -273,6 +273,8 @@ static void print_why(const struct why *why)
 static void print_why_json(const struct json *facts, const struct why *why)
 {
     struct json_out *out = json_object();
+    json_put_integer(out, "id", why->view.id);
+    json_put_string(out, "owner", why->view.owner);
     json_put(out, "facts", json_copy(facts));
     struct json_out *findings = json_put_array(out, "findings");
     for (size_t i = 0; i < why->count; i++) {
@@ -290,7 +292,7 @@ static int ask(struct session *s, struct buf *answer, struct err *err)
     struct buf request = {0};
     if (session_link(s, &connection, err))
         return -1;
-    status_format_request(s->args->word_count ? s->args->words[0] : "last", &request);
+    status_format_request(s->args->word_count ? s->args->words[0] : "last", false, &request);
     int rc = connection_call(connection, "why", buf_text(&request), answer, err);
     buf_fini(&request);
     connection_close(connection);

@@ -3,6 +3,7 @@
 #include "client/connection/change.h"
 
 #include "client/connection/status.h"
+#include "common/json/json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,6 +51,23 @@ static int check_refusal(struct connection *connection, const struct change *cha
     return 0;
 }
 
+/* Asks for the status of the job that the request names, by the rules for a change. */
+static int ask_before(struct connection *connection, const char *json, struct buf *answer,
+                      struct err *err)
+{
+    static const struct json_limits LIMITS = {.bytes = JOB_JSON_MAX, .values = 256, .numbers = 256};
+    struct json *root = NULL;
+    struct buf request = {0};
+    json_parse(json, strlen(json), &LIMITS, &root, NULL); /* the broker reports invalid JSON */
+    const char *word = json_get_string(root, "job", NULL);
+    if (word)
+        status_format_request(word, true, &request);
+    int rc = connection_call(connection, "status", word ? buf_text(&request) : json, answer, err);
+    json_destroy(root);
+    buf_fini(&request);
+    return rc;
+}
+
 int change_request(struct connection *connection, const char *op, const char *json,
                    struct buf *answer, struct err *err)
 {
@@ -59,7 +77,7 @@ int change_request(struct connection *connection, const char *op, const char *js
     char request[24];
     if (!change)
         return connection_call(connection, op, json, answer, err);
-    int rc = connection_call(connection, "status", json, &before, err);
+    int rc = ask_before(connection, json, &before, err);
     if (rc == 0)
         rc = status_parse(&before, &was, err);
     if (rc == 0) {

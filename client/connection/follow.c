@@ -99,12 +99,24 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
     return rc;
 }
 
-int follow_find_job(struct connection *connection, const char *word, struct job_status *view,
-                    struct buf *json, struct err *err)
+static int find_job(struct connection *connection, const char *word, bool to_change,
+                    struct job_status *view, struct buf *json, struct err *err)
 {
     struct buf request = {0};
-    status_format_request(word, &request);
+    status_format_request(word, to_change, &request);
     int rc = connection_call(connection, "status", buf_text(&request), json, err);
     buf_fini(&request);
     return rc ? rc : status_parse(json, view, err);
+}
+
+int follow_find_job(struct connection *connection, const char *word, struct job_status *view,
+                    struct buf *json, struct err *err)
+{
+    return find_job(connection, word, false, view, json, err);
+}
+
+int follow_find_job_to_change(struct connection *connection, const char *word,
+                              struct job_status *view, struct buf *json, struct err *err)
+{
+    return find_job(connection, word, true, view, json, err);
 }

@@ -29,5 +29,8 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
 /* Asks for a job's status by the word that the user gave. */
 int follow_find_job(struct connection *connection, const char *word, struct job_status *view,
                     struct buf *json, struct err *err);
+/* The same before a change of the job: a prefix then selects only the user's own jobs. */
+int follow_find_job_to_change(struct connection *connection, const char *word,
+                              struct job_status *view, struct buf *json, struct err *err);
 
 #endif

@@ -61,6 +61,20 @@ void session_say(const struct session *s, const char *fmt, ...)
     wrap_line(stderr, text, 2);
 }
 
+void session_set_job(struct session *s, const struct job_status *view)
+{
+    s->job = view->id;
+    snprintf(s->owner, sizeof s->owner, "%s", view->owner);
+}
+
+void session_put_job(const struct session *s, struct json_out *answer)
+{
+    if (s->job == 0)
+        return;
+    json_put_integer(answer, "id", s->job);
+    json_put_string(answer, "owner", s->owner);
+}
+
 void session_print_json(const struct buf *json)
 {
     fwrite(json->data, 1, json->len, stdout);

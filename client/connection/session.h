@@ -7,6 +7,7 @@
 #include "common/json/json.h"
 #include "client/connection/connection.h"
 #include "client/connection/progress.h"
+#include "client/connection/status.h"
 #include "client/terminal/terminal.h"
 
 /* What every command is given: its arguments, how to talk, and the way to a broker. */
@@ -15,6 +16,8 @@ struct session {
     bool json, quiet;
     struct terminal terminal; /* of standard error */
     const char *file;         /* the job file that an error is about, or NULL; borrowed */
+    uint32_t job;             /* the broker's job that the answer is about; 0: none */
+    char owner[64];           /* of that job */
 };
 
 /* Opens the connection to the broker that flags, environment and files name. *connection is
@@ -29,6 +32,11 @@ int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX
 /* Talk: one line on standard error, unless quiet or JSON is wanted. */
 void session_say(const struct session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Notes the broker's job that the answer is about. */
+void session_set_job(struct session *s, const struct job_status *view);
+/* Adds that job's "id" and "owner" to the answer, if there is such a job. */
+void session_put_job(const struct session *s, struct json_out *answer);
 
 /* Data: JSON text and a newline on standard output. */
 void session_print_json(const struct buf *json);

@@ -93,6 +93,20 @@ int status_parse_list(const struct buf *json, struct job_status **views, size_t 
     return 0;
 }
 
+bool status_has_owner(const struct job_status *view)
+{
+    return *view->owner && strcmp(view->owner, "local") != 0;
+}
+
+const char *status_label(const struct job_status *view, char out[STATUS_LABEL_MAX])
+{
+    if (status_has_owner(view))
+        snprintf(out, STATUS_LABEL_MAX, "job %u of %s", view->id, view->owner);
+    else
+        snprintf(out, STATUS_LABEL_MAX, "job %u", view->id);
+    return out;
+}
+
 bool status_ended(const struct job_status *view)
 {
     return job_state_is_over(view->state);
@@ -129,7 +143,7 @@ void status_format_error(const struct err *err, struct buf *out)
     buf_str(out, "\n");
 }
 
-void status_format_request(const char *word, struct buf *out)
+void status_format_request(const char *word, bool to_change, struct buf *out)
 {
     struct json_out *object = json_object();
     size_t digits = strspn(word, "0123456789");
@@ -137,5 +151,7 @@ void status_format_request(const char *word, struct buf *out)
         json_put_integer(object, "job", strtol(word, NULL, 10));
     else
         json_put_string(object, "job", word);
+    if (to_change)
+        json_put_bool(object, "to_change", true);
     json_print(object, false, out);
 }

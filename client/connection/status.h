@@ -44,6 +44,12 @@ int status_read(const struct json *status, struct job_status *out, struct err *e
 int status_parse_list(const struct buf *json, struct job_status **views, size_t *count,
                       struct err *err);
 
+/* Writes "job 7 of alice", or "job 7" at a broker without keys, which has one user. Returns out. */
+enum { STATUS_LABEL_MAX = 96 };
+const char *status_label(const struct job_status *view, char out[STATUS_LABEL_MAX]);
+#define STATUS_LABEL(view) status_label(view, (char[STATUS_LABEL_MAX]){0})
+bool status_has_owner(const struct job_status *view); /* false at a broker without keys */
+
 bool status_ended(const struct job_status *view);
 /* The exit code of a job that has ended: 0, 3 with failed points, 10 cancelled, 1 failed. */
 int status_exit_code(const struct job_status *view);
@@ -55,7 +61,8 @@ int status_error(const char *json, size_t len, int code, struct err *err);
  * and a newline. */
 void status_format_error(const struct err *err, struct buf *out);
 
-/* {"job": word}: digits go as a number, all else as a string. */
-void status_format_request(const char *word, struct buf *out);
+/* {"job": word}: digits go as a number, all else as a string. to_change: the job is looked up in
+ * order to change it, for which the broker's rules are stricter. */
+void status_format_request(const char *word, bool to_change, struct buf *out);
 
 #endif

@@ -66,7 +66,7 @@ static void put_curve(struct json_out *curves, const struct boundaries *e,
     }
 }
 
-void edges_json(const struct boundaries *e, const char *name, struct buf *out)
+struct json_out *edges_json(const struct boundaries *e, const char *name)
 {
     struct json_out *o = json_object();
     json_put_string(o, "name", name);
@@ -79,5 +79,5 @@ void edges_json(const struct boundaries *e, const char *name, struct buf *out)
     struct json_out *curves = json_put_array(o, "curves");
     for (size_t k = 0; k < e->count; k++)
         put_curve(curves, e, &e->curve[k]);
-    json_print(o, false, out);
+    return o;
 }

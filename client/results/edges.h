@@ -2,6 +2,7 @@
 #define CLIENT_RESULTS_EDGES_H
 
 #include "common/base/buf.h"
+#include "common/json/json.h"
 #include "common/problem/boundaries.h"
 
 /* The edges of stability of a job's equation, as they are written. */
@@ -10,7 +11,7 @@
 void edges_rows(const struct boundaries *e, struct buf *out);
 /* "curve,piece,q,a,error" and such lines; pieces of a curve are numbered from 0. */
 void edges_csv(const struct boundaries *e, struct buf *out);
-/* The document of client/schema.json. */
-void edges_json(const struct boundaries *e, const char *name, struct buf *out);
+/* Returns the document of client/schema.json, owned. */
+struct json_out *edges_json(const struct boundaries *e, const char *name);
 
 #endif

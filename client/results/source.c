@@ -260,7 +260,7 @@ int source_open_job(struct connection *connection, const char *word, struct sour
     *out = (struct source){.connection = connection, .watch_fd = -1};
     int rc = follow_find_job(connection, word, &out->view, &json, err);
     buf_fini(&json);
-    snprintf(out->label, sizeof out->label, "job %u", out->view.id);
+    status_label(&out->view, out->label);
     if (rc == 0)
         rc = read_job(out, err);
     if (rc == 0)
@@ -370,9 +370,14 @@ int source_open(struct session *session, const char *word, struct source *out,
     int rc = session_link(session, connection, err);
     if (rc == 0)
         rc = source_open_job(*connection, word, out, err);
-    if (rc)
+    if (rc) {
         source_explain(word, err);
-    return rc;
+        return rc;
+    }
+    session_set_job(session, &out->view);
+    if (status_has_owner(&out->view)) /* rows on standard output do not say whose they are */
+        session_say(session, "reading %s", out->label);
+    return 0;
 }
 
 static bool is_any_file(const char *word)

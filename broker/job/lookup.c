@@ -1,0 +1,201 @@
+/* See lookup.h. Every search runs from the newest job to the oldest, first over the caller's jobs
+ * and then, with owner NULL, over all. */
+#include "broker/job/lookup.h"
+
+#include "common/expr/expr.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define DIGITS "0123456789"
+
+/* Returns the next older READY job of the owner (NULL: of anyone) before place *at, or NULL. */
+static struct catalogue_job *next_older(const struct catalogue *c, const char *owner, size_t *at)
+{
+    while (*at > 0) {
+        struct catalogue_job *e = catalogue_at(c, --*at);
+        if (e->stage == CATALOGUE_READY && (!owner || strcmp(e->owner, owner) == 0))
+            return e;
+    }
+    return NULL;
+}
+
+/* Returns the newest job with this owner and name; NULL stands for any. */
+static struct catalogue_job *find_newest(const struct catalogue *c, const char *owner,
+                                         const char *name)
+{
+    size_t at = catalogue_count(c);
+    struct catalogue_job *e = next_older(c, owner, &at);
+    while (e && name && strcmp(e->job->name, name) != 0)
+        e = next_older(c, owner, &at);
+    return e;
+}
+
+/* Returns the length of the number at the start of the text: 10, 0.25, 1.2.3 or 1e-9. */
+static size_t number_length(const char *text)
+{
+    size_t n = strspn(text, DIGITS);
+    while (n > 0 && text[n] == '.' && isdigit((unsigned char)text[n + 1]))
+        n += 1 + strspn(text + n + 1, DIGITS);
+    if (n == 0 || (text[n] != 'e' && text[n] != 'E'))
+        return n;
+    size_t sign = text[n + 1] == '-' || text[n + 1] == '+';
+    size_t exponent = strspn(text + n + 1 + sign, DIGITS);
+    return exponent > 0 ? n + 1 + sign + exponent : n;
+}
+
+/* Whether the word is a prefix of the name that does not end inside a number. */
+static bool abbreviates(const char *word, const char *name)
+{
+    size_t length = strlen(word), at = 0;
+    if (strncmp(name, word, length) != 0)
+        return false;
+    while (at < length) {
+        size_t number = number_length(name + at);
+        at += number > 0 ? number : 1;
+    }
+    return at == length;
+}
+
+/* Sets *found to the newest job whose name the word abbreviates, or NULL. Returns -1 if the word
+ * abbreviates different names. */
+static int find_abbreviated(const struct catalogue *c, const char *owner, const char *word,
+                            struct catalogue_job **found, struct err *err)
+{
+    size_t at = catalogue_count(c);
+    *found = NULL;
+    for (struct catalogue_job *e; (e = next_older(c, owner, &at));) {
+        if (!abbreviates(word, e->job->name))
+            continue;
+        if (!*found) {
+            *found = e;
+        } else if (strcmp((*found)->job->name, e->job->name) != 0) {
+            err_set(err, ERR_NO_SUCH_JOB,
+                    "\"%s\" begins the names of several jobs (%u \"%s\", %u \"%s\")", word, e->id,
+                    e->job->name, (*found)->id, (*found)->job->name);
+            return err_hint(err, "give the job's number");
+        }
+    }
+    return 0;
+}
+
+/* Returns the newest job whose name begins with the word in any case, or is a typo away from it. */
+static const struct catalogue_job *find_similar(const struct catalogue *c, const char *owner,
+                                                const char *word)
+{
+    enum { COMPARED_MAX = 1000 }; /* ten thousand edit distances would delay the event loop */
+    size_t at = *word ? catalogue_count(c) : 0;
+    const struct catalogue_job *e;
+    for (int i = 0; i < COMPARED_MAX && (e = next_older(c, owner, &at)); i++) {
+        const char *const name[] = {e->job->name, NULL};
+        if (**name && (strncasecmp(*name, word, strlen(word)) == 0 || expr_nearest(word, name)))
+            return e;
+    }
+    return NULL;
+}
+
+/* Adds a hint at the job (NULL: none) to the error. Returns NULL. */
+static struct catalogue_job *suggest(const struct catalogue_job *e, const struct lookup *l,
+                                     struct err *err)
+{
+    if (!e)
+        err_hint(err, "hillsweep list shows the jobs");
+    else if (strcmp(e->owner, l->user) == 0)
+        err_hint(err, "did you mean %u \"%s\"?", e->id, e->job->name);
+    else
+        err_hint(err, "did you mean %u \"%s\" of %s? Give its number", e->id, e->job->name,
+                 e->owner);
+    return NULL;
+}
+
+static struct catalogue_job *suggest_similar(const struct catalogue *c, const struct lookup *l,
+                                             struct err *err)
+{
+    const struct catalogue_job *e = find_similar(c, l->user, l->word);
+    return suggest(e ? e : find_similar(c, NULL, l->word), l, err);
+}
+
+static struct catalogue_job *refuse_unknown(const struct catalogue *c, const struct lookup *l,
+                                            struct err *err)
+{
+    if (catalogue_count(c) == 0) {
+        err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\": the broker has no jobs", l->word);
+        err_hint(err, "submit one: hillsweep submit JOB.json");
+        return NULL;
+    }
+    err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\"", l->word);
+    return suggest_similar(c, l, err);
+}
+
+static struct catalogue_job *find_by_number(const struct catalogue *c, const struct lookup *l,
+                                            struct err *err)
+{
+    unsigned long long number = strtoull(l->word, NULL, 10);
+    struct catalogue_job *e = number <= UINT32_MAX ? catalogue_get(c, (uint32_t)number) : NULL;
+    return e && e->stage == CATALOGUE_READY ? e : refuse_unknown(c, l, err);
+}
+
+/* A repeated `delete last` must stop when the caller's own jobs are gone. */
+static struct catalogue_job *find_last(const struct catalogue *c, const struct lookup *l,
+                                       struct err *err)
+{
+    struct catalogue_job *e = find_newest(c, l->user, NULL);
+    if (e)
+        return e;
+    e = find_newest(c, NULL, NULL);
+    if (!e)
+        return refuse_unknown(c, l, err);
+    if (!l->to_change || !catalogue_find_deleted(c, l->user, NULL))
+        return e;
+    err_set(err, ERR_NO_SUCH_JOB, "no job \"last\": all your jobs have been deleted");
+    return suggest(e, l, err);
+}
+
+static struct catalogue_job *find_by_prefix(const struct catalogue *c, const struct lookup *l,
+                                            struct err *err)
+{
+    struct catalogue_job *e;
+    if (find_abbreviated(c, l->user, l->word, &e, err))
+        return NULL;
+    if (e)
+        return e;
+    if (find_abbreviated(c, NULL, l->word, &e, err))
+        return NULL;
+    if (!e)
+        return refuse_unknown(c, l, err);
+    if (!l->to_change)
+        return e;
+    err_set(err, ERR_NO_SUCH_JOB,
+            "no job \"%s\" of yours, and a prefix cannot select another user's job for a change",
+            l->word);
+    return suggest(e, l, err);
+}
+
+static struct catalogue_job *find_by_name(const struct catalogue *c, const struct lookup *l,
+                                          struct err *err)
+{
+    const char *const owners[] = {l->user, NULL};
+    for (size_t i = 0; i < sizeof owners / sizeof *owners; i++) {
+        struct catalogue_job *e = find_newest(c, owners[i], l->word);
+        if (e)
+            return e;
+        uint32_t deleted = catalogue_find_deleted(c, owners[i], l->word);
+        if (deleted) {
+            err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\": job %u had that name and was deleted",
+                    l->word, deleted);
+            return suggest_similar(c, l, err);
+        }
+    }
+    return find_by_prefix(c, l, err);
+}
+
+struct catalogue_job *lookup_job(const struct catalogue *c, const struct lookup *lookup,
+                                 struct err *err)
+{
+    const char *word = lookup->word;
+    if (word[strspn(word, DIGITS)] == '\0') /* the empty word is number 0, which no job has */
+        return find_by_number(c, lookup, err);
+    return strcmp(word, "last") == 0 ? find_last(c, lookup, err) : find_by_name(c, lookup, err);
+}
