@@ -3,6 +3,7 @@
 #include "client/plot/stability.h"
 #include "client/plot/chart.h"
 #include "client/plot/figure.h"
+#include "client/plot/label.h"
 #include "client/plot/line.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
@@ -17,7 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MUCH 5e8 /* bytes to read: worth a word */
+#define FORMULA_MAX 60  /* bytes: the subtitle omits a longer expression */
+#define MUCH        5e8 /* bytes to read: worth a word */
 
 /* The picture of one field. */
 struct panel {
@@ -26,8 +28,10 @@ struct panel {
     float *errors;  /* of these; NULL where there are none */
     struct line line;
     struct raster raster;
+    struct criterion criterion;
     struct shade shade;
-    char title[160], subtitle[320];
+    struct buf title, subtitle;
+    char names[3][LABEL_NAME_MAX]; /* typeset: of the two axes and of the output */
 };
 
 struct plot {
@@ -103,7 +107,8 @@ static void say_much(const struct plot *p)
     char bytes[TEXT_MAX];
     double much = (double)job_points(p->source.job);
     for (size_t k = 0; k < p->points.count; k++)
-        much += 8 * (double)job_output_values(p->source.job, p->points.fields[k]) *
+        much += (p->source.job->errors ? 12 : 8) *
+                (double)job_output_values(p->source.job, p->points.fields[k]) *
                 (double)job_points(p->source.job);
     if (much > MUCH)
         session_say(p->session, "reading %s of %s", bytes_format(much, bytes), p->source.label);
@@ -111,37 +116,38 @@ static void say_much(const struct plot *p)
 
 /* Of points [first, first + count): they follow one another as the picture's axes have them. */
 static int read_field(struct plot *p, size_t k, uint64_t first, size_t count, const uint8_t *status,
-                      struct buf *read, struct err *err)
+                      struct buf *values, struct buf *errors, struct err *err)
 {
     struct panel *panel = &p->panels[k];
     size_t each = p->points.values[k], all = count * each;
-    if (points_values(&p->points, k, first, count, status, read, err))
+    bool has_errors = p->source.job->errors;
+    if (points_values(&p->points, k, first, count, status, values, err) ||
+        (has_errors && points_errors(&p->points, k, first, count, status, errors, err)))
         return -1;
-    raster_add(&panel->raster, all, (const double *)read->data, status, each);
+    raster_add(&panel->raster, all, (const double *)values->data,
+               has_errors ? (const float *)errors->data : NULL, status, each);
     if (panel->values)
-        memcpy(panel->values + first * each, read->data, all * sizeof *panel->values);
-    if (!panel->errors)
-        return 0;
-    int rc = points_errors(&p->points, k, first, count, status, read, err);
-    if (rc == 0)
-        memcpy(panel->errors + first * each, read->data, all * sizeof *panel->errors);
-    return rc;
+        memcpy(panel->values + first * each, values->data, all * sizeof *panel->values);
+    if (panel->errors)
+        memcpy(panel->errors + first * each, errors->data, all * sizeof *panel->errors);
+    return 0;
 }
 
 static int read_points(struct plot *p, struct err *err)
 {
     const struct job *job = p->source.job;
-    struct buf status = {0}, read = {0};
+    struct buf status = {0}, values = {0}, errors = {0};
     uint64_t all = job_points(job), most = points_batch(&p->points);
     int rc = points_open(&p->points, NULL, err);
     for (uint64_t first = 0; first < all && rc == 0; first += most) {
         size_t count = (size_t)(all - first < most ? all - first : most);
         rc = points_status(&p->points, first, count, &status, err);
         for (size_t k = 0; k < p->points.count && rc == 0; k++)
-            rc = read_field(p, k, first, count, status.data, &read, err);
+            rc = read_field(p, k, first, count, status.data, &values, &errors, err);
     }
     buf_fini(&status);
-    buf_fini(&read);
+    buf_fini(&values);
+    buf_fini(&errors);
     return rc;
 }
 
@@ -184,7 +190,9 @@ static void choose_shade(const struct plot *p, struct panel *panel)
     for (size_t x = 0; x < r->width; x++)
         for (size_t y = 0; y < r->height; y++)
             raster_pixel(r, x, y, &means[x * r->height + y]);
-    shade_choose(means, r->width * r->height, &p->wish, &panel->shade);
+    struct shade_wish wish = p->wish;
+    wish.criterion = panel->criterion;
+    shade_choose(means, r->width * r->height, &wish, &panel->shade);
     free(means);
 }
 
@@ -218,12 +226,14 @@ static void write_subtitle(const struct plot *p, size_t k)
     if (panel->values && panel->raster.points[RASTER_FAILED] > 0) /* a chart has a legend */
         snprintf(failed, sizeof failed, "  ·  failed: %llu",
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
-    bool named = strcmp(output->name, output->text) != 0; /* "trace" says it all */
     bool at_time = !p->view.over_time && points_series(&p->points) >> k & 1;
     char time[48];
-    snprintf(panel->subtitle, sizeof panel->subtitle, "%s%s%.200s%s%s  ·  %s  ·  tolerance %s%s%s",
-             named ? output->name : "", named ? " = " : "", output->text, at_time ? ", " : "",
-             at_time ? view_time(&p->points, time) : "", points, tolerance, done, failed);
+    buf_str(&panel->subtitle, output->name);
+    if (strcmp(output->name, output->text) != 0 && strlen(output->text) <= FORMULA_MAX)
+        buf_printf(&panel->subtitle, " = %s", output->text);
+    if (at_time)
+        buf_printf(&panel->subtitle, ", %s", view_time(&p->points, time));
+    buf_printf(&panel->subtitle, "  ·  %s  ·  tolerance %s%s%s", points, tolerance, done, failed);
 }
 
 static const char *or_else(const char *wanted, const char *otherwise)
@@ -238,10 +248,9 @@ static void write_title(const struct plot *p, size_t k)
     struct panel *panel = &p->panels[k];
     const char *usual = p->figure.paper ? "" : *job->name ? job->name : p->source.label;
     const char *title = k == 0 ? or_else(args_value(p->session->args, "title"), usual) : "";
-    size_t length = 0;
     if (p->figure.paper && p->points.count > 1)
-        length = (size_t)snprintf(panel->title, sizeof panel->title, "(%c) ", (char)('a' + k % 26));
-    snprintf(panel->title + length, sizeof panel->title - length, "%s", title);
+        buf_printf(&panel->title, "(%c) ", (char)('a' + k % 26));
+    buf_str(&panel->title, title);
 }
 
 /* An empty --title leaves its place to the points. */
@@ -253,15 +262,21 @@ static size_t count_lines(const struct plot *p)
     return title && !*title ? 0 : 2;
 }
 
+static const char *name_output(const struct plot *p, size_t k)
+{
+    return label_of_name(points_name(&p->points, k), p->panels[k].names[2]);
+}
+
 static struct frame_names name_axes(const struct plot *p, size_t k)
 {
     const struct args *args = p->session->args;
     const struct view_axis *only = view_only_axis(&p->view);
-    const char *x = only ? only->name : p->view.q.name;
-    const char *y = only ? points_name(&p->points, k) : p->view.a.name;
+    struct panel *panel = &p->panels[k];
+    const char *x = label_of_name(only ? only->name : p->view.q.name, panel->names[0]);
+    const char *y = only ? name_output(p, k) : label_of_name(p->view.a.name, panel->names[1]);
     return (struct frame_names){
-        .title = p->panels[k].title,
-        .subtitle = p->panels[k].subtitle,
+        .title = buf_text(&panel->title),
+        .subtitle = buf_text(&panel->subtitle),
         .x = or_else(args_value(args, "xlabel"), p->view.transposed ? y : x),
         .y = or_else(args_value(args, "ylabel"), p->view.transposed ? x : y),
     };
@@ -275,7 +290,7 @@ static void draw_field(const struct plot *p, size_t k)
     struct chart chart = {
         .page = panel->page,
         .names = names,
-        .field = points_name(&p->points, k),
+        .field = or_else(args_value(p->session->args, "clabel"), name_output(p, k)),
         .x = p->view.transposed ? a : q,
         .y = p->view.transposed ? q : a,
         .transposed = p->view.transposed,
@@ -371,7 +386,10 @@ static void open_panel(struct plot *p, size_t k)
     bool transposed = p->view.transposed;
     panel->page = figure_page(&p->figure, k);
     panel->page.lines = count_lines(p);
-    struct frame_rect area = chart_area(&panel->page, transposed ? q : a);
+    panel->criterion = criterion_of_output(p->source.job, p->points.fields[k]);
+    bool has_bar = panel->criterion.kind != CRITERION_FLAG ||
+                   (p->wish.has_map && p->wish.map != COLOUR_STABILITY);
+    struct frame_rect area = chart_area(&panel->page, transposed ? q : a, has_bar);
     size_t across = (size_t)(area.w * canvas_sharpness(p->canvas));
     size_t up = (size_t)(area.h * canvas_sharpness(p->canvas));
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
@@ -412,6 +430,8 @@ static void free_panels(struct plot *p)
         raster_fini(&p->panels[k].raster);
         free(p->panels[k].values);
         free(p->panels[k].errors);
+        buf_fini(&p->panels[k].title);
+        buf_fini(&p->panels[k].subtitle);
     }
     free(p->panels);
 }

@@ -1,5 +1,6 @@
 /* See canvas.h. */
 #include "client/plot/canvas.h"
+#include "client/plot/label.h"
 #include "client/plot/script_text.h"
 
 #include <cairo-pdf.h>
@@ -255,7 +256,7 @@ static struct script_font script_font(const struct canvas_font *font)
                                 font->style == CANVAS_ITALIC};
 }
 
-double canvas_text_width(struct canvas *c, const struct canvas_font *font, const char *text)
+static double measure_run(struct canvas *c, const struct canvas_font *font, const char *text)
 {
     cairo_text_extents_t extents;
     set_font(c, font);
@@ -267,13 +268,10 @@ double canvas_text_width(struct canvas *c, const struct canvas_font *font, const
     return extents.x_advance;
 }
 
-/* The middle line of figures and capitals lies 0.36 of the size above the base line. */
-#define MIDDLE 0.36
-
-void canvas_text(struct canvas *c, const struct canvas_font *font, double x, double y, double align,
-                 const char *text)
+static void draw_run(struct canvas *c, const struct canvas_font *font, double left, double base,
+                     const char *text)
 {
-    double left = x - align * canvas_text_width(c, font, text), base = y + MIDDLE * font->size;
+    set_font(c, font);
     if (is_script(c, text)) {
         struct script_font f = script_font(font);
         script_text_draw(c->script, c->cairo, &f, left, base, text);
@@ -281,6 +279,47 @@ void canvas_text(struct canvas *c, const struct canvas_font *font, double x, dou
     }
     cairo_move_to(c->cairo, left, base);
     cairo_show_text(c->cairo, text);
+}
+
+/* In units of the font size. The middle line of digits and capitals is above the baseline. */
+#define MIDDLE      0.36
+#define SCRIPT_SIZE 0.72
+#define SUBSCRIPT   0.2
+#define SUPERSCRIPT (-0.38)
+
+/* Returns the width of the typeset text, and draws it from `start` on unless that is NULL. */
+static double typeset(struct canvas *c, const struct canvas_font *font, const char *text,
+                      const struct contour_point *start)
+{
+    struct label label;
+    double width = 0;
+    label_parse(text, &label);
+    for (size_t i = 0; i < label.count; i++) {
+        const struct label_run *run = &label.runs[i];
+        struct canvas_font own = *font;
+        double shift = 0;
+        if (run->level != LABEL_BASELINE) {
+            own.size *= SCRIPT_SIZE;
+            shift = font->size * (run->level == LABEL_SUBSCRIPT ? SUBSCRIPT : SUPERSCRIPT);
+        }
+        if (start)
+            draw_run(c, &own, start->x + width, start->y + shift, run->text);
+        width += measure_run(c, &own, run->text);
+    }
+    label_fini(&label);
+    return width;
+}
+
+double canvas_text_width(struct canvas *c, const struct canvas_font *font, const char *text)
+{
+    return typeset(c, font, text, NULL);
+}
+
+void canvas_text(struct canvas *c, const struct canvas_font *font, double x, double y, double align,
+                 const char *text)
+{
+    double left = x - align * canvas_text_width(c, font, text);
+    typeset(c, font, text, &(struct contour_point){left, y + MIDDLE * font->size});
 }
 
 void canvas_text_upwards(struct canvas *c, const struct canvas_font *font, double x, double y,

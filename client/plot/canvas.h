@@ -59,8 +59,8 @@ struct canvas_font {
 
 double canvas_text_width(struct canvas *c, const struct canvas_font *font, const char *text);
 
-/* One line of UTF-8; (x, y) is a point of its middle line, `align` how much of its width lies to
- * the left of it: 0, 0.5, 1. */
+/* One line of UTF-8, typeset by label_parse; (x, y) is a point of its middle line, `align` how much
+ * of its width lies to the left of it: 0, 0.5, 1. */
 void canvas_text(struct canvas *c, const struct canvas_font *font, double x, double y, double align,
                  const char *text);
 /* The same, turned to be read from the bottom upwards. */

@@ -1,6 +1,7 @@
 /* See chart.h. Lengths are in units of the frame. */
 #include "client/plot/chart.h"
 
+#include "client/plot/legend.h"
 #include "client/terminal/text.h"
 
 #include <math.h>
@@ -8,18 +9,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct rgb HATCH = {0xb8, 0xb8, 0xb8}, PAPER = {0xff, 0xff, 0xff};
+static const struct rgb PAPER = {0xff, 0xff, 0xff};
 
-enum { RIGHT = 120, NARROW_RIGHT = 90, BAR_GAP = 22, NARROW_GAP = 10, BAR_WIDTH = 18 };
-#define CLEARLY 0.01 /* of the bar's length: a mean over a pixel hides less */
-#define FAINT   1e-6 /* of a pixel: less of it is rounding */
+enum { RIGHT = 120, NARROW_RIGHT = 90, PLAIN_RIGHT = 30 };
+enum { BAR_GAP = 22, NARROW_GAP = 10, BAR_WIDTH = 18, BAR_LABEL = 26, EDGE = 4 };
+enum { NAME_GAP = 24 }; /* between the name of the x axis and a legend on the same line */
+#define CLEARLY 0.01    /* of the bar's length: a mean over a pixel hides less */
+#define FAINT   1e-6    /* of a pixel: less of it is rounding */
 
 /* --- points ---------------------------------------------------------------------------------- */
-
-static bool is_hatched(size_t x, size_t y, double period)
-{
-    return fmod((double)(x + y), period) < period * 0.22;
-}
 
 /* The pixel at x to the right and y upwards. A failed point is worth one even where most of it is
  * well. */
@@ -27,13 +25,14 @@ static struct rgb choose_colour(const struct frame *f, const struct chart *c, si
 {
     const struct raster *r = c->raster;
     size_t column = c->transposed ? y : x, row = c->transposed ? x : y;
-    double value, period = 9 * f->u * canvas_sharpness(f->canvas);
+    double value, unit = f->u * canvas_sharpness(f->canvas);
     enum raster_class class = raster_pixel(r, column, row, &value);
     if ((double)r->covered[RASTER_FAILED][column * r->height + row] > FAINT)
         return COLOUR_FAILED;
     if (class == RASTER_NOT_DONE)
-        return is_hatched(x, y, period) ? HATCH : COLOUR_NOT_DONE;
-    return shade_at(c->shade, value);
+        return legend_pattern(LEGEND_NOT_DONE, COLOUR_NOT_DONE, x, y, unit);
+    enum legend_mark mark = class == RASTER_UNRELIABLE ? LEGEND_UNRELIABLE : LEGEND_COLOUR;
+    return legend_pattern(mark, shade_at(c->shade, value), x, y, unit);
 }
 
 static void draw_points(const struct frame *f, const struct chart *c)
@@ -48,15 +47,17 @@ static void draw_points(const struct frame *f, const struct chart *c)
     free(pixels);
 }
 
-/* Dark with a pale rim, to be seen on every colour. */
+/* Dark with a pale rim, to be seen on every colour. The stability map needs no rim. */
 static void draw_boundary(const struct frame *f, const struct chart *c)
 {
     const struct frame_rect *a = &f->area;
     const struct contour *b = c->boundary;
     if (!b || b->count == 0)
         return;
-    canvas_pieces(f->canvas, b, a->x, a->y, a->w, a->h, 3 * f->u, PAPER, 0.55);
-    canvas_pieces(f->canvas, b, a->x, a->y, a->w, a->h, 1.3 * f->u, FRAME_INK, 1);
+    bool rim = c->shade->map != COLOUR_STABILITY;
+    if (rim)
+        canvas_pieces(f->canvas, b, a->x, a->y, a->w, a->h, 3 * f->u, PAPER, 0.55);
+    canvas_pieces(f->canvas, b, a->x, a->y, a->w, a->h, (rim ? 1.3 : 1) * f->u, FRAME_INK, 1);
 }
 
 /* --- colour bar ------------------------------------------------------------------------------ */
@@ -86,98 +87,139 @@ static void draw_bar_colours(const struct frame *f, const struct chart *c, doubl
                  FRAME_INK);
 }
 
+static bool has_bar(const struct chart *c)
+{
+    const uint64_t *points = c->raster->points;
+    return c->shade->criterion.kind != CRITERION_FLAG &&
+           points[RASTER_VALUE] + points[RASTER_UNRELIABLE] > 0;
+}
+
+/* Returns the part of the colour scale that the bar shows. */
+static struct scale find_bar_scale(const struct shade *s)
+{
+    return (struct scale){s->scale.kind, s->low, s->high, s->scale.linear};
+}
+
+static double find_bar_left(const struct frame *f)
+{
+    return f->area.x + f->area.w + (f->page.narrow ? NARROW_GAP : BAR_GAP) * f->u;
+}
+
+/* Returns the right end of the bar's tick labels. */
+static double find_bar_right(const struct frame *f, const struct chart *c)
+{
+    struct scale shown = find_bar_scale(c->shade);
+    return find_bar_left(f) + BAR_WIDTH * f->u + frame_scale_width(f, &shown);
+}
+
+/* A short label stands above the bar; a longer one runs along it. */
+static bool is_label_above(const struct frame *f, const struct chart *c)
+{
+    double room = ((f->page.narrow ? NARROW_RIGHT - NARROW_GAP : RIGHT - BAR_GAP) - EDGE) * f->u;
+    return canvas_text_width(f->canvas, &f->italic, c->field) <= room;
+}
+
 static void draw_bar(const struct frame *f, const struct chart *c)
 {
     const struct frame_rect *a = &f->area;
     const struct shade *s = c->shade;
     const struct raster *r = c->raster;
-    double x = a->x + a->w + (f->page.narrow ? NARROW_GAP : BAR_GAP) * f->u;
-    double low = scale_at(&s->scale, s->low), high = scale_at(&s->scale, s->high);
-    struct scale shown = s->scale;
-    if (r->points[RASTER_VALUE] == 0)
-        return; /* nothing has a colour yet */
-    shown.lo = s->low;
-    shown.hi = s->high;
-    draw_bar_colours(f, c, x, low, high);
+    double x = find_bar_left(f);
+    struct scale shown = find_bar_scale(s);
+    draw_bar_colours(f, c, x, scale_at(&s->scale, s->low), scale_at(&s->scale, s->high));
     if (scale_at(&shown, r->high) > 1 + CLEARLY || r->infinite)
         draw_beyond(f, c, x, a->y - 2 * f->u, 1);
     if (scale_at(&shown, r->low) < -CLEARLY)
         draw_beyond(f, c, x, a->y + a->h + 2 * f->u, -1);
     frame_scale(f, &shown, x + BAR_WIDTH * f->u, 1);
-    frame_text(f, &f->italic, x, a->y - 25 * f->u, (BAR_WIDTH + 72) * f->u, c->field);
+    if (is_label_above(f, c))
+        canvas_text(f->canvas, &f->italic, x, a->y - 23 * f->u, 0, c->field);
+    else
+        frame_text_upwards(f, find_bar_right(f, c) + BAR_LABEL * f->u / 2, c->field);
 }
 
 /* --- legend ---------------------------------------------------------------------------------- */
 
-/* From right to left along the line of the x axis's name. Returns the new right end. */
-static double legend_text(const struct frame *f, double right, const char *text)
+/* Adds "what: count" unless the count is 0. */
+static void add_counted(struct legend *l, enum legend_mark mark, struct rgb colour,
+                        const char *what, uint64_t count)
 {
-    double y = f->area.y + f->area.h + FRAME_NAME * f->u;
-    canvas_text(f->canvas, &f->pale, right, y, 1, text);
-    return right - canvas_text_width(f->canvas, &f->pale, text) - 7 * f->u;
+    char text[TEXT_MAX + 32], number[TEXT_MAX];
+    snprintf(text, sizeof text, "%s: %s", what, count_format(count, number));
+    if (count > 0)
+        legend_add(l, mark, colour, text);
 }
 
-static double legend_box(const struct frame *f, double right, const char *text, bool failed)
+static struct legend make_legend(const struct chart *c)
 {
-    double side = 13 * f->u, y = f->area.y + f->area.h + FRAME_NAME * f->u - side / 2;
-    size_t n = (size_t)(side * canvas_sharpness(f->canvas));
-    struct rgb *pixels = mem_alloc(n * n, sizeof *pixels);
-    right = legend_text(f, right, text);
-    for (size_t i = 0; i < n * n; i++)
-        pixels[i] = failed                                                      ? COLOUR_FAILED
-                    : is_hatched(i % n, n - i / n, 9 * f->u * (double)n / side) ? HATCH
-                                                                                : COLOUR_NOT_DONE;
-    canvas_image(f->canvas, pixels, n, n, right - side, y, side, side);
-    free(pixels);
-    return right - side - 18 * f->u;
-}
-
-static double legend_line(const struct frame *f, double right, const char *text)
-{
-    double y = frame_crisp(f->area.y + f->area.h + FRAME_NAME * f->u);
-    right = legend_text(f, right, text);
-    canvas_line(f->canvas, right - 22 * f->u, y, right, y, 1.3 * f->u, FRAME_INK);
-    return right - 40 * f->u;
-}
-
-/* Returns its left end. */
-static double draw_legend(const struct frame *f, const struct chart *c)
-{
-    double right = f->area.x + f->area.w;
-    char text[96], number[TEXT_MAX];
-    if (c->boundary && c->boundary->count > 0)
-        right = legend_line(f, right, c->boundary_label);
-    if (c->raster->points[RASTER_FAILED] > 0) {
-        snprintf(text, sizeof text, "failed: %s",
-                 count_format(c->raster->points[RASTER_FAILED], number));
-        right = legend_box(f, right, text, true);
+    const struct raster *r = c->raster;
+    struct legend l = {0};
+    if (c->shade->criterion.kind != CRITERION_NONE) {
+        legend_add(&l, LEGEND_COLOUR, COLOUR_STABLE, "stable");
+        legend_add(&l, LEGEND_COLOUR, shade_unstable(), "unstable");
     }
-    if (c->raster->points[RASTER_NOT_DONE] > 0) {
-        snprintf(text, sizeof text, "not done: %s",
-                 count_format(c->raster->points[RASTER_NOT_DONE], number));
-        right = legend_box(f, right, text, false);
-    }
-    return right;
+    if (c->shade->criterion.kind == CRITERION_FLAG)
+        add_counted(&l, LEGEND_COLOUR, shade_at(c->shade, 0), "undecided", r->zeros);
+    /* A line that only separates the two colours needs no entry. That of a trace also marks the
+     * tongues that are narrower than the grid. */
+    bool explained = l.count > 0 && c->shade->criterion.kind != CRITERION_TRACE;
+    if (c->boundary && c->boundary->count > 0 && !explained)
+        legend_add(&l, LEGEND_LINE, FRAME_INK, c->boundary_label);
+    add_counted(&l, LEGEND_UNRELIABLE, COLOUR_NOT_DONE, "infinite error",
+                r->points[RASTER_UNRELIABLE]);
+    add_counted(&l, LEGEND_COLOUR, COLOUR_NOT_DONE, "no value", r->points[RASTER_NO_VALUE]);
+    add_counted(&l, LEGEND_COLOUR, COLOUR_FAILED, "failed", r->points[RASTER_FAILED]);
+    add_counted(&l, LEGEND_NOT_DONE, COLOUR_NOT_DONE, "not done", r->points[RASTER_NOT_DONE]);
+    return l;
 }
 
-static double right_of(const struct frame_page *page)
+/* --- layout ---------------------------------------------------------------------------------- */
+
+static double default_right(const struct frame_page *page, bool bar)
 {
-    return page->narrow ? NARROW_RIGHT : RIGHT;
+    return !bar ? PLAIN_RIGHT : page->narrow ? NARROW_RIGHT : RIGHT;
 }
 
-struct frame_rect chart_area(const struct frame_page *page, const struct axis *y)
+struct frame_rect chart_area(const struct frame_page *page, const struct axis *y, bool has_bar)
 {
-    return frame_area(page, right_of(page), &y->scale);
+    return frame_area(page, default_right(page, has_bar), &y->scale);
+}
+
+/* Returns the right margin that the colour bar and its labels need, in units. */
+static double measure_right(const struct frame *f, const struct chart *c)
+{
+    double usual = default_right(&f->page, c->shade->criterion.kind != CRITERION_FLAG);
+    if (!has_bar(c))
+        return usual;
+    double needed = (find_bar_right(f, c) - f->area.x - f->area.w) / f->u + EDGE;
+    return fmax(usual, needed + (is_label_above(f, c) ? 0 : BAR_LABEL));
+}
+
+static bool fits_beside_name(const struct frame *f, const struct chart *c, const struct legend *l)
+{
+    double name = canvas_text_width(f->canvas, &f->italic, c->names.x);
+    return l->count == 0 || name / 2 + NAME_GAP * f->u + legend_width(l, f) <= f->area.w / 2;
 }
 
 void chart_draw(struct canvas *canvas, const struct chart *chart)
 {
-    const struct frame_page *page = &chart->page;
+    const struct scale *x = &chart->x->scale, *y = &chart->y->scale;
+    const struct legend legend = make_legend(chart);
+    struct frame_page page = chart->page;
     struct frame f;
-    frame_init(&f, canvas, page, right_of(page), &chart->x->scale, &chart->y->scale);
+    frame_init(&f, canvas, &page, default_right(&page, true), x, y);
+    frame_init(&f, canvas, &page, measure_right(&f, chart), x, y);
+    double right = f.area.x + f.area.w, room = right - page.place.x - EDGE * f.u;
+    bool beside = fits_beside_name(&f, chart, &legend);
+    if (!beside) {
+        page.footer = (double)(legend_rows(&legend, &f, room) * LEGEND_ROW);
+        frame_init(&f, canvas, &page, measure_right(&f, chart), x, y);
+    }
     draw_points(&f, chart);
     draw_boundary(&f, chart);
-    draw_bar(&f, chart);
-    f.legend = draw_legend(&f, chart);
+    if (has_bar(chart))
+        draw_bar(&f, chart);
+    double below = (FRAME_NAME + (beside ? 0 : LEGEND_ROW)) * f.u;
+    legend_draw(&legend, &f, right, f.area.y + f.area.h + below, room);
     frame_draw(&f, &chart->names);
 }

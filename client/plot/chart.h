@@ -11,14 +11,15 @@
 /* A stability chart as a picture: q to the right, a upwards (transposed the other way round), a
  * colour for each point, a colour bar, the boundaries of stability, and what is not known. */
 
-/* Where the points are on a page; known before there are any. y: its labels need room on the left.
+/* Returns the area of the points on a page, which determines the size of the raster. chart_draw
+ * reduces it if the colour bar or the legend needs more room. y: its labels need room on the left.
  */
-struct frame_rect chart_area(const struct frame_page *page, const struct axis *y);
+struct frame_rect chart_area(const struct frame_page *page, const struct axis *y, bool has_bar);
 
 struct chart {
     struct frame_page page;
     struct frame_names names;
-    const char *field; /* its name, over the colour bar */
+    const char *field; /* the label of the colour bar */
     const struct axis *x, *y;
     bool transposed;             /* x is the raster's a */
     const struct raster *raster; /* of q and a */

@@ -74,7 +74,7 @@ static const uint32_t CIVIDIS[COLOURS] = {
 };
 /* clang-format on */
 
-static const char *const NAMES[] = {"viridis", "cividis", "blues-reds", NULL};
+static const char *const NAMES[] = {"viridis", "cividis", "blues-reds", "stability", NULL};
 
 static uint8_t to_srgb(double linear)
 {
@@ -105,6 +105,28 @@ static struct rgb blues_reds(double x)
     return of_oklab(middle + (end - middle) * s, chroma * cos(hue), chroma * sin(hue));
 }
 
+/* Lightness falls linearly from the middle. The hue turns as well, which separates the steps. */
+static struct rgb stability(double x)
+{
+    const double pi = 3.14159265358979323846, lightest = 0.62, darkest = 0.24;
+    double side = 2 * x - 1, s = fabs(side);
+    double chroma = side < 0 ? 0.115 + s * (0.13 - 0.16 * s) : 0.15 + s * (0.11 - 0.18 * s);
+    double hue = (side < 0 ? 235 + 45 * s : 52 - 72 * s) * pi / 180;
+    return of_oklab(lightest + (darkest - lightest) * s, chroma * cos(hue), chroma * sin(hue));
+}
+
+static uint8_t blend(uint8_t from, uint8_t to, double x)
+{
+    return (uint8_t)lround(from + (to - from) * x);
+}
+
+struct rgb colour_of_flag(double x)
+{
+    struct rgb dark = stability(0.65), light = COLOUR_STABLE;
+    return (struct rgb){blend(dark.r, light.r, x), blend(dark.g, light.g, x),
+                        blend(dark.b, light.b, x)};
+}
+
 struct rgb colour_at(enum colour_map map, double x)
 {
     if (isnan(x))
@@ -112,6 +134,8 @@ struct rgb colour_at(enum colour_map map, double x)
     x = fmin(fmax(x, 0), 1);
     if (map == COLOUR_BLUES_REDS)
         return blues_reds(x);
+    if (map == COLOUR_STABILITY)
+        return stability(x);
     uint32_t c = (map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)];
     return (struct rgb){(uint8_t)(c >> 16), (uint8_t)(c >> 8), (uint8_t)c};
 }
@@ -126,7 +150,7 @@ int colour_parse_map(const char *name, enum colour_map *out, struct err *err)
     err_set(err, ERR_USAGE, "there is no colour map \"%.20s\"", name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near)
-                : err_hint(err, "viridis, cividis or blues-reds");
+                : err_hint(err, "viridis, cividis, blues-reds or stability");
 }
 
 const char *colour_map_name(enum colour_map map)

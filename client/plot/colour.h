@@ -9,9 +9,12 @@
  * viridis (van der Walt and Smith 2015) and cividis (Nunez, Anderton and Renslow 2018, PLoS ONE 13
  * e0199239) are matplotlib's tables (CC0), for values of one sign. blues-reds is for values about a
  * middle: neutral there, its lightness falls linearly and alike on both sides (Oklab, Ottosson
- * 2020), along a blue and an orange-red that every kind of colour vision tells apart. */
+ * 2020), along a blue and an orange-red that every kind of colour vision tells apart.
+ *
+ * The stability map colours unstable points. It is blue below its middle and red above, and each
+ * of its colours has a luminance contrast of at least 3:1 with COLOUR_STABLE. */
 
-enum colour_map { COLOUR_VIRIDIS, COLOUR_CIVIDIS, COLOUR_BLUES_REDS };
+enum colour_map { COLOUR_VIRIDIS, COLOUR_CIVIDIS, COLOUR_BLUES_REDS, COLOUR_STABILITY };
 
 struct rgb {
     uint8_t r, g, b; /* sRGB */
@@ -21,10 +24,16 @@ struct rgb {
 #define COLOUR_NOT_DONE ((struct rgb){0xe4, 0xe4, 0xe4})
 #define COLOUR_FAILED   ((struct rgb){0xff, 0x00, 0xff})
 
+#define COLOUR_STABLE ((struct rgb){0xf4, 0xf6, 0xf0})
+
 /* The colour at x in [0, 1] (clamped; 0.5 is the middle of blues-reds); NaN gives NOT_DONE. */
 struct rgb colour_at(enum colour_map map, double x);
 
-/* "viridis", "cividis", "blues-reds". ERR_USAGE with a hint otherwise. */
+/* The colour of the output `stable` at x in [0, 1]: unstable at 0, undecided at 0.5, stable at 1.
+ */
+struct rgb colour_of_flag(double x);
+
+/* "viridis", "cividis", "blues-reds", "stability". ERR_USAGE with a hint otherwise. */
 int colour_parse_map(const char *name, enum colour_map *out, struct err *err);
 const char *colour_map_name(enum colour_map map);
 

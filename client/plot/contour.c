@@ -154,6 +154,21 @@ void contour_add_piece(struct contour *c, struct contour_point from, struct cont
     add(c, to);
 }
 
+void contour_add_boundary(struct contour *c, const struct criterion *criterion, double *values,
+                          const double *x, size_t nx, const double *y, size_t ny)
+{
+    /* Without damping mu is exactly 0 in the whole stable region, so only its sign has a contour.
+     */
+    for (size_t i = 0; criterion->kind == CRITERION_GROWTH && i < nx * ny; i++)
+        if (!isnan(values[i]))
+            values[i] = values[i] > 0 ? 1 : -1;
+    contour_add(c, values, x, nx, y, ny, criterion->level);
+    if (criterion->kind != CRITERION_TRACE)
+        return;
+    contour_add(c, values, x, nx, y, ny, -criterion->level);
+    contour_add_touching(c, values, x, nx, y, ny, criterion->level);
+}
+
 void contour_transpose(struct contour *c)
 {
     for (size_t i = 0; i < c->count; i++)

@@ -1,6 +1,8 @@
 #ifndef CLIENT_PLOT_CONTOUR_H
 #define CLIENT_PLOT_CONTOUR_H
 
+#include "client/plot/criterion.h"
+
 #include <stddef.h>
 
 /* Lines along which a function on a rectangular mesh has a given value (marching squares; the
@@ -24,6 +26,10 @@ void contour_add(struct contour *c, const double *values, const double *x, size_
  * mesh's points (a gap of instability that closes). */
 void contour_add_touching(struct contour *c, const double *values, const double *x, size_t nx,
                           const double *y, size_t ny, double level);
+
+/* Adds the stability boundary of a mesh of the criterion's output. Overwrites the values. */
+void contour_add_boundary(struct contour *c, const struct criterion *criterion, double *values,
+                          const double *x, size_t nx, const double *y, size_t ny);
 
 /* Adds one piece as it is. */
 void contour_add_piece(struct contour *c, struct contour_point from, struct contour_point to);

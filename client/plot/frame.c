@@ -13,7 +13,8 @@ enum { LEFT = 78, NARROW_LEFT = 40, TOP = 34, LINE = 22, BOTTOM = 66, NARROW_BOT
 enum { TICK = 6, MINOR_TICK = 3, TICK_GAP = 5 };
 enum { X_LABEL_ROOM = 90, Y_LABEL_ROOM = 48 };
 enum { LEFT_CHARACTERS = 5, CHARACTER = 8 }; /* LEFT is enough for labels of 5 characters */
-enum { UPRIGHT_CHARACTERS = 2 };             /* a longer name of the y axis runs upwards */
+enum { UPRIGHT_WIDTH = 22 };                 /* a wider name of the y axis runs upwards */
+enum { EDGE = 4 };                           /* kept free at the edge of the page */
 
 struct frame_page frame_page(double width, double height)
 {
@@ -33,7 +34,7 @@ static void make_ticks(const struct scale *s, double h, double u, struct ticks *
 struct frame_rect frame_area(const struct frame_page *page, double right, const struct scale *y)
 {
     const struct frame_rect *p = &page->place;
-    double u = page->unit, bottom = page->narrow ? NARROW_BOTTOM : BOTTOM;
+    double u = page->unit, bottom = (page->narrow ? NARROW_BOTTOM : BOTTOM) + page->footer;
     struct frame_rect r = {0, p->y + round((double)(TOP + LINE * page->lines) * u), 0, 0};
     struct ticks ticks;
     size_t longest = 0, enough = page->narrow ? 0 : LEFT_CHARACTERS;
@@ -65,36 +66,34 @@ void frame_init(struct frame *f, struct canvas *canvas, const struct frame_page 
         .pale = {13 * u, CANVAS_PLAIN, PALE},
         .italic = {16 * u, CANVAS_ITALIC, FRAME_INK},
     };
-    f->legend = f->area.x + f->area.w;
 }
 
 /* --- texts ----------------------------------------------------------------------------------- */
 
-struct cut {
-    char text[512];
-    double width;
-};
-
-/* The text, cut at its end until it is `most` wide. */
-static struct cut cut_text(const struct frame *f, const struct canvas_font *font, double most,
-                           const char *text)
+struct canvas_font frame_fit(const struct frame *f, const struct canvas_font *font, double most,
+                             const char *text)
 {
-    struct cut c;
-    snprintf(c.text, sizeof c.text - 4, "%s", text);
-    size_t len = strlen(c.text);
-    while ((c.width = canvas_text_width(f->canvas, font, c.text)) > most && len > 0) {
-        do
-            len--;
-        while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80);
-        snprintf(c.text + len, 4, "…");
-    }
-    return c;
+    struct canvas_font fitted = *font;
+    double width = canvas_text_width(f->canvas, font, text);
+    if (width > most && most > 0)
+        fitted.size *= most / width;
+    return fitted;
 }
 
-void frame_text(const struct frame *f, const struct canvas_font *font, double x, double y,
-                double most, const char *text)
+static void draw_fitted(const struct frame *f, const struct canvas_font *font, double x, double y,
+                        double most, const char *text)
 {
-    canvas_text(f->canvas, font, x, y, 0, cut_text(f, font, most, text).text);
+    struct canvas_font fitted = frame_fit(f, font, most, text);
+    canvas_text(f->canvas, &fitted, x, y, 0, text);
+}
+
+void frame_text_upwards(const struct frame *f, double x, const char *text)
+{
+    const struct frame_rect *a = &f->area, *place = &f->page.place;
+    double middle = a->y + a->h / 2;
+    double room = 2 * fmin(middle - place->y, place->y + place->h - middle) - 2 * EDGE * f->u;
+    struct canvas_font fitted = frame_fit(f, &f->italic, room, text);
+    canvas_text_upwards(f->canvas, &fitted, x, middle, 0.5, text);
 }
 
 /* --- axes ------------------------------------------------------------------------------------ */
@@ -119,11 +118,20 @@ static void draw_x_ticks(const struct frame *f)
     }
 }
 
-double frame_scale(const struct frame *f, const struct scale *s, double x, int side)
+double frame_scale_width(const struct frame *f, const struct scale *s)
+{
+    struct ticks ticks;
+    double widest = 0;
+    make_ticks(s, f->area.h, f->u, &ticks);
+    for (size_t i = 0; i < ticks.count; i++)
+        widest = fmax(widest, canvas_text_width(f->canvas, &f->plain, ticks.items[i].label));
+    return (TICK + TICK_GAP) * f->u + widest;
+}
+
+void frame_scale(const struct frame *f, const struct scale *s, double x, int side)
 {
     const struct frame_rect *a = &f->area;
     struct ticks ticks;
-    double widest = 0;
     make_ticks(s, a->h, f->u, &ticks);
     for (size_t i = 0; i < ticks.count; i++) {
         const struct tick *t = &ticks.items[i];
@@ -132,29 +140,28 @@ double frame_scale(const struct frame *f, const struct scale *s, double x, int s
         canvas_line(f->canvas, x, y, x + len, y, f->u, FRAME_INK);
         canvas_text(f->canvas, &f->plain, x + side * (TICK + TICK_GAP) * f->u, y, side < 0,
                     t->label);
-        widest = fmax(widest, canvas_text_width(f->canvas, &f->plain, t->label));
     }
-    return widest;
 }
 
-/* In the middle below the points, or further left where a legend needs the room. */
+/* Centred below the points as far as the page allows. */
 static void name_x(const struct frame *f, const char *name)
 {
     const struct frame_rect *a = &f->area;
-    struct cut c = cut_text(f, &f->italic, f->legend - a->x, name);
-    double x = fmin(a->x + a->w / 2, f->legend - c.width / 2);
-    canvas_text(f->canvas, &f->italic, x, a->y + a->h + FRAME_NAME * f->u, 0.5, c.text);
+    double left = f->page.place.x + EDGE * f->u, right = left + f->page.place.w - 2 * EDGE * f->u;
+    struct canvas_font font = frame_fit(f, &f->italic, right - left, name);
+    double half = canvas_text_width(f->canvas, &font, name) / 2;
+    double x = fmax(fmin(a->x + a->w / 2, right - half), left + half);
+    canvas_text(f->canvas, &font, x, a->y + a->h + FRAME_NAME * f->u, 0.5, name);
 }
 
-static void name_y(const struct frame *f, const char *name, double labels)
+static void name_y(const struct frame *f, const char *name)
 {
     const struct frame_rect *a = &f->area;
-    double x = fmax(a->x - (TICK + TICK_GAP + 16) * f->u - labels, f->page.place.x + 10 * f->u);
-    if (text_columns(name) <= UPRIGHT_CHARACTERS)
+    double x = fmax(a->x - frame_scale_width(f, f->y) - 16 * f->u, f->page.place.x + 12 * f->u);
+    if (canvas_text_width(f->canvas, &f->italic, name) <= UPRIGHT_WIDTH * f->u)
         canvas_text(f->canvas, &f->italic, x, a->y + a->h / 2, 0.5, name);
     else
-        canvas_text_upwards(f->canvas, &f->italic, x, a->y + a->h / 2, 0.5,
-                            cut_text(f, &f->italic, a->h, name).text);
+        frame_text_upwards(f, x, name);
 }
 
 /* The lower of two lines stands where a single one does. */
@@ -164,9 +171,9 @@ static void draw_titles(const struct frame *f, const struct frame_names *names)
     double first = place->y + (f->page.lines == 2 ? 27 : 31) * f->u;
     double most = f->page.lines == 2 ? place->x + place->w - a->x - 20 * f->u : a->w;
     if (f->page.lines > 0)
-        frame_text(f, &f->title, a->x, first, most, names->title);
+        draw_fitted(f, &f->title, a->x, first, most, names->title);
     if (f->page.lines == 2)
-        frame_text(f, &f->pale, a->x, first + 26 * f->u, a->w, names->subtitle);
+        draw_fitted(f, &f->pale, a->x, first + 26 * f->u, a->w, names->subtitle);
 }
 
 void frame_draw(const struct frame *f, const struct frame_names *names)
@@ -175,6 +182,7 @@ void frame_draw(const struct frame *f, const struct frame_names *names)
     canvas_frame(f->canvas, a->x - 0.5, a->y - 0.5, a->w + 1, a->h + 1, f->u, FRAME_INK);
     draw_x_ticks(f);
     name_x(f, names->x);
-    name_y(f, names->y, frame_scale(f, f->y, a->x, -1));
+    frame_scale(f, f->y, a->x, -1);
+    name_y(f, names->y);
     draw_titles(f, names);
 }

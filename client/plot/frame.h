@@ -15,8 +15,9 @@ struct frame_rect {
 struct frame_page {
     struct frame_rect place;
     double unit;
-    size_t lines; /* above the points: title and subtitle, the title alone, none */
-    bool narrow;  /* margins no wider than their labels, as in a column of a paper */
+    size_t lines;  /* above the points: title and subtitle, the title alone, none */
+    double footer; /* units kept free below the name of the x axis */
+    bool narrow;   /* margins no wider than their labels, as in a column of a paper */
 };
 
 /* A picture that has the canvas for itself. */
@@ -27,7 +28,7 @@ struct frame_page frame_page(double width, double height);
 struct frame_rect frame_area(const struct frame_page *page, double right, const struct scale *y);
 
 struct frame_names {
-    const char *title, *subtitle; /* UTF-8, all of them; cut where they are too long */
+    const char *title, *subtitle; /* for label_parse; set smaller if they do not fit */
     const char *x, *y;
 };
 
@@ -37,7 +38,6 @@ struct frame {
     double u; /* of a unit */
     struct frame_rect area;
     const struct scale *x, *y;
-    double legend; /* its left end, where one stands on the line of the x axis's name */
     struct canvas_font title, plain, pale, italic;
 };
 
@@ -46,13 +46,19 @@ void frame_init(struct frame *f, struct canvas *canvas, const struct frame_page 
                 const struct scale *x, const struct scale *y);
 void frame_draw(const struct frame *f, const struct frame_names *names);
 
-/* A text that begins at x, cut at its end until it is `most` wide. */
-void frame_text(const struct frame *f, const struct canvas_font *font, double x, double y,
-                double most, const char *text);
+/* Returns the font, reduced if necessary so that the text is at most `most` wide. */
+struct canvas_font frame_fit(const struct frame *f, const struct canvas_font *font, double most,
+                             const char *text);
+
+/* Draws the name of an upright scale along the points' height, centred on x. */
+void frame_text_upwards(const struct frame *f, double x, const char *text);
 
 /* The ticks of an upright scale over the points' height, with their labels on the left (side -1) or
- * the right (1) of x. Returns the width of the widest label. */
-double frame_scale(const struct frame *f, const struct scale *s, double x, int side);
+ * the right (1) of x. */
+void frame_scale(const struct frame *f, const struct scale *s, double x, int side);
+
+/* Returns the width that frame_scale needs beside x. */
+double frame_scale_width(const struct frame *f, const struct scale *s);
 
 /* On a whole pixel and a half, where a line of one pixel is sharp. */
 double frame_crisp(double x);

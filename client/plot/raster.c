@@ -2,6 +2,7 @@
  * that its q covers, so that a point costs the same however large the grid is. */
 #include "client/plot/raster.h"
 
+#include "client/plot/shade.h"
 #include "common/base/buf.h"
 #include "common/outputs/point_status.h"
 
@@ -51,19 +52,22 @@ static double share(double low, double high, size_t n, size_t p)
     return to > from ? to - from : 0;
 }
 
-static enum raster_class classify(uint8_t status, double value)
+static enum raster_class classify(uint8_t status, double value, float error)
 {
     if (status == POINT_OPEN)
         return RASTER_NOT_DONE;
-    return isnan(value) ? RASTER_FAILED : RASTER_VALUE;
+    if (isnan(value))
+        return status == POINT_FAILED ? RASTER_FAILED : RASTER_NO_VALUE;
+    return shade_is_unreliable(value, error) ? RASTER_UNRELIABLE : RASTER_VALUE;
 }
 
 /* Counts the point; returns what stands for it in a mean. */
 static double count_value(struct raster *r, enum raster_class class, double value)
 {
     r->points[class]++;
-    if (class != RASTER_VALUE)
+    if (class != RASTER_VALUE && class != RASTER_UNRELIABLE)
         return 0;
+    r->zeros += value == 0;
     if (isinf(value)) {
         r->infinite++;
         return value < 0 ? -BEYOND : BEYOND;
@@ -80,10 +84,9 @@ static void begin_row(struct raster *r)
         memset(r->row_covered[c], 0, r->height * sizeof **r->row_covered);
 }
 
-static void spread_value(struct raster *r, size_t j, double value, uint8_t status)
+static void spread_value(struct raster *r, size_t j, double value, enum raster_class class)
 {
     double low = r->a->low[j], high = r->a->high[j];
-    enum raster_class class = classify(status, value);
     double counted = count_value(r, class, value);
     size_t first, last;
     pixels(low, high, r->height, &first, &last);
@@ -112,14 +115,15 @@ static void add_row(struct raster *r, size_t i)
     }
 }
 
-void raster_add(struct raster *r, size_t count, const double *values, const uint8_t *status,
-                size_t each)
+void raster_add(struct raster *r, size_t count, const double *values, const float *errors,
+                const uint8_t *status, size_t each)
 {
     for (size_t i = 0; i < count; i += each, status++)
         for (size_t j = i; j < i + each; j++) {
             if (r->next_a == 0)
                 begin_row(r);
-            spread_value(r, r->next_a++, values[j], *status);
+            spread_value(r, r->next_a++, values[j],
+                         classify(*status, values[j], errors ? errors[j] : 0));
             if (r->next_a < r->a->count)
                 continue;
             add_row(r, r->next_q++);
@@ -131,10 +135,11 @@ enum raster_class raster_pixel(const struct raster *r, size_t column, size_t row
 {
     size_t at = column * r->height + row;
     enum raster_class most = RASTER_VALUE;
-    for (enum raster_class c = RASTER_NOT_DONE; c < RASTER_CLASSES; c++)
+    for (enum raster_class c = RASTER_UNRELIABLE; c < RASTER_CLASSES; c++)
         if (r->covered[c][at] > r->covered[most][at])
             most = c;
-    double area = (double)r->covered[RASTER_VALUE][at];
-    *value = most == RASTER_VALUE && area > 0 ? r->sum[at] / area : (double)NAN;
-    return most == RASTER_VALUE && area <= 0 ? RASTER_NOT_DONE : most;
+    double area = (double)(r->covered[RASTER_VALUE][at] + r->covered[RASTER_UNRELIABLE][at]);
+    bool has_value = most == RASTER_VALUE || most == RASTER_UNRELIABLE;
+    *value = has_value && area > 0 ? r->sum[at] / area : (double)NAN;
+    return has_value && area <= 0 ? RASTER_NOT_DONE : most;
 }

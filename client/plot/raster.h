@@ -8,7 +8,14 @@
  * that a chart of a billion points shows what is there and not which point was hit. q goes to the
  * right, a upwards. Points that are not known count apart; a pixel is what most of it is. Pure. */
 
-enum raster_class { RASTER_VALUE, RASTER_NOT_DONE, RASTER_FAILED, RASTER_CLASSES };
+enum raster_class {
+    RASTER_VALUE,
+    RASTER_UNRELIABLE, /* a value with an infinite error; it counts in the mean */
+    RASTER_NO_VALUE,   /* NaN at a solved point, such as the time of an event that never occurs */
+    RASTER_NOT_DONE,
+    RASTER_FAILED,
+    RASTER_CLASSES
+};
 
 struct raster {
     size_t width, height;
@@ -20,7 +27,7 @@ struct raster {
     const struct axis *q, *a;        /* borrowed */
     double low, high;                /* of all finite values */
     uint64_t points[RASTER_CLASSES]; /* of the grid */
-    uint64_t infinite;               /* of the values */
+    uint64_t infinite, zeros;        /* of the values */
 };
 
 void raster_init(struct raster *r, const struct axis *q, const struct axis *a, size_t width,
@@ -28,9 +35,9 @@ void raster_init(struct raster *r, const struct axis *q, const struct axis *a, s
 void raster_fini(struct raster *r);
 
 /* The next values of the field, all a for one q after the other. A status (as in status.npy) is
- * that of `each` of them; count is a multiple of it. */
-void raster_add(struct raster *r, size_t count, const double *values, const uint8_t *status,
-                size_t each);
+ * that of `each` of them; count is a multiple of it. `errors` may be NULL. */
+void raster_add(struct raster *r, size_t count, const double *values, const float *errors,
+                const uint8_t *status, size_t each);
 
 /* What the pixel is; *value is its mean. */
 enum raster_class raster_pixel(const struct raster *r, size_t column, size_t row, double *value);

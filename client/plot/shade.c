@@ -1,11 +1,13 @@
 /* See shade.h. */
 #include "client/plot/shade.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
 #define MANY_DECADES 1e3  /* largest over median: beyond it a linear scale shows little */
 #define BOTH_SIGNS   0.04 /* the smaller side over the larger one */
+#define LARGE_TRACE  20   /* over its stable level: beyond it a trace is logarithmic */
 #define DEEPEST      1e-4 /* the lower end of a logarithmic scale, of the lowest quarter's size */
 
 static int by_size(const void *a, const void *b)
@@ -72,6 +74,8 @@ static bool wants_decades(const struct look *l, const struct shade_wish *wish)
     if (wish->has_scale)
         return wish->scale != SCALE_LINEAR;
     double largest = wish->has_range ? fmax(fabs(wish->low), fabs(wish->high)) : l->largest;
+    if (wish->criterion.kind == CRITERION_TRACE && wish->criterion.decisive)
+        return largest > LARGE_TRACE * wish->criterion.level;
     return l->median > 0 && largest / l->median > MANY_DECADES;
 }
 
@@ -80,39 +84,80 @@ static enum scale_kind kind_of(const struct shade *s, const struct look *l,
 {
     if (!wants_decades(l, wish) || l->largest == 0)
         return SCALE_LINEAR;
-    return s->low > 0 ? SCALE_LOG : SCALE_SYMLOG;
+    return s->low > 0 && s->criterion.kind == CRITERION_NONE ? SCALE_LOG : SCALE_SYMLOG;
+}
+
+static struct criterion find_criterion(const struct shade_wish *wish)
+{
+    bool applies = wish->criterion.decisive && (!wish->has_map || wish->map == COLOUR_STABILITY);
+    return applies ? wish->criterion : (struct criterion){.kind = CRITERION_NONE};
+}
+
+static enum colour_map choose_map(const struct shade *s, const struct shade_wish *wish)
+{
+    if (s->criterion.kind != CRITERION_NONE)
+        return COLOUR_STABILITY;
+    if (wish->has_map && wish->map != COLOUR_STABILITY)
+        return wish->map;
+    double smaller = fmin(-s->low, s->high), largest = fmax(fabs(s->low), fabs(s->high));
+    double enough = s->scale.kind == SCALE_SYMLOG ? s->scale.linear : BOTH_SIGNS * largest;
+    return smaller > enough ? COLOUR_BLUES_REDS : COLOUR_VIRIDIS;
 }
 
 void shade_choose(double *values, size_t n, const struct shade_wish *wish, struct shade *out)
 {
     struct look l = look_at(values, n);
     *out = (struct shade){.low = wish->has_range ? wish->low : l.low,
-                          .high = wish->has_range ? wish->high : l.high};
+                          .high = wish->has_range ? wish->high : l.high,
+                          .criterion = find_criterion(wish)};
+    bool is_flag = out->criterion.kind == CRITERION_FLAG;
+    if (is_flag) {
+        out->low = -1;
+        out->high = 1;
+    }
     open_up(&out->low, &out->high);
     struct scale *s = &out->scale;
-    s->kind = kind_of(out, &l, wish);
+    s->kind = is_flag ? SCALE_LINEAR : kind_of(out, &l, wish);
     if (s->kind == SCALE_LOG && !wish->has_range)
         out->low = fmax(out->low, l.quarter * DEEPEST);
     double largest = fmax(fabs(out->low), fabs(out->high));
     if (s->kind == SCALE_SYMLOG)
         s->linear = power_below(fmin(l.quarter > 0 ? l.quarter : largest, largest / 10));
-    double smaller = fmin(-out->low, out->high);
-    bool both = smaller > 0 &&
-                (s->kind == SCALE_SYMLOG ? smaller > s->linear : smaller > BOTH_SIGNS * largest);
-    out->map = wish->has_map ? wish->map : both ? COLOUR_BLUES_REDS : COLOUR_VIRIDIS;
-    both = out->map == COLOUR_BLUES_REDS && s->kind != SCALE_LOG;
-    s->lo = both ? -largest : out->low;
-    s->hi = both ? largest : out->high;
-    for (int i = 0; i < SHADE_COLOURS; i++)
-        out->colours[i] = colour_at(out->map, (double)i / (SHADE_COLOURS - 1));
+    out->map = choose_map(out, wish);
+    bool centred =
+        (out->map == COLOUR_BLUES_REDS || out->map == COLOUR_STABILITY) && s->kind != SCALE_LOG;
+    s->lo = centred ? -largest : out->low;
+    s->hi = centred ? largest : out->high;
+    shade_fill(out);
+}
+
+void shade_fill(struct shade *shade)
+{
+    for (int i = 0; i < SHADE_COLOURS; i++) {
+        double x = (double)i / (SHADE_COLOURS - 1);
+        shade->colours[i] =
+            shade->criterion.kind == CRITERION_FLAG ? colour_of_flag(x) : colour_at(shade->map, x);
+    }
 }
 
 struct rgb shade_at(const struct shade *shade, double value)
 {
+    if (criterion_is_stable(&shade->criterion, value))
+        return COLOUR_STABLE;
     double at = scale_at(&shade->scale, value);
     if (shade->scale.kind == SCALE_LOG && value <= 0)
         at = 0;
     if (isnan(at))
         return COLOUR_NOT_DONE;
     return shade->colours[(int)(fmin(fmax(at, 0), 1) * (SHADE_COLOURS - 1) + 0.5)];
+}
+
+struct rgb shade_unstable(void)
+{
+    return colour_of_flag(0);
+}
+
+bool shade_is_unreliable(double value, float error)
+{
+    return isinf(error) && fabs(value) < (double)FLT_MAX;
 }

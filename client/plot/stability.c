@@ -9,64 +9,6 @@
 
 #define MESH_MAX 2000 /* lines of the mesh in each direction */
 
-enum sort { BOTH, ONE, SIGN }; /* the levels: +-level, level, where it begins to be above 0 */
-
-struct kind {
-    const char *text; /* an output's expression without blanks; # is a time, each time the same */
-    enum sort sort;
-    double level;
-    const char *label;
-};
-
-static const struct kind KINDS[] = {
-    {"trace", BOTH, 2, "|trace| = 2"},
-    {"trace/2", BOTH, 1, "|trace| = 2"},
-    {"abs(trace)", ONE, 2, "|trace| = 2"},
-    {"abs(trace)/2", ONE, 1, "|trace| = 2"},
-    {"z1(#)+dz2(#)", BOTH, 2, "|trace| = 2"},
-    {"(z1(#)+dz2(#))/2", BOTH, 1, "|trace| = 2"},
-    {"abs(z1(#)+dz2(#))", ONE, 2, "|trace| = 2"},
-    {"abs(z1(#)+dz2(#))/2", ONE, 1, "|trace| = 2"},
-    {"stable", ONE, 0, "edge of stability"},
-    {"mu", SIGN, 0, "edge of stability"},
-};
-
-static bool match_text(const char *text, const char *kind)
-{
-    const char *time = NULL;
-    size_t len = 0;
-    for (;;) {
-        text += strspn(text, " \t");
-        if (*kind == '#') {
-            size_t here = strcspn(text, ")");
-            if (time && (here != len || strncmp(text, time, len) != 0))
-                return false;
-            time = text;
-            len = here;
-            text += here;
-            kind++;
-        } else if (*text != *kind) {
-            return false;
-        } else if (!*text) {
-            return true;
-        } else {
-            text++;
-            kind++;
-        }
-    }
-}
-
-static const struct kind *find_kind(const struct job *job, size_t *field)
-{
-    for (size_t k = 0; k < sizeof KINDS / sizeof KINDS[0]; k++)
-        for (size_t i = 0; i < job->output_count; i++)
-            if (match_text(job->outputs[i].text, KINDS[k].text)) {
-                *field = i;
-                return &KINDS[k];
-            }
-    return NULL;
-}
-
 /* Every k-th value in increasing order. */
 struct lines {
     size_t count, *index;
@@ -92,16 +34,9 @@ static void free_mesh(struct lines *l)
     free(l->place);
 }
 
-static double read_level(const struct kind *kind, double value)
-{
-    if (kind->sort == SIGN && !isnan(value))
-        return value > 0 ? 1 : -1;
-    return value;
-}
-
 /* One row of the grid as one of the mesh. */
-static int read_row(const struct points *p, const struct kind *kind, size_t row,
-                    const struct lines *a, double *out, struct err *err)
+static int read_row(const struct points *p, size_t row, const struct lines *a, double *out,
+                    struct err *err)
 {
     struct buf status = {0}, values = {0};
     const size_t width = job_columns(p->source->job);
@@ -109,7 +44,7 @@ static int read_row(const struct points *p, const struct kind *kind, size_t row,
     if (rc == 0)
         rc = points_values(p, 0, row * width, width, status.data, &values, err);
     for (size_t j = 0; j < a->count && rc == 0; j++)
-        out[j] = read_level(kind, ((const double *)values.data)[a->index[j]]);
+        out[j] = ((const double *)values.data)[a->index[j]];
     buf_fini(&status);
     buf_fini(&values);
     return rc;
@@ -119,20 +54,22 @@ int stability_find(struct source *source, const struct axis *q, const struct axi
                    struct contour *out, const char **label, struct err *err)
 {
     struct points points = {.source = source, .count = 1, .values = {1}};
-    const struct kind *kind = find_kind(source->job, &points.fields[0]);
-    if (!kind || q->count < 2 || a->count < 2)
+    struct criterion criteria[JOB_OUTPUTS_MAX];
+    size_t count = source->job->output_count;
+    for (size_t i = 0; i < count; i++)
+        criteria[i] = criterion_of_output(source->job, i);
+    points.fields[0] = criterion_choose(criteria, count);
+    if (points.fields[0] == count || q->count < 2 || a->count < 2)
         return 0;
-    *label = kind->label;
+    const struct criterion *criterion = &criteria[points.fields[0]];
+    *label = criterion_label(criterion);
     struct lines across = make_mesh(q), up = make_mesh(a);
     double *mesh = mem_alloc(across.count * up.count, sizeof *mesh);
     int rc = points_open(&points, NULL, err);
     for (size_t i = 0; i < across.count && rc == 0; i++)
-        rc = read_row(&points, kind, across.index[i], &up, mesh + i * up.count, err);
-    for (int side = 1; side >= (kind->sort == BOTH ? -1 : 1) && rc == 0; side -= 2)
-        contour_add(out, mesh, across.place, across.count, up.place, up.count, side * kind->level);
-    if (rc == 0 && kind->sort != SIGN && kind->level > 0)
-        contour_add_touching(out, mesh, across.place, across.count, up.place, up.count,
-                             kind->level);
+        rc = read_row(&points, across.index[i], &up, mesh + i * up.count, err);
+    if (rc == 0)
+        contour_add_boundary(out, criterion, mesh, across.place, across.count, up.place, up.count);
     free(mesh);
     free_mesh(&across);
     free_mesh(&up);
@@ -192,7 +129,7 @@ int stability_trace(const struct job *job, const struct axis *q, const struct ax
         for (size_t k = 0; k < edges.count; k++)
             add_curve(&edges, &edges.curve[k], q, a, turned, out);
         boundaries_fini(&edges);
-        *label = "edge of stability";
+        *label = CRITERION_BOUNDARY;
     }
     job_destroy(part);
     return rc;

@@ -4,8 +4,14 @@ set(ABI abi3)
 if(Python_SOABI MATCHES "^cpython-[0-9]+t")
     set(ABI ${Python_SOABI})
 endif()
-add_library(python_core MODULE broker.c core.c plan.c)
-target_link_libraries(python_core PRIVATE Python::Module hillsweep_static)
+add_library(python_core MODULE broker.c core.c figure.c plan.c)
+# Chart.plot shares the parts of `hillsweep plot` that do not draw.
+add_library(python_plot STATIC ../plot/axis.c ../plot/colour.c ../plot/contour.c ../plot/criterion.c
+            ../plot/label.c ../plot/scale.c ../plot/shade.c)
+set_target_properties(python_plot PROPERTIES POSITION_INDEPENDENT_CODE ON)
+target_link_libraries(python_plot PRIVATE common)
+target_link_libraries(python_core PRIVATE Python::Module hillsweep_static python_plot)
+target_link_options(python_core PRIVATE LINKER:--exclude-libs,libpython_plot.a:libcommon.a)
 target_include_directories(python_core PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_options(python_core PRIVATE -Wall -Wextra)
 set_target_properties(python_core PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .${ABI}.so

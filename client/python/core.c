@@ -73,6 +73,7 @@ static struct PyModuleDef module = {
     .m_base = PyModuleDef_HEAD_INIT,
     .m_name = "hillsweep._core",
     .m_size = -1,
+    .m_methods = figure_methods,
 };
 
 PyMODINIT_FUNC PyInit__core(void)

@@ -17,5 +17,6 @@
 PyObject *raise_error(const struct hillsweep_error *e);
 
 extern PyType_Spec plan_spec, broker_spec;
+extern PyMethodDef figure_methods[];
 
 #endif

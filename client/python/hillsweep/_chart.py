@@ -22,9 +22,6 @@ if TYPE_CHECKING:
     import xarray
     from matplotlib.axes import Axes
 
-_WIDE = 1e3  # largest over middle value, from which on colours follow the logarithm
-_SEEN = 1e-3  # of a picture's height
-_CELLS = 2000  # of a picture in each direction: matplotlib takes seconds for so many
 _STATUS = "not_done done failed overflow limited_by_rounding"
 
 
@@ -90,74 +87,46 @@ class Chart(Points):
         return f'<img src="data:image/png;base64,{picture}"><br>{html.escape(repr(self)[1:-1])}'
 
     def plot(self, output: str | None = None, ax: Axes | None = None, **options: Any) -> Axes:
-        """Draw an output, by default the first, with matplotlib; options go to its function.
+        """Draw an output with matplotlib, as ``hillsweep plot`` draws it.
 
-        A picture has the two longest axes. The others are at the value that is nearest to one given
-        by name, ``chart.plot(eps=0.3)``, else at their first, and a series of several parameters at
-        its last time; the title says where. Behind a curve are its errors, if they can be seen.
+        The figure shows the two longest axes, or a curve with its error bars if there is only one.
+        The outputs ``stable``, ``mu`` and ``trace`` are light where the solution is stable and dark
+        where it is unstable. Values with an infinite error are stippled.
+
+        Parameters
+        ----------
+        output : str, optional
+            The output to draw; by default the first.
+        ax : matplotlib.axes.Axes, optional
+            The axes to draw in; by default those of a new figure.
+        **options
+            The name of an axis holds that axis at the nearest grid value: ``plot(eps=0.3)``. Other
+            axes that are not drawn are held at their first value, and a time series at its last
+            time. The following options are those of the command. Any other is passed to
+            ``pcolormesh``, or to ``plot`` for a curve.
+
+            title, xlabel, ylabel, clabel : str
+                The title and the labels of the axes and of the colour bar.
+            colours : {"viridis", "cividis", "blues-reds", "stability"}
+                The colour map; by default it is chosen from the output and its values.
+            log : bool
+                Whether the scale of the values is logarithmic; by default it is chosen from them.
+            range : (float, float)
+                The values at the ends of the colour bar, or of the vertical axis of a curve.
+            boundaries : bool
+                True solves for the stability boundaries, and False omits them. By default they
+                are drawn if the chart has one of the three outputs above.
+            transpose : bool
+                Whether to exchange the axes.
+            size : str
+                The size of the figure: ``"960x720"`` in pixels, or ``"85x64mm"`` (also cm and in)
+                for print, with an 8-point font. ``figsize`` takes inches, as in matplotlib.
+            dpi : float
+                The resolution of the figure.
         """
-        name = next(iter(self)) if output is None else output
-        axes, place, title = self._select(self[name].ndim, options)
-        values = self[name][place]
-        if ax is None:
-            import matplotlib.pyplot as plt
+        from hillsweep import _plot
 
-            ax = plt.figure(layout="constrained").add_subplot()
-        ax.set_title(title)
-        (x_name, x), *rest = axes.items()
-        ax.set_xlabel(x_name)
-        if not rest:
-            (line,) = ax.plot(x, values, **options)
-            if name in self.error:
-                _draw_errors(ax, x, values, self.error[name][place], line.get_color())
-            ax.set_ylabel(name)
-            return ax
-        ((y_name, y),) = rest
-        x, y, values = _take_means(x, y, values)
-        if "norm" not in options and "vmin" not in options:
-            options["norm"] = _choose_scale(values)
-        mesh = ax.pcolormesh(x, y, values.T, rasterized=True, **options)
-        ax.set_ylabel(y_name)
-        if ax.figure is not None:
-            ax.figure.colorbar(mesh, ax=ax, label=name)
-        return ax
-
-    def _select(
-        self, dimensions: int, options: dict[str, Any]
-    ) -> tuple[dict[str, NDArray[np.float64]], tuple[Any, ...], str]:
-        """The axes of a picture, the index of what lies over them, and where the others are.
-
-        Takes the values of axes out of the options.
-        """
-        axes = dict(list(self.axes.items())[:dimensions])
-        if not axes:
-            raise ValueError("a picture needs an axis, this chart is a single point")
-        if "t" in options and "t" not in axes:
-            raise ValueError("this output is no series, it has no t")
-        given = {name: float(options.pop(name)) for name in axes if name in options}
-        if "t" in axes and "t" not in given and len(axes) - len(given) > 2:
-            given["t"] = axes["t"][-1]
-        free = sorted(axes.keys() - given.keys(), key=lambda name: -axes[name].size)
-        if not free:
-            raise ValueError("a picture needs an axis, and all of them have a value")
-        drawn, at = set(free[:2]), []
-        places: list[Any] = []
-        for name, x in axes.items():
-            index = int(np.argmin(np.abs(x - given[name]))) if name in given else 0
-            places.append(slice(None) if name in drawn else index)
-            if name not in drawn:
-                at.append(f"{name} = {x[index]:g}")
-        shown = {name: x for name, x in axes.items() if name in drawn}
-        if "t" in axes and self.times is not None and self.times.ndim > 1:
-            sizes = zip(self.times.shape, places, strict=True)
-            times = self.times[tuple(0 if n == 1 else place for n, place in sizes)]
-            if "t" not in drawn:
-                at[-1] = f"t = {times:g}" if times.ndim == 0 else f"t[{places[-1]}]"
-            elif times.ndim == 1:
-                shown["t"] = times
-            else:  # they differ from curve to curve
-                shown["k of t[k]"] = shown.pop("t")
-        return shown, tuple(places), ", ".join(at)
+        return _plot.plot(self, output, ax, options)
 
     def explore(self) -> Page:
         """The chart as a page: it is solved anew as one moves in it, or changes the drive.
@@ -199,49 +168,6 @@ class Chart(Points):
         True
         """
         _storage.save(self, path)
-
-
-def _draw_errors(
-    ax: Axes,
-    x: NDArray[np.float64],
-    values: NDArray[np.float64],
-    error: NDArray[np.float32],
-    colour: Any,
-) -> None:
-    """Pale bars as long as the errors; the limits of the picture stay as they are."""
-    from matplotlib.collections import LineCollection
-    from matplotlib.colors import to_rgb
-
-    low, high = ax.get_ylim()
-    seen = np.isfinite(values) & (error > _SEEN * (high - low))
-    if not seen.any():
-        return
-    error = np.minimum(error[seen], (high - low) / _SEEN)  # it may be infinite
-    ends = [values[seen] - error, values[seen] + error]
-    bars = np.stack([np.stack([x[seen], end], axis=1) for end in ends], axis=1)
-    pale = 0.7 + 0.3 * np.array(to_rgb(colour))
-    ax.add_collection(LineCollection(bars, colors=[pale], zorder=1), autolim=False)
-
-
-def _take_means(
-    x: NDArray[np.float64], y: NDArray[np.float64], values: NDArray[np.float64]
-) -> tuple[NDArray[np.float64], ...]:
-    """Both axes in increasing order; of neighbours that a picture has no room for the means."""
-    i, j = (np.array_split(np.argsort(v), min(v.size, _CELLS)) for v in (x, y))
-    rows = np.stack([values[part].mean(axis=0) for part in i])
-    cells = np.stack([rows[:, part].mean(axis=1) for part in j], axis=1)
-    return np.array([x[part].mean() for part in i]), np.array([y[part].mean() for part in j]), cells
-
-
-def _choose_scale(values: NDArray[np.float64]) -> Any:
-    """Colours that show something: logarithmic both ways where few points are huge."""
-    from matplotlib.colors import Normalize, SymLogNorm
-
-    sizes = np.abs(values[np.isfinite(values)])
-    middle, most = (float(np.median(sizes)), float(sizes.max())) if sizes.size else (0.0, 0.0)
-    if most <= _WIDE * middle or middle == 0:
-        return Normalize()
-    return SymLogNorm(linthresh=middle, vmin=-most if values.min() < 0 else 0, vmax=most)
 
 
 def solve(

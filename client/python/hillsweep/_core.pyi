@@ -71,3 +71,35 @@ class Broker:
     def submit(self, job: str, folder: str | None, /) -> int: ...
     def ask(self, request: str, object: str, /) -> str: ...
     def read(self, job: int, file: str, offset: int, out: NDArray[Any] | bytearray, /) -> int: ...
+
+_Colour = tuple[float, float, float]
+_Pair = tuple[float, float]
+
+def choose_shade(
+    values: bytes,
+    expression: str,
+    damped: bool,
+    colours: str | None,
+    log: bool | None,
+    limits: _Pair | None,
+    /,
+) -> tuple[str, list[_Colour], str, float, _Pair, _Pair, str | None, float]:
+    """Choose the colours of an output. Returns the fields of `_colours.Shade`."""
+
+def get_colours() -> dict[str, _Colour]:
+    """Return the colours of the legend's entries, by name."""
+
+def make_ticks(low: float, high: float, linear: float, most: int, /) -> list[tuple[float, str]]:
+    """Return the values and labels of the ticks of a symmetric logarithmic scale."""
+
+def is_logarithmic(values: bytes, /) -> bool:
+    """Return whether the values of an axis are spaced logarithmically."""
+
+def choose_criterion(expressions: list[str], damped: bool, /) -> tuple[int, str] | None:
+    """Return the index of the output that gives the stability boundary, and the legend text."""
+
+def find_boundary(expression: str, values: bytes, x: bytes, y: bytes, /) -> bytes:
+    """Return the line segments of the stability boundary, as doubles of shape (n, 2, 2)."""
+
+def typeset(text: str, is_name: bool, /) -> list[tuple[str, int]]:
+    """Split a label into runs of text, at level -1 (subscript), 0 or 1 (superscript)."""

@@ -160,8 +160,9 @@ static void pixels_are_means(void **state)
         for (size_t i = 0; i < NQ; i++) {
             for (size_t j = 0; j < NA; j++)
                 sum += values[j] = sin((double)(i * 7 + j * 3));
-            raster_add(&r, i, values, status, 1);               /* a row comes in parts, */
-            raster_add(&r, NA - i, values + i, status, NA - i); /* and one status may be of many */
+            raster_add(&r, i, values, NULL, status, 1); /* a row comes in parts, */
+            raster_add(&r, NA - i, values + i, NULL, status,
+                       NA - i); /* and one status may be of many */
         }
         for (size_t x = 0; x < r.width; x++)
             for (size_t y = 0; y < r.height; y++) {
@@ -184,15 +185,15 @@ static void what_is_not_known_stays_apart(void **state)
     double values[] = {1, 1000, (double)INFINITY, (double)NAN}, value;
     uint8_t first[] = {1, 0, 3, 2}, second[] = {0, 0, 4, 1};
     raster_init(&r, &q, &a, 2, 4);
-    raster_add(&r, 4, values, first, 1);
-    raster_add(&r, 4, values, second, 1);
+    raster_add(&r, 4, values, NULL, first, 1);
+    raster_add(&r, 4, values, NULL, second, 1);
     assert_int_equal(raster_pixel(&r, 0, 0, &value), RASTER_VALUE);
     assert_near(value, 1, 0);
     assert_int_equal(raster_pixel(&r, 0, 1, &value), RASTER_NOT_DONE);
     assert_int_equal(raster_pixel(&r, 0, 2, &value), RASTER_VALUE);
     assert_true(value > 1e299);
     assert_int_equal(raster_pixel(&r, 0, 3, &value), RASTER_FAILED);
-    assert_int_equal(raster_pixel(&r, 1, 3, &value), RASTER_FAILED);
+    assert_int_equal(raster_pixel(&r, 1, 3, &value), RASTER_NO_VALUE);
     assert_int_equal(r.points[RASTER_NOT_DONE], 3);
     assert_int_equal(r.infinite, 2);
     assert_near(r.high, 1, 0);
@@ -400,7 +401,7 @@ static cairo_status_t read_picture(void *arg, unsigned char *out, unsigned lengt
 static void draw_quarters(struct chart *chart, double dpi, uint32_t out[4])
 {
     const struct canvas_size size = {chart->page.place.w, chart->page.place.h, dpi};
-    struct frame_rect a = chart_area(&chart->page, chart->y);
+    struct frame_rect a = chart_area(&chart->page, chart->y, true);
     struct canvas *canvas;
     struct buf png = {0};
     assert_int_equal(canvas_open(CANVAS_PNG, &size, "", &png, &canvas, NULL), 0);
@@ -432,7 +433,7 @@ static void charts_can_be_transposed(void **state)
     uint32_t plain[4], sharp[4], transposed[4];
     (void)state;
     raster_init(&r, &q, &a, 40, 30);
-    raster_add(&r, 4, all, &status, 4);
+    raster_add(&r, 4, all, NULL, &status, 4);
     shade_choose(all, 4, &(struct shade_wish){0}, &shade);
     struct chart chart = {
         .page = frame_page(400, 300),

@@ -1,0 +1,82 @@
+/* See criterion.h. */
+#include "client/plot/criterion.h"
+
+#include "common/job/job.h"
+
+#include <string.h>
+
+static const struct {
+    const char *pattern; /* an expression without spaces; every # stands for the same time */
+    struct criterion criterion;
+} PATTERNS[] = {
+    {"trace", {CRITERION_TRACE, 2, true}},
+    {"trace/2", {CRITERION_TRACE, 1, true}},
+    {"abs(trace)", {CRITERION_TRACE, 2, true}},
+    {"abs(trace)/2", {CRITERION_TRACE, 1, true}},
+    {"abs(trace/2)", {CRITERION_TRACE, 1, true}},
+    {"z1(#)+dz2(#)", {CRITERION_TRACE, 2, false}},
+    {"(z1(#)+dz2(#))/2", {CRITERION_TRACE, 1, false}},
+    {"abs(z1(#)+dz2(#))", {CRITERION_TRACE, 2, false}},
+    {"abs(z1(#)+dz2(#))/2", {CRITERION_TRACE, 1, false}},
+    {"stable", {CRITERION_FLAG, 0, true}},
+    {"mu", {CRITERION_GROWTH, 0, true}},
+};
+
+static bool match_pattern(const char *text, const char *pattern)
+{
+    const char *time = NULL;
+    size_t len = 0;
+    for (;; pattern++) {
+        text += strspn(text, " \t");
+        if (*pattern == '#') {
+            size_t here = strcspn(text, ")");
+            if (time && (here != len || strncmp(text, time, len) != 0))
+                return false;
+            time = text;
+            len = here;
+            text += here;
+        } else if (*text != *pattern) {
+            return false;
+        } else if (!*text++) {
+            return true;
+        }
+    }
+}
+
+struct criterion criterion_of(const char *expression, bool damped)
+{
+    struct criterion c = {.kind = CRITERION_NONE};
+    for (size_t i = 0; i < sizeof PATTERNS / sizeof *PATTERNS; i++)
+        if (match_pattern(expression, PATTERNS[i].pattern))
+            c = PATTERNS[i].criterion;
+    if (damped && c.kind == CRITERION_TRACE)
+        c.decisive = false;
+    return c;
+}
+
+struct criterion criterion_of_output(const struct job *job, size_t output)
+{
+    const char *damping = job->form ? job->form->damping : job->damping;
+    return criterion_of(job->outputs[output].text, damping && strcmp(damping, "0") != 0);
+}
+
+/* Lower is better. A trace is smooth, so its contour can be interpolated between grid points. */
+static int rank_criterion(const struct criterion *c)
+{
+    return (int)c->kind + (c->decisive ? 0 : CRITERION_GROWTH);
+}
+
+size_t criterion_choose(const struct criterion *criteria, size_t count)
+{
+    size_t best = count;
+    for (size_t i = 0; i < count; i++)
+        if (criteria[i].kind != CRITERION_NONE &&
+            (best == count || rank_criterion(&criteria[i]) < rank_criterion(&criteria[best])))
+            best = i;
+    return best;
+}
+
+const char *criterion_label(const struct criterion *c)
+{
+    return c->decisive ? CRITERION_BOUNDARY : "|trace| = 2";
+}

@@ -1,0 +1,183 @@
+/* See core.h: the colours, ticks, boundaries and labels of `hillsweep plot`, so that Chart.plot
+ * draws the same figure with matplotlib. Arrays are passed as the bytes of doubles. */
+#include "client/python/core.h"
+
+#include "client/plot/axis.h"
+#include "client/plot/contour.h"
+#include "client/plot/label.h"
+#include "client/plot/shade.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Returns an owned, aligned copy of a bytes object's doubles. */
+static double *copy_doubles(PyObject *bytes, size_t *count)
+{
+    *count = (size_t)PyBytes_Size(bytes) / sizeof(double);
+    double *copy = mem_alloc(*count + 1, sizeof *copy);
+    memcpy(copy, PyBytes_AsString(bytes), *count * sizeof *copy);
+    return copy;
+}
+
+/* Takes the item. Returns the list, or NULL after releasing it. */
+static PyObject *append_item(PyObject *list, PyObject *item)
+{
+    if (list && (!item || PyList_Append(list, item) != 0))
+        Py_CLEAR(list);
+    Py_XDECREF(item);
+    return list;
+}
+
+static PyObject *build_colour(struct rgb c)
+{
+    return Py_BuildValue("ddd", c.r / 255.0, c.g / 255.0, c.b / 255.0);
+}
+
+static PyObject *build_shade(const struct shade *s)
+{
+    static const char *const SCALES[] = {"linear", "log", "symlog"};
+    static const char *const CRITERIA[] = {NULL, "trace", "flag", "growth"};
+    PyObject *colours = PyList_New(0);
+    for (size_t i = 0; colours && i < SHADE_COLOURS; i++)
+        colours = append_item(colours, build_colour(s->colours[i]));
+    return Py_BuildValue("sNsd(dd)(dd)zd", colour_map_name(s->map), colours, SCALES[s->scale.kind],
+                         s->scale.linear, s->low, s->high, scale_at(&s->scale, s->low),
+                         scale_at(&s->scale, s->high), CRITERIA[s->criterion.kind],
+                         s->criterion.level);
+}
+
+static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *bytes, *log, *range;
+    const char *expression, *map;
+    int damped;
+    struct shade_wish wish = {0};
+    struct err err;
+    if (!PyArg_ParseTuple(args, "SspzOO", &bytes, &expression, &damped, &map, &log, &range))
+        return NULL;
+    wish.has_range = range != Py_None;
+    if (wish.has_range && !PyArg_ParseTuple(range, "dd", &wish.low, &wish.high))
+        return NULL;
+    wish.has_map = map != NULL;
+    if (map && colour_parse_map(map, &wish.map, &err) != 0)
+        return PyErr_Format(PyExc_ValueError, "%s\nhint: %s", err.text, err.hint);
+    wish.has_scale = log != Py_None;
+    wish.scale = log == Py_True ? SCALE_SYMLOG : SCALE_LINEAR;
+    wish.criterion = criterion_of(expression, damped);
+    struct shade shade;
+    size_t count;
+    double *values = copy_doubles(bytes, &count);
+    shade_choose(values, count, &wish, &shade);
+    free(values);
+    return build_shade(&shade);
+}
+
+static PyObject *get_colours(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(args))
+{
+    return Py_BuildValue("{sNsNsNsNsN}", "stable", build_colour(COLOUR_STABLE), "unstable",
+                         build_colour(shade_unstable()), "undecided",
+                         build_colour(colour_of_flag(0.5)), "failed", build_colour(COLOUR_FAILED),
+                         "no value", build_colour(COLOUR_NOT_DONE));
+}
+
+static PyObject *make_ticks(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct scale scale = {.kind = SCALE_SYMLOG};
+    struct ticks ticks;
+    unsigned char most;
+    if (!PyArg_ParseTuple(args, "dddb", &scale.lo, &scale.hi, &scale.linear, &most))
+        return NULL;
+    ticks_make(&scale, most, &ticks);
+    PyObject *list = PyList_New(0);
+    for (const struct tick *t = ticks.items; list && t < ticks.items + ticks.count; t++)
+        if (!t->minor)
+            list = append_item(list, Py_BuildValue("ds", t->value, t->label));
+    return list;
+}
+
+static PyObject *is_logarithmic(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *bytes;
+    struct job_values values = {.listed = true};
+    struct axis axis = {0};
+    if (!PyArg_ParseTuple(args, "S", &bytes))
+        return NULL;
+    values.values = copy_doubles(bytes, &values.count);
+    if (values.count > 0)
+        axis_init(&axis, &values);
+    bool logarithmic = axis.scale.kind == SCALE_LOG;
+    axis_fini(&axis);
+    free(values.values);
+    return PyBool_FromLong(logarithmic);
+}
+
+static PyObject *choose_criterion(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *expressions;
+    int damped;
+    struct criterion criteria[JOB_OUTPUTS_MAX];
+    size_t count = 0;
+    if (!PyArg_ParseTuple(args, "O!p", &PyList_Type, &expressions, &damped))
+        return NULL;
+    for (; count < JOB_OUTPUTS_MAX && count < (size_t)PyList_Size(expressions); count++) {
+        const char *text =
+            PyUnicode_AsUTF8AndSize(PyList_GetItem(expressions, (Py_ssize_t)count), NULL);
+        if (!text)
+            return NULL;
+        criteria[count] = criterion_of(text, damped);
+    }
+    size_t best = criterion_choose(criteria, count);
+    if (best == count)
+        Py_RETURN_NONE;
+    return Py_BuildValue("ns", (Py_ssize_t)best, criterion_label(&criteria[best]));
+}
+
+static PyObject *find_boundary(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    PyObject *value_bytes, *x_bytes, *y_bytes;
+    const char *expression;
+    if (!PyArg_ParseTuple(args, "sSSS", &expression, &value_bytes, &x_bytes, &y_bytes))
+        return NULL;
+    const struct criterion criterion = criterion_of(expression, false);
+    struct contour contour = {0};
+    size_t count, nx, ny;
+    double *values = copy_doubles(value_bytes, &count);
+    double *x = copy_doubles(x_bytes, &nx), *y = copy_doubles(y_bytes, &ny);
+    if (nx > 1 && ny > 1 && count == nx * ny)
+        contour_add_boundary(&contour, &criterion, values, x, nx, y, ny);
+    PyObject *points = PyBytes_FromStringAndSize(
+        (const char *)contour.points, (Py_ssize_t)(contour.count * sizeof *contour.points));
+    contour_fini(&contour);
+    free(values);
+    free(x);
+    free(y);
+    return points;
+}
+
+static PyObject *typeset(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    const char *text;
+    int is_name;
+    char name[LABEL_NAME_MAX];
+    struct label label;
+    if (!PyArg_ParseTuple(args, "sp", &text, &is_name))
+        return NULL;
+    label_parse(is_name ? label_of_name(text, name) : text, &label);
+    PyObject *list = PyList_New(0);
+    for (size_t i = 0; list && i < label.count; i++)
+        list = append_item(list, Py_BuildValue("si", label.runs[i].text, label.runs[i].level));
+    label_fini(&label);
+    return list;
+}
+
+/* _core.pyi documents them. */
+PyMethodDef figure_methods[] = {
+    {"choose_shade", choose_shade, METH_VARARGS, NULL},
+    {"get_colours", get_colours, METH_NOARGS, NULL},
+    {"make_ticks", make_ticks, METH_VARARGS, NULL},
+    {"is_logarithmic", is_logarithmic, METH_VARARGS, NULL},
+    {"choose_criterion", choose_criterion, METH_VARARGS, NULL},
+    {"find_boundary", find_boundary, METH_VARARGS, NULL},
+    {"typeset", typeset, METH_VARARGS, NULL},
+    {NULL, NULL, 0, NULL},
+};

@@ -1,0 +1,425 @@
+"""Chart.plot: the figure of `hillsweep plot`, drawn with matplotlib.
+
+Colours, scales, boundaries and the typesetting of names come from the command's own code
+(figure.c). This module imports matplotlib, so it is loaded only when a figure is drawn.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from matplotlib.collections import LineCollection, QuadMesh
+from matplotlib.colors import ListedColormap, to_rgb
+from matplotlib.lines import Line2D
+from matplotlib.patches import Patch, PathPatch
+from matplotlib.path import Path
+from matplotlib.transforms import ScaledTranslation
+from numpy.typing import NDArray
+
+from hillsweep import _core
+from hillsweep._colours import LEGEND, Shade
+from hillsweep._view import View, select
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from hillsweep._chart import Chart
+
+Array = NDArray[np.float64]
+
+_VISIBLE = 1e-3  # the shortest error bar that is drawn, as a fraction of the height
+_CELLS = 2000  # in each direction; matplotlib needs seconds for so many
+_MARKED_CELLS = 300  # in each direction, of the stippled region
+_BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True solves
+_HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
+_INK = "#222222"
+_FAILED = 2  # point status
+_PER_INCH = {"": 96, "mm": 25.4, "cm": 2.54, "in": 1}
+_PAPER_POINTS, _PAPER_DPI = 8, 300
+
+
+@dataclasses.dataclass
+class _Options:
+    """The options of the command, as Chart.plot documents them."""
+
+    title: str | None = None
+    xlabel: str | None = None
+    ylabel: str | None = None
+    clabel: str | None = None
+    colours: str | None = None
+    log: bool | None = None
+    range: tuple[float, float] | None = None
+    boundaries: bool | None = None
+    transpose: bool = False
+    size: str | None = None
+    figsize: tuple[float, float] | None = None
+    dpi: float | None = None
+
+    @property
+    def is_paper(self) -> bool:
+        return self.size is not None and self.size[-1:].isalpha()
+
+
+def _take_options(given: dict[str, Any], artist: type) -> _Options:
+    """Remove the command's options from `given`, and check that matplotlib knows the others."""
+    names = [field.name for field in dataclasses.fields(_Options)]
+    if "colors" in given:
+        given["colours"] = given.pop("colors")
+    if given.pop("linear", False):
+        if given.get("log"):
+            raise ValueError("log and linear exclude each other")
+        given["log"] = False
+    options = _Options(**{name: given.pop(name) for name in names if name in given})
+    if options.range is not None:
+        limits = np.asarray(options.range, dtype=float)
+        if limits.shape != (2,) or not -np.inf < limits[0] < limits[1] < np.inf:
+            raise ValueError(f"range must be (low, high) with low < high, not {options.range!r}")
+        options.range = (float(limits[0]), float(limits[1]))
+    for name in given.keys() - {"vmin", "vmax", "shading", "scalex", "scaley", "data"}:
+        if not hasattr(artist, f"set_{name}"):
+            raise TypeError(
+                f"plot() has no option {name!r}; use the name of an axis, one of "
+                f"{', '.join(names)}, or a property of matplotlib's {artist.__name__}"
+            )
+    return options
+
+
+def _parse_size(size: str) -> tuple[float, float]:
+    """Return the width and height in inches."""
+    match = re.fullmatch(r"(\d+\.?\d*)[xX](\d+\.?\d*)(mm|cm|in|)", size)
+    if not match:
+        raise ValueError(f'size must be like "960x720" (pixels) or "85x64mm", not {size!r}')
+    return float(match[1]) / _PER_INCH[match[3]], float(match[2]) / _PER_INCH[match[3]]
+
+
+def _make_axes(options: _Options) -> Axes:
+    import matplotlib.pyplot as plt
+
+    size, dpi = options.figsize, options.dpi
+    if options.size is not None:
+        size = _parse_size(str(options.size))
+        dpi = dpi or (_PAPER_DPI if options.is_paper else _PER_INCH[""])
+    return plt.figure(figsize=size, dpi=dpi, layout="constrained").add_subplot()
+
+
+# ---- labels
+
+
+def _typeset(text: str, is_name: bool = True) -> str:
+    """Return a name or title from the job as matplotlib text."""
+    parts = []
+    for run, level in _core.typeset(text, is_name):
+        if level == 0:
+            parts.append(run.replace("$", r"\$"))
+        else:
+            escaped = re.sub(r"([%_{} ])", r"\\\1", run).replace("#", r"\#")
+            parts.append(f"${'_' if level < 0 else '^'}{{\\mathdefault{{{escaped}}}}}$")
+    return "".join(parts)
+
+
+def _fit(text: Any, room: float, vertical: bool = False) -> None:
+    """Reduce the font of a label that is longer than `room` pixels."""
+    if text.get_text():
+        extent = text.get_window_extent()
+        length = extent.height if vertical else extent.width
+        if length > room:
+            text.set_fontsize(text.get_fontsize() * room / length)
+
+
+def _set_labels(ax: Axes, options: _Options, title: str, x: str, y: str) -> None:
+    if options.transpose:
+        x, y = y, x
+    _fit(ax.set_title(title if options.title is None else options.title), ax.bbox.width)
+    _fit(ax.set_xlabel(_typeset(x) if options.xlabel is None else options.xlabel), ax.bbox.width)
+    label = ax.set_ylabel(_typeset(y) if options.ylabel is None else options.ylabel)
+    _fit(label, ax.bbox.height, vertical=True)
+
+
+def _draw_legend(ax: Axes, handles: list[Any]) -> None:
+    """Draw the legend below the label of the x axis, where it covers no data."""
+    figure: Any = ax.figure
+    points = ax.xaxis.label.get_fontsize()
+    below = ax.transAxes + ScaledTranslation(0, -3.2 * float(points) / 72, figure.dpi_scale_trans)
+    room = ax.get_position(original=True).width * figure.bbox.width
+    for columns in range(len(handles), 0, -1):
+        legend = ax.legend(
+            handles=handles,
+            loc="upper center",
+            bbox_to_anchor=(0.5, 0),
+            bbox_transform=below,
+            ncol=columns,
+            frameon=False,
+            borderaxespad=0,
+            handlelength=1.2,
+            handletextpad=0.5,
+            columnspacing=1.2,
+        )
+        if legend.get_window_extent().width <= 1.2 * room:
+            return
+
+
+# ---- what the job says about its outputs
+
+
+def _get_expression(chart: Chart, name: str) -> str:
+    outputs = chart.job.get("output")
+    return str(outputs.get(name, "")) if isinstance(outputs, dict) else name
+
+
+def _may_be_damped(chart: Chart) -> bool:
+    z = chart.job.get("z", {})
+    texts = [z.get("ddz", ""), *chart.job.get("let", {}).values()]
+    has_velocity = any(re.search(r"\b(dz\b|z')", str(text)) for text in texts)
+    return has_velocity or str(z.get("damping", "0")) != "0"
+
+
+def _is_logarithmic(chart: Chart, name: str, values: Array) -> bool:
+    axis = chart.job.get("grid", {}).get(name)
+    if isinstance(axis, dict):
+        return axis.get("scale") == "log" and values.size > 1 and bool(values.min() > 0)
+    return _core.is_logarithmic(values.astype(float).tobytes())
+
+
+def _choose_shade(values: Array, expression: str, damped: bool, options: _Options) -> Shade:
+    log = None if options.log is None else bool(options.log)
+    data = values.astype(float).tobytes()
+    return Shade(*_core.choose_shade(data, expression, damped, options.colours, log, options.range))
+
+
+# ---- curves
+
+
+def _draw_errors(ax: Axes, x: Array, values: Array, error: Any, colour: Any, turn: bool) -> None:
+    """Draw pale error bars without changing the limits of the axes."""
+    low, high = ax.get_xlim() if turn else ax.get_ylim()
+    seen = np.isfinite(values) & (error > _VISIBLE * (high - low))
+    if not seen.any():
+        return
+    error = np.minimum(error[seen], (high - low) / _VISIBLE)  # it may be infinite
+    ends = [values[seen] - error, values[seen] + error]
+    bars = np.stack([np.stack([x[seen], end], axis=1) for end in ends], axis=1)
+    pale = 0.7 + 0.3 * np.array(to_rgb(colour))
+    segments = list(bars[..., ::-1] if turn else bars)
+    ax.add_collection(LineCollection(segments, colors=[pale], zorder=1), autolim=False)
+
+
+def _draw_curve(
+    ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
+) -> None:
+    ((axis, x),) = view.axes.items()
+    order = np.argsort(x)
+    x, values = x[order], chart[name][view.place][order]
+    (line,) = ax.plot(*((values, x) if options.transpose else (x, values)), **style)
+    along, across = ("y", "x") if options.transpose else ("x", "y")
+    if _is_logarithmic(chart, axis, x):
+        ax.set(**{f"{along}scale": "log"})
+    shade = _choose_shade(values, "", False, options)
+    if shade.scale == "log":
+        ax.set(**{f"{across}scale": "log"})
+    elif shade.scale == "symlog":
+        getattr(ax, f"set_{across}scale")("asinh", linear_width=shade.linear_width)
+        getattr(ax, f"set_{across}ticks")(*shade.make_ticks(8))
+    if options.range is not None:
+        ax.set(**{f"{across}lim": options.range})
+    if name in chart.error:
+        error = chart.error[name][view.place][order]
+        _draw_errors(ax, x, values, error, line.get_color(), options.transpose)
+
+
+# ---- maps
+
+
+def _take_means(x: Array, y: Array, values: Any, cells: int) -> tuple[Array, Array, Array]:
+    """Sort both axes, and average neighbouring points until each axis has at most `cells`."""
+    i, j = (np.array_split(np.argsort(v), min(v.size, cells)) for v in (x, y))
+    rows = np.stack([np.clip(values[part], -_HUGE, _HUGE).mean(axis=0) for part in i])
+    means = np.stack([rows[:, part].mean(axis=1) for part in j], axis=1)
+    return np.array([x[part].mean() for part in i]), np.array([y[part].mean() for part in j]), means
+
+
+def _find_edges(x: Array, scale: str) -> Array:
+    """Return the edges of the cells around sorted values."""
+    if scale == "log":
+        return np.exp(_find_edges(np.log(x), "linear"))
+    if x[0] == x[-1]:
+        return np.linspace(-1, 1, x.size + 1) * (abs(x[0]) / 2 or 0.5) + float(x[0])
+    inner = (x[:-1] + x[1:]) / 2
+    return np.concatenate([[2 * x[0] - inner[0]], inner, [2 * x[-1] - inner[-1]]])
+
+
+class _Map:
+    """An output over two axes, with its legend."""
+
+    def __init__(self, ax: Axes, chart: Chart, view: View, options: _Options) -> None:
+        self.ax, self.chart, self.view, self.options = ax, chart, view, options
+        axes = list(view.axes.items())[:: -1 if options.transpose else 1]
+        self.x, self.y = (values for _, values in axes)
+        scales = ["log" if _is_logarithmic(chart, *axis) else "linear" for axis in axes]
+        ax.set(xscale=scales[0], yscale=scales[1])
+        self.handles: list[Any] = []
+        self.criterion: str | None = None  # that the colours show
+
+    def orient(self, array: Any) -> Any:
+        return array.T if self.options.transpose else array
+
+    def make_cells(self, array: Any, cells: int = _CELLS) -> tuple[Array, Array, Array]:
+        """Return the edges along x and y, and the means of shape (y, x)."""
+        x, y, means = _take_means(self.x, self.y, self.orient(array), cells)
+        return _find_edges(x, self.ax.get_xscale()), _find_edges(y, self.ax.get_yscale()), means.T
+
+    def add_entry(self, kind: str, count: int | None = None) -> None:
+        label = kind if count is None else f"{kind}: {count:,}"
+        if count != 0:
+            self.handles.append(Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label))
+
+    def choose_shade(self, name: str, means: Array, style: dict[str, Any]) -> Shade:
+        """Choose the colours; matplotlib's own keywords take precedence over the defaults."""
+        options = dataclasses.replace(self.options)
+        if "cmap" in style or "norm" in style:
+            options.colours = "viridis"  # any map without a centre, so that stability is not shown
+        expression, damped = _get_expression(self.chart, name), _may_be_damped(self.chart)
+        shade = _choose_shade(means, expression, damped, options)
+        low, high = style.pop("vmin", None), style.pop("vmax", None)
+        if low is None and high is None:
+            return shade
+        low, high = (
+            shade.limits[0] if low is None else low,
+            shade.limits[1] if high is None else high,
+        )
+        options.range, options.log = (float(low), float(high)), bool(options.log)
+        return _choose_shade(means, expression, damped, options)
+
+    def draw_values(self, name: str, style: dict[str, Any]) -> None:
+        values = self.chart[name][self.view.place]
+        x, y, means = self.make_cells(values)
+        shade = None if "norm" in style else self.choose_shade(name, means, style)
+        if shade is not None:
+            style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
+            if shade.scale == "log":  # matplotlib would not draw values below 0
+                means = np.maximum(means, np.finfo(float).tiny)
+        if style.get("shading") in ("gouraud", "nearest"):  # they need the centres of the cells
+            x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
+        mesh = self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})
+        self.criterion = shade.criterion if shade else None
+        if self.criterion:
+            self.add_entry("stable")
+            self.add_entry("unstable")
+        if self.criterion == "flag":
+            self.add_entry("undecided", int((values == 0).sum()))
+        else:
+            self.draw_bar(mesh, name, shade)
+
+    def draw_bar(self, mesh: Any, name: str, shade: Shade | None) -> None:
+        figure: Any = self.ax.figure
+        room = self.ax.bbox.height
+        bar = figure.colorbar(mesh, ax=self.ax)
+        bar.set_label(_typeset(name) if self.options.clabel is None else self.options.clabel)
+        _fit(bar.ax.yaxis.label, room, vertical=True)
+        if shade is not None and shade.scale == "symlog":
+            ticks, labels = shade.make_ticks(9)
+            bar.set_ticks(ticks, labels=labels)
+            bar.minorticks_off()
+
+    def draw_missing(self, name: str) -> None:
+        """Colour the points whose value is NaN."""
+        missing = np.isnan(self.chart[name][self.view.place])
+        status = self.chart.status[self.view.place[: self.chart.status.ndim]]
+        failed = missing & (np.reshape(status, (len(missing), -1)) == _FAILED)
+        for kind, mask in ("no value", missing & ~failed), ("failed", failed):
+            if mask.any():
+                x, y, share = self.make_cells(mask)
+                colour = ListedColormap([LEGEND[kind]])
+                self.ax.pcolormesh(x, y, np.ma.masked_equal(share, 0), cmap=colour, rasterized=True)
+                self.add_entry(kind, int(mask.sum()))
+
+    def draw_unreliable(self, name: str) -> None:
+        """Stipple the values with an infinite error, as shade_is_unreliable defines them."""
+        values, error = self.chart[name][self.view.place], self.chart.error[name][self.view.place]
+        mask = np.isinf(error) & (np.abs(values) < np.finfo(np.float32).max)
+        if not mask.any():
+            return
+        x, y, share = self.make_cells(mask, _MARKED_CELLS)
+        row, ends = np.nonzero(np.diff(share >= 0.5, axis=1, prepend=False, append=False))
+        left, right, bottom, top = x[ends[::2]], x[ends[1::2]], y[row[::2]], y[row[::2] + 1]
+        corners = np.array([[left, bottom], [right, bottom], [right, top], [left, top]])
+        region = Path.make_compound_path_from_polys(corners.transpose(2, 0, 1))
+        for colour, hatch in ("white", "..."), (_INK, ".."):
+            self.ax.add_artist(PathPatch(region, fill=False, lw=0, edgecolor=colour, hatch=hatch))
+        label = f"infinite error: {np.count_nonzero(mask):,}"
+        self.handles.append(Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label))
+
+    def solve_boundary(self) -> tuple[Chart, tuple[Any, ...]]:
+        """Solve a fine grid over the view for a stability criterion."""
+        from hillsweep._chart import solve
+
+        grid: dict[str, Any] = {name: [value] for name, value in self.view.fixed.items()}
+        for name, x in self.view.axes.items():
+            space = np.geomspace if _is_logarithmic(self.chart, name, x) else np.linspace
+            grid[name] = space(x.min(), x.max(), _BOUNDARY_POINTS).tolist()
+        job = {key: value for key, value in self.chart.job.items() if key != "tiles"}
+        job["grid"] = {name: grid[name] for name in self.chart.axes if name != "t"}
+        job["output"] = {"criterion": "stable" if _may_be_damped(self.chart) else "trace"}
+        index = tuple(slice(None) if name in self.view.axes else 0 for name in job["grid"])
+        return solve(job), index
+
+    def draw_boundary(self) -> None:
+        chart, index = self.chart, self.view.place[: self.chart.status.ndim]
+        if sum(isinstance(place, slice) for place in index) < 2:  # one of the axes is time
+            return
+        if self.options.boundaries:
+            chart, index = self.solve_boundary()
+        expressions = [_get_expression(chart, name) for name in chart]
+        chosen = _core.choose_criterion(expressions, _may_be_damped(chart))
+        if chosen is None:
+            return
+        axes = [chart.axes[name] for name in self.view.axes]
+        i, j = (np.argsort(v)[:: -(-v.size // _CELLS)] for v in axes)
+        mesh = chart[list(chart)[chosen[0]]][index][np.ix_(i, j)]
+        arrays = (np.asarray(a, dtype=float).tobytes() for a in (mesh, axes[0][i], axes[1][j]))
+        pieces = np.frombuffer(_core.find_boundary(expressions[chosen[0]], *arrays))
+        if pieces.size:
+            segments = pieces.reshape(-1, 2, 2)[..., :: -1 if self.options.transpose else 1]
+            rim = [] if self.criterion else [("0.85", 1.8)]  # to be visible on any colour
+            for colour, width in *rim, (_INK, 0.7):
+                lines = LineCollection(list(segments), colors=colour, lw=width, capstyle="round")
+                self.ax.add_collection(lines, autolim=False)
+            if self.criterion in (None, "trace"):  # otherwise it only separates the two colours
+                self.handles.append(Line2D([], [], color=_INK, lw=0.7, label=chosen[1]))
+
+    def draw(self, name: str, style: dict[str, Any]) -> None:
+        self.draw_values(name, style)
+        if self.options.boundaries is None or self.options.boundaries:
+            self.draw_boundary()
+        if name in self.chart.error:
+            self.draw_unreliable(name)
+        self.draw_missing(name)
+        if self.handles:
+            _draw_legend(self.ax, self.handles)
+
+
+def plot(chart: Chart, output: str | None, ax: Axes | None, given: dict[str, Any]) -> Axes:
+    """Implement `Chart.plot`."""
+    import matplotlib
+
+    name = next(iter(chart)) if output is None else output
+    view = select(chart, chart[name].ndim, given)
+    options = _take_options(given, Line2D if len(view.axes) == 1 else QuadMesh)
+    if ax is not None and (options.size or options.figsize or options.dpi):
+        raise ValueError("size, figsize and dpi apply to a new figure; omit them or ax")
+    heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
+    title = "\n".join(line for line in (heading, view.caption) if line)
+    fonts = ("font.size", "axes.titlesize") if options.is_paper else ()
+    with matplotlib.rc_context(dict.fromkeys(fonts, _PAPER_POINTS)):
+        ax = _make_axes(options) if ax is None else ax
+        _set_labels(ax, options, title, *[*view.axes, name][:2])
+        if len(view.axes) == 1:
+            _draw_curve(ax, chart, name, view, options, given)
+        else:
+            _Map(ax, chart, view, options).draw(name, given)
+        if options.is_paper:  # ticks are created when the figure is drawn, outside this context
+            for each in ax.figure.axes if ax.figure else ():
+                each.tick_params(labelsize=_PAPER_POINTS)
+    return ax

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""The figures of `hillsweep plot`, measured on their pixels."""
+
+import json
+import unittest
+
+import numpy as np
+import pixels
+from house import House
+
+
+class Figures(House):
+    def solve(self, job):
+        self.client("run", self.write_job(job), "-o", "out", "--force", "--full", broker=False)
+
+    def draw(self, *options):
+        done = self.client("plot", "out", "-o", "figure.png", "--json", *options, broker=False)
+        self.answer = json.loads(done.stdout)
+        return pixels.read(self.path("figure.png"))
+
+    def test_stable_is_light_and_unstable_is_dark(self):
+        for damping, outputs in (None, ("stable", "mu", "trace")), ("0.3", ("stable", "mu")):
+            self.solve(pixels.mathieu(damping))
+            stable = np.load(self.path("out/stable.npy"))
+            for output in outputs:
+                with self.subTest(output, damping=damping):
+                    plot = pixels.find_plot(self.draw("-f", output))
+                    self.assertGreaterEqual(pixels.contrast(plot, stable), 3)
+                    self.assertEqual(self.answer["colours"], "stability")
+        self.draw("-f", "trace")  # with damping, |trace| < 2 does not imply stability
+        self.assertNotEqual(self.answer["colours"], "stability")
+        self.draw("-f", "mu", "--colours", "viridis")
+        self.assertEqual(self.answer["colours"], "viridis")
+
+    def test_labels_are_typeset_and_never_cut(self):
+        self.solve(pixels.mathieu())
+        paper = ("-f", "mu", "--size", "85x64mm", "--dpi", "120")
+        long = "a label that is much wider than one column of a journal, " * 4
+        for option in "--title", "--xlabel", "--ylabel", "--clabel":
+            with self.subTest(option):
+                one, other = (self.draw(*paper, option, long + end) for end in ("11", "77"))
+                self.assertFalse(np.array_equal(one, other))
+                self.assertTrue(pixels.has_clear_edges(one))
+        np.testing.assert_array_equal(self.draw(*paper, "--clabel", r"$\mu$"), self.draw(*paper))
+        self.assertTrue(pixels.has_clear_edges(self.draw(*paper, "--range", "-2.5e-7:3e-7")))
+
+    def test_infinite_errors_are_marked(self):
+        self.solve({**pixels.mathieu(), "output": {"F": "q"}})
+        plain = pixels.find_plot(self.draw())
+        error = np.load(self.path("out/F.error.npy"), mmap_mode="r+")
+        error[: pixels.COUNT // 2] = np.inf
+        error.flush()
+        changed = (pixels.find_plot(self.draw()) != plain).any(axis=2)
+        middle = changed.shape[1] // 2
+        self.assertGreater(changed[:, :middle].mean(), 0.1)
+        self.assertFalse(changed[:, middle + 1 :].any())
+
+    def test_an_event_that_never_occurs_is_no_failure(self):
+        self.solve({**pixels.mathieu(), "z": {"t": 3}, "output": {"F": "first(z > 2)"}})
+        self.assertTrue(np.isnan(np.load(self.path("out/F.npy"))).any())
+        self.draw()
+        self.assertEqual(self.answer["points_failed"], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
