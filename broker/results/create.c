@@ -5,13 +5,15 @@
 
 #include "common/base/buf.h"
 #include "common/base/npy.h"
-#include "broker/results/loaders.h"
+#include "common/results/loaders.h"
 #include "common/base/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -134,6 +136,39 @@ static int make_loaders(struct making *m, struct err *err)
     return rc;
 }
 
+/* A search for another file of the job whose name differs from `name` only in case. */
+struct case_search {
+    const char *name;
+    char found[FILE_NAME_ROOM];
+};
+
+static void compare_case(void *arg, const char *other)
+{
+    struct case_search *search = arg;
+    if (strcasecmp(search->name, other) == 0 && strcmp(search->name, other) != 0)
+        snprintf(search->found, sizeof search->found, "%s", other);
+}
+
+/* On a case-insensitive disk, renaming A.partial.npy to A.npy would overwrite the axis a.npy. Such
+ * a disk is recognised by finding job.json, which must exist, under its name in upper case. */
+static int check_case(const struct result_folder *f, struct err *err)
+{
+    char path[PATH_MAX], name[FILE_NAME_ROOM];
+    folder_path(f, "JOB.JSON", path);
+    if (access(path, F_OK) != 0)
+        return 0;
+    for (size_t i = 0; i < f->job->output_count; i++) {
+        struct case_search search = {.name = file_name_output(f->job, i, FILE_NAME_VALUES, name)};
+        file_name_each(f->job, compare_case, &search);
+        if (!*search.found)
+            continue;
+        err_set(err, ERR_STORAGE, "%s and %s would be the same file, because %s ignores case", name,
+                search.found, f->path);
+        return err_hint(err, "rename the output \"%s\"", f->job->outputs[i].name);
+    }
+    return 0;
+}
+
 static int make_all(struct making *m, struct err *err)
 {
     const struct job *job = m->f->job;
@@ -143,6 +178,8 @@ static int make_all(struct making *m, struct err *err)
     for (unsigned which = 0; which < folder_constants(job); which++)
         if (make_constant(m, which, err) != 0)
             return -1;
+    if (check_case(m->f, err) != 0)
+        return -1;
     for (unsigned slot = 0; slot < folder_slot_count(job); slot++)
         if (folder_has_slot(job, slot) && make_slot(m, slot, err) != 0)
             return -1;
@@ -174,7 +211,7 @@ static void check_name(void *arg, const char *name)
 int create_check_names(const struct result_folder *f, struct err *err)
 {
     struct look look = {f, err, 0};
-    folder_each_name(f->job, check_name, &look);
+    file_name_each(f->job, check_name, &look);
     return look.rc;
 }
 

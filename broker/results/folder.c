@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/npy.h"
-#include "broker/results/loaders.h"
+#include "common/results/loaders.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -67,29 +67,10 @@ void folder_slot_name(const struct job *job, unsigned slot, enum folder_names fi
                                            : FILE_NAME_VALUES);
 }
 
-void folder_each_name(const struct job *job, folder_name_fn *fn, void *arg)
-{
-    char name[FILE_NAME_ROOM];
-    fn(arg, FILE_NAME_JOB);
-    for (size_t i = 0; i < job->axis_count; i++)
-        fn(arg, file_name_axis(job, i, name));
-    if (job->series)
-        fn(arg, FILE_NAME_TIMES);
-    fn(arg, FILE_NAME_DRIVE);
-    fn(arg, FILE_NAME_DRIVE ".tmp");
-    for (unsigned slot = 0; slot < folder_slot_count(job); slot++) {
-        for (int final = FOLDER_PARTIAL; final <= FOLDER_FINAL; final++) {
-            folder_slot_name(job, slot, (enum folder_names) final, name);
-            if (folder_has_slot(job, slot))
-                fn(arg, name);
-        }
-    }
-}
-
-void folder_each_new_name(const struct result_folder *f, folder_name_fn *fn, void *arg)
+void folder_each_new_name(const struct result_folder *f, file_name_fn *fn, void *arg)
 {
     char path[PATH_MAX];
-    folder_each_name(f->job, fn, arg);
+    file_name_each(f->job, fn, arg);
     for (unsigned i = 0; i < LOADERS; i++) {
         folder_path(f, loader_name(i), path);
         if (access(path, F_OK) != 0)
@@ -420,7 +401,7 @@ int folder_read_records(struct result_folder *f, uint32_t first, uint32_t count,
 
 struct mending {
     struct result_folder *f;
-    folder_name_fn *fn;
+    file_name_fn *fn;
     void *arg;
 };
 
@@ -470,7 +451,7 @@ static int mend_head(const struct mending *m, unsigned slot, struct err *err)
     return 0;
 }
 
-int folder_mend(struct result_folder *f, const void *table, size_t bytes, folder_name_fn *fn,
+int folder_mend(struct result_folder *f, const void *table, size_t bytes, file_name_fn *fn,
                 void *arg, struct err *err)
 {
     const struct mending m = {f, fn, arg};
@@ -552,7 +533,7 @@ static void remove_loader(const struct result_folder *f, unsigned i)
 void folder_remove(struct result_folder *f)
 {
     folder_close_files(f);
-    folder_each_name(f->job, remove_file, f);
+    file_name_each(f->job, remove_file, f);
     for (unsigned i = 0; i < LOADERS; i++)
         remove_loader(f, i);
     rmdir(f->path);

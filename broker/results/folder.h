@@ -72,8 +72,7 @@ int folder_write_drive(struct result_folder *f, const void *table, size_t bytes,
 /* Compares the files with all bytes that follow from the job alone (job.json, axes, heads of grids)
  * and from its drive table (NULL: none), rewrites what differs, and calls fn with the name of each
  * such file. Heads are not synced. */
-typedef void folder_name_fn(void *arg, const char *name);
-int folder_mend(struct result_folder *f, const void *table, size_t bytes, folder_name_fn *fn,
+int folder_mend(struct result_folder *f, const void *table, size_t bytes, file_name_fn *fn,
                 void *arg, struct err *err);
 
 /* Gives the fields their final names, durably. May be called again after it was interrupted. */
@@ -82,11 +81,8 @@ int folder_finish(struct result_folder *f, struct err *err);
 /* Removes the job's files, and the folder when nothing else is in it. */
 void folder_remove(struct result_folder *f);
 
-/* Calls fn with each name that the job's files may have. */
-void folder_each_name(const struct job *job, folder_name_fn *fn, void *arg);
-
-/* Calls fn with these names, and with those of the scripts that create_files would add. */
-void folder_each_new_name(const struct result_folder *f, folder_name_fn *fn, void *arg);
+/* Calls fn as file_name_each does, and with the scripts that create_files would add. */
+void folder_each_new_name(const struct result_folder *f, file_name_fn *fn, void *arg);
 
 enum folder_names { FOLDER_PARTIAL, FOLDER_FINAL };
 /* Writes the name of a slot's file. */

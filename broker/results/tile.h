@@ -3,6 +3,7 @@
 
 #include "common/job/job.h"
 #include "broker/results/result.h"
+#include "common/results/tile_record.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -54,15 +55,6 @@ uint32_t tile_crc(uint32_t crc, const struct job_tile *at, const struct job_tile
  * that are damaged on their way through this process differ from the tile's record. False: the
  * parts have no such CRCs. */
 bool tile_parts_crc(const struct job *job, const struct result *result, uint32_t *crc);
-
-/* A tile's record in tiles.crc, at tile * TILE_RECORD_BYTES: u32 magic, tile, crc of the planes,
- * points failed, overflow, limited, commit sequence (low bits), CRC-32C of the first 28 bytes. */
-#define TILE_RECORD_BYTES 32
-struct tile_record {
-    uint32_t tile, crc, failed, overflow, limited, seq;
-};
-void tile_record_encode(const struct tile_record *r, unsigned char out[TILE_RECORD_BYTES]);
-bool tile_record_decode(const unsigned char in[TILE_RECORD_BYTES], struct tile_record *r);
 
 /* Adds the statuses of the rectangle `at` within a band to those that the record has counted. */
 void tile_count_statuses(const struct job_tile *at, const struct job_tile *band,

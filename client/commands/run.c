@@ -47,6 +47,7 @@ struct run {
     const char *limit;         /* of each core's time, or NULL */
     int64_t started_ms;
     uint64_t points_before; /* done by earlier runs */
+    bool accepted;          /* the job has produced points */
 };
 
 static int check_limit(const char *text, struct err *err)
@@ -98,6 +99,25 @@ static int wake_processes(void *arg, struct err *err)
     return connection_move(run->connection, run->processes.dir.endpoint, err);
 }
 
+static int on_status(void *arg, const struct job_status *view, const struct buf *json,
+                     struct err *err)
+{
+    struct run *run = arg;
+    bool finished = view->state == JOB_DONE;
+    if (finished || (!run->accepted && view->points_done + view->points_failed > 0)) {
+        run_folder_accept(&run->folder, run->job.job, finished);
+        run->accepted = true;
+    }
+    return run->watch.out ? live_seen(&run->watch, view, json, err) : 0;
+}
+
+static void on_silence(void *arg, const struct job_status *view)
+{
+    struct run *run = arg;
+    if (run->watch.out)
+        live_silent(&run->watch, view);
+}
+
 static int solve_over(struct run *run, struct connection *connection, struct err *err)
 {
     char percent[8];
@@ -114,18 +134,17 @@ static int solve_over(struct run *run, struct connection *connection, struct err
     struct follow follow = {.connection = connection,
                             .job = run->view.id,
                             .progress = &run->progress,
-                            .seen_arg = &run->watch,
+                            .seen = on_status,
+                            .silent = on_silence,
+                            .seen_arg = run,
                             .until_ms = CONNECTION_FOREVER,
                             .again_ms = AGAIN_MS};
-    if (args_has(run->session->args, "watch")) {
-        if (live_open(&run->watch, run->session, connection, run->job.job, NULL, &run->progress,
-                      err))
-            return -1;
-        follow.seen = live_seen;
-        follow.silent = live_silent;
-    }
+    bool watches = args_has(run->session->args, "watch");
+    if (watches &&
+        live_open(&run->watch, run->session, connection, run->job.job, NULL, &run->progress, err))
+        return -1;
     int rc = follow_job(&follow, &run->view, &run->status, err);
-    if (follow.seen)
+    if (watches)
         live_close(&run->watch);
     return rc;
 }
@@ -271,7 +290,7 @@ static int report_end(const struct run *run, struct err *err)
                             "%s has been moved or unmounted: bring it back, or name it with -o, "
                             "and the same command carries on",
                             run->folder.path);
-        return err_hint(err, "to begin anew remove %s", run->folder.path);
+        return err_hint(err, "to start again, remove the results in %s", run->folder.path);
     }
     say_files(run);
     if (run->view.points_failed) {
@@ -366,10 +385,22 @@ static int open_folder(struct run *run, const char *path, struct err *err)
     if (run->folder.state != RUN_FOLDER_OTHER || !may_replace(run))
         return -1;
     *err = (struct err){0};
-    return run_folder_clear(&run->folder, err) ||
-                   run_folder_open(path, &run->job, &run->folder, err)
-               ? -1
-               : 0;
+    return run_folder_replace(&run->folder, run->job.job, err);
+}
+
+/* Removes a job that has produced nothing, and restores the results that it was to replace. */
+static void abandon_job(struct run *run, int rc, struct err *err)
+{
+    bool restores = run->folder.replacing;
+    if (!(restores || nothing_came_of_it(run, rc, err)) || !run_folder_abandon(&run->folder))
+        return;
+    if (restores)
+        session_say(run->session, "the previous results in %s were kept", run->folder.path);
+    if (rc < 0 && err->code == ERR_INTERRUPTED)
+        err_set(err, ERR_INTERRUPTED, "interrupted before the first point was solved");
+    else if (rc < 0 && run->view.state == JOB_FAILED)
+        err_hint(err,
+                 "change the job and run it again; hillsweep check says at once what is wrong");
 }
 
 static int run_in_folder(struct run *run, const char *path, struct err *err)
@@ -385,10 +416,10 @@ static int run_in_folder(struct run *run, const char *path, struct err *err)
     } else {
         rc = report_end(run, err);
     }
-    bool removed = nothing_came_of_it(run, rc, err) && run_folder_remove(&run->folder);
-    if (removed && rc < 0 && run->view.state == JOB_FAILED)
-        err_hint(err,
-                 "change the job and run it again; hillsweep check says at once what is wrong");
+    abandon_job(run, rc, err);
+    if (run->folder.renamed.len > 0)
+        session_say(run->session, "files in %s that may have been changed were kept as %s",
+                    run->folder.path, buf_text(&run->folder.renamed));
     run_folder_close(&run->folder);
     buf_fini(&run->status);
     return rc;

@@ -1,22 +1,27 @@
 /* See run_folder.h. */
 #include "client/results/run_folder.h"
 
+#include "client/results/folder_path.h"
+#include "client/results/inventory.h"
+#include "client/results/replacement.h"
 #include "common/outputs/point_status.h"
+#include "common/problem/problem.h"
 #include "common/results/file_names.h"
+#include "common/results/folder_size.h"
 #include "common/base/npy.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
-#define DATA_NAME ".hillsweep"
-#define LOCK_NAME "run.lock"
-#define TIME_NAME "run.seconds"
+#define BROKER_LOCK_NAME "lock"
+#define DATABASE_NAME    "hillsweep.db"
+#define TIME_NAME        "run.seconds"
 
 /* Whether the folder of a path is there and closed to us. */
 static bool is_closed(char *path, char *slash)
@@ -84,11 +89,41 @@ static int make_folders(const char *path, bool *made, struct err *err)
     return 0;
 }
 
-static int another_job(const char *path, const char *name, struct err *err)
+static int refuse_foreign(const struct run_folder *f, const char *name, struct err *err)
 {
-    err_set(err, ERR_JOB_REFUSED, "the folder %s holds the results of another job%s%s%s", path,
+    err_set(err, ERR_JOB_REFUSED,
+            "the folder %s holds another job, and its %s cannot be replaced: hillsweep did not "
+            "write that file, or it has been changed",
+            f->path, name);
+    return err_hint(err, "move that file away, or name another folder with -o");
+}
+
+/* Refuses a folder that does not hold the given job. The state becomes OTHER if the job could
+ * replace the contents without touching a file of the user's. */
+static int refuse_other(struct run_folder *f, const struct job *job, const char *name,
+                        struct err *err)
+{
+    char conflict[FILE_NAME_ROOM];
+    struct inventory old;
+    inventory_take(f->path, INVENTORY_QUICK, &old);
+    bool blocked = inventory_find_conflict(&old, job, conflict);
+    inventory_fini(&old);
+    if (blocked)
+        return refuse_foreign(f, conflict, err);
+    f->state = RUN_FOLDER_OTHER;
+    err_set(err, ERR_JOB_REFUSED, "the folder %s holds the results of another job%s%s%s", f->path,
             *name ? " (\"" : "", name, *name ? "\")" : "");
     return err_hint(err, "name another folder with -o, or replace them with --force");
+}
+
+/* Whether files that hillsweep wrote remain in a folder whose job.json was removed. */
+static bool has_remains(const struct run_folder *f)
+{
+    struct inventory old;
+    inventory_take(f->path, INVENTORY_QUICK, &old);
+    bool any = old.count > 0;
+    inventory_fini(&old);
+    return any;
 }
 
 /* A folder without job.json may hold anything but files that the results would overwrite. */
@@ -106,6 +141,15 @@ static int check_strange(const struct run_folder *f, const struct job *job, stru
     return err_hint(err, "name another folder with -o");
 }
 
+static int check_without_job(struct run_folder *f, const struct job *job, struct err *err)
+{
+    if (has_remains(f))
+        return refuse_other(f, job, "", err);
+    /* A broker that was killed while it created or removed the files tidies up by itself. */
+    f->keeps_state = has_file(f->data, DATABASE_NAME, "") && !has_file(f->data, MANIFEST_NAME, "");
+    return f->keeps_state ? 0 : check_strange(f, job, err);
+}
+
 static bool all_final(const struct run_folder *f, const struct job *job)
 {
     for (size_t i = 0; i < job->output_count; i++)
@@ -120,7 +164,7 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
     struct job_file there;
     f->state = RUN_FOLDER_FRESH;
     if (!has_file(f->path, FILE_NAME_JOB, ""))
-        return has_file(f->path, DATA_NAME, "/hillsweep.db") ? 0 : check_strange(f, job->job, err);
+        return check_without_job(f, job->job, err);
     char *file = join_path(f->path, FILE_NAME_JOB, "");
     int rc = job_file_load(file, &there, err);
     free(file);
@@ -130,10 +174,9 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
         err_prefix(err, "%s/" FILE_NAME_JOB, f->path);
         return err_hint(err, "it is not the job of a run: name another folder with -o");
     }
-    if (!job_file_matches(job, there.job)) {
-        f->state = RUN_FOLDER_OTHER;
-        rc = another_job(f->path, there.job->name, err);
-    } else
+    if (!job_file_matches(job, there.job))
+        rc = refuse_other(f, job->job, there.job->name, err);
+    else
         f->state = all_final(f, job->job) ? RUN_FOLDER_DONE : RUN_FOLDER_BEGUN;
     job_file_fini(&there);
     return rc;
@@ -166,6 +209,8 @@ static int count_failed(struct run_folder *f, struct err *err)
 
 static int lock_folder(struct run_folder *f, struct err *err)
 {
+    if (f->lock_fd >= 0)
+        return 0;
     if (mkdir(f->data, 0700) && errno != EEXIST)
         return cannot_create(f->data, err);
     char *file = join_path(f->data, LOCK_NAME, "");
@@ -179,6 +224,36 @@ static int lock_folder(struct run_folder *f, struct err *err)
     }
     free(file);
     return rc;
+}
+
+/* Locks the folder, and waits for the broker of a killed run, which exits a moment after it. */
+static int lock_for_replacement(struct run_folder *f, struct err *err)
+{
+    if (lock_folder(f, err))
+        return -1;
+    char path[PATH_MAX];
+    int fd = open(folder_path_join(f->data, BROKER_LOCK_NAME, path), O_RDWR | O_CLOEXEC);
+    if (fd >= 0) {
+        flock(fd, LOCK_EX);
+        close(fd);
+    }
+    return 0;
+}
+
+/* Settles a replacement that a killed run has left unfinished. */
+static int recover(struct run_folder *f, struct err *err)
+{
+    if (!replacement_is_pending(f->path))
+        return 0;
+    return lock_for_replacement(f, err) || replacement_undo(f->path, err) ? -1 : 0;
+}
+
+/* Whether a run has worked in the folder. A chart saved from Python has only a manifest. */
+static bool has_run_state(const char *path)
+{
+    return has_file(path, DATA_NAME, "/") &&
+           (!has_file(path, DATA_NAME, "/" MANIFEST_NAME) ||
+            has_file(path, FILE_NAME_RECORDS, "") || has_file(path, DATA_NAME, "/" DATABASE_NAME));
 }
 
 /* --- the time that results took -------------------------------------------------------------- */
@@ -238,15 +313,21 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
 {
     if (set_paths(path, out, err))
         return -1;
-    if (has_file(out->path, DATA_NAME, "") && access(out->data, W_OK)) {
+    if (recover(out, err)) {
+        run_folder_close(out);
+        return -1;
+    }
+    if (has_run_state(out->path) && access(out->data, W_OK)) {
         err_errno(err, ERR_OTHER, "%s is checked and mended in place, but cannot be written",
                   out->path);
         return err_hint(err, "as its owner, or in a copy that you may write: cp -r %s copy",
                         out->path);
     }
-    if (has_file(out->path, DATA_NAME, "/"))
+    if (has_run_state(out->path))
         return lock_folder(out, err);
-    err_set(err, ERR_USAGE, "%s is not the folder of a run: it has no " DATA_NAME, out->path);
+    run_folder_close(out);
+    err_set(err, ERR_USAGE, "%s is not the folder of a run: it has no " DATA_NAME "/" DATABASE_NAME,
+            out->path);
     return err_hint(err, "a job of a broker is named by its number, its name or `last`");
 }
 
@@ -256,6 +337,8 @@ int run_folder_open(const char *path, struct job_file *job, struct run_folder *o
         return -1;
     int rc = make_folders(out->path, &out->made, err);
     if (rc == 0)
+        rc = recover(out, err);
+    if (rc == 0)
         rc = compare_job(out, job, err);
     if (rc == 0 && out->state == RUN_FOLDER_DONE)
         rc = count_failed(out, err);
@@ -263,6 +346,8 @@ int run_folder_open(const char *path, struct job_file *job, struct run_folder *o
         return 0;
     if (rc == 0)
         rc = lock_folder(out, err);
+    if (rc == 0 && out->state == RUN_FOLDER_FRESH && !out->keeps_state)
+        rc = replacement_clear_state(out->path, err); /* of results that were removed by hand */
     if (rc == 0)
         begin_time(out);
     else if (out->state == RUN_FOLDER_OTHER)
@@ -277,78 +362,62 @@ void run_folder_close(struct run_folder *f)
     if (f->lock_fd >= 0)
         close(f->lock_fd);
     f->lock_fd = -1;
+    buf_fini(&f->renamed);
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *where)
+/* Whether the new results fit on the disk only after the old ones have been deleted. */
+static bool needs_old_space(const struct inventory *old, const struct job *job)
 {
-    (void)st, (void)kind, (void)where;
-    return remove(path);
+    struct statvfs disk;
+    if (statvfs(old->folder, &disk) != 0)
+        return false;
+    enum { STATE_BYTES = 1 << 20 }; /* the broker's database and the small files */
+    double missing = folder_size_results(job) - (double)disk.f_bavail * (double)disk.f_frsize;
+    double reclaimed = (double)inventory_reclaimed_bytes(old);
+    return missing + STATE_BYTES > 0 && missing + STATE_BYTES <= reclaimed;
 }
 
-static int remove_tree(const char *path)
+static int set_aside(struct run_folder *f, const struct inventory *old, const struct job *job,
+                     struct err *err)
 {
-    return nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-}
-
-static void remove_file(const struct run_folder *f, const char *name, const char *ending)
-{
-    char *file = join_path(f->path, name, ending);
-    unlink(file);
-    free(file);
-}
-
-/* Scripts that load results are written with them; one that was changed since is the user's. */
-static bool was_changed(const struct run_folder *f, const char *name)
-{
-    enum { WRITTEN_WITHIN_S = 5 };
-    struct stat st, job;
-    char *file = join_path(f->path, name, ""), *with = join_path(f->path, FILE_NAME_JOB, "");
-    bool changed = stat(file, &st) == 0 && stat(with, &job) == 0 &&
-                   st.st_mtime > job.st_mtime + WRITTEN_WITHIN_S;
-    free(file);
-    free(with);
-    return changed;
-}
-
-/* job.json goes last: until then the folder tells whose the rest is. */
-static void remove_results(const struct run_folder *f, const struct job *job)
-{
-    static const char *const LOADERS[] = {"load.py", "load.jl", "load.m", "load.wl"};
-    static const char *const NAMES[] = {FILE_NAME_DRIVE, FILE_NAME_STATUS, FILE_NAME_RECORDS,
-                                        FILE_NAME_JOB};
-    for (size_t i = 0; i < job->axis_count; i++)
-        remove_file(f, job->axis[i].name, FILE_NAME_VALUES);
-    if (job->series)
-        remove_file(f, FILE_NAME_TIMES, "");
-    for (size_t i = 0; i < job->output_count; i++) {
-        remove_file(f, job->outputs[i].name, FILE_NAME_VALUES);
-        remove_file(f, job->outputs[i].name, FILE_NAME_PARTIAL);
-        remove_file(f, job->outputs[i].name, FILE_NAME_ERRORS);
-    }
-    for (size_t i = 0; i < sizeof LOADERS / sizeof *LOADERS; i++)
-        if (!was_changed(f, LOADERS[i]))
-            remove_file(f, LOADERS[i], "");
-    for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++)
-        remove_file(f, NAMES[i], "");
-}
-
-int run_folder_clear(const struct run_folder *f, struct err *err)
-{
-    struct run_folder locked = *f;
-    struct job_file there;
-    char *file = join_path(f->path, FILE_NAME_JOB, "");
-    int rc = job_file_load(file, &there, err);
-    free(file);
-    if (rc)
+    char conflict[FILE_NAME_ROOM];
+    if (inventory_find_conflict(old, job, conflict))
+        return refuse_foreign(f, conflict, err);
+    bool delete_now = needs_old_space(old, job);
+    if ((delete_now && problem_check(job, err)) || replacement_begin(old, err))
         return -1;
-    rc = lock_folder(&locked, err); /* no run may be at work */
-    if (rc == 0 && remove_tree(f->data))
-        rc = err_errno(err, ERR_STORAGE, "cannot remove %s", f->data);
-    if (rc == 0)
-        remove_results(f, there.job);
-    run_folder_close(&locked);
-    job_file_fini(&there);
-    return rc;
+    f->replacing = !delete_now;
+    if (delete_now)
+        replacement_commit(f->path, &f->renamed);
+    return 0;
+}
+
+int run_folder_replace(struct run_folder *f, const struct job *job, struct err *err)
+{
+    int rc = lock_for_replacement(f, err);
+    if (rc == 0) {
+        struct inventory old;
+        inventory_take(f->path, INVENTORY_THOROUGH, &old);
+        rc = set_aside(f, &old, job, err);
+        inventory_fini(&old);
+    }
+    if (rc) {
+        run_folder_close(f);
+        return -1;
+    }
+    f->state = RUN_FOLDER_FRESH;
+    begin_time(f);
+    return 0;
+}
+
+void run_folder_accept(struct run_folder *f, const struct job *job, bool finished)
+{
+    if (!run_folder_is_there(f))
+        return;
+    if (f->replacing)
+        replacement_commit(f->path, &f->renamed);
+    f->replacing = false;
+    inventory_record(f->path, job, finished);
 }
 
 bool run_folder_is_there(const struct run_folder *f)
@@ -361,9 +430,21 @@ bool run_folder_is_there(const struct run_folder *f)
     return same;
 }
 
-bool run_folder_remove(const struct run_folder *f)
+bool run_folder_abandon(struct run_folder *f)
 {
-    return f->made && run_folder_is_there(f) && remove_tree(f->path) == 0;
+    if (f->keeps_state || !run_folder_is_there(f))
+        return false;
+    if (f->replacing ? replacement_undo(f->path, NULL) : replacement_remove_job(f->path, NULL))
+        return false;
+    if (!has_file(f->data, DATABASE_NAME, "")) {
+        char *lock = join_path(f->data, LOCK_NAME, "");
+        unlink(lock);
+        free(lock);
+        rmdir(f->data);
+    }
+    if (f->made)
+        rmdir(f->path); /* fails if the user has put something there */
+    return true;
 }
 
 int run_folder_busy(const char *path)

@@ -23,7 +23,10 @@ struct run_folder {
     char data[RUN_FOLDER_PATH_MAX + 16];
     enum run_folder_state state;
     uint64_t points_failed; /* of a finished one */
-    bool made;              /* by this run: all that is in it is ours */
+    bool made;              /* by this run */
+    bool keeps_state;       /* it is FRESH, but has the database of an earlier broker */
+    bool replacing;         /* the previous results are set aside, and can be restored */
+    struct buf renamed;     /* list of the backups of doubtful files, for a message */
     double seconds;         /* that runs have spent on what is there; negative: not known */
     int lock_fd;
 };
@@ -40,9 +43,18 @@ int run_folder_open(const char *path, struct job_file *job, struct run_folder *o
                     struct err *err);
 void run_folder_close(struct run_folder *f);
 
-/* Removes the job that a folder holds, with its results, and nothing else that lies there. The
- * folder is one that run_folder_open has found in state OTHER. */
-int run_folder_clear(const struct run_folder *f, struct err *err);
+/* Locks a folder that run_folder_open has found in state OTHER, and makes it FRESH by setting the
+ * previous results aside (replacement.h). If the disk cannot hold both results, the previous ones
+ * are deleted at once, provided that the solver accepts the job. */
+int run_folder_replace(struct run_folder *f, const struct job *job, struct err *err);
+
+/* To be called when the job has produced its first points, and again when it is finished. Deletes
+ * the results that were set aside, and records the job's files in the manifest. */
+void run_folder_accept(struct run_folder *f, const struct job *job, bool finished);
+
+/* Removes the files of a job that has produced nothing in a FRESH folder, and restores the previous
+ * results, if any. Returns whether it succeeded. */
+bool run_folder_abandon(struct run_folder *f);
 
 /* A run that was at work in the folder has ended, after so many seconds. Without this word, as
  * after a power cut, the time that its results took is not known. */
@@ -50,10 +62,6 @@ void run_folder_add_time(struct run_folder *f, double seconds);
 
 /* Whether the folder that was opened still lies there: it may have been moved or unmounted. */
 bool run_folder_is_there(const struct run_folder *f);
-
-/* Takes away a folder that this run has made, with all that is in it; false, and nothing is done,
- * when it was there before. */
-bool run_folder_remove(const struct run_folder *f);
 
 /* Whether this names a folder that a run has made, rather than a job of a broker. */
 bool run_folder_is(const char *word);

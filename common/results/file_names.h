@@ -21,4 +21,13 @@ enum { FILE_NAME_ROOM = JOB_FIELD_MAX + 16 }; /* bytes that hold each of them */
 /* Writes the name of the file that has the values of an axis. Returns it. */
 const char *file_name_axis(const struct job *job, size_t axis, char name[FILE_NAME_ROOM]);
 
+/* Writes the name of a file of an output, with one of the three endings above. Returns it. */
+const char *file_name_output(const struct job *job, size_t output, const char *ending,
+                             char name[FILE_NAME_ROOM]);
+
+/* Calls fn with every name that a job's files can have at any time, except those of the scripts
+ * (loaders.h). */
+typedef void file_name_fn(void *arg, const char *name);
+void file_name_each(const struct job *job, file_name_fn *fn, void *arg);
+
 #endif

@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+import errno
+import functools
 import json
 import os
+import warnings
 from collections.abc import Callable
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep import _folder, _manifest
+from hillsweep._folder import JOB_FILE
+
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
 
+_COMMENT_PREFIXES = ("//", "_", "#")
 _OTHER_FILES = (".csv", ".tsv", ".txt", ".dat", ".npy", ".npz", ".mat", ".json", ".h5", ".xlsx")
 _PICTURES = (".png", ".pdf", ".svg", ".jpg")
 
@@ -32,55 +40,104 @@ def save(chart: Chart, path: str | os.PathLike[str]) -> None:
     """Write a chart; see `Chart.save`."""
     file = os.fspath(path)
     if file.endswith(".nc"):
-        chart.to_xarray().to_netcdf(path)
-        return
-    if file.endswith(_PICTURES):
-        raise ValueError(f"a picture is that of plot: plot().figure.savefig({file!r})")
-    if file.endswith(_OTHER_FILES):
+        _save_netcdf(chart, file)
+    elif file.endswith(_PICTURES):
+        raise ValueError(f"save writes data, not figures; use plot().figure.savefig({file!r})")
+    elif file.endswith(_OTHER_FILES):
         raise ValueError(
-            "a chart is saved as NetCDF, F.nc, or as a folder; for others there are "
-            'np.save("F.npy", chart["F"]) and chart.to_xarray().to_dataframe().to_csv("F.csv")'
+            "a chart is saved as NetCDF (F.nc) or as a folder; for other formats use "
+            'np.save("F.npy", chart["F"]) or chart.to_xarray().to_dataframe().to_csv("F.csv")'
         )
-    was_saved = os.path.exists(os.path.join(path, "job.json"))
-    was_run = os.path.exists(os.path.join(path, "tiles.crc"))
-    os.makedirs(path, exist_ok=was_saved and not was_run)
+    else:
+        _save_folder(chart, file)
+
+
+def _save_netcdf(chart: Chart, file: str) -> None:
+    folder = Path(file).expanduser().parent
+    if not folder.is_dir():  # the NetCDF library would report "Permission denied"
+        raise FileNotFoundError(
+            errno.ENOENT, f"cannot write {file}: the folder {folder} does not exist; create it"
+        )
+    chart.to_xarray().to_netcdf(file)
+
+
+def _save_folder(chart: Chart, path: str) -> None:
+    folder = Path(path)
+    if not path:
+        raise FileNotFoundError('the name of the folder is empty; "." is the current folder')
+    if os.path.lexists(folder) and not folder.is_dir():
+        raise FileExistsError(f"{folder} exists and is not a folder; save under another name")
+    if (folder / "tiles.crc").exists() or (folder / _manifest.STATE / "run.lock").exists():
+        raise FileExistsError(f"{folder} holds results of `hillsweep run`; save to another folder")
     arrays: dict[str, NDArray[Any]] = {**chart, "status": chart.status, **chart.axes}
     arrays |= {f"{name}.error": error for name, error in chart.error.items()}
     if chart.times is not None:
         arrays["t"] = chart.times
-    for name, array in arrays.items():
-        final = os.path.join(path, f"{name}.npy")
-        with open(f"{final}.part", "wb") as f:  # charts that were loaded still read the old one
-            np.save(f, array)
-        os.replace(f"{final}.part", final)
-    with open(os.path.join(path, "job.json"), "w", encoding="utf-8") as f:
-        json.dump(chart.job, f, indent=2)
+    writers: dict[str, _folder.Writer] = {
+        f"{name}.npy": functools.partial(np.save, arr=array) for name, array in arrays.items()
+    }
+    writers[JOB_FILE] = lambda f: f.write(json.dumps(chart.job, indent=2).encode())
+    if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
+        message = f"files in {folder} that may have been changed were kept as {', '.join(backups)}"
+        warnings.warn(message, stacklevel=4)
+
+
+def _list_unrecorded_chart(folder: Path) -> list[str]:
+    """List the files of a chart that has no manifest, as saved by 0.2.0.
+
+    The folder is such a chart only if it has every array of its job.
+    """
+    names = [JOB_FILE]
+
+    def read_array(name: str) -> NDArray[Any]:
+        names.append(name)
+        return _map_array(folder, name)
+
+    try:
+        read_arrays(_read_job(folder), read_array)
+    except (OSError, EOFError, ValueError, LookupError, TypeError, AttributeError):
+        return []  # job.json and the arrays may be anything of the user's
+    return [name for name in names if _manifest.is_regular(folder / name)]
 
 
 def load(path: str | os.PathLike[str]) -> Contents:
     """Read a chart; see `hillsweep.load`."""
     file = os.fspath(path)
-    if file.endswith(".json") and os.path.isdir(file[:-5]):
-        path = file[:-5]
-    if not os.path.isdir(path):
-        with open(path, "rb") as f:
-            if not f.read(4).startswith((b"CDF", b"\x89HDF")):
-                raise ValueError(
-                    f"{file} has no chart: load takes a folder of `hillsweep run`, or a NetCDF "
-                    "file, F.nc; solve takes a job"
-                )
-        return _load_netcdf(path)
-    with open(os.path.join(path, "job.json"), encoding="utf-8") as f:
-        job = json.load(f)
+    folder = Path(file.removesuffix(".json"))
+    if not folder.is_dir():
+        folder = Path(file)
+    if not folder.is_dir():
+        return _load_netcdf(file)
+    job = _read_job(folder)
     try:
-        return read_arrays(job, lambda name: np.load(os.path.join(path, name), mmap_mode="r"))
+        return read_arrays(job, functools.partial(_map_array, folder))
     except FileNotFoundError as e:
-        raise FileNotFoundError(f"{os.fspath(path)} is not finished: {e}") from None
+        raise FileNotFoundError(f"{folder} is not finished: {e}") from None
+
+
+def _read_job(folder: Path) -> dict[str, Any]:
+    job: dict[str, Any] = json.loads((folder / JOB_FILE).read_text(encoding="utf-8-sig"))
+    return job
+
+
+def _map_array(folder: Path, name: str) -> NDArray[Any]:
+    array: NDArray[Any] = np.load(folder / name, mmap_mode="r")
+    return array
+
+
+def _list_outputs(job: dict[str, Any]) -> list[str]:
+    """List the names of a job's outputs, which are the keys or items that are not comments."""
+    return [name for name in job["output"] if not name.startswith(_COMMENT_PREFIXES)]
 
 
 def _list_axes(job: dict[str, Any]) -> list[str]:
-    """Names of a job's axes, in the order of the arrays: that of the text, but q before a."""
-    names = [name for name in job.get("grid", {}) if name[0].isalpha() and name != "comment"]
+    """List the names of a job's axes in the order of the arrays: as written, but q before a."""
+    names = [
+        name
+        for name, values in job.get("grid", {}).items()
+        if not name.startswith(_COMMENT_PREFIXES)
+        and not (name == "comment" and isinstance(values, str))
+    ]
     if {"q", "a"} <= set(names) and names.index("a") < names.index("q"):
         i, j = names.index("a"), names.index("q")
         names[i], names[j] = "q", "a"
@@ -89,7 +146,7 @@ def _list_axes(job: dict[str, Any]) -> list[str]:
 
 def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) -> Contents:
     """Collect the arrays of a folder of results, whose files read_array reads."""
-    values = {name: read_array(f"{name}.npy") for name in job["output"]}
+    values = {name: read_array(f"{name}.npy") for name in _list_outputs(job)}
     error = {}
     if job.get("errors", True):
         error = {name: read_array(f"{name}.error.npy") for name in values}
@@ -107,17 +164,29 @@ def name_times(taken: set[str]) -> str:
     return name
 
 
-def _load_netcdf(path: str | os.PathLike[str]) -> Contents:
+def _load_netcdf(file: str) -> Contents:
+    no_chart = ValueError(
+        f"{file} is not a chart: load takes a folder of `hillsweep run` or a NetCDF file that "
+        "hillsweep wrote; solve takes a job"
+    )
+    with open(file, "rb") as f:
+        if not f.read(4).startswith((b"CDF", b"\x89HDF")):
+            raise no_chart
     import xarray
 
-    with xarray.open_dataset(path, mask_and_scale=False) as data:
+    with xarray.open_dataset(file, mask_and_scale=False) as data:
+        if "job" not in data.attrs or "status" not in data:
+            raise no_chart
         data.load()
     job = json.loads(data.attrs["job"])
-    values = {name: data[name].values for name in job["output"]}
+    outputs = _list_outputs(job)
+    values = {name: data[name].values for name in outputs if name in data}
+    if len(values) < len(outputs):  # `results --field` has selected some
+        job["output"] = {name: job["output"][name] for name in values}
     error = {name: data[f"{name}.error"].values for name in values if f"{name}.error" in data}
     axes = {str(name): data[name].values for name in data["status"].dims}
     times = None
-    varying = name_times({*axes, *values})
+    varying = name_times({*axes, *outputs})
     if varying in data:  # they depend on some of the axes
         sizes = {str(name): n for name, n in data[varying].sizes.items()}
         times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])

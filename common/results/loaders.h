@@ -1,5 +1,5 @@
-#ifndef BROKER_RESULTS_LOADERS_H
-#define BROKER_RESULTS_LOADERS_H
+#ifndef COMMON_RESULTS_LOADERS_H
+#define COMMON_RESULTS_LOADERS_H
 
 #include "common/base/buf.h"
 #include "common/job/job.h"

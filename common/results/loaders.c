@@ -1,6 +1,6 @@
 /* See loaders.h. Fields and axes are elements of something called data, since one may have a name
  * that means something else in the language (E, pi, lambda). Only q and a are variables, too. */
-#include "broker/results/loaders.h"
+#include "common/results/loaders.h"
 
 #include "common/base/npy.h"
 #include <assert.h>

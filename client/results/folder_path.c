@@ -1,0 +1,58 @@
+/* See folder_path.h. */
+#include "client/results/folder_path.h"
+
+#include "common/base/disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+const char *folder_path_join(const char *folder, const char *name, char path[PATH_MAX])
+{
+    if (snprintf(path, PATH_MAX, "%s/%s", folder, name) >= PATH_MAX)
+        path[0] = '\0';
+    return path;
+}
+
+bool folder_path_exists(const char *folder, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    return lstat(folder_path_join(folder, name, path), &st) == 0;
+}
+
+bool folder_path_is_file(const char *folder, const char *name, struct stat *st)
+{
+    char path[PATH_MAX];
+    return lstat(folder_path_join(folder, name, path), st) == 0 && S_ISREG(st->st_mode);
+}
+
+bool folder_path_read(const char *folder, const char *name, size_t limit, struct buf *out)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    buf_clear(out);
+    if (!folder_path_is_file(folder, name, &st))
+        return false;
+    int fd = open(folder_path_join(folder, name, path), O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    size_t len = (uint64_t)st.st_size < limit ? (size_t)st.st_size : limit;
+    bool complete =
+        len == 0 || disk_get(&disk_system, fd, buf_grow(out, len), len, 0) == (ssize_t)len;
+    close(fd);
+    return complete;
+}
+
+int folder_path_back_up(const char *from, const char *path, char backup[PATH_MAX])
+{
+    struct stat st;
+    int len = snprintf(backup, PATH_MAX, "%s.bak", path);
+    for (unsigned number = 2; len < PATH_MAX && lstat(backup, &st) == 0; number++)
+        len = snprintf(backup, PATH_MAX, "%s.bak%u", path, number);
+    if (len < PATH_MAX)
+        return rename(from, backup);
+    errno = ENAMETOOLONG;
+    return -1;
+}

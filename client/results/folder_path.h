@@ -1,0 +1,33 @@
+#ifndef CLIENT_RESULTS_FOLDER_PATH_H
+#define CLIENT_RESULTS_FOLDER_PATH_H
+
+#include "common/base/buf.h"
+#include <limits.h>
+#include <stdbool.h>
+#include <sys/stat.h>
+
+/* Files in a folder of results, addressed by folder and name. */
+
+#define DATA_NAME     ".hillsweep" /* subfolder with hillsweep's own state */
+#define LOCK_NAME     "run.lock"   /* in DATA_NAME: held while a run is at work */
+#define MANIFEST_NAME "manifest"   /* in DATA_NAME: see manifest.h */
+
+/* Writes "folder/name" and returns it. A path that is too long becomes "", which no system call
+ * accepts. */
+const char *folder_path_join(const char *folder, const char *name, char path[PATH_MAX]);
+
+/* Whether the name exists, also as a dangling link. */
+bool folder_path_exists(const char *folder, const char *name);
+
+/* Whether the name is a regular file; links are not followed. */
+bool folder_path_is_file(const char *folder, const char *name, struct stat *st);
+
+/* Replaces the contents of `out` with the first `limit` bytes of a regular file. Returns whether
+ * they could be read. */
+bool folder_path_read(const char *folder, const char *name, size_t limit, struct buf *out);
+
+/* Renames the file `from` to the first free one of PATH.bak, PATH.bak2, ..., which is written to
+ * `backup`. 0, or -1 with errno. */
+int folder_path_back_up(const char *from, const char *path, char backup[PATH_MAX]);
+
+#endif

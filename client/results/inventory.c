@@ -1,0 +1,323 @@
+/* See inventory.h. */
+#include "client/results/inventory.h"
+
+#include "client/results/folder_path.h"
+#include "client/results/job_file.h"
+#include "client/results/tile_checksums.h"
+#include "common/base/npy.h"
+#include "common/results/loaders.h"
+#include "common/results/tile_record.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+/* An inventory while it is taken. It also lists FILE_FOREIGN entries until drop_foreign. */
+struct survey {
+    struct inventory *inventory;
+    const struct job *job;
+    bool has_manifest;
+    enum { TILES_UNCHECKED, TILES_MATCH, TILES_DIFFER } tiles;
+};
+
+static struct inventory_file *find_file(const struct inventory *inventory, const char *name)
+{
+    for (size_t i = 0; i < inventory->count; i++)
+        if (strcmp(inventory->files[i].name, name) == 0)
+            return &inventory->files[i];
+    return NULL;
+}
+
+/* Adds evidence about a file. The most certain evidence counts. */
+static void add_file(void *arg, const char *name, enum file_origin origin)
+{
+    struct inventory *inventory = arg;
+    if (strlen(name) >= FILE_NAME_ROOM)
+        return;
+    struct inventory_file *file = find_file(inventory, name);
+    if (!file) {
+        inventory->files = mem_resize(inventory->files, inventory->count + 1, sizeof *file);
+        file = &inventory->files[inventory->count++];
+        snprintf(file->name, sizeof file->name, "%s", name);
+        file->origin = origin;
+    }
+    if (origin > file->origin)
+        file->origin = origin;
+}
+
+/* --- the layout of a run --------------------------------------------------------------------- */
+
+/* Whether the file has the padded header that only the broker writes, and the size it implies. */
+static bool is_broker_array(const char *folder, const char *name)
+{
+    struct buf bytes = {0};
+    struct npy_head head;
+    struct stat st;
+    bool is = folder_path_is_file(folder, name, &st) &&
+              folder_path_read(folder, name, NPY_HEAD_BYTES, &bytes) &&
+              bytes.len == NPY_HEAD_BYTES &&
+              npy_parse_head(bytes.data, bytes.len, &head, NULL) == 0 &&
+              head.data_offset == NPY_HEAD_BYTES &&
+              head.data_offset + head.data_bytes == (uint64_t)st.st_size;
+    buf_fini(&bytes);
+    return is;
+}
+
+/* Whether the file consists of `offset` arbitrary bytes followed by the expected ones. */
+static bool has_contents(const char *folder, const char *name, size_t offset,
+                         const struct buf *expected)
+{
+    struct buf bytes = {0};
+    bool same = folder_path_read(folder, name, offset + expected->len + 1, &bytes) &&
+                bytes.len == offset + expected->len &&
+                memcmp(bytes.data + offset, expected->data, expected->len) == 0;
+    buf_fini(&bytes);
+    return same;
+}
+
+/* Appends the numbers of an axis or of the times, if that is what the file holds. */
+static bool format_coordinates(const struct job *job, const char *name, struct buf *out)
+{
+    char axis_name[FILE_NAME_ROOM];
+    for (size_t i = 0; i < job->axis_count; i++) {
+        const struct job_values *axis = &job->axis[i].values;
+        if (strcmp(name, file_name_axis(job, i, axis_name)) == 0) {
+            job_values_write(axis, buf_grow(out, axis->count * sizeof(double)));
+            return true;
+        }
+    }
+    if (strcmp(name, FILE_NAME_TIMES) != 0)
+        return false;
+    job_times_write(job, buf_grow(out, job_times_count(job) * sizeof(double)));
+    return true;
+}
+
+static bool is_unfinished(const char *folder, const struct job *job)
+{
+    char name[FILE_NAME_ROOM];
+    for (size_t i = 0; i < job->output_count; i++)
+        if (is_broker_array(folder, file_name_output(job, i, FILE_NAME_PARTIAL, name)))
+            return true;
+    return false;
+}
+
+/* The arrays of an unfinished run may be ahead of its checksums, so their headers must suffice. */
+static bool tiles_match(struct survey *s)
+{
+    const char *folder = s->inventory->folder;
+    if (s->tiles == TILES_UNCHECKED)
+        s->tiles = is_unfinished(folder, s->job) || tile_checksums_match(folder, s->job)
+                       ? TILES_MATCH
+                       : TILES_DIFFER;
+    return s->tiles == TILES_MATCH;
+}
+
+static bool matches_layout(struct survey *s, const char *name)
+{
+    const char *folder = s->inventory->folder;
+    struct buf expected = {0};
+    struct stat st;
+    bool matches;
+    if (strcmp(name, FILE_NAME_JOB) == 0) {
+        job_format(s->job, &expected);
+        matches = has_contents(folder, name, 0, &expected);
+    } else if (strcmp(name, FILE_NAME_RECORDS) == 0) {
+        matches = folder_path_is_file(folder, name, &st) &&
+                  st.st_size == (off_t)job_tile_count(s->job) * TILE_RECORD_BYTES;
+    } else if (format_coordinates(s->job, name, &expected)) {
+        matches =
+            is_broker_array(folder, name) && has_contents(folder, name, NPY_HEAD_BYTES, &expected);
+    } else {
+        bool is_drive = strncmp(name, FILE_NAME_DRIVE, strlen(FILE_NAME_DRIVE)) == 0;
+        matches = is_broker_array(folder, name) && (is_drive || tiles_match(s));
+    }
+    buf_fini(&expected);
+    return matches;
+}
+
+static void survey_run_file(void *arg, const char *name)
+{
+    struct survey *s = arg;
+    const struct inventory_file *listed = find_file(s->inventory, name);
+    struct stat st;
+    if ((listed && listed->origin != FILE_DOUBTFUL) ||
+        !folder_path_is_file(s->inventory->folder, name, &st))
+        return;
+    if (matches_layout(s, name))
+        add_file(s->inventory, name, FILE_OURS);
+    else if (!s->has_manifest)
+        add_file(s->inventory, name, FILE_DOUBTFUL);
+}
+
+/* A script that merely begins like ours is either edited or that of an earlier version. */
+static void survey_script(struct survey *s, unsigned loader)
+{
+    const char *folder = s->inventory->folder;
+    const char *name = loader_name(loader);
+    struct buf expected = {0};
+    struct buf start = {0};
+    loader_text(loader, s->job, &expected);
+    size_t first_line = strcspn(buf_text(&expected), "\n");
+    if (has_contents(folder, name, 0, &expected))
+        add_file(s->inventory, name, FILE_OURS);
+    else if (!s->has_manifest && folder_path_read(folder, name, first_line, &start) &&
+             start.len == first_line && memcmp(start.data, expected.data, first_line) == 0)
+        add_file(s->inventory, name, FILE_DOUBTFUL);
+    buf_fini(&expected);
+    buf_fini(&start);
+}
+
+static void survey_run(struct survey *s)
+{
+    file_name_each(s->job, survey_run_file, s);
+    for (unsigned i = 0; i < LOADERS; i++)
+        survey_script(s, i);
+}
+
+/* A run that was killed while it created its files may have left no more than job.json. */
+static bool has_run_layout(struct survey *s)
+{
+    const char *folder = s->inventory->folder;
+    return (folder_path_exists(folder, FILE_NAME_RECORDS) &&
+            is_broker_array(folder, FILE_NAME_STATUS)) ||
+           (folder_path_exists(folder, DATA_NAME "/" LOCK_NAME) &&
+            matches_layout(s, FILE_NAME_JOB));
+}
+
+/* --- the layout of a chart that Python saved without a manifest ------------------------------ */
+
+static bool add_saved_file(struct inventory *inventory, const char *name)
+{
+    struct stat st;
+    bool exists = folder_path_is_file(inventory->folder, name, &st);
+    if (exists)
+        add_file(inventory, name, FILE_DOUBTFUL);
+    return exists;
+}
+
+/* The folder is such a chart only if it has every array of its job. */
+static void survey_saved_chart(struct inventory *inventory, const struct job *job)
+{
+    char name[FILE_NAME_ROOM];
+    bool complete = add_saved_file(inventory, FILE_NAME_JOB) &&
+                    add_saved_file(inventory, FILE_NAME_STATUS) &&
+                    (!job->series || add_saved_file(inventory, FILE_NAME_TIMES));
+    for (size_t i = 0; complete && i < job->axis_count; i++)
+        complete = add_saved_file(inventory, file_name_axis(job, i, name));
+    for (size_t i = 0; complete && i < job->output_count; i++)
+        complete = add_saved_file(inventory, file_name_output(job, i, FILE_NAME_VALUES, name)) &&
+                   (!job->errors ||
+                    add_saved_file(inventory, file_name_output(job, i, FILE_NAME_ERRORS, name)));
+    if (!complete)
+        inventory->count = 0;
+}
+
+/* --- public functions ------------------------------------------------------------------------ */
+
+static void drop_foreign(struct inventory *inventory)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < inventory->count; i++)
+        if (inventory->files[i].origin != FILE_FOREIGN)
+            inventory->files[kept++] = inventory->files[i];
+    inventory->count = kept;
+}
+
+void inventory_take(const char *folder, enum inventory_depth depth, struct inventory *out)
+{
+    char path[PATH_MAX];
+    struct job_file stored;
+    struct stat st;
+    *out = (struct inventory){.folder = folder};
+    struct survey s = {.inventory = out,
+                       .has_manifest = manifest_check(folder, add_file, out),
+                       .tiles = depth == INVENTORY_QUICK ? TILES_MATCH : TILES_UNCHECKED};
+    if (folder_path_is_file(folder, FILE_NAME_JOB, &st) &&
+        job_file_load(folder_path_join(folder, FILE_NAME_JOB, path), &stored, NULL) == 0) {
+        s.job = stored.job;
+        if (has_run_layout(&s))
+            survey_run(&s);
+        else if (!s.has_manifest)
+            survey_saved_chart(out, stored.job);
+        if (out->count == 0 && matches_layout(&s, FILE_NAME_JOB))
+            add_file(out, FILE_NAME_JOB, FILE_DOUBTFUL); /* written by a run, but perhaps a copy */
+        job_file_fini(&stored);
+    }
+    drop_foreign(out);
+}
+
+void inventory_fini(struct inventory *inventory)
+{
+    free(inventory->files);
+    *inventory = (struct inventory){0};
+}
+
+/* Whether the name leads to a listed file, which on a case-insensitive disk may be spelled
+ * differently. */
+static bool is_listed(const struct inventory *inventory, const char *name)
+{
+    for (size_t i = 0; i < inventory->count; i++) {
+        const char *other = inventory->files[i].name;
+        struct stat st;
+        struct stat other_st;
+        if (strcasecmp(name, other) == 0 && folder_path_is_file(inventory->folder, name, &st) &&
+            folder_path_is_file(inventory->folder, other, &other_st) &&
+            st.st_ino == other_st.st_ino)
+            return true;
+    }
+    return false;
+}
+
+struct conflict_search {
+    const struct inventory *inventory;
+    char *found;
+};
+
+static void check_conflict(void *arg, const char *name)
+{
+    struct conflict_search *search = arg;
+    if (!*search->found && folder_path_exists(search->inventory->folder, name) &&
+        !is_listed(search->inventory, name))
+        snprintf(search->found, FILE_NAME_ROOM, "%s", name);
+}
+
+bool inventory_find_conflict(const struct inventory *inventory, const struct job *job,
+                             char name[FILE_NAME_ROOM])
+{
+    struct conflict_search search = {inventory, name};
+    *name = '\0';
+    file_name_each(job, check_conflict, &search);
+    return *name != '\0';
+}
+
+uint64_t inventory_reclaimed_bytes(const struct inventory *inventory)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < inventory->count; i++) {
+        struct stat st;
+        if (inventory->files[i].origin == FILE_OURS &&
+            folder_path_is_file(inventory->folder, inventory->files[i].name, &st) &&
+            st.st_nlink == 1)
+            bytes += (uint64_t)st.st_blocks * 512;
+    }
+    return bytes;
+}
+
+void inventory_record(const char *folder, const struct job *job, bool finished)
+{
+    struct inventory inventory = {.folder = folder};
+    struct survey s = {
+        .inventory = &inventory, .job = job, .has_manifest = true, .tiles = TILES_MATCH};
+    struct buf entries = {0};
+    survey_run(&s);
+    for (size_t i = 0; i < inventory.count; i++) {
+        const char *name = inventory.files[i].name;
+        bool may_change = strstr(name, FILE_NAME_VALUES) || strcmp(name, FILE_NAME_RECORDS) == 0;
+        if (finished || !may_change)
+            manifest_add(&entries, folder, name);
+    }
+    manifest_write(folder, &entries);
+    buf_fini(&entries);
+    inventory_fini(&inventory);
+}

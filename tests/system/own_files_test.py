@@ -1,0 +1,251 @@
+#!/usr/bin/python3
+"""`run` deletes only files that hillsweep wrote and that are unchanged, and only once the new job
+has been accepted."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tarfile
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import HANGS_S, ROOT, House, driven, program, read_folder, until
+
+SCRIPTS = {"load.py", "load.jl", "load.m", "load.wl"}
+
+
+def job(output="F", count=3, **changes):
+    sizes = {"grid__q__count": count, "grid__a__count": count}
+    return driven(output={output: "z(7)"}, **sizes | changes)
+
+
+def files_of(output):
+    arrays = {f"{name}.npy" for name in (output, f"{output}.error", "q", "a", "w", "status")}
+    return arrays | SCRIPTS | {"job.json", "tiles.crc"}
+
+
+def flip_last_byte(file):
+    data = bytearray(file.read_bytes())
+    data[-1] ^= 1
+    file.write_bytes(data)
+    return bytes(data)
+
+
+class Folder(House):
+    def setUp(self):
+        super().setUp()
+        self.out = Path(self.path("out"))
+
+    def command_line(self, text):
+        return ["run", self.write_job(text), "-o", "out", "-j", "1", "--full", "--force"]
+
+    def solve(self, text, code=0):
+        return self.client(*self.command_line(text), code=code, broker=False).stderr
+
+    def files(self):
+        return read_folder(self.out)
+
+    def assert_refused(self, text, code, words):
+        before = self.files()
+        self.assertIn(words, self.solve(text, code))
+        self.assertEqual(self.files(), before)
+
+    def assert_no_stash(self):
+        state = {path.name for path in (self.out / ".hillsweep").iterdir()}
+        self.assertFalse(state & {"stashing", "stashed", "discarding"})
+
+
+class UsersFiles(Folder):
+    def test_scripts_of_the_user_survive_every_replacement(self):
+        self.out.mkdir()
+        (self.out / "load.py").write_text("# mine\n")
+        self.solve(job())
+        edited = flip_last_byte(self.out / "load.m")
+        for output in "G", "H":
+            self.solve(job(output))
+            self.assertEqual(set(self.files()), files_of(output))
+            self.assertEqual((self.out / "load.py").read_text(), "# mine\n")
+            self.assertEqual((self.out / "load.m").read_bytes(), edited)
+            self.assertIn(output, (self.out / "load.jl").read_text())
+
+    def test_a_folder_where_nothing_ran_is_not_replaced(self):
+        self.out.mkdir()
+        (self.out / "job.json").write_text(json.dumps(job("mine")))
+        self.solve(job("mine"), code=11)  # leaves a database behind, but no job
+        np.save(self.out / "mine.npy", [1.0])
+        self.assert_refused(job(), 8, "its job.json cannot be replaced")
+
+    def test_changed_files_stay(self):
+        self.solve(job())
+        stat = (self.out / "F.npy").stat()
+        changed = flip_last_byte(self.out / "F.npy")
+        os.utime(self.out / "F.npy", ns=(stat.st_atime_ns, stat.st_mtime_ns))
+        self.assert_refused(job(count=4), 8, "its F.npy cannot be replaced")
+        self.solve(job("G"))
+        self.assertEqual(set(self.files()), files_of("G") | {"F.npy"})
+        self.assertEqual(self.files()["F.npy"], changed)
+        with (self.out / "job.json").open("a") as f:
+            f.write("\n")
+        self.assert_refused(job("H"), 8, "its job.json cannot be replaced")
+        (self.out / "job.json").rename(self.out / "my job.json")  # as the hint says
+        self.solve(job("H"))
+        self.assertEqual(set(self.files()), files_of("H") | {"F.npy", "my job.json"})
+
+    def test_large_arrays_with_a_new_time_are_checked_against_their_tiles(self):
+        self.solve(job(count=200, tiles=[3, 2]))
+        (self.out / "F.npy").touch()  # as by cp -r
+        self.solve(job("G", count=200))
+        self.assertEqual(set(self.files()), files_of("G"))
+        changed = flip_last_byte(self.out / "G.npy")
+        self.assertIn("were kept as G.npy.bak", self.solve(job("G")))
+        self.assertEqual(set(self.files()), files_of("G") | {"G.npy.bak"})
+        self.assertEqual(self.files()["G.npy.bak"], changed)
+
+    def test_a_manifest_cannot_reach_outside_its_folder(self):
+        self.solve(job())
+        outside = Path(self.path("outside"))
+        outside.write_text("mine")
+        with (self.out / ".hillsweep/manifest").open("a") as f:
+            f.write(f"4 {outside.stat().st_mtime_ns} - ../outside\nnonsense\n")
+        self.solve(job("G"))
+        self.assertEqual(outside.read_text(), "mine")
+
+    def test_results_removed_by_hand_are_computed_again(self):
+        self.solve(job())
+        for name in self.files():
+            (self.out / name).unlink()
+        self.solve(job())
+        self.assertEqual(set(self.files()), files_of("F"))
+
+    def test_an_output_never_overwrites_an_axis_on_a_case_insensitive_disk(self):
+        self.out.mkdir()
+        (self.out / "JOB.JSON").symlink_to("job.json")  # how such a disk is recognised
+        self.assert_refused(job("A"), 11, "A.npy and a.npy would be the same file")
+        (self.out / "JOB.JSON").unlink()
+        self.solve(job("A"))
+        self.assertEqual(np.load(self.out / "a.npy").shape, (3,))
+
+
+class OldResults(Folder):
+    def test_they_survive_a_refusal(self):
+        self.solve(job())
+        (self.out / "G.npy").write_text("mine")
+        self.assert_refused(job("G"), 8, "its G.npy cannot be replaced")
+        kept = "the previous results in out were kept"
+        self.assert_refused(job(grid__q__count=1000000, grid__a__count=90000), 11, kept)
+        self.assert_refused(job(w__is="sqrt(t - 6)"), 1, kept)
+        self.assert_no_stash()
+        self.assertIn("every byte", self.client("verify", "out", broker=False).stdout)
+
+    def start_without_worker(self, text):
+        """Starts a run that can never solve a point, and waits until its files are complete."""
+        programs = Path(self.path("bin"))
+        programs.mkdir(exist_ok=True)
+        for name in "hillsweep", "hillsweep-broker":
+            shutil.copy(program(name), programs)
+        wait_for_lifeline = "#!/usr/bin/python3\nimport select\nselect.select([3], [], [])\n"
+        (programs / "hillsweep-worker").write_text(wait_for_lifeline)
+        (programs / "hillsweep-worker").chmod(0o755)
+        run = self.start(programs / "hillsweep", *self.command_line(text), start_new_session=True)
+        run.args = [str(word) for word in run.args]
+        until((self.out / "G.partial.npy").exists, "the new job has its files")
+        until((self.out / ".hillsweep/copies/1.job").exists, "the broker has the new job")
+        return run
+
+    def test_they_survive_an_interruption_before_the_first_point(self):
+        self.solve(job())
+        before = self.files()
+        run = self.start_without_worker(job("G"))
+        run.send_signal(signal.SIGINT)
+        self.assertEqual(run.wait(HANGS_S), 130)
+        self.assertEqual(self.files(), before)
+
+    def test_they_survive_a_crash_before_the_first_point(self):
+        self.solve(job())
+        before = self.files()
+        run = self.start_without_worker(job("G"))
+        os.killpg(run.pid, signal.SIGKILL)
+        self.kill(run)
+        self.assertIn("is done already", self.solve(job()))
+        self.assertEqual(self.files(), before)
+        self.assert_no_stash()
+
+    def test_a_crash_while_they_are_moved_is_undone(self):
+        self.solve(job())
+        before = self.files()
+        stash = self.out / ".hillsweep/stashing/ours"
+        stash.mkdir(parents=True)
+        for name in "job.json", "F.npy":
+            (self.out / name).rename(stash / name)
+        self.assertIn("is done already", self.solve(job()))
+        self.assertEqual(self.files(), before)
+
+    def test_a_crash_while_they_are_deleted_keeps_doubtful_files(self):
+        self.solve(job())
+        stash = self.out / ".hillsweep/discarding/doubtful"
+        stash.mkdir(parents=True)
+        (stash / "load.py").write_text("mine")
+        self.solve(job())
+        self.assertEqual(self.files()["load.py.bak"], b"mine")
+        self.assert_no_stash()
+
+    def test_they_make_room_if_the_disk_cannot_hold_both(self):
+        isolate = ["unshare", "--map-root-user", "--mount"]
+        if subprocess.run([*isolate, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("a small disk needs a mount namespace")
+        self.out.mkdir()
+        for name in "FG":
+            self.write_job(job(name, count=600), f"{name}.json")  # 4.7 MB
+        self.write_job(job("H", count=600, w__is="sqrt(t - 6)"), "H.json")
+        script = """mount -t tmpfs -o size=8m none out
+            for name in F G H; do "$0" run $name.json -o out -q -j 1 --full --force; done
+            ls out"""
+        listed = subprocess.check_output(
+            [*isolate, "sh", "-c", script, program("hillsweep")],
+            cwd=self.folder,
+            env=self.env,
+            text=True,
+            stderr=subprocess.DEVNULL,
+            timeout=HANGS_S,
+        )
+        self.assertEqual(set(listed.split()), files_of("G"))
+
+
+class WithoutManifest(Folder):
+    def test_a_folder_of_the_first_release(self):
+        with tarfile.open(Path(ROOT) / "tests/fixtures/runs-0.1.0.tar.xz") as tar:
+            wanted = [m for m in tar if m.name.split("/")[0] in ("tiles", "begun")]
+            tar.extractall(self.folder, wanted)
+        for name in "tiles", "begun":
+            with self.subTest(name):
+                Path(self.path(name)).rename(self.out)
+                self.solve(job("G"))
+                backups = {"load.py.bak", "load.m.bak"}  # these scripts have changed since
+                self.assertEqual(set(self.files()), files_of("G") | backups)
+                shutil.rmtree(self.out)
+
+    def test_unchanged_files_are_deleted(self):
+        self.solve(job(output__G="z", z__t__count=5, w__t=[0, 10]))
+        shutil.rmtree(self.out / ".hillsweep")
+        self.solve(job("H"))
+        self.assertEqual(set(self.files()), files_of("H"))
+
+    def test_changed_files_are_renamed(self):
+        self.solve(job())
+        (self.out / ".hillsweep/manifest").unlink()
+        changed = {name: flip_last_byte(self.out / name) for name in ("F.npy", "q.npy", "load.py")}
+        (self.out / "load.jl").write_text("# mine\n")
+        (self.out / "F.npy.bak").write_text("mine")
+        self.assert_refused(job(w__is="sqrt(t - 6)"), 1, "were kept")
+        self.solve(job(count=4))
+        files = self.files()
+        backups = [files[name] for name in ("F.npy.bak2", "q.npy.bak", "load.py.bak")]
+        self.assertEqual(backups, list(changed.values()))
+        self.assertEqual((files["load.jl"], files["F.npy.bak"]), (b"# mine\n", b"mine"))
+
+
+if __name__ == "__main__":
+    unittest.main()
