@@ -53,7 +53,8 @@ endforeach()
 if(NOT UNDER_TSAN)
     add_executable(memory_test library/memory_test.c)
     target_link_libraries(memory_test PRIVATE house hillsweep_static PkgConfig::CMOCKA)
-    target_link_options(memory_test PRIVATE -Wl,--wrap=calloc,--wrap=aligned_alloc,--wrap=free)
+    target_link_options(memory_test PRIVATE
+        -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=aligned_alloc,--wrap=free)
     add_test(NAME unit.memory_test COMMAND memory_test)
 endif()
 

@@ -1,17 +1,18 @@
 # libhillsweep: hillsweep.h and what is behind it. alone.c is for machines without threads.
 file(GLOB LIBRARY_SOURCES CONFIGURE_DEPENDS *.c)
-list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|no_broker|region|zmq)\\.c$")
-add_library(region STATIC region.c)
-target_link_libraries(region PUBLIC house)
-set_target_properties(region PROPERTIES POSITION_INDEPENDENT_CODE ON)
+list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|no_broker|zmq)\\.c$")
 add_library(library STATIC ${LIBRARY_SOURCES})
-target_link_libraries(library PUBLIC problem region Threads::Threads)
+target_link_libraries(library PUBLIC problem Threads::Threads)
+# Thread-local variables in a shared library need it.
+set_source_files_properties(entry.c PROPERTIES COMPILE_OPTIONS -fPIC)
+set_source_files_properties(${PROJECT_SOURCE_DIR}/common/base/arena.c TARGET_DIRECTORY common
+                            PROPERTIES COMPILE_OPTIONS -fPIC)
 
 # The way to a broker is that of the command line. It needs ZeroMQ's header, and its library only where
 # it is used (zmq.c), so that it stands apart: the command line has both anyway.
 find_path(ZMQ_HEADER zmq.h)
 add_library(library_broker STATIC)
-target_link_libraries(library_broker PUBLIC problem region)
+target_link_libraries(library_broker PUBLIC library)
 if(ZMQ_HEADER)
     set(CLIENT ${PROJECT_SOURCE_DIR}/client)
     set(NET ${PROJECT_SOURCE_DIR}/common/net)
@@ -24,22 +25,17 @@ else()
     target_sources(library_broker PRIVATE no_broker.c)
 endif()
 
-# What is installed is one object of all that the library needs. Its memory is region.c's, and
-# nothing but hillsweep_* can be seen from outside, and by ASan its flag: a program with two has its
-# variables registered twice.
+# What is installed is one object of all that the library needs. Nothing but hillsweep_* can be seen
+# from outside, and by ASan its flag: a program with two has its variables registered twice.
 set(OBJECT ${CMAKE_CURRENT_BINARY_DIR}/hillsweep.o)
 set(JOIN ${CMAKE_C_COMPILER} -r -nostdlib -Wl,--whole-archive)
 set(ARCHIVES $<TARGET_FILE:problem> $<TARGET_FILE:solver> $<TARGET_FILE:leaf> $<TARGET_FILE:common>)
 add_custom_command(OUTPUT ${OBJECT}
-    COMMAND ${JOIN} -o ${OBJECT}.code $<TARGET_FILE:library>
+    COMMAND ${JOIN} -o ${OBJECT} $<TARGET_FILE:library>
             $<TARGET_FILE:library_broker> -Wl,--no-whole-archive ${ARCHIVES}
-    COMMAND ${CMAKE_OBJCOPY} --redefine-sym calloc=region_calloc --redefine-sym realloc=region_realloc
-            --redefine-sym aligned_alloc=region_aligned_alloc --redefine-sym free=region_free
-            ${OBJECT}.code
-    COMMAND ${JOIN} -o ${OBJECT} ${OBJECT}.code $<TARGET_FILE:region>
     COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=hillsweep_*
             --keep-global-symbol=___asan_globals_registered ${OBJECT}
-    DEPENDS library library_broker region problem solver leaf common VERBATIM)
+    DEPENDS library library_broker problem solver leaf common VERBATIM)
 set_source_files_properties(${OBJECT} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
 configure_file(hillsweep.h ${CMAKE_CURRENT_BINARY_DIR}/include/hillsweep.h COPYONLY)
 

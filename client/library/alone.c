@@ -1,14 +1,12 @@
-/* Stands in for crew.c and region.c where there are neither threads nor setjmp, as in a browser:
- * one thread, and out of memory ends it. */
+/* Stands in for crew.c and entry.c in a browser, which has one thread, one floating-point mode and
+ * one locale, and cancels work by ending the module. */
 #include "client/library/crew.h"
-#include "client/library/region.h"
-
-#include "common/base/err.h"
+#include "client/library/entry.h"
 
 void crew_run(unsigned threads, void (*work)(void *arg, unsigned thread), void *arg,
-              void (*wait)(void *arg), void *wait_arg)
+              bool (*must_stop)(void *arg), void *stop_arg)
 {
-    (void)threads, (void)wait, (void)wait_arg;
+    (void)threads, (void)must_stop, (void)stop_arg;
     work(arg, 0);
 }
 
@@ -17,19 +15,22 @@ unsigned crew_cores(void)
     return 1;
 }
 
-int region_run(struct region *r, void (*work)(void *arg), void *arg)
+void entry_begin(struct entry *entry, bool (*must_stop)(void *arg), void *arg)
 {
-    (void)r;
-    work(arg);
-    return 0;
+    (void)entry, (void)must_stop, (void)arg;
 }
 
-int region_explain(struct err *err)
+void entry_end(struct entry *entry)
 {
-    return err_set(err, ERR_NO_MEMORY, "out of memory");
+    (void)entry;
 }
 
-void region_release(struct region *r)
+bool entry_is_interrupted(void)
 {
-    (void)r;
+    return false;
+}
+
+int entry_report(hillsweep_progress *progress, void *arg, size_t done, size_t points)
+{
+    return progress(arg, done, points);
 }

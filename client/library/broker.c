@@ -3,7 +3,7 @@
 
 #include "client/connection/change.h"
 #include "client/connection/submission.h"
-#include "client/library/region.h"
+#include "client/library/entry.h"
 #include "client/library/zmq.h"
 #include "client/terminal/config.h"
 #include "common/base/buf.h"
@@ -13,14 +13,15 @@
 #include <string.h>
 
 struct hillsweep_broker {
-    struct region region; /* of all that the connection holds */
+    struct arena arena; /* of all that the connection holds */
     struct connection *connection;
     struct buf answer;
 };
 
-/* One call on its way through the region, with what it was given. */
+/* One call on its way through the arena, with what it was given. */
 struct call {
     struct hillsweep_broker *broker;
+    void (*work)(void *arg);
     const char *first, *second;
     size_t length;
     unsigned job;
@@ -31,14 +32,30 @@ struct call {
     int rc;
 };
 
+static int perform_call(void *arg, struct err *err)
+{
+    struct call *c = arg;
+    (void)err;
+    c->work(c);
+    return 0; /* a failed request leaves the connection intact */
+}
+
 /* A connection that memory has run out in is in no state to go on: its socket stays open. */
 static int run_call(struct call *c, void (*work)(void *arg), struct hillsweep_error *error)
 {
-    if (region_run(&c->broker->region, work, c) == 0)
-        return result_give(c->rc, &c->err, error);
-    c->broker->connection = NULL;
-    c->broker->answer = (struct buf){0};
-    return result_give(region_explain(&c->err), &c->err, error);
+    struct entry entry;
+    struct cancel_scope uninterrupted;
+    c->work = work;
+    entry_begin(&entry, NULL, NULL);
+    cancel_begin(&uninterrupted, NULL, NULL);
+    if (arena_run(&c->broker->arena, perform_call, c, &c->err) != 0) {
+        c->broker->connection = NULL;
+        c->broker->answer = (struct buf){0};
+        c->rc = -1;
+    }
+    cancel_end(&uninterrupted);
+    entry_end(&entry);
+    return result_give(c->rc, &c->err, error);
 }
 
 static int refuse_lost(struct hillsweep_error *error)
@@ -73,12 +90,12 @@ int hillsweep_broker_open(const char *endpoint, const char *keys, const char *zm
         return result_give(-1, &c.err, error);
     c.broker = calloc(1, sizeof *c.broker);
     if (!c.broker)
-        return result_give(region_explain(&c.err), &c.err, error);
+        return result_give(arena_no_memory(&c.err), &c.err, error);
     int rc = run_call(&c, open_connection, error);
     if (rc == 0)
         *broker = c.broker;
     else
-        free(c.broker);
+        hillsweep_broker_close(c.broker);
     return rc;
 }
 
@@ -86,9 +103,10 @@ void hillsweep_broker_close(struct hillsweep_broker *broker)
 {
     if (!broker)
         return;
+    arena_release(&broker->arena);
     connection_close(broker->connection);
     buf_fini(&broker->answer);
-    free(broker);
+    mem_free(broker);
 }
 
 static void submit_job(void *arg)

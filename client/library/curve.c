@@ -1,6 +1,6 @@
 /* One point over time: a sweep whose outputs are z and z' at every time. */
+#include "client/library/entry.h"
 #include "client/library/internal.h"
-#include "client/library/region.h"
 #include "client/library/smooth.h"
 #include "common/solver/drive/period_find.h"
 
@@ -59,14 +59,16 @@ static int run_lot(const struct slice *s, struct lot *l, struct err *err)
 {
     const double *const label[2] = {&l->q, &l->a}, *taken[2];
     double room[2];
+    if (entry_is_interrupted())
+        return err_set(err, ERR_CANCELLED, "cancelled");
     engine_take(s->grid, 1, label, room, taken);
     struct engine *e = engine_list_take_curve(s->engines, &s->problem.spec, *taken[0], *taken[1],
                                               l->t, l->count, err);
     if (!e)
         return -1;
-    int rc = engine_work(e, solve_lot, l);
+    int rc = engine_work(e, solve_lot, l, err);
     engine_list_put_curve(s->engines, e);
-    return rc == 0 ? 0 : region_explain(err);
+    return rc;
 }
 
 /* The point's plan, solved more closely than asked for, so that what its errors make of a
@@ -129,6 +131,19 @@ static const struct slice *take_point(const struct hillsweep_plan *plan, const d
     return slice_take(plan, point, 0, err);
 }
 
+static int solve_point(const struct hillsweep_plan *plan, const double *coordinates, size_t count,
+                       struct lot *l, struct err *err)
+{
+    if (check_times(l->t, count, plan->layout.times[0], err) != 0)
+        return -1;
+    const struct slice *s = take_point(plan, coordinates, l, err);
+    if (!s)
+        return -1;
+    int rc = solve_curve(s, l, count, err);
+    slice_put(plan, s);
+    return rc;
+}
+
 int hillsweep_curve(const struct hillsweep_plan *plan, const double *coordinates, size_t count,
                     const double *t, double *z, double *dz, float *errors,
                     struct hillsweep_error *error)
@@ -140,43 +155,31 @@ int hillsweep_curve(const struct hillsweep_plan *plan, const double *coordinates
                     .error = errors,
                     .dz_error = errors ? errors + count : NULL};
     struct err err = {0};
-    if (check_times(t, count, plan->layout.times[0], &err) != 0)
-        return result_give(-1, &err, error);
-    const struct slice *s = take_point(plan, coordinates, &l, &err);
-    if (!s)
-        return result_give(-1, &err, error);
-    int rc = solve_curve(s, &l, count, &err);
-    slice_put(plan, s);
+    struct entry entry;
+    entry_begin(&entry, NULL, NULL);
+    int rc = solve_point(plan, coordinates, count, &l, &err);
+    entry_end(&entry);
     return rc != 0 ? result_give(-1, &err, error) : result_count(&l.status, 1, l.reason, error);
 }
 
-/* The period of a point's drive. */
-struct search {
-    struct sweep_spec spec;
-    struct err *err;
-    int rc;
-};
-
-static void find_period(void *arg)
+static int find_period(void *spec, struct err *err)
 {
-    struct search *s = arg;
-    s->rc = period_settle(&s->spec, s->err);
+    return period_settle(spec, err);
 }
 
+/* The period of a point's drive. */
 static int read_period(const struct hillsweep_plan *plan, const double *coordinates, double *period,
                        struct err *err)
 {
     struct lot unused;
-    struct region region = {0};
     const struct slice *s = take_point(plan, coordinates, &unused, err);
     if (!s)
         return -1;
-    struct search search = {s->problem.spec, err, 0};
-    if (region_run(&region, find_period, &search) != 0)
-        search.rc = region_explain(err);
+    struct sweep_spec spec = s->problem.spec;
+    int rc = arena_run(&(struct arena){0}, find_period, &spec, err);
     slice_put(plan, s);
-    *period = search.spec.period;
-    return search.rc;
+    *period = spec.period;
+    return rc;
 }
 
 int hillsweep_span(const struct hillsweep_plan *plan, const double *coordinates, double span[2],
@@ -184,10 +187,13 @@ int hillsweep_span(const struct hillsweep_plan *plan, const double *coordinates,
 {
     const struct hillsweep_layout *l = &plan->layout;
     struct err err = {0};
+    struct entry entry;
     double period = 0;
+    entry_begin(&entry, NULL, NULL);
     span[0] = l->times[0];
     span[1] = l->time_count > 1 ? l->times[l->time_count - 1] : plan->job->last_time;
     int rc = span[1] > span[0] ? 0 : read_period(plan, coordinates, &period, &err);
     span[1] = fmax(span[1], span[0] + PERIODS * period);
+    entry_end(&entry);
     return result_give(rc, &err, error);
 }

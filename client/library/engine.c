@@ -1,6 +1,6 @@
 #include "client/library/engine.h"
 
-#include "client/library/region.h"
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
@@ -15,7 +15,7 @@
 enum { WAITING = 64 }; /* more threads than that make their workspaces anew */
 
 struct workspace {
-    struct region region; /* of the solver's memory */
+    struct arena arena; /* of the solver's memory */
     struct solver *solver;
 };
 
@@ -49,8 +49,8 @@ static struct workspace *take_space(struct shelf *shelf)
 static void destroy_space(struct workspace *w)
 {
     if (w)
-        solver_destroy(w->solver);
-    free(w);
+        arena_fini(&w->arena);
+    mem_free(w);
 }
 
 static void put_space(struct shelf *shelf, struct workspace *w)
@@ -70,21 +70,24 @@ struct call {
     void *arg;
 };
 
-static void run_call(void *arg)
+static int run_call(void *arg, struct err *err)
 {
     const struct call *c = arg;
+    (void)err;
     if (!c->space->solver)
         c->space->solver = solver_create(c->engine->sweep);
     c->work(c->space->solver, c->arg);
+    return 0;
 }
 
-int engine_work(const struct engine *e, void (*work)(struct solver *solver, void *arg), void *arg)
+int engine_work(const struct engine *e, void (*work)(struct solver *solver, void *arg), void *arg,
+                struct err *err)
 {
     struct call c = {e, take_space(e->shelf), work, arg};
     if (!c.space)
-        return -1;
-    if (region_run(&c.space->region, run_call, &c) != 0) {
-        free(c.space);
+        return arena_no_memory(err);
+    if (arena_run(&c.space->arena, run_call, &c, err) != 0) {
+        mem_free(c.space);
         return -1;
     }
     put_space(e->shelf, c.space);
@@ -197,7 +200,7 @@ static struct output_text *ask_for_curve(const struct order *o, struct sweep_spe
     return outputs;
 }
 
-static int make_sweep(const struct order *o, struct engine *e)
+static int make_sweep(const struct order *o, struct engine *e, struct err *err)
 {
     struct sweep_spec spec = *o->job;
     struct output_text *outputs = NULL;
@@ -219,9 +222,9 @@ static int make_sweep(const struct order *o, struct engine *e)
         times = mem_alloc(o->time_count + 1, sizeof *times);
         outputs = ask_for_curve(o, &spec, times);
     }
-    int rc = sweep_create(&spec, &e->sweep, o->err);
-    free(outputs);
-    free(times);
+    int rc = sweep_create(&spec, &e->sweep, err);
+    mem_free(outputs);
+    mem_free(times);
     return rc;
 }
 
@@ -229,20 +232,18 @@ static void destroy_engine(struct engine *e)
 {
     for (size_t i = 0; e->shelf && i < WAITING; i++)
         destroy_space(atomic_load(&e->shelf->space[i]));
-    free(e->shelf);
+    mem_free(e->shelf);
     sweep_destroy(e->sweep);
-    free(e->times);
-    free(e);
+    mem_free(e->times);
+    mem_free(e);
 }
 
-static void make_engine(void *arg)
+static int make_engine(void *arg, struct err *err)
 {
     struct order *o = arg;
     struct engine *e = mem_alloc(1, sizeof *e);
-    if (make_sweep(o, e) != 0) {
-        destroy_engine(e);
-        return;
-    }
+    if (make_sweep(o, e, err) != 0)
+        return -1;
     e->shelf = mem_alloc(1, sizeof *e->shelf);
     if (o->times) {
         e->times = mem_alloc(o->time_count, sizeof *e->times);
@@ -250,18 +251,17 @@ static void make_engine(void *arg)
         e->time_count = o->time_count;
     }
     o->engine = e;
+    return 0;
 }
 
 /* ---- lists ---- */
 
 static struct engine *order_engine(struct order *o)
 {
-    struct region region = {0};
-    if (region_run(&region, make_engine, o) != 0) {
-        region_explain(o->err);
+    struct arena arena = {0};
+    if (arena_run(&arena, make_engine, o, o->err) != 0)
         return NULL;
-    }
-    region_release(&region);
+    arena_release(&arena);
     return o->engine;
 }
 

@@ -50,7 +50,8 @@ void engine_list_put_curve(struct engine_list *l, struct engine *e);
 /* Points with the same number have the same engine. */
 unsigned engine_list_number(const struct engine_list *l, double q, double a);
 
-/* Runs work(solver, arg) with a workspace of its own. -1: out of memory; work was left. */
-int engine_work(const struct engine *e, void (*work)(struct solver *solver, void *arg), void *arg);
+/* Runs work(solver, arg) with a workspace of its own. -1: it was unwound (common/base/arena.h). */
+int engine_work(const struct engine *e, void (*work)(struct solver *solver, void *arg), void *arg,
+                struct err *err);
 
 #endif

@@ -13,8 +13,9 @@
  * changes, and may be read by any number of threads at once, also after a fork.
  *
  * Functions return 0, or -1 with *error filled in; error may be NULL. The library prints nothing,
- * ends no process, installs no signal handler and has no global state. Out of memory is an error
- * like others. Arrays are the caller's. */
+ * ends no process and installs no signal handler. Out of memory is an error like others. Arrays are
+ * the caller's. A call needs at most 256 KiB of stack. It works in the default floating-point mode
+ * and the C locale, and restores the caller's for callbacks and on return. */
 
 #include <stddef.h>
 #include <stdint.h>
@@ -47,7 +48,7 @@ enum hillsweep_code {
     HILLSWEEP_NO_SUCH_JOB = 5,
     HILLSWEEP_UNREACHABLE = 7, /* no broker answers */
     HILLSWEEP_JOB_REFUSED = 8,
-    HILLSWEEP_CANCELLED = 10, /* by the callback */
+    HILLSWEEP_CANCELLED = 10, /* by a callback */
     HILLSWEEP_NO_MEMORY = 12,
 };
 
@@ -58,6 +59,15 @@ struct hillsweep_error {
     char text[512];   /* what is wrong and why */
     char hint[256];   /* what to do about it, or "" */
 };
+
+/* ---- interrupting ---- */
+
+/* A result other than 0 ends the call in progress with HILLSWEEP_CANCELLED. Plans stay usable. */
+typedef int hillsweep_interrupt(void *arg);
+
+/* Sets the callback for all later calls of this thread that prepare or solve a job; NULL removes
+ * it. It is called on this thread about every 20 ms, so never during a shorter call. */
+HILLSWEEP_API void hillsweep_interrupt_set(hillsweep_interrupt *interrupt, void *arg);
 
 /* ---- plans ---- */
 
@@ -129,8 +139,10 @@ HILLSWEEP_API int hillsweep_solve(const struct hillsweep_plan *plan, double *con
                                   hillsweep_progress *progress, void *arg,
                                   struct hillsweep_error *error);
 
-/* A part of the grid: rows [from, to) of the first axis, with all of the others. The arrays have
- * room for that part alone, and its numbers are those of the whole. One thread, the caller's. */
+/* A part of the grid: rows [from, to). A row is all values of the last axis at one combination of
+ * the others, counted in C order: a grid of 4 x 5 x 6 has 20 rows of 6 points, and a grid with one
+ * axis has one row. The arrays have room for that part alone, and its numbers are those of the
+ * whole. One thread, the caller's. */
 HILLSWEEP_API int hillsweep_solve_rows(const struct hillsweep_plan *plan, size_t from, size_t to,
                                        double *const *values, float *const *errors, uint8_t *status,
                                        hillsweep_progress *progress, void *arg,

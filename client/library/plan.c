@@ -1,6 +1,6 @@
 #include "client/library/internal.h"
-#include "client/library/region.h"
 
+#include "client/library/entry.h"
 #include "common/base/buf.h"
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -34,24 +34,24 @@ static void fill_layout(struct hillsweep_plan *p)
     };
 }
 
-/* The job of a plan, as text, until it is read. */
-struct text {
-    struct hillsweep_plan *plan;
-    const char *job, *folder;
+/* The text of a job, and what is read from it. */
+struct reading {
+    const char *text, *folder;
     size_t length;
-    struct err *err;
-    int rc;
+    struct job *job;
+    double *times;
 };
 
-static void read_job(void *arg)
+static int read_job(void *arg, struct err *err)
 {
-    struct text *t = arg;
-    t->rc = problem_read(t->job, t->length, t->folder, &t->plan->job, t->err);
-    const struct job *job = t->plan->job;
-    if (t->rc != 0 || !job->series)
-        return;
-    t->plan->times = mem_alloc(job_times_count(job), sizeof(double));
-    job_times_write(job, t->plan->times);
+    struct reading *r = arg;
+    if (problem_read(r->text, r->length, r->folder, &r->job, err) != 0)
+        return -1;
+    if (r->job->series) {
+        r->times = mem_alloc(job_times_count(r->job), sizeof(double));
+        job_times_write(r->job, r->times);
+    }
+    return 0;
 }
 
 static bool has_outer_axes(const struct slices *s)
@@ -62,45 +62,45 @@ static bool has_outer_axes(const struct slices *s)
     return false;
 }
 
-static void check_job(void *arg)
+static int check_job(void *job, struct err *err)
 {
-    struct text *t = arg;
-    t->rc = problem_check(t->plan->job, t->err);
+    return problem_check(job, err);
 }
 
 /* Of a job with outer axes one slice stands for all. */
-static int prepare_slices(struct hillsweep_plan *p, struct text *text)
+static int prepare_slices(struct hillsweep_plan *p, struct err *err)
 {
-    struct region region = {0};
     slices_init(&p->slices, p->job);
     if (!has_outer_axes(&p->slices)) {
-        p->only = (struct slice *)slice_take(p, NULL, 0, text->err);
+        p->only = (struct slice *)slice_take(p, NULL, 0, err);
         return p->only ? 0 : -1;
     }
     p->kept = calloc(1, sizeof *p->kept);
-    return p->kept && region_run(&region, check_job, text) == 0 ? text->rc
-                                                                : region_explain(text->err);
+    return p->kept ? arena_run(&(struct arena){0}, check_job, p->job, err) : arena_no_memory(err);
 }
 
-static int fill_plan(struct hillsweep_plan *p, struct text *text)
+static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct err *err)
 {
-    struct region region = {0};
-    if (region_run(&region, read_job, text) != 0)
-        return region_explain(text->err);
-    region_release(&region);
-    if (text->rc != 0)
+    struct arena arena = {0};
+    if (arena_run(&arena, read_job, reading, err) != 0)
         return -1;
+    arena_release(&arena);
+    p->job = reading->job;
+    p->times = reading->times;
     fill_layout(p);
-    return prepare_slices(p, text);
+    return prepare_slices(p, err);
 }
 
 int hillsweep_plan_create(const char *job, size_t length, const char *folder,
                           struct hillsweep_plan **plan, struct hillsweep_error *error)
 {
     struct err err = {0};
+    struct entry entry;
+    struct reading reading = {.text = job, .folder = folder, .length = length};
+    entry_begin(&entry, NULL, NULL);
     struct hillsweep_plan *p = calloc(1, sizeof *p);
-    struct text text = {p, job, folder, length, &err, 0};
-    int rc = p ? fill_plan(p, &text) : region_explain(&err);
+    int rc = p ? fill_plan(p, &reading, &err) : arena_no_memory(&err);
+    entry_end(&entry);
     if (rc != 0) {
         hillsweep_plan_destroy(p);
         p = NULL;
@@ -116,10 +116,10 @@ void hillsweep_plan_destroy(struct hillsweep_plan *plan)
     slice_destroy(plan->only);
     for (size_t i = 0; plan->kept && i < SLICES_KEPT; i++)
         slice_destroy(atomic_load(&plan->kept->slice[i]));
-    free(plan->kept);
+    mem_free(plan->kept);
     job_destroy(plan->job);
-    free(plan->times);
-    free(plan);
+    mem_free(plan->times);
+    mem_free(plan);
 }
 
 const struct hillsweep_layout *hillsweep_plan_layout(const struct hillsweep_plan *plan)

@@ -1,8 +1,8 @@
 /* See points.h. */
 #include "client/library/points.h"
 
-#include "client/library/region.h"
 #include "client/library/tally.h"
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <math.h>
 #include <stdlib.h>
@@ -62,7 +62,7 @@ int points_prepare(struct points *p, const struct hillsweep_plan *plan,
     bool is_plain = job_is_plain(plan->job);
     p->job = plan->job;
     if (!is_plain && !(p->room = calloc(3 * p->count + 1, sizeof *p->room)))
-        return region_explain(err);
+        return arena_no_memory(err);
     for (int i = 0; i < 2; i++) /* what is no axis is 0 */
         p->label[i] = slot[i].axis >= 0 ? coordinate[slot[i].axis] : p->room + 2 * p->count;
     memcpy(p->taken, p->label, sizeof p->taken);
@@ -101,8 +101,8 @@ static int solve_apart(struct solver *solver, struct group *g)
         }
     for (size_t i = 0; i < n && rc == 0; i++)
         p->status[from + g->at[i]] = status[i];
-    free(number);
-    free(error);
+    mem_free(number);
+    mem_free(error);
     return rc;
 }
 
@@ -158,6 +158,7 @@ void points_solve(void *arg, unsigned thread)
     struct points *p = arg;
     struct group g; /* its array is long */
     struct open open[PIECE_MAX];
+    struct err err;
     g.points = p;
     g.piece = (struct tally_piece){p->tally, thread, 0};
     while ((g.from = p->piece * atomic_fetch_add(&p->next, 1)) < p->count) {
@@ -167,8 +168,8 @@ void points_solve(void *arg, unsigned thread)
         while (count > 0 && !atomic_load(&p->tally->stop)) {
             const struct engine *e = find_engine(p, g.from + open[0].at, NULL);
             count = gather_group(&g, open, count);
-            if (engine_work(e, solve_group, &g) != 0)
-                tally_fail(p->tally);
+            if (engine_work(e, solve_group, &g, &err) != 0)
+                tally_fail(p->tally, err.code);
         }
     }
 }

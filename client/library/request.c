@@ -2,7 +2,8 @@
 #include "client/library/points.h"
 
 #include "client/library/crew.h"
-#include "client/library/region.h"
+#include "client/library/entry.h"
+#include "common/base/buf.h"
 #include "common/problem/arrays.h"
 #include <stdlib.h>
 
@@ -19,7 +20,7 @@ struct request {
     struct place {
         const struct request *request;
         size_t at;
-    } * place; /* the points, those of a slice together */
+    } *place; /* the points, those of a slice together */
     atomic_size_t next;
     struct tally tally;
 };
@@ -81,7 +82,7 @@ static void solve_slice(struct request *r, unsigned thread, size_t first, size_t
     struct err err = {0};
     const struct arrays to = arrays_borrow(r->plan->job, r->values, r->errors, r->status);
     if (gather_points(&apart, r, first, count) != 0) {
-        tally_fail(&r->tally);
+        tally_fail(&r->tally, ERR_NO_MEMORY);
         return;
     }
     const double *const *coordinate = (const double *const *)apart.coordinate;
@@ -93,8 +94,8 @@ static void solve_slice(struct request *r, unsigned thread, size_t first, size_t
                        .tally = &r->tally};
     if (p.slice && points_prepare(&p, r->plan, coordinate, 1, &err) == 0) {
         points_solve(&p, thread);
-    } else if (err.code == ERR_NO_MEMORY) {
-        tally_fail(&r->tally);
+    } else if (err.code == ERR_NO_MEMORY || err.code == ERR_CANCELLED) {
+        tally_fail(&r->tally, err.code);
     } else { /* there is no solution at any of its points */
         arrays_fail(&apart.result, r->plan->job, count);
         tally_end(&(struct tally_piece){&r->tally, thread, 0}, r->place[first].at, count, err.text);
@@ -103,8 +104,8 @@ static void solve_slice(struct request *r, unsigned thread, size_t first, size_t
         slice_put(r->plan, p.slice);
     for (size_t n = 0; n < count; n++)
         arrays_copy(r->plan->job, &apart.result, n, 1, &to, r->place[first + n].at);
-    free(p.room);
-    free(apart.room);
+    mem_free(p.room);
+    mem_free(apart.room);
 }
 
 /* Threads take the next slice each. */
@@ -126,12 +127,12 @@ static int solve_request(struct request *r, unsigned threads, struct err *err)
 {
     r->place = calloc(r->count + 1, sizeof *r->place);
     if (!r->place)
-        return region_explain(err);
+        return arena_no_memory(err);
     for (size_t i = 0; i < r->count; i++)
         r->place[i] = (struct place){r, i};
     qsort(r->place, r->count, sizeof *r->place, compare_places);
     crew_run(threads ? threads : crew_cores(), solve_slices, r, tally_ask, &r->tally);
-    free(r->place);
+    mem_free(r->place);
     return 0;
 }
 
@@ -151,7 +152,7 @@ static int solve_only(struct request *r, unsigned threads, struct err *err)
     if (rc == 0)
         crew_run(pieces < threads ? (unsigned)pieces : threads, points_solve, &p, tally_ask,
                  &r->tally);
-    free(p.room);
+    mem_free(p.room);
     return rc;
 }
 
@@ -167,13 +168,16 @@ int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,
                         .errors = errors,
                         .status = status};
     struct err err = {0};
-    if (slice_check_points(plan, coordinates, count, &err) != 0)
-        return result_give(-1, &err, error);
+    struct entry entry;
     tally_init(&r.tally, count, progress, arg);
-    tally_ask(&r.tally);
-    if ((plan->only ? solve_only : solve_request)(&r, threads, &err) != 0)
-        return result_give(-1, &err, error);
-    return tally_result(&r.tally, status, error);
+    entry_begin(&entry, tally_ask, &r.tally);
+    int rc = slice_check_points(plan, coordinates, count, &err);
+    if (rc == 0) {
+        tally_ask(&r.tally);
+        rc = (plan->only ? solve_only : solve_request)(&r, threads, &err);
+    }
+    entry_end(&entry);
+    return rc == 0 ? tally_result(&r.tally, status, error) : result_give(-1, &err, error);
 }
 
 int hillsweep_points(const struct hillsweep_plan *plan, size_t count,

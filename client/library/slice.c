@@ -1,7 +1,8 @@
 #include "client/library/slice.h"
 
 #include "client/library/internal.h"
-#include "client/library/region.h"
+#include "common/base/arena.h"
+#include "common/base/buf.h"
 #include <math.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -13,37 +14,35 @@ void slice_destroy(struct slice *s)
         return;
     if (s->engines)
         engine_list_fini(s->engines);
-    free(s->engines);
+    mem_free(s->engines);
     problem_fini(&s->problem);
-    free(s);
+    mem_free(s);
 }
 
 /* What is asked for. */
 struct order {
     struct slice *slice;
     const struct job *job;
-    struct err *err;
-    int rc;
 };
 
-static void fill_problem(void *arg)
+static int fill_problem(void *arg, struct err *err)
 {
     struct order *o = arg;
-    o->rc = problem_init(&o->slice->problem, o->job, o->slice->at, o->err);
+    return problem_init(&o->slice->problem, o->job, o->slice->at, err);
 }
 
 static int fill_slice(struct slice *s, const struct job *job, struct err *err)
 {
-    struct region region = {0};
-    struct order o = {s, job, err, 0};
+    struct arena arena = {0};
     s->engines = calloc(1, sizeof *s->engines);
-    if (!s->engines || region_run(&region, fill_problem, &o) != 0) {
+    if (!s->engines)
+        return arena_no_memory(err);
+    if (arena_run(&arena, fill_problem, &(struct order){s, job}, err) != 0) {
         s->problem.numbers = NULL;
-        return region_explain(err);
+        return -1;
     }
-    region_release(&region);
-    if (o.rc == 0)
-        s->grid = engine_list_add(s->engines, &s->problem.spec, err);
+    arena_release(&arena);
+    s->grid = engine_list_add(s->engines, &s->problem.spec, err);
     return s->grid ? 0 : -1;
 }
 
@@ -52,7 +51,7 @@ static struct slice *create_slice(const struct hillsweep_plan *plan, const doubl
 {
     struct slice *s = calloc(1, sizeof *s);
     if (!s) {
-        region_explain(err);
+        arena_no_memory(err);
         return NULL;
     }
     memcpy(s->at, at, sizeof s->at);

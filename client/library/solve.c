@@ -4,8 +4,8 @@
 #include "client/library/internal.h"
 
 #include "client/library/crew.h"
-#include "client/library/region.h"
 #include "client/library/tally.h"
+#include "common/base/arena.h"
 #include "common/problem/arrays.h"
 #include "common/problem/slice_solver.h"
 #include <stdatomic.h>
@@ -76,24 +76,26 @@ static void solve_pieces(struct solver *solver, void *arg)
     arrays_fini(&w->apart);
 }
 
-static void solve_slices(void *arg)
+static int solve_slices(void *arg, struct err *err)
 {
     struct worker *w = arg;
+    (void)err;
     const struct hillsweep_plan *plan = w->solve->plan;
     w->slices =
         slice_solver_create(&plan->slices, plan->only ? engine_sweep(plan->only->grid) : NULL);
     solve_pieces(NULL, w);
     slice_solver_destroy(w->slices);
+    return 0;
 }
 
 static void run_worker(void *arg, unsigned thread)
 {
     struct solve *s = arg;
     struct worker w = {.solve = s, .piece = {&s->tally, thread, 0}};
-    struct region region = {0};
-    if (job_is_plain(s->plan->job) ? engine_work(s->plan->only->grid, solve_pieces, &w)
-                                   : region_run(&region, solve_slices, &w))
-        tally_fail(&s->tally);
+    struct err err;
+    if (job_is_plain(s->plan->job) ? engine_work(s->plan->only->grid, solve_pieces, &w, &err)
+                                   : arena_run(&(struct arena){0}, solve_slices, &w, &err))
+        tally_fail(&s->tally, err.code);
 }
 
 static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *error)

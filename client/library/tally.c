@@ -1,7 +1,7 @@
 #include "client/library/tally.h"
 
+#include "client/library/entry.h"
 #include "client/library/internal.h"
-#include "client/library/region.h"
 #include <stdio.h>
 
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg)
@@ -10,12 +10,14 @@ void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, vo
         .progress = progress, .arg = arg, .points = points, .has_reason = ATOMIC_FLAG_INIT};
 }
 
-void tally_ask(void *arg)
+bool tally_ask(void *arg)
 {
     struct tally *t = arg;
-    if (t->progress && !atomic_load(&t->stop) &&
-        t->progress(t->arg, atomic_load(&t->done), t->points) != 0)
+    if (!atomic_load(&t->stop) &&
+        ((t->progress && entry_report(t->progress, t->arg, atomic_load(&t->done), t->points)) ||
+         entry_is_interrupted()))
         atomic_store(&t->stop, true);
+    return atomic_load(&t->stop);
 }
 
 int tally_yield(void *arg, size_t points_done)
@@ -44,9 +46,10 @@ void tally_end(struct tally_piece *p, size_t piece, size_t points, const char *r
     atomic_flag_clear(&t->has_reason);
 }
 
-void tally_fail(struct tally *t)
+void tally_fail(struct tally *t, enum err_code cause)
 {
-    atomic_store(&t->no_memory, true);
+    if (cause == ERR_NO_MEMORY)
+        atomic_store(&t->no_memory, true);
     atomic_store(&t->stop, true);
 }
 
@@ -57,7 +60,7 @@ int tally_result(struct tally *t, const uint8_t *status, struct hillsweep_error 
     if (!atomic_load(&t->stop))
         return result_count(status, t->points, t->reason, error);
     if (atomic_load(&t->no_memory))
-        region_explain(&err);
+        arena_no_memory(&err);
     else
         err_set(&err, ERR_CANCELLED, "cancelled");
     return result_give(-1, &err, error);

@@ -28,8 +28,9 @@ struct tally_piece {
 
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg);
 
-/* Asks the caller, of whose thread it is called, whether to go on. arg: the tally. */
-void tally_ask(void *arg);
+/* Asks the caller, of whose thread it is called, whether to go on; true: stop. arg: the
+ * tally. */
+bool tally_ask(void *arg);
 
 /* For the solver; arg: the piece. */
 int tally_yield(void *arg, size_t points_done);
@@ -37,8 +38,8 @@ int tally_yield(void *arg, size_t points_done);
 /* Ends a piece of so many points. reason: of the first failed one, or "". */
 void tally_end(struct tally_piece *p, size_t piece, size_t points, const char *reason);
 
-/* Ends all threads, for want of memory. */
-void tally_fail(struct tally *t);
+/* Ends all threads, because the work of this one was unwound: ERR_NO_MEMORY, ERR_CANCELLED. */
+void tally_fail(struct tally *t, enum err_code cause);
 
 /* What the caller is told when all threads have ended. */
 int tally_result(struct tally *t, const uint8_t *status, struct hillsweep_error *error);

@@ -19,17 +19,17 @@ endif()
 # --- the solver -----------------------------------------------------------------------------------
 
 # The library and what it is made of. What else programs share needs a system. In the library alone.c stands
-# in for threads; probe.c reads clocks.
+# in for threads and the host; probe.c reads clocks.
 file(GLOB sources CONFIGURE_DEPENDS module/*.c)
 list(APPEND sources ${CMAKE_SOURCE_DIR}/client/plot/colour.c ${CMAKE_SOURCE_DIR}/client/plot/scale.c
      ${CMAKE_SOURCE_DIR}/client/plot/shade.c ${CMAKE_SOURCE_DIR}/client/library/alone.c)
-set(pure "/client/library/|/common/(expr|job|json|leaf|outputs|problem|simd|solver)/|/base/(buf|err|number|shortest)\\.c")
+set(pure "/client/library/|/common/(expr|job|json|leaf|outputs|problem|simd|solver)/|/base/(arena|buf|err|number|shortest)\\.c")
 foreach(target library problem solver leaf common)
     get_target_property(files ${target} SOURCES)
     get_target_property(folder ${target} SOURCE_DIR)
     foreach(file ${files})
         cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${folder})
-        if(file MATCHES "${pure}" AND file MATCHES "\\.c$" AND NOT file MATCHES "/(crew|probe)\\.c$")
+        if(file MATCHES "${pure}" AND file MATCHES "\\.c$" AND NOT file MATCHES "/(crew|entry|probe)\\.c$")
             list(APPEND sources ${file})
         endif()
     endforeach()

@@ -39,6 +39,46 @@ static void *take_view(struct views *v, PyObject *array, size_t count, size_t it
     return NULL;
 }
 
+/* ---- callbacks ---- */
+
+/* A callback of Python's, and Ctrl-C. The thread has given the interpreter up meanwhile. */
+struct listener {
+    PyThreadState *thread;
+    PyObject *progress; /* NULL: none */
+};
+
+static int ask_python(void *arg, size_t done, size_t points)
+{
+    struct listener *l = arg;
+    PyEval_RestoreThread(l->thread);
+    int stop = PyErr_CheckSignals() != 0;
+    if (!stop && l->progress) {
+        PyObject *answer = PyObject_CallFunction(l->progress, "nn", done, points);
+        stop = answer == NULL;
+        Py_XDECREF(answer);
+    }
+    l->thread = PyEval_SaveThread();
+    return stop;
+}
+
+static int check_signals(void *listener)
+{
+    return ask_python(listener, 0, 0);
+}
+
+/* Releases the interpreter for a call that has no progress callback; signal handlers still run. */
+static void begin_call(struct listener *l)
+{
+    *l = (struct listener){PyEval_SaveThread(), NULL};
+    hillsweep_interrupt_set(check_signals, l);
+}
+
+static void end_call(struct listener *l)
+{
+    hillsweep_interrupt_set(NULL, NULL);
+    PyEval_RestoreThread(l->thread);
+}
+
 /* ---- plans ---- */
 
 struct plan {
@@ -75,9 +115,10 @@ static PyObject *plan_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
     (void)kwargs;
     if (!PyArg_ParseTuple(args, "s#|z", &job, &length, &folder))
         return NULL;
-    Py_BEGIN_ALLOW_THREADS
+    struct listener listener;
+    begin_call(&listener);
     rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
-    Py_END_ALLOW_THREADS
+    end_call(&listener);
     if (rc != 0)
         return raise_error(&error);
     allocfunc allocate = (allocfunc)PyType_GetSlot(type, Py_tp_alloc);
@@ -171,26 +212,6 @@ static PyObject *plan_times(PyObject *self, void *unused)
 }
 
 /* ---- solving ---- */
-
-/* A callback of Python's, and Ctrl-C. The thread has given the interpreter up meanwhile. */
-struct listener {
-    PyThreadState *thread;
-    PyObject *progress; /* NULL: none */
-};
-
-static int ask_python(void *arg, size_t done, size_t points)
-{
-    struct listener *l = arg;
-    PyEval_RestoreThread(l->thread);
-    int stop = PyErr_CheckSignals() != 0;
-    if (!stop && l->progress) {
-        PyObject *answer = PyObject_CallFunction(l->progress, "nn", done, points);
-        stop = answer == NULL;
-        Py_XDECREF(answer);
-    }
-    l->thread = PyEval_SaveThread();
-    return stop;
-}
 
 static PyObject *plan_solve(PyObject *self, PyObject *args)
 {
@@ -303,9 +324,10 @@ static PyObject *plan_point(PyObject *self, PyObject *args)
         if (p->layout->outputs[k].values > 1)
             return PyErr_Format(PyExc_TypeError, "a series needs an array");
     }
-    Py_BEGIN_ALLOW_THREADS
+    struct listener listener;
+    begin_call(&listener);
     rc = hillsweep_points(p->plan, 1, coordinates, values, bounds, &status, &error);
-    Py_END_ALLOW_THREADS
+    end_call(&listener);
     if (rc != 0)
         return raise_error(&error);
     PyObject *numbers = PyTuple_New((Py_ssize_t)outputs),
@@ -338,9 +360,10 @@ static PyObject *plan_curve(PyObject *self, PyObject *args)
         release_views(&views);
         return NULL;
     }
-    Py_BEGIN_ALLOW_THREADS
+    struct listener listener;
+    begin_call(&listener);
     rc = hillsweep_curve(p->plan, at, count, times, value, slope, bounds, &error);
-    Py_END_ALLOW_THREADS
+    end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_error(&error);
 }
@@ -353,9 +376,10 @@ static PyObject *plan_span(PyObject *self, PyObject *parameters)
     int rc;
     if (read_parameters(p, parameters, at) != 0)
         return NULL;
-    Py_BEGIN_ALLOW_THREADS
+    struct listener listener;
+    begin_call(&listener);
     rc = hillsweep_span(p->plan, at, span, &error);
-    Py_END_ALLOW_THREADS
+    end_call(&listener);
     return rc == 0 ? Py_BuildValue("dd", span[0], span[1]) : raise_error(&error);
 }
 

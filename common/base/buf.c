@@ -1,38 +1,35 @@
 /* See buf.h. */
 #include "common/base/buf.h"
 
+#include "common/base/arena.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-/* What is durable makes it safe to end here; the system's own words need no memory. */
-static void no_memory(void)
-{
-    static const char words[] = "hillsweep: out of memory\n";
-    if (write(STDERR_FILENO, words, sizeof words - 1) < 0)
-        abort();
-    abort();
-}
 
 void *mem_alloc(size_t n, size_t size)
 {
-    void *p = calloc(n ? n : 1, size ? size : 1);
-    if (!p)
-        no_memory();
-    return p;
+    return arena_add(calloc(n ? n : 1, size ? size : 1), n * size);
+}
+
+void *mem_alloc_aligned(size_t alignment, size_t size)
+{
+    size_t bytes = size ? (size + alignment - 1) / alignment * alignment : alignment;
+    return memset(arena_add(aligned_alloc(alignment, bytes), bytes), 0, bytes);
 }
 
 void *mem_resize(void *p, size_t n, size_t size)
 {
-    size_t bytes = size && n > PTRDIFF_MAX / size ? PTRDIFF_MAX : n * size;
-    p = realloc(p, bytes ? bytes : 1);
-    if (!p)
-        no_memory();
-    return p;
+    if (size && n > PTRDIFF_MAX / size)
+        return arena_add(NULL, 0); /* does not return */
+    return arena_resize(p, n && size ? n * size : 1);
+}
+
+void mem_free(void *p)
+{
+    arena_free(p);
 }
 
 char *mem_strndup(const char *s, size_t n)
@@ -47,19 +44,9 @@ char *mem_strdup(const char *s)
     return mem_strndup(s, strlen(s));
 }
 
-__attribute__((weak)) void *mem_mark(void)
-{
-    return NULL;
-}
-
-__attribute__((weak)) void mem_share(void *mark)
-{
-    (void)mark;
-}
-
 void buf_fini(struct buf *b)
 {
-    free(b->data);
+    mem_free(b->data);
     *b = (struct buf){0};
 }
 

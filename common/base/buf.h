@@ -2,6 +2,7 @@
 #define COMMON_BASE_BUF_H
 
 #include <stddef.h>
+#include <stdlib.h>
 
 /* A growable run of bytes. Out of memory aborts. Transparent: data and len may be read freely;
  * a buf of zeros is empty and valid. */
@@ -20,15 +21,16 @@ void buf_printf(struct buf *b, const char *fmt, ...) __attribute__((format(print
 const char *buf_text(struct buf *b); /* ends with a NUL that len does not count */
 char *buf_take(struct buf *b);       /* the text, owned; the buf is empty then */
 
-/* malloc family that aborts when there is no memory; n * size is checked. */
-void *mem_alloc(size_t n, size_t size); /* zeroed; returns owned */
+/* The malloc family; n * size is checked. Running out of memory unwinds to the enclosing
+ * arena_run (arena.h), or aborts if there is none. */
+void *mem_alloc(size_t n, size_t size);                 /* zeroed; returns owned */
+void *mem_alloc_aligned(size_t alignment, size_t size); /* the same */
 void *mem_resize(void *p, size_t n, size_t size);
 char *mem_strdup(const char *s);
 char *mem_strndup(const char *s, size_t n);
+void mem_free(void *p); /* also takes blocks of malloc */
 
-/* What this thread has allocated since mem_mark is for all threads from now on. Only the library
- * needs to know, which goes on when memory runs out (client/library/region.h). */
-void *mem_mark(void);
-void mem_share(void *mark);
+/* An arena must see every block go. tests/system/layers finds code that calls libc's free. */
+#define free(p) mem_free(p)
 
 #endif

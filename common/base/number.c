@@ -23,10 +23,15 @@ static void c_locale_make(void)
         abort();
 }
 
-static double read_token(const char *token)
+locale_t number_locale(void)
 {
     pthread_once(&c_locale_once, c_locale_make);
-    return strtod_l(token, NULL, c_locale);
+    return c_locale;
+}
+
+static double read_token(const char *token)
+{
+    return strtod_l(token, NULL, number_locale());
 }
 
 static size_t digits(const char *text, size_t at, size_t len)
@@ -107,7 +112,7 @@ size_t number_parse(const char *text, size_t len, int loose, double *value)
     token[n] = '\0';
     *value = read_token(token);
     if (token != small)
-        free(token);
+        mem_free(token);
     return n;
 }
 

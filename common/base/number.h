@@ -1,6 +1,7 @@
 #ifndef COMMON_BASE_NUMBER_H
 #define COMMON_BASE_NUMBER_H
 
+#include <locale.h>
 #include <stddef.h>
 
 /* Doubles as text, without regard to the process's locale, and back with the same bits. */
@@ -16,5 +17,8 @@ size_t number_parse(const char *text, size_t len, int loose, double *value);
 /* Writes the shortest decimal that reads back as the same double ("0.1", "-2", "1e+300");
  * non-finite values as "nan", "inf", "-inf". Returns the length. */
 size_t number_format(double value, char out[NUMBER_TEXT]);
+
+/* The C locale, borrowed for the life of the process. */
+locale_t number_locale(void);
 
 #endif

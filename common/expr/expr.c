@@ -198,7 +198,7 @@ static void free_reductions(struct expr_use *uses, size_t count)
     for (size_t i = 0; i < count; i++)
         if (uses[i].reduction) {
             expr_destroy(uses[i].reduction->of);
-            free(uses[i].reduction);
+            mem_free(uses[i].reduction);
         }
 }
 
@@ -211,7 +211,7 @@ int expr_compile(const char *text, const struct expr_scope *scope, struct expr *
     *out = failed ? NULL : expr_build_finish(b, &result, scope->variable_count);
     if (failed)
         free_reductions(b->uses, b->use_count);
-    free(b);
+    mem_free(b);
     return failed;
 }
 
@@ -220,11 +220,11 @@ void expr_destroy(struct expr *e)
     if (!e)
         return;
     free_reductions(e->uses, e->use_count);
-    free(e->uses);
-    free(e->code);
-    free(e->constants);
-    free(e->used);
-    free(e);
+    mem_free(e->uses);
+    mem_free(e->code);
+    mem_free(e->constants);
+    mem_free(e->used);
+    mem_free(e);
 }
 
 size_t expr_input_count(const struct expr *e)

@@ -247,7 +247,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     if (!functions && !expr_is_taken(word))
         buf_printf(&text, "; your own: \"let\": {\"%s\": 1}", word);
     err_hint(err, "%s", buf_text(&text));
-    free(names);
+    mem_free(names);
     buf_fini(&text);
 }
 
@@ -280,7 +280,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     const char *meant = translate(bare);
     if (!meant)
         meant = expr_nearest(bare, names);
-    free(names);
+    mem_free(names);
 
     if (!meant && bracket == '[' && scope->time_count > 0)
         err_hint(err, "the solution at time k is z(t[k])");

@@ -173,7 +173,7 @@ int parse_reduction(struct expr_parser *p, struct expr_word w, struct expr_opera
     int failed = parse_body(p, w, &r, &x);
     if (!failed)
         r.of = expr_build_finish(p->b, &x, inner.variable_count);
-    free(p->b);
+    mem_free(p->b);
     p->b = outer.b;
     p->scope = outer.scope;
     p->reduction = NULL;

@@ -301,14 +301,14 @@ bool terms_find(const struct expr *e, const enum terms_input *input, const char 
         memcpy(out->term, whole.term, sizeof whole.term);
         out->count = whole.count;
     }
-    free(result);
+    mem_free(result);
     return done;
 }
 
 void terms_fini(struct terms *t)
 {
     for (size_t i = 0; i < t->text_count; i++)
-        free(t->texts[i]);
-    free(t->texts);
+        mem_free(t->texts[i]);
+    mem_free(t->texts);
     *t = (struct terms){.count = 0};
 }

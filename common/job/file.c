@@ -1,5 +1,6 @@
 /* See internal.h: w.file, which the table reader makes a table of. */
 #include "common/job/internal.h"
+#include "common/base/arena.h"
 #include "common/table/table.h"
 
 #include <errno.h>
@@ -22,11 +23,18 @@ static FILE *open_file(const char *folder, const char *name)
     buf_fini(&path);
     if (fd < 0)
         return NULL;
-    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
-        return fdopen(fd, "r");
+    bool is_regular = fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
+    FILE *file = is_regular ? fdopen(fd, "r") : NULL;
+    if (file)
+        return file;
     close(fd);
-    errno = S_ISDIR(st.st_mode) ? EISDIR : EINVAL;
+    errno = is_regular ? ENOMEM : S_ISDIR(st.st_mode) ? EISDIR : EINVAL;
     return NULL;
+}
+
+static void close_file(void *file)
+{
+    fclose(file);
 }
 
 int job_file_read(const char *folder, const struct table_request *request, struct job *job,
@@ -40,7 +48,10 @@ int job_file_read(const char *folder, const struct table_request *request, struc
         return errno == ENOENT ? err_hint(err, "the name is relative to the folder of the job")
                                : -1;
     }
+    struct arena_cleanup cleanup;
+    arena_cleanup_push(&cleanup, close_file, file);
     int rc = table_read(&(struct table_source){.file = file}, request, &table, err);
+    arena_cleanup_pop(&cleanup);
     fclose(file);
     if (rc)
         return -1;

@@ -78,7 +78,7 @@ static bool join_term(char **sum, char sign, const char *part)
                             : snprintf(text, sizeof text, "%s", part);
     if (len >= TEXT_MOST)
         return false;
-    free(*sum);
+    mem_free(*sum);
     *sum = mem_strdup(text);
     return true;
 }
@@ -207,7 +207,7 @@ static struct job_form *fit_axes(const struct job *job, const struct expr *equat
     f->v = a->time ? a->time : mem_strdup("0");
     fits = fits && settle_w(f, job);
     if (fits && is_number(job, f->v, &one) && one == 1) {
-        free(f->v);
+        mem_free(f->v);
         f->v = NULL;
     }
     if (fits) {
@@ -259,8 +259,8 @@ static double count_points(const struct job *job, int axis)
 static void drop_choice(struct choice *c)
 {
     job_form_destroy(c->form);
-    free(c->slot[0].taken);
-    free(c->slot[1].taken);
+    mem_free(c->slot[0].taken);
+    mem_free(c->slot[1].taken);
 }
 
 /* Keeps the better one of this choice and the best so far. An equation without terms is solved
@@ -323,7 +323,7 @@ static struct choice find_linear(const struct job *job, const char *text)
         best = worse == &best ? found : best;
         expr_destroy(equation.expr);
     }
-    free(list);
+    mem_free(list);
     return best;
 }
 
@@ -372,7 +372,7 @@ static struct choice choose_axes(struct job *job, bool needs_form)
     char *text = job->ddz ? mem_strdup(job->ddz) : write_hill(job);
     struct choice linear = text ? find_linear(job, text) : (struct choice){.points = 0};
     struct choice other = job->ddz ? find_best(job, &any) : take_hill(job);
-    free(text);
+    mem_free(text);
     job->linear = linear.form && !linear.form->is_forced;
     bool takes_linear = linear.form && (!job->ddz || needs_form || uses_background(job) ||
                                         count_inner(&other) <= count_inner(&linear) ||
@@ -398,12 +398,12 @@ void job_form_destroy(struct job_form *f)
 {
     if (!f)
         return;
-    free(f->w);
-    free(f->u);
-    free(f->v);
-    free(f->damping);
+    mem_free(f->w);
+    mem_free(f->u);
+    mem_free(f->v);
+    mem_free(f->damping);
     for (int i = 0; i < 3; i++)
-        free(f->force[i]);
-    free((struct expr_name *)f->names.list);
-    free(f);
+        mem_free(f->force[i]);
+    mem_free((struct expr_name *)f->names.list);
+    mem_free(f);
 }

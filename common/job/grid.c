@@ -31,7 +31,7 @@ static void add_fixed(struct job_reader *r)
         list[names->count + i] = r->fixed.list[i];
         list[names->count + i].name = mem_strdup(r->fixed.list[i].name);
     }
-    free((struct expr_name *)names->list);
+    mem_free((struct expr_name *)names->list);
     *names = (struct expr_names){list, names->count + r->fixed.count};
 }
 
@@ -136,7 +136,7 @@ static double peek_last(const struct job_reader *r, const struct json *v)
     if ((JOB_VALUES & (1u << json_type(v))) && job_read_values(&aside, v, JOB_AXIS_MAX, &x) == 0 &&
         x.count > 0)
         last = x.listed ? x.values[x.count - 1] : x.to;
-    free(x.values);
+    mem_free(x.values);
     return last;
 }
 
@@ -176,7 +176,7 @@ static int read_axis(struct job_reader *r, const struct json *v)
     struct job_values unused = {0};
     int axis = job_find_axis(r->job, json_key(v));
     int rc = job_read_values(r, v, JOB_AXIS_MAX, axis < 0 ? &unused : &r->job->axis[axis].values);
-    free(unused.values);
+    mem_free(unused.values);
     return rc;
 }
 

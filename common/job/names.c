@@ -202,7 +202,7 @@ int job_check_let(struct job_reader *r, const struct json *let)
             continue;
         if (job_read_expr(r, m, &scope, &text, NULL))
             return -1;
-        free(text);
+        mem_free(text);
     }
     return 0;
 }
@@ -210,8 +210,8 @@ int job_check_let(struct job_reader *r, const struct json *let)
 void job_names_free(struct expr_names names)
 {
     for (size_t i = 0; i < names.count; i++) {
-        free((char *)names.list[i].name);
-        free((char *)names.list[i].text);
+        mem_free((char *)names.list[i].name);
+        mem_free((char *)names.list[i].text);
     }
-    free((struct expr_name *)names.list);
+    mem_free((struct expr_name *)names.list);
 }

@@ -38,7 +38,7 @@ static void keep_text(struct job *job, const char *path, char *text)
         job->numbers = mem_resize(job->numbers, ++job->number_count, sizeof *job->numbers);
         job->numbers[i].path = mem_strdup(path);
     } else {
-        free(job->numbers[i].text);
+        mem_free(job->numbers[i].text);
     }
     job->numbers[i].text = text;
 }
@@ -50,7 +50,7 @@ static int take_varying(struct job_reader *r, const struct json *v, size_t axis,
     const char *name = r->job->axis[axis].name;
     struct err at;
     if (!r->varies) {
-        free(text);
+        mem_free(text);
         job_refuse(r, v, "this may not depend on the axis \"%s\"", name);
         return err_hint(r->err, "write a number, or an expression like \"2*pi\"");
     }
@@ -79,7 +79,7 @@ int job_read_number(struct job_reader *r, const struct json *v, double *out)
     expr_destroy(e);
     if (axis < r->job->axis_count)
         return take_varying(r, v, axis, *out, text);
-    free(text);
+    mem_free(text);
     return 0;
 }
 

@@ -187,7 +187,7 @@ static void finish_values(const struct job_reader *r, struct job_values *v)
     if (!r->lean) {
         job_fill_values(v);
     } else if (!v->listed) {
-        free(v->values);
+        mem_free(v->values);
         v->values = NULL;
     }
 }
@@ -249,7 +249,7 @@ static void explain_expression(const char *text, size_t len, struct err *err)
             err_hint(err, "write %s, or \"%s\"", JOB_SHOW(expr_eval(e, NULL)), word);
             expr_destroy(e);
         }
-    free(word);
+    mem_free(word);
 }
 
 int job_parse(const char *text, size_t len, const char *folder, struct job **out, struct err *err)

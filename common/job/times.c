@@ -62,8 +62,8 @@ uint32_t job_times_axes(const struct job *job)
             axes |= (uint32_t)(expr_uses(numbers[i].expr, k) != 0) << k;
         expr_destroy(numbers[i].expr);
     }
-    free(numbers);
-    free(t.values);
+    mem_free(numbers);
+    mem_free(t.values);
     return axes;
 }
 
@@ -120,9 +120,9 @@ void job_times_write(const struct job *job, double *out)
         job_values_write(&t, out);
     }
     for (size_t i = 0; i < job->axis_count; i++)
-        free(values[i]);
+        mem_free(values[i]);
     for (size_t i = 0; i < count; i++)
         expr_destroy(numbers[i].expr);
-    free(numbers);
-    free(t.values);
+    mem_free(numbers);
+    mem_free(t.values);
 }

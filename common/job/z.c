@@ -94,12 +94,12 @@ bool job_find_span(struct job_reader *r, const struct json *root, double *from, 
     const struct json *t = json_get(json_get(root, "z"), "t");
     aside.err = NULL;
     if (!t || json_type(t) == JSON_NULL || json_type(t) == JSON_BOOL || read_times(&aside, t, &x)) {
-        free(x.values);
+        mem_free(x.values);
         return false;
     }
     *from = job_first_value(&x);
     *to = x.listed ? x.values[x.count - 1] : x.to;
-    free(x.values);
+    mem_free(x.values);
     return x.count > 1; /* whether they increase, z.t itself will say */
 }
 

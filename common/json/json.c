@@ -24,7 +24,7 @@ static const struct json *repeated_key(const struct json *object)
         if (strcmp(members[i - 1]->key, members[i]->key) == 0)
             if (!found || members[i]->key_at < found->key_at)
                 found = members[i];
-    free(members);
+    mem_free(members);
     return found;
 }
 
@@ -50,10 +50,10 @@ static int check_keys(const struct json_document *d, struct err *err)
 static void document_destroy(struct json_document *d)
 {
     buf_fini(&d->text);
-    free(d->strings);
-    free(d->nodes);
-    free(d->numbers);
-    free(d);
+    mem_free(d->strings);
+    mem_free(d->nodes);
+    mem_free(d->numbers);
+    mem_free(d);
 }
 
 int json_parse(const char *text, size_t len, const struct json_limits *limits, struct json **out,

@@ -86,9 +86,9 @@ void json_out_destroy(struct json_out *out)
         next = child->next;
         json_out_destroy(child);
     }
-    free(out->key);
-    free(out->text);
-    free(out);
+    mem_free(out->key);
+    mem_free(out->text);
+    mem_free(out);
 }
 
 static void append_item(struct json_out *parent, struct json_out *child)

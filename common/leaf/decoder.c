@@ -50,9 +50,9 @@ static void reader_destroy(struct reader *r)
     fields_destroy(r->fields);
     margin_fini(&r->margin);
     outputs_fini(&r->outputs);
-    free(r->value);
-    free(r->error);
-    free(r);
+    mem_free(r->value);
+    mem_free(r->error);
+    mem_free(r);
 }
 
 static struct reader *reader_create(const struct leaf_decoder *e, int half, struct err *err)
@@ -60,7 +60,7 @@ static struct reader *reader_create(const struct leaf_decoder *e, int half, stru
     struct reader *r = mem_alloc(1, sizeof *r);
     if (outputs_init(&r->outputs, &e->spec.outputs, err) != 0) {
         outputs_fini(&r->outputs);
-        free(r);
+        mem_free(r);
         return NULL;
     }
     outputs_number(&r->outputs, &e->spec.outputs, half, NULL, 0);
@@ -146,11 +146,11 @@ void leaf_decoder_destroy(struct leaf_decoder *e)
     floquet_destroy(e->floquet);
     expr_destroy(e->start[0]);
     expr_destroy(e->start[1]);
-    free(e->texts);
-    free(e->times);
-    free(e->axis_q);
-    free(e->axis_a);
-    free(e);
+    mem_free(e->texts);
+    mem_free(e->times);
+    mem_free(e->axis_q);
+    mem_free(e->axis_a);
+    mem_free(e);
 }
 
 /* --- reading --------------------------------------------------------------------------------- */

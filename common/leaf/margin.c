@@ -34,16 +34,16 @@ void margin_fini(struct margin *m)
 {
     for (size_t i = 0; i < m->probe_count; i++) {
         struct margin_probe *p = &m->probe[i];
-        free(p->stated);
-        free(p->doubt);
-        free(p->stated_knot);
-        free(p->doubt_knot);
-        free(p->stated_knots);
-        free(p->doubt_knots);
+        mem_free(p->stated);
+        mem_free(p->doubt);
+        mem_free(p->stated_knot);
+        mem_free(p->doubt_knot);
+        mem_free(p->stated_knots);
+        mem_free(p->doubt_knots);
     }
-    free(m->probe);
-    free(m->x);
-    free(m->place);
+    mem_free(m->probe);
+    mem_free(m->x);
+    mem_free(m->place);
 }
 
 /* Nodes decrease. */
@@ -73,7 +73,7 @@ static void make_room(struct margin *m, size_t columns)
         return;
     size_t knots = columns / KERNEL_KNOT + 2;
     m->cap = columns;
-    free(m->x);
+    mem_free(m->x);
     m->x = lanes_array(columns);
     m->place = mem_resize(m->place, knots, sizeof *m->place);
     for (size_t i = 0; i < m->probe_count; i++) {

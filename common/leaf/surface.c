@@ -27,13 +27,13 @@ void surface_destroy(struct surface *f)
     if (f == NULL)
         return;
     for (size_t i = 0; i < f->outputs->probe_count; i++)
-        free(f->sheet[i].coef);
-    free(f->sheet);
-    free(f->constant);
-    free(f->value);
-    free(f->error);
-    free(f->doubtful);
-    free(f);
+        mem_free(f->sheet[i].coef);
+    mem_free(f->sheet);
+    mem_free(f->constant);
+    mem_free(f->value);
+    mem_free(f->error);
+    mem_free(f->doubtful);
+    mem_free(f);
 }
 
 void surface_row(struct surface *f, double q)

@@ -54,13 +54,13 @@ void fields_destroy(struct fields *f)
 {
     if (f == NULL)
         return;
-    free(f->shift);
-    free(f->is_shift);
-    free(f->grad);
-    free(f->grad_of);
-    free(f->in);
-    free(f->error_of);
-    free(f);
+    mem_free(f->shift);
+    mem_free(f->is_shift);
+    mem_free(f->grad);
+    mem_free(f->grad_of);
+    mem_free(f->in);
+    mem_free(f->error_of);
+    mem_free(f);
 }
 
 void fields_begin(struct fields *f)

@@ -86,7 +86,7 @@ struct floquet *floquet_create(const struct floquet_facts *facts, const struct o
 
 void floquet_destroy(struct floquet *f)
 {
-    free(f);
+    mem_free(f);
 }
 
 /* ---- the chunk ---- */

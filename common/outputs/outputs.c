@@ -374,28 +374,28 @@ int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err 
     if (spec->period > 0 && is_free)
         names[named.names.count++] = (struct expr_name){.name = "period", .value = spec->period};
     int rc = compile_all(o, &named, err);
-    free(names);
+    mem_free(names);
     return rc;
 }
 
 void outputs_fini(struct outputs *o)
 {
     for (size_t k = 0; k < o->count; k++) {
-        free(o->output[k].name);
+        mem_free(o->output[k].name);
         expr_destroy(o->output[k].expr);
-        free(o->output[k].quantity);
+        mem_free(o->output[k].quantity);
     }
-    free(o->output);
-    free(o->parameter[0]);
-    free(o->parameter[1]);
-    free(o->quantity);
-    free(o->probe);
-    free(o->record);
-    free(o->of_record);
-    free(o->times[0]);
-    free(o->times[1]);
-    free(o->derived);
-    free(o->reduction);
+    mem_free(o->output);
+    mem_free(o->parameter[0]);
+    mem_free(o->parameter[1]);
+    mem_free(o->quantity);
+    mem_free(o->probe);
+    mem_free(o->record);
+    mem_free(o->of_record);
+    mem_free(o->times[0]);
+    mem_free(o->times[1]);
+    mem_free(o->derived);
+    mem_free(o->reduction);
     memset(o, 0, sizeof *o);
 }
 

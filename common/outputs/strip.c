@@ -1,18 +1,13 @@
 #include "common/outputs/strip.h"
 
+#include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 double *lanes_array(size_t n)
 {
-    size_t bytes = (n * sizeof(double) + 63) / 64 * 64;
-    void *p = aligned_alloc(64, bytes != 0 ? bytes : 64);
-    if (p == NULL)
-        abort();
-    memset(p, 0, bytes);
-    return p;
+    return mem_alloc_aligned(64, n * sizeof(double));
 }
 
 void strip_log(double *v, double *e, int exponent)

@@ -1,6 +1,7 @@
 #ifndef COMMON_OUTPUTS_STRIP_H
 #define COMMON_OUTPUTS_STRIP_H
 
+#include "common/base/buf.h"
 #include "common/outputs/outputs.h"
 
 /* Points of one row (one q) on their way to the fields: the numbers that outputs ask for, with
@@ -28,7 +29,8 @@ void strip_put(struct strip *strip, size_t j, const double *value, const double 
 /* ln|v| of v 2^exponent, and its error. */
 void strip_log(double *v, double *e, int exponent);
 
-/* n doubles, zeroed, aligned to 64 bytes as vectors of any width want them; free() ends them. */
+/* n doubles, zeroed, aligned to 64 bytes as vectors of any width want them; mem_free() ends them.
+ */
 double *lanes_array(size_t n);
 
 #endif

@@ -20,10 +20,10 @@ void arrays_init(struct arrays *a, const struct job *job, size_t points, bool er
 void arrays_fini(struct arrays *a)
 {
     for (size_t k = 0; k < JOB_OUTPUTS_MAX; k++) {
-        free(a->value[k]);
-        free(a->error[k]);
+        mem_free(a->value[k]);
+        mem_free(a->error[k]);
     }
-    free(a->status);
+    mem_free(a->status);
     *a = (struct arrays){0};
 }
 

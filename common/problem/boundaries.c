@@ -34,10 +34,10 @@ static int check_job(const struct job *job, struct err *err)
 void boundaries_fini(struct boundaries *e)
 {
     for (size_t k = 0; k < e->count; k++) {
-        free(e->curve[k].a);
-        free(e->curve[k].error);
+        mem_free(e->curve[k].a);
+        mem_free(e->curve[k].error);
     }
-    free(e->curve);
+    mem_free(e->curve);
     *e = (struct boundaries){0};
 }
 

@@ -218,8 +218,8 @@ static int64_t turning_points(const struct sweep *exact)
     int64_t turns = 0;
     for (size_t i = 2; i < n; i++)
         turns += (w[i - 1] - w[i - 2]) * (w[i] - w[i - 1]) < 0;
-    free(t);
-    free(w);
+    mem_free(t);
+    mem_free(w);
     return turns;
 }
 

@@ -44,7 +44,7 @@ void slice_solver_destroy(struct slice_solver *s)
         return;
     drop_slice(s);
     arrays_fini(&s->apart);
-    free(s);
+    mem_free(s);
 }
 
 const char *slice_solver_reason(const struct slice_solver *s)

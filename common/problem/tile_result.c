@@ -66,8 +66,8 @@ void tile_result_destroy(struct tile_result *p)
     if (!p)
         return;
     for (uint32_t i = 0; i <= p->count; i++)
-        free(p->plane[i].data);
-    free(p);
+        mem_free(p->plane[i].data);
+    mem_free(p);
 }
 
 double *tile_result_field(struct tile_result *p, uint32_t field)
@@ -138,7 +138,7 @@ void tile_result_trim(struct tile_result *p)
     for (uint32_t i = 0; i <= p->count; i++) {
         struct plane *plane = &p->plane[i];
         if (plane->bytes == 0) {
-            free(plane->data);
+            mem_free(plane->data);
             plane->data = NULL;
         } else if (plane->room > plane->bytes) {
             plane->data = mem_resize(plane->data, plane->bytes, 1);

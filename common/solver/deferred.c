@@ -6,10 +6,10 @@
 
 void deferred_fini(struct deferred *l)
 {
-    free(l->point);
-    free(l->sorted);
-    free(l->row);
-    free(l->place);
+    mem_free(l->point);
+    mem_free(l->sorted);
+    mem_free(l->row);
+    mem_free(l->place);
 }
 
 void deferred_clear(struct deferred *l)

@@ -42,7 +42,7 @@ void general_refresh(struct general *g)
         }
     ode_take_drive(g->ode, segments, count);
     g->point_ns = 0;
-    free(segments);
+    mem_free(segments);
 }
 
 int general_create(const struct sweep_spec *spec, const struct drive *drive,
@@ -72,7 +72,7 @@ int general_create(const struct sweep_spec *spec, const struct drive *drive,
     g->from = spec->times[0];
     g->period = spec->period;
     if (ode_create(&equation, outputs, &g->ode, err) != 0) {
-        free(g);
+        mem_free(g);
         return -1;
     }
     general_refresh(g);
@@ -85,7 +85,7 @@ void general_destroy(struct general *g)
     if (g == NULL)
         return;
     ode_destroy(g->ode);
-    free(g);
+    mem_free(g);
 }
 
 /* ---- a block ---- */
@@ -115,7 +115,7 @@ void general_work_destroy(struct general_work *w)
         return;
     ode_work_destroy(w->ode);
     ode_batch_destroy(w->batch);
-    free(w);
+    mem_free(w);
 }
 
 /* `count` points of the block, in its C order, from the one with number `first` on. */

@@ -85,7 +85,7 @@ static double *find_nodes(const struct sweep_spec *spec, const struct drive *d, 
         double turns = (joint - t) * (sqrt(drive_stiffness(d, a, q, t, joint)) + most) / REACH;
         double legs = fmax(1, ceil(turns));
         if (!(joint > t) || !(legs + (double)*count <= LEGS_MOST)) {
-            free(time);
+            mem_free(time);
             return NULL;
         }
         for (double i = 1; i <= legs; i++)
@@ -171,9 +171,9 @@ void legs_destroy(struct legs *l)
     if (l == NULL)
         return;
     sweep_destroy(l->nodes);
-    free(l->time);
-    free(l->leg);
-    free(l);
+    mem_free(l->time);
+    mem_free(l->leg);
+    mem_free(l);
 }
 
 int legs_adopt(struct legs *l, const unsigned char *table, size_t len, struct err *err)
@@ -223,10 +223,10 @@ void legs_work_destroy(struct legs_work *w)
     solver_destroy(w->nodes);
     course_destroy(w->course);
     for (int i = 0; i < 2; i++) {
-        free(w->value[i]);
-        free(w->error[i]);
+        mem_free(w->value[i]);
+        mem_free(w->error[i]);
     }
-    free(w);
+    mem_free(w);
 }
 
 /* The coefficient of z, the damping and the force of a point on a leg, its length being 1. */

@@ -49,7 +49,7 @@ static int take_axis(struct parameter *p, struct err *err)
             p->error = fmax(p->error, rounding[i] / fmax(fabs(p->taken[i]), LEAST * most));
     if (rc != 0 && err != NULL)
         snprintf(err->path, sizeof err->path, "z.ddz");
-    free(rounding);
+    mem_free(rounding);
     return rc;
 }
 
@@ -77,9 +77,9 @@ int parameter_init(struct parameter *p, const struct sweep_label *label, const c
 void parameter_fini(struct parameter *p)
 {
     if (p->taken != p->axis)
-        free(p->taken);
-    free(p->axis);
-    free(p->name);
+        mem_free(p->taken);
+    mem_free(p->axis);
+    mem_free(p->name);
     expr_destroy(p->of);
 }
 

@@ -74,7 +74,7 @@ void solver_destroy(struct solver *s)
     if (s == NULL)
         return;
     solver_destroy(s->rest);
-    free(s->rest_status);
+    mem_free(s->rest_status);
     general_work_destroy(s->general);
     general_work_destroy(s->reducer);
     turns_work_destroy(s->turns);
@@ -82,20 +82,20 @@ void solver_destroy(struct solver *s)
     phase_work_destroy(s->phase);
     lanes_destroy(s->lanes);
     tile_destroy(s->tile);
-    free(s->strip.value);
-    free(s->strip.error);
-    free(s->strip.exponent);
+    mem_free(s->strip.value);
+    mem_free(s->strip.error);
+    mem_free(s->strip.exponent);
     floquet_destroy(s->floquet);
     fields_destroy(s->fields);
     deferred_fini(&s->deferred);
     for (size_t k = 0; k < s->sweep->ivp.outputs.count; k++) {
-        free(s->left_field[k]);
-        free(s->left_error[k]);
+        mem_free(s->left_field[k]);
+        mem_free(s->left_error[k]);
     }
-    free(s->left_field);
-    free(s->left_error);
-    free(s->fault);
-    free(s);
+    mem_free(s->left_field);
+    mem_free(s->left_error);
+    mem_free(s->fault);
+    mem_free(s);
 }
 
 static void load_points(struct solver *s, const double *a, size_t count)

@@ -94,7 +94,7 @@ static int number_outputs(struct sweep *s, const struct sweep_spec *spec, struct
     }
     if (nodes < CYCLE_NODES_MAX)
         outputs_number(o, &outputs, mirrors && !o->counts_zeros && !outputs.is_forced, node, nodes);
-    free(node);
+    mem_free(node);
     if (nodes < CYCLE_NODES_MAX)
         return 0;
     refuse_period(err, "solutions turn too often within a period for nu, which counts zeros");
@@ -310,7 +310,7 @@ void sweep_destroy(struct sweep *s)
     drive_destroy(s->ivp.drive);
     parameter_fini(&s->q);
     parameter_fini(&s->a);
-    free(s);
+    mem_free(s);
 }
 
 void sweep_take(const struct sweep *s, size_t count, const double *const label[2], double *room,

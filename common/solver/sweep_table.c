@@ -16,7 +16,7 @@ unsigned char *sweep_table_encode(const struct sweep *s, size_t *len)
         unsigned char *one = drive_encode(s->ivp.drive, &bytes);
         buf_add(&all, &(uint32_t){(uint32_t)bytes}, sizeof(uint32_t));
         buf_add(&all, one, bytes);
-        free(one);
+        mem_free(one);
     }
     *len = all.len;
     return all.data;

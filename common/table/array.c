@@ -143,8 +143,8 @@ int array_read(struct table_reader *r)
             rc = add_items(&s, t, w, n, row, &missing);
         row += n;
     }
-    free(bytes);
-    free(t);
-    free(w);
+    mem_free(bytes);
+    mem_free(t);
+    mem_free(w);
     return rc || series_finish(&s) ? -1 : 0;
 }

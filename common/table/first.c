@@ -190,7 +190,7 @@ int first_check(struct table_reader *r)
         numbers &= certain ||
                    (l->separator < SEPARATOR_BLANK && x->parts[0] && x->parts[1] && !is_smooth(x));
     }
-    free(x);
+    mem_free(x);
     if (serials)
         return table_refuse(r, l->first_line, "format that column as a time and save it again",
                             "t looks like dates in days, as spreadsheets store them");

@@ -26,7 +26,7 @@ static void sample_add(struct sample *s, const struct line *line)
 static void sample_fini(struct sample *s)
 {
     buf_fini(&s->text);
-    free(s->lines);
+    mem_free(s->lines);
     *s = (struct sample){0};
 }
 
@@ -217,7 +217,7 @@ static void find_first(struct table_reader *r, enum rule rule)
     size_t i = 0;
     while (patterns[i] != usual)
         i++;
-    free(patterns);
+    mem_free(patterns);
     cells_cut(&s->lines[i], r->layout.separator, &cells);
     size_t count = cells.count;
     for (size_t c = 0; c < count; c++)
@@ -421,5 +421,5 @@ int layout_find(struct table_reader *r)
 void layout_fini(struct table_reader *r)
 {
     sample_fini(&r->sample);
-    free(r->layout.columns);
+    mem_free(r->layout.columns);
 }

@@ -99,7 +99,7 @@ static void fill_buffer(struct lines *l)
         unsigned char *units = mem_alloc(most, 1);
         n = lines_read_bytes(l->source, l->offset, units, most);
         take_utf16(l, units, n);
-        free(units);
+        mem_free(units);
     }
     l->offset += n;
     l->ended = n < most;

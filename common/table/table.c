@@ -26,8 +26,8 @@ int table_read(const struct table_source *source, const struct table_request *re
 
 void table_fini(struct table *table)
 {
-    free(table->t);
-    free(table->w);
+    mem_free(table->t);
+    mem_free(table->w);
     buf_fini(&table->remarks);
     *table = (struct table){0};
 }

@@ -1,6 +1,6 @@
 /* Every allocation of the library fails once, in turn: each time the call says so, nothing is lost,
  * and the same plan solves the same numbers when there is memory again. The library is the one that
- * is installed, and its calloc, aligned_alloc and free are taken at link time. */
+ * is installed, and its malloc family is taken at link time. */
 #include <hillsweep.h>
 
 #include <setjmp.h>
@@ -9,15 +9,21 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 void *__real_calloc(size_t n, size_t size);
 void *__real_aligned_alloc(size_t alignment, size_t size);
+void *__real_malloc(size_t size);
+void *__real_realloc(void *p, size_t size);
 void __real_free(void *p);
 void *__wrap_calloc(size_t n, size_t size);
 void *__wrap_aligned_alloc(size_t alignment, size_t size);
+void *__wrap_malloc(size_t size);
+void *__wrap_realloc(void *p, size_t size);
 void __wrap_free(void *p);
 
 static atomic_long until_failure, blocks;
@@ -41,6 +47,18 @@ void *__wrap_calloc(size_t n, size_t size)
 void *__wrap_aligned_alloc(size_t alignment, size_t size)
 {
     return is_refused() ? NULL : count_block(__real_aligned_alloc(alignment, size));
+}
+
+void *__wrap_malloc(size_t size)
+{
+    return is_refused() ? NULL : count_block(__real_malloc(size));
+}
+
+void *__wrap_realloc(void *p, size_t size)
+{
+    if (!p)
+        return __wrap_malloc(size);
+    return is_refused() ? NULL : __real_realloc(p, size);
 }
 
 void __wrap_free(void *p)
@@ -132,12 +150,62 @@ static void of_any_equation(void **state)
               " \"t\": [0, 2]}, " GRID ", \"output\": {\"F\": \"z(2)\"}}");
 }
 
+/* The lowest descriptor that is not in use. */
+static int next_descriptor(void)
+{
+    int fd = dup(STDERR_FILENO);
+    close(fd);
+    return fd;
+}
+
+static void fail_each_in_planning(const char *job)
+{
+    int descriptor = next_descriptor();
+    for (long n = 1;; n++) {
+        struct hillsweep_plan *plan;
+        struct hillsweep_error error;
+        atomic_store(&until_failure, n);
+        int rc = hillsweep_plan_create(job, strlen(job), "/", &plan, &error);
+        hillsweep_plan_destroy(plan);
+        assert_int_equal(atomic_load(&blocks), 0);
+        assert_int_equal(next_descriptor(), descriptor);
+        if (rc == 0)
+            return;
+        assert_int_equal(error.code, HILLSWEEP_NO_MEMORY);
+    }
+}
+
+static void of_times_that_depend_on_an_axis(void **state)
+{
+    (void)state;
+    fail_each_in_planning(
+        "{\"z\": {\"ddz\": \"-sin(z)\", \"start\": [1, 0],"
+        " \"t\": {\"from\": 0, \"to\": \"T\","
+        " \"count\": 3}}, \"grid\": {\"T\": [1, 2]}, \"output\": {\"x\": \"z\"}}");
+}
+
+static void of_a_data_file(void **state)
+{
+    static const char rows[] = "0 1\n1 2\n2 1\n3 0\n";
+    char path[] = "/tmp/hillsweep-memory-XXXXXX", job[200];
+    int fd = mkstemp(path);
+    (void)state;
+    assert_int_equal(write(fd, rows, sizeof rows - 1), sizeof rows - 1);
+    close(fd);
+    snprintf(job, sizeof job,
+             "{\"w\": {\"file\": \"%s\"}, \"z\": {\"t\": 3}, \"grid\": {\"q\": [1], \"a\": [2]},"
+             " \"output\": {\"F\": \"z(3)\"}}",
+             path);
+    fail_each_in_planning(job);
+    unlink(path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(of_hills_equation),
-        cmocka_unit_test(of_tiles),
-        cmocka_unit_test(of_any_equation),
+        cmocka_unit_test(of_hills_equation), cmocka_unit_test(of_tiles),
+        cmocka_unit_test(of_any_equation),   cmocka_unit_test(of_times_that_depend_on_an_axis),
+        cmocka_unit_test(of_a_data_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,14 +55,6 @@ class Library(House):
         names = self.run_tool("nm", "--defined-only", "--extern-only", f"{lib}/libhillsweep.a")
         self.assertEqual([n for n in names.split("\n") if " T " in n and " T hillsweep_" not in n], [])
 
-    def test_no_memory_is_the_c_librarys(self):
-        """What it allocates for its caller to free would meet region_free, which knows its own blocks alone."""
-        asked = set(self.run_tool("nm", "-u", self.folder_of("libhillsweep.a") + "/libhillsweep.a").split())
-        strange = {"asprintf", "canonicalize_file_name", "get_current_dir_name", "getdelim", "getline",
-                   "open_memstream", "realpath", "scandir", "strdup", "strndup", "vasprintf"}
-        self.assertIn("calloc", asked)
-        self.assertEqual(asked & strange, set())
-
     def test_cmake(self):
         with open(self.path("CMakeLists.txt"), "w") as f:
             f.write(PROJECT.format("find_package(hillsweep 0.2 REQUIRED)"))

@@ -1,6 +1,7 @@
 /* See job_solver.h. */
 #include "worker/compute/job_solver.h"
 
+#include "common/base/arena.h"
 #include "common/problem/problem.h"
 #include "common/problem/slice_solver.h"
 #include <assert.h>
@@ -10,14 +11,20 @@
 /* Samples of w, for w.npy: all knots if that is not too many; where there are none, the first. */
 enum { SAMPLES_MIN = 2001, SAMPLES_MAX = 1 << 18 };
 
+struct workspace {
+    struct arena arena;
+    struct slice_solver *solver; /* NULL until it is needed */
+};
+
 struct job_solver {
     struct buf document;
     struct job *job;
     struct slices slices;
+    struct arena sweep_arena;
     struct sweep *sweep; /* of a job of one slice; else NULL */
     struct buf table;
     unsigned threads;
-    struct slice_solver **solvers; /* [thread], made and used by that thread alone */
+    struct workspace *workspaces; /* [thread], made and used by that thread alone */
 };
 
 struct job_solver *job_solver_create(struct buf *document, unsigned threads)
@@ -26,7 +33,7 @@ struct job_solver *job_solver_create(struct buf *document, unsigned threads)
     s->document = *document;
     *document = (struct buf){0};
     s->threads = threads;
-    s->solvers = mem_alloc(threads, sizeof *s->solvers);
+    s->workspaces = mem_alloc(threads, sizeof *s->workspaces);
     return s;
 }
 
@@ -35,19 +42,21 @@ void job_solver_destroy(struct job_solver *s)
     if (!s)
         return;
     for (unsigned i = 0; i < s->threads; i++)
-        slice_solver_destroy(s->solvers[i]);
-    free(s->solvers);
+        arena_fini(&s->workspaces[i].arena);
+    mem_free(s->workspaces);
+    arena_release(&s->sweep_arena);
     sweep_destroy(s->sweep);
     job_destroy(s->job);
     buf_fini(&s->document);
     buf_fini(&s->table);
-    free(s);
+    mem_free(s);
 }
 
 /* u32 sample_count, the samples (t, w), the solver's bytes. A job of several slices has no drive
  * that all points share: no samples, no bytes. */
-static int make_table(struct job_solver *s, struct err *err)
+static int make_table(void *arg, struct err *err)
 {
+    struct job_solver *s = arg;
     size_t max = SAMPLES_MIN;
     if (!s->sweep) {
         buf_add(&s->table, &(uint32_t){0}, sizeof(uint32_t));
@@ -66,12 +75,12 @@ static int make_table(struct job_solver *s, struct err *err)
         buf_add(&s->table, &t[i], sizeof t[i]);
         buf_add(&s->table, &w[i], sizeof w[i]);
     }
-    free(t);
-    free(w);
+    mem_free(t);
+    mem_free(w);
     size_t len;
     unsigned char *segments = sweep_table_encode(s->sweep, &len);
     buf_add(&s->table, segments, len);
-    free(segments);
+    mem_free(segments);
     if (s->table.len <= WIRE_BLOB_MAX)
         return 0;
     err_set(err, ERR_JOB_REFUSED, "w(t) takes %zu bytes as a table, %u can travel", s->table.len,
@@ -79,9 +88,13 @@ static int make_table(struct job_solver *s, struct err *err)
     return err_hint(err, "fewer knots, or interpolation exact");
 }
 
-static int make_sweep(struct job_solver *s, struct err *err)
+static int make_sweep(void *arg, struct err *err)
 {
+    struct job_solver *s = arg;
     struct problem p;
+    slices_init(&s->slices, s->job);
+    if (s->slices.count > 1)
+        return problem_check(s->job, err);
     if (problem_init(&p, s->job, NULL, err) != 0)
         return -1;
     int rc = sweep_create(&p.spec, &s->sweep, err);
@@ -89,16 +102,32 @@ static int make_sweep(struct job_solver *s, struct err *err)
     return rc;
 }
 
+static int decode_job(void *arg, struct err *err)
+{
+    struct job_solver *s = arg;
+    return job_decode(s->document.data, s->document.len, &s->job, err);
+}
+
 int job_solver_build(struct job_solver *s, struct err *err)
 {
+    struct arena arena = {0};
     assert(!s->job);
-    if (job_decode(s->document.data, s->document.len, &s->job, err))
+    if (arena_run(&arena, decode_job, s, err) != 0) {
+        s->job = NULL;
         return -1;
+    }
+    arena_release(&arena);
     buf_fini(&s->document);
-    slices_init(&s->slices, s->job);
-    if (s->slices.count > 1 ? problem_check(s->job, err) : make_sweep(s, err))
+    if (arena_run(&s->sweep_arena, make_sweep, s, err) != 0) {
+        s->sweep = NULL;
         return -1;
-    return make_table(s, err);
+    }
+    if (arena_run(&arena, make_table, s, err) != 0) {
+        s->table = (struct buf){0};
+        return -1;
+    }
+    arena_release(&arena);
+    return 0;
 }
 
 const struct job *job_solver_job(const struct job_solver *s)
@@ -109,6 +138,20 @@ const struct job *job_solver_job(const struct job_solver *s)
 const struct buf *job_solver_table(const struct job_solver *s)
 {
     return &s->table;
+}
+
+struct adoption {
+    struct sweep *sweep;
+    const unsigned char *table;
+    size_t len;
+    int rc;
+};
+
+static int adopt_table(void *arg, struct err *err)
+{
+    struct adoption *a = arg;
+    a->rc = sweep_table_adopt(a->sweep, a->table, a->len, err);
+    return 0; /* a refused table leaves the sweep intact */
 }
 
 int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct err *err)
@@ -123,7 +166,11 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
         return err_set(err, ERR_OTHER, "the job's drive table is cut short");
     if (!s->sweep)
         return len == sizeof count ? 0 : err_set(err, ERR_OTHER, "the job has no drive table");
-    return sweep_table_adopt(s->sweep, bytes + start, len - start, err);
+    struct adoption adoption = {s->sweep, bytes + start, len - start, 0};
+    if (arena_run(&s->sweep_arena, adopt_table, &adoption, err) == 0)
+        return adoption.rc;
+    s->sweep = NULL;
+    return -1;
 }
 
 /* A piece that begins or ends within a row of its tile is up to three rectangles; the solver counts
@@ -159,26 +206,48 @@ static int solve_rectangle(struct slice_solver *solver, const struct job *job,
                               progress);
 }
 
+struct piece {
+    const struct job_solver *job;
+    struct workspace *workspace;
+    struct job_tile tile;
+    size_t first, count;
+    struct tile_result *out;
+    struct progress progress;
+};
+
+/* Where yield stops it, progress.before stays below count. */
+static int solve_piece(void *arg, struct err *err)
+{
+    struct piece *p = arg;
+    const struct job_tile *t = &p->tile;
+    size_t width = t->column1 - t->column0;
+    (void)err;
+    if (!p->workspace->solver)
+        p->workspace->solver = slice_solver_create(&p->job->slices, p->job->sweep);
+    while (p->progress.before < p->count) {
+        size_t left = p->count - p->progress.before, at = p->first + p->progress.before;
+        size_t row = at / width, column = at % width;
+        size_t rows = 1, columns = width - column < left ? width - column : left;
+        if (columns == width)
+            rows = left / width;
+        struct job_tile b = {t->row0 + row, t->row0 + row + rows, t->column0 + column,
+                             t->column0 + column + columns};
+        if (solve_rectangle(p->workspace->solver, p->job->job, &b, p->out, &p->progress))
+            break;
+        p->progress.before += rows * columns;
+    }
+    return 0;
+}
+
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
                      uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg)
 {
     assert(thread < s->threads && tile_result_points(out) == count);
-    if (!s->solvers[thread])
-        s->solvers[thread] = slice_solver_create(&s->slices, s->sweep);
-    struct job_tile t = job_tile(s->job, tile);
-    size_t width = t.column1 - t.column0;
-    struct progress progress = {yield, arg, 0};
-    while (progress.before < count) {
-        size_t left = count - progress.before;
-        size_t row = (first + progress.before) / width, column = (first + progress.before) % width;
-        size_t rows = 1, columns = width - column < left ? width - column : left;
-        if (columns == width)
-            rows = left / width;
-        struct job_tile b = {t.row0 + row, t.row0 + row + rows, t.column0 + column,
-                             t.column0 + column + columns};
-        if (solve_rectangle(s->solvers[thread], s->job, &b, out, &progress))
-            return -1;
-        progress.before += rows * columns;
-    }
-    return 0;
+    struct workspace *w = &s->workspaces[thread];
+    struct piece piece = {s, w, job_tile(s->job, tile), first, count, out, {yield, arg, 0}};
+    struct err err;
+    if (arena_run(&w->arena, solve_piece, &piece, &err) == 0)
+        return piece.progress.before < count ? JOB_SOLVER_STOPPED : 0;
+    w->solver = NULL;
+    return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
 }

@@ -13,7 +13,8 @@
  *
  * Life: create (I/O thread), build, then adopt if the job's table is another one (on any one
  * thread, while no other uses it), then solve from many threads at once, then destroy when no
- * thread is in it any more. */
+ * thread is in it any more. The calling thread's cancel scope (common/base/arena.h) can stop build,
+ * adopt and solve; after that, or ERR_NO_MEMORY, in build or adopt only destroy may follow. */
 
 struct job_solver;
 
@@ -33,9 +34,12 @@ job_solver_table(const struct job_solver *s); /* the drive table of PROTOCOL.md,
  * error (ERR_OTHER). */
 int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct err *err);
 
+enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
+
 /* Solves points [first, first + count) of a tile, in the tile's C order, into a fresh result
- * of `count` points, with the workspace of thread `thread`. -1 when yield stopped it. A result that
- * may come as leaves is that of a whole tile. */
+ * of `count` points, with the workspace of thread `thread`. Returns 0, JOB_SOLVER_STOPPED (by yield
+ * or the cancel scope) or JOB_SOLVER_NO_MEMORY. A result that may come as leaves is that of a whole
+ * tile. */
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
                      uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg);
 

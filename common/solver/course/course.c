@@ -1,6 +1,7 @@
 /* See course.h: functions of the solution, interpolated between their kinks. */
 #include "common/solver/course/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/leaf/chebyshev.h"
 #include <math.h>
@@ -84,11 +85,11 @@ void course_destroy(struct course *c)
     for (size_t i = 0; i < c->outputs->reduction_count; i++) {
         for (size_t k = 0; k < c->breaks[i].count; k++)
             expr_destroy(c->breaks[i].list[k].argument);
-        free(c->breaks[i].list);
+        mem_free(c->breaks[i].list);
     }
-    free(c->breaks);
-    free(c->tally);
-    free(c);
+    mem_free(c->breaks);
+    mem_free(c->tally);
+    mem_free(c);
 }
 
 double course_end(const struct outputs *o)
@@ -364,6 +365,7 @@ void course_start(struct course *c, size_t k, double a, double q, double t, doub
 
 void course_follow(struct course *c, size_t k, const struct stretch *s)
 {
+    cancel_poll();
     c->stretch = s;
     c->samples.from = c->samples.to = NAN;
     for (size_t i = 0; i < c->outputs->reduction_count; i++)

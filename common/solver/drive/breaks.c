@@ -30,8 +30,8 @@ void breaks_init(struct breaks *b, const double *t, size_t count)
 
 void breaks_fini(struct breaks *b)
 {
-    free(b->t);
-    free(b->off);
+    mem_free(b->t);
+    mem_free(b->off);
     memset(b, 0, sizeof *b);
 }
 

@@ -25,8 +25,8 @@
 
 void curve_fini(struct curve *c)
 {
-    free(c->segments);
-    free(c->coef);
+    mem_free(c->segments);
+    mem_free(c->coef);
     memset(c, 0, sizeof *c);
 }
 
@@ -267,6 +267,6 @@ int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
     int rc = build(c, g, fn, arg, span, &noise, err);
     if (rc == 0)
         add_noise(c, noise, g->n, span);
-    free(noise);
+    mem_free(noise);
     return rc;
 }

@@ -301,8 +301,8 @@ int drive_adopt(struct drive *d, const unsigned char *table, size_t len, struct 
         rc = 0;
     for (int c = 0; c < CURVES; c++)
         curve_fini(&news.curve[c]);
-    free(news.knots);
-    free(news.error);
-    free(own);
+    mem_free(news.knots);
+    mem_free(news.error);
+    mem_free(own);
     return rc;
 }

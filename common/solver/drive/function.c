@@ -2,6 +2,7 @@
  */
 #include "common/solver/drive/function.h"
 
+#include "common/base/arena.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -67,6 +68,7 @@ int function_eval(void *arg, size_t n, const double *t, double *value, double *e
                   struct err *err)
 {
     for (size_t at = 0; at < n; at += BATCH) {
+        cancel_poll();
         size_t m = n - at < BATCH ? n - at : BATCH;
         if (eval_batch(arg, m, t + at, value + at, error + at, noise + at, err) != 0)
             return -1;

@@ -69,7 +69,7 @@ static void solve_spline(const struct knots *p, int periodic, double *half)
     for (size_t k = last; k-- > 1;)
         half[k] = half[k] / pivot[k] - next[k] * half[k + 1] - ring[k] * half[last];
     half[0] = half[last];
-    free(pivot);
+    mem_free(pivot);
 }
 
 static void fit_spline(const struct knots *p, int periodic, struct cubic *piece)
@@ -82,7 +82,7 @@ static void fit_spline(const struct knots *p, int periodic, struct cubic *piece)
         piece[k].c = half[k];
         piece[k].d = (half[k + 1] - half[k]) / (3 * h);
     }
-    free(half);
+    mem_free(half);
 }
 
 /* Slope at the knot between the intervals of m[0] and m[1], by the two on either side; `corner`
@@ -111,7 +111,7 @@ static void fit_akima(const struct knots *p, struct cubic *piece)
         piece[k].c = (3 * m[k] - 2 * from - to) / h;
         piece[k].d = (from + to - 2 * m[k]) / (h * h);
     }
-    free(slopes);
+    mem_free(slopes);
 }
 
 /* Steffen's monotonic interpolation: no slope that makes a cubic overshoot its knots. */
@@ -194,6 +194,6 @@ int interpolant_build(struct curve *c, enum sweep_interpolation kind, const doub
     else if (kind != SWEEP_LINEAR)
         fit_spline(&p, kind == SWEEP_PERIODIC, piece);
     int rc = add_pieces(c, &p, piece, err);
-    free(piece);
+    mem_free(piece);
     return rc;
 }

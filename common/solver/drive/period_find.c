@@ -4,6 +4,7 @@
  * later. Each likely T is then made exact by Gauss and Newton's method, and tried. */
 #include "common/solver/drive/period_find.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/drive/function.h"
 #include "common/solver/drive/y_system.h"
@@ -168,7 +169,7 @@ static double *list_gains(const struct search *s, size_t count)
     }
     if (moves)
         return gain;
-    free(gain);
+    mem_free(gain);
     return NULL;
 }
 
@@ -273,6 +274,7 @@ static double judge_period(struct search *s, double period, double *by)
 /* Makes it exact; 0 where it is none. */
 static double refine_period(struct search *s, double period, double reach)
 {
+    cancel_poll();
     double guess = period, by = 0, off = INFINITY;
     for (int i = 0; i < 12; i++) {
         if (!(fabs(period - guess) <= reach) || s->from + 2 * period > s->to)
@@ -333,7 +335,7 @@ static int find_period(struct search *s, double *period, struct err *err)
         double *gain = is_short ? NULL : list_gains(s, count);
         *period = gain != NULL ? search_periods(s, gain, count) : 0;
         s->is_still &= gain == NULL;
-        free(gain);
+        mem_free(gain);
         if (*period > 0)
             return 0;
         if (there >= SEGMENTS_MOST || span >= SPAN_MOST)
@@ -358,7 +360,7 @@ static int find_any(const struct sweep_spec *spec, int is_linear, double *period
         function_fini(&s.rates[i]);
     y_solution_fini(&s.x);
     breaks_fini(&s.breaks);
-    free(s.force);
+    mem_free(s.force);
     return rc;
 }
 
@@ -390,7 +392,7 @@ static int find_linear(const struct search *s, double *period, struct err *err)
     }
     linear.y_rates = rates;
     int rc = find_any(&linear, 1, period, NULL);
-    free(texts);
+    mem_free(texts);
     if (rc == 0)
         return 0;
     refuse_search(err, "y is at rest, and does not oscillate about it");

@@ -65,7 +65,7 @@ void y_switches_fini(struct y_switches *s)
 {
     for (size_t i = 0; i < s->count; i++)
         expr_destroy(s->list[i].at.argument);
-    free(s->list);
+    mem_free(s->list);
 }
 
 void y_switches_start(struct y_switches *s, const double *in)

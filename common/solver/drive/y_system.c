@@ -3,6 +3,7 @@
  * what evaluating them may round away, in the direction in which that adds up. */
 #include "common/solver/drive/y_system.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/drive/series_check.h"
 #include "common/solver/drive/y_switches.h"
@@ -356,6 +357,7 @@ static int find_step(struct run *r, struct piece *p, double stop, double end, st
 {
     int moves = 0, passes = 0;
     while (end > r->t && passes <= PASSES) {
+        cancel_poll();
         enum trial trial = try_step(r, p, stop, &end, &moves);
         if (trial == GOOD)
             return 0;

@@ -315,7 +315,7 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa
     }
     e->tape = tape_build(&e->graph, f, e->count, e->order, wants.want, wants.count, o->w_terms,
                          tape_kernel_for(isa));
-    free(wants.want);
+    mem_free(wants.want);
     e->w = find_row(e, w);
     e->w_terms = w != GRAPH_NONE ? find_fewer(e->graph.node[w].degree + 1, e->order) : 0;
     e->t = tape_row_of(e->tape, GRAPH_T);
@@ -337,12 +337,12 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa
         e->component[c].is_driven = e->by_w[c] || e->by_y[c] || e->by_dy[c];
     }
     read_switches(e, nodes);
-    free(nodes);
+    mem_free(nodes);
 }
 
 void equation_fini(struct equation *e)
 {
     tape_destroy(e->tape);
     graph_fini(&e->graph);
-    free(e->switches);
+    mem_free(e->switches);
 }

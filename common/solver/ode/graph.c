@@ -90,7 +90,7 @@ void graph_init(struct graph *g, int w_degree)
 
 void graph_fini(struct graph *g)
 {
-    free(g->node);
+    mem_free(g->node);
     memset(g, 0, sizeof *g);
 }
 
@@ -311,7 +311,7 @@ int graph_slope(struct graph *g, int node, int input)
     for (int i = 0; i <= node; i++)
         by[i] = i < GRAPH_INPUTS ? graph_constant(g, i == input) : slope_of(g, i, by);
     int slope = by[node];
-    free(by);
+    mem_free(by);
     return slope;
 }
 
@@ -324,7 +324,7 @@ int graph_depends(const struct graph *g, int node, int input)
         depends[i] = (x->a >= 0 && depends[x->a]) || (x->b >= 0 && depends[x->b]);
     }
     int result = depends[node];
-    free(depends);
+    mem_free(depends);
     return result;
 }
 
@@ -413,6 +413,6 @@ int graph_noise(struct graph *g, int node)
         noise[i] =
             i < GRAPH_INPUTS ? (struct noise){0, GRAPH_NONE} : noise_of(g, i, noise, i == last);
     int sum = sum_noise(g, node, noise);
-    free(noise);
+    mem_free(noise);
     return sum;
 }

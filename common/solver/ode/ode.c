@@ -185,11 +185,11 @@ void ode_destroy(struct ode *o)
     expr_destroy(o->damping);
     for (int i = 0; i < 3; i++)
         expr_destroy(o->force[i]);
-    free(o->drive);
-    free(o->record);
-    free(o->breaks);
-    free(o->stops);
-    free(o);
+    mem_free(o->drive);
+    mem_free(o->record);
+    mem_free(o->breaks);
+    mem_free(o->stops);
+    mem_free(o);
 }
 
 /* ---- points ---- */
@@ -207,7 +207,7 @@ void ode_batch_destroy(struct ode_batch *b)
 {
     if (b == NULL)
         return;
-    free(b->value);
-    free(b->error);
-    free(b);
+    mem_free(b->value);
+    mem_free(b->error);
+    mem_free(b);
 }

@@ -10,6 +10,7 @@
  * outputs, therefore keep to SAFE of what the series allows: less than a fiftieth of its error. */
 #include "common/solver/ode/internal.h"
 
+#include "common/base/arena.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +43,7 @@ void ode_work_destroy(struct ode_work *w)
     equation_fini(&w->equation);
     stretches_destroy(w->stretches);
     stiff_destroy(w->stiff);
-    free(w);
+    mem_free(w);
 }
 
 /* ---- what the last steps were off by ---- */
@@ -431,8 +432,10 @@ int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yi
         points_next(w, k);
     for (long rounds = 1; w->live > 0; rounds++) {
         round_of(w);
-        if (rounds % SLICE_ROUNDS == 0 && yield != NULL &&
-            yield(arg, done + w->next_point - w->live) != 0)
+        if (rounds % SLICE_ROUNDS != 0)
+            continue;
+        cancel_poll();
+        if (yield != NULL && yield(arg, done + w->next_point - w->live) != 0)
             return -1;
     }
     return 0;

@@ -446,6 +446,6 @@ void stiff_destroy(struct stiff *s)
 {
     if (s == NULL)
         return;
-    free(s->phases);
-    free(s);
+    mem_free(s->phases);
+    mem_free(s);
 }

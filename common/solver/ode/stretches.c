@@ -34,7 +34,7 @@ void stretches_destroy(struct stretches *s)
     if (s == NULL)
         return;
     course_destroy(s->course);
-    free(s);
+    mem_free(s);
 }
 
 void stretches_start(struct ode_work *w, size_t k)

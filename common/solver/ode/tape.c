@@ -557,14 +557,14 @@ void tape_destroy(struct tape *t)
     if (t == NULL)
         return;
     for (size_t i = 0; i < t->code_count; i++)
-        free((void *)t->code[i].term);
-    free(t->code);
-    free(t->plan);
-    free(t->sequence);
-    free(t->rows);
-    free(t->drive);
-    free(t->phases);
-    free(t);
+        mem_free((void *)t->code[i].term);
+    mem_free(t->code);
+    mem_free(t->plan);
+    mem_free(t->sequence);
+    mem_free(t->rows);
+    mem_free(t->drive);
+    mem_free(t->phases);
+    mem_free(t);
 }
 
 double *tape_row_of(const struct tape *t, int node)

@@ -1,6 +1,7 @@
 /* y of a coupled equation, brought from the start of y.t to the first time of z, on one lane. */
 #include "common/solver/ode/internal.h"
 
+#include "common/base/arena.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -61,6 +62,7 @@ static int bring_y(struct flow *f, struct ode *o, const struct ode_spec *spec, s
                 stop = o->breaks[i];
         int is_last = 0;
         while (!is_last && steps++ < STEPS_MOST) {
+            cancel_poll();
             t = step_y(f, stop, &is_last);
             if (!(t > before) || !isfinite(r->z[0]))
                 return refuse_y(err, t, o->unit);
@@ -86,7 +88,7 @@ int y_start_find(struct ode *o, const struct ode_spec *spec, struct err *err)
     equation_init(&f->equation, o, 0, ISA_PORTABLE);
     int result = bring_y(f, o, spec, err);
     equation_fini(&f->equation);
-    free(f->errors);
-    free(f);
+    mem_free(f->errors);
+    mem_free(f);
     return result;
 }

@@ -154,11 +154,11 @@ void phase_destroy(struct phase *p)
     if (p == NULL)
         return;
     for (size_t k = 0; k < p->span_count; k++)
-        free(p->span[k].coefficients);
-    free(p->span);
-    free(p->atom);
-    free(p->root);
-    free(p);
+        mem_free(p->span[k].coefficients);
+    mem_free(p->span);
+    mem_free(p->atom);
+    mem_free(p->root);
+    mem_free(p);
 }
 
 double phase_point_ns(const struct phase *p)

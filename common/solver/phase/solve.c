@@ -166,7 +166,7 @@ static void make_states(struct phase_work *w)
     if (most < w->state_cap)
         return;
     w->state_cap = 2 * most + 1;
-    free(w->state);
+    mem_free(w->state);
     w->state = (double(*)[3][LANES])(void *)lanes_array(w->state_cap * 3 * LANES);
 }
 

@@ -38,13 +38,13 @@ void phase_work_destroy(struct phase_work *w)
     if (w == NULL)
         return;
     for (int i = 0; i < PHASE_PACKS; i++) {
-        free(w->pack[i].record);
-        free(w->pack[i].entry);
+        mem_free(w->pack[i].record);
+        mem_free(w->pack[i].entry);
     }
-    free(w->a);
-    free(w->lane);
-    free(w->state);
-    free(w);
+    mem_free(w->a);
+    mem_free(w->lane);
+    mem_free(w->state);
+    mem_free(w);
 }
 
 /* For entry n. */
@@ -56,7 +56,7 @@ static void make_room(struct phase_pack *pack, size_t n)
     double *entry = lanes_array(cap * PHASE_ENTRIES * LANES);
     if (pack->cap != 0)
         memcpy(entry, pack->entry, pack->cap * sizeof *pack->entry);
-    free(pack->entry);
+    mem_free(pack->entry);
     pack->entry = (double(*)[PHASE_ENTRIES][LANES])(void *)entry;
     pack->cap = cap;
 }

@@ -2,6 +2,7 @@
  * within one segment of every curve, then economised. So is what a force adds. */
 #include "common/solver/propagator/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/leaf/chebyshev.h"
 #include "common/solver/propagator/series.h"
@@ -299,6 +300,7 @@ static int cross_part(struct filler *s, double t0, double t1, int n)
         const struct gauss *g = rule_for(s, terms, reach, t, end);
         double from = t;
         for (double k = 1; k <= steps; k++) {
+            cancel_poll();
             double to = k < steps ? t + (end - t) / steps * k : end;
             if (take_step(s, g, own, from, to) != 0)
                 return -1;
@@ -556,9 +558,9 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
     for (size_t k = 0; rc == 0 && k < p->count; k++)
         rc = fill_part(s, k, err);
     for (int i = 0; i < STACK; i++) {
-        free(s->stack[i].series);
-        free(s->stack[i].force);
+        mem_free(s->stack[i].series);
+        mem_free(s->stack[i].force);
     }
-    free(s);
+    mem_free(s);
     return rc;
 }

@@ -87,17 +87,17 @@ void lanes_destroy(struct lanes_work *w)
         return;
     for (int l = 0; l < LEVELS; l++)
         workspace_fini(&w->level[l]);
-    free(w->x);
-    free(w->sum);
-    free(w->kappa);
-    free(w->weight);
-    free(w->stated);
-    free(w->doubt);
-    free(w->value);
-    free(w->error);
-    free(w->size);
-    free(w->doubtful);
-    free(w);
+    mem_free(w->x);
+    mem_free(w->sum);
+    mem_free(w->kappa);
+    mem_free(w->weight);
+    mem_free(w->stated);
+    mem_free(w->doubt);
+    mem_free(w->value);
+    mem_free(w->error);
+    mem_free(w->size);
+    mem_free(w->doubtful);
+    mem_free(w);
 }
 
 void lanes_take_leaf(struct lanes_work *w, const struct parts *parts, const struct margin *margin)

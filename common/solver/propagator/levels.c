@@ -1,5 +1,6 @@
 #include "common/solver/propagator/levels.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <math.h>
 #include <stdatomic.h>
@@ -27,7 +28,7 @@ void levels_destroy(struct levels *l)
         return;
     for (int i = 0; i < LEVEL_LEAF; i++)
         parts_destroy(atomic_load(&l->parts[i]));
-    free(l);
+    mem_free(l);
 }
 
 static int create_parts(const struct levels *l, enum level level, struct parts **out,
@@ -49,21 +50,31 @@ int levels_make(struct levels *l, enum level level, struct err *err)
     return 0;
 }
 
+struct shared_level {
+    const struct levels *levels;
+    enum level level;
+    struct parts *parts;
+};
+
+static int create_shared_level(void *arg, struct err *err)
+{
+    struct shared_level *s = arg;
+    return create_parts(s->levels, s->level, &s->parts, err);
+}
+
 const struct parts *levels_parts(struct levels *l, enum level level)
 {
     if (level >= LEVEL_LEAF)
         return NULL;
     _Atomic(struct parts *) *at = &l->parts[level];
-    struct parts *p = atomic_load(at), *mine = NULL;
+    struct parts *p = atomic_load(at);
     if (p != NULL || (level == LEVEL_FINE && l->fine_is_coarse))
         return p;
-    void *mark = mem_mark();
-    if (create_parts(l, level, &mine, NULL) != 0)
+    struct shared_level mine = {l, level, NULL};
+    if (arena_run_for(l, create_shared_level, &mine, NULL) != 0)
         return NULL;
-    if (atomic_compare_exchange_strong(at, &p, mine)) {
-        mem_share(mark);
-        return mine;
-    }
-    parts_destroy(mine); /* another thread was faster */
+    if (atomic_compare_exchange_strong(at, &p, mine.parts))
+        return mine.parts;
+    parts_destroy(mine.parts); /* another thread was faster */
     return p;
 }

@@ -159,21 +159,21 @@ void parts_destroy(struct parts *p)
 {
     if (p == NULL)
         return;
-    free(p->part);
-    free(p->coef);
-    free(p->record);
-    free(p->cross);
-    free(p->node);
-    free(p->node_q);
+    mem_free(p->part);
+    mem_free(p->coef);
+    mem_free(p->record);
+    mem_free(p->cross);
+    mem_free(p->node);
+    mem_free(p->node_q);
     if (p->force != NULL) {
-        free(p->force->pairs.part);
-        free(p->force->pairs.coef);
-        free(p->force->own);
-        free(p->force->drive);
-        free(p->force->size);
-        free(p->force);
+        mem_free(p->force->pairs.part);
+        mem_free(p->force->pairs.coef);
+        mem_free(p->force->own);
+        mem_free(p->force->drive);
+        mem_free(p->force->size);
+        mem_free(p->force);
     }
-    free(p);
+    mem_free(p);
 }
 
 double *parts_room(struct parts *p, struct part *part)
@@ -186,7 +186,7 @@ double *parts_room(struct parts *p, struct part *part)
         p->coef = lanes_array(p->coef_cap);
         if (old != NULL)
             memcpy(p->coef, old, p->coef_count * sizeof *old);
-        free(old);
+        mem_free(old);
     }
     part->coef = p->coef_count;
     part->row = p->row_count;

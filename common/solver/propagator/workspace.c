@@ -6,20 +6,20 @@
 void workspace_fini(struct workspace *w)
 {
     for (size_t i = 0; i < WORKSPACE_ROWS; i++) {
-        free(w->rows[i]);
-        free(w->force_rows[i]);
+        mem_free(w->rows[i]);
+        mem_free(w->force_rows[i]);
     }
-    free(w->column);
-    free(w->one);
-    free(w->node);
-    free(w->matrix);
-    free(w->state);
-    free(w->scale);
+    mem_free(w->column);
+    mem_free(w->one);
+    mem_free(w->node);
+    mem_free(w->matrix);
+    mem_free(w->state);
+    mem_free(w->scale);
 }
 
 static void resize_array(double **array, size_t n)
 {
-    free(*array);
+    mem_free(*array);
     *array = lanes_array(n);
 }
 

@@ -20,10 +20,10 @@
 void boundary_fini(struct boundary *b)
 {
     for (size_t k = 0; k < b->count; k++) {
-        free(b->curve[k].a);
-        free(b->curve[k].error);
+        mem_free(b->curve[k].a);
+        mem_free(b->curve[k].error);
     }
-    free(b->curve);
+    mem_free(b->curve);
     memset(b, 0, sizeof *b);
 }
 
@@ -304,7 +304,7 @@ static int trace_mirrored(const struct boundary_spec *spec, const struct boundar
     int rc = trace(&mirrored, traits, out, err);
     if (rc == 0)
         mirror(out);
-    free(twin.v.coef);
+    mem_free(twin.v.coef);
     return rc;
 }
 

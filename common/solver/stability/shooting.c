@@ -81,9 +81,9 @@ int shoot_create(const struct drive *d, const struct grid *g, double from, doubl
     struct shoot *s = mem_alloc(1, sizeof *s);
     double *record = mem_alloc(RECORD_MAX, sizeof *record);
     int rc = create_parts(d, g, from, to, record, &s->parts, err);
-    free(record);
+    mem_free(record);
     if (rc != 0) {
-        free(s);
+        mem_free(s);
         return -1;
     }
     size_t nodes = s->parts->count + 1;
@@ -102,11 +102,11 @@ void shoot_destroy(struct shoot *s)
     if (s == NULL)
         return;
     parts_destroy(s->parts);
-    free(s->row);
-    free(s->part);
-    free(s->state);
-    free(s->factor);
-    free(s);
+    mem_free(s->row);
+    mem_free(s->part);
+    mem_free(s->state);
+    mem_free(s->factor);
+    mem_free(s);
 }
 
 void shoot_row(struct shoot *s, double q)

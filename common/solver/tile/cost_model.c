@@ -81,11 +81,11 @@ void cost_model_destroy(struct cost_model *model)
 {
     if (model == NULL)
         return;
-    free(model->record);
-    free(model->sample);
-    free(model->w_most);
-    free(model->v_most);
-    free(model);
+    mem_free(model->record);
+    mem_free(model->sample);
+    mem_free(model->w_most);
+    mem_free(model->v_most);
+    mem_free(model);
 }
 
 /* e^x for x >= 0, a little less: only + * /. */
@@ -316,7 +316,7 @@ void cost_model_choose(const struct cost_model *model, struct leaf *piece)
             dearer = cost < INFINITY ? cost : dearer;
             step = m < 6 ? 1 : m / 4;
         }
-        free(e.growth);
+        mem_free(e.growth);
     }
     *piece = best;
 }
@@ -332,6 +332,6 @@ int cost_model_products(const struct cost_model *model, const struct leaf *piece
     struct estimate e;
     begin_estimate(&e, model, piece);
     int rc = make_products(&e, piece, m, out);
-    free(e.growth);
+    mem_free(e.growth);
     return rc;
 }

@@ -35,15 +35,15 @@ void node_values_init(struct node_values *s, const struct ivp *ivp, const struct
 void node_values_fini(struct node_values *s)
 {
     for (size_t i = 0; i < s->ivp->outputs.probe_count; i++) {
-        free(s->probe[i].value);
-        free(s->probe[i].size);
+        mem_free(s->probe[i].value);
+        mem_free(s->probe[i].size);
     }
     margin_fini(&s->margin);
-    free(s->probe);
-    free(s->state);
-    free(s->scale);
-    free(s->sum);
-    free(s->one);
+    mem_free(s->probe);
+    mem_free(s->state);
+    mem_free(s->scale);
+    mem_free(s->sum);
+    mem_free(s->one);
 }
 
 void node_values_begin(struct node_values *s)

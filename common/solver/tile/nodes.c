@@ -33,13 +33,13 @@ void tile_nodes_init(struct tile_nodes *nodes, const struct parts *fine,
 
 void tile_nodes_fini(struct tile_nodes *nodes)
 {
-    free(nodes->row);
-    free(nodes->node);
-    free(nodes->x);
-    free(nodes->matrix);
-    free(nodes->force_row);
-    free(nodes->column);
-    free(nodes->spot);
+    mem_free(nodes->row);
+    mem_free(nodes->node);
+    mem_free(nodes->x);
+    mem_free(nodes->matrix);
+    mem_free(nodes->force_row);
+    mem_free(nodes->column);
+    mem_free(nodes->spot);
 }
 
 void tile_nodes_lay(struct tile_nodes *nodes, const struct leaf *leaf)

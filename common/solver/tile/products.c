@@ -80,23 +80,23 @@ void products_destroy(struct products *p)
 {
     if (p == NULL)
         return;
-    free(p->parts.part);
-    free(p->parts.cross);
-    free(p->parts.node);
-    free(p->parts.node_q);
-    free(p->parts.record);
-    free(p->parts.coef);
-    free(p->force.pairs.part);
-    free(p->force.pairs.coef);
-    free(p->force.own);
-    free(p->force.drive);
-    free(p->force.size);
-    free(p->value);
-    free(p->product);
-    free(p->work);
-    free(p->no_constant);
-    free(p->fitted);
-    free(p);
+    mem_free(p->parts.part);
+    mem_free(p->parts.cross);
+    mem_free(p->parts.node);
+    mem_free(p->parts.node_q);
+    mem_free(p->parts.record);
+    mem_free(p->parts.coef);
+    mem_free(p->force.pairs.part);
+    mem_free(p->force.pairs.coef);
+    mem_free(p->force.own);
+    mem_free(p->force.drive);
+    mem_free(p->force.size);
+    mem_free(p->value);
+    mem_free(p->product);
+    mem_free(p->work);
+    mem_free(p->no_constant);
+    mem_free(p->fitted);
+    mem_free(p);
 }
 
 const struct parts *products_parts(const struct products *p)
@@ -284,7 +284,7 @@ int products_fit(struct products *p, struct tile_nodes *nodes)
     size_t room = leaf->stretches * (p->entries + p->norms) * ENTRY;
     if (room > p->value_cap) {
         p->value_cap = room;
-        free(p->value);
+        mem_free(p->value);
         p->value = lanes_array(p->value_cap);
     }
     parts->count = leaf->stretches;

@@ -45,9 +45,9 @@ void tile_destroy(struct tile *t)
     products_destroy(t->products);
     node_values_fini(&t->node_values);
     tile_nodes_fini(&t->nodes);
-    free(t->work);
-    free(t->leaves);
-    free(t);
+    mem_free(t->work);
+    mem_free(t->leaves);
+    mem_free(t);
 }
 
 const struct leaf *tile_at(struct tile *t, const struct leaf *root, size_t *count)

@@ -256,7 +256,7 @@ struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
     drive_bounds(&ivp->drive->w, ivp->from, time[count - 1], 0, &t->w_most, &unused);
     t->w_lack = fmax(REST_SHARE * ivp->promised, DBL_EPSILON) * t->w_most;
     if (make_parts(t, &c, time, &count) != 0) {
-        free(time);
+        mem_free(time);
         turns_destroy(t);
         return NULL;
     }
@@ -271,7 +271,7 @@ struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
         t->wish[i].from = find_node(time, count, t->parts->record, r->from);
         t->wish[i].to = find_node(time, count, t->parts->record, r->to);
     }
-    free(time);
+    mem_free(time);
     return t;
 }
 
@@ -280,13 +280,13 @@ void turns_destroy(struct turns *t)
     if (t == NULL)
         return;
     parts_destroy(t->parts);
-    free(t->series);
-    free(t->wish);
-    free(t->length);
-    free(t->turning);
-    free(t->w[0]);
-    free(t->w[1]);
-    free(t);
+    mem_free(t->series);
+    mem_free(t->wish);
+    mem_free(t->length);
+    mem_free(t->turning);
+    mem_free(t->w[0]);
+    mem_free(t->w[1]);
+    mem_free(t);
 }
 
 double turns_point_cost_ns(const struct turns *t)

@@ -49,20 +49,20 @@ void turns_work_destroy(struct turns_work *w)
     if (w == NULL)
         return;
     workspace_fini(&w->space);
-    free(w->square);
-    free(w->x);
-    free(w->weight);
-    free(w->search);
-    free(w->place);
-    free(w->list);
-    free(w->turn);
-    free(w->found);
+    mem_free(w->square);
+    mem_free(w->x);
+    mem_free(w->weight);
+    mem_free(w->search);
+    mem_free(w->place);
+    mem_free(w->list);
+    mem_free(w->turn);
+    mem_free(w->found);
     if (w->tops != NULL) {
-        free(w->tops[0].square);
-        free(w->tops[0].bound);
+        mem_free(w->tops[0].square);
+        mem_free(w->tops[0].bound);
     }
-    free(w->tops);
-    free(w);
+    mem_free(w->tops);
+    mem_free(w);
 }
 
 void turns_make_rows(struct turns_work *w, const double *q, size_t n)
