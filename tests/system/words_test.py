@@ -17,6 +17,9 @@ from house import BIN, HANGS_S, ROOT, House, driven, program, said_by, until
 # A program, the command of hillsweep, and what follows.
 COMMAND = re.compile(r"(?<![\w/.-])(?<!-[unt] )(hillsweep(?:-broker|-worker)?)(?: ([a-z]+))?((?: [^\n&|;#]*)?)(?![\w.:/-])")
 
+# The README's SciPy loop and its replacement compute the same array.
+AGREEMENT = "np.testing.assert_allclose(values, F, rtol=1e-4, atol=1e-4)"
+
 
 def pages():
     """{path: text} of the documentation."""
@@ -34,31 +37,55 @@ def examples(text):
     return re.findall(r"^```(sh|json|python)\n(.*?)^```", text, re.S | re.M)
 
 
+def anchors(text):
+    """The fragments that GitHub derives from the headings of a page."""
+    prose = re.sub(r"^```.*?^```", "", text, flags=re.S | re.M)
+    return [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+            for heading in re.findall(r"^#+ (.*)$", prose, re.M)]
+
+
 class Pages(House):
     """Examples run in one folder, in which those of client/examples lie, too. Their addresses become the
     test's own, and solving does not stand back for other tests."""
 
     def test_examples(self):
-        texts = pages()
+        """Every block of the README and the manual, and the first block of each other page."""
         for path in glob.glob(ROOT + "/client/examples/*.*"):
             shutil.copy(path, self.folder)
         os.symlink(ROOT + "/client", self.path("client"))
-        readme, env = texts.pop("README.md"), self.env
-        for page, text in [("README.md", readme), *sorted(texts.items())]:
+        texts, env = pages(), self.env
+        self.client("run", "driven.json", "--full", broker=False)  # reference pages begin with its results
+        for page in sorted(texts):
             self.env = dict(env)
-            for language, text in examples(text)[:None if page == "README.md" else 1]:
+            whole = page == "README.md" or page.startswith("client/docs/")
+            blocks = examples(texts[page])[:None if whole else 1]
+            for language, text in blocks:
                 with self.subTest(page, text=text):
-                    getattr(self, "try_" + language)(text)
+                    if language == "json":
+                        self.try_json(text, texts[page].partition(text)[0])
+                    elif language == "sh":
+                        self.try_sh(text)
+            with self.subTest(page):
+                self.try_python("".join(text for language, text in blocks if language == "python"),
+                                AGREEMENT if page == "README.md" else "")
             self.end_services()
 
-    def try_json(self, text):
-        name = "driven.json" if "driven mode" in text else "other.json"
+    def try_json(self, text, before):
+        """Saves the job under the last file name that the page has mentioned."""
+        name = ["other.json", *re.findall(r"`(\w+\.json)`", before)][-1]
         self.client("check", self.write_job(text, name), broker=False)
 
-    def try_python(self, text):
+    def try_python(self, text, check):
+        """The blocks of a page form one script. The comment after a `print` is what it prints."""
+        if not text:
+            return
         package = os.path.join(os.path.dirname(BIN), "python")
-        subprocess.run([sys.executable, "-c", text], cwd=self.folder, check=True, timeout=HANGS_S,
-                       env={**os.environ, "PYTHONPATH": package, "MPLBACKEND": "agg"})
+        p = subprocess.run([sys.executable, "-c", text + check], cwd=self.folder, timeout=HANGS_S, text=True,
+                           capture_output=True, env={**os.environ, "PYTHONPATH": package, "MPLBACKEND": "agg"})
+        self.assertEqual(p.returncode, 0, p.stderr)
+        expected = re.findall(r"^print\(.*\) +# (.*)$", text, re.M)
+        if expected:
+            self.assertEqual(p.stdout.splitlines(), expected)
 
     def try_sh(self, text):
         for line in text.splitlines():
@@ -132,10 +159,14 @@ class Pages(House):
                         self.assertIn(option, helps[key] + "--man --completion")
 
     def test_links_lead_somewhere(self):
-        for page, text in pages().items():
-            for link in re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", text):
-                with self.subTest(page, link=link):
-                    self.assertTrue(os.path.exists(os.path.join(ROOT, os.path.dirname(page), link)))
+        texts = pages()
+        for page, text in texts.items():
+            for link, fragment in re.findall(r"\]\(([^)#:]*)(?:#([^)]*))?\)", text):
+                target = os.path.normpath(os.path.join(os.path.dirname(page), link)) if link else page
+                with self.subTest(page, link=link, fragment=fragment):
+                    self.assertTrue(os.path.exists(os.path.join(ROOT, target)))
+                    if fragment:
+                        self.assertIn(fragment, anchors(texts[target]))
 
 
 class Words(House):
