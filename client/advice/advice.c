@@ -112,7 +112,8 @@ static bool is_break(const struct job *job, double from, double to)
 static void advise_on_jump(const struct job *job, struct advice *list)
 {
     size_t n = job->table_count;
-    if (n < 8 || job->interpolation == JOB_LINEAR || job->interpolation == JOB_STEFFEN)
+    if (n < 8 || job->interpolation == JOB_LINEAR || job->interpolation == JOB_STEFFEN ||
+        job->interpolation == JOB_PIECEWISE)
         return;
     double *steps = mem_alloc(n, sizeof *steps), low = job->table_w[0], high = low;
     size_t at = 0;

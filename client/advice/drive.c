@@ -11,6 +11,7 @@ static const char *const CURVES[] = {
     [JOB_AKIMA] = "Akima's spline",
     [JOB_STEFFEN] = "Steffen's cubics",
     [JOB_PERIODIC] = "a periodic cubic spline",
+    [JOB_PIECEWISE] = "a piecewise polynomial",
 };
 
 /* The polynomial through `count` points, at x; Neville's scheme. */
@@ -51,9 +52,10 @@ void drive_say(const struct session *s, const struct job *job)
         return;
     if (job->drive_file)
         session_say(s, "drive: %s", job->drive_file);
-    double coarse = measure_coarseness(job);
-    session_say(s, "drive: between its %s rows w is %s, taken as the truth",
-                count_format(job->table_count, rows), CURVES[job->interpolation]);
+    double coarse = job->interpolation == JOB_PIECEWISE ? 0 : measure_coarseness(job);
+    session_say(s, "drive: between its %s rows w is %s, %s", count_format(job->table_count, rows),
+                CURVES[job->interpolation],
+                job->table_error ? "with the error that the table states" : "taken as the truth");
     if (coarse > 0)
         session_say(s, "drive: through every other row %s would be up to %.2g off",
                     job->ddz ? "w" : "a + q w", coarse);

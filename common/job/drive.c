@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-static const char *const interpolations[] = {"exact",   "linear",   "cspline", "akima",
-                                             "steffen", "periodic", "coupled", NULL};
+static const char *const interpolations[] = {"exact",    "linear",  "cspline",   "akima", "steffen",
+                                             "periodic", "coupled", "piecewise", NULL};
 
 const char *job_interpolation_name(enum job_interpolation kind)
 {
@@ -76,9 +76,28 @@ static int read_table_w(struct job_reader *r, const struct json *v)
     return err_hint(r->err, "give one w for each t");
 }
 
+static int read_table_error(struct job_reader *r, const struct json *v)
+{
+    struct job *job = r->job;
+    size_t count;
+    if (job_read_list(r, v, &job->table_error, &count))
+        return -1;
+    if (count != job->table_count) {
+        job_refuse(r, v, "error has %zu values, but t has %zu", count, job->table_count);
+        return err_hint(r->err, "give one error for each t");
+    }
+    for (size_t i = 0; i < count; i++)
+        if (job->table_error[i] < 0) {
+            job_refuse_at(r, v, i, "an error bound must not be negative");
+            return err_hint(r->err, "write its absolute value");
+        }
+    return 0;
+}
+
 static const struct job_key table_keys[] = {
     {"t", JOB_VALUES, read_table_t, "\"t\": [0, 0.5, 1]", true},
     {"w", JOB_VALUES, read_table_w, "\"w\": [1, 0.88, 0.54]", true},
+    {"error", JOB_VALUES, read_table_error, "\"error\": [0.01, 0.01, 0.02]", false},
 };
 static const struct job_level table_level = JOB_LEVEL("w.table", table_keys);
 
@@ -212,8 +231,31 @@ static bool has_knots(enum job_interpolation kind)
 
 static size_t fewest_knots(enum job_interpolation kind)
 {
-    static const size_t fewest[] = {0, 2, 3, 5, 3, 2, 0};
+    static const size_t fewest[] = {0, 2, 3, 5, 3, 2, 0, 2};
     return fewest[kind];
+}
+
+/* A piece has the rows from its break up to, but excluding, the next break. */
+static int check_pieces(struct job_reader *r, const struct json *source)
+{
+    const struct job *job = r->job;
+    double from = job->table_t[0], last = job->table_t[job->table_count - 1];
+    size_t row = 0;
+    for (size_t i = 0; row < job->table_count; i++) {
+        double to = i < job->break_count && job->breaks[i] < last ? job->breaks[i] : last;
+        size_t first_row = row;
+        if (to <= from)
+            continue;
+        while (row < job->table_count && (job->table_t[row] < to || to == last))
+            row++;
+        if (row == first_row || row - first_row > JOB_PIECE_ROWS_MAX) {
+            job_refuse(r, source, "the piece from t = %s to %s has %zu rows; it must have 1 to %d",
+                       JOB_SHOW(from), JOB_SHOW(to), row - first_row, JOB_PIECE_ROWS_MAX);
+            return err_hint(r->err, "list the ends of the pieces in w.breaks, or use \"cspline\"");
+        }
+        from = to;
+    }
+    return 0;
 }
 
 static int check_table(struct job_reader *r, const struct json *w)
@@ -245,6 +287,8 @@ static int check_table(struct job_reader *r, const struct json *w)
                    JOB_SHOW(first), JOB_SHOW(last));
         return err_hint(r->err, "write %s for both, or take \"cspline\"", JOB_SHOW(first));
     }
+    if (job->interpolation == JOB_PIECEWISE && check_pieces(r, source))
+        return -1;
     return check_table_span(r, w);
 }
 
@@ -260,6 +304,10 @@ static int check_expression(struct job_reader *r, const struct json *w)
         !job_find_span(r, json_parent(w), &job->w_from, &job->w_to)) {
         job_refuse_missing(r, z, "t", "\"t\" is missing");
         return err_hint(r->err, "add \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+    }
+    if (job->interpolation == JOB_PIECEWISE) {
+        job_refuse(r, json_get(w, "interpolation"), "\"piecewise\" requires a table");
+        return err_hint(r->err, "remove it: a formula needs no interpolation");
     }
     if (!has_knots(job->interpolation) && knots) {
         job_refuse_key(r, knots, "\"%s\" has no knots", kind);

@@ -170,6 +170,8 @@ static void put_w(struct json_out *out, const struct job *job, struct buf *data)
         struct json_out *table = json_put_object(out, "table");
         put_list(table, job, "w.table.t", job->table_t, job->table_count, data);
         put_list(table, job, "w.table.w", job->table_w, job->table_count, data);
+        if (job->table_error)
+            put_list(table, job, "w.table.error", job->table_error, job->table_count, data);
     }
     if (!(job->w_t_left_out && (job->number_count > 0 || job->finds_period)))
         put_pair(out, job, "w.t", job->w_from, job->w_to);

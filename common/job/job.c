@@ -26,6 +26,7 @@ void job_destroy(struct job *job)
     free(job->w_is);
     free(job->table_t);
     free(job->table_w);
+    free(job->table_error);
     free(job->drive_file);
     free(job->breaks);
     free(job->u);

@@ -40,6 +40,7 @@
 #define JOB_TILE_BYTES       (4u << 20) /* results of one tile, as a lease carries no more */
 #define JOB_TILES_MAX        (1u << 20)
 #define JOB_KNOTS_MAX        (1u << 20)
+#define JOB_PIECE_ROWS_MAX   16   /* rows of one polynomial of JOB_PIECEWISE */
 #define JOB_PERIODS_MAX      1e9  /* from the first time of z to the last one asked for */
 #define JOB_TOLERANCE        1e-9 /* the default */
 #define JOB_TOLERANCE_MIN    1e-14
@@ -56,7 +57,8 @@ enum job_interpolation {
     JOB_AKIMA,
     JOB_STEFFEN,
     JOB_PERIODIC,
-    JOB_COUPLED, /* y is integrated along with z */
+    JOB_COUPLED,   /* y is integrated along with z */
+    JOB_PIECEWISE, /* one polynomial through the rows of a table between consecutive breaks */
 };
 
 /* How points are solved: by what costs less, each by itself, or tile by tile wherever that is
@@ -122,6 +124,7 @@ struct job {
 
     char *w_is; /* NULL: w is a table */
     double *table_t, *table_w;
+    double *table_error; /* error bound of the interpolant near each row; NULL: 0 */
     size_t table_count;
     char *drive_file;    /* what w.file was read as, for people; else NULL */
     double w_from, w_to; /* left out: of a table its first and last time, else [0, period] */

@@ -7,9 +7,10 @@
 enum { TRIES = 4 };
 
 static const enum sweep_interpolation interpolations[] = {
-    [JOB_EXACT] = SWEEP_EXACT,     [JOB_LINEAR] = SWEEP_LINEAR,   [JOB_CSPLINE] = SWEEP_CSPLINE,
-    [JOB_AKIMA] = SWEEP_AKIMA,     [JOB_STEFFEN] = SWEEP_STEFFEN, [JOB_PERIODIC] = SWEEP_PERIODIC,
-    [JOB_COUPLED] = SWEEP_COUPLED,
+    [JOB_EXACT] = SWEEP_EXACT,     [JOB_LINEAR] = SWEEP_LINEAR,
+    [JOB_CSPLINE] = SWEEP_CSPLINE, [JOB_AKIMA] = SWEEP_AKIMA,
+    [JOB_STEFFEN] = SWEEP_STEFFEN, [JOB_PERIODIC] = SWEEP_PERIODIC,
+    [JOB_COUPLED] = SWEEP_COUPLED, [JOB_PIECEWISE] = SWEEP_PIECEWISE,
 };
 
 static const enum sweep_method methods[] = {
@@ -114,6 +115,7 @@ static void take_job(struct problem *p, const struct job *job, const struct job 
         .knots = job->knots,
         .table_t = numbers->table_t,
         .table_w = numbers->table_w,
+        .table_error = numbers->table_error,
         .table_count = job->table_count,
         .breaks = numbers->breaks,
         .break_count = job->break_count,

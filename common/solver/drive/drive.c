@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/solver/drive/breaks.h"
 #include "common/solver/drive/period.h"
+#include "common/solver/drive/table_curve.h"
 #include "common/solver/drive/y_system.h"
 #include <float.h>
 #include <math.h>
@@ -108,9 +109,10 @@ static int integrate_y(struct builder *b, struct err *err)
         return integrate_system(b, err);
     if (function_compile(&f, spec->f, spec->names, "y.f", err) != 0)
         return -1;
+    size_t listed = b->breaks.count;
     breaks_find(&b->breaks, &f, &b->gauss, spec->y_from, spec->w_to);
     struct curve shape = {0};
-    int has_more = b->breaks.count > spec->break_count;
+    int has_more = b->breaks.count > listed;
     int rc = has_more ? sample_function(b, &f, spec->y_from, spec->w_to, &shape, err) : 0;
     struct y_equation equation = {.gauss = &b->gauss,
                                   .f = function_eval,
@@ -226,8 +228,7 @@ static int build_table(struct builder *b, struct err *err)
         err_set(err, ERR_JOB_REFUSED, "the table does not cover w.t");
         return at_path(err, "w.t");
     }
-    int rc = interpolant_build(&d->w, d->interpolation, d->knot_t, d->knot_w, d->knot_count, err);
-    return rc == 0 ? 0 : at_path(err, "w.table");
+    return table_curve_build(&d->w, b->spec, err) == 0 ? 0 : at_path(err, "w.table");
 }
 
 static int build_w(struct builder *b, struct err *err)
@@ -285,7 +286,9 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
         d->knot_w = mem_alloc(d->knot_count, sizeof(double));
     }
     gauss_init(&b.gauss, 16);
-    breaks_init(&b.breaks, spec->breaks, spec->break_count);
+    /* The ends of a table's pieces concern no other coefficient. */
+    breaks_init(&b.breaks, spec->breaks,
+                d->interpolation == SWEEP_PIECEWISE ? 0 : spec->break_count);
     int rc = check_spec(spec, err) || integrate_y(&b, err) || build_w(&b, err) ||
              build_curve(&b, &d->u, spec->u, "z.u", err) ||
              build_curve(&b, &d->v, spec->v, "z.v", err) ||

@@ -69,7 +69,8 @@ static double error_of(const struct comparison *c, size_t segment, double t)
     const struct segment *s = &c->curve->segments[segment];
     double slope = SLOPE * s->bound / (s->t1 - s->t0);
     double error = MEAN * s->error + slope * DBL_EPSILON * (fabs(t) + c->spec->period);
-    if (c->drive->is_table && c->curve == &c->drive->w)
+    if (c->drive->is_table && c->drive->interpolation != SWEEP_PIECEWISE &&
+        c->curve == &c->drive->w)
         error += table_error(c->drive, segment) + c->scatter;
     return error;
 }

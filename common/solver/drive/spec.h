@@ -15,8 +15,9 @@ enum sweep_interpolation {
     SWEEP_CSPLINE,
     SWEEP_AKIMA,
     SWEEP_STEFFEN,
-    SWEEP_PERIODIC, /* a cubic spline whose ends meet smoothly */
-    SWEEP_COUPLED,  /* y is integrated along with z, point by point */
+    SWEEP_PERIODIC,  /* a cubic spline whose ends meet smoothly */
+    SWEEP_COUPLED,   /* y is integrated along with z, point by point */
+    SWEEP_PIECEWISE, /* one polynomial through the 1 to 16 table rows between consecutive breaks */
 };
 
 enum sweep_method {
@@ -51,7 +52,8 @@ struct sweep_spec {
     enum sweep_interpolation interpolation;
     size_t knots; /* equidistant over [w_from, w_to]; ignored for SWEEP_EXACT and tables */
     const double *table_t, *table_w;
-    size_t table_count; /* table: t increasing, covers [w_from, w_to] */
+    const double *table_error; /* error bound of the interpolant near each row; NULL: 0 */
+    size_t table_count;        /* table: t increasing, covers [w_from, w_to] */
     const double *breaks;
     size_t break_count; /* jumps and kinks of w, increasing */
 
