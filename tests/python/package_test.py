@@ -271,8 +271,6 @@ class Keywords(unittest.TestCase):
         for w in ((t, np.cos(2 * t)), lambda t: np.cos(2 * t), lambda t: float(np.cos(2 * t))):
             got = hs.solve(q=[1, 2], a=[0.5, 3], **{**MATHIEU, "w": w})["F"]
             np.testing.assert_allclose(got, wanted, atol=1e-6)
-        with self.assertRaisesRegex(ValueError, "jumps and kinks"):
-            hs.solve(q=1, a=[1, 2], **{**MATHIEU, "w": lambda t: np.abs(np.cos(t))})
         with self.assertRaisesRegex(ValueError, "its times and values"):
             hs.solve(q=1, a=[1, 2], **{**MATHIEU, "w": np.cos(2 * t)})
 

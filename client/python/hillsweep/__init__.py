@@ -15,6 +15,7 @@ from hillsweep._broker import Broker, Job, connect
 from hillsweep._chart import Chart, load, solve
 from hillsweep._core import JobError
 from hillsweep._core import version as __version__
+from hillsweep._errors import JobWarning
 from hillsweep._plan import Curve, Plan, Points, PointsWarning, plan
 
 __all__ = [
@@ -23,6 +24,7 @@ __all__ = [
     "Curve",
     "Job",
     "JobError",
+    "JobWarning",
     "Plan",
     "Points",
     "PointsWarning",

@@ -1,57 +1,149 @@
-"""Functions of time as tables."""
+"""The drive w: a formula, a file, a table or a Python function becomes the job's "w"."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import os
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
 
-_Floats = NDArray[np.float64]
-_ROWS_MAX = 300_000  # a job has room for 320,000
-_EDGE = 1.5  # ratio of neighbouring steps near the ends
+from hillsweep import _sample
+from hillsweep._convert import is_array, is_function, to_dict, to_finite_floats, to_floats
+from hillsweep._errors import job_error, type_error, warn
+from hillsweep._sample import Floats
 
-
-def _evaluate(w: Callable[[Any], Any], t: _Floats) -> _Floats:
-    """w at many times; one after the other where it takes but one."""
-    try:
-        values = np.asarray(w(t), dtype=np.float64)
-        if values.shape == t.shape:
-            return values
-    except (TypeError, ValueError):
-        pass
-    return np.array([w(float(x)) for x in t], dtype=np.float64)
+_FORMS = "a formula, a function of t, a file path, or its times and values: (t, w)"
 
 
-def sample(
-    w: Callable[[Any], Any], first: float, last: float, tolerance: float
-) -> dict[str, dict[str, _Floats]]:
-    """A table whose natural cubic spline is within the tolerance of w, relative to its size.
+def _to_table(path: str, data: Any) -> dict[str, Any]:
+    """A table from a pair of arrays, from rows of (t, w), or from a two-column data frame."""
+    if hasattr(data, "columns"):
+        names = [str(name).lower() for name in data.columns]
+        if len(names) != 2:
+            text = f"expected two columns, got {len(names)}"
+            raise job_error(path, text, "select the times and values: w=(df.t, df.w)")
+        data = to_floats(path, data).T[:: -1 if names[1] in ("t", "time") else 1]
+    elif len(data) != 2:
+        data = to_floats(path, data).T
+    columns = list(data)
+    if len(columns) != 2 or not all(map(is_array, columns)):
+        raise job_error(path, f"expected {_FORMS}")
+    return dict(zip(("t", "w"), columns, strict=True))
 
-    The spline is off by h^4/384 |w''''| between its rows, and near the ends by what it takes the
-    second derivative for, 0, so the first steps are as much shorter.
-    """
-    n = 64
-    while True:
-        t = np.linspace(first, last, n + 1)
-        values = _evaluate(w, t)
+
+def to_drive(w: Any) -> dict[str, Any]:
+    """The argument w as a dictionary of the job format; "is" may still be a function."""
+    if isinstance(w, Mapping):
+        drive = to_dict("w", w)
+        if is_array(drive.get("table")):
+            drive["table"] = _to_table("w.table", drive["table"])
+        return drive
+    if isinstance(w, os.PathLike):
+        return {"file": w}
+    if is_function(w) or isinstance(w, str):
+        return {"is": w}
+    if is_array(w):
+        return {"table": _to_table("w", w)}
+    if hasattr(w, "__float__"):  # a constant, or a SymPy expression
+        return {"is": w}
+    raise type_error("w", _FORMS, w)
+
+
+class Function:
+    """The user's function of t, called with arrays if it handles them elementwise."""
+
+    def __init__(self, function: Callable[[Any], Any], first: float, last: float) -> None:
+        self._function = function
+        t = first + (last - first) * _irregular(7)
+        self._takes_arrays = self._is_elementwise(t)
+        self(t)  # an unsuitable function fails here, before it is called thousands of times
+
+    def _call_each(self, t: Floats) -> Floats:
+        values = to_floats("w(t)", [self._function(x) for x in t.tolist()])
+        if values.size != t.size:
+            text = f"the function returns {values.size // t.size} values per time instead of one"
+            raise job_error("w", text, "select one: w=lambda t: f(t)[0]")
+        return values.reshape(t.shape)
+
+    def _call_once(self, t: Floats) -> Floats:
+        return to_floats("w(t)", self._function(t.copy())).reshape(t.shape)
+
+    def _is_elementwise(self, t: Floats) -> bool:
+        try:
+            together = self._call_once(t)
+        except Exception:  # a fault that is not about arrays recurs in the scalar calls
+            return False
+        try:
+            separately = self._call_each(t)
+        except (TypeError, AttributeError, IndexError, ValueError):
+            return True  # it accepts only arrays
+        noise = 1e-6 * np.abs(separately).max()
+        return bool(np.allclose(together, separately, rtol=0, atol=noise, equal_nan=True))
+
+    def __call__(self, t: Floats) -> Floats:
+        if t.size == 0:
+            return t
+        values = self._call_once(t) if self._takes_arrays else self._call_each(t)
         if not np.isfinite(values).all():
-            at = t[~np.isfinite(values)][0]
-            raise ValueError(f"w is not finite at t = {at:g}")
-        size = max(float(np.abs(values).max()), 1e-300)
-        error = float(np.abs(np.diff(values, 4)).max()) / 384
-        if error <= tolerance * size / 4:
-            break
-        n *= 2
-        if n > _ROWS_MAX:
-            raise ValueError(
-                "w cannot be sampled within the tolerance: give its jumps and kinks in "
-                'w={"table": ..., "breaks": [...]}, or take a larger tolerance'
-            )
-    step = (last - first) / n
-    bend = max(abs(float(np.diff(values[:3], 2)[0])), abs(float(np.diff(values[-3:], 2)[0])))
-    shorter = int(np.ceil(np.log(max(bend / (tolerance * size), 1.0)) / np.log(_EDGE) / 2)) + 1
-    edge = step * _EDGE ** -np.arange(shorter, 0.0, -1.0)
-    t = np.concatenate([t[:1], first + edge, t[1:-1], last - edge[::-1], t[-1:]])
-    return {"table": {"t": t, "w": _evaluate(w, t)}}
+            time = t[~np.isfinite(values)].min()
+            raise job_error("w", f"the function is not finite at t = {time:g}")
+        return values
+
+
+def _irregular(count: int) -> Floats:
+    """Increasing fractions in (0, 1) that no simple period aliases."""
+    return np.sort(np.arange(1, count + 1) * (np.sqrt(5) - 1) / 2 % 1)
+
+
+def _check_period(function: Function, table: _sample.Table, tolerance: float) -> None:
+    """Check a function that was sampled over exactly one period."""
+    first, last = table.t[0], table.t[-1]
+    negligible = max(1e-4, 200 * tolerance) * np.abs(table.w).max()
+    t = first + (last - first) * _irregular(256)
+    try:
+        with np.errstate(all="ignore"):
+            # The quantile ignores the odd time that rounding moves across a jump.
+            mismatch = np.quantile(np.abs(function(t + (last - first)) - function(t)), 0.99)
+    except Exception:  # it may be defined on one period only, as an interpolant is
+        mismatch = np.nan
+    if mismatch <= negligible:
+        return
+    if abs(table.w[-1] - table.w[0]) > negligible:
+        text = f"w is not periodic: it is {table.w[0]:.9g} at t = {first:g}"
+        text += f" and {table.w[-1]:.9g} one period later"
+        raise job_error(
+            "period", text, f"correct the period; if w jumps there, add breaks=[{last}]"
+        )
+    if mismatch > negligible:
+        warn(f"w(t + period) differs from w(t) by {mismatch:.2g}; the first period is repeated")
+
+
+def sample_drive(
+    drive: dict[str, Any], first: float, last: float, tolerance: float, is_one_period: bool
+) -> dict[str, Any]:
+    """The drive with its function replaced by a table over [first, last]."""
+    drive = dict(drive)
+    for key in ("table", "file", "interpolation", "knots"):
+        if key in drive:
+            hint = "remove it: a function is sampled adaptively"
+            raise job_error(f"w.{key}", "this option does not apply to a function", hint)
+    function = Function(drive.pop("is"), first, last)
+    breaks = np.unique(to_finite_floats("breaks", drive.get("breaks", [])))
+    try:
+        table = _sample.sample(function, first, last, breaks, tolerance)
+    except _sample.PoleError as pole:
+        text = f"the function and its integral are unbounded at t = {pole.args[0]:.9g}"
+        raise job_error("w", text, "choose a time span that excludes the pole") from None
+    except _sample.UnresolvedError:
+        text = "the function is noisy, or has too many oscillations, jumps and kinks to sample"
+        hint = "increase the tolerance, shorten the time span, or pass data as w=(t, values)"
+        raise job_error("w", text, hint) from None
+    if is_one_period and not np.isin([first, last], breaks).any():
+        _check_period(function, table, tolerance)
+    return drive | {
+        "table": {"t": table.t, "w": table.w, "error": table.error},
+        "interpolation": "piecewise",
+        # A break at the end permits a jump from one period to the next.
+        "breaks": np.append(table.breaks, last),
+    }

@@ -1,41 +1,37 @@
-"""Jobs from keywords, dictionaries, JSON text and files: one format for all of them."""
+"""Builds a job from a file, JSON text, a dictionary or keywords."""
 
 from __future__ import annotations
 
 import json
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import numpy as np
 
-from hillsweep import _drive
+from hillsweep import _hints
+from hillsweep._convert import is_array, is_function, to_dict, to_json, to_values
 from hillsweep._core import JobError, Plan
+from hillsweep._drive import sample_drive, to_drive
+from hillsweep._errors import job_error, type_error
 
 JobLike = str | os.PathLike[str] | Mapping[str, Any] | None
 
-_JOB_KEYS = {"name", "y", "z", "grid", "tolerance", "solver", "errors", "tiles"}
-_Z_KEYS = {"ddz", "start", "u", "v", "damping"}
-_HILL = ("q", "a")  # what Hill's equation takes without being asked
-_UNKNOWN = re.compile(r'there is no "(\w+)" here')
-_AS_NAMES = ((r'"let": \{"(\w+)": ([^{},]+)\}', r"\1=\2"),)
-_AS_KEYWORDS = (  # but for what is within w or y, which a call has as dictionaries, too
-    *_AS_NAMES,
-    (r'\{"from": ([^,]+), "to": ([^,]+), "count": (\d+)\}', r"np.linspace(\1, \2, \3)"),
-    (r'(?<!\{)(?<!, )"(\w+)": ', r"\1="),
-    (
-        r"^(the keys here are|an axis stands in).*",
-        "nothing in the equation and the outputs has this name",
-    ),
-)
+_JOB_KEYS = ("name", "y", "tolerance", "solver", "errors", "tiles")
+_Z_KEYS = ("ddz", "start", "u", "v", "damping")
+_W_KEYS = ("interpolation", "knots", "breaks", "file", "columns", "table")
+_KEYWORDS = (*_JOB_KEYS, *_Z_KEYS, *_W_KEYS, "z", "grid", "let", "t", "w", "period", "output")
+_NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns")
+_HILL = ("q", "a")  # the parameters of Hill's equation, which no expression needs to mention
+_BOM = "\ufeff"
 
 
 class Source:
     """A job ready for the library.
 
-    text is its JSON, folder that of the files it names, label what messages call it ("": it was
-    written here, and places in it mean nothing to anybody). Hints are about keywords or about JSON.
+    text is its JSON, folder the directory of the files that it names, and label its name in
+    messages ("" if the text was generated, so that line numbers are meaningless).
     """
 
     def __init__(self, text: str, folder: str, label: str) -> None:
@@ -53,24 +49,20 @@ class Source:
             else:
                 e.line = e.column = 0
             if self.has_keywords:
-                hint = e.hint
-                is_within = e.path.startswith(("w.", "y."))
-                for pattern, words in _AS_NAMES if is_within else _AS_KEYWORDS:
-                    e.hint = re.sub(pattern, words, e.hint)
-                e.args = (str(e).replace(hint, e.hint),)
+                _hints.rewrite_hint(e, json.loads(self.text))
             raise
 
 
 def read(job: JobLike, keywords: Mapping[str, Any], free: bool = False) -> Source:
-    """The job that hs.solve or hs.plan (free: parameters need no values) was called with."""
+    """The job of a call. With `free`, as for hs.plan, parameters need no values."""
     if job is None or isinstance(job, Mapping):
         source = Source("", ".", "")
-        written = dict(job or {})
+        written = to_dict("job", job or {})
     else:
         source = _find(job)
         if not keywords:
             return source
-        source.create()  # tells what is wrong with the text, and where in it
+        source.create()  # reports faults in the text with their line and column
         written = json.loads(source.text)
         source.label = ""
     source.has_keywords = bool(keywords)
@@ -78,37 +70,34 @@ def read(job: JobLike, keywords: Mapping[str, Any], free: bool = False) -> Sourc
     return source
 
 
-def _find(job: str | os.PathLike[str]) -> Source:
-    """Text that begins like an object, else the name of a file."""
-    if isinstance(job, str) and job.lstrip().startswith("{"):
-        return Source(job, ".", "job")
-    path = os.fspath(job)
-    with open(path, encoding="utf-8", newline="") as f:
-        return Source(f.read(), os.path.dirname(path) or ".", path)
+def _find(job: object) -> Source:
+    """Text that begins with a brace is JSON; anything else is the name of a file."""
+    if isinstance(job, str) and job.removeprefix(_BOM).lstrip().startswith("{"):
+        return Source(job.removeprefix(_BOM), ".", "job")
+    if is_function(job):
+        raise _hints.function_as_job()
+    if not isinstance(job, str | bytes | os.PathLike):
+        raise type_error("job", "a file name, JSON text or a dictionary", job)
+    path = os.fsdecode(job)
+    try:
+        with open(path, encoding="utf-8-sig", newline="") as f:
+            return Source(f.read(), os.path.dirname(path) or ".", path)
+    except UnicodeDecodeError:
+        raise job_error("job", f"{path} is not UTF-8 text", "save it as UTF-8") from None
 
 
-def _simplify(value: object) -> object:
-    """What json writes of numpy's numbers and arrays."""
-    if isinstance(value, np.ndarray | np.generic):
-        return value.tolist()
-    if callable(value):
-        raise TypeError('only w may be a function; all else is text, such as ddz="-sin(z)"')
-    raise TypeError(f"a job cannot hold {type(value).__name__} objects")
-
-
-def _write_values(name: str, values: Any) -> Any:
-    """An axis or times. Equidistant ones are written as such: a long list would not fit a job."""
-    if isinstance(values, Mapping):
-        return values
-    x = np.asarray(values, dtype=np.float64)
-    if x.ndim != 1 or x.size == 0:
-        raise ValueError(f"{name} has the shape {x.shape}, a list of numbers is needed")
-    if not np.isfinite(x).all():
-        at = int(np.argmin(np.isfinite(x)))
-        raise ValueError(f"every number of a job has to be finite, and {name}[{at}] is {x[at]}")
-    if x.size > 2 and np.array_equal(x, np.linspace(x[0], x[-1], x.size)):
-        return {"from": float(x[0]), "to": float(x[-1]), "count": int(x.size)}
-    return x.tolist()
+def _find_names(value: Any, path: str = "") -> Iterator[str]:
+    """The names in the expressions of a job, or of a part of one, that is in JSON form."""
+    if isinstance(value, str):
+        yield from re.findall(r"\b[^\W\d]\w*", value)
+    elif isinstance(value, list):
+        for element in value:
+            if not isinstance(element, float):
+                yield from _find_names(element)
+    elif isinstance(value, dict):
+        for key, member in value.items():
+            if not key.startswith("//") and path + key not in _NO_EXPRESSIONS:
+                yield from _find_names(member, f"{path}{key}.")
 
 
 class _Writer:
@@ -118,106 +107,148 @@ class _Writer:
         self.job = job
         self.source = source
         self.free = free
-        self.z = dict(job.get("z", {}))
-        self.grid = dict(job.get("grid", {}))
-        self.let = dict(job.get("let", {}))
+        self.z = to_dict("z", job.get("z", {}))
+        self.grid = to_dict("grid", job.get("grid", {}))
+        self.let = to_dict("let", job.get("let", {}))
+        self.w: dict[str, Any] = {}
+        self.function: Any = None  # a drive that has yet to be sampled
 
     def write(self, keywords: dict[str, Any]) -> None:
-        self.z.update(keywords.pop("z", {}))
-        self.let.update(keywords.pop("let", {}))
-        own = dict(keywords.pop("grid", {}))
-        self._write_times(keywords.pop("t", None), "period" in keywords)
-        w, period = keywords.pop("w", self.job.get("w")), keywords.pop("period", None)
-        output = keywords.pop("output", None)
+        self.z |= to_dict("z", keywords.pop("z", {}))
+        self.let |= to_dict("let", keywords.pop("let", {}))
+        axes = to_dict("grid", keywords.pop("grid", {}))
+        self._write_drive(keywords.pop("w", None))
+        self._write_times(keywords.pop("t", None), keywords.pop("period", None))
+        self._write_output(keywords.pop("output", None))
+        for key in list(keywords):
+            if key in _Z_KEYS:
+                self.z[key] = keywords.pop(key)
+            elif key in _JOB_KEYS:
+                self.job[key] = keywords.pop(key)
+        self._write_names(axes | keywords)
+        if self.function is not None:
+            self._sample_drive()
+        self.source.text = json.dumps(self._assemble())
+        if self.free:
+            self._find_parameters()
+
+    def _assemble(self, **others: Any) -> dict[str, Any]:
+        w = {"w": self.w} if self.w else {}
+        let = {"let": self.let} if self.let or "let" in self.job else {}
+        job = self.job | w | let | {"z": self.z, "grid": self.grid} | others
+        return dict(to_json("", job))
+
+    def _write_drive(self, w: Any) -> None:
+        w = self.job.get("w") if w is None else w
+        if w is not None:
+            self.job["w"] = self.w = to_drive(w)
+        if is_function(self.w.get("is")):
+            self.function, self.w["is"] = self.w["is"], "0"
+
+    def _write_times(self, t: Any, period: Any) -> None:
+        if t is not None:
+            _hints.warn_if_range("t", t)
+            self.z["t"] = to_values("t", t)
+        if period is not None:
+            self.z.setdefault("t", [0])
+            self.z.pop("period", None)
+            (self.w or self.z)["period"] = period
+
+    def _write_output(self, output: Any) -> None:
+        output = to_json("output", output)
         if isinstance(output, str):
             output = [output] if output.isidentifier() else {"F": output}
         if output is not None:
             self.job["output"] = output
         elif self.free:
             self.job.setdefault("output", ["z"])
-        for key in list(keywords):
-            if key in _Z_KEYS:
-                self.z[key] = keywords.pop(key)
-            elif key in _JOB_KEYS:
-                self.job[key] = keywords.pop(key)
-        if w is not None:
-            self.job["w"] = self._write_drive(w, period)
-        self._write_names({**own, **keywords})
-        self.source.text = self._format()
-        if self.free:
-            self._find_parameters()
 
-    def _format(self, **others: Any) -> str:
-        let = {"let": self.let} if self.let else {}
-        job = {**self.job, **let, "z": self.z, "grid": self.grid, **others}
-        try:
-            return json.dumps(job, default=_simplify, allow_nan=False)
-        except ValueError:
-            raise ValueError("every number of a job has to be finite") from None
+    # ---- parameters ----
 
-    def _write_times(self, t: Any, is_periodic: bool) -> None:
-        if t is not None:
-            is_plain = isinstance(t, Mapping | str) or np.ndim(t) == 0
-            self.z["t"] = t if is_plain else _write_values("t", t)
-        elif is_periodic:
-            self.z.setdefault("t", [0])
-
-    def _write_drive(self, w: Any, period: Any) -> Any:
-        if callable(w):
-            t = self.z.get("t", 0)
-            if isinstance(t, Mapping):
-                t = [t["from"], t.get("to", t["from"])]
-            first, last = (0, t) if np.ndim(t) == 0 else (t[0], t[-1])
-            last = first + period if period else last
-            tolerance = float(self.job.get("tolerance", 1e-9))
-            w = _drive.sample(w, float(first), float(last), tolerance)
-        if isinstance(w, str):
-            w = {"is": w}
-        elif not isinstance(w, Mapping):
-            if len(w) != 2 and np.ndim(w) == 2 and np.shape(w)[1] == 2:
-                w = np.transpose(w)  # rows of t and w, as np.loadtxt has them
-            if len(w) != 2:
-                raise ValueError("w is a formula, a function of t, or its times and values: (t, w)")
-            w = {"table": dict(zip(("t", "w"), w, strict=True))}
-        return {**w, "period": period} if period is not None else w
-
-    # ---- names of one's own ----
-
-    def _is_known(self, name: str) -> bool:
-        """Whether the equation takes the name, or an expression may have it."""
-        if name in _HILL and "ddz" not in self.z:
-            return True
-        w = self.job.get("w", {})
-        text = self._format(name="", grid={}, w={} if "table" in w else w)
-        return re.search(rf"\b{re.escape(name)}\b", text) is not None
-
-    def _write_names(self, own: dict[str, Any]) -> None:
-        """An array is an axis, anything else stands for the name."""
-        for name, value in own.items():
-            if not self._is_known(name):
-                twin = name.swapcase()
-                if twin not in own and self._is_known(twin):
-                    raise ValueError(f"nothing is called {name}: did you mean {twin}?")
-                self.job[name] = value  # the library refuses it, and says what may be meant
-            elif isinstance(value, Mapping) or np.ndim(value) > 0:
-                self.grid[name] = _write_values(name, value)
+    def _write_names(self, given: dict[str, Any]) -> None:
+        """An array becomes an axis, and a number or an expression a constant."""
+        texts = [
+            to_json(name, x) for name, x in given.items() if name not in _W_KEYS and not is_array(x)
+        ]
+        used = {*_find_names(self._assemble()), *_find_names(texts), *self.let}
+        used |= set() if "ddz" in self.z else set(_HILL)
+        for name, value in given.items():
+            if name not in used and name in _W_KEYS:
+                self.w = to_drive(self.w | {name: value})
+            elif name not in used:
+                raise _hints.unknown_keyword(name, _KEYWORDS, sorted(used - given.keys()))
+            elif isinstance(value, Mapping) or is_array(value):
+                _hints.warn_if_range(name, value)
+                self.grid[name] = to_values(name, value)
                 self.let.pop(name, None)
             else:
                 self.let[name] = value
                 self.grid.pop(name, None)
 
     def _find_parameters(self) -> None:
-        """Names without a value are axes of one value, which a plan is called with others for."""
+        """Give each name without a value an axis of one point, so that a plan can vary it."""
         for name in _HILL:
             if "ddz" not in self.z and name not in self.grid and name not in self.let:
                 self.grid[name] = [1]
+        job = self._assemble()
         while True:
-            self.source.text = self._format()
+            self.source.text = json.dumps(job)
             try:
                 self.source.create()
                 return
             except JobError as e:
-                unknown = _UNKNOWN.search(e.text)
-                if not unknown:
+                unknown = _hints.find_unknown_name(e)
+                if unknown is None or unknown in job["grid"]:
                     raise
-                self.grid[unknown[1]] = [1]
+                job["grid"][unknown] = [1]
+
+    # ---- a function as the drive ----
+
+    def _evaluate(self, path: str, number: Any) -> tuple[float, float]:
+        """The least and the greatest value, over the grid, of a number or an expression."""
+        number = to_json(path, number)
+        if isinstance(number, int | float):
+            return float(number), float(number)
+        let, grid = to_json("let", self.let), to_json("grid", self.grid)
+        used = set(_find_names(number))
+        for _ in let:
+            used |= set(_find_names([let[name] for name in used & let.keys()]))
+        axes = {name: values for name, values in grid.items() if name in used}
+        job = {"let": let, "grid": axes, "z": {"ddz": "-z", "t": 1}, "output": {"time_": number}}
+        try:
+            plan = Plan(json.dumps(job))
+        except JobError as e:
+            hint = 'state the time span to sample: w={"is": f, "t": [0, 10]}'
+            raise job_error(path, e.text, hint if self.free else e.hint) from None
+        values = np.empty([len(x) // 8 for _, x in plan.axes])
+        plan.solve((values,), None, np.empty(values.shape, np.uint8), 1, None)
+        return float(values.min()), float(values.max())
+
+    def _find_span(self, path: str, t: Any) -> tuple[float, float]:
+        """The earliest and the latest of the times."""
+        t = to_json(path, t)
+        if isinstance(t, dict):
+            t = [t.get("from", 0), t.get("to", t.get("from", 0))]
+        t = (t or [0]) if isinstance(t, list) else [0, t]
+        return self._evaluate(path, t[0])[0], self._evaluate(path, t[-1])[1]
+
+    def _sample_drive(self) -> None:
+        period = self.w.get("period", self.z.get("period"))
+        if isinstance(period, str) and period == "find":
+            text = "the period of a function cannot be found"
+            raise job_error("period", text, "pass it as a number, or write w as a formula")
+        shortest, longest = (0.0, 0.0) if period is None else self._evaluate("period", period)
+        if "t" in self.w:
+            first, last = self._find_span("w.t", self.w.pop("t"))
+        else:
+            first, last = self._find_span("t", self.z.get("t", [0]))
+            last = last if period is None else first + longest
+        if not 1e3 * np.spacing(abs(first) + abs(last)) < last - first < np.inf:
+            text = f"cannot sample the function from t = {first:g} to {last:g}"
+            raise job_error("w", text, "pass increasing times, t=10, or a positive period")
+        tolerance = self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0]
+        drive = self.w | {"is": self.function}
+        if is_array(drive.get("breaks")):
+            drive["breaks"] = [self._evaluate("breaks", x)[0] for x in drive["breaks"]]
+        is_one_period = shortest == longest and last == first + longest
+        self.w = sample_drive(drive, first, last, tolerance, is_one_period)

@@ -1,0 +1,146 @@
+"""Converts array-like, number-like and path-like objects to the values of a job.
+
+Every function takes the name of the argument, `path`, and raises a JobError that includes it.
+"""
+
+from __future__ import annotations
+
+import math
+import numbers
+import os
+import re
+from collections.abc import Collection, Mapping
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep._errors import JobTypeError, job_error, type_error
+
+_DEPTH_MAX = 16  # of nested lists and dictionaries: the job format's limit
+_SYMPY_NAMES = {"Abs": "abs", "E": "e", "Heaviside": "step", "Max": "max", "Min": "min"}
+_SYMPY_NAMES |= {"Mod": "mod", "ceiling": "ceil"}
+
+
+def is_symbolic(value: object) -> bool:
+    """Whether the value is a SymPy expression."""
+    return hasattr(value, "free_symbols") and hasattr(value, "is_number")
+
+
+def is_function(value: object) -> bool:
+    return callable(value) and not is_symbolic(value)
+
+
+def is_array(value: Any) -> bool:
+    """Whether the value is an ordered collection with at least one dimension."""
+    if isinstance(value, str | bytes | Mapping | set | frozenset):
+        return False
+    if hasattr(value, "__array__"):
+        return np.ndim(value) > 0
+    return isinstance(value, Collection)
+
+
+def _complex_error(path: str) -> Exception:
+    hint = "pass the real and imaginary parts separately"
+    if "start" in path:
+        hint = "for a linear equation, combine the outputs z1 and z2: z = z(0)*z1 + dz(0)*z2"
+    return job_error(path, "complex numbers are not supported", hint, JobTypeError)
+
+
+def to_floats(path: str, value: Any) -> NDArray[np.float64]:
+    """A number or an array of any shape as float64. Masked elements become NaN."""
+    try:
+        is_iterable = is_array(value) and not hasattr(value, "__array__")
+        array = np.asarray(list(value) if is_iterable else value)
+        if not np.iscomplexobj(array):
+            if value is None:
+                raise TypeError
+            floats = array.astype(np.float64, copy=False)
+            return np.where(value.mask, np.nan, floats) if np.ma.is_masked(value) else floats
+    except (TypeError, ValueError, OverflowError):
+        if is_array(value):
+            text = "expected a regular array of real numbers"
+            raise job_error(path, text, kind=JobTypeError) from None
+        raise type_error(path, "a real number or an array", value) from None
+    if array.imag.any():
+        raise _complex_error(path)
+    return np.asarray(array.real, dtype=np.float64)
+
+
+def to_finite_floats(path: str, value: Any) -> NDArray[np.float64]:
+    array = to_floats(path, value)
+    if not np.isfinite(array).all():
+        index = np.argwhere(~np.isfinite(array))[0] if array.ndim else ()
+        element = path + "".join(f"[{i}]" for i in index)
+        raise job_error(path, f"numbers must be finite, but {element} is {array[tuple(index)]}")
+    return array
+
+
+def _has_text(values: Any) -> bool:
+    """Whether an array-like object may hold expressions."""
+    if hasattr(values, "__array__"):
+        values = np.asarray(values)
+        if values.dtype.kind not in "OU":
+            return False
+    return any(isinstance(x, str) or is_symbolic(x) for x in values)
+
+
+def _from_sympy(path: str, value: Any) -> float | str:
+    if value.is_number:
+        return float(to_finite_floats(path, complex(value)))
+    return re.sub(r"\w+", lambda word: _SYMPY_NAMES.get(word[0], word[0]), str(value))
+
+
+def to_json(path: str, value: Any, depth: int = 0) -> Any:
+    """The value in terms of dict, list, str, int, float, bool and None."""
+    if value is None or isinstance(value, str | int):
+        return value
+    if isinstance(value, float) and math.isfinite(value):
+        return value
+    if depth > _DEPTH_MAX:
+        raise job_error(path, f"lists and dictionaries are nested more than {_DEPTH_MAX} deep")
+    if isinstance(value, Mapping):
+        prefix = f"{path}." if path else ""
+        return {str(key): to_json(f"{prefix}{key}", x, depth + 1) for key, x in value.items()}
+    if isinstance(value, os.PathLike):
+        return os.fsdecode(value)
+    if is_symbolic(value):
+        return _from_sympy(path, value)
+    if callable(value):
+        hint = 'write a formula, such as ddz="-sin(z)"; pass a function of t as w, and use w in it'
+        raise job_error(path, "only w may be a function", hint, JobTypeError)
+    if not is_array(value):
+        return _scalar_to_json(path, value)
+    if hasattr(value, "__array__") and not _has_text(value):
+        return to_finite_floats(path, value).tolist()
+    elements = np.asarray(value) if hasattr(value, "__array__") else value
+    return [to_json(f"{path}[{i}]", x, depth + 1) for i, x in enumerate(elements)]
+
+
+def _scalar_to_json(path: str, value: Any) -> Any:
+    if hasattr(value, "__array__") and np.asarray(value).dtype.kind in "biuU":
+        return np.asarray(value).item()
+    if isinstance(value, numbers.Number) or hasattr(value, "__float__"):
+        return float(to_finite_floats(path, value))
+    raise type_error(path, "a number, text, an array or a dictionary", value)
+
+
+def to_values(path: str, values: Any) -> Any:
+    """An axis or a list of times. Equidistant values become a range, which has no size limit."""
+    if not is_array(values) or _has_text(values):
+        return to_json(path, values)
+    x = to_finite_floats(path, values)
+    if x.ndim != 1 or x.size == 0:
+        hint = "pass the vectors instead of their meshgrid; hs.plan(...) takes arrays of any shape"
+        text = f"expected a non-empty one-dimensional array, got shape {x.shape}"
+        raise job_error(path, text, hint if x.ndim > 1 and path != "t" else "")
+    with np.errstate(all="ignore"):
+        is_range = x.size > 2 and np.array_equal(x, np.linspace(x[0], x[-1], x.size))
+    return {"from": float(x[0]), "to": float(x[-1]), "count": x.size} if is_range else x.tolist()
+
+
+def to_dict(path: str, value: object) -> dict[str, Any]:
+    """A shallow copy of a mapping."""
+    if not isinstance(value, Mapping):
+        raise type_error(path, "a dictionary", value)
+    return {str(key): x for key, x in value.items()}

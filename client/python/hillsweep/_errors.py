@@ -1,0 +1,36 @@
+"""Errors and warnings that the package raises itself, in the same form as those of the library."""
+
+from __future__ import annotations
+
+import inspect
+import warnings
+
+from hillsweep._core import JobError
+
+
+class JobTypeError(JobError, TypeError):
+    """An argument has a type that a job cannot hold."""
+
+
+class JobWarning(UserWarning):
+    """The job is valid, but probably not what was intended."""
+
+
+def job_error(path: str, text: str, hint: str = "", kind: type[JobError] = JobError) -> JobError:
+    """An error in the argument or key `path`: `text` states the fault, `hint` the remedy."""
+    error = kind((f"{path}: " if path else "") + text + (f"\nhint: {hint}" if hint else ""))
+    error.path, error.text, error.hint = path, text, hint
+    error.line = error.column = 0
+    return error
+
+
+def type_error(path: str, expected: str, value: object, hint: str = "") -> JobError:
+    return job_error(path, f"expected {expected}, got {type(value).__name__}", hint, JobTypeError)
+
+
+def warn(text: str, category: type[Warning] = JobWarning) -> None:
+    """Issue a warning that points at the first caller outside this package."""
+    frame, level = inspect.currentframe(), 1
+    while frame is not None and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    warnings.warn(text, category, stacklevel=level)

@@ -1,0 +1,115 @@
+"""Advice in terms of Python calls: the library's hints refer to JSON."""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Iterable
+from typing import Any
+
+from hillsweep._core import JobError
+from hillsweep._errors import JobTypeError, job_error, warn
+
+_UNKNOWN_NAME = re.compile(r'there is no "(\w+)" here')
+_AS_NAMES = ((r'"let": \{"(\w+)": ([^{},]+)\}', r"\1=\2"),)
+_AS_KEYWORDS = (  # not within w or y, which are dictionaries in a call, too
+    *_AS_NAMES,
+    (r'\{"from": ([^,]+), "to": ([^,]+), "count": (\d+)\}', r"np.linspace(\1, \2, \3)"),
+    (r'(?<!\{)(?<!, )"(\w+)": ', r"\1="),
+)
+_SYNONYMS = {  # what other solvers call our keywords
+    "start": ("y0", "z0", "x0", "u0", "ic", "ics", "initial", "initial_conditions"),
+    "t": ("t_span", "tspan", "t_eval", "saveat", "time", "times", "t_end", "tmax", "span"),
+    "tolerance": ("rtol", "atol", "tol", "reltol", "abstol", "accuracy", "precision"),
+    "threads": ("n_jobs", "workers", "processes", "n_threads", "num_threads", "cores"),
+    "ddz": ("fun", "func", "rhs", "equation"),
+    "output": ("outputs", "fields", "result"),
+    "solver": ("method",),
+    "interpolation": ("kind",),
+    "progress": ("verbose",),
+    "w": ("drive",),
+}
+_OUTPUT_SYNONYMS = {"floquet": "mu", "exponent": "mu", "growth": "mu", "stability": "stable"}
+_ODEINT_HINT = (
+    "write the second-order equation as text, and pass a function of t as w:\n"
+    '  hs.solve(ddz="-(a + q*w)*z", w=W, start=[1, 0], t=t, a=a, q=q, output="z")'
+)
+
+
+def find_unknown_name(error: JobError) -> str | None:
+    """The undefined name that the library's error is about, if any."""
+    found = _UNKNOWN_NAME.search(error.text)
+    return found[1] if found else None
+
+
+def _advise_on_name(error: JobError, job: dict[str, Any]) -> str | None:
+    name, ddz = find_unknown_name(error), str(job.get("z", {}).get("ddz"))
+    if name and error.path.startswith("output") and name.lower() in _OUTPUT_SYNONYMS:
+        return f'did you mean "{_OUTPUT_SYNONYMS[name.lower()]}"?'
+    if name and error.path == "z.ddz" and not re.search(r"\bd?z\b", ddz):
+        return f"the unknown function is called z, and its derivative dz; a constant is {name}=1"
+    return None
+
+
+def rewrite_hint(error: JobError, job: dict[str, Any]) -> None:
+    """Change the hint of a library error so that it applies to keywords."""
+    hint = error.hint
+    for pattern, words in _AS_NAMES if error.path.startswith(("w.", "y.")) else _AS_KEYWORDS:
+        hint = re.sub(pattern, words, hint)
+    hint = _advise_on_name(error, job) or hint
+    error.args, error.hint = job_error(error.path, error.text, hint).args, hint
+
+
+def unknown_keyword(name: str, keywords: Iterable[str], unset: Iterable[str]) -> JobError:
+    """The error for a keyword that is not one of `keywords` and occurs in no expression.
+
+    `unset` are the names in the expressions that have no value.
+    """
+    meant = [ours for ours, theirs in _SYNONYMS.items() if name in theirs]
+    meant += [other for other in unset if other.lower() == name.lower()]
+    meant += difflib.get_close_matches(name, [*keywords, "threads", "progress"], 1, 0.75)
+    hint = "remove it: nothing in the equation or the outputs has this name"
+    if name in ("f", "ddy", "system"):
+        hint = f'it belongs to the background: y={{"{name}": ...}}'
+    elif name == "args":
+        hint = "pass each parameter by its name: a=a, q=q"
+    elif name in ("threads", "progress"):
+        hint = "pass it to hs.solve, or when calling a plan"
+    elif meant:
+        hint = f"did you mean {meant[0]}?"
+    return job_error(name, "unknown keyword", hint)
+
+
+def function_as_job() -> JobError:
+    """The error for a call in the style of SciPy's odeint."""
+    text = "the equation cannot be a Python function"
+    return job_error("job", text, _ODEINT_HINT, JobTypeError)
+
+
+def extra_arguments() -> JobError:
+    text = "only the job may be passed by position; all other arguments are keywords"
+    return job_error("", text, _ODEINT_HINT, JobTypeError)
+
+
+def warn_if_range(name: str, values: object) -> None:
+    """Warn of three values that look like (from, to, count) or (from, to, step)."""
+    if not isinstance(values, list | tuple) or len(values) != 3:
+        return
+    if not all(isinstance(x, int | float) and abs(x) < 1e15 for x in values):
+        return
+    first, last, third = values
+    if first >= last or third <= 1e-15:
+        return
+    steps = (last - first) / third
+    if steps > 2.5 and third < last and abs(steps - round(steps)) < 1e-6:
+        count = round(steps) + 1
+    elif third >= 10 and third % 1 == 0 and third - last > 2 * (last - first):
+        if last * last == first * third:  # a geometric sequence, such as 1, 10, 100
+            return
+        count = round(third)
+    else:
+        return
+    warn(
+        f"{name} has only the three values {first}, {last} and {third}; for a range, write "
+        f"np.linspace({first}, {last}, {count}); to keep the three values, pass a NumPy array"
+    )

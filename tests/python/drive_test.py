@@ -1,0 +1,243 @@
+"""Python functions as drives: each result must agree, within the stated errors, with that of the
+same drive as a formula or a table.
+
+DRIVE_SEEDS=2000 compares more random drives, DRIVE_FIRST=17 begins at another seed.
+"""
+
+import math
+import os
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from scipy import integrate, interpolate, signal
+
+GRID = {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
+NUMPY_NAMES = vars(np) | {
+    "abs": np.abs,
+    "max": np.maximum,
+    "step": lambda x: np.heaviside(x, 1),
+}
+
+
+def solve(w, end, **keywords):
+    return hs.solve(w=w, **GRID | {"t": end, "output": {"x": f"z({end!r})"}} | keywords)
+
+
+def distance(chart, reference):
+    """The largest difference between two charts, in units of the sum of their errors."""
+    return max(
+        np.max(abs(chart[name] - reference[name]) / (chart.error[name] + reference.error[name]))
+        for name in chart
+    )
+
+
+def random_formula(random, first, last):
+    """A sum of smooth, kinked, discontinuous and narrow terms, valid in NumPy and in a job."""
+    span, terms = last - first, []
+    for _ in range(random.integers(1, 4)):
+        at = f"(t - {random.uniform(first, last)!r})"
+        cycles = random.choice([random.uniform(0.5, 40), 2.0 ** random.integers(0, 8)])
+        phase = f"{float(2 * np.pi * cycles / span)!r}*{at}"
+        width = float(span * 10 ** random.uniform(-4.29, -1))  # down to the documented limit
+        shapes = [
+            f"cos({phase})",
+            f"exp(sin({phase}))/2",
+            f"sin({phase}*{at}/{span!r})",
+            f"abs(sin({phase}))",
+            f"sign(sin({phase}))",
+            f"max(sin({phase}), 0.3)**2",
+            f"mod({phase}, 6)/6",
+            f"10*exp(-({at}/{width!r})**2)",
+            f"10*step({at})*step({width!r} - {at})",
+            f"tanh({at}/{width!r})",
+            f"sqrt(abs({at})/{span!r})",
+        ]
+        terms.append(f"{random.uniform(-1, 1)!r}*{random.choice(shapes)}")
+    return " + ".join(terms)
+
+
+def random_job(random):
+    """A formula, and the other keywords of a job."""
+    first = float(random.choice([0, 0, -3, 1000]))
+    last = first + 10 ** random.uniform(-0.5, 2)
+    job = {
+        "t": [first, last],
+        "q": [0.1, 0.5],
+        "a": random.uniform(1, 30, 2),
+        "output": {"x": "z(t[1])", "v": "dz(t[1])"},
+        "tolerance": float(random.choice([1e-6, 1e-9, 1e-13])),
+        "threads": 1,
+    }
+    variants = [
+        {},
+        {"damping": "0.1"},
+        {"a": [1e4, 1e6]},
+        {"ddz": "-a*sin(z) - 0.2*dz + q*w", "start": [1, 0]},
+        {"ddz": "-a*z + q*w", "start": [0, 0]},
+        {"output": {"top": "max(z)", "mean": "mean(z^2)"}},
+    ]
+    return random_formula(random, first, last), job | variants[random.integers(len(variants))]
+
+
+class Agreement(unittest.TestCase):
+    def compare(self, function, same, end, useful=1e-8, **keywords):
+        chart, reference = solve(function, end, **keywords), solve(same, end, **keywords)
+        self.assertLessEqual(distance(chart, reference), 1)
+        self.assertLess((chart.error["x"] / (1 + abs(chart["x"]))).max(), useful)
+        return chart
+
+    def test_equidistant_samples_do_not_alias(self):
+        chart = solve(lambda t: np.cos(2 * np.pi * t), 64, q=[1], a=[9.5])
+        self.assertLessEqual(abs(chart["x"].item() - 16.522398656905715), chart.error["x"].item())
+        self.assertLess(chart.error["x"].item(), 1e-7)
+        for end in 201, 64 * np.pi:
+            self.compare(lambda t: np.cos(2 * t), "cos(2*t)", end)
+        self.compare(lambda t: math.cos(2 * t), "cos(2*t)", 200, 1e-4, tolerance=1e-6)
+
+    def test_narrow_pulses_are_found(self):
+        pulse = "1 + 10*exp(-((t - 32)/0.1)^2)"
+        self.compare(lambda t: 1 + 10 * np.exp(-(((t - 32) / 0.1) ** 2)), pulse, 100)
+        # Each kick is narrower than the documented limit, but some are hit and reveal the others.
+        self.compare(lambda t: 100.0 * (t % 1 < 0.001), "100*step(0.001 - mod(t, 1))", 100)
+
+    def test_breaks_reveal_narrower_pulses(self):
+        def kick(t):
+            return 1e8 * (5 <= t < 5 + 2**-27)
+
+        same = "1e8*step(t - 5)*step(5 + 2^-27 - t)"
+        chart = solve(kick, 10, breaks=[5, "5 + 2^-27"])
+        self.assertLessEqual(distance(chart, solve(same, 10)), 1)
+        self.assertLess(chart.error["x"].max(), 1e-4)
+
+    def test_jumps_and_kinks_are_located(self):
+        chart = self.compare(signal.square, "sign(sin(t))", 100)
+        jumps = np.pi * np.arange(1, 32)
+        breaks = np.array(chart.job["w"]["breaks"])
+        self.assertLess(abs(breaks[:, None] - jumps).min(axis=0).max(), 1e-13)
+        self.compare(lambda t: abs(np.cos(t)), "abs(cos(t))", 50)
+        self.compare(lambda t: 1 if t < 3 else -1, "1 - 2*step(t - 3)", 10)
+
+    def test_interpolants(self):
+        t = np.linspace(0, 10, 2001)
+        w = np.cos(2 * t) + np.random.default_rng(1).normal(0, 0.01, t.size)
+        self.compare(interpolate.interp1d(t, w), {"table": (t, w), "interpolation": "linear"}, 10)
+        self.compare(interpolate.CubicSpline(t, w, bc_type="natural"), (t, w), 10)
+        decay = integrate.solve_ivp(lambda t, y: -y, [0, 10], [1], dense_output=True).sol
+        np.testing.assert_allclose(solve(decay, 10)["x"], solve("exp(-t)", 10)["x"], atol=0.01)
+
+    def test_the_sampling_error_is_part_of_the_error(self):
+        def rounded(t):
+            return np.round(np.cos(t), 5)
+
+        for equation in {}, {"ddz": "-a*sin(z) + q*w", "start": [1, 0]}:
+            chart = solve(rounded, 10, tolerance=1e-6, **equation)
+            exact = solve("cos(t)", 10, tolerance=1e-12, **equation)
+            self.assertLessEqual(distance(chart, exact), 1)
+            self.assertGreater(chart.error["x"].min(), 1e-6)
+
+    def test_random_drives(self):
+        first, distances = int(os.environ.get("DRIVE_FIRST", 0)), []
+        for seed in range(first, first + int(os.environ.get("DRIVE_SEEDS", 12))):
+            formula, job = random_job(np.random.default_rng(seed))
+            with self.subTest(seed=seed, formula=formula, job=job):
+                chart = hs.solve(w=eval(f"lambda t: {formula}", dict(NUMPY_NAMES)), **job)
+                reference = hs.solve(w=formula, **job | {"tolerance": 1e-13})
+                distances.append(distance(chart, reference))
+                self.assertLessEqual(distances[-1], 1)
+        print(f"{len(distances)} drives, largest difference {max(distances):.2g} stated errors")
+
+
+class Span(unittest.TestCase):
+    def test_times_and_periods_may_be_expressions(self):
+        jobs = [
+            {"period": "2*pi", "output": "trace"},
+            {"period": "T", "T": "4*pi/n", "n": 2, "output": "trace"},
+            {"z": {"period": "2*pi"}, "output": "trace"},
+            {"t": [1, "2*pi"], "output": "z(2*pi)"},
+            {"t": "10/k", "k": [1, 2], "output": "z(10/k)"},
+        ]
+        for job in jobs:
+            with self.subTest(job):
+                charts = [hs.solve(w=w, **GRID, **job) for w in (np.cos, "cos(t)")]
+                self.assertLessEqual(distance(*charts), 1)
+
+    def test_a_plan_can_be_given_the_span(self):
+        job = {"t": "T", "q": 1, "a": 2, "output": "z(T)"}
+        with self.assertRaisesRegex(hs.JobError, "state the time span"):
+            hs.plan(w=np.cos, **job)
+        plan = hs.plan(w={"is": np.cos, "t": [0, 8]}, **job)
+        self.assertAlmostEqual(plan(T=7)["F"], hs.solve(w="cos(t)", T=7, **job)["F"], 8)
+
+    def test_periods_are_checked(self):
+        job = GRID | {"output": "trace"}
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            saw = hs.solve(w=lambda t: t % 3, period=3, **job)
+            hs.solve(w=lambda t: np.cos(2 * t), period=3.14159, **job)
+        self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
+        with self.assertRaisesRegex(hs.JobError, "not periodic"):
+            hs.solve(w=np.cos, period=3, **job)
+        with self.assertWarnsRegex(hs.JobWarning, "the first period is repeated"):
+            hs.solve(w=np.sin, period="pi", **job)
+
+
+class Refusals(unittest.TestCase):
+    def test_unsuitable_functions(self):
+        cases = [
+            (lambda t: np.exp(2j * t), "complex"),
+            (lambda t: np.array([t, t]), "2 values per time"),
+            (lambda t: np.where(t < 5, 1, np.nan), "not finite at t = "),
+            (lambda t: None, "not finite"),
+            (lambda t: 1 / t, "unbounded at t = 0"),
+            (np.tan, "unbounded at t = 1.5707963"),
+            (lambda t: np.cos(1e8 * t), "too many oscillations"),
+        ]
+        for function, words in cases:
+            with self.subTest(words), self.assertRaisesRegex(hs.JobError, words):
+                solve(function, 10)
+
+    def test_functions_that_mishandle_arrays(self):
+        def in_place(t):
+            t *= 2
+            return np.cos(t)
+
+        def not_elementwise(t):
+            return np.cos(t + np.max(t))
+
+        for function in in_place, not_elementwise:
+            self.assertLessEqual(distance(solve(function, 3), solve("cos(2*t)", 3)), 1)
+
+
+class Tables(unittest.TestCase):
+    """The parts of the job format that a sampled function uses."""
+
+    def test_pieces_are_polynomials(self):
+        table = {"t": [0, 1, 2, 4, 5, 10], "w": [0, 1, 4, 7, 1, 0]}
+        pieces = {"table": table, "interpolation": "piecewise", "breaks": [3, 5]}
+        formula = "t^2*step(3 - t) + 7*step(t - 3)*step(5 - t) + (2 - t/5)*step(t - 5)"
+        self.assertLessEqual(distance(solve(pieces, 10), solve(formula, 10)), 1)
+
+    def test_a_stated_error_covers_an_offset(self):
+        t = np.linspace(0, 10, 11)
+        chart = solve({"table": {"t": t, "w": t / 10 + 1e-4, "error": t * 0 + 1e-4}}, 10)
+        self.assertTrue(0.01 < distance(chart, solve("t/10", 10)) <= 1)
+
+    def test_invalid_tables(self):
+        t = list(range(20))
+        table, piecewise = {"t": t, "w": t}, {"interpolation": "piecewise"}
+        cases = [
+            ({"table": table} | piecewise, "from t = 0 to 19 has 20 rows"),
+            ({"table": table, "breaks": [9.1, 9.2]} | piecewise, "9.1 to 9.2 has 0 rows"),
+            ({"is": "t"} | piecewise, "requires a table"),
+            ({"table": table | {"error": [1]}}, "error has 1 values"),
+            ({"table": table | {"error": [-1] * 20}}, "must not be negative"),
+        ]
+        for w, words in cases:
+            with self.subTest(words), self.assertRaisesRegex(hs.JobError, words):
+                solve(w, 10)
+
+
+if __name__ == "__main__":
+    unittest.main()

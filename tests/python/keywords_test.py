@@ -1,0 +1,158 @@
+"""Every keyword either takes effect or is refused, and ordinary Python objects are accepted."""
+
+import json
+import tempfile
+import unittest
+import warnings
+from decimal import Decimal
+from fractions import Fraction
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+import pandas as pd
+import sympy
+import xarray
+
+JOB = {"w": "cos(2*t)", "q": [0.5, 1], "a": 2, "t": 10, "output": {"F": "z(10)"}, "threads": 1}
+TIMES = np.linspace(0, 10, 41)
+VALUES = np.cos(2 * TIMES)
+
+
+def solve(**changes):
+    return hs.solve(**JOB | changes)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def assert_same(self, chart, other):
+        np.testing.assert_array_equal(chart["F"], other["F"])
+
+    def assert_refused(self, changes, path, words):
+        with self.subTest(changes):
+            with self.assertRaises(hs.JobError) as caught:
+                solve(**changes)
+            self.assertEqual(caught.exception.path, path)
+            self.assertIn(words, str(caught.exception))
+
+
+class NothingIsDropped(Case):
+    def test_period_without_w(self):
+        job = {"ddz": "-(a - 2*q*cos(2*t))*z", "a": [1.5], "q": [1], "output": ["trace"]}
+        for base in {}, {"z": {"period": "pi"}}:
+            chart = hs.solve(base, period="2*pi", **job)
+            self.assertLess(abs(chart["trace"].item() - 7.78116831981411), 1e-11)
+        with self.assertRaisesRegex(hs.JobError, "period"):
+            hs.solve(period=3, **job)
+
+    def test_options_of_the_drive(self):
+        linear = {"table": {"t": TIMES, "w": VALUES}, "interpolation": "linear"}
+        self.assert_same(solve(w=(TIMES, VALUES), interpolation="linear"), solve(w=linear))
+        self.assert_same(solve(w=linear, interpolation="cspline"), solve(w=(TIMES, VALUES)))
+        spline = {"is": "cos(2*t)", "interpolation": "cspline", "knots": 9}
+        self.assert_same(solve(w=spline, knots=99), solve(w=spline | {"knots": 99}))
+
+    def test_a_key_is_not_a_parameter(self):
+        t = {"from": 0, "to": 10, "count": 11}
+        self.assert_refused({"t": t, "count": 5}, "count", "unknown keyword")
+        self.assert_refused({"F": 3}, "F", "unknown keyword")
+        self.assert_refused({"output": {"//": "k is 2", "F": "z(1)"}, "k": 2}, "k", "unknown")
+        self.assert_refused({"y": {"f": "1", "start": [1, 0]}, "f": "2"}, "f", 'y={"f"')
+
+    def test_a_parameter_may_have_the_name_of_an_option(self):
+        self.assert_same(solve(w="cos(knots*t)", knots=2), solve())
+
+    def test_the_order_of_definitions_does_not_matter(self):
+        self.assert_same(solve(w="cos(k*t)", n=1, k="2*n"), solve())
+
+
+class Objects(Case):
+    def test_numbers(self):
+        halves = Fraction(1, 2), Decimal("0.5"), sympy.Rational(1, 2), np.longdouble(0.5), 0.5 + 0j
+        for half in *halves, np.float32(0.5), np.array(0.5), xarray.DataArray(0.5):
+            with self.subTest(half):
+                self.assert_same(solve(q=half), solve(q=0.5))
+                self.assert_same(solve(q=[half, 1]), solve())
+                self.assert_same(solve(start=(half, 0)), solve(start=[0.5, 0]))
+
+    def test_arrays(self):
+        q = [1, 2]
+        kinds = pd.Series(q), pd.Index(q), xarray.DataArray(q), np.longdouble(q), range(1, 3)
+        for array in *kinds, dict(enumerate(q)).values(), ["1", "4/2"]:
+            with self.subTest(array):
+                self.assert_same(solve(q=array), solve(q=q))
+                self.assert_same(solve(start=array), solve(start=q))
+
+    def test_times_may_be_expressions(self):
+        chart = hs.solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
+        np.testing.assert_allclose(chart["x"], 1, atol=1e-9)
+
+    def test_drives(self):
+        frame, file = pd.DataFrame({"t": TIMES, "w": VALUES}), self.folder / "drive.txt"
+        np.savetxt(file, frame)
+        tables = (frame.t, frame.w), frame, frame[["w", "t"]], {"table": (TIMES, VALUES)}
+        for w in *tables, file, {"file": file}:
+            with self.subTest(w):
+                self.assert_same(solve(w=w), solve(w=(TIMES, VALUES)))
+        t = sympy.Symbol("t")
+        self.assert_same(solve(w=abs(sympy.cos(2 * t))), solve(w="abs(cos(2*t))"))
+        self.assert_same(solve(w=1), solve(w="1"))
+
+    def test_byte_order_marks(self):
+        text, file = "\ufeff" + json.dumps(solve().job), self.folder / "job.json"
+        file.write_text(text, encoding="utf-8")
+        for job in text, file:
+            self.assert_same(hs.solve(job), solve())
+            self.assert_same(hs.solve(job, a=3), solve(a=3))
+        file.write_text(text, encoding="utf-16")
+        with self.assertRaisesRegex(hs.JobError, "not UTF-8"):
+            hs.solve(file)
+
+    def test_other_types_are_named(self):
+        endless = []
+        endless.append(endless)
+        self.assert_refused({"grid": 1}, "grid", "expected a dictionary, got int")
+        self.assert_refused({"a": object()}, "a", "got object")
+        self.assert_refused({"a": {1, 2}}, "a", "got set")
+        self.assert_refused({"q": [[1], [1, 2]]}, "q", "regular array")
+        self.assert_refused({"q": np.ones((2, 2))}, "q", "hs.plan")
+        self.assert_refused({"q": np.array([1, 1j])}, "q", "complex")
+        self.assert_refused({"q": np.ma.masked_equal([1, 2], 2)}, "q", "q[1] is nan")
+        self.assert_refused({"start": [1, -1j]}, "z.start[1]", "z1 and z2")
+        self.assert_refused({"start": endless}, "z.start" + "[0]" * 15, "nested")
+        self.assert_refused({"tolerance": np.inf}, "tolerance", "must be finite")
+        self.assert_refused({"w": object()}, "w", "a function of t")
+        self.assert_refused({"w": pd.DataFrame(np.eye(3))}, "w", "two columns")
+        with self.assertRaisesRegex(TypeError, "job: expected a file name"):
+            hs.solve(5)
+
+
+class Advice(Case):
+    def test_names_from_other_solvers_and_typos(self):
+        meant = {"y0": "start", "t_span": "t", "n_jobs": "threads", "dampng": "damping"}
+        for name, ours in meant.items():
+            self.assert_refused({name: [0, 1]}, name, f"did you mean {ours}?")
+        self.assert_refused({"output": ["floquet"]}, "output[0]", 'did you mean "mu"?')
+        self.assert_refused({"ddz": "-(a + q*cos(t))*x"}, "z.ddz", "function is called z")
+
+    def test_functions_as_equations(self):
+        self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of t as w")
+        with self.assertRaisesRegex(hs.JobError, r'hs.solve\(ddz="-\(a \+ q\*w\)\*z", w=W'):
+            hs.solve(lambda y, t: y, t=1)
+
+    def test_three_values_that_look_like_a_range(self):
+        for q, count in ((0, 4, 100), 100), ([0, 4, 0.1], 41):
+            with self.assertWarns(hs.JobWarning) as caught:
+                solve(q=q)
+            self.assertIn(f"np.linspace(0, 4, {count})", str(caught.warning))
+            self.assertEqual(caught.filename, __file__)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            for q in [1, 2, 3], [1, 10, 100], np.array([0, 4, 100]):
+                solve(q=q)
+
+
+if __name__ == "__main__":
+    unittest.main()
