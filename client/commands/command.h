@@ -48,6 +48,7 @@ command_fn command_resume;
 command_fn command_run;
 command_fn command_status;
 command_fn command_submit;
+command_fn command_top;
 command_fn command_usage;
 command_fn command_verify;
 command_fn command_version;

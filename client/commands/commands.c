@@ -177,6 +177,14 @@ static const struct command COMMANDS[] = {
      "  hillsweep list\n"
      "  hillsweep list --json\n",
      NULL, LIST, 0, 0, command_list},
+    {"top", "", "all jobs and workers, live on one screen",
+     "  hillsweep top\n"
+     "  hillsweep top --json                      the present state, once\n",
+     "Shows each job's owner, progress, rate and ETA, which worker runs which job, and why a\n"
+     "worker is idle. When there are more workers than lines, those with the same state and job\n"
+     "share a line. It waits for a broker that is restarted; q quits. Off a terminal it prints "
+     "once.\n",
+     NULL, 0, 0, command_top},
     {"usage", "", "how much of the broker's disk each user's jobs take",
      "  hillsweep usage\n"
      "  hillsweep usage --json\n",

@@ -20,11 +20,14 @@ static void host_format(const struct json *w, char out[HOST_TEXT])
 static void add_row(struct table *table, const struct json *w)
 {
     char number[24], host[HOST_TEXT], threads[24], rate[TEXT_MAX], tiles[24], ago[TEXT_MAX];
+    char job[24] = "";
     struct buf why = {0};
     const char *state = json_get_string(w, "state", "?");
     snprintf(number, sizeof number, "%lld", (long long)json_get_integer(w, "worker", 0));
     snprintf(threads, sizeof threads, "%lld", (long long)json_get_integer(w, "threads", 0));
     snprintf(tiles, sizeof tiles, "%lld", (long long)json_get_integer(w, "tiles_done", 0));
+    if (json_get_integer(w, "job", 0) > 0)
+        snprintf(job, sizeof job, "%lld", (long long)json_get_integer(w, "job", 0));
     host_format(w, host);
     buf_str(&why, json_get_string(w, "reason", ""));
     if (strcmp(state, "lost") == 0)
@@ -32,6 +35,7 @@ static void add_row(struct table *table, const struct json *w)
     const char *const cells[] = {number,
                                  host,
                                  state,
+                                 job,
                                  threads,
                                  rate_format(json_get_number(w, "rate", 0), rate),
                                  tiles,
@@ -53,8 +57,8 @@ static int print_workers(struct session *s, const struct buf *json, struct err *
 {
     static const struct table_column COLUMNS[] = {
         {"WORKER", 0, TABLE_RIGHT},  {"HOST:PID", 0, TABLE_LEFT}, {"STATE", 0, TABLE_LEFT},
-        {"THREADS", 1, TABLE_RIGHT}, {"RATE", 2, TABLE_RIGHT},    {"TILES", 3, TABLE_RIGHT},
-        {"CODE", 4, TABLE_LEFT},     {"WHY", 0, TABLE_TEXT}};
+        {"JOB", 1, TABLE_RIGHT}, {"THREADS", 2, TABLE_RIGHT}, {"RATE", 3, TABLE_RIGHT},    {"TILES", 4, TABLE_RIGHT},
+        {"CODE", 5, TABLE_LEFT},     {"WHY", 0, TABLE_TEXT}};
     struct json *root;
     if (status_parse_answer(json, &root, err))
         return -1;

@@ -51,8 +51,10 @@ void table_destroy(struct table *t)
 void table_add(struct table *t, const char *const *cells)
 {
     t->cells = mem_resize(t->cells, (t->rows + 1) * t->count, sizeof(char *));
-    for (size_t i = 0; i < t->count; i++)
-        t->cells[t->rows * t->count + i] = mem_strdup(cells[i]);
+    for (size_t i = 0; i < t->count; i++) {
+        char *cell = t->cells[t->rows * t->count + i] = mem_strdup(cells[i]);
+        text_replace_controls(cell);
+    }
     t->rows++;
 }
 
@@ -141,9 +143,13 @@ static void print_row(const struct view *v, const char *const *cells)
 
 void table_print(const struct table *t, FILE *out)
 {
+    table_print_within(t, wrap_open(out, SIZE_MAX, SIZE_MAX).width, out);
+}
+
+void table_print_within(const struct table *t, size_t width, FILE *out)
+{
     const char **names = mem_alloc(t->count, sizeof *names);
-    struct view v = {t, out, mem_alloc(t->count, sizeof *v.widths),
-                     wrap_open(out, SIZE_MAX, SIZE_MAX).width};
+    struct view v = {t, out, mem_alloc(t->count, sizeof *v.widths), width};
     for (size_t i = 0; i < t->count; i++) {
         names[i] = t->columns[i].name;
         v.widths[i] = find_width(t, i);

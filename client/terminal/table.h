@@ -24,11 +24,13 @@ struct table;
 struct table *table_create(const struct table_column *columns, size_t count);
 void table_destroy(struct table *t);
 
-/* Copies a row's cells, one for each column. */
+/* Copies a row's cells, one for each column. Control characters are replaced. */
 void table_add(struct table *t, const char *const *cells);
 
 /* Prints the names of the columns and the rows; nothing without rows. A column of a rank above 0
  * without any text in it is left out. */
 void table_print(const struct table *t, FILE *out);
+/* The same for lines of `width` columns, whatever `out` is. */
+void table_print_within(const struct table *t, size_t width, FILE *out);
 
 #endif

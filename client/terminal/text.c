@@ -121,6 +121,32 @@ static bool is_character(const char *text)
     return ((unsigned char)*text & 0xc0) != 0x80 && !direction_is_mark(text);
 }
 
+/* Returns the bytes of the UTF-8 character that starts here; 0 if it is malformed or overlong. */
+static size_t measure_character(const unsigned char *c)
+{
+    size_t bytes = *c < 0x80 ? 1 : *c < 0xc2 ? 0 : *c < 0xe0 ? 2 : *c < 0xf0 ? 3 : *c < 0xf5 ? 4 : 0;
+    for (size_t i = 1; i < bytes; i++)
+        if ((c[i] & 0xc0) != 0x80)
+            return 0;
+    return (c[0] == 0xe0 && c[1] < 0xa0) || (c[0] == 0xf0 && c[1] < 0x90) ? 0 : bytes;
+}
+
+void text_replace_controls(char *text)
+{
+    char *to = text;
+    for (const unsigned char *c = (unsigned char *)text; *c;) {
+        size_t bytes = measure_character(c);
+        if (bytes == 0 || *c < ' ' || *c == 0x7f || (*c == 0xc2 && c[1] < 0xa0)) {
+            *to++ = '?';
+            c += bytes ? bytes : 1;
+        } else {
+            while (bytes-- > 0)
+                *to++ = (char)*c++;
+        }
+    }
+    *to = '\0';
+}
+
 size_t text_columns(const char *text)
 {
     size_t n = 0;

@@ -147,6 +147,7 @@ class Json(House):
         self.assertEqual(states[-1], "done")
         self.ask("watch", "1")
         self.assertEqual(len(self.ask("workers")["workers"]), 1)
+        self.assertEqual(len(self.ask("top")["workers"]), 1)
         self.assertTrue(self.ask("workers", "pause", "1")["workers"][0]["paused"])
         self.ask("workers", "resume", "all")
         self.assertTrue(self.ask("check", path)["fleet"]["answered"])
