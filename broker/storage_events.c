@@ -70,6 +70,33 @@ static void note_deleted(struct server *s, uint32_t id)
     catalogue_remove(s->catalogue, id);
 }
 
+/* The job enters the queue as it would after a restart. Its frontier is 0, so that no tile is held
+ * for a worker: all leases were recalled when it ended. */
+static void requeue_job(struct server *s, struct catalogue_job *job,
+                        const struct recovered_job *reopened)
+{
+    struct queue_job_info info;
+    if (scheduler_job_info(s->queue, s->now_ms, job->id, &info) == 0)
+        job->priority = info.priority;
+    job->finished_s = 0;
+    scheduler_job_remove(s->queue, s->now_ms, job->id);
+    add_to_queue(s, job, reopened);
+    log_info("job resumed job=%u", job->id);
+}
+
+static void note_reopened(struct server *s, const struct storage_event *e)
+{
+    struct catalogue_job *job = catalogue_get(s->catalogue, e->job);
+    if (job && job->stage == CATALOGUE_READY) { /* else note_deleted answers */
+        if (e->reopened)
+            requeue_job(s, job, e->reopened);
+        answer_submitted(s, e->job, e->err.code ? &e->err : NULL);
+    }
+    if (e->reopened)
+        free(e->reopened->tile_done);
+    free(e->reopened);
+}
+
 void storage_events_take(struct server *s, const struct storage_event *e)
 {
     verifications_event(s->verifications, e);
@@ -118,6 +145,9 @@ void storage_events_take(struct server *s, const struct storage_event *e)
     case STORAGE_FINISHED:
         scheduler_job_finished(s->queue, s->now_ms, e->job);
         break;
+    case STORAGE_REOPENED:
+        note_reopened(s, e);
+        break;
     case STORAGE_DELETED:
         note_deleted(s, e->job);
         break;
@@ -147,6 +177,8 @@ void storage_events_recover(struct server *s)
         job->stage = CATALOGUE_READY;
         job->table = (struct buf){known->table, known->table_bytes, known->table_bytes};
         known->table = NULL;
+        job->failure = known->failure;
+        known->failure = NULL;
         add_to_queue(s, job, known);
         free(known->tile_done);
         known->tile_done = NULL;

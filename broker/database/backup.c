@@ -15,11 +15,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define JOB_MAGIC   0x314a5348u /* "HSJ1" */
-#define DRIVE_MAGIC 0x31445348u /* "HSD1" */
-#define HEAD        16
-#define BYTES_MAX   (64u << 20)
-#define TEXT_MAX    4096
+#define JOB_MAGIC     0x314a5348u /* "HSJ1" */
+#define DRIVE_MAGIC   0x31445348u /* "HSD1" */
+#define FAILURE_MAGIC 0x31465348u /* "HSF1" */
+#define HEAD          16
+#define BYTES_MAX     (64u << 20)
+#define TEXT_MAX      4096
 
 static int format_path(const char *data, uint32_t job, const char *ending, char path[PATH_MAX],
                        struct err *err)
@@ -253,6 +254,35 @@ enum backup_found backup_read_drive(const struct disk *disk, const char *data, u
     return BACKUP_SOUND;
 }
 
+/* --- the first failed point ------------------------------------------------------------------ */
+
+int backup_write_failure(const struct disk *disk, const char *data, uint32_t job,
+                         const struct point_failure *failure, struct err *err)
+{
+    struct buf b = {0};
+    reserve_head(&b);
+    put_integer(&b, failure->point, 8);
+    put_text(&b, failure->reason);
+    seal_copy(&b, FAILURE_MAGIC);
+    int rc = write_copy(disk, data, job, "failure", &b, err);
+    buf_fini(&b);
+    return rc;
+}
+
+struct point_failure *backup_read_failure(const struct disk *disk, const char *data, uint32_t job)
+{
+    struct buf b = {0};
+    struct point_failure *failure = NULL;
+    if (read_copy(disk, data, job, "failure", &b, FAILURE_MAGIC) == BACKUP_SOUND) {
+        struct reader r = {b.data, b.len, false};
+        failure = mem_alloc(1, sizeof *failure);
+        failure->point = take_integer(&r, 8);
+        snprintf(failure->reason, sizeof failure->reason, "%s", take_text(&r));
+    }
+    buf_fini(&b);
+    return failure;
+}
+
 /* --- the folder ------------------------------------------------------------------------------ */
 
 int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job, struct err *err)
@@ -269,7 +299,7 @@ int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job,
 
 int backup_remove(const struct disk *disk, const char *data, uint32_t job, struct err *err)
 {
-    static const char *const endings[] = {"drive", "job", "del"};
+    static const char *const endings[] = {"failure", "drive", "job", "del"};
     char path[PATH_MAX], folder[PATH_MAX];
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
         if (format_path(data, job, endings[i], path, err) != 0)

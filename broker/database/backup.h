@@ -5,6 +5,7 @@
 #include "common/base/disk.h"
 #include "common/base/err.h"
 #include "broker/database/database.h"
+#include "common/results/point_failure.h"
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,6 +28,12 @@ enum backup_found backup_read(const struct disk *disk, const char *data, uint32_
                               struct database_job *row, struct buf *memory);
 enum backup_found backup_read_drive(const struct disk *disk, const char *data, uint32_t job,
                                     struct buf *drive);
+
+/* DATA/copies/N.failure explains the job's first failed point; the database has no copy of it.
+ * Reading returns it owned, or NULL if the file is missing or damaged. */
+int backup_write_failure(const struct disk *disk, const char *data, uint32_t job,
+                         const struct point_failure *failure, struct err *err);
+struct point_failure *backup_read_failure(const struct disk *disk, const char *data, uint32_t job);
 
 /* Renames N.job to N.del, durably: from then on the job counts as deleted, whatever else is left of
  * it. That takes no room on the disk, which may be full. */

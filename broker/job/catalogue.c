@@ -19,6 +19,7 @@ struct catalogue *catalogue_create(void)
 
 static void destroy_entry(struct catalogue_job *e)
 {
+    free(e->failure);
     job_destroy(e->job);
     buf_fini(&e->document);
     buf_fini(&e->table);

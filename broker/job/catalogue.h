@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/job/job.h"
+#include "common/results/point_failure.h"
 
 /* The broker's jobs, beside the state that the queue has of them: the checked job, its document and
  * drive table as bytes to send, its owner and times. In the order of their numbers. */
@@ -33,7 +34,8 @@ struct catalogue_job {
     enum catalogue_stage stage;
     uint32_t *table_waiters; /* workers to be sent the table when it is durable */
     size_t table_waiter_count;
-    struct assembly_shape shape; /* tile_points is set per tile */
+    struct point_failure *failure; /* of the first failed point; owned; NULL: none is known */
+    struct assembly_shape shape;   /* tile_points is set per tile */
 };
 
 struct catalogue;

@@ -23,6 +23,8 @@ enum order_type {
     ORDER_OVER,   /* a state that ends the job */
     ORDER_NOTE,   /* turn `frontier`: those before it are durable */
     ORDER_FINISH,
+    ORDER_REOPEN,
+    ORDER_FAILURE,
     ORDER_DELETE,
     ORDER_DISTRUST, /* tile `frontier` */
     ORDER_VERIFY,   /* from tile `frontier` on; comes back until it is through */
@@ -39,9 +41,10 @@ struct order {
     uint32_t frontier;
     int state;
     int32_t priority;
-    char *text;             /* reason or owner; owned */
-    uint64_t key;           /* SUBMIT */
-    const struct job *spec; /* SUBMIT: borrowed */
+    char *text;                    /* reason or owner; owned */
+    uint64_t key;                  /* SUBMIT */
+    struct point_failure *failure; /* FAILURE: owned */
+    const struct job *spec;        /* SUBMIT: borrowed */
 };
 
 /* What row and backup of a job say beside its document. */
@@ -84,7 +87,8 @@ struct event_queue {
         enum storage_event_type type;
         uint32_t job, tile, worker, frontier, points_failed, crc;
         uint64_t data_bytes;
-        struct err *err; /* owned; NULL: none */
+        struct err *err;                /* owned; NULL: none */
+        struct recovered_job *reopened; /* the same */
     } * list;
     size_t count, room;
 };
@@ -111,6 +115,8 @@ struct storage {
 
     struct recovered_job *recovered; /* the caller's thread */
     size_t recovered_count;
+    uint32_t *skipped; /* jobs that could not be read at the start; constant */
+    size_t skipped_count;
     struct deleted_jobs deleted; /* found at the start, until the caller takes them */
     uint32_t next_job;           /* the caller's thread, as are those below */
     struct event_queue taken;
@@ -189,6 +195,7 @@ void mailbox_repeat_order(struct storage *s, struct order *o); /* takes o; behin
 void mailbox_join_result(struct order *o, struct result *r);   /* takes r; both of one job */
 bool mailbox_join_last(struct storage *s, struct result *r);   /* the last order, if it may */
 void mailbox_add_event(struct storage *s, const struct storage_event *event); /* without waking */
+void mailbox_free_event(struct queued_event *event);                          /* what it owns */
 void mailbox_wake_caller(struct storage *s);
 /* Moves all events to s->taken; false: there are none. By the caller's thread. */
 bool mailbox_take_events(struct storage *s);
@@ -242,6 +249,10 @@ int lifecycle_complete(struct storage *s, struct storage_job *j, struct err *err
 void lifecycle_make_room(struct storage *s);
 /* Closes all files when too many jobs have some open. */
 void lifecycle_bound_files(struct storage *s);
+
+/* --- reopen.c -------------------------------------------------------------------------------- */
+
+void reopen_run(struct storage *s, const struct order *o);
 
 /* --- band.c ---------------------------------------------------------------------------------- */
 
@@ -347,6 +358,8 @@ void pending_remove_files(const struct storage *s, uint32_t job); /* DATA/jobs/N
 
 int recover_jobs(struct storage *s, struct err *err);
 void recover_free(struct storage *s);
+/* Describes a job's record and durable tiles to the caller of storage. */
+void recover_describe(const struct storage_job *j, struct recovered_job *job);
 /* Fills j->durable from the rows, compares rows with records, and where they differ both with the
  * data. Rows and records of sound tiles are corrected, all other tiles are open again. */
 int reconcile_tiles(struct storage *s, struct storage_job *j, struct err *err);

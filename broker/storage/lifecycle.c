@@ -2,6 +2,7 @@
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
+#include "common/base/log.h"
 #include "common/results/job_states.h"
 
 #include <assert.h>
@@ -138,6 +139,16 @@ static void end_job(struct storage *s, const struct order *o)
         jobs_end(e.j);
 }
 
+/* --- the first failed point ------------------------------------------------------------------ */
+
+/* Results do not depend on the explanation, so they do not wait for a retry. */
+static void store_failure(struct storage *s, const struct order *o)
+{
+    struct err err;
+    if (jobs_find(s, o->job) && backup_write_failure(s->disk, s->data, o->job, o->failure, &err))
+        log_warnx("%s", err.text);
+}
+
 /* --- delete ---------------------------------------------------------------------------------- */
 
 /* The mark of the copy comes first: with it the next start knows that the rest is to go, too. */
@@ -226,6 +237,12 @@ void lifecycle_run(struct storage *s, struct order *o)
         break;
     case ORDER_FINISH:
         finish_job(s, o->job);
+        break;
+    case ORDER_REOPEN:
+        reopen_run(s, o);
+        break;
+    case ORDER_FAILURE:
+        store_failure(s, o);
         break;
     case ORDER_DELETE:
         delete_job(s, o->job);

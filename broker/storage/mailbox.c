@@ -27,6 +27,7 @@ void mailbox_free_order(struct order *o)
     }
     free(o->table);
     free(o->text);
+    free(o->failure);
     free(o);
 }
 
@@ -105,9 +106,9 @@ bool mailbox_join_last(struct storage *s, struct result *r)
 
 void mailbox_add_event(struct storage *s, const struct storage_event *event)
 {
-    struct queued_event copy = {event->type,   event->job,        event->tile,
-                                event->worker, event->frontier,   event->points_failed,
-                                event->crc,    event->data_bytes, NULL};
+    struct queued_event copy = {
+        event->type,          event->job, event->tile,       event->worker, event->frontier,
+        event->points_failed, event->crc, event->data_bytes, NULL,          event->reopened};
     if (event->err.code || event->err.text[0]) {
         copy.err = mem_alloc(1, sizeof *copy.err);
         *copy.err = event->err;
@@ -120,6 +121,14 @@ void mailbox_add_event(struct storage *s, const struct storage_event *event)
     }
     n->list[n->count++] = copy;
     pthread_mutex_unlock(&s->mutex);
+}
+
+void mailbox_free_event(struct queued_event *event)
+{
+    free(event->err);
+    if (event->reopened)
+        free(event->reopened->tile_done);
+    free(event->reopened);
 }
 
 bool mailbox_take_events(struct storage *s)

@@ -15,7 +15,6 @@
 struct recovery {
     struct storage *s;
     size_t room;
-    bool unread; /* a backup could not be read: there may be a job that is not known */
     struct err *err;
 };
 
@@ -61,12 +60,15 @@ static void set_table(struct recovered_job *job, struct storage_job *j, const vo
     j->has_table = true;
 }
 
+/* Returns -1 if this version cannot parse the job. */
 static int add_job(struct recovery *r, const struct database_job *row)
 {
     struct storage *s = r->s;
     struct job *spec;
-    if (row->state < 0 || row->state > JOB_CANCELLED ||
-        job_decode_lean(row->document, row->document_bytes, &spec, r->err) != 0) {
+    if (row->state < 0 || row->state > JOB_CANCELLED)
+        return err_set(r->err, ERR_STORAGE, "job %" PRIu32 " has the unknown state %d", row->id,
+                       row->state);
+    if (job_decode_lean(row->document, row->document_bytes, &spec, r->err) != 0) {
         err_prefix(r->err, "the document of job %" PRIu32 " cannot be read", row->id);
         r->err->code = ERR_STORAGE;
         return -1;
@@ -134,15 +136,18 @@ static int add_row(void *arg, const struct database_job *row)
     job.table = drive.len > 0 ? drive.data : row->table;
     job.table_bytes = drive.len > 0 ? drive.len : row->table_bytes;
     int rc = add_job(r, &job);
-    struct storage_job *j = jobs_find(s, row->id);
-    if (rc != 0 && !copied)
-        database_note_damage(s->database, r->err, "a job");
-    if (rc == 0)
+    if (rc == 0) {
+        struct storage_job *j = jobs_find(s, row->id);
         j->record_changed = !is_same_job(&job, row);
-    if (rc == 0 && !copied)
-        rc = jobs_write_backup(s, j, r->err);
-    if (rc == 0 && drive.len == 0 && job.table_bytes > 0)
-        rc = backup_write_drive(s->disk, s->data, j->id, job.table, job.table_bytes, r->err);
+        if (!copied)
+            rc = jobs_write_backup(s, j, r->err);
+        if (rc == 0 && drive.len == 0 && job.table_bytes > 0)
+            rc = backup_write_drive(s->disk, s->data, j->id, job.table, job.table_bytes, r->err);
+    } else if (copied) {
+        rc = 0; /* it is intact, but of another version: add_backup reports it */
+    } else {
+        database_note_damage(s->database, r->err, "a job");
+    }
     buf_fini(&memory);
     buf_fini(&drive);
     return rc;
@@ -184,7 +189,21 @@ static int end_deletion(void *arg, uint32_t id)
     return -1;
 }
 
-/* Adds a job that has a backup, but no row. */
+/* Leaves a job out for the reason in r->err. Its files and rows stay, and its number is not used
+ * again, so a version that can read it finds it whole. */
+static void skip_job(struct recovery *r, uint32_t id)
+{
+    struct storage *s = r->s;
+    log_warnx("%s; the job is skipped, and its files are left alone", r->err->text);
+    s->skipped = mem_resize(s->skipped, s->skipped_count + 1, sizeof *s->skipped);
+    s->skipped[s->skipped_count++] = id;
+    if (id >= s->next_job)
+        s->next_job = id + 1;
+    *r->err = (struct err){0};
+}
+
+/* Adds a job that has a backup, but no row that could be used. The one job of a private broker
+ * cannot be skipped. */
 static int add_backup(void *arg, uint32_t id)
 {
     struct recovery *r = arg;
@@ -202,8 +221,11 @@ static int add_backup(void *arg, uint32_t id)
         if (rc == 0)
             jobs_find(s, id)->from_backup = true;
     } else {
-        log_warnx("the copy of job %" PRIu32 " cannot be read: its files are left alone", id);
-        r->unread = true;
+        err_set(r->err, ERR_STORAGE, "the copy of job %" PRIu32 " cannot be read", id);
+    }
+    if (!jobs_find(s, id) && (rc == 0 || !s->results)) {
+        skip_job(r, id);
+        rc = 0;
     }
     buf_fini(&memory);
     buf_fini(&drive);
@@ -274,9 +296,9 @@ static int recover_job(struct storage *s, const struct recovered_job *job, struc
     return 0;
 }
 
-/* Describes the job to the caller of storage. */
-static void describe_job(struct recovered_job *job, const struct storage_job *j)
+void recover_describe(const struct storage_job *j, struct recovered_job *job)
 {
+    job->id = j->id;
     job->key = j->record.key;
     job->state = j->record.state;
     job->priority = j->record.priority;
@@ -312,9 +334,10 @@ int recover_jobs(struct storage *s, struct err *err)
         struct storage_job *j = jobs_find(s, s->recovered[i].id);
         if (recover_job(s, &s->recovered[i], j, err) != 0)
             return -1;
-        describe_job(&s->recovered[i], j);
+        recover_describe(j, &s->recovered[i]);
+        s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
     }
-    return s->rebuilt || r.unread ? 0 : pending_sweep(s, err);
+    return s->rebuilt || s->skipped_count > 0 ? 0 : pending_sweep(s, err);
 }
 
 void recover_free(struct storage *s)
@@ -323,9 +346,13 @@ void recover_free(struct storage *s)
         job_destroy(s->recovered[i].job);
         free(s->recovered[i].tile_done);
         free(s->recovered[i].table);
+        free(s->recovered[i].failure);
     }
     free(s->recovered);
     s->recovered = NULL;
     s->recovered_count = 0;
     deleted_jobs_fini(&s->deleted);
+    free(s->skipped);
+    s->skipped = NULL;
+    s->skipped_count = 0;
 }

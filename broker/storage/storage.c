@@ -173,9 +173,9 @@ void storage_close(struct storage *s)
     pthread_mutex_destroy(&s->mutex);
     pthread_cond_destroy(&s->cond);
     for (size_t i = s->taken_next; i < s->taken.count; i++)
-        free(s->taken.list[i].err);
+        mailbox_free_event(&s->taken.list[i]);
     for (size_t i = 0; i < s->events.count; i++)
-        free(s->events.list[i].err);
+        mailbox_free_event(&s->events.list[i]);
     free(s->taken.list);
     free(s->events.list);
     free(s->bands.list);
@@ -207,6 +207,14 @@ struct recovered_job *storage_recovered(struct storage *s, size_t i)
 {
     assert(i < s->recovered_count);
     return &s->recovered[i];
+}
+
+bool storage_has_skipped(const struct storage *s, uint32_t job)
+{
+    for (size_t i = 0; i < s->skipped_count; i++)
+        if (s->skipped[i] == job)
+            return true;
+    return false;
 }
 
 struct deleted_jobs storage_take_deleted(struct storage *s)
@@ -285,6 +293,21 @@ void storage_finish(struct storage *s, uint32_t job)
     mailbox_put_order(s, mailbox_new_order(ORDER_FINISH, job));
 }
 
+void storage_reopen(struct storage *s, uint32_t job, int32_t priority)
+{
+    struct order *o = mailbox_new_order(ORDER_REOPEN, job);
+    o->priority = priority;
+    mailbox_put_order(s, o);
+}
+
+void storage_set_failure(struct storage *s, uint32_t job, const struct point_failure *failure)
+{
+    struct order *o = mailbox_new_order(ORDER_FAILURE, job);
+    o->failure = mem_alloc(1, sizeof *o->failure);
+    *o->failure = *failure;
+    mailbox_put_order(s, o);
+}
+
 void storage_delete(struct storage *s, uint32_t job)
 {
     pthread_mutex_lock(&s->mutex);
@@ -321,6 +344,7 @@ bool storage_next_event(struct storage *s, struct storage_event *event)
     event->points_failed = t->points_failed;
     event->crc = t->crc;
     event->data_bytes = t->data_bytes;
+    event->reopened = t->reopened;
     event->err.code = ERR_NONE;
     event->err.line = event->err.column = 0;
     event->err.path[0] = event->err.text[0] = event->err.hint[0] = '\0';

@@ -6,6 +6,7 @@
 #include "broker/results/result.h"
 #include "common/job/job.h"
 #include "common/protocol/wire.h"
+#include "common/results/point_failure.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -61,9 +62,12 @@ struct recovered_job {
     uint8_t *tile_done; /* one byte a tile, 1: durable; NULL when the job is over */
     void *table;        /* drive table, NULL: none yet */
     size_t table_bytes;
+    struct point_failure *failure; /* NULL: none is known */
 };
 size_t storage_recovered_count(const struct storage *s);
 struct recovered_job *storage_recovered(struct storage *s, size_t i); /* by number */
+/* Whether the job is on disk but could not be read at the start. */
+bool storage_has_skipped(const struct storage *s, uint32_t job);
 /* Returns the records of the jobs that were deleted before the start, owned. */
 struct deleted_jobs storage_take_deleted(struct storage *s);
 
@@ -85,7 +89,11 @@ void storage_set_state(struct storage *s, uint32_t job, int state, const char *r
 void storage_set_priority(struct storage *s, uint32_t job, int32_t priority);
 void storage_note(struct storage *s, uint32_t turn);  /* NOTED when all orders so far are durable */
 void storage_finish(struct storage *s, uint32_t job); /* all tiles durable: rename, mark done */
-void storage_delete(struct storage *s, uint32_t job); /* files and rows */
+/* Queues a cancelled or failed job again, with its durable tiles: REOPENED. */
+void storage_reopen(struct storage *s, uint32_t job, int32_t priority);
+void storage_set_failure(struct storage *s, uint32_t job,
+                         const struct point_failure *failure); /* copied */
+void storage_delete(struct storage *s, uint32_t job);          /* files and rows */
 /* Verifies every stored byte of the job: MENDED and DAMAGED as found, CHECKED now and then,
  * VERIFIED at the end. A DAMAGED tile is open again, and so is a job that was done. */
 void storage_verify(struct storage *s, uint32_t job);
@@ -103,6 +111,7 @@ enum storage_event_type {
     STORAGE_FRONTIER,
     STORAGE_NOTED, /* frontier: the turn */
     STORAGE_FINISHED,
+    STORAGE_REOPENED, /* durable: reopened, which is NULL if the job was not over; or err */
     STORAGE_DELETED,
     STORAGE_STALLED, /* err: the reason */
     STORAGE_RESUMED,
@@ -122,6 +131,7 @@ struct storage_event {
     uint32_t crc; /* DURABLE, DAMAGED: of what is stored; SAME, DIFFERS: of what was compared */
     uint64_t data_bytes;
     struct err err;
+    struct recovered_job *reopened; /* owned, with tile_done; no job, table or frontier */
 };
 bool storage_next_event(struct storage *s, struct storage_event *event); /* false: none */
 
