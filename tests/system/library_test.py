@@ -90,7 +90,7 @@ class Library(House):
         """Targets of common names do not meet, and no flag of others changes a number. The build of the
         library is stopped short of its end, which takes minutes."""
         with open(self.path("CMakeLists.txt"), "w") as f:
-            f.write(PROJECT.format(f"add_library(common INTERFACE)\nadd_subdirectory({ROOT} hillsweep)"))
+            f.write(PROJECT.format(f"add_library(common INTERFACE)\nadd_subdirectory([[{ROOT}]] hillsweep)"))
         os.symlink(EXAMPLE, self.path("chart.c"))
         self.run_tool("cmake", "-G", "Ninja", "-B", "build")
         steps = self.run_tool("ninja", "-C", "build", "-n", "-v", "chart")
