@@ -58,6 +58,13 @@ if(NOT UNDER_TSAN)
     add_test(NAME unit.memory_test COMMAND memory_test)
 endif()
 
+# The shared library, as a program sees it that was compiled against the header of a release.
+if(NOT UNDER_TSAN)
+    add_executable(abi_test library/abi_test.c)
+    target_link_libraries(abi_test PRIVATE house hillsweep_shared PkgConfig::CMOCKA m ${CMAKE_DL_LIBS})
+    add_cmocka_suite(unit.abi_test abi_test)
+endif()
+
 add_executable(foreground bench/foreground.c)
 target_link_libraries(foreground PRIVATE house Threads::Threads)
 

@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import shutil
 import tarfile
 import unittest
 
@@ -18,6 +19,7 @@ OF_ITS_TIME = {"queued": ["reason"], "running": ["state", "reason"],
 
 class Upgrade(House):
     def unpack(self, archive):
+        shutil.rmtree(self.data, ignore_errors=True)
         with tarfile.open(archive) as tar:
             tar.extractall(self.folder)
         with open(self.path("status.json")) as f:
@@ -54,7 +56,7 @@ class Upgrade(House):
                 broker = self.broker()
                 for job in jobs:
                     self.check_job(job)
-                self.worker()
+                worker = self.worker()
                 for job in jobs:
                     if job["state"] == "running":
                         self.finish(job)
@@ -64,6 +66,8 @@ class Upgrade(House):
                     self.assertEqual(read_folder(self.folder)["F.npy"], right["F.npy"])
                 self.assertNotIn("damaged", said_by(broker))
                 self.assertNotIn("rebuilt", said_by(broker))
+                self.kill(worker)
+                self.kill(broker)
 
 
 if __name__ == "__main__":

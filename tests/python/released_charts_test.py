@@ -1,0 +1,82 @@
+"""Charts and pickles that a release has saved load, and agree with what is computed now."""
+
+import json
+import pickle
+import sys
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "system"))
+from kinds import ARCHIVES, assert_within_errors, read_arrays, unpack
+
+
+def assert_agree(old, new):
+    assert list(old) == list(new)
+    for name in old:
+        assert_within_errors(old[name], old.error[name], new[name], new.error[name], name)
+
+
+class Released(unittest.TestCase):
+    def setUp(self):
+        self.enterContext(warnings.catch_warnings())
+        warnings.simplefilter("ignore", hs.PointsWarning)
+        self.scratch = self.enterContext(tempfile.TemporaryDirectory(prefix="hs-"))
+
+    def for_each_kind(self, check):
+        self.assertTrue(ARCHIVES)
+        for archive in ARCHIVES:
+            folder, kinds = unpack(archive, self.scratch)
+            for kind in kinds:
+                with self.subTest(archive=archive.name, kind=kind):
+                    check(folder, kind)
+
+    def assert_whole(self, chart, folder, kind):
+        stored = read_arrays(folder / "charts" / kind)
+        job = json.loads((folder / f"jobs/{kind}.json").read_text())
+        self.assertEqual(list(chart), list(job["output"]))
+        assert_array_equal(chart.status, stored["status"])
+        for name in chart:
+            assert_array_equal(chart[name], stored[name])
+            assert_array_equal(chart.error[name], stored[f"{name}.error"])
+        for name in job["grid"]:
+            assert_array_equal(chart.axes[name], stored[name])
+        assert_array_equal(chart.times, stored.get("t"))
+
+    def check_saved_charts(self, folder, kind):
+        for path in f"charts/{kind}.nc", f"runs/{kind}", f"charts/{kind}":
+            chart = hs.load(folder / path)
+            self.assert_whole(chart, folder, kind)
+            assert_agree(chart, hs.solve(chart.job, threads=1))
+        with self.assertRaises(FileNotFoundError):
+            hs.load(folder / f"runs/{kind}-half")
+
+    def check_pickles(self, folder, kind):
+        old = pickle.loads((folder / f"pickles/{kind}.pickle").read_bytes())
+        chart, plan, curve = old["chart"], old["plan"], old["curve"]
+        self.assert_whole(chart, folder, kind)
+        chart.save(folder / f"again-{kind}")
+        self.assert_whole(hs.load(folder / f"again-{kind}"), folder, kind)
+        for value in old.values():
+            self.assertIn(type(value).__name__, repr(value))
+
+        last = {name: chart.axes[name][-1] for name in plan.parameters}
+        assert_agree(old["points"], plan(**last))
+        new = plan.curve(**last, t=np.array(curve.t))
+        assert_within_errors(curve.z, curve.error, new.z, new.error, "z")
+        assert_within_errors(curve.dz, curve.dz_error, new.dz, new.dz_error, "dz")
+
+    def test_saved_charts(self):
+        self.for_each_kind(self.check_saved_charts)
+
+    def test_pickles(self):
+        self.for_each_kind(self.check_pickles)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,45 @@
+"""Reads the archives of fixtures/make_kinds, and compares results within their stated errors."""
+
+import tarfile
+from pathlib import Path
+
+import numpy
+
+ARCHIVES = sorted((Path(__file__).parents[1] / "fixtures").glob("kinds-*.tar.xz"))
+ROUNDING = 8 * 2.0**-52  # an output's error does not cover the rounding of a period that was found
+
+
+def unpack(archive, parent):
+    """Returns the folder of the archive's files, and the names of its kinds of job."""
+    folder = Path(parent, archive.name.removesuffix(".tar.xz"))
+    with tarfile.open(archive) as tar:
+        tar.extractall(folder, [member for member in tar if member.isfile() or member.isdir()])
+    return folder, sorted(path.stem for path in (folder / "jobs").iterdir())
+
+
+def read_arrays(folder):
+    """Returns {name: array} of a folder of results, finished or not."""
+    return {path.stem.replace(".partial", ""): numpy.load(path) for path in Path(folder).glob("*.npy")}
+
+
+def assert_within_errors(old, old_error, new, new_error, what):
+    """The errors must be finite, or the comparison would hold for any value."""
+    old, new = numpy.asarray(old), numpy.asarray(new)
+    assert old.shape == new.shape, what
+    has_value = ~numpy.isnan(old)
+    numpy.testing.assert_array_equal(~numpy.isnan(new), has_value, what)
+    allowed = (numpy.float64(old_error) + new_error + ROUNDING * abs(old))[has_value]
+    assert numpy.isfinite(allowed).all(), f"{what}: an error is not finite"
+    excess = abs(new - old)[has_value] - allowed
+    assert (excess <= 0).all(), f"{what}: {(excess > 0).sum()} values differ by more than their errors"
+
+
+def assert_same_results(old, new):
+    """Compares two results of read_arrays."""
+    assert old.keys() == new.keys(), old.keys() ^ new.keys()
+    outputs = [name.removesuffix(".error") for name in old if name.endswith(".error")]
+    assert outputs
+    for name in outputs:
+        assert_within_errors(old[name], old[f"{name}.error"], new[name], new[f"{name}.error"], name)
+    numpy.testing.assert_array_equal(new["status"] == 2, old["status"] == 2, "failed points")
+    assert new["status"].all(), "some points are not done"
