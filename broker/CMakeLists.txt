@@ -8,7 +8,7 @@ file(GLOB BROKER_SOURCES CONFIGURE_DEPENDS
      *.c database/*.c job/*.c net/*.c requests/*.c results/*.c storage/*.c workers/*.c)
 list(FILTER BROKER_SOURCES EXCLUDE REGEX "broker/main\\.c$")
 add_library(broker_lib STATIC ${BROKER_SOURCES})
-target_link_libraries(broker_lib PUBLIC queue common_net Threads::Threads
+target_link_libraries(broker_lib PUBLIC queue common_net common_message Threads::Threads
                       PRIVATE leaf PkgConfig::SQLITE)
 
 add_executable(hillsweep-broker main.c)

@@ -13,6 +13,11 @@ if(HILLSWEEP_PROGRAMS)
     file(GLOB NET_SOURCES CONFIGURE_DEPENDS net/*.c)
     add_library(common_net STATIC ${NET_SOURCES})
     target_link_libraries(common_net PUBLIC common PkgConfig::ZMQ PkgConfig::UV)
+
+    # The messages of the broker and the commands. The library does not link cJSON.
+    file(GLOB MESSAGE_SOURCES CONFIGURE_DEPENDS message/*.c)
+    add_library(common_message STATIC ${MESSAGE_SOURCES})
+    target_link_libraries(common_message PUBLIC common PkgConfig::CJSON)
 endif()
 
 # isa_variants(ARCHIVE SOURCE...): compiles the sources again for each instruction set beyond the portable

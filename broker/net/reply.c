@@ -3,10 +3,10 @@
 
 #include "broker/net/send.h"
 
-void reply_json(struct server *s, const struct route *to, uint64_t tag, struct json_out *json)
+void reply_json(struct server *s, const struct route *to, uint64_t tag, cJSON *json)
 {
     struct buf text = {0};
-    json_print(json, false, &text);
+    message_print(json, &text);
     struct wire_msg m = {.type = WIRE_REPLY, .tag = tag};
     m.reply.json = (struct wire_span){text.data, text.len};
     if (text.len > WIRE_PART_MAX) {
@@ -23,7 +23,7 @@ void reply_json(struct server *s, const struct route *to, uint64_t tag, struct j
 void reply_error(struct server *s, const struct route *to, uint64_t tag, const struct err *err)
 {
     struct buf text = {0};
-    json_print(json_error(err), false, &text);
+    message_print(message_error(err), &text);
     struct wire_msg m = {.type = WIRE_REPLY, .tag = tag};
     m.reply.code = (uint16_t)err->code;
     m.reply.json = (struct wire_span){text.data, text.len};

@@ -7,9 +7,9 @@
 /* A request whose job, or whose change of one, is on its way to the disk. */
 struct answer {
     struct answer *next;
-    uint32_t job;            /* that was submitted, or */
-    uint32_t turn;           /* of the change, from 1, */
-    struct json_out *status; /* and its answer: the job may be gone by then */
+    uint32_t job;  /* that was submitted, or */
+    uint32_t turn; /* of the change, from 1, */
+    cJSON *status; /* and its answer: the job may be gone by then */
     struct route route;
     uint64_t sender, tag;
 };
@@ -40,7 +40,7 @@ void answer_submission(struct request *r, uint32_t job)
 
 void answer_change(struct request *r, const struct catalogue_job *job)
 {
-    struct json_out *status = job_status_format(r->s, job);
+    cJSON *status = job_status_format(r->s, job);
     if (scheduler_stall_reason(r->s->queue)) { /* it counts already, and may be to make room */
         reply_json(r->s, r->from, r->tag, status);
         return;
@@ -97,7 +97,7 @@ void answer_forget_all(struct server *s)
     while (s->answers) {
         struct answer *a = s->answers;
         s->answers = a->next;
-        json_out_destroy(a->status);
+        cJSON_Delete(a->status);
         free(a);
     }
 }

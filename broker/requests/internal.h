@@ -11,7 +11,7 @@ struct request {
     struct server *s;
     const struct route *from;
     uint64_t sender, tag;
-    const struct json *args;
+    const cJSON *args;
     struct err err;
 };
 
@@ -35,16 +35,16 @@ void delete_job(struct server *s, struct catalogue_job *job);
 int64_t delete_time_s(const struct server *s, const struct catalogue_job *job);
 
 /* Return what `status` and `why` answer, owned. */
-struct json_out *job_status_format(struct server *s, const struct catalogue_job *job);
-struct json_out *job_status_explain(struct server *s, const struct catalogue_job *job);
+cJSON *job_status_format(struct server *s, const struct catalogue_job *job);
+cJSON *job_status_explain(struct server *s, const struct catalogue_job *job);
 
 /* Returns the workers from place `from` on, some hundred, owned; "next" is where to go on. */
-struct json_out *workers_list(struct server *s, uint64_t from);
+cJSON *workers_list(struct server *s, uint64_t from);
 /* Pauses, resumes or limits the workers that "worker" names: a number, a host, or "all". Returns
  * them owned; NULL with err when there is no such worker or "percent" is none. */
 enum workers_order { WORKERS_PAUSE, WORKERS_RESUME, WORKERS_LIMIT };
-struct json_out *workers_control(struct server *s, enum workers_order order,
-                                 const struct json *args, struct err *err);
+cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *args,
+                       struct err *err);
 
 /* Sends NOTICEs about a job to the client from now on. */
 void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32_t job);

@@ -22,11 +22,11 @@ static void answer_status(struct request *r, const struct catalogue_job *job)
 /* Returns the job that the arguments name ("job": a number or a word), or NULL with r->err. */
 static struct catalogue_job *find_job(struct request *r, bool to_change)
 {
-    const struct json *v = json_get(r->args, "job");
+    const cJSON *v = message_get(r->args, "job");
     char number[24];
     int64_t id;
-    const char *word = v ? json_string(v) : NULL;
-    if (v && json_integer(v, &id) == 0) {
+    const char *word = v ? cJSON_GetStringValue(v) : NULL;
+    if (v && message_integer(v, &id) == 0) {
         snprintf(number, sizeof number, "%" PRId64, id);
         word = number;
     }
@@ -42,7 +42,7 @@ static struct catalogue_job *find_job(struct request *r, bool to_change)
 /* Returns the job for reading. A client that looks it up in order to change it says so. */
 static struct catalogue_job *find_named_job(struct request *r)
 {
-    return find_job(r, json_get_bool(r->args, "to_change", false));
+    return find_job(r, message_get_bool(r->args, "to_change", false));
 }
 
 /* Returns it only to a user that may change it. */
@@ -58,7 +58,7 @@ static struct catalogue_job *find_own_job(struct request *r)
 
 int request_get_priority(struct request *r, int64_t otherwise, int64_t *priority)
 {
-    *priority = json_get_integer(r->args, "priority", otherwise);
+    *priority = message_get_integer(r->args, "priority", otherwise);
     if (*priority < -1000 || *priority > 1000)
         return err_set(&r->err, ERR_USAGE, "a priority is a whole number from -1000 to 1000");
     return 0;
@@ -66,25 +66,25 @@ int request_get_priority(struct request *r, int64_t otherwise, int64_t *priority
 
 static int op_ping(struct request *r)
 {
-    struct json_out *o = json_object();
+    cJSON *o = cJSON_CreateObject();
     char id[24];
-    json_put_string(o, "version", HILLSWEEP_VERSION);
+    message_put_string(o, "version", HILLSWEEP_VERSION);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->boot);
-    json_put_string(o, "boot", id);
+    message_put_string(o, "boot", id);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->store);
-    json_put_string(o, "store", id);
-    json_put_string(o, "listen", r->s->config->listen);
+    message_put_string(o, "store", id);
+    message_put_string(o, "listen", r->s->config->listen);
     struct statvfs disk;
     bool known = statvfs(r->s->config->data, &disk) == 0;
-    json_put_number(o, "disk_free_bytes",
-                    known ? (double)disk.f_bavail * (double)disk.f_frsize : (double)NAN);
-    struct json_out *lag = json_put_object(o, "loop_lag_s");
-    json_put_number(lag, "p99", latency_quantile(&r->s->latency.turns, 0.99));
-    json_put_number(lag, "p999", latency_quantile(&r->s->latency.turns, 0.999));
-    json_put_number(lag, "max", latency_quantile(&r->s->latency.turns, 1));
-    struct json_out *dispatch = json_put_object(o, "dispatch_s");
-    json_put_number(dispatch, "p50", latency_quantile(&r->s->latency.dispatch, 0.5));
-    json_put_number(dispatch, "p99", latency_quantile(&r->s->latency.dispatch, 0.99));
+    message_put_number(o, "disk_free_bytes",
+                       known ? (double)disk.f_bavail * (double)disk.f_frsize : (double)NAN);
+    cJSON *lag = message_put_object(o, "loop_lag_s");
+    message_put_number(lag, "p99", latency_quantile(&r->s->latency.turns, 0.99));
+    message_put_number(lag, "p999", latency_quantile(&r->s->latency.turns, 0.999));
+    message_put_number(lag, "max", latency_quantile(&r->s->latency.turns, 1));
+    cJSON *dispatch = message_put_object(o, "dispatch_s");
+    message_put_number(dispatch, "p50", latency_quantile(&r->s->latency.dispatch, 0.5));
+    message_put_number(dispatch, "p99", latency_quantile(&r->s->latency.dispatch, 0.99));
     reply_json(r->s, r->from, r->tag, o);
     return 0;
 }
@@ -111,8 +111,8 @@ static size_t estimate_bytes(const struct catalogue_job *job)
 static int op_list(struct request *r)
 {
     enum { BYTES = 64 << 10, JOBS = BYTES / 512 };
-    struct json_out *o = json_object(), *jobs = json_put_array(o, "jobs"), *page[JOBS];
-    int64_t before = json_get_integer(r->args, "before", INT64_MAX);
+    cJSON *o = cJSON_CreateObject(), *jobs = message_put_array(o, "jobs"), *page[JOBS];
+    int64_t before = message_get_integer(r->args, "before", INT64_MAX);
     size_t at = catalogue_count_before(r->s->catalogue, before), n = 0, room = BYTES;
     for (; at > 0 && n < JOBS; at--) {
         const struct catalogue_job *job = catalogue_at(r->s->catalogue, at - 1);
@@ -123,8 +123,8 @@ static int op_list(struct request *r)
             page[n++] = job_status_format(r->s, job);
     }
     while (n > 0)
-        json_add(jobs, page[--n]);
-    json_put_integer(o, "left_off", (int64_t)at);
+        message_add(jobs, page[--n]);
+    message_put_integer(o, "left_off", (int64_t)at);
     reply_json(r->s, r->from, r->tag, o);
     return 0;
 }
@@ -190,7 +190,7 @@ static int op_delete(struct request *r)
 
 static int op_workers(struct request *r)
 {
-    int64_t from = json_get_integer(r->args, "from", 0);
+    int64_t from = message_get_integer(r->args, "from", 0);
     reply_json(r->s, r->from, r->tag, workers_list(r->s, from > 0 ? (uint64_t)from : 0));
     return 0;
 }
@@ -201,7 +201,7 @@ static int control_workers(struct request *r, enum workers_order order)
         err_set(&r->err, ERR_NOT_AUTHORISED, "only an admin may do that to workers");
         return err_hint(&r->err, "use a key of the role admin, or ipc:// on the broker's machine");
     }
-    struct json_out *o = workers_control(r->s, order, r->args, &r->err);
+    cJSON *o = workers_control(r->s, order, r->args, &r->err);
     if (!o)
         return -1;
     reply_json(r->s, r->from, r->tag, o);
@@ -238,8 +238,8 @@ static int op_snapshot(struct request *r)
     struct catalogue_job *job = find_named_job(r);
     if (!job)
         return -1;
-    const char *field = json_get_string(r->args, "field", "");
-    int64_t q = json_get_integer(r->args, "q", 0), a = json_get_integer(r->args, "a", 0);
+    const char *field = message_get_string(r->args, "field", "");
+    int64_t q = message_get_integer(r->args, "q", 0), a = message_get_integer(r->args, "a", 0);
     if (q < 1 || a < 1 || q > SNAPSHOT_CELLS_MAX || a > SNAPSHOT_CELLS_MAX / q)
         return err_set(&r->err, ERR_USAGE, "a snapshot has 1 to %d cells", SNAPSHOT_CELLS_MAX);
     return read_snapshot(r->s, r->from, r->tag, job, field, (uint32_t)q, (uint32_t)a, &r->err);
@@ -251,17 +251,18 @@ static int op_pick(struct request *r)
     struct catalogue_job *job = find_named_job(r);
     if (!job)
         return -1;
-    int64_t length = json_get_integer(r->args, "length", 0),
-            count = json_get_integer(r->args, "count", 0);
+    int64_t length = message_get_integer(r->args, "length", 0),
+            count = message_get_integer(r->args, "count", 0);
     if (length < 1 || count < 1 || count > WIRE_PICKS_MAX || length > WIRE_PART_MAX / count)
         return err_set(&r->err, ERR_USAGE, "a page has 1 to %d pieces and %u bytes at most",
                        WIRE_PICKS_MAX, WIRE_PART_MAX);
     struct wire_msg m = {.tag = r->tag};
     m.fetch.job = job->id;
-    m.fetch.file = wire_str(json_get_string(r->args, "file", ""));
-    m.fetch.offset = (uint64_t)json_get_integer(r->args, "offset", 0);
+    m.fetch.file = wire_str(message_get_string(r->args, "file", ""));
+    m.fetch.offset = (uint64_t)message_get_integer(r->args, "offset", 0);
     m.fetch.length = (uint32_t)length;
-    read_page(r->s, r->from, &m, (uint32_t)count, (uint64_t)json_get_integer(r->args, "apart", 0));
+    read_page(r->s, r->from, &m, (uint32_t)count,
+              (uint64_t)message_get_integer(r->args, "apart", 0));
     return 0;
 }
 
@@ -269,7 +270,7 @@ static int op_pick(struct request *r)
 static int op_verify(struct request *r)
 {
     struct catalogue_job *job = find_own_job(r);
-    uint64_t key = strtoull(json_get_string(r->args, "key", "0"), NULL, 16);
+    uint64_t key = strtoull(message_get_string(r->args, "key", "0"), NULL, 16);
     struct queue_job_info info;
     bool fresh;
     if (!job)
@@ -281,9 +282,9 @@ static int op_verify(struct request *r)
     if (fresh)
         storage_verify(r->s->storage, job->id);
     bool over = info.state == JOB_FAILED || info.state == JOB_CANCELLED;
-    struct json_out *report = verification_report(v, job_tile_count(job->job), over);
-    json_put_integer(report, "id", job->id);
-    json_put_string(report, "owner", job->owner);
+    cJSON *report = verification_report(v, job_tile_count(job->job), over);
+    message_put_integer(report, "id", job->id);
+    message_put_string(report, "owner", job->owner);
     reply_json(r->s, r->from, r->tag, report);
     return 0;
 }
@@ -338,16 +339,16 @@ static void on_request(struct server *s, const struct route *from, const struct 
     struct request r = {.s = s, .from = from, .sender = msg->sender, .tag = msg->tag};
     if (answer_waits(&r))
         return;
-    struct json *args = NULL;
+    cJSON *args = NULL;
     const struct wire_span *text = &msg->request.json;
-    if (json_parse(text->data, text->len, &request_limits, &args, &r.err) == 0) {
+    if (message_parse(text->data, text->len, &request_limits, &args, &r.err) == 0) {
         r.args = args;
         if (run_operation(&r, &msg->request.op) == 0) {
-            json_destroy(args);
+            cJSON_Delete(args);
             return;
         }
     }
-    json_destroy(args);
+    cJSON_Delete(args);
     reply_error(s, from, msg->tag, &r.err);
 }
 

@@ -11,8 +11,8 @@ static struct job *uploaded_job(struct request *r, uint64_t key)
 {
     size_t len;
     const void *document = uploads_get(r->s->uploads, access_own_id(r->from, key), &len);
-    int64_t bytes = json_get_integer(r->args, "bytes", -1);
-    int64_t crc = json_get_integer(r->args, "crc32c", -1);
+    int64_t bytes = message_get_integer(r->args, "bytes", -1);
+    int64_t crc = message_get_integer(r->args, "crc32c", -1);
     if (!document || bytes != (int64_t)len || crc != (int64_t)crc32c(0, document, len)) {
         err_set(&r->err, ERR_OTHER, "the job's document has not arrived whole");
         err_hint(&r->err, "send it again");
@@ -53,7 +53,7 @@ static int check_quota(struct request *r, const struct job *job)
 int submit_run(struct request *r)
 {
     struct server *s = r->s;
-    uint64_t key = strtoull(json_get_string(r->args, "key", "0"), NULL, 16);
+    uint64_t key = strtoull(message_get_string(r->args, "key", "0"), NULL, 16);
     if (key == 0)
         return err_set(&r->err, ERR_OTHER, "the submission has no key");
     struct catalogue_job *known = catalogue_get_by_key(s->catalogue, key);

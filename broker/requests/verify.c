@@ -195,31 +195,31 @@ static size_t count_damage(const struct verification *v, enum fate fate)
     return n;
 }
 
-struct json_out *verification_report(struct verification *v, uint32_t tiles, bool over)
+cJSON *verification_report(struct verification *v, uint32_t tiles, bool over)
 {
-    struct json_out *o = json_object();
+    cJSON *o = cJSON_CreateObject();
     size_t waiting = count_damage(v, WAITING);
     v->told = v->verified && (v->err.code || waiting == 0 || over);
-    json_put_integer(o, "job", v->job);
-    json_put_string(o, "state",
-                    !v->verified  ? "checking"
-                    : v->err.code ? "failed"
-                    : !v->told    ? "repairing"
-                                  : "done");
-    json_put_integer(o, "tiles_total", tiles);
-    json_put_integer(o, "tiles_checked", v->checked);
-    json_put_integer(o, "tiles_damaged", (int64_t)v->damage_count);
-    json_put_integer(o, "tiles_repaired", (int64_t)(v->damage_count - waiting));
-    json_put_integer(o, "tiles_differ", (int64_t)count_damage(v, DIFFERENT));
-    struct json_out *damaged = json_put_array(o, "damaged");
+    message_put_integer(o, "job", v->job);
+    message_put_string(o, "state",
+                       !v->verified  ? "checking"
+                       : v->err.code ? "failed"
+                       : !v->told    ? "repairing"
+                                     : "done");
+    message_put_integer(o, "tiles_total", tiles);
+    message_put_integer(o, "tiles_checked", v->checked);
+    message_put_integer(o, "tiles_damaged", (int64_t)v->damage_count);
+    message_put_integer(o, "tiles_repaired", (int64_t)(v->damage_count - waiting));
+    message_put_integer(o, "tiles_differ", (int64_t)count_damage(v, DIFFERENT));
+    cJSON *damaged = message_put_array(o, "damaged");
     for (size_t i = 0; i < v->damage_count && i < LISTED; i++)
-        json_add_integer(damaged, v->damage[i].tile);
-    struct json_out *mended = json_put_array(o, "mended");
+        message_add_integer(damaged, v->damage[i].tile);
+    cJSON *mended = message_put_array(o, "mended");
     for (size_t i = 0; i < v->mended_count; i++) {
-        struct json_out *m = json_add_object(mended);
-        json_put_string(m, "file", v->mended[i].file);
-        json_put_integer(m, "count", v->mended[i].count);
+        cJSON *m = message_add_object(mended);
+        message_put_string(m, "file", v->mended[i].file);
+        message_put_integer(m, "count", v->mended[i].count);
     }
-    json_put_string(o, "reason", v->err.text);
+    message_put_string(o, "reason", v->err.text);
     return o;
 }

@@ -1,7 +1,7 @@
 #ifndef BROKER_REQUESTS_VERIFY_H
 #define BROKER_REQUESTS_VERIFY_H
 
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "broker/storage/storage.h"
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,6 +25,6 @@ void verifications_event(struct verifications *v, const struct storage_event *e)
 
 /* Returns the report (PROTOCOL.md, section 5), owned. over: the job was ended, so that damaged
  * tiles stay as they are. */
-struct json_out *verification_report(struct verification *v, uint32_t tiles, bool over);
+cJSON *verification_report(struct verification *v, uint32_t tiles, bool over);
 
 #endif

@@ -72,7 +72,7 @@ static int64_t watcher_tick(struct server *s, struct watcher *w)
     if (!job_state_is_over(info.state) && s->now_ms < w->sent_ms + PACE_MS)
         return w->sent_ms + PACE_MS;
     struct buf text = {0};
-    json_print(job_status_format(s, job), false, &text);
+    message_print(job_status_format(s, job), &text);
     struct wire_msg m = {.type = WIRE_NOTICE, .tag = w->tag};
     m.reply.json = (struct wire_span){text.data, text.len};
     int rc = send_message(s, &w->route, &m);

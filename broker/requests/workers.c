@@ -6,25 +6,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void add_worker(struct json_out *list, const struct queue_worker_info *w)
+static void add_worker(cJSON *list, const struct queue_worker_info *w)
 {
-    struct json_out *e = json_add_object(list);
-    json_put_integer(e, "worker", w->worker);
-    json_put_string(e, "state", w->state);
-    json_put_string(e, "host", w->host);
-    json_put_integer(e, "pid", w->pid);
-    json_put_integer(e, "threads", w->threads);
-    json_put_integer(e, "limit_percent", w->limit_percent);
-    json_put_bool(e, "paused", w->paused);
-    json_put_string(e, "isa", w->isa);
-    json_put_string(e, "version", w->version);
-    json_put_integer(e, "job", w->job);
-    json_put_integer(e, "leases", w->leases);
-    json_put_integer(e, "tiles_done", w->tiles_done);
-    json_put_number(e, "rate", w->points_per_s);
-    json_put_number(e, "heard_s", (double)w->heard_ms_ago / 1000);
-    json_put_string(e, "reason", w->reason);
-    json_put_number(e, "aside_s", (double)w->quarantine_ms / 1000);
+    cJSON *e = message_add_object(list);
+    message_put_integer(e, "worker", w->worker);
+    message_put_string(e, "state", w->state);
+    message_put_string(e, "host", w->host);
+    message_put_integer(e, "pid", w->pid);
+    message_put_integer(e, "threads", w->threads);
+    message_put_integer(e, "limit_percent", w->limit_percent);
+    message_put_bool(e, "paused", w->paused);
+    message_put_string(e, "isa", w->isa);
+    message_put_string(e, "version", w->version);
+    message_put_integer(e, "job", w->job);
+    message_put_integer(e, "leases", w->leases);
+    message_put_integer(e, "tiles_done", w->tiles_done);
+    message_put_number(e, "rate", w->points_per_s);
+    message_put_number(e, "heard_s", (double)w->heard_ms_ago / 1000);
+    message_put_string(e, "reason", w->reason);
+    message_put_number(e, "aside_s", (double)w->quarantine_ms / 1000);
 }
 
 /* Whether the word is the worker's number, its host, or "all"; NULL is all, too. */
@@ -44,29 +44,29 @@ static size_t estimate_bytes(const struct queue_worker_info *w)
     return KEYS_AND_NUMBERS + 2 * strlen(w->host) + 2 * strlen(w->reason) + strlen(w->version);
 }
 
-static struct json_out *list_workers(struct server *s, const char *word, uint64_t from, size_t room)
+static cJSON *list_workers(struct server *s, const char *word, uint64_t from, size_t room)
 {
-    struct json_out *o = json_object();
-    struct json_out *workers = json_put_array(o, "workers");
-    struct json_out *lost = NULL; /* only where there are any */
+    cJSON *o = cJSON_CreateObject();
+    cJSON *workers = message_put_array(o, "workers");
+    cJSON *lost = NULL; /* only where there are any */
     struct queue_worker_info w;
     for (uint64_t place = from, at = from; scheduler_worker_next(s->queue, s->now_ms, &place, &w);
          at = place) {
         if (!is_named(&w, word))
             continue;
         if (estimate_bytes(&w) > room) {
-            json_put_integer(o, "next", (int64_t)at);
+            message_put_integer(o, "next", (int64_t)at);
             break;
         }
         room -= estimate_bytes(&w);
         if (w.lost && !lost)
-            lost = json_put_array(o, "lost");
+            lost = message_put_array(o, "lost");
         add_worker(w.lost ? lost : workers, &w);
     }
     return o;
 }
 
-struct json_out *workers_list(struct server *s, uint64_t from)
+cJSON *workers_list(struct server *s, uint64_t from)
 {
     enum { BYTES = 64 << 10 }; /* some hundred workers: about a millisecond of the loop */
     return list_workers(s, NULL, from, BYTES);
@@ -88,12 +88,12 @@ static void control_worker(struct server *s, const struct queue_worker_info *w,
     }
 }
 
-struct json_out *workers_control(struct server *s, enum workers_order order,
-                                 const struct json *args, struct err *err)
+cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *args,
+                       struct err *err)
 {
     struct queue_worker_info w;
-    const char *word = json_get_string(args, "worker", "");
-    int64_t percent = json_get_integer(args, "percent", order == WORKERS_LIMIT ? -1 : 100);
+    const char *word = message_get_string(args, "worker", "");
+    int64_t percent = message_get_integer(args, "percent", order == WORKERS_LIMIT ? -1 : 100);
     size_t named = 0;
     if (percent < 1 || percent > 100) {
         err_set(err, ERR_USAGE, "a limit is a whole share from 1%% to 100%% of a core's time");

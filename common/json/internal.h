@@ -65,9 +65,6 @@ int json_scan_unexpected(struct json_reader *s, const char *wanted, const char *
 /* Fills nodes, numbers and strings of a document whose text is set. */
 int json_scan(struct json_document *document, const struct json_limits *limits, struct err *err);
 
-/* The bytes of the UTF-8 character at the start of s, 0 when it is not one. */
-size_t json_utf8(const unsigned char *s, size_t len);
-
 /* Line and column, in characters, of an offset. */
 void json_locate(const struct json_document *document, size_t at, int *line, int *column);
 

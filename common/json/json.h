@@ -36,6 +36,11 @@ int json_parse(const char *text, size_t len, const struct json_limits *limits, s
                struct err *err);
 void json_destroy(struct json *root);
 
+/* Return the length of the string or number, or of the UTF-8 character, at the start of the text.
+ * 0: it is not valid. */
+size_t json_token_length(const char *text, size_t len);
+size_t json_utf8(const unsigned char *s, size_t len);
+
 enum json_type json_type(const struct json *v);
 const char *json_type_name(enum json_type type); /* "a number", "an object", ... */
 const char *json_key(const struct json *v);      /* NULL when v is not a member of an object */

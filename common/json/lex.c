@@ -331,3 +331,12 @@ int json_scan_number(struct json_reader *s, double *value)
     s->at = at;
     return 0;
 }
+
+size_t json_token_length(const char *text, size_t len)
+{
+    struct json_reader s = {.text = text, .len = len};
+    double value;
+    if (len == 0 || (*text == '"' ? json_scan_string(&s) : json_scan_number(&s, &value)))
+        return 0;
+    return s.at;
+}

@@ -20,20 +20,20 @@ void reply_error(struct server *s, const struct route *to, uint64_t tag, const s
     sent++;
 }
 
-void reply_json(struct server *s, const struct route *to, uint64_t tag, struct json_out *json)
+void reply_json(struct server *s, const struct route *to, uint64_t tag, cJSON *json)
 {
     (void)s;
     (void)to;
     (void)tag;
-    json_out_destroy(json);
+    cJSON_Delete(json);
     fail();
 }
 
-struct json_out *job_status_format(struct server *s, const struct catalogue_job *job)
+cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
 {
     (void)s;
     (void)job;
-    return json_object();
+    return cJSON_CreateObject();
 }
 
 static void an_answer_follows_its_client(void **state)

@@ -19,7 +19,7 @@ static void expect_report(struct verification *one, const char *state, int damag
 {
     struct buf text = {0};
     char counts[80];
-    json_print(verification_report(one, 9, false), false, &text);
+    message_print(verification_report(one, 9, false), &text);
     snprintf(counts, sizeof counts, "\"tiles_damaged\": %d, \"tiles_repaired\": %d,", damaged,
              repaired);
     assert_non_null(strstr(buf_text(&text), state));
