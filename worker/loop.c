@@ -337,8 +337,8 @@ static int open_session(struct loop *l, struct err *err)
         log_warnx("the self-test failed: %s", failure.text);
     bool leaves_core = c->rules.used[RULE_CORE];
     enum pool_yielding yielding = c->full ? POOL_NORMAL : leaves_core ? POOL_YIELDING : POOL_IDLE;
-    l->pool = pool_create(c->threads, yielding, yield_policy_core_share(&c->rules), wakeup_send,
-                          &l->wake, err);
+    l->pool = pool_create(c->threads, yielding, yield_policy_core_share(&c->rules), &c->limits,
+                          wakeup_send, &l->wake, err);
     if (!l->pool)
         return -1;
     l->session = session_create(&session, l->pool, on_send, l);

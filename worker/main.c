@@ -17,14 +17,18 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { THREADS_MAX = 4096, FD_MAX = 1 << 20, PROBE_BYTES_MAX = 64 << 20 };
+enum { THREADS_MAX = 4096, FD_MAX = 1 << 20, PROBE_BYTES_MAX = 64 << 20, STALL_LIMIT_MS = 60000 };
+
+/* Of the available memory. The rest is a margin for blocks that are allocated but still untouched.
+ */
+#define MEMORY_SHARE 0.8
 
 struct settings {
     const char *broker, *name, *keys;
     unsigned threads;
     double share;
     int lifeline;
-    int64_t idle_exit_ms;
+    int64_t idle_exit_ms, stall_ms;
     bool probe, boundaries, full, no_sandbox;
     struct yield_policy rules;
 };
@@ -70,6 +74,7 @@ static int read_settings(const struct args *args, struct settings *s, struct err
         .name = args_value(args, "name"),
         .threads = (unsigned)threads,
         .share = 1,
+        .stall_ms = STALL_LIMIT_MS,
         .lifeline = (int)lifeline,
         .probe = args_has(args, "probe"),
         .boundaries = args_has(args, "boundaries"),
@@ -84,7 +89,8 @@ static int read_settings(const struct args *args, struct settings *s, struct err
         yield = YIELD_POLICY_DEFAULT;
     if ((limit && parse_limit(limit, &s->share, err)) ||
         (yield && yield_policy_parse(yield, &s->rules, err)) ||
-        read_duration(args, "idle-exit", &s->idle_exit_ms, err))
+        read_duration(args, "idle-exit", &s->idle_exit_ms, err) ||
+        read_duration(args, "stall-limit", &s->stall_ms, err))
         return -1;
     if (!s->full || !(yield_policy_needs_activity(&s->rules) || s->rules.used[RULE_CORE]))
         return 0;
@@ -103,6 +109,8 @@ static const struct option_spec OPTIONS[] = {
      "commas (default memory=10%,battery,core)"},
     {"full", 0, NULL, "this machine is the worker's alone: all cores, normal priority"},
     {"idle-exit", 0, "TIME", "exit with code 0 after this long without work: 30s, 10min, 2h"},
+    {"stall-limit", 0, "TIME",
+     "fail a job after this much processor time without progress (default 60s)"},
     {"no-sandbox", 0, NULL, "may go on doing what a worker never does (for debuggers)"},
     {"lifeline", 0, "FD", "leave when this pipe ends"},
     {"log", 0, "warn|info|debug", "how much it says on standard error (default info)"},
@@ -230,6 +238,7 @@ static int work(const struct settings *s, struct err *err)
         .root = getenv("HILLSWEEP_SIGNS"),
         .lifeline = s->lifeline,
         .idle_exit_ms = s->idle_exit_ms,
+        .limits = {s->stall_ms, (size_t)(MEMORY_SHARE * quota_memory_bytes())},
     };
     return loop_run(&config, err);
 }

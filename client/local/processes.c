@@ -56,6 +56,8 @@ static int start_worker(struct processes *processes, struct err *err)
     const char *argv[16] = {"hillsweep-worker", "--broker", processes->dir.endpoint, "--lifeline",
                             "3"};
     size_t n = 5;
+    argv[n++] = "--stall-limit"; /* no other job waits for this worker */
+    argv[n++] = "1h";
     if (*processes->threads) {
         argv[n++] = "--threads";
         argv[n++] = processes->threads;

@@ -3,6 +3,7 @@
 #include "common/base/arena.h"
 
 #include <setjmp.h>
+#include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -25,7 +26,15 @@ static _Thread_local struct {
     struct arena_guard *guard; /* the innermost */
     struct cancel_scope *scope;
     enum err_code cause; /* of the unwinding in progress */
+    volatile bool busy;  /* tables or guards are being changed: cancel_interrupt must wait */
 } thread;
+
+static void set_busy(bool busy)
+{
+    atomic_signal_fence(memory_order_seq_cst);
+    thread.busy = busy;
+    atomic_signal_fence(memory_order_seq_cst);
+}
 
 /* ---- the table ---- */
 
@@ -112,6 +121,7 @@ static _Noreturn void unwind(enum err_code cause)
     struct arena_guard *guard = thread.guard;
     if (!guard)
         abort_without_memory();
+    set_busy(true);
     for (const struct arena_cleanup *c = guard->cleanups; c; c = c->outer)
         c->close(c->resource);
     thread.cause = cause;
@@ -124,7 +134,9 @@ static enum err_code run_guarded(struct arena_guard *guard, arena_work *work, vo
 {
     if (_setjmp(guard->target) != 0)
         return thread.cause;
+    set_busy(false);
     *rc = work(arg, err);
+    set_busy(true);
     return ERR_NONE;
 }
 
@@ -144,7 +156,9 @@ static int run_in_arena(struct arena *arena, arena_work *work, void *arg, struct
 int arena_run(struct arena *arena, arena_work *work, void *arg, struct err *err)
 {
     enum err_code cause;
+    set_busy(true);
     int rc = run_in_arena(arena, work, arg, err, &cause);
+    set_busy(false);
     if (cause == ERR_CANCELLED)
         return err_set(err, ERR_CANCELLED, "cancelled");
     return cause == ERR_NO_MEMORY ? arena_no_memory(err) : rc;
@@ -171,6 +185,7 @@ int arena_run_for(const void *parent, arena_work *work, void *arg, struct err *e
     struct arena_block *slot;
     struct arena own = {0}, *owner = find_owner(parent, &slot);
     enum err_code cause;
+    set_busy(true);
     int rc = run_in_arena(&own, work, arg, err, &cause);
     if (owner && !move_blocks(&own, owner))
         cause = ERR_NO_MEMORY;
@@ -179,6 +194,7 @@ int arena_run_for(const void *parent, arena_work *work, void *arg, struct err *e
         unwind(cause);
     }
     arena_release(&own);
+    set_busy(false);
     return rc;
 }
 
@@ -220,7 +236,7 @@ void arena_cleanup_pop(struct arena_cleanup *cleanup)
 
 void cancel_begin(struct cancel_scope *scope, bool (*requested)(void *arg), void *arg)
 {
-    *scope = (struct cancel_scope){requested, arg, thread.scope, thread.guard};
+    *scope = (struct cancel_scope){requested, arg, thread.scope, thread.guard, NULL};
     thread.scope = scope;
     thread.guard = NULL;
 }
@@ -238,17 +254,36 @@ void cancel_poll(void)
         unwind(ERR_CANCELLED);
 }
 
+void cancel_interrupt(void)
+{
+    if (!thread.busy && thread.guard)
+        unwind(ERR_CANCELLED);
+}
+
 /* ---- blocks ---- */
+
+static bool may_allocate(size_t more_bytes)
+{
+    const struct cancel_scope *scope = thread.scope;
+    if (!thread.guard || !scope || !scope->may_allocate)
+        return true;
+    size_t held_bytes = 0;
+    for (const struct arena_guard *g = thread.guard; g; g = g->outer)
+        held_bytes += g->arena->bytes;
+    return scope->may_allocate(scope->arg, held_bytes, more_bytes);
+}
 
 void *arena_add(void *block, size_t bytes)
 {
     if (block && !thread.guard)
         return block;
-    if (!block || !reserve_slot(thread.guard->arena)) {
+    set_busy(true);
+    if (!block || !may_allocate(bytes) || !reserve_slot(thread.guard->arena)) {
         free(block);
         unwind(ERR_NO_MEMORY);
     }
     insert_block(thread.guard->arena, (struct arena_block){block, bytes});
+    set_busy(false);
     return block;
 }
 
@@ -258,13 +293,17 @@ void *arena_resize(void *block, size_t bytes)
         return arena_add(malloc(bytes), bytes);
     struct arena_block *slot = NULL;
     struct arena *owner = find_owner(block, &slot);
-    void *resized = realloc(block, bytes);
+    size_t old_bytes = owner ? slot->bytes : 0;
+    set_busy(true);
+    void *resized =
+        bytes <= old_bytes || may_allocate(bytes - old_bytes) ? realloc(block, bytes) : NULL;
     if (!resized)
         unwind(ERR_NO_MEMORY);
     if (owner) {
         remove_block(owner, slot);
         insert_block(owner, (struct arena_block){resized, bytes});
     }
+    set_busy(false);
     return resized;
 }
 
@@ -272,7 +311,9 @@ void arena_free(void *block)
 {
     struct arena_block *slot = NULL;
     struct arena *owner = find_owner(block, &slot);
+    set_busy(true);
     if (owner)
         remove_block(owner, slot);
     free(block);
+    set_busy(false);
 }

@@ -62,6 +62,9 @@ struct cancel_scope {
     void *arg;
     struct cancel_scope *outer;
     struct arena_guard *outer_guard;
+    /* Optional, set after cancel_begin: false refuses a block as if memory had run out. held_bytes
+     * is the size of the arenas of all enclosing guards. */
+    bool (*may_allocate)(void *arg, size_t held_bytes, size_t more_bytes);
 };
 
 void cancel_begin(struct cancel_scope *scope, bool (*requested)(void *arg), void *arg);
@@ -70,6 +73,10 @@ void cancel_end(struct cancel_scope *scope);
 /* Unwinds with ERR_CANCELLED if cancellation is requested. Every loop whose length depends on the
  * job calls it, at intervals between some microseconds and some milliseconds. */
 void cancel_poll(void);
+
+/* Unwinds with ERR_CANCELLED from a signal handler, for a loop that fails to poll. The interrupted
+ * code must not be in the C library. Does nothing outside a guard or inside this module. */
+void cancel_interrupt(void);
 
 /* ---- for buf.c ---- */
 

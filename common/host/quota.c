@@ -134,6 +134,13 @@ double quota_memory_bytes(void)
     return fmin(bytes, quota_read_memory(""));
 }
 
+size_t quota_resident_bytes(void)
+{
+    double total_pages = 0, resident_pages = 0;
+    read_numbers("/proc/self", "statm", &total_pages, &resident_pages);
+    return (size_t)resident_pages * (size_t)sysconf(_SC_PAGESIZE);
+}
+
 static bool is_desktop(void)
 {
     return getenv("XDG_CURRENT_DESKTOP") || getenv("WAYLAND_DISPLAY") || seat_is_in_use();

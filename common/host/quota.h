@@ -2,6 +2,7 @@
 #define COMMON_HOST_QUOTA_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* How much of this machine's processor and memory the process may use. */
 
@@ -19,6 +20,9 @@ double quota_read_memory(const char *root);
 /* Returns the bytes that the process may use: the least of the machine's memory, quota_read_memory
  * and its resource limits (ulimit -v, -d). */
 double quota_memory_bytes(void);
+
+/* Returns the resident memory of the process; 0 if it is unknown. */
+size_t quota_resident_bytes(void);
 
 /* Solver threads by default: one a core, and at least 1. One less where a graphical session runs,
  * unless the machine is the worker's alone (`full`). */

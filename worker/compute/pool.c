@@ -8,6 +8,7 @@
 #include "worker/compute/pool.h"
 
 #include "common/base/clock.h"
+#include "common/base/log.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "common/host/load.h"
@@ -46,6 +47,7 @@ struct pool {
     double least_share; /* of its core, for a thread beside other programs */
     int loadavg_fd;     /* -1: it does not tell who waits for these cores */
     int cores;          /* of the machine */
+    struct guard_limits limits;
     pool_wake_fn *wake;
     void *arg;
     struct member *members;
@@ -123,7 +125,7 @@ static void yield_core(struct member *m, const struct task *t)
     }
 }
 
-struct solving {
+struct running {
     struct member *member;
     struct task *task;
     int64_t cpu_start_ns;
@@ -131,7 +133,8 @@ struct solving {
 
 static int on_yield(void *arg, size_t points_done)
 {
-    const struct solving *s = arg;
+    const struct running *s = arg;
+    guard_note_progress();
     int64_t now = clock_now_ns();
     atomic_store_explicit(&s->task->points_done, points_done, memory_order_relaxed);
     if (now >= s->member->look_ns) {
@@ -144,16 +147,30 @@ static int on_yield(void *arg, size_t points_done)
     return must_end(s->member, s->task);
 }
 
-static void solve_piece(struct member *m, struct task *t)
+static void solve_piece(struct running *s)
 {
-    struct solving s = {m, t, clock_cpu_ns()};
-    t->failed = job_solver_solve(t->solver, m->number, t->tile, t->first, t->count, t->result,
-                                 on_yield, &s);
+    struct task *t = s->task;
+    t->failed = job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count,
+                                 t->result, on_yield, s);
+    if (t->failed == JOB_SOLVER_NO_MEMORY)
+        t->err.code = ERR_NO_MEMORY;
     if (t->failed)
         return;
-    int64_t cpu = clock_cpu_ns() - s.cpu_start_ns;
+    int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
     tile_result_code(t->result, cpu / 1000 < UINT32_MAX ? (uint32_t)(cpu / 1000) : UINT32_MAX);
     atomic_store_explicit(&t->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
+}
+
+static void call_solver(void *arg)
+{
+    struct running *s = arg;
+    struct task *t = s->task;
+    if (t->kind == TASK_BUILD)
+        t->failed = job_solver_build(t->solver, &t->err);
+    else if (t->kind == TASK_ADOPT)
+        t->failed = job_solver_adopt(t->solver, t->table.data, t->table.len, &t->err);
+    else
+        solve_piece(s);
 }
 
 static void perform_task(struct member *m, struct task *t)
@@ -161,12 +178,11 @@ static void perform_task(struct member *m, struct task *t)
     t->failed = -1;
     if (must_end(m, t))
         return;
-    if (t->kind == TASK_BUILD)
-        t->failed = job_solver_build(t->solver, &t->err);
-    else if (t->kind == TASK_ADOPT)
-        t->failed = job_solver_adopt(t->solver, t->table.data, t->table.len, &t->err);
-    else
-        solve_piece(m, t);
+    struct running s = {m, t, clock_cpu_ns()};
+    if (guard_run(call_solver, &s, &t->cancel, &t->err))
+        t->failed = -1;
+    else if (t->failed && t->err.code == ERR_NO_MEMORY)
+        guard_explain_memory(&t->err);
 }
 
 static void finish_task(struct pool *c, struct task *t)
@@ -206,6 +222,9 @@ static void *run_thread(void *arg)
     struct pool *c = m->pool;
     if (c->yielding != POOL_NORMAL)
         priority_lower_thread(c->least_share);
+    struct err err;
+    if (guard_open(&c->limits, c->threads, &err) && m->number == 0)
+        log_warnx("%s; --stall-limit has no effect", err.text);
     for (;;) {
         wait_for_work(m);
         if (atomic_load(&c->stop))
@@ -215,6 +234,7 @@ static void *run_thread(void *arg)
         finish_task(c, t);
         keep_limit(m, NULL);
     }
+    guard_close();
     sem_post(&c->ended);
     return NULL;
 }
@@ -244,11 +264,13 @@ static int start_threads(struct pool *c, struct err *err)
 }
 
 struct pool *pool_create(unsigned threads, enum pool_yielding yielding, double share,
-                         pool_wake_fn *wake, void *arg, struct err *err)
+                         const struct guard_limits *limits, pool_wake_fn *wake, void *arg,
+                         struct err *err)
 {
     struct pool *c = mem_alloc(1, sizeof *c);
     c->threads = threads;
     c->yielding = yielding;
+    c->limits = *limits;
     c->wake = wake;
     c->arg = arg;
     c->members = mem_alloc(threads, sizeof *c->members);
@@ -304,6 +326,8 @@ bool pool_destroy(struct pool *c, int wait_ms)
     if (!c)
         return true;
     atomic_store(&c->stop, true);
+    for (size_t i = 0; i < c->out_count; i++)
+        atomic_store(&c->out[i]->cancel, true);
     for (unsigned i = 0; i < c->threads; i++)
         sem_post(&c->work);
     wake_threads(c);

@@ -1,6 +1,7 @@
 #ifndef WORKER_COMPUTE_POOL_H
 #define WORKER_COMPUTE_POOL_H
 
+#include "worker/compute/guard.h"
 #include "worker/compute/task.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -26,7 +27,8 @@ enum pool_yielding { POOL_NORMAL, POOL_IDLE, POOL_YIELDING };
 /* Starts the threads. share: what each is to have of its core at least beside other programs. NULL
  * with err when they cannot be started. */
 struct pool *pool_create(unsigned threads, enum pool_yielding yielding, double share,
-                         pool_wake_fn *wake, void *arg, struct err *err);
+                         const struct guard_limits *limits, pool_wake_fn *wake, void *arg,
+                         struct err *err);
 
 /* Ends the threads at their next yield, within wait_ms. True: all is freed. False: a thread did not
  * end; nothing may be freed that a task uses, and the process has to exit. */
@@ -39,7 +41,8 @@ void pool_submit(struct pool *c, struct task *t);
 struct task *
 pool_collect(struct pool *c); /* a finished task, the oldest first; NULL: none. Owned */
 
-/* The task ends at its next yield, or is not begun; it is collected like any other. */
+/* The task ends at its next yield or poll (guard.h), or is not begun; it is collected like any
+ * other. */
 void pool_cancel(struct pool *c, struct task *t);
 
 /* The tasks that are out, for i = 0 .. pool_out - 1, in no order. */

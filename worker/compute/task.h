@@ -15,6 +15,7 @@ enum task_kind { TASK_BUILD, TASK_ADOPT, TASK_SOLVE };
 
 struct task {
     enum task_kind kind;
+    uint32_t job;
     struct job_solver *solver; /* borrowed until the task is collected */
     struct buf table;          /* ADOPT: the job's table; owned */
     uint64_t id;               /* SOLVE: the piece, see leases.h */
@@ -24,8 +25,8 @@ struct task {
     atomic_bool cancel;                   /* set by pool_cancel */
     _Atomic uint64_t points_done, cpu_ns; /* so far; read by anybody */
 
-    int failed; /* for SOLVE: it was cancelled */
-    struct err err;
+    int failed;
+    struct err err;    /* ERR_TIMED_OUT, ERR_NO_MEMORY: see guard.h */
     struct task *next; /* among the finished */
 };
 

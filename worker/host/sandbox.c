@@ -66,6 +66,9 @@ static const uint16_t ALLOWED[] = {
     SYS_clock_getres,
     SYS_gettimeofday,
     SYS_setitimer,
+    SYS_timer_create,
+    SYS_timer_settime,
+    SYS_timer_delete,
     /* memory */
     SYS_munmap,
     SYS_madvise,

@@ -38,7 +38,8 @@ struct entry {
     int64_t put_ms;
     struct job_solver *solver;
     unsigned lent;
-    bool retired; /* not to be found; freed when nothing is lent */
+    bool retired;  /* not to be found; freed when nothing is lent */
+    bool is_retry; /* an earlier solver of the job was discarded */
     uint64_t used;
     struct err err;
 };
@@ -117,17 +118,22 @@ static void set_state(struct entry *e, enum entry_state to)
     e->report = to != ENTRY_FETCHING && to != ENTRY_TABLING;
 }
 
+static struct entry *add_entry(struct jobs *s, uint32_t job)
+{
+    if (s->count == s->room) {
+        s->room = s->room ? 2 * s->room : 8;
+        s->entries = mem_resize(s->entries, s->room, sizeof(struct entry *));
+    }
+    struct entry *e = s->entries[s->count++] = mem_alloc(1, sizeof *e);
+    e->job = job;
+    return e;
+}
+
 void jobs_want(struct jobs *s, uint32_t job)
 {
     struct entry *e = find_entry(s, job);
-    if (!e) {
-        if (s->count == s->room) {
-            s->room = s->room ? 2 * s->room : 8;
-            s->entries = mem_resize(s->entries, s->room, sizeof(struct entry *));
-        }
-        e = s->entries[s->count++] = mem_alloc(1, sizeof *e);
-        e->job = job;
-    }
+    if (!e)
+        e = add_entry(s, job);
     e->used = ++s->clock;
     if (e->state == ENTRY_GONE)
         set_state(e, ENTRY_FETCHING);
@@ -277,6 +283,24 @@ void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *f
         set_failed(e, failure);
     else
         set_state(e, ENTRY_READY);
+}
+
+bool jobs_discard(struct jobs *s, struct job_solver *solver)
+{
+    struct entry *old = find_lent(s, solver);
+    if (old->retired)
+        return false;
+    old->retired = true;
+    struct entry *fresh = add_entry(s, old->job);
+    fresh->state = ENTRY_GONE; /* nothing is asked for until it is wanted */
+    fresh->is_retry = true;
+    fresh->used = old->used;
+    return true;
+}
+
+bool jobs_may_cancel(const struct jobs *s, const struct job_solver *solver)
+{
+    return !find_lent(s, solver)->is_retry;
 }
 
 /* --- what to do ----------------------------------------------------------------------------- */

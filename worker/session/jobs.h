@@ -54,6 +54,13 @@ void jobs_built(struct jobs *s, struct job_solver *solver,
                 const struct err *failure); /* NULL: built */
 void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *failure);
 
+/* Discards a lent solver whose task was stopped; the job's next lease starts afresh. False: the
+ * solver had been discarded already. */
+bool jobs_discard(struct jobs *s, struct job_solver *solver);
+/* Whether the build of a lent solver may be cancelled. A job's second attempt may not: with leases
+ * that are withdrawn again and again, a long build would otherwise never end. */
+bool jobs_may_cancel(const struct jobs *s, const struct job_solver *solver);
+
 /* Asks for everything that is missing at once (after HELLO). */
 void jobs_ask_at_once(struct jobs *s);
 

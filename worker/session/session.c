@@ -286,12 +286,41 @@ void session_receive(struct session *s, const void *frame, size_t len, int64_t n
 
 /* --- what is due ---------------------------------------------------------------------------- */
 
+static void fail_job(struct session *s, uint32_t job, const struct err *err)
+{
+    char text[1024];
+    err_format(err, text, sizeof text);
+    log_warnx("the job cannot be solved here: %s job=%u", text, job);
+    send_job_fail(s, job, err->code, text);
+    leases_forget_job(s->leases, job);
+}
+
+/* A stall is a fault of the job and would recur on any worker. A lack of memory may be this
+ * worker's alone, so the broker may try others. */
+static void drop_excessive_job(struct session *s, struct task *task)
+{
+    if (task->err.code == ERR_TIMED_OUT)
+        task->err.code = ERR_JOB_REFUSED;
+    if (jobs_discard(s->jobs, task->solver))
+        fail_job(s, task->job, &task->err);
+}
+
+static void drop_cancelled_build(struct session *s, const struct task *task)
+{
+    if (jobs_discard(s->jobs, task->solver) && leases_uses_job(s->leases, task->job))
+        jobs_want(s->jobs, task->job);
+}
+
 static void collect_tasks(struct session *s)
 {
     for (struct task *task; (task = pool_collect(s->pool));) {
         const struct err *failure = task->failed ? &task->err : NULL;
         uint64_t cpu_us = atomic_load(&task->cpu_ns) / 1000;
-        if (task->kind == TASK_BUILD)
+        if (failure && (failure->code == ERR_TIMED_OUT || failure->code == ERR_NO_MEMORY))
+            drop_excessive_job(s, task);
+        else if (failure && task->kind == TASK_BUILD && atomic_load(&task->cancel))
+            drop_cancelled_build(s, task);
+        else if (task->kind == TASK_BUILD)
             jobs_built(s->jobs, task->solver, failure);
         else if (task->kind == TASK_ADOPT)
             jobs_adopted(s->jobs, task->solver, failure);
@@ -305,19 +334,11 @@ static void collect_tasks(struct session *s)
     }
 }
 
-static void submit_task(struct session *s, struct task *task)
+static void submit_task(struct session *s, uint32_t job, struct task *task)
 {
+    task->job = job;
     jobs_lend(s->jobs, task->solver);
     pool_submit(s->pool, task);
-}
-
-static void fail_job(struct session *s, uint32_t job, const struct err *err)
-{
-    char text[1024];
-    err_format(err, text, sizeof text);
-    log_warnx("the job cannot be solved here: %s job=%u", text, job);
-    send_job_fail(s, job, err->code, text);
-    leases_forget_job(s->leases, job);
 }
 
 static void open_job(struct session *s, uint32_t job, const struct job_solver *solver)
@@ -341,12 +362,12 @@ static void perform_action(struct session *s, struct jobs_action *a)
         send_table(s, a->job, job_solver_table(a->solver));
         break;
     case JOBS_BUILD:
-        submit_task(s, task_create(TASK_BUILD, a->solver));
+        submit_task(s, a->job, task_create(TASK_BUILD, a->solver));
         break;
     case JOBS_ADOPT:
         task = task_create(TASK_ADOPT, a->solver);
         task->table = a->table;
-        submit_task(s, task);
+        submit_task(s, a->job, task);
         break;
     case JOBS_READY:
         open_job(s, a->job, a->solver);
@@ -360,12 +381,20 @@ static void perform_action(struct session *s, struct jobs_action *a)
     }
 }
 
-/* Cancels tasks of pieces that are not wanted, and submits pieces that wait. */
+static bool is_unwanted(const struct session *s, const struct task *task)
+{
+    if (task->kind == TASK_SOLVE)
+        return !leases_is_solving(s->leases, task->id);
+    return task->kind == TASK_BUILD && !leases_uses_job(s->leases, task->job) &&
+           jobs_may_cancel(s->jobs, task->solver);
+}
+
+/* Cancels tasks that no lease needs, and submits pieces that wait. */
 static void feed_pool(struct session *s)
 {
     for (size_t i = 0; i < pool_out(s->pool); i++) {
         struct task *task = pool_task(s->pool, i);
-        if (task->kind == TASK_SOLVE && !leases_is_solving(s->leases, task->id))
+        if (is_unwanted(s, task))
             pool_cancel(s->pool, task);
     }
     struct lease_piece pick;
@@ -381,7 +410,7 @@ static void feed_pool(struct session *s)
         task->result = tile_result_create(job, pick.count);
         if (pick.leaves)
             tile_result_offer_leaves(task->result);
-        submit_task(s, task);
+        submit_task(s, pick.job, task);
     }
 }
 

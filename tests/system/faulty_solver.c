@@ -1,0 +1,56 @@
+/* Linked into a worker in front of its solver (the linker's --wrap). A job named FAULT-PHASE
+ * misbehaves in the phase "build" or "solve": "stall" loops without polling, "loop" loops and
+ * polls, "grow" allocates without bound. All other jobs are solved as usual. */
+#include "common/base/arena.h"
+#include "worker/compute/job_solver.h"
+
+#include <stdio.h>
+#include <string.h>
+
+__typeof__(job_solver_build) real_build __asm__("__real_job_solver_build");
+__typeof__(job_solver_build) faulty_build __asm__("__wrap_job_solver_build");
+__typeof__(job_solver_solve) real_solve __asm__("__real_job_solver_solve");
+__typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
+
+/* Spends part of its time in the allocator, where it must not be interrupted. It never touches the
+ * large blocks, so the test needs address space but little memory. */
+static int misbehave(void *arg, struct err *err)
+{
+    const char *name = arg;
+    bool polls = strstr(name, "loop") != NULL, grows = strstr(name, "grow") != NULL;
+    (void)err;
+    for (volatile uint64_t i = 0; i < UINT64_MAX; i++) {
+        if (polls)
+            cancel_poll();
+        if (grows)
+            mem_resize(mem_alloc(1, 24), 16, 1 << 20);
+        else if (i % 256 == 0)
+            mem_free(mem_alloc(1, 5000));
+    }
+    return 0;
+}
+
+static int run_phase(const struct job_solver *s, const char *phase, struct err *err)
+{
+    char name[JOB_NAME_MAX + 1];
+    snprintf(name, sizeof name, "%s", job_solver_job(s)->name);
+    if (!strstr(name, phase))
+        return 0;
+    struct arena arena = {0};
+    fprintf(stderr, "begins to misbehave: %s\n", name);
+    return arena_run(&arena, misbehave, name, err);
+}
+
+int faulty_build(struct job_solver *s, struct err *err)
+{
+    return real_build(s, err) ? -1 : run_phase(s, "-build", err);
+}
+
+int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
+                 uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg)
+{
+    struct err err;
+    if (run_phase(s, "-solve", &err) == 0)
+        return real_solve(s, thread, tile, first, count, out, yield, arg);
+    return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+}

@@ -1,0 +1,118 @@
+#!/usr/bin/python3
+"""Jobs that stall or exhaust memory, on a broker with two workers: the job behind them finishes with the
+right bytes, and no worker needs a restart."""
+
+import json
+import pathlib
+import resource
+import unittest
+
+from house import ROOT, SLOW, House, program, read_folder, said_by, until
+
+DRIVEN = pathlib.Path(ROOT, "client/examples/driven.json").read_text()
+ONE_POINT = {"q": [1], "a": [2]}
+ADDRESS_SPACE = 1 << 30
+
+# Inputs that once hung workers or took gigabytes.
+HARD_JOBS = {
+    "hang-levels": {"w": "mod(1, t)", "z": {"t": 10}, "grid": ONE_POINT, "output": {"F": "z(10)"}},
+    "slow-break": {
+        "w": {"is": "cos(t)", "breaks": [1e-300]},
+        "z": {"ddz": "-(1e16 + w)*z", "t": 2},
+        "output": {"F": "z(2)"},
+    },
+    "slow-infinite": {
+        "w": "cos(2*t)",
+        "z": {"t": 10},
+        "grid": {"q": [1], "a": [0, 1]},
+        "output": {"F": "max(z^2 + dz^2/a)"},
+    },
+    "memory-periods": {
+        "w": {"is": "cos(2*t)", "period": "pi"},
+        "z": {"t": 1e9},
+        "grid": ONE_POINT,
+        "output": {"F": "max(z)"},
+    },
+    "memory-series": {
+        "w": "cos(2*t)",
+        "z": {"t": {"from": 0, "to": 100, "count": 4001}},
+        "grid": {"q": {"from": 0, "to": 2, "count": 50}, "a": {"from": 0, "to": 7, "count": 50}},
+        "output": ["z"],
+    },
+}
+
+
+def faulty(name):
+    """A job that tests/system/faulty_solver.c recognises by its name."""
+    return {"name": name, "w": "cos(t)", "z": {"t": 1}, "grid": ONE_POINT, "output": {"F": "z(1)"}}
+
+
+def limit_address_space():
+    resource.setrlimit(resource.RLIMIT_AS, (ADDRESS_SPACE, ADDRESS_SPACE))
+
+
+class Runaway(House):
+    def start_pool(self, name, stall_limit):
+        self.broker()
+        self.client("run", self.write_job(DRIVEN, "driven.json"), "-j", "1", broker=False)
+        self.expected = {k: v for k, v in read_folder(self.path("driven")).items() if k.endswith(".npy")}
+        command = program(name), "--broker", self.endpoint, "--full", "--threads", "1", "--stall-limit", stall_limit
+        limit = limit_address_space if SLOW == 1 else None  # sanitizers reserve terabytes
+        self.workers = [self.start(*command, preexec_fn=limit) for _ in range(2)]
+
+    def check_driven_finishes(self):
+        job = self.submit(DRIVEN, "driven.json")
+        self.client("wait", job)
+        results = self.results(job)
+        self.assertEqual({name: results[name] for name in self.expected}, self.expected)
+        self.assertEqual([worker.poll() for worker in self.workers], [None, None])
+
+    def await_misbehaviour(self, name, workers):
+        until(lambda: sum(f"misbehave: {name}" in said_by(w) for w in self.workers) >= workers, f"{name} has begun")
+
+    def check_failure(self, name, reason):
+        job = self.submit(faulty(name))
+        self.await_misbehaviour(name, 1)
+        self.check_driven_finishes()
+        self.assertIn(reason, self.client("wait", job, code=1).stderr)
+
+    def test_a_stalled_job_fails_with_a_reason(self):
+        self.start_pool("faulty_worker", f"{0.3 * SLOW}s")
+        for name in ("stall-build", "stall-solve", "loop-build"):
+            with self.subTest(name):
+                self.check_failure(name, "the solver made no progress in")
+
+    def test_cancel_frees_workers_that_do_not_poll(self):
+        self.start_pool("faulty_worker", "1h")
+        for name in ("stall-build", "stall-solve"):
+            with self.subTest(name):
+                job = self.submit(faulty(name))
+                self.await_misbehaviour(name, 2)  # the idle worker gets the late tile as well
+                self.client("cancel", job)
+                self.check_driven_finishes()
+
+    @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
+    def test_an_oversized_job_fails_with_a_reason(self):
+        self.start_pool("faulty_worker", "1h")
+        for name in ("grow-build", "grow-solve"):
+            with self.subTest(name):
+                self.check_failure(name, "out of memory: the worker may use 859 MB")
+        for worker in self.workers:
+            pages = int(pathlib.Path(f"/proc/{worker.pid}/statm").read_text().split()[0])
+            self.assertLess(pages * resource.getpagesize(), ADDRESS_SPACE / 2)
+
+    @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
+    def test_hard_jobs_end_and_hold_no_other_job_up(self):
+        self.start_pool("hillsweep-worker", "1s")
+        for name, text in HARD_JOBS.items():
+            with self.subTest(name):
+                submitted = self.client("submit", self.write_job(text), code=None)
+                self.assertIn(submitted.returncode, (0, 8), submitted.stderr)
+                self.check_driven_finishes()
+                if submitted.returncode == 0:
+                    status = json.loads(self.client("wait", submitted.stdout.strip(), "--json", code=None).stdout)
+                    self.assertTrue(status["state"] == "done" or status["reason"], status)
+
+
+if __name__ == "__main__":
+    unittest.main()
