@@ -117,10 +117,10 @@ static int write_edges(const struct request *r, const struct boundaries *e, cons
 {
     struct buf text = {0};
     if (r->form == FORM_JSON) {
-        struct json_out *o = edges_json(e, name);
+        cJSON *o = edges_json(e, name);
         if (strcmp(r->file, "-") == 0)
             session_put_job(r->session, o);
-        json_print(o, false, &text);
+        message_print(o, &text);
         buf_str(&text, "\n");
     } else if (r->form == FORM_CSV) {
         edges_csv(e, &text);
@@ -161,12 +161,11 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
     for (size_t k = 0; k < e->count; k++)
         for (size_t i = 0, n; (n = boundaries_piece(e, &e->curve[k], &i)) > 0; i += n)
             values += n;
-    struct json_out *o = json_object();
-    json_put_string(o, "file", r->file);
-    json_put_integer(o, "curves", (int64_t)e->count);
-    json_put_integer(o, "values", (int64_t)values);
-    session_put_job(r->session, o);
-    session_print(o);
+    cJSON *o = cJSON_CreateObject();
+    message_put_string(o, "file", r->file);
+    message_put_integer(o, "curves", (int64_t)e->count);
+    message_put_integer(o, "values", (int64_t)values);
+    session_answer(r->session, o);
 }
 
 static int trace_edges(const struct request *r, const struct job *job, struct err *err)

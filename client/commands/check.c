@@ -7,10 +7,10 @@
 #include "client/connection/status.h"
 #include "client/commands/command.h"
 #include "common/results/folder_size.h"
-#include "common/results/shape.h"
+#include "common/message/job_shape.h"
 #include "client/terminal/config.h"
 #include "client/results/job_file.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/base/number.h"
 #include "common/cli/wrap.h"
 #include "common/host/load.h"
@@ -95,15 +95,15 @@ static double wire_s(const struct check *c)
     return (double)c->probe.wire_bytes / WIRE_BYTES_S;
 }
 
-static void count_fleet(struct fleet *f, const struct json *answer)
+static void count_fleet(struct fleet *f, const cJSON *answer)
 {
-    const struct json *list = json_get(answer, "workers");
-    for (const struct json *w = list ? json_first(list) : NULL; w; w = json_next(w)) {
-        double threads = json_get_number(w, "threads", 0);
-        double limit = json_get_number(w, "limit_percent", 100);
+    const cJSON *list = message_get(answer, "workers");
+    for (const cJSON *w = message_first(list); w; w = w->next) {
+        double threads = message_get_number(w, "threads", 0);
+        double limit = message_get_number(w, "limit_percent", 100);
         f->workers++;
         f->threads += (int64_t)threads;
-        if (!json_get_bool(w, "paused", false))
+        if (!message_get_bool(w, "paused", false))
             f->share += threads * (limit > 0 && limit < 100 ? limit / 100 : 1);
     }
 }
@@ -114,8 +114,7 @@ static void ask_broker(struct check *c, struct session *s)
     struct fleet *f = &c->fleet;
     struct connection *connection;
     struct config config;
-    struct buf text = {0};
-    struct json *answer = NULL;
+    cJSON *answer = NULL;
     struct err why = {0};
     f->binds = "solver";
     if (config_load(args_value(s->args, "broker"), args_value(s->args, "keys"), &config, &why) == 0)
@@ -123,8 +122,7 @@ static void ask_broker(struct check *c, struct session *s)
     if (*why.text == '\0' && session_link(s, &connection, &why) == 0) {
         if (!args_has(s->args, "connect-timeout"))
             connection_set_connect(connection, BROKER_MS);
-        if (lists_fetch_workers(connection, &text, &why) == 0)
-            status_parse_answer(&text, &answer, &why);
+        lists_fetch_workers(connection, &answer, &why);
         connection_close(connection);
     }
     if (answer) {
@@ -137,8 +135,7 @@ static void ask_broker(struct check *c, struct session *s)
     } else {
         snprintf(f->why_not, sizeof f->why_not, "%.390s", why.text);
     }
-    json_destroy(answer);
-    buf_fini(&text);
+    cJSON_Delete(answer);
 }
 
 static void advise_on_cost(struct check *c)
@@ -295,63 +292,63 @@ static void print_plain(const struct session *s, const struct check *c)
     session_say(s, "next: hillsweep run %s, or hillsweep submit %s", file, file);
 }
 
-static void put_lists(struct json_out *out, const struct check *c)
+static void put_lists(cJSON *out, const struct check *c)
 {
-    shape_put(out, c->job);
-    struct json_out *advice = json_put_array(out, "advice");
+    job_shape_put(out, c->job);
+    cJSON *advice = message_put_array(out, "advice");
     for (size_t i = 0; i < c->advice.count; i++) {
-        struct json_out *o = json_add_object(advice);
-        json_put_string(o, "kind", c->advice.items[i].kind);
-        json_put_string(o, "text", c->advice.items[i].text);
+        cJSON *o = message_add_object(advice);
+        message_put_string(o, "kind", c->advice.items[i].kind);
+        message_put_string(o, "text", c->advice.items[i].text);
     }
 }
 
-static void put_fleet(struct json_out *out, const struct fleet *f)
+static void put_fleet(cJSON *out, const struct fleet *f)
 {
-    struct json_out *o = json_put_object(out, "fleet");
-    json_put_string(o, "broker", f->broker);
-    json_put_bool(o, "answered", f->asked);
-    json_put_integer(o, "workers", f->workers);
-    json_put_integer(o, "threads", f->threads);
-    json_put_number(o, "seconds", f->share > 0 ? f->seconds : (double)NAN);
-    json_put_string(o, "binds", f->binds);
+    cJSON *o = message_put_object(out, "fleet");
+    message_put_string(o, "broker", f->broker);
+    message_put_bool(o, "answered", f->asked);
+    message_put_integer(o, "workers", f->workers);
+    message_put_integer(o, "threads", f->threads);
+    message_put_number(o, "seconds", f->share > 0 ? f->seconds : (double)NAN);
+    message_put_string(o, "binds", f->binds);
 }
 
-static void print_json(const struct check *c)
+static void print_json(const struct session *s, const struct check *c)
 {
-    struct json_out *out = json_object();
-    json_put_string(out, "name", c->job->name);
+    cJSON *out = cJSON_CreateObject();
+    message_put_string(out, "name", c->job->name);
     if (c->job->drive_file)
-        json_put_string(out, "drive", c->job->drive_file);
-    json_put_integer(out, "points", (int64_t)job_points(c->job));
-    json_put_string(out, "equation", name_equation(c->job));
-    json_put_integer(out, "tiles", job_tile_count(c->job));
-    json_put_number(out, "tolerance", c->job->tolerance);
-    json_put_number(out, "disk_bytes", c->file_bytes);
-    json_put_number(out, "disk_free_bytes", c->free_bytes >= 0 ? c->free_bytes : (double)NAN);
-    json_put_number(out, "memory_bytes", count_memory(c));
-    json_put_number(out, "wire_bytes", (double)c->probe.wire_bytes);
-    json_put_number(out, "wire_s", wire_s(c));
-    json_put_bool(out, "probed", true);
-    json_put_number(out, "seconds", c->seconds);
-    json_put_number(out, "point_ns", c->point_ns);
-    json_put_integer(out, "threads", c->probe.threads);
-    json_put_string(out, "isa", c->probe.isa);
-    json_put_number(out, "others", c->others);
-    json_put_integer(out, "sampled_points", c->probe.samples.points);
-    json_put_integer(out, "sampled_failed", c->probe.samples.failed);
-    json_put_integer(out, "sampled_overflow", c->probe.samples.overflow);
-    json_put_integer(out, "sampled_limited", c->probe.samples.limited);
-    json_put_number(out, "worst_error",
-                    c->job->errors ? c->probe.samples.worst_error : (double)NAN);
-    json_put_string(out, "worst_field", c->probe.samples.worst_field);
-    json_put_number(out, "worst_stated", c->probe.samples.worst_stated);
-    json_put_number(out, "exact_stated", c->probe.samples.exact_stated);
-    json_put_string(out, "leading_error", advice_error_name(c->error));
-    json_put_string(out, "binds", c->binds);
+        message_put_string(out, "drive", c->job->drive_file);
+    message_put_integer(out, "points", (int64_t)job_points(c->job));
+    message_put_string(out, "equation", name_equation(c->job));
+    message_put_integer(out, "tiles", job_tile_count(c->job));
+    message_put_number(out, "tolerance", c->job->tolerance);
+    message_put_number(out, "disk_bytes", c->file_bytes);
+    message_put_number(out, "disk_free_bytes", c->free_bytes >= 0 ? c->free_bytes : (double)NAN);
+    message_put_number(out, "memory_bytes", count_memory(c));
+    message_put_number(out, "wire_bytes", (double)c->probe.wire_bytes);
+    message_put_number(out, "wire_s", wire_s(c));
+    message_put_bool(out, "probed", true);
+    message_put_number(out, "seconds", c->seconds);
+    message_put_number(out, "point_ns", c->point_ns);
+    message_put_integer(out, "threads", c->probe.threads);
+    message_put_string(out, "isa", c->probe.isa);
+    message_put_number(out, "others", c->others);
+    message_put_integer(out, "sampled_points", c->probe.samples.points);
+    message_put_integer(out, "sampled_failed", c->probe.samples.failed);
+    message_put_integer(out, "sampled_overflow", c->probe.samples.overflow);
+    message_put_integer(out, "sampled_limited", c->probe.samples.limited);
+    message_put_number(out, "worst_error",
+                       c->job->errors ? c->probe.samples.worst_error : (double)NAN);
+    message_put_string(out, "worst_field", c->probe.samples.worst_field);
+    message_put_number(out, "worst_stated", c->probe.samples.worst_stated);
+    message_put_number(out, "exact_stated", c->probe.samples.exact_stated);
+    message_put_string(out, "leading_error", advice_error_name(c->error));
+    message_put_string(out, "binds", c->binds);
     put_fleet(out, &c->fleet);
     put_lists(out, c);
-    session_print(out);
+    session_answer(s, out);
 }
 
 int command_check(struct session *s, struct err *err)
@@ -373,7 +370,7 @@ int command_check(struct session *s, struct err *err)
         advice_of_samples(c.job, &c.probe.samples, &c.advice);
         advise_on_cost(&c);
         if (s->json)
-            print_json(&c);
+            print_json(s, &c);
         else
             print_plain(s, &c);
     }

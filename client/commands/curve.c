@@ -10,7 +10,7 @@
 #include "client/results/source.h"
 #include "client/terminal/text.h"
 #include "common/base/number.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -204,29 +204,29 @@ static void write_rows(const struct curve *c, struct buf *out)
     }
 }
 
-static void put_errors(struct json_out *o, const char *key, const float *errors, size_t count)
+static void put_errors(cJSON *o, const char *key, const float *errors, size_t count)
 {
-    struct json_out *list = json_put_array(o, key);
+    cJSON *list = message_put_array(o, key);
     for (size_t i = 0; i < count; i++)
-        json_add_number(list, (double)errors[i]);
+        message_add_number(list, (double)errors[i]);
 }
 
 static void write_json(const struct curve *c, struct buf *out)
 {
-    struct json_out *o = json_object();
+    cJSON *o = cJSON_CreateObject();
     size_t n = c->t.count;
-    json_put_string(o, "name", c->job->name);
-    struct json_out *at = json_put_object(o, "at");
+    message_put_string(o, "name", c->job->name);
+    cJSON *at = message_put_object(o, "at");
     for (size_t i = 0; i < c->layout->axis_count; i++)
-        json_put_number(at, c->layout->axes[i].name, c->at[i]);
-    json_put_numbers(o, "t", c->t.values, n);
-    json_put_numbers(o, "z", c->z, n);
-    json_put_numbers(o, "dz", c->dz, n);
+        message_put_number(at, c->layout->axes[i].name, c->at[i]);
+    message_put_numbers(o, "t", c->t.values, n);
+    message_put_numbers(o, "z", c->z, n);
+    message_put_numbers(o, "dz", c->dz, n);
     put_errors(o, "error", c->error, n);
     put_errors(o, "dz_error", c->error + n, n);
     if (strcmp(c->file, "-") == 0)
         session_put_job(c->session, o);
-    json_print(o, false, out);
+    message_print(o, out);
     buf_str(out, "\n");
 }
 
@@ -324,11 +324,10 @@ static void report_curve(const struct curve *c)
     session_say(c->session, "%s: z at %zu times, %s", c->file, c->t.count, c->place);
     if (!c->session->json)
         return;
-    struct json_out *o = json_object();
-    json_put_string(o, "file", c->file);
-    json_put_integer(o, "times", (int64_t)c->t.count);
-    session_put_job(c->session, o);
-    session_print(o);
+    cJSON *o = cJSON_CreateObject();
+    message_put_string(o, "file", c->file);
+    message_put_integer(o, "times", (int64_t)c->t.count);
+    session_answer(c->session, o);
 }
 
 int command_curve(struct session *s, struct err *err)

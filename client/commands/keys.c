@@ -1,19 +1,11 @@
 /* keys: who may come in at a broker. Works on its folder of keys (key_folder.h), not on a broker:
  * it is typed where the broker runs, by whoever may write there. */
 #include "client/commands/command.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/net/key_folder.h"
 
 #include <stdio.h>
 #include <string.h>
-
-static void print(struct json_out *o)
-{
-    struct buf text = {0};
-    json_print(o, true, &text);
-    session_print_json(&text);
-    buf_fini(&text);
-}
 
 static int keys_new(struct session *s, const char *folder, struct err *err)
 {
@@ -27,11 +19,11 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
     if (key_folder_new(folder, role, name, path, sizeof path, err))
         return -1;
     if (s->json) {
-        struct json_out *o = json_object();
-        json_put_string(o, "role", role_name(role));
-        json_put_string(o, "name", name);
-        json_put_string(o, "file", path);
-        print(o);
+        cJSON *o = cJSON_CreateObject();
+        message_put_string(o, "role", role_name(role));
+        message_put_string(o, "name", name);
+        message_put_string(o, "file", path);
+        session_answer(s, o);
         return 0;
     }
     puts(path);
@@ -48,25 +40,25 @@ static int keys_list(struct session *s, const char *folder, struct err *err)
     struct key_folder k;
     if (key_folder_read(folder, &k, err))
         return -1;
-    struct json_out *o = json_object(), *list = json_put_array(o, "keys");
+    cJSON *o = cJSON_CreateObject(), *list = message_put_array(o, "keys");
     int width = 0;
     for (size_t i = 0; i < k.count; i++)
         width = (int)strlen(k.entries[i].name) > width ? (int)strlen(k.entries[i].name) : width;
     for (size_t i = 0; i < k.count; i++) {
         const struct key_folder_entry *e = &k.entries[i];
         const char *role = e->role ? role_name(e->role) : "revoked";
-        struct json_out *one = json_add_object(list);
-        json_put_string(one, "role", role);
-        json_put_string(one, "name", e->name);
-        json_put_string(one, "public", e->public);
-        json_put_string(one, "since", e->since);
+        cJSON *one = message_add_object(list);
+        message_put_string(one, "role", role);
+        message_put_string(one, "name", e->name);
+        message_put_string(one, "public", e->public);
+        message_put_string(one, "since", e->since);
         if (!s->json)
             printf("%-8s  %-*s  %s  %s\n", role, width, e->name, e->public, e->since);
     }
     if (s->json)
-        print(o);
+        session_answer(s, o);
     else
-        json_out_destroy(o);
+        cJSON_Delete(o);
     int rc = 0;
     if (k.broken > 0)
         rc = err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: this line is not understood", folder,
@@ -81,9 +73,9 @@ static int keys_revoke(struct session *s, const char *folder, struct err *err)
     if (key_folder_revoke(folder, name, err))
         return -1;
     if (s->json) {
-        struct json_out *o = json_object();
-        json_put_string(o, "revoked", name);
-        print(o);
+        cJSON *o = cJSON_CreateObject();
+        message_put_string(o, "revoked", name);
+        session_answer(s, o);
     }
     session_say(s, "%s is out; a running broker sees it within a second", name);
     return 0;
@@ -96,10 +88,10 @@ static int keys_rotate(struct session *s, const char *folder, struct err *err)
     if (first ? key_folder_prepare(folder, public, err) : key_folder_rotate(folder, public, err))
         return -1;
     if (s->json) {
-        struct json_out *o = json_object();
-        json_put_string(o, "public", public);
-        json_put_bool(o, "in_use", !first);
-        print(o);
+        cJSON *o = cJSON_CreateObject();
+        message_put_string(o, "public", public);
+        message_put_bool(o, "in_use", !first);
+        session_answer(s, o);
         return 0;
     }
     puts(public);

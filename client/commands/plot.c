@@ -7,7 +7,7 @@
 #include "client/plot/line.h"
 #include "client/plot/view.h"
 #include "client/commands/command.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/base/number.h"
 #include "client/results/points.h"
 #include "client/results/output_file.h"
@@ -307,31 +307,31 @@ static void draw_field(const struct plot *p, size_t k)
 
 /* --- what is said ---------------------------------------------------------------------------- */
 
-static void put_field(const struct plot *p, size_t k, struct json_out *out)
+static void put_field(const struct plot *p, size_t k, cJSON *out)
 {
     static const char *const SCALES[] = {"linear", "log", "symlog"};
     const struct panel *panel = &p->panels[k];
-    json_put_string(out, "field", points_name(&p->points, k));
-    json_put_number(out, "least", panel->raster.low); /* null when there is none */
-    json_put_number(out, "greatest", panel->raster.high);
-    json_put_string(out, "scale", SCALES[panel->shade.scale.kind]);
-    json_put_string(out, "colours", colour_map_name(panel->shade.map));
+    message_put_string(out, "field", points_name(&p->points, k));
+    message_put_number(out, "least", panel->raster.low); /* null when there is none */
+    message_put_number(out, "greatest", panel->raster.high);
+    message_put_string(out, "scale", SCALES[panel->shade.scale.kind]);
+    message_put_string(out, "colours", colour_map_name(panel->shade.map));
 }
 
 static void say_json(const struct plot *p)
 {
     const struct raster *r = &p->panels[0].raster;
-    struct json_out *out = json_object();
-    json_put_string(out, "file", p->file);
+    cJSON *out = cJSON_CreateObject();
+    message_put_string(out, "file", p->file);
     put_field(p, 0, out);
-    json_put_integer(out, "points", (int64_t)view_count(&p->view));
-    json_put_integer(out, "points_failed", (int64_t)r->points[RASTER_FAILED]);
-    json_put_integer(out, "points_not_done", (int64_t)r->points[RASTER_NOT_DONE]);
-    json_put_bool(out, "boundary", p->boundary.count > 0);
-    struct json_out *more = p->points.count > 1 ? json_put_array(out, "more") : NULL;
+    message_put_integer(out, "points", (int64_t)view_count(&p->view));
+    message_put_integer(out, "points_failed", (int64_t)r->points[RASTER_FAILED]);
+    message_put_integer(out, "points_not_done", (int64_t)r->points[RASTER_NOT_DONE]);
+    message_put_bool(out, "boundary", p->boundary.count > 0);
+    cJSON *more = p->points.count > 1 ? message_put_array(out, "more") : NULL;
     for (size_t k = 1; k < p->points.count; k++)
-        put_field(p, k, json_add_object(more));
-    session_print(out);
+        put_field(p, k, message_add_object(more));
+    session_answer(p->session, out);
 }
 
 static void say_what(const struct plot *p)

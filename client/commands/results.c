@@ -3,7 +3,7 @@
 #include "common/base/clock.h"
 #include "client/commands/command.h"
 #include "client/results/rows.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "client/results/netcdf.h"
 #include "client/connection/progress.h"
 #include "client/results/output_file.h"
@@ -350,13 +350,12 @@ static void say_result(const struct export *x, const char *to)
                 count_format(x->done, points), x->source.label);
     if (!x->session->json)
         return;
-    struct json_out *out = json_object();
-    json_put_string(out, "file", to);
-    json_put_integer(out, "points", (int64_t)x->done);
-    json_put_integer(out, "points_failed", (int64_t)x->failed);
-    json_put_bool(out, "final", x->source.final);
-    session_put_job(x->session, out);
-    session_print(out);
+    cJSON *out = cJSON_CreateObject();
+    message_put_string(out, "file", to);
+    message_put_integer(out, "points", (int64_t)x->done);
+    message_put_integer(out, "points_failed", (int64_t)x->failed);
+    message_put_bool(out, "final", x->source.final);
+    session_answer(x->session, out);
 }
 
 static int open_file(struct export *x, const char *to, struct err *err)

@@ -8,12 +8,12 @@
 #include "client/connection/follow.h"
 #include "client/results/job_file.h"
 #include "client/terminal/shell_word.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/base/number.h"
 #include "common/outputs/point_status.h"
 #include "common/problem/failure.h"
 #include "common/results/file_names.h"
-#include "common/results/shape.h"
+#include "common/message/job_shape.h"
 #include "client/results/points.h"
 #include "client/results/run_folder.h"
 #include "client/results/source.h"
@@ -83,8 +83,10 @@ static int find_or_submit(struct run *run, struct connection *connection, struct
             return -1;
         }
     }
-    return submission_send(connection, run->job.job, submission_key(&run->job.canonical), 0,
-                           &run->view, &run->status, err);
+    if (submission_send(connection, run->job.job, submission_key(&run->job.canonical), 0,
+                        &run->view, &run->status, err))
+        return -1;
+    return status_parse(&run->status, &run->view, err);
 }
 
 static int wake_processes(void *arg, struct err *err)
@@ -307,21 +309,21 @@ static int report_end(const struct run *run, struct err *err)
 static void print_done(const struct run *run)
 {
     const struct job *job = run->job.job;
-    struct json_out *out = json_object();
-    json_put_integer(out, "id", 1);
-    json_put_string(out, "name", job->name);
-    json_put_string(out, "state", job_state_name(JOB_DONE));
-    json_put_integer(out, "points_total", (int64_t)job_points(job));
-    json_put_integer(out, "points_done", (int64_t)(job_points(job) - run->folder.points_failed));
-    json_put_integer(out, "points_failed", (int64_t)run->folder.points_failed);
-    json_put_integer(out, "rows_done", (int64_t)job_rows(job));
-    json_put_number(out, "rate", 0);
-    json_put_null(out, "eta_s");
-    json_put_integer(out, "workers", 0);
-    json_put_string(out, "reason", "");
-    json_put_string(out, "folder", run->folder.path);
-    shape_put(out, job);
-    session_print(out);
+    cJSON *out = cJSON_CreateObject();
+    message_put_integer(out, "id", 1);
+    message_put_string(out, "name", job->name);
+    message_put_string(out, "state", job_state_name(JOB_DONE));
+    message_put_integer(out, "points_total", (int64_t)job_points(job));
+    message_put_integer(out, "points_done", (int64_t)(job_points(job) - run->folder.points_failed));
+    message_put_integer(out, "points_failed", (int64_t)run->folder.points_failed);
+    message_put_integer(out, "rows_done", (int64_t)job_rows(job));
+    message_put_number(out, "rate", 0);
+    message_put_null(out, "eta_s");
+    message_put_integer(out, "workers", 0);
+    message_put_string(out, "reason", "");
+    message_put_string(out, "folder", run->folder.path);
+    job_shape_put(out, job);
+    session_answer(run->session, out);
 }
 
 /* The folder holds the finished job: nothing to do. */

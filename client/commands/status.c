@@ -1,9 +1,10 @@
 /* status, list, version: one request, one answer. */
+#include "client/connection/call.h"
 #include "client/connection/status.h"
 #include "client/connection/follow.h"
 #include "client/commands/command.h"
 #include "client/connection/lists.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "client/connection/metrics.h"
 #include "common/cli/wrap.h"
 #include "client/results/output_file.h"
@@ -64,20 +65,20 @@ static void print_status(const struct job_status *view)
 static int fetch_metrics(struct session *s, struct buf *out, struct err *err)
 {
     struct connection *connection;
-    struct buf list = {0}, workers = {0}, ping = {0};
+    cJSON *list = NULL, *workers = NULL, *ping;
     if (session_link(s, &connection, err))
         return -1;
-    int rc = connection_call(connection, "ping", "{}", &ping, err);
+    int rc = call_broker(connection, "ping", NULL, &ping, err);
     if (rc == 0)
         rc = lists_fetch_jobs(connection, &list, err);
     if (rc == 0)
         rc = lists_fetch_workers(connection, &workers, err);
     connection_close(connection);
     if (rc == 0)
-        rc = metrics_format(&list, &workers, &ping, out, err);
-    buf_fini(&list);
-    buf_fini(&workers);
-    buf_fini(&ping);
+        metrics_format(list, workers, ping, out);
+    cJSON_Delete(list);
+    cJSON_Delete(workers);
+    cJSON_Delete(ping);
     return rc;
 }
 
@@ -189,66 +190,57 @@ static void print_names(const struct job_status *views, size_t count)
     }
 }
 
-/* One request without arguments, whose answer the caller owns. */
-static int ask_broker(struct session *s, const char *op, struct buf *json, struct err *err)
-{
-    struct connection *connection;
-    if (session_link(s, &connection, err))
-        return -1;
-    int rc = connection_call(connection, op, "{}", json, err);
-    connection_close(connection);
-    return rc;
-}
-
 int command_list(struct session *s, struct err *err)
 {
-    struct buf json = {0};
-    struct job_status *views = NULL;
-    size_t count = 0;
     struct connection *connection;
+    cJSON *list;
+    size_t count;
     if (session_link(s, &connection, err))
         return -1;
-    int rc = lists_fetch_jobs(connection, &json, err);
+    int rc = lists_fetch_jobs(connection, &list, err);
     connection_close(connection);
-    if (rc == 0 && s->json) {
-        session_print_json(&json);
-    } else if (rc == 0) {
-        rc = status_parse_list(&json, &views, &count, err);
-        if (rc == 0 && args_has(s->args, "names"))
-            print_names(views, count);
-        else
-            print_list(views, count);
-        if (rc == 0 && count == 0)
-            session_say(s, "no jobs; queue one with: hillsweep submit JOB.json");
+    if (rc)
+        return -1;
+    if (s->json) {
+        session_answer(s, list);
+        return 0;
     }
+    struct job_status *views = status_read_list(list, &count);
+    if (args_has(s->args, "names"))
+        print_names(views, count);
+    else
+        print_list(views, count);
+    if (count == 0)
+        session_say(s, "no jobs; queue one with: hillsweep submit JOB.json");
     free(views);
-    buf_fini(&json);
-    return rc;
+    cJSON_Delete(list);
+    return 0;
 }
 
 /* The client's version always; the broker's when it answers. */
 int command_version(struct session *s, struct err *err)
 {
-    struct buf json = {0};
-    struct json *root = NULL;
-    int rc = ask_broker(s, "ping", &json, err);
-    if (rc == 0)
-        rc = status_parse_answer(&json, &root, err);
-    const char *version = root ? json_get_string(root, "version", "?") : NULL;
+    struct connection *connection;
+    cJSON *root = NULL;
+    int rc = session_link(s, &connection, err);
+    if (rc == 0) {
+        rc = call_broker(connection, "ping", NULL, &root, err);
+        connection_close(connection);
+    }
+    const char *version = root ? message_get_string(root, "version", "?") : NULL;
     if (s->json) {
-        struct json_out *out = json_object();
-        json_put_string(out, "client", HILLSWEEP_VERSION);
+        cJSON *out = cJSON_CreateObject();
+        message_put_string(out, "client", HILLSWEEP_VERSION);
         if (root)
-            json_put(out, "broker", json_copy(root));
+            message_put(out, "broker", cJSON_Duplicate(root, true));
         else
-            json_put_null(out, "broker");
-        session_print(out);
+            message_put_null(out, "broker");
+        session_answer(s, out);
     } else {
         printf("hillsweep %s\n", HILLSWEEP_VERSION);
         if (version)
-            printf("broker %s at %s\n", version, json_get_string(root, "listen", "?"));
+            printf("broker %s at %s\n", version, message_get_string(root, "listen", "?"));
     }
-    json_destroy(root);
-    buf_fini(&json);
+    cJSON_Delete(root);
     return rc;
 }

@@ -19,6 +19,8 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
         return -1;
     int rc =
         submission_send(connection, job->job, random_u64() | 1, (int)priority, &view, &json, err);
+    if (rc == 0)
+        rc = status_parse(&json, &view, err);
     bool watch = args_has(s->args, "watch");
     if (rc == 0 && (watch || args_has(s->args, "wait"))) {
         struct wait_show show = {job->job, NULL};

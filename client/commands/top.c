@@ -147,18 +147,12 @@ static int show_live(struct top *top, struct err *err)
     return top->quit ? 0 : -1;
 }
 
-static int print_once(const struct session *s, const struct overview *overview, struct err *err)
+static void print_once(const struct session *s, const struct overview *overview)
 {
-    if (!s->json) {
+    if (s->json)
+        session_answer(s, overview_to_json(overview));
+    else
         layout_print(overview, wrap_open(stdout, SIZE_MAX, SIZE_MAX).width, SIZE_MAX, stdout);
-        return 0;
-    }
-    struct buf json = {0};
-    int rc = overview_format_json(overview, &json, err);
-    if (rc == 0)
-        session_print_json(&json);
-    buf_fini(&json);
-    return rc;
 }
 
 int command_top(struct session *s, struct err *err)
@@ -168,8 +162,10 @@ int command_top(struct session *s, struct err *err)
         return -1;
     bool is_live = !s->json && terminal_of(STDOUT_FILENO).redraw;
     int rc = overview_fetch(top.connection, &top.overview, err);
-    if (rc == 0)
-        rc = is_live ? show_live(&top, err) : print_once(s, &top.overview, err);
+    if (rc == 0 && is_live)
+        rc = show_live(&top, err);
+    else if (rc == 0)
+        print_once(s, &top.overview);
     overview_fini(&top.overview);
     connection_close(top.connection);
     return rc;

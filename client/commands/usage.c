@@ -1,10 +1,11 @@
 /* usage: how much of the broker's disk the jobs of each user take. */
+#include "client/connection/call.h"
 #include "client/commands/command.h"
 #include "client/connection/lists.h"
 #include "client/connection/status.h"
 #include "client/terminal/table.h"
 #include "client/terminal/text.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -42,17 +43,18 @@ static struct usage *add_up(const struct job_status *jobs, size_t count, size_t 
     return all;
 }
 
-static void print_json(const struct usage *all, size_t owners, double free_bytes)
+static void print_json(const struct session *s, const struct usage *all, size_t owners,
+                       double free_bytes)
 {
-    struct json_out *out = json_object(), *list = json_put_array(out, "owners");
+    cJSON *out = cJSON_CreateObject(), *list = message_put_array(out, "owners");
     for (size_t i = 0; i < owners; i++) {
-        struct json_out *o = json_add_object(list);
-        json_put_string(o, "owner", all[i].owner);
-        json_put_integer(o, "jobs", all[i].jobs);
-        json_put_number(o, "bytes", all[i].bytes);
+        cJSON *o = message_add_object(list);
+        message_put_string(o, "owner", all[i].owner);
+        message_put_integer(o, "jobs", all[i].jobs);
+        message_put_number(o, "bytes", all[i].bytes);
     }
-    json_put_number(out, "disk_free_bytes", free_bytes);
-    session_print(out);
+    message_put_number(out, "disk_free_bytes", free_bytes);
+    session_answer(s, out);
 }
 
 static void print_table(const struct usage *all, size_t owners, double free_bytes)
@@ -72,43 +74,38 @@ static void print_table(const struct usage *all, size_t owners, double free_byte
         printf("%s free on the broker's disk\n", bytes_format(free_bytes, size));
 }
 
-static int fetch_usage(struct session *s, struct buf *jobs, double *free_bytes, struct err *err)
+static int fetch_usage(struct session *s, cJSON **jobs, double *free_bytes, struct err *err)
 {
     struct connection *connection;
-    struct buf ping = {0};
-    struct json *root = NULL;
+    cJSON *root = NULL;
     if (session_link(s, &connection, err))
         return -1;
     int rc = lists_fetch_jobs(connection, jobs, err);
     if (rc == 0)
-        rc = connection_call(connection, "ping", "{}", &ping, err);
-    if (rc == 0)
-        rc = status_parse_answer(&ping, &root, err);
-    *free_bytes = root ? json_get_number(root, "disk_free_bytes", (double)NAN) : 0;
-    json_destroy(root);
-    buf_fini(&ping);
+        rc = call_broker(connection, "ping", NULL, &root, err);
+    *free_bytes = root ? message_get_number(root, "disk_free_bytes", (double)NAN) : 0;
+    cJSON_Delete(root);
     connection_close(connection);
     return rc;
 }
 
 int command_usage(struct session *s, struct err *err)
 {
-    struct buf json = {0};
+    cJSON *list = NULL;
     struct job_status *jobs = NULL;
     size_t count = 0, owners;
     double free_bytes;
-    int rc = fetch_usage(s, &json, &free_bytes, err);
-    if (rc == 0)
-        rc = status_parse_list(&json, &jobs, &count, err);
+    int rc = fetch_usage(s, &list, &free_bytes, err);
     if (rc == 0) {
+        jobs = status_read_list(list, &count);
         struct usage *all = add_up(jobs, count, &owners);
         if (s->json)
-            print_json(all, owners, free_bytes);
+            print_json(s, all, owners, free_bytes);
         else
             print_table(all, owners, free_bytes);
         free(all);
     }
     free(jobs);
-    buf_fini(&json);
+    cJSON_Delete(list);
     return rc;
 }

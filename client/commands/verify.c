@@ -2,10 +2,11 @@
  * been computed again. For the folder of a run the private broker and worker are started for it. */
 #include "common/base/clock.h"
 #include "common/base/random.h"
+#include "client/connection/call.h"
 #include "client/commands/command.h"
 #include "client/connection/follow.h"
 #include "client/local/processes.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "client/connection/connection.h"
 #include "client/results/source.h"
 #include "client/local/signals.h"
@@ -41,23 +42,23 @@ struct verification {
     struct report report;
 };
 
-static void list_tiles(const struct json *damaged, struct buf *out)
+static void list_tiles(const cJSON *damaged, struct buf *out)
 {
     size_t n = 0;
     buf_clear(out);
-    for (const struct json *t = damaged ? json_first(damaged) : NULL; t; t = json_next(t), n++)
+    for (const cJSON *t = message_first(damaged); t; t = t->next, n++)
         if (n < LISTED)
-            buf_printf(out, "%s%.0f", n ? ", " : "", json_number(t));
+            buf_printf(out, "%s%.0f", n ? ", " : "", cJSON_GetNumberValue(t));
     if (n > LISTED)
         buf_printf(out, " and %zu more", n - LISTED);
 }
 
-static void list_mended(const struct json *mended, struct buf *out)
+static void list_mended(const cJSON *mended, struct buf *out)
 {
     buf_clear(out);
-    for (const struct json *m = mended ? json_first(mended) : NULL; m; m = json_next(m)) {
-        int64_t n = json_get_integer(m, "count", 1);
-        buf_printf(out, "%s%s", out->len ? ", " : "", json_get_string(m, "file", "?"));
+    for (const cJSON *m = message_first(mended); m; m = m->next) {
+        int64_t n = message_get_integer(m, "count", 1);
+        buf_printf(out, "%s%s", out->len ? ", " : "", message_get_string(m, "file", "?"));
         if (n > 1)
             buf_printf(out, " (%" PRId64 " tiles)", n);
     }
@@ -65,23 +66,23 @@ static void list_mended(const struct json *mended, struct buf *out)
 
 static int read_report(const struct buf *json, struct report *r, struct err *err)
 {
-    struct json *tree;
-    if (status_parse_answer(json, &tree, err))
+    cJSON *tree;
+    if (call_parse_reply(json, &tree, err))
         return -1;
-    snprintf(r->state, sizeof r->state, "%s", json_get_string(tree, "state", ""));
-    snprintf(r->reason, sizeof r->reason, "%s", json_get_string(tree, "reason", ""));
-    r->total = json_get_integer(tree, "tiles_total", 0);
-    r->checked = json_get_integer(tree, "tiles_checked", 0);
-    int64_t damaged = json_get_integer(tree, "tiles_damaged", 0);
+    snprintf(r->state, sizeof r->state, "%s", message_get_string(tree, "state", ""));
+    snprintf(r->reason, sizeof r->reason, "%s", message_get_string(tree, "reason", ""));
+    r->total = message_get_integer(tree, "tiles_total", 0);
+    r->checked = message_get_integer(tree, "tiles_checked", 0);
+    int64_t damaged = message_get_integer(tree, "tiles_damaged", 0);
     if (damaged >= r->damaged) {
         r->damaged = damaged;
-        list_tiles(json_get(tree, "damaged"), &r->tiles);
+        list_tiles(message_get(tree, "damaged"), &r->tiles);
     }
     r->forgotten = r->damaged - damaged;
-    r->repaired = json_get_integer(tree, "tiles_repaired", 0);
-    r->differ = json_get_integer(tree, "tiles_differ", 0);
-    list_mended(json_get(tree, "mended"), &r->mended);
-    json_destroy(tree);
+    r->repaired = message_get_integer(tree, "tiles_repaired", 0);
+    r->differ = message_get_integer(tree, "tiles_differ", 0);
+    list_mended(message_get(tree, "mended"), &r->mended);
+    cJSON_Delete(tree);
     return 0;
 }
 
@@ -127,16 +128,17 @@ static void say_damage(struct verification *v)
 /* Asks under one key until the broker says that it is over. */
 static int follow(struct verification *v, uint32_t id, struct err *err)
 {
-    char request[80], job[16];
+    char key[24], job[16];
     bool over = false;
     struct buf notice = {0};
     int64_t pause = FIRST_MS;
     snprintf(job, sizeof job, "%" PRIu32, id);
-    snprintf(request, sizeof request, "{\"job\":%s,\"key\":\"%016" PRIx64 "\"}", job,
-             random_u64() | 1);
+    snprintf(key, sizeof key, "%016" PRIx64, random_u64() | 1);
     int rc;
     for (;;) {
-        rc = connection_call(v->connection, "verify", request, &v->json, err);
+        cJSON *args = call_args_for_job(id);
+        message_put_string(args, "key", key);
+        rc = call_send(v->connection, "verify", args, &v->json, err);
         if (rc == 0)
             rc = read_report(&v->json, &v->report, err);
         if (rc == 0)

@@ -1,6 +1,7 @@
 /* why: see why.h. */
 #include "client/commands/why.h"
 
+#include "client/connection/call.h"
 #include "client/commands/command.h"
 #include "common/cli/wrap.h"
 #include "client/terminal/text.h"
@@ -19,19 +20,19 @@
 #define LATE_S         5.0
 
 struct facts {
-    const struct json *all, *workers, *tiles;
+    const cJSON *all, *workers, *tiles;
     const char *endpoint;
     struct why *why;
 };
 
 static long long worker_fact(const struct facts *f, const char *key)
 {
-    return f->workers ? (long long)json_get_integer(f->workers, key, 0) : 0;
+    return f->workers ? (long long)message_get_integer(f->workers, key, 0) : 0;
 }
 
 static long long tile_fact(const struct facts *f, const char *key)
 {
-    return f->tiles ? (long long)json_get_integer(f->tiles, key, 0) : 0;
+    return f->tiles ? (long long)message_get_integer(f->tiles, key, 0) : 0;
 }
 
 static struct why_finding *find(const struct facts *f, const char *kind, const char *fmt, ...)
@@ -86,7 +87,7 @@ static void judge_ended(const struct facts *f)
 
 static void judge_storage(const struct facts *f)
 {
-    const char *reason = json_get_string(f->all, "storage", "");
+    const char *reason = message_get_string(f->all, "storage", "");
     if (*reason)
         advise(find(f, "storage", "results cannot be written: %s", reason),
                "it goes on by itself within seconds once the broker's disk has room again");
@@ -103,7 +104,7 @@ static void judge_workers(const struct facts *f)
                f->endpoint);
     if (banned > 0)
         advise(find(f, "banned", "%s get%s nothing of it: %s", workers(banned, text),
-                    banned == 1 ? "s" : "", json_get_string(f->workers, "ban_reason", "")),
+                    banned == 1 ? "s" : "", message_get_string(f->workers, "ban_reason", "")),
                "hillsweep workers");
     if (silent > 0)
         find(f, "silent",
@@ -116,21 +117,21 @@ static void judge_workers(const struct facts *f)
                "hillsweep workers");
     if (sharing > 0)
         find(f, "others", "%s share%s with others: %s", workers(sharing, text),
-             sharing == 1 ? "s" : "", json_get_string(f->workers, "sharing_reason", ""));
+             sharing == 1 ? "s" : "", message_get_string(f->workers, "sharing_reason", ""));
 }
 
 /* What other jobs take. */
 static void judge_others(const struct facts *f)
 {
-    long long before = (long long)json_get_integer(f->all, "jobs_before", 0);
-    long long beside = (long long)json_get_integer(f->all, "jobs_beside", 0);
-    long long above = (long long)json_get_integer(f->all, "priority_before", 0);
+    long long before = (long long)message_get_integer(f->all, "jobs_before", 0);
+    long long beside = (long long)message_get_integer(f->all, "jobs_beside", 0);
+    long long above = (long long)message_get_integer(f->all, "priority_before", 0);
     const struct job_status *v = &f->why->view;
     if (worker_fact(f, "connected") == 0)
         return;
     if (before > 0)
         advise(find(f, "priority", "job %lld%s goes first: its priority is %lld, this one's %d",
-                    (long long)json_get_integer(f->all, "job_before", 0),
+                    (long long)message_get_integer(f->all, "job_before", 0),
                     before > 1 ? ", among others," : "", above, v->priority),
                "hillsweep priority %u %lld", v->id, above < 1000 ? above + 1 : 1000);
     if (beside > 0)
@@ -147,14 +148,14 @@ static void judge_restart(const struct facts *f)
         find(f, "restart",
              "the broker was started again: %lld tile%s wait up to %s for the workers that had "
              "begun them",
-             held, plural(held), duration_format(json_get_number(f->all, "hold_s", 0), text));
+             held, plural(held), duration_format(message_get_number(f->all, "hold_s", 0), text));
 }
 
 /* Towards the end there is less to hand out than there are hands. */
 static void judge_end(const struct facts *f)
 {
     char text[TEXT_MAX];
-    double oldest = json_get_number(f->all, "oldest_lease_s", 0);
+    double oldest = message_get_number(f->all, "oldest_lease_s", 0);
     long long leased = tile_fact(f, "leased"), cut = tile_fact(f, "cut");
     if (cut > 0)
         find(
@@ -179,10 +180,10 @@ static void judge_pace(const struct facts *f)
     if (here == 0 || v->rate <= 0)
         return;
     double share =
-        threads > 0 ? json_get_number(f->workers, "cpu_threads", 0) / (double)threads : 0;
-    double waiting = json_get_number(f->all, "points_on_their_way", 0);
+        threads > 0 ? message_get_number(f->workers, "cpu_threads", 0) / (double)threads : 0;
+    double waiting = message_get_number(f->all, "points_on_their_way", 0);
     if (worker_fact(f, "without_window") > 0 ||
-        json_get_number(f->all, "sink_share", 0) > FULL_SHARE)
+        message_get_number(f->all, "sink_share", 0) > FULL_SHARE)
         find(f, "disk",
              "the disk: the broker writes results more slowly than %s solve%s; more would not help",
              workers(here, text), here == 1 ? "s" : "");
@@ -228,10 +229,11 @@ static void judge_live(const struct facts *f)
         find(f, "beginning", "nothing keeps it: workers are about to get its tiles");
 }
 
-int why_judge(const struct json *facts, const char *endpoint, struct why *out, struct err *err)
+int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct err *err)
 {
-    const struct json *status = json_get(facts, "status");
-    struct facts f = {facts, json_get(facts, "workers"), json_get(facts, "tiles"), endpoint, out};
+    const cJSON *status = message_get(facts, "status");
+    struct facts f = {facts, message_get(facts, "workers"), message_get(facts, "tiles"), endpoint,
+                      out};
     out->count = 0;
     if (!status || status_read(status, &out->view, err))
         return err_set(err, ERR_OTHER, "the broker's answer is not about a job");
@@ -270,53 +272,47 @@ static void print_why(const struct why *why)
     buf_fini(&line);
 }
 
-static void print_why_json(const struct json *facts, const struct why *why)
+static void print_why_json(const struct session *s, const cJSON *facts, const struct why *why)
 {
-    struct json_out *out = json_object();
-    json_put_integer(out, "id", why->view.id);
-    json_put_string(out, "owner", why->view.owner);
-    json_put(out, "facts", json_copy(facts));
-    struct json_out *findings = json_put_array(out, "findings");
+    cJSON *out = cJSON_CreateObject();
+    message_put_integer(out, "id", why->view.id);
+    message_put_string(out, "owner", why->view.owner);
+    message_put(out, "facts", cJSON_Duplicate(facts, true));
+    cJSON *findings = message_put_array(out, "findings");
     for (size_t i = 0; i < why->count; i++) {
-        struct json_out *o = json_add_object(findings);
-        json_put_string(o, "kind", why->findings[i].kind);
-        json_put_string(o, "text", why->findings[i].text);
-        json_put_string(o, "advice", why->findings[i].advice);
+        cJSON *o = message_add_object(findings);
+        message_put_string(o, "kind", why->findings[i].kind);
+        message_put_string(o, "text", why->findings[i].text);
+        message_put_string(o, "advice", why->findings[i].advice);
     }
-    session_print(out);
+    session_answer(s, out);
 }
 
-static int ask(struct session *s, struct buf *answer, struct err *err)
+static int ask(struct session *s, cJSON **facts, struct err *err)
 {
     struct connection *connection;
-    struct buf request = {0};
     if (session_link(s, &connection, err))
         return -1;
-    status_format_request(s->args->word_count ? s->args->words[0] : "last", false, &request);
-    int rc = connection_call(connection, "why", buf_text(&request), answer, err);
-    buf_fini(&request);
+    cJSON *args = call_args_for_word(s->args->word_count ? s->args->words[0] : "last");
+    int rc = call_broker(connection, "why", args, facts, err);
     connection_close(connection);
     return rc;
 }
 
 int command_why(struct session *s, struct err *err)
 {
-    struct buf answer = {0};
-    struct json *facts = NULL;
+    cJSON *facts = NULL;
     char options[SESSION_OPTIONS_MAX];
     struct why why;
-    int rc = ask(s, &answer, err);
+    int rc = ask(s, &facts, err);
     if (rc == 0)
         rc = session_worker_options(s, options, err);
     if (rc == 0)
-        rc = status_parse_answer(&answer, &facts, err);
-    if (rc == 0)
         rc = why_judge(facts, options, &why, err);
     if (rc == 0 && s->json)
-        print_why_json(facts, &why);
+        print_why_json(s, facts, &why);
     else if (rc == 0)
         print_why(&why);
-    json_destroy(facts);
-    buf_fini(&answer);
+    cJSON_Delete(facts);
     return rc;
 }

@@ -2,7 +2,7 @@
 #define CLIENT_COMMANDS_WHY_H
 
 #include "client/connection/status.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 
 /* Why a job does not run, or not faster: sentences from the facts that a broker knows (PROTOCOL,
  * section 5, `why`). Pure. */
@@ -23,6 +23,6 @@ struct why {
 
 /* facts: the broker's answer; endpoint: where a worker would find that broker, and by which
  * options. What weighs most comes first. ERR_OTHER when the answer is none. */
-int why_judge(const struct json *facts, const char *endpoint, struct why *out, struct err *err);
+int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct err *err);
 
 #endif

@@ -1,6 +1,7 @@
 /* workers: who is working, and the admin's wishes of one, of all of a host, or of all. */
+#include "client/connection/call.h"
 #include "client/commands/command.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "client/connection/lists.h"
 #include "client/connection/status.h"
 #include "client/terminal/table.h"
@@ -11,35 +12,32 @@
 
 enum { HOST_TEXT = 96 };
 
-static void host_format(const struct json *w, char out[HOST_TEXT])
+static void host_format(const cJSON *w, char out[HOST_TEXT])
 {
-    snprintf(out, HOST_TEXT, "%s:%lld", json_get_string(w, "host", "?"),
-             (long long)json_get_integer(w, "pid", 0));
+    snprintf(out, HOST_TEXT, "%s:%lld", message_get_string(w, "host", "?"),
+             (long long)message_get_integer(w, "pid", 0));
 }
 
-static void add_row(struct table *table, const struct json *w)
+static void add_row(struct table *table, const cJSON *w)
 {
     char number[24], host[HOST_TEXT], threads[24], rate[TEXT_MAX], tiles[24], ago[TEXT_MAX];
     char job[24] = "";
     struct buf why = {0};
-    const char *state = json_get_string(w, "state", "?");
-    snprintf(number, sizeof number, "%lld", (long long)json_get_integer(w, "worker", 0));
-    snprintf(threads, sizeof threads, "%lld", (long long)json_get_integer(w, "threads", 0));
-    snprintf(tiles, sizeof tiles, "%lld", (long long)json_get_integer(w, "tiles_done", 0));
-    if (json_get_integer(w, "job", 0) > 0)
-        snprintf(job, sizeof job, "%lld", (long long)json_get_integer(w, "job", 0));
+    const char *state = message_get_string(w, "state", "?");
+    snprintf(number, sizeof number, "%lld", (long long)message_get_integer(w, "worker", 0));
+    snprintf(threads, sizeof threads, "%lld", (long long)message_get_integer(w, "threads", 0));
+    snprintf(tiles, sizeof tiles, "%lld", (long long)message_get_integer(w, "tiles_done", 0));
+    if (message_get_integer(w, "job", 0) > 0)
+        snprintf(job, sizeof job, "%lld", (long long)message_get_integer(w, "job", 0));
     host_format(w, host);
-    buf_str(&why, json_get_string(w, "reason", ""));
+    buf_str(&why, message_get_string(w, "reason", ""));
     if (strcmp(state, "lost") == 0)
-        buf_printf(&why, ", heard %s ago", duration_format(json_get_number(w, "heard_s", 0), ago));
-    const char *const cells[] = {number,
-                                 host,
-                                 state,
-                                 job,
-                                 threads,
-                                 rate_format(json_get_number(w, "rate", 0), rate),
-                                 tiles,
-                                 json_get_string(w, "isa", ""),
+        buf_printf(&why, ", heard %s ago",
+                   duration_format(message_get_number(w, "heard_s", 0), ago));
+    const char *const cells[] = {number,        host,
+                                 state,         job,
+                                 threads,       rate_format(message_get_number(w, "rate", 0), rate),
+                                 tiles,         message_get_string(w, "isa", ""),
                                  buf_text(&why)};
     table_add(table, cells);
     buf_fini(&why);
@@ -53,27 +51,22 @@ static void say_none(const struct session *s, bool some_lost)
                     some_lost ? "all workers are lost" : "no workers", options);
 }
 
-static int print_workers(struct session *s, const struct buf *json, struct err *err)
+static void print_workers(struct session *s, const cJSON *root)
 {
     static const struct table_column COLUMNS[] = {
-        {"WORKER", 0, TABLE_RIGHT},  {"HOST:PID", 0, TABLE_LEFT}, {"STATE", 0, TABLE_LEFT},
-        {"JOB", 1, TABLE_RIGHT}, {"THREADS", 2, TABLE_RIGHT}, {"RATE", 3, TABLE_RIGHT},    {"TILES", 4, TABLE_RIGHT},
-        {"CODE", 5, TABLE_LEFT},     {"WHY", 0, TABLE_TEXT}};
-    struct json *root;
-    if (status_parse_answer(json, &root, err))
-        return -1;
-    const struct json *list = json_get(root, "workers"), *lost = json_get(root, "lost");
+        {"WORKER", 0, TABLE_RIGHT}, {"HOST:PID", 0, TABLE_LEFT}, {"STATE", 0, TABLE_LEFT},
+        {"JOB", 1, TABLE_RIGHT},    {"THREADS", 2, TABLE_RIGHT}, {"RATE", 3, TABLE_RIGHT},
+        {"TILES", 4, TABLE_RIGHT},  {"CODE", 5, TABLE_LEFT},     {"WHY", 0, TABLE_TEXT}};
+    const cJSON *list = message_get(root, "workers"), *lost = message_get(root, "lost");
     struct table *table = table_create(COLUMNS, sizeof COLUMNS / sizeof *COLUMNS);
-    if (!list || !json_first(list))
-        say_none(s, lost && json_first(lost));
-    for (const struct json *w = list ? json_first(list) : NULL; w; w = json_next(w))
+    if (!message_first(list))
+        say_none(s, message_first(lost) != NULL);
+    for (const cJSON *w = message_first(list); w; w = w->next)
         add_row(table, w);
-    for (const struct json *w = lost ? json_first(lost) : NULL; w; w = json_next(w))
+    for (const cJSON *w = message_first(lost); w; w = w->next)
         add_row(table, w);
     table_print(table, stdout);
     table_destroy(table);
-    json_destroy(root);
-    return 0;
 }
 
 static const struct wish {
@@ -104,7 +97,7 @@ static const struct wish *find_wish(const struct args *args, struct err *err)
     return NULL;
 }
 
-static int add_percent(const char *text, struct json_out *request, struct err *err)
+static int add_percent(const char *text, cJSON *request, struct err *err)
 {
     char digits[8] = "";
     long percent;
@@ -114,52 +107,41 @@ static int add_percent(const char *text, struct json_out *request, struct err *e
     snprintf(digits, sizeof digits, "%.*s", (int)(len < 7 ? len : 7), text);
     if (integer_parse(digits, 1, 100, "a limit, in percent,", &percent, err))
         return -1;
-    json_put_integer(request, "percent", percent);
+    message_put_integer(request, "percent", percent);
     return 0;
 }
 
-static int make_request(const struct session *s, struct buf *out, struct err *err)
-{
-    const struct args *args = s->args;
-    struct json_out *request = json_object();
-    int rc = 0;
-    if (args->word_count > 1)
-        json_put_string(request, "worker", args->words[1]);
-    if (args->word_count > 2)
-        rc = add_percent(args->words[2], request, err);
-    json_print(request, false, out);
-    return rc;
-}
-
-static int ask(struct session *s, const char *op, struct buf *request, struct buf *json,
-               struct err *err)
+/* Sends the wish (NULL: only the list is wanted). *reply is returned owned. */
+static int ask(struct session *s, const struct wish *wish, cJSON **reply, struct err *err)
 {
     struct connection *connection;
-    if (session_link(s, &connection, err))
+    cJSON *request = wish ? cJSON_CreateObject() : NULL;
+    if (wish)
+        message_put_string(request, "worker", s->args->words[1]);
+    if ((s->args->word_count > 2 && add_percent(s->args->words[2], request, err)) ||
+        session_link(s, &connection, err)) {
+        cJSON_Delete(request);
         return -1;
-    int rc = strcmp(op, "workers") == 0
-                 ? lists_fetch_workers(connection, json, err)
-                 : connection_call(connection, op, buf_text(request), json, err);
+    }
+    int rc = wish ? call_broker(connection, wish->op, request, reply, err)
+                  : lists_fetch_workers(connection, reply, err);
     connection_close(connection);
     return rc;
 }
 
 int command_workers(struct session *s, struct err *err)
 {
-    struct buf request = {0}, json = {0};
+    cJSON *reply;
     const struct wish *wish = s->args->word_count ? find_wish(s->args, err) : NULL;
-    if (s->args->word_count && !wish)
+    if ((s->args->word_count && !wish) || ask(s, wish, &reply, err))
         return -1;
-    int rc = make_request(s, &request, err);
-    if (rc == 0)
-        rc = ask(s, wish ? wish->op : "workers", &request, &json, err);
-    if (rc == 0 && s->json)
-        session_print_json(&json);
-    else if (rc == 0)
-        rc = print_workers(s, &json, err);
-    if (rc == 0 && wish)
+    if (s->json) {
+        session_answer(s, reply);
+        return 0;
+    }
+    print_workers(s, reply);
+    if (wish)
         session_say(s, "%s %s", s->args->words[1], wish->done);
-    buf_fini(&request);
-    buf_fini(&json);
-    return rc;
+    cJSON_Delete(reply);
+    return 0;
 }

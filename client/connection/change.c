@@ -2,8 +2,7 @@
  * first request would have met, too. */
 #include "client/connection/change.h"
 
-#include "client/connection/status.h"
-#include "common/json/json.h"
+#include "client/connection/shared_json.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,10 +37,11 @@ static int check_refusal(struct connection *connection, const struct change *cha
                          const char *request, const struct buf *before, struct buf *answer,
                          struct err *err)
 {
-    struct job_status now;
+    uint32_t id;
+    enum job_state now;
     struct err why;
     if (connection_call(connection, "status", request, answer, &why) == 0)
-        return status_parse(answer, &now, err) == 0 && leads_to(change, now.state) ? 0 : -1;
+        return shared_json_read_job(answer, &id, &now, err) == 0 && leads_to(change, now) ? 0 : -1;
     if (why.code != ERR_NO_SUCH_JOB && err)
         *err = why;
     if (why.code != ERR_NO_SUCH_JOB || change->states)
@@ -51,42 +51,28 @@ static int check_refusal(struct connection *connection, const struct change *cha
     return 0;
 }
 
-/* Asks for the status of the job that the request names, by the rules for a change. */
-static int ask_before(struct connection *connection, const char *json, struct buf *answer,
-                      struct err *err)
-{
-    static const struct json_limits LIMITS = {.bytes = JOB_JSON_MAX, .values = 256, .numbers = 256};
-    struct json *root = NULL;
-    struct buf request = {0};
-    json_parse(json, strlen(json), &LIMITS, &root, NULL); /* the broker reports invalid JSON */
-    const char *word = json_get_string(root, "job", NULL);
-    if (word)
-        status_format_request(word, true, &request);
-    int rc = connection_call(connection, "status", word ? buf_text(&request) : json, answer, err);
-    json_destroy(root);
-    buf_fini(&request);
-    return rc;
-}
-
 int change_request(struct connection *connection, const char *op, const char *json,
                    struct buf *answer, struct err *err)
 {
     const struct change *change = find_change(op);
-    struct buf before = {0};
-    struct job_status was;
+    struct buf lookup = {0}, before = {0};
+    uint32_t id;
+    enum job_state was;
     char request[24];
     if (!change)
         return connection_call(connection, op, json, answer, err);
-    int rc = ask_before(connection, json, &before, err);
+    shared_json_format_lookup(json, &lookup);
+    int rc = connection_call(connection, "status", buf_text(&lookup), &before, err);
     if (rc == 0)
-        rc = status_parse(&before, &was, err);
+        rc = shared_json_read_job(&before, &id, &was, err);
     if (rc == 0) {
         /* by its number: "last" may be another job when it is repeated */
-        snprintf(request, sizeof request, "{\"job\":%u}", was.id);
+        snprintf(request, sizeof request, "{\"job\":%u}", id);
         rc = connection_call(connection, op, request, answer, err);
-        if (rc && connection_repeated(connection) && !leads_to(change, was.state))
+        if (rc && connection_repeated(connection) && !leads_to(change, was))
             rc = check_refusal(connection, change, request, &before, answer, err);
     }
+    buf_fini(&lookup);
     buf_fini(&before);
     return rc;
 }

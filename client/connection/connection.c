@@ -2,7 +2,7 @@
  * connection_receive, which both go through wait_for(), the only place where the client sleeps. */
 #include "client/connection/internal.h"
 
-#include "client/connection/status.h"
+#include "client/connection/shared_json.h"
 #include "common/base/clock.h"
 #include "common/base/crc32c.h"
 #include "common/net/connector.h"
@@ -309,7 +309,7 @@ static int take_reply(const struct wire_msg *msg, uint64_t tag, struct buf *answ
         buf_clear(answer);
         buf_add(answer, msg->page.data.data, msg->page.data.len);
     } else if (msg->reply.code != 0) {
-        status_error(msg->reply.json.data, msg->reply.json.len, msg->reply.code, err);
+        shared_json_read_error(msg->reply.json.data, msg->reply.json.len, msg->reply.code, err);
     } else {
         buf_clear(answer);
         buf_add(answer, msg->reply.json.data, msg->reply.json.len);

@@ -1,7 +1,7 @@
 /* Files of the broker, in pages; see connection.h. */
 #include "client/connection/internal.h"
 
-#include "client/connection/status.h"
+#include "client/connection/shared_json.h"
 #include "common/base/clock.h"
 
 #include <stdlib.h>
@@ -18,7 +18,7 @@ struct fetch {
     struct page_state {
         int64_t sent_ms; /* 0: not asked for yet */
         bool done;
-    } * pages;
+    } *pages;
     unsigned char *data;
     size_t got; /* bytes up to the file's end */
 };
@@ -88,7 +88,8 @@ static int fetch_pages(struct connection *connection, struct fetch *f, struct co
         if (got == 0 || msg.tag - f->first_tag >= f->page_count)
             continue;
         if (msg.type == WIRE_REPLY && msg.reply.code != 0)
-            return status_error(msg.reply.json.data, msg.reply.json.len, msg.reply.code, err);
+            return shared_json_read_error(msg.reply.json.data, msg.reply.json.len, msg.reply.code,
+                                          err);
         if (msg.type == WIRE_PAGE)
             take_page(f, &msg, page);
         deadline = connection_deadline(connection);

@@ -1,6 +1,7 @@
 /* See follow.h. */
 #include "client/connection/follow.h"
 
+#include "client/connection/call.h"
 #include "common/base/clock.h"
 
 #include <inttypes.h>
@@ -41,8 +42,6 @@ static int listen_until(const struct follow *f, int64_t until, struct job_status
 static int follow(const struct follow *f, struct job_status *view, struct buf *json,
                   struct err *err)
 {
-    char request[48];
-    snprintf(request, sizeof request, "{\"job\":%u}", f->job);
     int64_t next_watch = clock_now_ms();
     for (;;) {
         int64_t now = clock_now_ms();
@@ -50,7 +49,8 @@ static int follow(const struct follow *f, struct job_status *view, struct buf *j
         if (watch)
             next_watch = now + WATCH_MS;
         connection_set_end(f->connection, f->until_ms);
-        if (connection_call(f->connection, watch ? "watch" : "status", request, json, err) ||
+        if (call_send(f->connection, watch ? "watch" : "status", call_args_for_job(f->job), json,
+                      err) ||
             take_view(f, json, view, err))
             return -1;
         now = clock_now_ms();
@@ -102,10 +102,10 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
 static int find_job(struct connection *connection, const char *word, bool to_change,
                     struct job_status *view, struct buf *json, struct err *err)
 {
-    struct buf request = {0};
-    status_format_request(word, to_change, &request);
-    int rc = connection_call(connection, "status", buf_text(&request), json, err);
-    buf_fini(&request);
+    cJSON *args = call_args_for_word(word);
+    if (to_change)
+        message_put_bool(args, "to_change", true);
+    int rc = call_send(connection, "status", args, json, err);
     return rc ? rc : status_parse(json, view, err);
 }
 

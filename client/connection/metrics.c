@@ -2,8 +2,6 @@
 #include "client/connection/metrics.h"
 
 #include "client/connection/status.h"
-#include "common/json/json.h"
-#include "client/connection/lists.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,7 +128,7 @@ static void format_jobs(const struct job_status *views, size_t count, struct buf
 
 /* --- workers ---------------------------------------------------------------------------------- */
 
-static void count_workers(const struct json *list, size_t lost, struct buf *out)
+static void count_workers(const cJSON *list, size_t lost, struct buf *out)
 {
     static const char *const states[] = {"idle", "working", "paused", "resting", "silent"};
     char labels[LABELS];
@@ -138,8 +136,8 @@ static void count_workers(const struct json *list, size_t lost, struct buf *out)
     head(out, "workers", "gauge", "Workers by state; lost: vanished within the last day.");
     for (size_t k = 0; k < sizeof states / sizeof *states; k++) {
         unsigned n = 0;
-        for (const struct json *w = json_first(list); w; w = json_next(w))
-            n += strcmp(json_get_string(w, "state", ""), states[k]) == 0;
+        for (const cJSON *w = message_first(list); w; w = w->next)
+            n += strcmp(message_get_string(w, "state", ""), states[k]) == 0;
         labels[0] = '\0';
         add_label(labels, "state", states[k]);
         value(out, "workers", labels, n);
@@ -147,34 +145,31 @@ static void count_workers(const struct json *list, size_t lost, struct buf *out)
     labels[0] = '\0';
     add_label(labels, "state", "lost");
     value(out, "workers", labels, (double)lost);
-    for (const struct json *w = json_first(list); w; w = json_next(w))
-        threads += (double)json_get_integer(w, "threads", 0);
+    for (const cJSON *w = message_first(list); w; w = w->next)
+        threads += (double)message_get_integer(w, "threads", 0);
     head(out, "worker_threads", "gauge", "Solver threads of all workers.");
     value(out, "worker_threads", "", threads);
 }
 
-static void format_worker(const struct json *list, const char *name, const char *type,
-                          const char *help, const char *key, struct buf *out)
+static void format_worker(const cJSON *list, const char *name, const char *type, const char *help,
+                          const char *key, struct buf *out)
 {
     char labels[LABELS], number[24];
     head(out, name, type, help);
-    for (const struct json *w = json_first(list); w; w = json_next(w)) {
-        snprintf(number, sizeof number, "%lld", (long long)json_get_integer(w, "worker", 0));
+    for (const cJSON *w = message_first(list); w; w = w->next) {
+        snprintf(number, sizeof number, "%lld", (long long)message_get_integer(w, "worker", 0));
         labels[0] = '\0';
         add_label(labels, "worker", number);
-        add_label(labels, "host", json_get_string(w, "host", ""));
-        value(out, name, labels, json_get_number(w, key, 0));
+        add_label(labels, "host", message_get_string(w, "host", ""));
+        value(out, name, labels, message_get_number(w, key, 0));
     }
 }
 
-static int format_workers(struct buf *text, struct buf *out, struct err *err)
+static void format_workers(const cJSON *root, struct buf *out)
 {
-    struct json *root;
-    if (status_parse_answer(text, &root, err))
-        return -1;
-    const struct json *list = json_get(root, "workers"), *lost = json_get(root, "lost");
+    const cJSON *list = message_get(root, "workers"), *lost = message_get(root, "lost");
     if (list) {
-        count_workers(list, lost ? json_length(lost) : 0, out);
+        count_workers(list, (size_t)cJSON_GetArraySize(lost), out);
         format_worker(list, "worker_points_per_second", "gauge", "How fast a worker solves.",
                       "rate", out);
         format_worker(list, "worker_tiles_done_total", "counter",
@@ -182,8 +177,6 @@ static int format_workers(struct buf *text, struct buf *out, struct err *err)
         format_worker(list, "worker_heard_seconds", "gauge",
                       "How long ago a worker was last heard.", "heard_s", out);
     }
-    json_destroy(root);
-    return 0;
 }
 
 /* ---------------------------------------------------------------------------------------------- */
@@ -199,7 +192,7 @@ void metrics_format_down(struct buf *out)
     format_up(0, out);
 }
 
-static void format_pace(const struct json *of, const char *name, const char *help, struct buf *out)
+static void format_pace(const cJSON *of, const char *name, const char *help, struct buf *out)
 {
     static const struct {
         const char *key, *quantile;
@@ -209,7 +202,7 @@ static void format_pace(const struct json *of, const char *name, const char *hel
         return;
     head(out, name, "gauge", help);
     for (size_t i = 0; i < sizeof quantiles / sizeof *quantiles; i++) {
-        double v = json_get_number(of, quantiles[i].key, -1);
+        double v = message_get_number(of, quantiles[i].key, -1);
         labels[0] = '\0';
         add_label(labels, "quantile", quantiles[i].quantile);
         if (v >= 0)
@@ -217,37 +210,30 @@ static void format_pace(const struct json *of, const char *name, const char *hel
     }
 }
 
-static int format_version(struct buf *ping, struct buf *out, struct err *err)
+static void format_version(const cJSON *root, struct buf *out)
 {
-    struct json *root;
     char labels[LABELS] = "";
-    if (status_parse_answer(ping, &root, err))
-        return -1;
-    add_label(labels, "version", json_get_string(root, "version", "?"));
+    add_label(labels, "version", message_get_string(root, "version", "?"));
     head(out, "build_info", "gauge", "The broker's version.");
     value(out, "build_info", labels, 1);
-    double free_bytes = json_get_number(root, "disk_free_bytes", -1);
+    double free_bytes = message_get_number(root, "disk_free_bytes", -1);
     if (free_bytes >= 0) {
         head(out, "disk_free_bytes", "gauge", "What is free where results go.");
         value(out, "disk_free_bytes", "", free_bytes);
     }
-    format_pace(json_get(root, "loop_lag_s"), "loop_lag_seconds",
+    format_pace(message_get(root, "loop_lag_s"), "loop_lag_seconds",
                 "How long a message waits at most until the broker looks (last minutes).", out);
-    format_pace(json_get(root, "dispatch_s"), "dispatch_seconds",
+    format_pace(message_get(root, "dispatch_s"), "dispatch_seconds",
                 "From then until the lease is sent that it made room for (last minutes).", out);
-    json_destroy(root);
-    return 0;
 }
 
-int metrics_format(struct buf *list, struct buf *workers, struct buf *ping, struct buf *out,
-                   struct err *err)
+void metrics_format(const cJSON *list, const cJSON *workers, const cJSON *ping, struct buf *out)
 {
-    struct job_status *views = NULL;
-    size_t count = 0;
+    size_t count;
+    struct job_status *views = status_read_list(list, &count);
     format_up(1, out);
-    if (format_version(ping, out, err) || status_parse_list(list, &views, &count, err))
-        return -1;
+    format_version(ping, out);
     format_jobs(views, count, out);
+    format_workers(workers, out);
     free(views);
-    return format_workers(workers, out, err);
 }

@@ -67,12 +67,12 @@ void session_set_job(struct session *s, const struct job_status *view)
     snprintf(s->owner, sizeof s->owner, "%s", view->owner);
 }
 
-void session_put_job(const struct session *s, struct json_out *answer)
+void session_put_job(const struct session *s, cJSON *answer)
 {
     if (s->job == 0)
         return;
-    json_put_integer(answer, "id", s->job);
-    json_put_string(answer, "owner", s->owner);
+    message_put_integer(answer, "id", s->job);
+    message_put_string(answer, "owner", s->owner);
 }
 
 void session_print_json(const struct buf *json)
@@ -86,6 +86,15 @@ void session_print(struct json_out *answer)
 {
     struct buf text = {0};
     json_print(answer, false, &text);
+    session_print_json(&text);
+    buf_fini(&text);
+}
+
+void session_answer(const struct session *s, cJSON *answer)
+{
+    struct buf text = {0};
+    session_put_job(s, answer);
+    message_print(answer, &text);
     session_print_json(&text);
     buf_fini(&text);
 }
@@ -128,7 +137,7 @@ void session_report(const struct session *s, const struct err *err)
         return;
     }
     struct buf text = {0};
-    status_format_error(err, &text);
-    fputs(buf_text(&text), stderr);
+    message_print(message_error(err), &text);
+    fprintf(stderr, "%s\n", buf_text(&text));
     buf_fini(&text);
 }

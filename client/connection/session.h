@@ -4,7 +4,7 @@
 #include "common/cli/args.h"
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "client/connection/connection.h"
 #include "client/connection/progress.h"
 #include "client/connection/status.h"
@@ -36,11 +36,13 @@ void session_say(const struct session *s, const char *fmt, ...)
 /* Notes the broker's job that the answer is about. */
 void session_set_job(struct session *s, const struct job_status *view);
 /* Adds that job's "id" and "owner" to the answer, if there is such a job. */
-void session_put_job(const struct session *s, struct json_out *answer);
+void session_put_job(const struct session *s, cJSON *answer);
 
 /* Data: JSON text and a newline on standard output. */
 void session_print_json(const struct buf *json);
 void session_print(struct json_out *answer); /* the same of an object, which it takes */
+/* Prints the answer of --json, after session_put_job. Takes it. */
+void session_answer(const struct session *s, cJSON *answer);
 
 /* Progress on standard error, silent when the session is. */
 void session_progress(const struct session *s, struct progress *progress);

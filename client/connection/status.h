@@ -12,6 +12,8 @@
 /* What a broker's JSON says, as values. Unknown keys are ignored; missing ones are 0, "" or
  * unknown. */
 
+struct cJSON;
+
 /* A status object (PROTOCOL, section 5). */
 struct job_status {
     uint32_t id;
@@ -33,16 +35,11 @@ struct job_status {
 /* Reads one status object. ERR_OTHER when it is not one. */
 int status_parse(const struct buf *json, struct job_status *out, struct err *err);
 
-/* Reads any answer. *out is returned owned. ERR_OTHER when it is no JSON. */
-struct json;
-int status_parse_answer(const struct buf *json, struct json **out, struct err *err);
-
 /* Reads the status object of an answer that has more. */
-int status_read(const struct json *status, struct job_status *out, struct err *err);
+int status_read(const struct cJSON *status, struct job_status *out, struct err *err);
 
-/* Reads {"jobs": [...]} as lists_fetch_jobs has it; *views is returned owned. */
-int status_parse_list(const struct buf *json, struct job_status **views, size_t *count,
-                      struct err *err);
+/* Reads the list of lists_fetch_jobs. Returns *count statuses, owned. */
+struct job_status *status_read_list(const struct cJSON *list, size_t *count);
 
 /* Writes "job 7 of alice", or "job 7" at a broker without keys, which has one user. Returns out. */
 enum { STATUS_LABEL_MAX = 96 };
@@ -53,16 +50,5 @@ bool status_has_owner(const struct job_status *view); /* false at a broker witho
 bool status_ended(const struct job_status *view);
 /* The exit code of a job that has ended: 0, 3 with failed points, 10 cancelled, 1 failed. */
 int status_exit_code(const struct job_status *view);
-
-/* Turns an error reply into err; returns -1. A body that cannot be read still gives the code. */
-int status_error(const char *json, size_t len, int code, struct err *err);
-
-/* {"code": ..., "name": ..., "message": ..., "hint": ..., "line": ..., "column": ..., "path": ...}
- * and a newline. */
-void status_format_error(const struct err *err, struct buf *out);
-
-/* {"job": word}: digits go as a number, all else as a string. to_change: the job is looked up in
- * order to change it, for which the broker's rules are stricter. */
-void status_format_request(const char *word, bool to_change, struct buf *out);
 
 #endif

@@ -1,6 +1,7 @@
 /* See submission.h. */
 #include "client/connection/submission.h"
 
+#include "client/connection/shared_json.h"
 #include "common/base/crc32c.h"
 #include "common/json/json.h"
 #include <inttypes.h>
@@ -29,12 +30,13 @@ int submission_send(struct connection *connection, const struct job *job, uint64
                     int priority, struct job_status *status, struct buf *json, struct err *err)
 {
     struct buf document = {0}, request = {0};
+    enum job_state state;
     job_encode(job, &document);
     make_request(&document, key, priority, &request);
     int rc = connection_submit(connection, key, document.data, document.len, buf_text(&request),
                                json, err);
     if (rc == 0)
-        rc = status_parse(json, status, err);
+        rc = shared_json_read_job(json, &status->id, &state, err);
     else if (err)
         err->line = err->column = 0; /* places in the document, which the user never sees */
     buf_fini(&document);

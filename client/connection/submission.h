@@ -4,7 +4,7 @@
 #include "client/connection/connection.h"
 #include "client/connection/status.h"
 
-/* Sends a job to the broker; *json gets its status as text, *status the same. The key makes a
+/* Sends a job to the broker; *json gets its status as text, status->id its number. The key makes a
  * repetition harmless: the same key is answered with the same job, also after the broker has been
  * started again. */
 int submission_send(struct connection *connection, const struct job *job, uint64_t key,

@@ -18,7 +18,7 @@ if(ZMQ_HEADER)
     set(NET ${PROJECT_SOURCE_DIR}/common/net)
     target_sources(library_broker PRIVATE broker.c zmq.c
         ${CLIENT}/connection/change.c ${CLIENT}/connection/connection.c ${CLIENT}/connection/download.c
-        ${CLIENT}/connection/status.c ${CLIENT}/connection/submission.c ${CLIENT}/terminal/config.c
+        ${CLIENT}/connection/shared_json.c ${CLIENT}/connection/submission.c ${CLIENT}/terminal/config.c
         ${NET}/connector.c ${NET}/endpoint.c ${NET}/io_threads.c ${NET}/key.c ${NET}/options.c)
     target_include_directories(library_broker PRIVATE ${ZMQ_HEADER})
 else()

@@ -3,7 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/expr/expr.h"
-#include "common/json/json.h"
+#include "client/connection/call.h"
 #include "client/terminal/text.h"
 
 #include <math.h>
@@ -230,15 +230,16 @@ static int fetch(struct live_picture *w, uint32_t job, int columns, int lines, s
     a = a < high ? a : high;
     if (a > CELLS_MAX / q)
         a = CELLS_MAX / q;
-    struct buf request = {0}, answer = {0};
-    buf_printf(&request, "{\"job\":%u,\"field\":\"%s\",\"q\":%zu,\"a\":%zu}", job,
-               w->job->outputs[w->field].name, q, a);
-    int rc = connection_call(w->connection, "snapshot", buf_text(&request), &answer, err);
+    struct buf answer = {0};
+    cJSON *args = call_args_for_job(job);
+    message_put_string(args, "field", w->job->outputs[w->field].name);
+    message_put_integer(args, "q", (int64_t)q);
+    message_put_integer(args, "a", (int64_t)a);
+    int rc = call_send(w->connection, "snapshot", args, &answer, err);
     if (rc && connection_answered(w->connection))
         rc = 0; /* its own reasons: the files are being renamed, say */
     else if (rc == 0)
         rc = heatmap_read(&w->map, q, a, answer.data, answer.len, NULL) ? 0 : 1;
-    buf_fini(&request);
     buf_fini(&answer);
     return rc;
 }

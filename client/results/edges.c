@@ -2,7 +2,7 @@
 #include "client/results/edges.h"
 
 #include "common/base/number.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 
 #include <stdio.h>
 
@@ -48,35 +48,34 @@ void edges_csv(const struct boundaries *e, struct buf *out)
     }
 }
 
-static void put_curve(struct json_out *curves, const struct boundaries *e,
-                      const struct boundary_curve *c)
+static void put_curve(cJSON *curves, const struct boundaries *e, const struct boundary_curve *c)
 {
     char name[BOUNDARY_NAME];
-    struct json_out *o = json_add_object(curves);
-    json_put_string(o, "name", boundary_name(c, name));
-    json_put_string(o, "kind", boundaries_kind(c));
-    json_put_integer(o, "m", c->m);
-    json_put_integer(o, "multiplier", c->m % 2 == 0 ? 1 : -1);
-    struct json_out *pieces = json_put_array(o, "pieces");
+    cJSON *o = message_add_object(curves);
+    message_put_string(o, "name", boundary_name(c, name));
+    message_put_string(o, "kind", boundaries_kind(c));
+    message_put_integer(o, "m", c->m);
+    message_put_integer(o, "multiplier", c->m % 2 == 0 ? 1 : -1);
+    cJSON *pieces = message_put_array(o, "pieces");
     for (size_t i = 0, n; (n = boundaries_piece(e, c, &i)) > 0; i += n) {
-        struct json_out *piece = json_add_object(pieces);
-        json_put_numbers(piece, "q", e->x + i, n);
-        json_put_numbers(piece, "a", c->a + i, n);
-        json_put_numbers(piece, "error", c->error + i, n);
+        cJSON *piece = message_add_object(pieces);
+        message_put_numbers(piece, "q", e->x + i, n);
+        message_put_numbers(piece, "a", c->a + i, n);
+        message_put_numbers(piece, "error", c->error + i, n);
     }
 }
 
-struct json_out *edges_json(const struct boundaries *e, const char *name)
+cJSON *edges_json(const struct boundaries *e, const char *name)
 {
-    struct json_out *o = json_object();
-    json_put_string(o, "name", name);
-    struct json_out *axes = json_put_array(o, "axes");
+    cJSON *o = cJSON_CreateObject();
+    message_put_string(o, "name", name);
+    cJSON *axes = message_put_array(o, "axes");
     for (size_t i = 0; i < 2; i++)
-        json_add_string(axes, e->axis[i]);
-    json_put_number(o, "period", e->period);
-    json_put_number(o, "damping", e->damping);
-    json_put_number(o, "even_about", e->even_about);
-    struct json_out *curves = json_put_array(o, "curves");
+        message_add_string(axes, e->axis[i]);
+    message_put_number(o, "period", e->period);
+    message_put_number(o, "damping", e->damping);
+    message_put_number(o, "even_about", e->even_about);
+    cJSON *curves = message_put_array(o, "curves");
     for (size_t k = 0; k < e->count; k++)
         put_curve(curves, e, &e->curve[k]);
     return o;

@@ -2,7 +2,7 @@
 #define CLIENT_RESULTS_EDGES_H
 
 #include "common/base/buf.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/problem/boundaries.h"
 
 /* The edges of stability of a job's equation, as they are written. */
@@ -12,6 +12,6 @@ void edges_rows(const struct boundaries *e, struct buf *out);
 /* "curve,piece,q,a,error" and such lines; pieces of a curve are numbered from 0. */
 void edges_csv(const struct boundaries *e, struct buf *out);
 /* Returns the document of client/schema.json, owned. */
-struct json_out *edges_json(const struct boundaries *e, const char *name);
+cJSON *edges_json(const struct boundaries *e, const char *name);
 
 #endif

@@ -1,5 +1,6 @@
 /* See source.h. */
 #include "client/results/source.h"
+#include "client/connection/call.h"
 #include "client/terminal/shell_word.h"
 #include "client/connection/follow.h"
 
@@ -7,7 +8,6 @@
 #include "common/protocol/wire.h"
 #include "common/results/file_names.h"
 #include "common/base/npy.h"
-#include "common/json/json.h"
 #include "client/results/job_file.h"
 #include "client/results/nearest.h"
 #include "client/results/place.h"
@@ -113,17 +113,18 @@ int source_read(struct source *s, const char *file, uint64_t offset, size_t leng
 static int pick_pieces(struct source *s, const char *file, uint64_t offset, uint64_t apart,
                        size_t length, size_t count, struct buf *out, struct err *err)
 {
-    struct buf request = {0}, answer = {0};
-    buf_printf(&request,
-               "{\"job\":%" PRIu32 ",\"file\":\"%s\",\"offset\":%" PRIu64 ",\"length\":%zu,"
-               "\"apart\":%" PRIu64 ",\"count\":%zu}",
-               s->view.id, file, offset, length, apart, count);
-    int rc = connection_call(s->connection, "pick", buf_text(&request), &answer, err);
+    struct buf answer = {0};
+    cJSON *args = call_args_for_job(s->view.id);
+    message_put_string(args, "file", file);
+    message_put_integer(args, "offset", (int64_t)offset);
+    message_put_integer(args, "length", (int64_t)length);
+    message_put_integer(args, "apart", (int64_t)apart);
+    message_put_integer(args, "count", (int64_t)count);
+    int rc = call_send(s->connection, "pick", args, &answer, err);
     if (rc == 0 && answer.len != count * length)
         rc = err_set(err, ERR_STORAGE, "%s of %s is too short", file, s->label);
     if (rc == 0)
         buf_add(out, answer.data, answer.len);
-    buf_fini(&request);
     buf_fini(&answer);
     return rc;
 }
@@ -199,16 +200,12 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
 
 int source_version(struct source *s, char out[32], struct err *err)
 {
-    struct buf json = {0};
-    struct json *root = NULL;
+    cJSON *root = NULL;
     *out = '\0';
-    int rc = s->connection ? connection_call(s->connection, "ping", "{}", &json, err) : 0;
-    if (rc == 0 && s->connection)
-        rc = status_parse_answer(&json, &root, err);
+    int rc = s->connection ? call_broker(s->connection, "ping", NULL, &root, err) : 0;
     if (root)
-        snprintf(out, 32, "%s", json_get_string(root, "version", ""));
-    json_destroy(root);
-    buf_fini(&json);
+        snprintf(out, 32, "%s", message_get_string(root, "version", ""));
+    cJSON_Delete(root);
     return rc;
 }
 
@@ -511,10 +508,8 @@ int source_refresh(struct source *s, struct err *err)
 
 static int wait_job(struct source *s, int64_t ms, struct err *err)
 {
-    char request[48];
     struct buf json = {0};
-    snprintf(request, sizeof request, "{\"job\":%u}", s->view.id);
-    int rc = connection_call(s->connection, "watch", request, &json, err);
+    int rc = call_send(s->connection, "watch", call_args_for_job(s->view.id), &json, err);
     if (rc == 0)
         rc = connection_pause(s->connection, ms, &json, err) < 0 ? -1 : 0;
     buf_fini(&json);

@@ -1,8 +1,8 @@
 /* See overview.h. */
 #include "client/top/overview.h"
 
+#include "client/connection/call.h"
 #include "client/connection/lists.h"
-#include "common/json/json.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,42 +25,32 @@ static int compare_jobs(const void *x, const void *y)
     return (a->id > b->id) - (a->id < b->id);
 }
 
-static void add_workers(struct overview *o, const struct json *list)
+static void add_workers(struct overview *o, const cJSON *list)
 {
     if (!list)
         return;
-    o->workers = mem_resize(o->workers, o->worker_count + json_length(list), sizeof *o->workers);
-    for (const struct json *item = json_first(list); item; item = json_next(item)) {
+    o->workers = mem_resize(o->workers, o->worker_count + (size_t)cJSON_GetArraySize(list),
+                            sizeof *o->workers);
+    for (const cJSON *item = message_first(list); item; item = item->next) {
         struct overview_worker *w = &o->workers[o->worker_count++];
-        w->number = (uint32_t)json_get_integer(item, "worker", 0);
-        w->job = (uint32_t)json_get_integer(item, "job", 0);
-        w->threads = (unsigned)json_get_integer(item, "threads", 0);
-        w->rate = json_get_number(item, "rate", 0);
-        snprintf(w->host, sizeof w->host, "%s", json_get_string(item, "host", ""));
-        snprintf(w->state, sizeof w->state, "%s", json_get_string(item, "state", ""));
-        snprintf(w->reason, sizeof w->reason, "%s", json_get_string(item, "reason", ""));
+        w->number = (uint32_t)message_get_integer(item, "worker", 0);
+        w->job = (uint32_t)message_get_integer(item, "job", 0);
+        w->threads = (unsigned)message_get_integer(item, "threads", 0);
+        w->rate = message_get_number(item, "rate", 0);
+        snprintf(w->host, sizeof w->host, "%s", message_get_string(item, "host", ""));
+        snprintf(w->state, sizeof w->state, "%s", message_get_string(item, "state", ""));
+        snprintf(w->reason, sizeof w->reason, "%s", message_get_string(item, "reason", ""));
     }
 }
 
-static int parse_workers(struct overview *o, struct err *err)
+static const char *explain_facts(const cJSON *why)
 {
-    struct json *root;
-    if (status_parse_answer(&o->workers_json, &root, err))
-        return -1;
-    add_workers(o, json_get(root, "workers"));
-    add_workers(o, json_get(root, "lost"));
-    json_destroy(root);
-    return 0;
-}
-
-static const char *explain_facts(const struct json *why)
-{
-    const struct json *tiles = json_get(why, "tiles");
-    if (*json_get_string(why, "storage", ""))
+    const cJSON *tiles = message_get(why, "tiles");
+    if (*message_get_string(why, "storage", ""))
         return "the broker cannot write";
-    if (tiles && json_get_integer(tiles, "open", 0) > 0)
+    if (tiles && message_get_integer(tiles, "open", 0) > 0)
         return "waiting for the disk";
-    if (tiles && json_get_integer(tiles, "held", 0) > 0)
+    if (tiles && message_get_integer(tiles, "held", 0) > 0)
         return "tiles held after a restart";
     return "all tiles are leased";
 }
@@ -73,16 +63,10 @@ static int find_idle_reason(struct connection *connection, struct overview *o, s
         o->idle_reason = first && !status_ended(first) ? "all jobs are paused" : "no job is queued";
         return 0;
     }
-    char request[32];
-    struct buf answer = {0};
-    struct json *why = NULL;
-    snprintf(request, sizeof request, "{\"job\":%u}", first->id);
-    int rc = connection_call(connection, "why", request, &answer, err);
-    if (rc == 0)
-        rc = status_parse_answer(&answer, &why, err);
+    cJSON *why;
+    int rc = call_broker(connection, "why", call_args_for_job(first->id), &why, err);
     o->idle_reason = rc == 0 ? explain_facts(why) : "";
-    json_destroy(why);
-    buf_fini(&answer);
+    cJSON_Delete(why);
     return rc && err->code == ERR_NO_SUCH_JOB ? 0 : rc; /* it was deleted meanwhile */
 }
 
@@ -103,9 +87,11 @@ static int explain_idle_workers(struct connection *connection, struct overview *
 static int fetch_all(struct connection *connection, struct overview *o, struct err *err)
 {
     if (lists_fetch_jobs(connection, &o->jobs_json, err) ||
-        lists_fetch_workers(connection, &o->workers_json, err) ||
-        status_parse_list(&o->jobs_json, &o->jobs, &o->job_count, err) || parse_workers(o, err))
+        lists_fetch_workers(connection, &o->workers_json, err))
         return -1;
+    o->jobs = status_read_list(o->jobs_json, &o->job_count);
+    add_workers(o, message_get(o->workers_json, "workers"));
+    add_workers(o, message_get(o->workers_json, "lost"));
     if (o->job_count > 0)
         qsort(o->jobs, o->job_count, sizeof *o->jobs, compare_jobs);
     return explain_idle_workers(connection, o, err);
@@ -125,26 +111,18 @@ void overview_fini(struct overview *overview)
 {
     free(overview->jobs);
     free(overview->workers);
-    buf_fini(&overview->jobs_json);
-    buf_fini(&overview->workers_json);
+    cJSON_Delete(overview->jobs_json);
+    cJSON_Delete(overview->workers_json);
     *overview = (struct overview){0};
 }
 
-int overview_format_json(const struct overview *overview, struct buf *out, struct err *err)
+cJSON *overview_to_json(const struct overview *overview)
 {
-    struct json *jobs = NULL, *workers = NULL;
-    int rc = status_parse_answer(&overview->jobs_json, &jobs, err);
-    if (rc == 0)
-        rc = status_parse_answer(&overview->workers_json, &workers, err);
-    if (rc == 0) {
-        struct json_out *all = json_object();
-        json_put(all, "jobs", json_copy(json_get(jobs, "jobs")));
-        json_put(all, "workers", json_copy(json_get(workers, "workers")));
-        json_put(all, "lost", json_copy(json_get(workers, "lost")));
-        json_put_string(all, "idle_reason", overview->idle_reason);
-        json_print(all, false, out);
-    }
-    json_destroy(jobs);
-    json_destroy(workers);
-    return rc;
+    cJSON *all = cJSON_CreateObject();
+    message_put(all, "jobs", cJSON_Duplicate(message_get(overview->jobs_json, "jobs"), true));
+    message_put(all, "workers",
+                cJSON_Duplicate(message_get(overview->workers_json, "workers"), true));
+    message_put(all, "lost", cJSON_Duplicate(message_get(overview->workers_json, "lost"), true));
+    message_put_string(all, "idle_reason", overview->idle_reason);
+    return all;
 }

@@ -3,6 +3,7 @@
 
 #include "client/connection/connection.h"
 #include "client/connection/status.h"
+#include "common/message/message.h"
 
 /* A snapshot of a broker's jobs and workers, as `top` shows it. An overview of zeros is empty. */
 
@@ -20,8 +21,8 @@ struct overview {
     size_t job_count;
     struct overview_worker *workers; /* lost ones last */
     size_t worker_count;
-    const char *idle_reason;            /* why idle workers get no work; NULL: none is idle */
-    struct buf jobs_json, workers_json; /* as the broker sent them (lists.h) */
+    const char *idle_reason;         /* why idle workers get no work; NULL: none is idle */
+    cJSON *jobs_json, *workers_json; /* as the broker sent them (lists.h) */
 };
 
 /* Replaces *overview by the present state. On failure, and while it waits, *overview is unchanged.
@@ -29,7 +30,7 @@ struct overview {
 int overview_fetch(struct connection *connection, struct overview *overview, struct err *err);
 void overview_fini(struct overview *overview);
 
-/* Appends {"jobs": [...], "workers": [...], "lost": [...], "idle_reason": ...}. */
-int overview_format_json(const struct overview *overview, struct buf *out, struct err *err);
+/* Returns, owned, {"jobs": [...], "workers": [...], "lost": [...], "idle_reason": ...}. */
+cJSON *overview_to_json(const struct overview *overview);
 
 #endif

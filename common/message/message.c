@@ -183,6 +183,11 @@ cJSON *message_get(const cJSON *object, const char *key)
     return cJSON_IsObject(object) ? cJSON_GetObjectItemCaseSensitive(object, key) : NULL;
 }
 
+cJSON *message_first(const cJSON *array)
+{
+    return cJSON_IsArray(array) ? array->child : NULL;
+}
+
 int message_integer(const cJSON *value, int64_t *out)
 {
     double x = cJSON_GetNumberValue(value); /* NaN for other types */

@@ -15,7 +15,7 @@
  *
  * Parse, print and create numbers only through this module. cJSON alone accepts text that is not
  * JSON, has no size limit, and rounds numbers when it prints them. For all else use cJSON directly
- * (cJSON_CreateObject, cJSON_ArrayForEach, cJSON_Duplicate, cJSON_Delete). No cJSON function fails
+ * (cJSON_CreateObject, cJSON_Duplicate, cJSON_Delete). No cJSON function fails
  * for lack of memory here: it allocates through buf.h. */
 
 /* Parses text within the limits. It accepts and refuses exactly what json_parse does, with the same
@@ -30,6 +30,7 @@ void message_print(cJSON *message, struct buf *text);
 /* --- reading; an object or value may be NULL ------------------------------------------------- */
 
 cJSON *message_get(const cJSON *object, const char *key); /* borrowed; NULL: there is none */
+cJSON *message_first(const cJSON *array); /* borrowed; NULL: empty, or not an array */
 
 /* Returns 0 if the value is a whole number within +-2^53 (1e3 is one), else -1. */
 int message_integer(const cJSON *value, int64_t *out);

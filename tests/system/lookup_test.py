@@ -15,7 +15,7 @@ class Lookup(Users):
             self.assertEqual(self.answer("ann", "status", word)["id"], own)
         for command, *options in (["status"], ["wait"], ["why"], ["verify"], ["curve"], ["boundaries"],
                                   ["curve", "-o", "z.csv"], ["boundaries", "-o", "b.csv"],
-                                  ["results", "-o", "F.npy"]):
+                                  ["results", "-o", "F.npy"], ["plot", "-o", "F.png"]):
             with self.subTest(command=command, options=options):
                 answer = self.answer("ann", command, "last", *options)
                 self.assertEqual((answer["id"], answer["owner"]), (own, "ann"))

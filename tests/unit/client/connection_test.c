@@ -31,20 +31,19 @@ static void jobs_come_in_pages(void **state)
     (void)state;
     struct broker *b = broker_start(ANSWER);
     struct connection *connection = connect_to(b);
-    struct buf json = {0};
-    struct job_status *views;
+    cJSON *list;
     struct err err;
     size_t count;
-    assert_int_equal(lists_fetch_jobs(connection, &json, &err), 0);
+    assert_int_equal(lists_fetch_jobs(connection, &list, &err), 0);
     connection_close(connection);
     broker_join(b);
     assert_int_equal(b->requests, 3);
-    assert_int_equal(status_parse_list(&json, &views, &count, &err), 0);
+    struct job_status *views = status_read_list(list, &count);
     assert_int_equal(count, 7);
     for (unsigned i = 0; i < 7; i++)
         assert_int_equal(views[i].id, i + 1);
     free(views);
-    buf_fini(&json);
+    cJSON_Delete(list);
     broker_stop(b);
 }
 

@@ -1,4 +1,6 @@
 /* .npy heads, rows of text, files that appear whole, the progress line, statuses. */
+#include "client/connection/shared_json.h"
+#include "common/message/message.h"
 #include "client/connection/status.h"
 #include "common/base/buf.h"
 #include "common/base/npy.h"
@@ -383,15 +385,15 @@ static void errors_travel_as_json(void **state)
     err_hint(&there, "try 3");
     there.line = 3, there.column = 14;
     snprintf(there.path, sizeof there.path, "grid.a.count");
-    status_format_error(&there, &text);
-    assert_int_equal(status_error((const char *)text.data, text.len, 8, &back), -1);
+    message_print(message_error(&there), &text);
+    assert_int_equal(shared_json_read_error((const char *)text.data, text.len, 8, &back), -1);
     assert_int_equal(back.code, ERR_JOB_REFUSED);
     assert_string_equal(back.text, there.text);
     assert_string_equal(back.hint, there.hint);
     assert_string_equal(back.path, there.path);
     assert_int_equal(back.line, 3);
     assert_int_equal(back.column, 14);
-    assert_int_equal(status_error("garbage", 7, 11, &back), -1);
+    assert_int_equal(shared_json_read_error("garbage", 7, 11, &back), -1);
     assert_int_equal(back.code, ERR_STORAGE);
     buf_fini(&text);
 }

@@ -16,15 +16,15 @@ static void judge(const char *state, const char *workers, const char *tiles, con
 {
     static const struct json_limits LIMITS = {1u << 16, 1024, 1024};
     char text[2048];
-    struct json *facts;
+    cJSON *facts;
     struct err err = {0};
     snprintf(text, sizeof text,
              "{\"status\":{\"id\":7,\"state\":\"%s\",\"points_total\":1000,\"rate\":100,"
              "\"reason\":\"w(t) has a pole\"},\"workers\":{%s},\"tiles\":{%s}%s%s}",
              state, workers, tiles, *more ? "," : "", more);
-    assert_int_equal(json_parse(text, strlen(text), &LIMITS, &facts, &err), 0);
+    assert_int_equal(message_parse(text, strlen(text), &LIMITS, &facts, &err), 0);
     assert_int_equal(why_judge(facts, "tcp://office:7117", why, &err), 0);
-    json_destroy(facts);
+    cJSON_Delete(facts);
     assert_true(why->count >= 1 && why->count <= WHY_MAX);
 }
 
@@ -86,14 +86,14 @@ static void all_causes_at_once_fit(void **state)
 static void what_is_no_answer_is_refused(void **state)
 {
     static const struct json_limits LIMITS = {256, 16, 16};
-    struct json *facts;
+    cJSON *facts;
     struct why why;
     struct err err = {0};
     (void)state;
-    assert_int_equal(json_parse("{\"status\":{}}", 13, &LIMITS, &facts, &err), 0);
+    assert_int_equal(message_parse("{\"status\":{}}", 13, &LIMITS, &facts, &err), 0);
     assert_int_equal(why_judge(facts, "", &why, &err), -1);
     assert_int_equal(err.code, ERR_OTHER);
-    json_destroy(facts);
+    cJSON_Delete(facts);
 }
 
 int main(void)

@@ -1,0 +1,56 @@
+/* See call.h. */
+#include "client/connection/call.h"
+
+#include "common/protocol/wire.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* One message; a value takes at least two bytes. */
+static const struct json_limits LIMITS = {WIRE_PART_MAX, WIRE_PART_MAX / 2, WIRE_PART_MAX / 2};
+
+cJSON *call_args_for_job(uint32_t job)
+{
+    cJSON *args = cJSON_CreateObject();
+    message_put_integer(args, "job", job);
+    return args;
+}
+
+cJSON *call_args_for_word(const char *word)
+{
+    size_t digits = strspn(word, "0123456789");
+    if (digits > 0 && digits < 10 && word[digits] == '\0')
+        return call_args_for_job((uint32_t)strtoul(word, NULL, 10));
+    cJSON *args = cJSON_CreateObject();
+    message_put_string(args, "job", word);
+    return args;
+}
+
+int call_send(struct connection *connection, const char *op, cJSON *args, struct buf *answer,
+              struct err *err)
+{
+    struct buf text = {0};
+    message_print(args ? args : cJSON_CreateObject(), &text);
+    int rc = connection_call(connection, op, buf_text(&text), answer, err);
+    buf_fini(&text);
+    return rc;
+}
+
+int call_broker(struct connection *connection, const char *op, cJSON *args, cJSON **reply,
+                struct err *err)
+{
+    struct buf text = {0};
+    *reply = NULL;
+    int rc = call_send(connection, op, args, &text, err);
+    if (rc == 0)
+        rc = call_parse_reply(&text, reply, err);
+    buf_fini(&text);
+    return rc;
+}
+
+int call_parse_reply(const struct buf *text, cJSON **reply, struct err *err)
+{
+    if (message_parse(text->data, text->len, &LIMITS, reply, err) == 0)
+        return 0;
+    return err_prefix(err, "the broker's answer cannot be read");
+}
