@@ -76,7 +76,7 @@ spec:
           securityContext: *least
           resources:
             requests: {cpu: 200m, memory: 128Mi}
-            limits: {memory: 1Gi}
+            limits: {memory: 2Gi} # it may hold 1 GiB of job documents
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: keys, mountPath: /keys}
@@ -127,7 +127,7 @@ spec: # without replicas: what `scale` said outlives the next `apply`
           securityContext: *least
           resources:
             requests: {cpu: 100m, memory: 64Mi}
-            limits: {cpu: "4", memory: 256Mi}
+            limits: {cpu: "4", memory: 1Gi} # ../README.md, "Worker memory"
           volumeMounts:
             - {name: keys, mountPath: /keys}
       terminationGracePeriodSeconds: 10
