@@ -18,8 +18,8 @@ struct request {
 /* Reads "priority" of the arguments; `otherwise` when there is none. */
 int request_get_priority(struct request *r, int64_t otherwise, int64_t *priority);
 
-/* Answer as soon as it is durable: by the status of the job that was submitted, or by the present
- * one of a job that is being changed or deleted. */
+/* Answer as soon as it is durable: by the status of the job that was submitted or reopened, or by
+ * the present one of a job that is being changed or deleted. */
 void answer_submission(struct request *r, uint32_t job);
 void answer_change(struct request *r, const struct catalogue_job *job);
 /* Whether the request has come before and has its answer on the way: that goes to the connection by
@@ -48,6 +48,19 @@ cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *
 
 /* Sends NOTICEs about a job to the client from now on. */
 void watch_add(struct server *s, const struct route *route, uint64_t tag, uint32_t job);
+
+/* A request that libuv's thread pool is working on. */
+struct reading {
+    struct reading *next;
+    struct route route;
+};
+/* Enters a request. Returns 0; 1 when there are too many now, and the client is to ask again; or -1
+ * with err when this client has too many. */
+int read_begin(struct server *s, struct reading *r, const struct route *from, struct err *err);
+void read_end(struct server *s, struct reading *r);
+
+/* Carries out the operation "usage", whose answer comes when DATA has been measured. */
+int usage_run(struct request *r);
 
 /* Answers FETCH, a page of a result file: of `count` pieces as long as asked for, each so many
  * bytes after the beginning of the one before. */

@@ -34,6 +34,8 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     message_put_integer(o, "points_total", (int64_t)job_points(job->job));
     message_put_integer(o, "points_done", (int64_t)info.points_done);
     message_put_integer(o, "points_failed", (int64_t)info.points_failed);
+    if (job->failure && info.points_failed > 0)
+        message_put_string(o, "first_failure", job->failure->reason);
     message_put_integer(o, "rows_done", info.rows_done);
     message_put_integer(o, "tiles_total", info.tiles_total);
     message_put_integer(o, "tiles_done", info.tiles_done);

@@ -18,16 +18,7 @@
 /* Requests at a time, of all clients and of one: each may hold 256 KiB, so all hold 64 MiB. */
 enum { READINGS_MAX = 256, READINGS_OF_ONE = 8 };
 
-/* A request that the thread pool is at. */
-struct reading {
-    struct reading *next;
-    struct route route;
-};
-
-/* Enters a request. Returns 0; 1 when there are too many now, and the client is to ask again; or -1
- * with err when this client has too many. */
-static int begin_reading(struct server *s, struct reading *r, const struct route *from,
-                         struct err *err)
+int read_begin(struct server *s, struct reading *r, const struct route *from, struct err *err)
 {
     size_t all = 0, own = 0;
     for (const struct reading *x = s->readings; x; x = x->next) {
@@ -48,7 +39,7 @@ static int begin_reading(struct server *s, struct reading *r, const struct route
     return 0;
 }
 
-static void end_reading(struct server *s, struct reading *r)
+void read_end(struct server *s, struct reading *r)
 {
     struct reading **at = &s->readings;
     while (*at != r)
@@ -113,7 +104,7 @@ static void load_page(uv_work_t *work)
 static void answer_page(uv_work_t *work, int status)
 {
     struct page *p = work->data;
-    end_reading(p->s, &p->reading);
+    read_end(p->s, &p->reading);
     if (status == 0 && !p->s->stopping) {
         if (p->err.code) {
             reply_error(p->s, &p->reading.route, p->tag, &p->err);
@@ -150,7 +141,7 @@ void read_page(struct server *s, const struct route *from, const struct wire_msg
                uint32_t count, uint64_t apart)
 {
     struct page *p = mem_alloc(1, sizeof *p);
-    int full = begin_reading(s, &p->reading, from, &p->err);
+    int full = read_begin(s, &p->reading, from, &p->err);
     if (full) {
         if (full < 0)
             reply_error(s, from, msg->tag, &p->err);
@@ -168,7 +159,7 @@ void read_page(struct server *s, const struct route *from, const struct wire_msg
         if (!p->err.code)
             err_set(&p->err, ERR_OTHER, "cannot start reading");
         reply_error(s, from, msg->tag, &p->err);
-        end_reading(s, &p->reading);
+        read_end(s, &p->reading);
         free(p);
     }
 }
@@ -267,7 +258,7 @@ static void load_snapshot(uv_work_t *work)
 static void answer_snapshot(uv_work_t *work, int status)
 {
     struct snapshot *p = work->data;
-    end_reading(p->s, &p->reading);
+    read_end(p->s, &p->reading);
     if (status == 0 && !p->s->stopping && p->err.code) {
         reply_error(p->s, &p->reading.route, p->tag, &p->err);
     } else if (status == 0 && !p->s->stopping) {
@@ -297,7 +288,7 @@ int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
     char file[FILE_NAME_ROOM];
     bool final;
     struct snapshot *p = mem_alloc(1, sizeof *p);
-    int full = begin_reading(s, &p->reading, from, err);
+    int full = read_begin(s, &p->reading, from, err);
     if (full) {
         free(p);
         return full < 0 ? -1 : 0; /* it asks again */
@@ -321,7 +312,7 @@ int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
     else if (uv_queue_work(&s->loop, &p->work, load_snapshot, answer_snapshot))
         rc = err_set(err, ERR_OTHER, "cannot start reading");
     if (rc) {
-        end_reading(s, &p->reading);
+        read_end(s, &p->reading);
         free(p);
     }
     return rc;

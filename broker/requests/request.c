@@ -27,6 +27,12 @@ static struct catalogue_job *find_job(struct request *r, bool to_change)
     int64_t id;
     const char *word = v ? cJSON_GetStringValue(v) : NULL;
     if (v && message_integer(v, &id) == 0) {
+        if (id <= UINT32_MAX && id > 0 && storage_has_skipped(r->s->storage, (uint32_t)id)) {
+            err_set(&r->err, ERR_NO_SUCH_JOB,
+                    "job %" PRId64 " is stored, but this broker cannot read it", id);
+            err_hint(&r->err, "the broker's log says why; a newer version may have written it");
+            return NULL;
+        }
         snprintf(number, sizeof number, "%" PRId64, id);
         word = number;
     }
@@ -103,7 +109,7 @@ static size_t estimate_bytes(const struct catalogue_job *job)
 {
     enum { KEYS_AND_NUMBERS = 512, FIELD = 36, REASON = 256 };
     return KEYS_AND_NUMBERS + REASON + FIELD * job->job->output_count + strlen(job->job->name) +
-           strlen(job->owner);
+           strlen(job->owner) + (job->failure ? strlen(job->failure->reason) : 0);
 }
 
 /* Answers the newest jobs with numbers below `before`: a page, which takes a millisecond of the
@@ -150,9 +156,20 @@ static int op_pause(struct request *r)
     return control_job(r, scheduler_job_pause);
 }
 
+/* Storage knows which tiles of a cancelled or failed job are durable, so it reopens the job first.
+ */
 static int op_resume(struct request *r)
 {
-    return control_job(r, scheduler_job_resume);
+    struct catalogue_job *job = find_own_job(r);
+    struct queue_job_info info;
+    if (!job)
+        return -1;
+    if (scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info) != 0 ||
+        (info.state != JOB_CANCELLED && info.state != JOB_FAILED))
+        return control_job(r, scheduler_job_resume);
+    storage_reopen(r->s->storage, job->id, info.priority);
+    answer_submission(r, job->id);
+    return 0;
 }
 
 static int op_priority(struct request *r)
@@ -313,6 +330,7 @@ static const struct {
     {"delete", op_delete},
     {"priority", op_priority},
     {"workers", op_workers},
+    {"usage", usage_run},
     {"watch", op_watch},
     {"verify", op_verify},
     {"why", op_why},

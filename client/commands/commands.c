@@ -194,8 +194,9 @@ static const struct command COMMANDS[] = {
      command_cancel},
     {"pause", "JOB...", "let a job rest", "  hillsweep pause 7\n",
      "Within a second no worker works on it.\n", NULL, 1, ARGS_WORDS_MAX, command_pause},
-    {"resume", "JOB...", "let a paused job go on", "  hillsweep resume 7\n", NULL, NULL, 1,
-     ARGS_WORDS_MAX, command_resume},
+    {"resume", "JOB...", "continue a paused, cancelled or failed job", "  hillsweep resume 7\n",
+     "Only the points that are not stored yet are solved.\n", NULL, 1, ARGS_WORDS_MAX,
+     command_resume},
     {"delete", "JOB...", "remove a job that has ended, with its results",
      "  hillsweep delete 7\n"
      "  hillsweep delete 8 9 12                   several\n"

@@ -45,7 +45,7 @@ class UnreadableJob(House):
         broker = self.broker()
         self.assertRegex(said_by(broker), "job 2 cannot be read: .*new_thing.* skipped")
         self.assertEqual(self.status("1")["state"], "done")
-        self.client("delete", "2", code=5)
+        self.assertIn("is stored, but this broker cannot read it", self.client("delete", "2", code=5).stderr)
         self.assertEqual(self.submit(driven(**SMALL)), "3")
         self.client("wait", "3")
         self.stop(broker)
