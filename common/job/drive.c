@@ -301,10 +301,8 @@ static int check_expression(struct job_reader *r, const struct json *w)
     if (job->w_t_left_out)
         job->w_to = job->period;
     if (z && !json_get(w, "t") && !job_has_period(job) &&
-        !job_find_span(r, json_parent(w), &job->w_from, &job->w_to)) {
-        job_refuse_missing(r, z, "t", "\"t\" is missing");
-        return err_hint(r->err, "add \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
-    }
+        !job_find_span(r, json_parent(w), &job->w_from, &job->w_to))
+        return job_refuse_span(r, z);
     if (job->interpolation == JOB_PIECEWISE) {
         job_refuse(r, json_get(w, "interpolation"), "\"piecewise\" requires a table");
         return err_hint(r->err, "remove it: a formula needs no interpolation");

@@ -72,15 +72,12 @@ struct job_level {
     size_t count;
 };
 
-#define JOB_TYPE(type) (1u << JSON_##type)
-#define JOB_EXPRESSION (JOB_TYPE(STRING) | JOB_TYPE(NUMBER))
-#define JOB_VALUES     (JOB_TYPE(ARRAY) | JOB_TYPE(OBJECT))
-#define JOB_SPAN       (JOB_TYPE(ARRAY) | JOB_EXPRESSION)
-#define JOB_NAMES_MAX  16
-#define JOB_LEVEL(p, k)                                                                            \
-    {                                                                                              \
-        p, k, sizeof(k) / sizeof(k)[0]                                                             \
-    }
+#define JOB_TYPE(type)  (1u << JSON_##type)
+#define JOB_EXPRESSION  (JOB_TYPE(STRING) | JOB_TYPE(NUMBER))
+#define JOB_VALUES      (JOB_TYPE(ARRAY) | JOB_TYPE(OBJECT))
+#define JOB_SPAN        (JOB_TYPE(ARRAY) | JOB_EXPRESSION)
+#define JOB_NAMES_MAX   16
+#define JOB_LEVEL(p, k) {p, k, sizeof(k) / sizeof(k)[0]}
 
 /* Reads the members of an object: first all keys are judged, in the order of the text, then each
  * known one that is there is read, in the order of the table (later keys may need earlier ones). */
@@ -226,6 +223,8 @@ int job_read_period(struct job_reader *r, const struct json *v);
 /* The first and the last time of z.t, of which the reader may not have come to yet; false where
  * there are no two. */
 bool job_find_span(struct job_reader *r, const struct json *root, double *from, double *to);
+/* Explains why job_find_span has failed for this z; returns -1. */
+int job_refuse_span(struct job_reader *r, const struct json *z);
 /* Also gives a job without w the w that is zero. */
 int job_read_z(struct job_reader *r, const struct json *v);
 /* What is to be known of z before its outputs are read, and wants the axes. */

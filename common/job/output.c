@@ -147,7 +147,9 @@ static int check_time(struct job_reader *r, const struct json *v, const char *na
         const char *times = job->w_t_left_out ? "z.t" : "w.t"; /* which says how far z is known */
         job_refuse(r, v, "%s(%s) is after the end of %s, %s", name, JOB_SHOW(t), times,
                    JOB_SHOW(job->w_to));
-        if (t == floor(t) && t < (double)job->times.count)
+        /* An integer just past the end is a time that a half-open range left out, not an index. */
+        double step = (job->w_to - first) / fmax(1, (double)job->times.count - 1);
+        if (t == floor(t) && t < (double)job->times.count && t > job->w_to + 1.5 * step)
             return err_hint(r->err, "did you mean %s(t[%s])? Else take a time up to %s", name,
                             JOB_SHOW(t), JOB_SHOW(job->w_to));
         return err_hint(r->err, "take a time from %s to %s, or let %s reach %s", JOB_SHOW(first),

@@ -103,6 +103,22 @@ bool job_find_span(struct job_reader *r, const struct json *root, double *from, 
     return x.count > 1; /* whether they increase, z.t itself will say */
 }
 
+int job_refuse_span(struct job_reader *r, const struct json *z)
+{
+    const struct json *t = json_get(z, "t");
+    struct job_values x = {0};
+    if (!t || json_type(t) == JSON_NULL || json_type(t) == JSON_BOOL) {
+        job_refuse_missing(r, z, "t", "\"t\" is missing");
+    } else {
+        int rc = read_times(r, t, &x);
+        free(x.values);
+        if (rc)
+            return -1;
+        job_refuse(r, t, "there is only one time; a first and a last time are required");
+    }
+    return err_hint(r->err, "add \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+}
+
 static int read_z_t(struct job_reader *r, const struct json *v)
 {
     struct job_values *x = &r->job->times;
@@ -110,7 +126,9 @@ static int read_z_t(struct job_reader *r, const struct json *v)
         return -1;
     job_fill_values(x);
     if (x->listed && job_check_increasing(r, v, x->values, x->count))
-        return -1;
+        return x->values[x->count - 1] < x->values[0]
+                   ? err_hint(r->err, "to integrate backward, substitute -t for t in the equation")
+                   : -1;
     for (size_t k = 1; k < x->count; k++)
         if (!(x->values[k] > x->values[k - 1])) {
             char text[128];
