@@ -9,12 +9,21 @@
 #include "common/base/buf.h"
 #include "common/base/random.h"
 #include "common/problem/problem.h"
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+enum { DESCRIPTORS = 16 }; /* a connection keeps 9 open, and needs a few more while it connects */
 
 struct hillsweep_broker {
-    struct arena arena; /* of all that the connection holds */
-    struct connection *connection;
+    struct config config;
+    struct key key;
+    bool has_key;
+    pid_t process;                 /* that the following members belong to */
+    struct arena arena;            /* of all that the connection holds */
+    struct connection *connection; /* NULL: the next call connects */
     struct buf answer;
 };
 
@@ -24,6 +33,7 @@ struct call {
     void (*work)(void *arg);
     const char *first, *second;
     size_t length;
+    int priority;
     unsigned job;
     uint64_t offset;
     void *out;
@@ -31,6 +41,43 @@ struct call {
     struct err err;
     int rc;
 };
+
+/* ZeroMQ aborts the process if it runs out of file descriptors. */
+static int check_descriptors(struct err *err)
+{
+    int fd[DESCRIPTORS], count = 0;
+    while (count < DESCRIPTORS && (fd[count] = open("/", O_PATH | O_CLOEXEC)) >= 0)
+        count++;
+    bool exhausted = count < DESCRIPTORS && (errno == EMFILE || errno == ENFILE);
+    while (count > 0)
+        close(fd[--count]);
+    if (!exhausted)
+        return 0;
+    err_set(err, ERR_OTHER, "cannot connect to the broker: too many open files");
+    return err_hint(err, "close unused connections, or raise the limit with ulimit -n");
+}
+
+static int connect_broker(struct hillsweep_broker *b, struct err *err)
+{
+    if (b->connection)
+        return 0;
+    if (check_descriptors(err) != 0)
+        return -1;
+    return connection_open(b->config.broker, b->config.from, b->has_key ? &b->key : NULL,
+                           CONNECTION_CONNECT_MS, &b->connection, err);
+}
+
+/* ZeroMQ's threads do not survive a fork, so the child can neither use nor close the parent's
+ * connection. */
+static void forget_after_fork(struct hillsweep_broker *b)
+{
+    if (b->process == getpid())
+        return;
+    b->process = getpid();
+    b->arena = (struct arena){0};
+    b->connection = NULL;
+    b->answer = (struct buf){0};
+}
 
 static int perform_call(void *arg, struct err *err)
 {
@@ -46,6 +93,7 @@ static int run_call(struct call *c, void (*work)(void *arg), struct hillsweep_er
     struct entry entry;
     struct cancel_scope uninterrupted;
     c->work = work;
+    forget_after_fork(c->broker);
     entry_begin(&entry, NULL, NULL);
     cancel_begin(&uninterrupted, NULL, NULL);
     if (arena_run(&c->broker->arena, perform_call, c, &c->err) != 0) {
@@ -58,27 +106,16 @@ static int run_call(struct call *c, void (*work)(void *arg), struct hillsweep_er
     return result_give(c->rc, &c->err, error);
 }
 
-static int refuse_lost(struct hillsweep_error *error)
-{
-    struct err err;
-    err_set(&err, ERR_OTHER, "the connection was lost when memory ran out");
-    err_hint(&err, "close it and open another one");
-    return result_give(-1, &err, error);
-}
-
-static void open_connection(void *arg)
+static void load_settings(void *arg)
 {
     struct call *c = arg;
-    struct config config;
-    struct key key;
-    bool have;
-    c->rc = config_load(c->first, c->second, &config, &c->err);
+    struct hillsweep_broker *b = c->broker;
+    c->rc = config_load(c->first, c->second, &b->config, &c->err);
     if (c->rc == 0)
-        c->rc = key_for(config.broker, config.keys, ROLE_CLIENT | ROLE_ADMIN, &key, &have, &c->err);
+        c->rc = key_for(b->config.broker, b->config.keys, ROLE_CLIENT | ROLE_ADMIN, &b->key,
+                        &b->has_key, &c->err);
     if (c->rc == 0)
-        c->rc = connection_open(config.broker, config.from, have ? &key : NULL,
-                                CONNECTION_CONNECT_MS, &c->broker->connection, &c->err);
-    key_wipe(&key);
+        c->rc = connect_broker(b, &c->err);
 }
 
 int hillsweep_broker_open(const char *endpoint, const char *keys, const char *zmq,
@@ -91,7 +128,7 @@ int hillsweep_broker_open(const char *endpoint, const char *keys, const char *zm
     c.broker = calloc(1, sizeof *c.broker);
     if (!c.broker)
         return result_give(arena_no_memory(&c.err), &c.err, error);
-    int rc = run_call(&c, open_connection, error);
+    int rc = run_call(&c, load_settings, error);
     if (rc == 0)
         *broker = c.broker;
     else
@@ -99,26 +136,36 @@ int hillsweep_broker_open(const char *endpoint, const char *keys, const char *zm
     return rc;
 }
 
+void hillsweep_broker_disconnect(struct hillsweep_broker *broker)
+{
+    forget_after_fork(broker);
+    arena_release(&broker->arena);
+    connection_close(broker->connection);
+    broker->connection = NULL;
+    buf_fini(&broker->answer);
+}
+
 void hillsweep_broker_close(struct hillsweep_broker *broker)
 {
     if (!broker)
         return;
-    arena_release(&broker->arena);
-    connection_close(broker->connection);
-    buf_fini(&broker->answer);
+    hillsweep_broker_disconnect(broker);
+    key_wipe(&broker->key);
     mem_free(broker);
 }
 
 static void submit_job(void *arg)
 {
     struct call *c = arg;
-    struct job_status status;
+    struct job_status status = {0};
     struct job *job;
     c->rc = problem_read(c->first, c->length, c->second, &job, &c->err);
     if (c->rc != 0)
         return;
-    c->rc = submission_send(c->broker->connection, job, random_u64() | 1, 0, &status,
-                            &c->broker->answer, &c->err);
+    c->rc = connect_broker(c->broker, &c->err);
+    if (c->rc == 0)
+        c->rc = submission_send(c->broker->connection, job, random_u64() | 1, c->priority, &status,
+                                &c->broker->answer, &c->err);
     c->job = status.id;
     job_destroy(job);
 }
@@ -126,9 +173,15 @@ static void submit_job(void *arg)
 int hillsweep_broker_submit(struct hillsweep_broker *broker, const char *job, size_t length,
                             const char *folder, unsigned *id, struct hillsweep_error *error)
 {
-    struct call c = {.broker = broker, .first = job, .second = folder, .length = length};
-    if (!broker->connection)
-        return refuse_lost(error);
+    return hillsweep_broker_submit_priority(broker, job, length, folder, 0, id, error);
+}
+
+int hillsweep_broker_submit_priority(struct hillsweep_broker *broker, const char *job,
+                                     size_t length, const char *folder, int priority, unsigned *id,
+                                     struct hillsweep_error *error)
+{
+    struct call c = {
+        .broker = broker, .first = job, .second = folder, .length = length, .priority = priority};
     int rc = run_call(&c, submit_job, error);
     *id = c.job;
     return rc;
@@ -138,7 +191,9 @@ static void ask_broker(void *arg)
 {
     struct call *c = arg;
     struct buf *answer = &c->broker->answer;
-    c->rc = change_request(c->broker->connection, c->first, c->second, answer, &c->err);
+    c->rc = connect_broker(c->broker, &c->err);
+    if (c->rc == 0)
+        c->rc = change_request(c->broker->connection, c->first, c->second, answer, &c->err);
     buf_text(answer);
 }
 
@@ -146,8 +201,6 @@ int hillsweep_broker_ask(struct hillsweep_broker *broker, const char *request, c
                          const char **answer, struct hillsweep_error *error)
 {
     struct call c = {.broker = broker, .first = request, .second = object};
-    if (!broker->connection)
-        return refuse_lost(error);
     int rc = run_call(&c, ask_broker, error);
     *answer = (const char *)broker->answer.data;
     return rc;
@@ -158,8 +211,10 @@ static void read_file(void *arg)
     struct call *c = arg;
     struct connection_page page;
     struct buf data = {0};
-    c->rc = connection_fetch(c->broker->connection, c->job, c->first, c->offset, c->length, &data,
-                             &page, &c->err);
+    c->rc = connect_broker(c->broker, &c->err);
+    if (c->rc == 0)
+        c->rc = connection_fetch(c->broker->connection, c->job, c->first, c->offset, c->length,
+                                 &data, &page, &c->err);
     c->got = c->rc == 0 ? data.len : 0;
     if (c->got > 0)
         memcpy(c->out, data.data, c->got);
@@ -176,8 +231,6 @@ int hillsweep_broker_read(struct hillsweep_broker *broker, unsigned job, const c
                      .job = job,
                      .offset = offset,
                      .out = out};
-    if (!broker->connection)
-        return refuse_lost(error);
     int rc = run_call(&c, read_file, error);
     *got = c.got;
     return rc;

@@ -192,10 +192,19 @@ HILLSWEEP_API int hillsweep_broker_open(const char *endpoint, const char *keys, 
                                         struct hillsweep_error *error);
 HILLSWEEP_API void hillsweep_broker_close(struct hillsweep_broker *broker);
 
+/* Releases the connection's file descriptors and threads. The next call reconnects to the same
+ * broker with the same key, and so does the first call in a child process after a fork. */
+HILLSWEEP_API void hillsweep_broker_disconnect(struct hillsweep_broker *broker);
+
 /* Queues a job, as hillsweep_plan_create takes one; *id is its number. */
 HILLSWEEP_API int hillsweep_broker_submit(struct hillsweep_broker *broker, const char *job,
                                           size_t length, const char *folder, unsigned *id,
                                           struct hillsweep_error *error);
+
+/* The same with a priority from -1000 to 1000 instead of 0; higher priorities run first. */
+HILLSWEEP_API int hillsweep_broker_submit_priority(struct hillsweep_broker *broker, const char *job,
+                                                   size_t length, const char *folder, int priority,
+                                                   unsigned *id, struct hillsweep_error *error);
 
 /* A request by its name, such as "status" or "cancel", with a JSON object like {"job": 7}. *answer
  * is one, too, which lives until the next call. common/PROTOCOL.md lists them in section 5. */

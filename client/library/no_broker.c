@@ -22,6 +22,19 @@ void hillsweep_broker_close(struct hillsweep_broker *broker)
     (void)broker;
 }
 
+void hillsweep_broker_disconnect(struct hillsweep_broker *broker)
+{
+    (void)broker;
+}
+
+int hillsweep_broker_submit_priority(struct hillsweep_broker *broker, const char *job,
+                                     size_t length, const char *folder, int priority, unsigned *id,
+                                     struct hillsweep_error *error)
+{
+    (void)priority;
+    return hillsweep_broker_submit(broker, job, length, folder, id, error);
+}
+
 int hillsweep_broker_submit(struct hillsweep_broker *broker, const char *job, size_t length,
                             const char *folder, unsigned *id, struct hillsweep_error *error)
 {

@@ -1,6 +1,7 @@
 /* What a call tells its caller. */
 #include "client/library/internal.h"
 
+#include "common/json/json.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +14,22 @@ _Static_assert(HILLSWEEP_JOB_REFUSED == (int)ERR_JOB_REFUSED &&
                    HILLSWEEP_NO_MEMORY == (int)ERR_NO_MEMORY,
                "the codes are the exit codes of the programs");
 
+/* Copies a message without the partial UTF-8 characters that truncation has left in it. */
+static void copy_text(char *to, size_t size, const char *from)
+{
+    size_t left = strlen(from), used = 0;
+    while (left > 0) {
+        size_t bytes = json_utf8((const unsigned char *)from, left);
+        if (used + bytes >= size)
+            break;
+        memcpy(to + used, from, bytes);
+        used += bytes;
+        from += bytes ? bytes : 1;
+        left -= bytes ? bytes : 1;
+    }
+    to[used] = '\0';
+}
+
 int result_give(int rc, const struct err *err, struct hillsweep_error *error)
 {
     if (!error)
@@ -22,9 +39,9 @@ int result_give(int rc, const struct err *err, struct hillsweep_error *error)
         return rc;
     error->line = err->line;
     error->column = err->column;
-    snprintf(error->path, sizeof error->path, "%s", err->path);
-    snprintf(error->text, sizeof error->text, "%s", err->text);
-    snprintf(error->hint, sizeof error->hint, "%s", err->hint);
+    copy_text(error->path, sizeof error->path, err->path);
+    copy_text(error->text, sizeof error->text, err->text);
+    copy_text(error->hint, sizeof error->hint, err->hint);
     return rc;
 }
 
@@ -40,7 +57,8 @@ int result_count(const uint8_t *status, size_t count, const char *reason,
     if (failed == 0)
         return 0;
     error->code = HILLSWEEP_POINTS_FAILED;
-    snprintf(error->text, sizeof error->text, "%zu of %zu points failed%s%s", failed, count,
-             *reason ? ": " : "", reason);
+    size_t used = (size_t)snprintf(error->text, sizeof error->text, "%zu of %zu points failed%s",
+                                   failed, count, *reason ? ": " : "");
+    copy_text(error->text + used, sizeof error->text - used, reason);
     return 0;
 }

@@ -44,11 +44,12 @@ static PyObject *broker_submit(PyObject *self, PyObject *args)
     struct hillsweep_error error;
     Py_ssize_t length;
     unsigned id;
-    int rc;
-    if (!PyArg_ParseTuple(args, "s#z", &job, &length, &folder))
+    int priority, rc;
+    if (!PyArg_ParseTuple(args, "s#zi", &job, &length, &folder, &priority))
         return NULL;
     Py_BEGIN_ALLOW_THREADS
-    rc = hillsweep_broker_submit(broker, job, (size_t)length, folder, &id, &error);
+    rc = hillsweep_broker_submit_priority(broker, job, (size_t)length, folder, priority, &id,
+                                          &error);
     Py_END_ALLOW_THREADS
     return rc == 0 ? PyLong_FromUnsignedLong(id) : raise_error(&error);
 }
@@ -86,7 +87,17 @@ static PyObject *broker_read(PyObject *self, PyObject *args)
     return rc == 0 ? PyLong_FromSize_t(got) : raise_error(&error);
 }
 
+static PyObject *broker_disconnect(PyObject *self, PyObject *unused)
+{
+    (void)unused;
+    Py_BEGIN_ALLOW_THREADS
+    hillsweep_broker_disconnect(((struct broker *)self)->broker);
+    Py_END_ALLOW_THREADS
+    Py_RETURN_NONE;
+}
+
 static PyMethodDef broker_methods[] = {
+    {"disconnect", broker_disconnect, METH_NOARGS, NULL},
     {"submit", broker_submit, METH_VARARGS, NULL},
     {"ask", broker_ask, METH_VARARGS, NULL},
     {"read", broker_read, METH_VARARGS, NULL},

@@ -81,9 +81,9 @@ PyMODINIT_FUNC PyInit__core(void)
     PyObject *m = PyModule_Create(&module);
     job_error = PyErr_NewExceptionWithDoc(
         "hillsweep.JobError",
-        "A job that cannot be solved as it is written.\n\n"
-        "text and hint say what is wrong and what to do, path is that of the key in the job,\n"
-        "line and column are the place in its text (0: it has none).",
+        "An invalid job.\n\n"
+        "text states the fault and hint the remedy. path names the argument or key, and\n"
+        "line and column locate it in the job's text (0 if there is no text).",
         PyExc_ValueError, NULL);
     if (!m || !job_error || add_type(m, "Plan", &plan_spec) != 0 ||
         add_type(m, "Broker", &broker_spec) != 0 ||

@@ -110,4 +110,7 @@ void json_add(struct json_out *array, struct json_out *value); /* takes value */
  * become U+FFFD. */
 void json_print(struct json_out *out, bool pretty, struct buf *text);
 
+/* The bytes of the UTF-8 character at the start of s, 0 when it is not one. */
+size_t json_utf8(const unsigned char *s, size_t len);
+
 #endif

@@ -10,9 +10,11 @@ import socket
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import unittest
-from concurrent.futures import CancelledError, as_completed
+from collections.abc import Callable
+from concurrent.futures import CancelledError, as_completed, wait
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -50,6 +52,9 @@ class Core:
     def submit(self, *_: object) -> int:
         return 1
 
+    def disconnect(self) -> None:
+        pass
+
     def ask(self, *_: object) -> str:
         self.asked += 1
         if 1 < self.asked <= 1 + self.away:
@@ -72,7 +77,7 @@ class Away(unittest.TestCase):
             hs.Broker(Core(away=3)) as broker,  # type: ignore[arg-type]
         ):
             self.assertIs(broker.submit(DRIVEN).result(), chart)
-        said = ["does not answer; its jobs are waited for", "answers again"] * 2
+        said = ["is unreachable; waiting for it", "is reachable again"] * 2
         self.assertEqual([r.getMessage() for r in log.records], [f"the broker {s}" for s in said])
 
 
@@ -167,9 +172,118 @@ class Brokers(unittest.TestCase):
         self.start_worker()
         self.assertEqual(job.result(60)["F"].shape, (100, 100))
 
+    def wait_until(self, condition: Callable[[], object]) -> None:
+        deadline = time.monotonic() + 120
+        while not condition():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+
+    def run_script(self, script: str) -> str:
+        keys = str(self.folder / "keys/me.key")
+        env = {**os.environ, "HILLSWEEP_BROKER": self.endpoint, "HILLSWEEP_KEYS": keys}
+        command = [sys.executable, "-c", "import hillsweep as hs\n" + textwrap.dedent(script)]
+        done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def test_close_releases_descriptors_and_threads(self) -> None:
+        def count_resources() -> list[int]:
+            return [len(os.listdir(f"/proc/self/{kind}")) for kind in ("fd", "task")]
+
+        self.start_worker()
+        before = count_resources()
+        with self.connect() as broker:
+            job = broker.submit(DRIVEN)
+            wait([job], 60)
+        self.wait_until(lambda: np.all(np.less_equal(count_resources(), before)))
+        self.assertEqual(job.result(60)["F"].shape, (100, 100))
+        self.wait_until(lambda: np.all(np.less_equal(count_resources(), before)))
+
+    def test_running_out_of_descriptors_is_an_error(self) -> None:
+        script = """
+            import resource
+            for limit in range(40, 50):
+                resource.setrlimit(resource.RLIMIT_NOFILE, (limit, 64))
+                brokers = []
+                try:
+                    while True:
+                        brokers.append(hs.connect())
+                except RuntimeError as e:
+                    print(e)
+        """
+        self.assertEqual(self.run_script(script).count("too many open files"), 10)
+
+    def test_a_closed_connection_queues_nothing(self) -> None:
+        with self.connect() as broker:
+            pass
+        with self.assertRaisesRegex(ValueError, "closed"):
+            broker.submit(DRIVEN)
+        with self.assertRaises(LookupError):
+            self.connect().job("last")
+
+    def test_result_times_out_while_the_broker_is_stopped(self) -> None:
+        self.start_worker()
+        job = self.connect().submit(DRIVEN)
+        wait([job], 60)
+        self.broker.send_signal(signal.SIGSTOP)
+        os.waitpid(self.broker.pid, os.WUNTRACED)
+        with self.assertRaises(TimeoutError):
+            job.result(0.1)
+        self.broker.send_signal(signal.SIGCONT)
+        self.assertEqual(job.result(60)["F"].shape, (100, 100))
+
+    def test_failed_points_warn(self) -> None:
+        self.start_worker()
+        job = self.connect().submit(ddz="-z*sqrt(a - t)", a=[15, 5], t=10, output="z(10)")
+        with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed"):
+            job.result(60)
+
+    def test_a_forked_child_reconnects(self) -> None:
+        script = f"""
+            import os
+            broker = hs.connect()
+            job = broker.submit({str(DRIVEN)!r})
+            job.add_done_callback(lambda job: print("callback", flush=True))
+            if os.fork() == 0:
+                print(job.exception(), broker.job(1).status["state"], flush=True)
+                broker.close()
+                os._exit(0)
+            print(os.wait()[1], job.cancel())
+        """
+        said = "job 1 was pending at a fork; use broker.job(1) in the child queued"
+        self.assertEqual(self.run_script(script).splitlines(), [said, "callback", "0 True"])
+
+    def test_partial_results(self) -> None:
+        slow = {**ENDLESS, "t": 200, "output": {"F": "z(200)"}, "q": np.linspace(0, 0.1, 2000)}
+        job = self.connect().submit(**slow, tiles=[2000, 8])
+        self.assertFalse(job.running())
+        self.assertTrue(np.isnan(job.partial()["F"]).all())
+        self.start_worker()
+        self.wait_until(lambda: job.running() and job.partial().status.any())
+        self.assertTrue(job.cancel())
+        self.assertFalse(job.running())
+        chart = job.partial()
+        np.testing.assert_array_equal(np.isnan(chart["F"]), chart.status == 0)
+        np.testing.assert_array_equal(np.isnan(chart.error["F"]), chart.status == 0)
+        i, j = np.argwhere(chart.status)[0]
+        point = hs.solve(**{**slow, "q": chart.axes["q"][i], "a": chart.axes["a"][j]})
+        self.assertLessEqual(abs(chart["F"][i, j] - point["F"]), 2 * chart.error["F"][i, j])
+
+    def test_priorities(self) -> None:
+        broker = self.connect()
+        job = broker.submit(DRIVEN, priority=7)
+        self.assertEqual(job.priority, 7)
+        job.set_priority(-3)
+        self.assertEqual((job.priority, broker.job(job.id).priority), (-3, -3))
+        for wrong in 1001, "high":
+            with self.assertRaisesRegex(hs.JobError, "priority: "):
+                broker.submit(DRIVEN, priority=wrong)
+        parameter = broker.submit(ddz="-priority*z", priority=2, t=1, output="z(1)")
+        self.assertEqual((parameter.id, parameter.priority), (2, 0))
+
     def test_refusals(self) -> None:
         broker = self.connect()
-        with self.assertRaisesRegex(hs.JobError, "unknown key"):
+        with self.assertRaisesRegex(hs.JobError, "unknown keyword"):
             broker.submit(DRIVEN, rtol=1)
         with self.assertRaisesRegex(LookupError, "no job"):
             broker.job(17)

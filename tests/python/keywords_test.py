@@ -125,11 +125,55 @@ class Objects(Case):
         self.assert_refused({"tolerance": np.inf}, "tolerance", "must be finite")
         self.assert_refused({"w": object()}, "w", "a function of t")
         self.assert_refused({"w": pd.DataFrame(np.eye(3))}, "w", "two columns")
+        self.assert_refused({"progress": "bar"}, "progress", "got str")
+        self.assert_refused({"threads": 1.5}, "threads", "expected an integer")
         with self.assertRaisesRegex(TypeError, "job: expected a file name"):
             hs.solve(5)
 
 
+class Results(Case):
+    def test_a_plan_without_parameters(self):
+        points = hs.plan(ddz="-z", t=3)()
+        np.testing.assert_allclose(points["z"], np.cos([0, 3]), atol=1e-9)
+        self.assertEqual(points.status, 1)
+
+    def test_data_arrays_broadcast_by_name(self):
+        plan = hs.plan(w="cos(2*t)", t=10, output={"F": "z(10)"})
+        q, a = xarray.DataArray([0.5, 1], dims="q"), xarray.DataArray([2, 3], dims="a")
+        self.assert_same(plan(q=q, a=a), plan(q=[[0.5], [1]], a=[2, 3]))
+        for wrong in np.array([1j, 2]), "x":
+            with self.assertRaisesRegex(hs.JobError, "^q: "):
+                plan(q=wrong, a=1)
+
+    def test_charts_convert_to_their_values(self):
+        chart = solve(a=[2, 3, 4])
+        np.testing.assert_array_equal(np.asarray(chart), chart["F"])
+        np.testing.assert_array_equal(pd.DataFrame(chart).to_numpy(), chart["F"])
+        with self.assertRaisesRegex(TypeError, "several outputs"):
+            np.asarray(solve(output={"F": "z(1)", "G": "z(2)"}))
+
+    def test_charts_compare(self):
+        self.assertEqual(solve(), solve())
+        self.assertNotEqual(solve(), solve(a=3))
+        self.assertNotEqual(solve(output="1"), solve(output="1", q=[2, 3]))
+
+
 class Advice(Case):
+    def test_wrong_times_are_explained(self):
+        self.assert_refused({"t": -10}, "z.t[1]", "ends at -10")
+        self.assert_refused({"t": [10, 0]}, "z.t[1]", "substitute -t")
+        self.assert_refused({"t": np.arange(0, 10, 0.1)}, "output.F", "from 0 to 9.9")
+        self.assert_refused({"t": np.linspace(0, 10, 131073)}, "z.t.count", "131")
+
+    def test_a_series_of_two_times(self):
+        with self.assertWarnsRegex(hs.JobWarning, "only the first and the last time"):
+            solve(output="z")
+
+    def test_messages_are_not_cut_within_a_character(self):
+        for prefix in "", "x", "xx":
+            with self.assertRaisesRegex(hs.JobError, "unknown key"):
+                hs.solve({prefix + 200 * "é€": 1})
+
     def test_names_from_other_solvers_and_typos(self):
         meant = {"y0": "start", "t_span": "t", "n_jobs": "threads", "dampng": "damping"}
         for name, ours in meant.items():
@@ -141,6 +185,8 @@ class Advice(Case):
         self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of t as w")
         with self.assertRaisesRegex(hs.JobError, r'hs.solve\(ddz="-\(a \+ q\*w\)\*z", w=W'):
             hs.solve(lambda y, t: y, t=1)
+        with self.assertRaisesRegex(hs.JobError, "by position.*\n.*\n.*hs.solve"):
+            hs.solve(lambda y, t, a: y, [1, 0], TIMES, args=(1,))
 
     def test_three_values_that_look_like_a_range(self):
         for q, count in ((0, 4, 100), 100), ([0, 4, 0.1], 41):

@@ -1,5 +1,5 @@
-"""Solves Hill's equation, z'' + [a + q w(t)] z = 0, and any other z'' = f, for whole grids of
-parameters, with an error for every number.
+"""Solves Hill's equation, z'' + [a + q w(t)] z = 0, or any other equation z'' = f, over grids of
+parameters, with an error bound or estimate for every number.
 
 >>> import numpy as np
 >>> import hillsweep as hs

@@ -1,4 +1,4 @@
-"""Jobs that the workers of a broker solve."""
+"""Jobs that run on the workers of a broker."""
 
 from __future__ import annotations
 
@@ -9,8 +9,10 @@ import math
 import os
 import threading
 import time
-from collections.abc import Iterable
-from concurrent.futures import Future
+import weakref
+from collections.abc import Iterator
+from concurrent.futures import Future, wait
+from contextlib import contextmanager
 from io import BytesIO
 from pathlib import Path
 from types import TracebackType
@@ -21,26 +23,40 @@ from numpy.typing import NDArray
 
 from hillsweep import _core
 from hillsweep._chart import Chart, make_chart
+from hillsweep._convert import to_integer
+from hillsweep._errors import type_error, warn
+from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
+from hillsweep._plan import PointsWarning
 
 _POLL_S = 0.2
-_HEAD = 8192  # bytes; longer than the head of any result file
+_STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
+_HEAD = 8192  # bytes; longer than the header of any result file
 _PART = 1 << 18
+_PRIORITY_MAX = 1000
 _log = logging.getLogger("hillsweep")
+_brokers: weakref.WeakSet[Broker] = weakref.WeakSet()
 
 
 class Job(Future[Any]):
-    """A job of a broker: a `concurrent.futures.Future` whose result is a `Chart`.
+    """A queued job: a `concurrent.futures.Future` whose result is a `Chart`.
 
-    ``concurrent.futures.as_completed`` and ``wait`` take several. ``id`` is its number on the
-    broker, ``status`` what the broker last said of it, as `hillsweep status --json` has it.
+    ``concurrent.futures.as_completed`` and ``wait`` accept jobs.
+
+    Attributes
+    ----------
+    id : int
+        The job's number on the broker.
+    status : dict
+        The broker's latest report, with the keys of ``hillsweep status --json``.
     """
 
     def __init__(self, broker: Broker, status: dict[str, Any]) -> None:
         super().__init__()
         self._broker = broker
         self._chart: Chart | None = None
-        self._ending = threading.RLock()  # it ends once, though two threads may hear of it
+        self._download: _Download | None = None
+        self._lock = threading.RLock()
         self.status = status
         self.id: int = status["id"]
 
@@ -50,60 +66,136 @@ class Job(Future[Any]):
 
     @property
     def progress(self) -> tuple[int, int]:
-        """Points done, and all points."""
+        """The numbers of finished points and of all points."""
         return self.status["points_done"], self.status["points_total"]
 
+    @property
+    def priority(self) -> int:
+        """From -1000 to 1000; jobs of higher priority run first."""
+        return int(self.status["priority"])
+
+    def set_priority(self, priority: int) -> None:
+        """Change the priority on the broker."""
+        self._update(self._broker._ask("priority", self.id, priority=_to_priority(priority)))
+
+    def running(self) -> bool:
+        """Whether the broker has started the job, and it is neither paused nor finished."""
+        return not self.done() and self.status["state"] == "running"
+
     def result(self, timeout: float | None = None) -> Chart:
-        """The chart, once the job is done; it is fetched when it is first asked for."""
-        until = math.inf if timeout is None else time.monotonic() + timeout
+        """Wait until the job is done and return its chart, which the first call downloads.
+
+        Raises TimeoutError after `timeout` seconds, unless the download is making progress. A
+        later call continues the download.
+        """
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
         super().result(timeout)
         if self._chart is None:
-            self._chart = self._broker._fetch(self.id, until)
+            with self._broker._changed:  # not self._lock, which is held while callbacks run
+                if self._download is None or self._download.has_failed():
+                    self._download = _Download(self._broker, self.id)
+            self._chart = self._download.wait(deadline)
+            self._warn_of_failures()
         return self._chart
 
+    def partial(self) -> Chart:
+        """The points that are finished so far, without waiting; also of a cancelled job.
+
+        The other points have status 0, and NaN as their values and errors.
+        """
+        chart = self._broker._read_chart(self.id)
+        for array in (*chart.values(), *chart.error.values()):
+            array[chart.status == 0] = np.nan
+        return chart
+
     def cancel(self) -> bool:
-        """Cancel it on the broker, too. False: it has ended before."""
+        """Cancel the job on the broker, even if it is running. False if it has already ended."""
         if not self.done():
             try:
-                self._take(self._broker._ask("cancel", self.id))
-            except ValueError:  # has it ended since it was last asked for?
-                self._take(self._broker._ask("status", self.id))
+                self._update(self._broker._ask("cancel", self.id))
+            except ValueError:  # it may have ended since the last poll
+                self._update(self._broker._ask("status", self.id))
                 if not self.done():
                     raise
         return self.cancelled()
 
-    def _take(self, status: dict[str, Any]) -> None:
-        """What the broker says of it now."""
-        self.status = status
-        state = status["state"]
-        if state == "failed":
-            self._fail(RuntimeError(f"job {self.id} has failed: {status['reason']}"))
-        with self._ending:
+    def _warn_of_failures(self) -> None:
+        if failed := self.status.get("points_failed"):
+            reason = f": {self.status['reason']}" if self.status["reason"] else ""
+            warn(f"{failed} of {self.progress[1]} points failed{reason}", PointsWarning)
+
+    def _update(self, status: dict[str, Any]) -> None:
+        with self._lock:
             if self.done():
                 return
-            if state == "cancelled":
+            self.status = status
+            if status["state"] == "failed":
+                self.set_exception(RuntimeError(f"job {self.id} has failed: {status['reason']}"))
+            elif status["state"] == "cancelled":
                 super().cancel()
                 self.set_running_or_notify_cancel()
-            elif state == "done":
+            elif status["state"] == "done":
                 self.set_result(None)
 
     def _fail(self, error: Exception) -> None:
-        with self._ending:
+        with self._lock:
             if not self.done():
                 self.set_exception(error)
 
+    def _fail_after_fork(self) -> None:
+        """Only the parent polls a pending job, and only the parent runs its callbacks."""
+        Future.__init__(self)
+        self._lock = threading.RLock()
+        text = f"job {self.id} was pending at a fork; use broker.job({self.id}) in the child"
+        self._fail(ConnectionError(text))
+
+
+class _Download:
+    """Fetches a chart on a thread of its own, so that its caller can time out or be interrupted."""
+
+    def __init__(self, broker: Broker, job: int) -> None:
+        self._broker = broker
+        self._process = os.getpid()
+        self._chart: Future[Chart] = Future()
+        threading.Thread(target=self._run, args=(job,), daemon=True).start()
+
+    def _run(self, job: int) -> None:
+        try:
+            self._chart.set_result(self._broker._fetch(job))
+        except Exception as e:
+            self._chart.set_exception(e)
+
+    def has_failed(self) -> bool:
+        if self._process != os.getpid():
+            return True
+        return self._chart.done() and self._chart.exception() is not None
+
+    def wait(self, deadline: float) -> Chart:
+        while True:
+            answers = self._broker._answers
+            seconds = None if deadline == math.inf else max(deadline - time.monotonic(), _STALL_S)
+            if wait([self._chart], seconds).done:
+                return self._chart.result()
+            if answers == self._broker._answers:
+                raise TimeoutError("the job is done, but the broker does not deliver its results")
+
 
 class Broker:
-    """A connection to a broker, made by `connect`. Threads may share it."""
+    """A connection to a broker, made by `connect`. Threads and forked processes may share it."""
 
     def __init__(self, core: _core.Broker) -> None:
         self._core = core
-        self._turn = threading.Lock()  # for the core, one call at a time
-        self._change = threading.Condition()
-        self._open: dict[int, list[Job]] = {}
         self._closed = False
-        self._away = False
-        self._watcher: threading.Thread | None = None
+        self._is_unreachable = False
+        self._answers = 0  # counts parts of files that have arrived
+        self._reset()
+        _brokers.add(self)
+
+    def _reset(self) -> None:
+        self._core_lock = threading.Lock()  # the core takes one call at a time
+        self._changed = threading.Condition()  # guards the following two, and _closed
+        self._pending: set[Job] = set()
+        self._poller: threading.Thread | None = None  # runs while there are pending jobs
 
     def __enter__(self) -> Broker:
         return self
@@ -117,129 +209,179 @@ class Broker:
         self.close()
 
     def close(self) -> None:
-        """Leave; jobs go on without us. Those that were not awaited raise ConnectionError."""
-        with self._change:
-            self._closed = True
-            self._change.notify_all()
-        if self._watcher and self._watcher is not threading.current_thread():
-            self._watcher.join()
+        """Release the connection. Jobs continue on the broker.
 
-    def submit(self, job: JobLike = None, /, **keywords: Any) -> Job:
-        """Queue a job, given as `solve` takes it."""
-        source = read(job, keywords)
-        with self._turn:
-            number = self._core.submit(source.text, source.folder)
+        Unfinished `Job` objects raise ConnectionError; finished ones still deliver their results.
+        """
+        with self._changed:
+            self._closed = True
+            self._changed.notify_all()
+            poller = self._poller
+        if poller and poller is not threading.current_thread():
+            poller.join()
+        with self._core_lock:
+            self._core.disconnect()
+
+    def submit(self, job: JobLike = None, /, *args: object, **keywords: Any) -> Job:
+        """Queue a job, given as for `solve`.
+
+        ``priority``, from -1000 to 1000, is 0 by default; jobs of higher priority run first.
+        """
+        if args:
+            raise extra_arguments()
+        self._check_open()
+        source = read(job, keywords, options=("priority",))
+        priority = _to_priority(source.options.get("priority", 0))
+        with self._connection() as core, source.explaining():
+            number = core.submit(source.text, source.folder, priority)
         return self._follow(self._ask("status", number))
 
     def job(self, name: int | str) -> Job:
-        """A job that was submitted before: its number, its name, or "last"."""
-        return self._follow(self._ask("status", name))
+        """Find a job that was submitted before, by its number, its name, or "last"."""
+        self._check_open()
+        key = name if isinstance(name, str) else to_integer("job", name, -(2**63), 2**63)
+        return self._follow(self._ask("status", key))
 
-    def _ask(self, request: str, job: int | str) -> dict[str, Any]:
-        with self._turn:
-            answer: dict[str, Any] = json.loads(self._core.ask(request, json.dumps({"job": job})))
-        return answer
+    def _check_open(self) -> None:
+        if self._closed:
+            raise ValueError("the connection is closed; open another one with hs.connect")
+
+    @contextmanager
+    def _connection(self) -> Iterator[_core.Broker]:
+        """Exclusive use of the core. After `close`, it is connected for this use only."""
+        with self._core_lock:
+            try:
+                yield self._core
+            finally:
+                if self._closed:
+                    self._core.disconnect()
+
+    def _ask(self, request: str, job: int | str, **arguments: int) -> dict[str, Any]:
+        with self._connection() as core:
+            return dict(json.loads(core.ask(request, json.dumps({"job": job, **arguments}))))
+
+    # ---- polling ----
 
     def _follow(self, status: dict[str, Any]) -> Job:
         job = Job(self, status)
-        job._take(status)
-        with self._change:
-            if self._closed:
-                raise ValueError("the connection is closed")
-            if not job.done():
-                self._open.setdefault(job.id, []).append(job)
-            if self._watcher is None:
-                self._watcher = threading.Thread(target=self._watch, daemon=True)
-                self._watcher.start()
-            self._change.notify_all()
+        job._update(status)
+        if job.done():
+            return job
+        with self._changed:
+            self._pending.add(job)
+            if self._poller is None:
+                self._poller = threading.Thread(target=self._poll, daemon=True)
+                self._poller.start()
         return job
 
-    def _watch(self) -> None:
-        """Asks for the jobs that are not done, until the connection is closed."""
+    def _poll(self) -> None:
+        """Update the pending jobs until none is left."""
         while True:
-            with self._change:
-                self._change.wait_for(lambda: self._open or self._closed)
-                self._change.wait_for(lambda: self._closed, _POLL_S)
-                jobs = dict(self._open)
+            with self._changed:
+                self._changed.wait_for(lambda: self._closed, _POLL_S)
+                self._pending = {job for job in self._pending if not job.done()}
+                jobs = sorted(self._pending, key=lambda job: job.id)
+                if not jobs:
+                    self._poller = None
+                    return
+            for job in jobs:
                 if self._closed:
+                    job._fail(ConnectionError("the connection was closed"))
+                elif not self._refresh(job):
                     break
-            for number, futures in jobs.items():
-                try:
-                    status = self._ask("status", number)
-                except ConnectionError:
-                    self._note(away=True)
-                    break
-                except Exception as e:  # it may have been deleted
-                    self._give_up(futures, e)
-                    continue
-                self._note(away=False)
-                for job in futures:
-                    job._take(status)
-                if futures[0].done():
-                    with self._change:
-                        del self._open[number]
-        for futures in jobs.values():
-            self._give_up(futures, ConnectionError("the connection was closed"))
 
-    def _note(self, *, away: bool) -> None:
-        """Say once that the broker is away, and once that it is back."""
-        with self._change:
-            news, self._away = away != self._away, away
-        if news:
-            what = "does not answer; its jobs are waited for" if away else "answers again"
-            _log.warning("the broker %s", what)
+    def _refresh(self, job: Job) -> bool:
+        """Ask for the status of a job. False if the broker is unreachable."""
+        try:
+            status = self._ask("status", job.id)
+        except ConnectionError:
+            self._report(is_unreachable=True)
+            return False
+        except Exception as e:  # it may have been deleted
+            job._fail(e)
+            return True
+        self._report(is_unreachable=False)
+        job._update(status)
+        return True
 
-    def _give_up(self, jobs: Iterable[Job], error: Exception) -> None:
-        for job in jobs:
-            job._fail(error)
-            with self._change:
-                self._open.pop(job.id, None)
+    def _report(self, *, is_unreachable: bool) -> None:
+        """Log once that the broker is unreachable, and once that it is back."""
+        with self._changed:
+            is_news, self._is_unreachable = is_unreachable != self._is_unreachable, is_unreachable
+        if is_news:
+            state = "is unreachable; waiting for it" if is_unreachable else "is reachable again"
+            _log.warning("the broker %s", state)
 
-    def _fetch_array(self, job: int, file: str) -> NDArray[Any]:
-        """A .npy file, read straight into its array."""
-        head = bytearray(_HEAD)
-        with self._turn:
-            length = self._core.read(job, file, 0, head)
-        stream = BytesIO(head[:length])
-        version = np.lib.format.read_magic(stream)
-        headers = {(1, 0): np.lib.format.read_array_header_1_0}
-        shape, _, dtype = headers[version](stream)
-        array = np.empty(shape, dtype)
-        data = array.reshape(-1).view(np.uint8)
-        at, step = 0, 64 * _PART
-        while at < data.size:
-            with self._turn:
-                got = self._core.read(job, file, stream.tell() + at, data[at : at + step])
-            if got == 0:
-                raise RuntimeError(f"{file} of job {job} ends after {at} bytes")
-            at += got
-        return array
+    # ---- results ----
 
-    def _fetch(self, job: int, until: float) -> Chart:
+    def _fetch(self, job: int) -> Chart:
+        """The chart of a finished job. Waits for an unreachable broker until `close`."""
         while True:
             try:
                 chart = self._read_chart(job)
             except ConnectionError:
-                if self._closed or time.monotonic() >= until:
+                if self._closed:
                     raise
-                self._note(away=True)
+                self._report(is_unreachable=True)
             else:
-                self._note(away=False)
+                self._report(is_unreachable=False)
                 return chart
 
+    def _read(self, job: int, file: str, offset: int, out: NDArray[np.uint8] | bytearray) -> int:
+        with self._connection() as core:
+            length = core.read(job, file, offset, out)
+            self._answers += 1
+        return length
+
+    def _read_array(self, job: int, file: str) -> NDArray[Any]:
+        """A .npy file, read straight into its array."""
+        head = bytearray(_HEAD)
+        length = self._read(job, file, 0, head)
+        stream = BytesIO(head[:length])
+        np.lib.format.read_magic(stream)
+        shape, _, dtype = np.lib.format.read_array_header_1_0(stream)
+        array = np.empty(shape, dtype)
+        data = array.reshape(-1).view(np.uint8)
+        at, step = 0, 64 * _PART
+        while at < data.size:
+            length = self._read(job, file, stream.tell() + at, data[at : at + step])
+            if length == 0:
+                raise RuntimeError(f"{file} of job {job} is truncated after {at} bytes")
+            at += length
+        return array
+
     def _read_chart(self, job: int) -> Chart:
-        text, part = b"", bytearray(_PART)
-        while True:
-            with self._turn:
-                length = self._core.read(job, "job.json", len(text), part)
+        text, part, length = b"", bytearray(_PART), _PART
+        while length == _PART:
+            length = self._read(job, "job.json", len(text), part)
             text += part[:length]
-            if length < _PART:
-                break
-        return make_chart(json.loads(text), lambda name: self._fetch_array(job, name))
+        # The broker writes values before their status. Reading in the opposite order ensures that
+        # every point marked as finished has its values, even while the job runs.
+        status = self._read_array(job, "status.npy")
+        return make_chart(
+            json.loads(text),
+            lambda file: status if file == "status.npy" else self._read_array(job, file),
+        )
+
+
+def _reset_after_fork() -> None:
+    """Threads do not survive a fork, and locks that they held would never be released."""
+    for broker in _brokers:
+        for job in broker._pending:
+            if job.status["state"] not in ("done", "failed", "cancelled"):
+                job._fail_after_fork()
+        broker._reset()
+
+
+os.register_at_fork(after_in_child=_reset_after_fork)
+
+
+def _to_priority(value: object) -> int:
+    return to_integer("priority", value, -_PRIORITY_MAX, _PRIORITY_MAX)
 
 
 def _find_zmq() -> str | None:
-    """The library that pyzmq brings along, where there is one; None: the system's."""
+    """The ZeroMQ library that pyzmq bundles, if any; None selects the system's."""
     spec = importlib.util.find_spec("zmq")
     if spec is None or spec.origin is None:
         return None
@@ -253,9 +395,11 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
     Parameters
     ----------
     endpoint : str, optional
-        ``"tcp://host:7117"``; by default what `hillsweep` uses: HILLSWEEP_BROKER, or its settings.
+        Such as ``"tcp://host:7117"``. The default is that of the `hillsweep` command:
+        HILLSWEEP_BROKER, or the settings file.
     keys : path, optional
-        Your key, or the folder that has it; by default HILLSWEEP_KEYS, or the settings.
+        Your key file, or the folder that contains it. The default is HILLSWEEP_KEYS, or the
+        settings file.
 
     Examples
     --------
@@ -266,5 +410,9 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
             for job in concurrent.futures.as_completed(jobs):
                 print(job.id, job.result()["F"].max())
     """
+    if not isinstance(endpoint, str | None):
+        raise type_error("endpoint", 'text such as "tcp://host:7117"', endpoint)
+    if not isinstance(keys, str | os.PathLike | None):
+        raise type_error("keys", "a path", keys)
     path = None if keys is None else os.fspath(keys)
     return Broker(_core.Broker(endpoint, path, _find_zmq()))

@@ -14,9 +14,19 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _storage
+from hillsweep._errors import warn
+from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
 from hillsweep._page import Page, make_page
-from hillsweep._plan import Points, Progress, follow, make_arrays, warn_of_failures
+from hillsweep._plan import (
+    Points,
+    Progress,
+    are_equal,
+    follow,
+    make_arrays,
+    to_threads,
+    warn_of_failures,
+)
 
 if TYPE_CHECKING:
     import xarray
@@ -26,23 +36,23 @@ _STATUS = "not_done done failed overflow limited_by_rounding"
 
 
 class Chart(Points):
-    """Outputs over a grid of parameters: ``chart["F"]`` is an array of the shape of the axes.
+    """Outputs over a grid of parameters: ``chart["F"]`` has one dimension for each axis.
 
     Attributes
     ----------
     error : dict of str to array
-        Under the same names, a bound of the distance of each value from the true one.
+        For each output, a bound or an estimate of the absolute error of each value.
     status : array
-        What became of each point: 1 done, 2 failed (values are NaN), 3 overflow, 4 done, but
-        limited by rounding.
+        For each point: 1 done, 2 failed (values are NaN), 3 overflow, 4 done, but limited by
+        round-off; 0 not yet computed, in a partial result.
     axes : dict of str to array
-        The values of each parameter, in the order of the arrays' dimensions. Where an output is a
-        series, as ``"z"`` is, the last one is its times, ``t``.
+        The values of each parameter, in the order of the arrays' dimensions: the order given, but
+        q before a. If an output is a time series, such as ``"z"``, the last axis is ``t``.
     times : array or None
-        The times of series. Where they depend on parameters they broadcast with the series, and
-        ``axes["t"]`` counts them.
+        The times of time series. If they depend on parameters, they broadcast with the series, and
+        ``axes["t"]`` holds their indices.
     job : dict
-        The job, as a file for the command line has it.
+        The job, in the format of a job file.
     """
 
     def __init__(
@@ -63,8 +73,13 @@ class Chart(Points):
 
     def __getitem__(self, name: str) -> Any:
         if name in self.axes and name not in self._values:
-            raise KeyError(f"{name} is an axis: axes[{name!r}]")
+            raise KeyError(f"{name} is an axis, not an output; use axes[{name!r}]")
         return super().__getitem__(name)
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, Chart) and not are_equal(self.axes, other.axes):
+            return False
+        return super().__eq__(other)
 
     def __repr__(self) -> str:
         axes = ", ".join(f"{n} = {x[0]:g} .. {x[-1]:g} ({x.size})" for n, x in self.axes.items())
@@ -171,24 +186,31 @@ class Chart(Points):
 
 
 def solve(
-    job: JobLike = None, /, *, threads: int = 0, progress: Progress = None, **keywords: Any
+    job: JobLike = None,
+    /,
+    *args: object,
+    threads: int = 0,
+    progress: Progress = None,
+    **keywords: Any,
 ) -> Chart:
     """Solve a job for its whole grid.
 
     Parameters
     ----------
     job : str, path, or dict, optional
-        A job file, its text, or a dictionary of the same form; keywords change or make it.
+        A job file, its text, or a dictionary of the same form. Keywords modify it, or define the
+        whole job.
     threads : int
-        0: one for each core that the process may use.
+        The default, 0, uses every core that is available to the process.
     progress : callable or True, optional
-        Called now and then with the points done and all points; True shows them. Ctrl-C ends the
-        work.
+        Called periodically with the numbers of finished points and of all points. True prints them.
     **keywords
-        Keys of the job (``y``, ``output``, ``tolerance``, ...); ``ddz``, ``start`` and ``t`` of
-        its ``z``; ``period`` and ``w`` of the drive. ``w`` is a formula, a pair of arrays (t, w),
-        or a function of t, which is sampled until the tolerance is met. Any other name is one of
-        your own: an array is an axis of the grid, a number or text stands for the name.
+        Keys of the job (``y``, ``output``, ``tolerance``, ...), of its ``z`` (``ddz``, ``start``,
+        ``t``, ...) and of its ``w`` (``period``, ``interpolation``, ...). ``w`` is a formula, a
+        pair of arrays (t, w), a file path, or a function of t; a feature of a function that is
+        narrower than 1/20,000 of the time span can be missed unless ``breaks`` lists its edges.
+        Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
+        expression a constant.
 
     Examples
     --------
@@ -204,8 +226,15 @@ def solve(
     hillsweep.JobError: output.F: this "(" is never closed
     hint: add a ")"
     """
+    if args:
+        raise extra_arguments()
     source = read(job, keywords)
     core = source.create()
+    if source.has_end_time and max(core.values) > 1:
+        warn(
+            "a single t gives a time series of only the first and the last time; pass "
+            't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'
+        )
     written = json.loads(source.text)
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
@@ -214,7 +243,8 @@ def solve(
         error = {}
     status = np.empty(shape, dtype=np.uint8)
     errors = tuple(error.values()) if error else None
-    warn_of_failures(core.solve(tuple(values.values()), errors, status, threads, follow(progress)))
+    control = to_threads(threads), follow(progress)
+    warn_of_failures(core.solve(tuple(values.values()), errors, status, *control))
     times = None
     if core.series_times:
         shape, numbers = core.series_times
@@ -225,8 +255,15 @@ def solve(
 def load(path: str | os.PathLike[str]) -> Chart:
     """Read a chart from a folder of `hillsweep run`, or from a NetCDF file of `results`.
 
-    ``driven.json`` means the results that `run` left beside it. Arrays of a folder stay on the disk
-    until they are used.
+    ``driven.json`` means the results that `run` stored beside that file. The arrays of a folder are
+    memory-mapped.
+
+    >>> import tempfile
+    >>> import hillsweep as hs
+    >>> with tempfile.TemporaryDirectory() as folder:
+    ...     hs.solve(ddz="-k*z", k=[1, 4], t=3, output={"x": "z(3)"}).save(folder + "/swing")
+    ...     hs.load(folder + "/swing")
+    <Chart: x over k = 1 .. 4 (2)>
     """
     return Chart(*_storage.load(path))
 

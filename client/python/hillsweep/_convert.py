@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import numbers
+import operator
 import os
 import re
 from collections.abc import Collection, Mapping
@@ -137,6 +138,16 @@ def to_values(path: str, values: Any) -> Any:
     with np.errstate(all="ignore"):
         is_range = x.size > 2 and np.array_equal(x, np.linspace(x[0], x[-1], x.size))
     return {"from": float(x[0]), "to": float(x[-1]), "count": x.size} if is_range else x.tolist()
+
+
+def to_integer(path: str, value: Any, least: int, most: int) -> int:
+    try:
+        number = operator.index(value)
+    except TypeError:
+        raise type_error(path, "an integer", value) from None
+    if not least <= number <= most:
+        raise job_error(path, f"{number} is out of range", f"use a value from {least} to {most}")
+    return number
 
 
 def to_dict(path: str, value: object) -> dict[str, Any]:

@@ -6,6 +6,7 @@ import json
 import os
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any
 
 import numpy as np
@@ -39,10 +40,18 @@ class Source:
         self.folder = folder
         self.label = label
         self.has_keywords = False
+        self.has_end_time = False  # t= was a single number or expression
+        self.options: dict[str, Any] = {}  # keywords for the caller; see read
 
     def create(self) -> Plan:
-        try:
+        with self.explaining():
             return Plan(self.text, self.folder)
+
+    @contextmanager
+    def explaining(self) -> Iterator[None]:
+        """Adapt the library's errors to the form in which the job was given."""
+        try:
+            yield
         except JobError as e:
             if self.label and e.line:
                 e.args = (f"{self.label}:{e.line}:{e.column}: {e}",)
@@ -53,8 +62,13 @@ class Source:
             raise
 
 
-def read(job: JobLike, keywords: Mapping[str, Any], free: bool = False) -> Source:
-    """The job of a call. With `free`, as for hs.plan, parameters need no values."""
+def read(
+    job: JobLike, keywords: Mapping[str, Any], free: bool = False, options: tuple[str, ...] = ()
+) -> Source:
+    """The job of a call. With `free`, as for hs.plan, parameters need no values.
+
+    Keywords named in `options` go to Source.options, unless the job has such a parameter.
+    """
     if job is None or isinstance(job, Mapping):
         source = Source("", ".", "")
         written = to_dict("job", job or {})
@@ -66,7 +80,7 @@ def read(job: JobLike, keywords: Mapping[str, Any], free: bool = False) -> Sourc
         written = json.loads(source.text)
         source.label = ""
     source.has_keywords = bool(keywords)
-    _Writer(written, source, free).write(dict(keywords))
+    _Writer(written, source, free).write(dict(keywords), options)
     return source
 
 
@@ -113,7 +127,7 @@ class _Writer:
         self.w: dict[str, Any] = {}
         self.function: Any = None  # a drive that has yet to be sampled
 
-    def write(self, keywords: dict[str, Any]) -> None:
+    def write(self, keywords: dict[str, Any], options: tuple[str, ...]) -> None:
         self.z |= to_dict("z", keywords.pop("z", {}))
         self.let |= to_dict("let", keywords.pop("let", {}))
         axes = to_dict("grid", keywords.pop("grid", {}))
@@ -125,7 +139,7 @@ class _Writer:
                 self.z[key] = keywords.pop(key)
             elif key in _JOB_KEYS:
                 self.job[key] = keywords.pop(key)
-        self._write_names(axes | keywords)
+        self._write_names(axes | keywords, options)
         if self.function is not None:
             self._sample_drive()
         self.source.text = json.dumps(self._assemble())
@@ -149,6 +163,7 @@ class _Writer:
         if t is not None:
             _hints.warn_if_range("t", t)
             self.z["t"] = to_values("t", t)
+            self.source.has_end_time = not isinstance(self.z["t"], list | dict)
         if period is not None:
             self.z.setdefault("t", [0])
             self.z.pop("period", None)
@@ -165,7 +180,7 @@ class _Writer:
 
     # ---- parameters ----
 
-    def _write_names(self, given: dict[str, Any]) -> None:
+    def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
         texts = [
             to_json(name, x) for name, x in given.items() if name not in _W_KEYS and not is_array(x)
@@ -175,8 +190,10 @@ class _Writer:
         for name, value in given.items():
             if name not in used and name in _W_KEYS:
                 self.w = to_drive(self.w | {name: value})
+            elif name not in used and name in options:
+                self.source.options[name] = value
             elif name not in used:
-                raise _hints.unknown_keyword(name, _KEYWORDS, sorted(used - given.keys()))
+                raise _hints.unknown_keyword(name, _KEYWORDS + options, sorted(used - given.keys()))
             elif isinstance(value, Mapping) or is_array(value):
                 _hints.warn_if_range(name, value)
                 self.grid[name] = to_values(name, value)

@@ -37,7 +37,7 @@ def make_page(job: dict[str, Any]) -> Page:
         )
     except FileNotFoundError:
         raise FileNotFoundError(
-            "the page is made by the program hillsweep, which is not in PATH"
+            "the hillsweep command is not in PATH; explore requires it"
         ) from None
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip())

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+import math
 import sys
-import warnings
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
@@ -11,6 +11,9 @@ import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from hillsweep import _core
+from hillsweep._convert import to_floats, to_integer
+from hillsweep._errors import JobTypeError, job_error, type_error, warn
+from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, Source, read
 
 Progress = Callable[[int, int], object] | bool | None
@@ -21,7 +24,9 @@ class PointsWarning(UserWarning):
 
 
 def follow(progress: Progress) -> Callable[[int, int], object] | None:
-    """What the library is to call: True is a line on standard error."""
+    """The callback for the library; True selects a line on standard error."""
+    if progress and not callable(progress) and progress is not True:
+        raise type_error("progress", "True or a function of (done, points)", progress)
     ended = False
 
     def show(done: int, points: int) -> None:
@@ -34,15 +39,45 @@ def follow(progress: Progress) -> Callable[[int, int], object] | None:
     return show if progress is True else progress or None
 
 
+def to_threads(threads: object) -> int:
+    """The number of threads for the library. Like 0, joblib's -1 means all cores."""
+    return max(to_integer("threads", threads, -(2**31), 2**31), 0)
+
+
+def are_equal(arrays: Mapping[str, Any], others: Mapping[str, Any]) -> bool:
+    """Whether both have the same names and values; NaN equals NaN."""
+    return arrays.keys() == others.keys() and all(
+        np.array_equal(x, others[name], equal_nan=True) for name, x in arrays.items()
+    )
+
+
+def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
+    """The parameters as arrays of one shape. DataArrays are matched by their dimensions' names."""
+    labelled = {name: x for name, x in parameters.items() if hasattr(x, "broadcast_like")}
+    if len({x.dims for x in labelled.values()}) > 1:
+        import xarray
+
+        parameters = parameters | dict(
+            zip(labelled, xarray.broadcast(*labelled.values()), strict=True)
+        )
+    arrays = {name: to_floats(name, x) for name, x in parameters.items()}
+    try:
+        return list(np.broadcast_arrays(*arrays.values()))
+    except ValueError:
+        shapes = ", ".join(f"{name} {x.shape}" for name, x in arrays.items())
+        hint = "for all combinations, give each parameter a dimension of its own: x[:, None]"
+        raise job_error("", f"the shapes do not broadcast: {shapes}", hint) from None
+
+
 def warn_of_failures(reason: str | None) -> None:
     if reason:
-        warnings.warn(reason, PointsWarning, stacklevel=3)
+        warn(reason, PointsWarning)
 
 
 def make_arrays(
     core: _core.Plan, shape: tuple[int, ...]
 ) -> tuple[dict[str, NDArray[np.float64]], dict[str, NDArray[np.float32]]]:
-    """Room for the outputs of points of that shape, and for their errors."""
+    """Uninitialised arrays for the outputs at points of that shape, and for their errors."""
     shapes = {
         name: shape + (n,) * (n > 1) for name, n in zip(core.outputs, core.values, strict=True)
     }
@@ -53,12 +88,12 @@ def make_arrays(
 
 
 class Points(Mapping[str, Any]):
-    """What comes out at the points that a plan was called for.
+    """The outputs at the points for which a plan was called.
 
-    ``points["F"]`` is output F, of the shape of the parameters broadcast together; ``points.error``
-    has a bound of the error of each value under the same names, and ``points.status`` says what
-    became of each point: 1 done, 2 failed, 3 overflow, 4 limited by rounding. A series, such as
-    ``"z"``, has its times as one more dimension at the end.
+    ``points["F"]`` is output F, with the broadcast shape of the parameters, and
+    ``points.error["F"]`` is the error of each value. ``points.status`` is 1 (done), 2 (failed),
+    3 (overflow) or 4 (limited by round-off) for each point. A time series, such as ``"z"``, has
+    time as an additional last dimension.
     """
 
     __slots__ = ("_values", "error", "status")
@@ -70,7 +105,7 @@ class Points(Mapping[str, Any]):
 
     def __getitem__(self, name: str) -> Any:
         if name not in self._values:
-            raise KeyError(f"there is no output {name!r}, but {', '.join(self)}")
+            raise KeyError(f"unknown output {name!r}; available: {', '.join(self)}")
         return self._values[name]
 
     def __iter__(self) -> Iterator[str]:
@@ -79,12 +114,22 @@ class Points(Mapping[str, Any]):
     def __len__(self) -> int:
         return len(self._values)
 
+    def __eq__(self, other: object) -> bool:
+        return are_equal(self, other) if isinstance(other, Mapping) else NotImplemented
+
+    def __array__(self, dtype: Any = None, copy: bool | None = None) -> NDArray[Any]:
+        """The values of the only output."""
+        first, *others = self
+        if others:
+            raise TypeError(f"there are several outputs; select one, such as [{first!r}]")
+        return np.array(self[first], dtype) if copy else np.asarray(self[first], dtype)
+
     def __repr__(self) -> str:
         return f"Points({self._values})"
 
 
 class Curve:
-    """A solution over time: arrays t, z and dz, and bounds of the errors of z and dz."""
+    """A solution over time: the arrays t, z and dz, and the errors error and dz_error."""
 
     __slots__ = ("dz", "dz_error", "error", "t", "z")
 
@@ -102,14 +147,14 @@ class Curve:
 class Plan:
     """A job prepared once, to be solved at any parameters; made by `plan`.
 
-    It may be shared by threads, and pickled.
+    A plan can be shared between threads and pickled.
 
     Attributes
     ----------
     parameters : tuple of str
-        What it is a function of.
+        The names of its arguments.
     outputs : tuple of str
-        The names of what it gives.
+        The names of its results.
     """
 
     def __init__(self, source: Source) -> None:
@@ -125,13 +170,15 @@ class Plan:
         return f"<Plan: {', '.join(self.outputs)} of {', '.join(self.parameters) or 'nothing'}>"
 
     def _order(self, parameters: dict[str, Any]) -> tuple[Any, ...]:
-        """Values as the library wants them."""
+        """The values of the parameters, in the library's order."""
         if parameters.keys() != set(self.parameters):
-            wanted = ", ".join(self.parameters) or "nothing"
-            strange = [name for name in parameters if name not in self.parameters]
+            wanted = ", ".join(self.parameters) or "none"
+            unknown = [name for name in parameters if name not in self.parameters]
             missing = [name for name in self.parameters if name not in parameters]
-            reason = f"not of {', '.join(strange)}" if strange else f"{', '.join(missing)} missing"
-            raise TypeError(f"this plan is a function of {wanted}: {reason}")
+            text = (
+                f"{'unknown' if unknown else 'missing'} parameter {', '.join(unknown or missing)}"
+            )
+            raise job_error("", text, f"the plan's parameters are: {wanted}", JobTypeError)
         return tuple(parameters[name] for name in self.parameters)
 
     def __call__(
@@ -157,16 +204,16 @@ class Plan:
                 dict(zip(self.outputs, errors, strict=True)),
                 state,
             )
-        arrays = np.broadcast_arrays(*(np.asarray(x, dtype=np.float64) for x in at))
-        shape, flat = arrays[0].shape, tuple(np.ravel(x) for x in arrays)
+        arrays = _broadcast(dict(zip(self.parameters, at, strict=True)))
+        shape = arrays[0].shape if arrays else ()
         values_of, errors_of = make_arrays(self._core, shape)
-        status = np.empty(flat[0].size, dtype=np.uint8)
+        status = np.empty(math.prod(shape), dtype=np.uint8)
         failed = self._core.points(
-            tuple(np.ascontiguousarray(x) for x in flat),
+            tuple(np.ascontiguousarray(x).ravel() for x in arrays),
             tuple(values_of.values()),
             tuple(errors_of.values()),
             status,
-            threads,
+            to_threads(threads),
             follow(progress),
         )
         warn_of_failures(failed)
@@ -175,8 +222,8 @@ class Plan:
     def curve(self, *, t: ArrayLike | None = None, **parameters: float) -> Curve:
         """Solve one point over time, at increasing times t or at the job's own.
 
-        Where the job has only the first and the last time, 1,001 from one to the other; where it
-        has none, over twelve periods.
+        If the job has only a first and a last time, 1,001 equidistant times are used. If it has
+        none, they span twelve periods.
 
         >>> import numpy as np
         >>> import hillsweep as hs
@@ -184,10 +231,14 @@ class Plan:
         >>> swing.curve(k=1).z.round(6)
         array([ 1.      ,  0.540302, -0.416147, -0.989992])
         """
-        if any(np.ndim(x) > 0 for x in parameters.values()):
-            raise ValueError("a curve is that of one point: a number for each parameter")
-        at = tuple(float(x) for x in self._order(parameters))
-        times = np.frombuffer(self._core.times) if t is None else np.asarray(t, dtype=np.float64)
+        numbers = {name: to_floats(name, x) for name, x in parameters.items()}
+        for name, x in numbers.items():
+            if x.ndim > 0:
+                raise job_error(name, "a curve is for one point", "pass a number, not an array")
+        at = tuple(float(x) for x in self._order(numbers))
+        times = np.frombuffer(self._core.times) if t is None else to_floats("t", t)
+        if times.ndim > 1:
+            raise job_error("t", f"expected a one-dimensional array, got shape {times.shape}")
         if t is None and times.size <= 2:
             times = np.linspace(*self._core.span(at), 1001)
         curve = Curve(np.ascontiguousarray(np.atleast_1d(times)))
@@ -197,16 +248,18 @@ class Plan:
         return curve
 
 
-def plan(job: JobLike = None, /, **keywords: Any) -> Plan:
+def plan(job: JobLike = None, /, *args: object, **keywords: Any) -> Plan:
     """Prepare a job, to be solved at any parameters.
 
-    Takes the same keywords as `solve`. Names in the equation that have no value are the plan's
-    parameters, and so are the axes of a job; Hill's equation has q and a. Without an output it
-    gives z at all times.
+    Takes the same keywords as `solve`. The plan's parameters are the names in the equation that
+    have no value, and the axes of the job; those of Hill's equation are q and a. The default
+    output is z at all times.
 
     >>> import hillsweep as hs
     >>> mathieu = hs.plan(w="cos(2*t)", t=10, output={"F": "1 + z(10)"})
     >>> round(mathieu(q=1.2, a=3.0)["F"], 6)
     1.083523
     """
+    if args:
+        raise extra_arguments()
     return Plan(read(job, keywords, free=True))
