@@ -50,14 +50,14 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     assert(!job_find(q, spec->id));
     struct job_entry *j = mem_alloc(1, sizeof *j);
     j->id = spec->id;
-    j->priority = spec->priority;
+    share_join(q, j, spec->owner ? spec->owner : "", spec->priority);
     j->state = spec->state;
     j->row_count = spec->row_count;
     j->column_count = spec->column_count;
     j->row_blocks = spec->row_blocks;
     j->column_blocks = spec->column_blocks;
     j->point_bytes = spec->point_bytes;
-    j->point_cost_ns = j->cost_ns = spec->point_cost_ns;
+    j->point_cost_ns = spec->point_cost_ns;
     j->points_total = (uint64_t)spec->row_count * spec->column_count;
     j->points_failed = spec->points_failed;
     snprintf(j->reason, sizeof j->reason, "%s", spec->reason ? spec->reason : "");
@@ -81,6 +81,8 @@ void job_remove(struct queue *q, struct job_entry *j)
     piece_free_all(j);
     q->jobs_in_pieces -= j->has_pieces;
     ready_remove_job(q, j);
+    share_leave(q, j);
+    cost_map_destroy(j->costs);
     verify_list_clear(q, j);
     tile_table_fini(&j->tiles);
     free(j);
@@ -113,11 +115,15 @@ void job_event(struct queue *q, struct job_entry *j, enum job_event event, const
         return;
     j->state = (enum job_state)to;
     note_pieces(q, j);
+    if (job_state_is_over(j->state)) {
+        cost_map_destroy(j->costs);
+        j->costs = NULL;
+    }
+    ready_move_job(q, j);
     if (job_is_live(j))
         ready_add_job(q, j);
     else
         ready_remove_job(q, j);
-    ready_move_job(q, j);
     snprintf(j->reason, sizeof j->reason, "%s", reason);
     struct queue_action *a = action_add(q, ACTION_JOB_STATE);
     a->job = j->id;
@@ -129,6 +135,8 @@ void job_tile_event(struct queue *q, struct job_entry *j, uint32_t tile, enum ti
 {
     tile_event(&j->tiles, j->column_blocks, tile, event);
     enum tile_state state = tile_get(&j->tiles, tile);
+    if (j->costs && (event == TILE_DURABLE || event == TILE_CORRUPT))
+        cost_map_note_done(j->costs, tile, event == TILE_DURABLE);
     if ((state == TILE_OPEN || state == TILE_CUT) && job_is_live(j))
         ready_add_job(q, j);
     note_pieces(q, j);
@@ -138,6 +146,25 @@ void job_check_complete(struct queue *q, struct job_entry *j)
 {
     if (j->tiles.in_state[TILE_DONE] == j->tiles.count && job_can(j, JOB_EV_COMPLETE))
         job_event(q, j, JOB_EV_COMPLETE, "");
+}
+
+void job_note_leased(struct job_entry *j, uint32_t tile)
+{
+    enum {
+        LARGE_BYTES = 64 << 10, /* storage writes such tiles together with their band */
+        BYTE_NS = 5,            /* to write one of them alone, in short rows */
+    };
+    if (!j->costs && !job_state_is_over(j->state)) {
+        uint64_t bytes = job_bytes_in(j, 0);
+        const struct cost_map_spec spec = {
+            .column_blocks = j->column_blocks,
+            .prior_ns = job_tile_ns(j, 0),
+            .write_ns = bytes >= LARGE_BYTES ? (double)bytes * BYTE_NS : 0,
+        };
+        j->costs = cost_map_create(&j->tiles, &spec);
+    }
+    if (j->costs)
+        cost_map_note_leased(j->costs, tile);
 }
 
 bool job_awaits_frontier(const struct job_entry *j)

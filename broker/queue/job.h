@@ -1,7 +1,8 @@
 #ifndef BROKER_QUEUE_JOB_H
 #define BROKER_QUEUE_JOB_H
 
-#include "broker/queue/queue.h"
+#include "broker/queue/cost_map.h"
+#include "broker/queue/share.h"
 #include "broker/queue/tile.h"
 #include "common/base/search.h"
 
@@ -16,7 +17,7 @@ struct job_entry {
     uint32_t point_bytes;
     double point_cost_ns; /* as estimated from the job */
     struct tile_table tiles;
-    uint32_t frontier;       /* as it is durable: no tile from there on is leased */
+    uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */
     bool frontier_short;     /* a worker found nothing below it, and there are tiles beyond */
     int64_t hold_until_ms;   /* held tiles are released then; 0: none are held */
@@ -31,12 +32,14 @@ struct job_entry {
     uint32_t *verify_buckets;         /* as many as the list has room */
     size_t verify_count, verify_cap;
     struct job_entry *verify_next, *verify_prev; /* of the jobs that have any */
-    size_t ready_at;  /* its place among the ready jobs, from 1; 0: it has none */
-    bool has_pieces;  /* counted in jobs_in_pieces: it is live, with a tile that is CUT */
-    double cost_ns;   /* of a point: the estimate, then as measured */
-    double served_ns; /* work leased so far, measured when it has come back: the least served job is
-                         next */
-    double rate;      /* points a second */
+    size_t ready_at; /* its place among the ready jobs, from 1; 0: it has none */
+    bool has_pieces; /* counted in jobs_in_pieces: it is live, with a tile that is CUT */
+    struct share *share;
+    struct job_entry *share_next;
+    struct service service;
+    struct cost_map *costs; /* NULL before its first lease, and when it is over */
+    double started_ns;      /* processor time that its tiles in progress have had */
+    double rate;            /* points a second */
     uint64_t rate_points;
     int64_t rate_ms;
 };
@@ -65,6 +68,9 @@ void job_event(struct queue *q, struct job_entry *j, enum job_event event, const
 /* tile_event, and what follows from it for the workers that look for work. */
 void job_tile_event(struct queue *q, struct job_entry *j, uint32_t tile, enum tile_event event);
 void job_check_complete(struct queue *q, struct job_entry *j);
+
+/* Notes in the cost map that a tile is leased. The first call creates the map. */
+void job_note_leased(struct job_entry *j, uint32_t tile);
 
 /* Asks for a frontier further on to be made durable when the present one will soon be reached. */
 void job_ask_frontier(struct queue *q, struct job_entry *j);
@@ -95,11 +101,19 @@ static inline uint64_t job_bytes_in(const struct job_entry *j, uint32_t tile)
     return (uint64_t)job_points_in(j, tile) * j->point_bytes;
 }
 
+/* Returns the estimated processor time of a tile on an average worker. */
+static inline double job_tile_ns(const struct job_entry *j, uint32_t tile)
+{
+    if (j->costs)
+        return cost_map_tile_ns(j->costs, tile);
+    return j->point_cost_ns * (double)j->points_total / j->tiles.count;
+}
+
 /* Whether a tile is solved in less time than a message costs. */
 static inline bool job_is_quick(const struct job_entry *j, uint32_t tile)
 {
     const double quick_ns = 1e5;
-    return j->cost_ns * job_points_in(j, tile) < quick_ns;
+    return job_tile_ns(j, tile) < quick_ns;
 }
 
 #endif

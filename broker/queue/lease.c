@@ -1,5 +1,6 @@
 #include "broker/queue/lease.h"
 
+#include "broker/queue/account.h"
 #include "broker/queue/ack.h"
 #include "broker/queue/action.h"
 #include "broker/queue/piece.h"
@@ -86,6 +87,14 @@ static void add_load(struct worker *w, const struct job_entry *j, uint64_t point
         w->largest_bytes = bytes;
 }
 
+/* Measures the throughput anew if the queue has been idle: the workers may be other ones now. */
+static void restart_throughput(struct queue *q)
+{
+    enum { IDLE_MS = 1000 };
+    if (q->lease_count == 0 && q->now_ms - q->throughput.from_ms > IDLE_MS)
+        q->throughput = (struct meter){.from_ms = q->now_ms};
+}
+
 struct lease *lease_add(struct queue *q, struct token token, struct worker *w, struct job_entry *j,
                         uint32_t first_tile, uint32_t tile_count)
 {
@@ -96,7 +105,11 @@ struct lease *lease_add(struct queue *q, struct token token, struct worker *w, s
     l->first_tile = first_tile;
     l->tile_count = tile_count;
     l->point_bytes = j->point_bytes;
+    l->priority = j->priority;
     l->out_ms = q->now_ms;
+    job_note_leased(j, first_tile);
+    l->tile_ns = job_tile_ns(j, first_tile) * worker_slowness(w);
+    restart_throughput(q);
     timer_set(q, w, q->now_ms + PROBE_QUIET_MS);
     if (q->straggle_ms == INT64_MAX)
         q->straggle_ms = q->now_ms + STRAGGLE_EVERY_MS;
@@ -136,7 +149,8 @@ static struct token make_token(struct queue *q)
 static void count_busy(struct queue *q, struct worker *w)
 {
     if (w->idle_from_ms > 0) {
-        w->rate_ms += q->now_ms - w->idle_from_ms;
+        w->points.from_ms += q->now_ms - w->idle_from_ms;
+        w->processor.from_ms += q->now_ms - w->idle_from_ms;
     } else if (!worker_has_pending(w)) {
         worker_count_from(w, q->now_ms);
     }
@@ -161,8 +175,9 @@ struct lease *lease_begin_apart(struct queue *q, struct worker *w, struct job_en
     return l;
 }
 
-void lease_send(struct queue *q, struct worker *w, struct job_entry *j, const struct lease *l)
+void lease_send(struct queue *q, struct worker *w, struct job_entry *j, struct lease *l)
 {
+    account_reserve(q, j, l);
     ack_flush(q, w); /* before it: a tile may be leased to the same worker again, to verify */
     struct queue_action *a = action_add(q, ACTION_LEASE);
     a->worker = w->number;
@@ -196,12 +211,13 @@ static void retire_lease(struct queue *q, struct lease *l)
     struct job_entry *j = job_find(q, l->job);
     remove_from_worker(w, l);
     q->lease_count--;
+    l->ended = true;
     if (j) {
+        account_reserve(q, j, l);
         remove_from_job(j, l);
         if (!worker_holds_job(w, j->id))
             j->holders--;
     }
-    l->ended = true;
     struct lease **slot = &q->leases_ended[q->leases_ended_at++ % LEASES_ENDED_MAX];
     if (*slot)
         forget_lease(q, *slot);
@@ -233,6 +249,8 @@ void lease_settle(struct queue *q, struct lease *l, uint32_t tile)
     if ((*at & ~LEASE_CLAIMED) == LEASE_PENDING) {
         l->pending--;
         l->pending_points -= count_points(l, j, tile);
+        l->points -= count_points(l, j, tile);
+        account_reserve(q, j, l);
     }
     *at = LEASE_SETTLED;
     struct worker *w = worker_find(q, l->worker);
@@ -256,8 +274,6 @@ bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_
 
 static void release_tile(struct queue *q, struct job_entry *j, const struct lease *l, uint32_t tile)
 {
-    j->served_ns -= job_points_in(j, tile) * l->charge_ns;
-    ready_move_job(q, j);
     ready_note_work(q);
     if (l->flags & WIRE_LEASE_VERIFY) {
         verify_list_release(q, j, tile, l->worker);

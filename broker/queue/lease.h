@@ -24,14 +24,19 @@ struct lease {
     uint32_t worker, job, first_tile, tile_count;
     uint32_t first, count; /* piece; count 0: whole tiles */
     uint32_t point_bytes;  /* its job's */
+    int32_t priority;      /* its job's */
     uint16_t flags;
     bool ended;                      /* only its token is remembered */
     bool adopted;                    /* from a holding: its progress counts what is not in it too */
     uint8_t unnamed;                 /* heartbeats in a row that did not name it */
     uint32_t pending;                /* tiles in state PENDING */
     uint32_t unsettled;              /* tiles in another state than SETTLED */
-    uint64_t points, pending_points; /* of all its tiles (or the piece); of those pending */
-    double charge_ns;                /* a point, added to its job's served_ns; 0: nothing was */
+    uint64_t points, pending_points; /* of its tiles (or the piece); of those pending */
+    /* Processor time (account.h). */
+    double tile_ns;                 /* estimated for a pending tile on this worker */
+    double used_ns, results_ns;     /* in all, and for the results that have arrived */
+    double reserved_ns, started_ns; /* its parts of the job's sums */
+    uint32_t results;
     int64_t out_ms;
     uint64_t points_done;
     uint32_t cpu_ms, progress_cpu_ms;
@@ -48,7 +53,7 @@ struct lease *lease_begin(struct queue *q, struct worker *w, struct job_entry *j
 struct lease *lease_begin_apart(struct queue *q, struct worker *w, struct job_entry *j,
                                 uint32_t tile, uint64_t points);
 /* Puts out ACTION_LEASE. */
-void lease_send(struct queue *q, struct worker *w, struct job_entry *j, const struct lease *l);
+void lease_send(struct queue *q, struct worker *w, struct job_entry *j, struct lease *l);
 
 /* Returns the lease of this worker with this token that contains the tile, or NULL. */
 struct lease *lease_find(const struct queue *q, struct token token, uint32_t worker, uint32_t job,
@@ -63,6 +68,24 @@ void lease_release_tile(struct queue *q, struct lease *l, uint32_t tile);
 /* Takes the lease away: what is pending and in no other lease becomes open again. */
 void lease_end(struct queue *q, struct lease *l);
 void lease_free_all(struct queue *q);
+
+/* Whether the last heartbeat reported all points solved: the results wait to be sent. */
+static inline bool lease_is_solved(const struct lease *l)
+{
+    return !l->adopted && l->points_done >= l->points;
+}
+
+/* Returns about how many pending tiles the last heartbeat reported solved. Parts of tiles in
+ * progress add up to whole tiles in this count. */
+static inline uint32_t lease_count_solved(const struct lease *l)
+{
+    uint64_t arrived = l->points - l->pending_points;
+    if (l->adopted || l->points_done <= arrived)
+        return 0;
+    if (lease_is_solved(l))
+        return l->pending;
+    return (uint32_t)((l->points_done - arrived) * l->pending / l->pending_points);
+}
 
 static inline bool lease_has(const struct lease *l, uint32_t job, uint32_t tile)
 {

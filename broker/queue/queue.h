@@ -2,6 +2,7 @@
 #define BROKER_QUEUE_QUEUE_H
 
 #include "broker/queue/heap.h"
+#include "broker/queue/meter.h"
 #include "broker/queue/types.h"
 #include <assert.h>
 
@@ -11,6 +12,7 @@
 
 struct job_entry;
 struct lease;
+struct share;
 struct worker;
 
 enum {
@@ -27,9 +29,12 @@ struct queue {
 
     struct job_entry **jobs; /* in order of their number */
     size_t job_count;
-    size_t jobs_in_pieces;  /* live jobs with tiles that are CUT */
-    struct heap ready_jobs; /* those that may have something to give */
-    int64_t held_ms;        /* when to look for tiles that are HELD */
+    size_t jobs_in_pieces; /* live jobs with tiles that are CUT */
+    int64_t held_ms;       /* when to look for tiles that are HELD */
+
+    struct share *shares;     /* a list (share.h) */
+    struct heap ready_shares; /* those with a job that may have something to give */
+    struct meter throughput;  /* processor time of all workers, in ns */
 
     struct worker **workers; /* [number - 1] */
     size_t worker_count, workers_up;

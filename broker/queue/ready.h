@@ -13,6 +13,7 @@
  */
 
 void ready_init(struct queue *q);
+void ready_init_share(struct share *s);
 
 void ready_add_job(struct queue *q, struct job_entry *j);  /* it is live */
 void ready_move_job(struct queue *q, struct job_entry *j); /* its turn may be another */

@@ -11,7 +11,7 @@ struct tile_table {
     uint32_t count;
     uint8_t *state; /* enum tile_state */
     uint32_t in_state[TILE_CUT + 1];
-    uint32_t cursor;     /* no tile from here on was ever leased */
+    uint32_t cursor;     /* no tile from here on was ever leased, except samples */
     uint32_t open_from;  /* no tile below it is open */
     uint16_t *open_in;   /* open tiles of each block, so that blocks without any are skipped */
     uint32_t *band_done; /* durable tiles of each band */

@@ -45,9 +45,12 @@ enum tile_state {
     TILE_CUT,     /* killed its workers twice: goes out in pieces */
 };
 
+enum { QUEUE_OWNER_MAX = 64 };
+
 struct queue_job {
     uint32_t id;
-    int32_t priority; /* larger first; equal ones share */
+    const char *owner; /* NULL: the same as ""; copied */
+    int32_t priority;  /* larger first; equal ones share */
     enum job_state state;
     uint32_t row_count, column_count, row_blocks,
         column_blocks;        /* the grid and its tiles (common/job/job.h) */
@@ -156,11 +159,14 @@ struct queue_why {
     uint32_t workers_silent;         /*   their connection is in doubt */
     uint32_t workers_here;           /*   hold a lease of the job */
     uint32_t workers_elsewhere;      /*   hold leases of other jobs only */
-    uint32_t workers_resting;        /*   ask for no work */
+    uint32_t workers_resting;        /*   ask for no work; of these, */
+    uint32_t workers_paused;         /*     an admin has paused so many */
     uint32_t workers_idle;           /*   ask and have none */
     uint32_t workers_banned;         /*   get nothing of this job: ban_reason of one of them */
     uint32_t workers_without_window; /*   have results that wait: the disk is slower than they */
+    uint32_t workers_queued;         /*   are here, but still solve other jobs' tiles first */
     char ban_reason[256];
+    char rest_reason[128];        /* of a worker that rests by its own rules */
     uint32_t workers_sharing;     /* of those with a lease: other programs want their cores, too; */
     char sharing[128];            /*   what one of them says of it */
     uint32_t threads_here;        /* solver threads of those with a lease of the job */
@@ -168,7 +174,9 @@ struct queue_why {
     uint64_t points_on_their_way; /* solved there, not here yet, as of the last heartbeats */
     int64_t oldest_lease_ms;      /* how long the oldest unfinished lease is out */
     uint32_t jobs_before, jobs_beside; /* that want workers: of higher and of the same priority */
-    uint32_t job_before;               /* the first of the former, or 0, */
+    uint32_t own_jobs_beside;          /* of the latter, those of the same owner */
+    uint32_t owners_beside;            /* the owners of the others */
+    uint32_t job_before;               /* the first job of higher priority, or 0, */
     int32_t priority_before;           /*   and its priority */
 };
 

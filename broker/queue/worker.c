@@ -173,21 +173,3 @@ void worker_lift_bans(struct queue *q, uint32_t job)
             w->reason[0] = '\0';
     }
 }
-
-/* Learns a worker's rate by the wall clock, so that one that is throttled gets no more than it can
- * solve: points that arrived over the time for which it had work. */
-void worker_learn(struct worker *w, int64_t now_ms, uint64_t points, uint32_t solve_us)
-{
-    enum { SPAN_MS = 100 };
-    w->rate_points += points;
-    w->rate_us += solve_us;
-    int64_t span = now_ms - w->rate_ms;
-    if (span < SPAN_MS && (w->rate > 0 || span < 2))
-        return;
-    double fresh = (double)w->rate_points * 1000 / (double)span;
-    double weight = w->rate > 0 ? (double)span / (double)(span + 1000) : 1;
-    w->rate += weight * (fresh - w->rate);
-    double busy = (double)w->rate_us / (1000.0 * (double)span * (w->threads ? w->threads : 1));
-    w->cpu_share += weight * ((busy < 1 ? busy : 1) - w->cpu_share);
-    worker_count_from(w, now_ms);
-}

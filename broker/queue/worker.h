@@ -59,12 +59,12 @@ struct worker {
     uint32_t kept_bytes; /* of these tiles */
     int64_t ack_ms;      /* since when the first of them waits */
 
-    double rate;          /* points a second, wall time; 0 unknown */
-    int64_t rate_ms;      /* since when rate_points are counted */
+    /* Its speed, over the time for which it had work (account.h). */
+    struct meter points;           /* that have arrived */
+    struct meter processor;        /* time of its solver threads, in ns */
+    double actual_ns, expected_ns; /* smoothed: what its tiles took, and the cost maps' estimates */
     int64_t idle_from_ms; /* since when all it has is solved; 0: it has something to solve, or
                              nothing */
-    uint64_t rate_points, rate_us;
-    double cpu_share; /* processor time of its solver over threads x time, smoothed as rate is */
     uint32_t tiles_done;
 
     uint32_t *banned; /* jobs it cannot do */
@@ -92,8 +92,6 @@ bool worker_is_lost(const struct worker *w, int64_t now_ms);
 void worker_ban(struct worker *w, uint32_t job, const char *reason);
 /* Lifts the bans of all workers from a job. */
 void worker_lift_bans(struct queue *q, uint32_t job);
-/* A result of so many points, solved in so much processor time, has come. */
-void worker_learn(struct worker *w, int64_t now_ms, uint64_t points, uint32_t solve_us);
 
 /* Returns the worker of a number, or NULL. */
 static inline struct worker *worker_find(const struct queue *q, uint32_t number)
@@ -130,8 +128,24 @@ static inline bool worker_has_pending(const struct worker *w)
 /* Measures its rate from now on. */
 static inline void worker_count_from(struct worker *w, int64_t now_ms)
 {
-    w->rate_ms = now_ms;
-    w->rate_points = w->rate_us = 0;
+    meter_restart(&w->points, now_ms);
+    meter_restart(&w->processor, now_ms);
+}
+
+/* Returns how many threads' worth of processor time it gets while it has work; 0: not known. */
+static inline double worker_busy_threads(const struct worker *w)
+{
+    double threads = meter_rate(&w->processor) * 1e-6;
+    return threads < w->threads ? threads : w->threads;
+}
+
+/* Returns its processor time for a tile relative to an average worker's. The bounds limit the
+ * effect of estimates that were wrong for all workers. */
+static inline double worker_slowness(const struct worker *w)
+{
+    const double least = 0.25, most = 16;
+    double ratio = w->expected_ns > 0 ? w->actual_ns / w->expected_ns : 1;
+    return ratio < least ? least : ratio < most ? ratio : most;
 }
 
 #endif

@@ -25,23 +25,10 @@ static void recover_tiles(struct queue *q, struct job_entry *j, const struct que
     }
 }
 
-/* Returns how much the least served job has had: a job that joins the others starts there, or it
- * would get all workers until it has caught up. */
-static double least_served(const struct queue *q)
-{
-    double least = -1;
-    for (size_t i = 0; i < q->job_count; i++)
-        if (job_is_live(q->jobs[i]) && (least < 0 || q->jobs[i]->served_ns < least))
-            least = q->jobs[i]->served_ns;
-    return least < 0 ? 0 : least;
-}
-
 void scheduler_job_add(struct queue *q, int64_t now_ms, const struct queue_job *spec)
 {
     q->now_ms = now_ms;
-    double served_ns = least_served(q);
     struct job_entry *j = job_add(q, spec);
-    j->served_ns = served_ns;
     if (spec->recovered)
         recover_tiles(q, j, spec);
     if (j->state == JOB_FINISHING) /* storage completes it: ask again */
@@ -99,9 +86,6 @@ int scheduler_job_resume(struct queue *q, int64_t now_ms, uint32_t job, struct e
     struct job_entry *j = job_find(q, job);
     if (!j || !job_can(j, JOB_EV_RESUME))
         return refuse_order(j, job, "resumed", err);
-    double level = least_served(q);
-    if (j->served_ns < level)
-        j->served_ns = level; /* it is not among the ready jobs */
     job_event(q, j, JOB_EV_RESUME, "");
     ready_note_work(q);
     return 0;
@@ -133,8 +117,7 @@ int scheduler_job_priority(struct queue *q, int64_t now_ms, uint32_t job, int32_
     struct job_entry *j = job_find(q, job);
     if (!j)
         return refuse_order(j, job, "given a priority", err);
-    j->priority = priority;
-    ready_move_job(q, j);
+    share_set_priority(q, j, priority);
     return 0;
 }
 

@@ -1,9 +1,8 @@
 /* Decides which worker gets which tiles. A worker with room is given leases until it has about a
- * second of work or its hold_bytes in hand. Which job: the highest priority; within one priority
- * one that has not begun, then the job that has been served least. After any lease the job that got
- * it has been served more by that lease's work, so between two jobs that both have open tiles the
- * difference never exceeds one lease: shares are equal up to that, however long the jobs are. Which
- * tiles: what came back first (lowest index), then in band order. */
+ * second of work or its hold_bytes in hand. Work is processor time, as the job's cost map estimates
+ * it for the tiles in question. Which job: the first in the order of broker/queue/ready.c. A lease
+ * is charged to its job at once, so equal jobs never differ by much more than one lease. Which
+ * tiles: samples for the cost map first, then tiles that came back, then the rest in band order. */
 #include "broker/scheduler/internal.h"
 
 static bool has_work(struct queue *q, struct job_entry *j, const struct worker *w, uint32_t *tile)
@@ -23,10 +22,13 @@ static struct job_entry *search_job(struct queue *q, const struct worker *w)
 {
     struct job_entry *best = NULL;
     uint32_t tile;
-    for (size_t i = 0; i < q->ready_jobs.count; i++) {
-        struct job_entry *j = q->ready_jobs.items[i];
-        if ((!best || ready_job_before(j, best)) && has_work(q, j, w, &tile))
-            best = j;
+    for (size_t i = 0; i < q->ready_shares.count; i++) {
+        const struct share *s = q->ready_shares.items[i];
+        for (size_t k = 0; k < s->ready_jobs.count; k++) {
+            struct job_entry *j = s->ready_jobs.items[k];
+            if ((!best || ready_job_before(j, best)) && has_work(q, j, w, &tile))
+                best = j;
+        }
     }
     return best;
 }
@@ -51,12 +53,18 @@ static struct job_entry *choose_job(struct queue *q, const struct worker *w)
     return j;
 }
 
-/* Returns how many points this worker solves in ms: as measured, or as estimated from the job. */
-static double points_in(const struct worker *w, const struct job_entry *j, int64_t ms)
+/* Returns the processor time that the worker's threads get in ms: as measured, or else all of it.
+ */
+static double processor_ns(const struct worker *w, int64_t ms)
 {
-    if (w->rate > 0)
-        return w->rate * (double)ms / 1000;
-    return w->threads * (double)ms * 1e6 / j->point_cost_ns;
+    double threads = worker_busy_threads(w);
+    return (threads > 0 ? threads : w->threads) * (double)ms * 1e6;
+}
+
+/* Whether both the worker's speed and the job's cost have been measured. */
+static bool is_measured(const struct worker *w, const struct job_entry *j)
+{
+    return worker_busy_threads(w) > 0 && j->costs && cost_map_is_measured(j->costs);
 }
 
 /* Returns how much of a worker's time a lease is to take: half a second, and with thousands of
@@ -81,23 +89,28 @@ static bool is_bisecting(const struct worker *w)
  * come as leaves take next to nothing, and do not count while little is in storage: otherwise
  * storage would be idle whenever it waits for the disk. Results of pieces stay until their whole
  * tile is there, and do not count: otherwise the worker that holds them might never be given the
- * missing piece. */
+ * missing piece. Tiles of a lower priority than that asked for count for their memory only. */
 struct worker_load {
     uint32_t leases; /* with something to solve */
     uint32_t tiles;  /* to solve */
     uint64_t points; /* to solve */
+    double work_ns;  /* to solve */
     uint64_t bytes;
 };
 
-static struct worker_load measure_load(const struct queue *q, const struct worker *w)
+static struct worker_load measure_load(const struct queue *q, const struct worker *w,
+                                       int32_t priority)
 {
     enum { LITTLE = 24 }; /* results */
     struct worker_load load = {.bytes = w->bytes_in_hand};
     uint64_t to_solve = 0;
     for (const struct lease *l = w->first; l; l = l->next) {
-        load.leases += l->pending > 0;
-        load.tiles += l->pending;
-        load.points += l->pending_points;
+        if (l->priority >= priority) {
+            load.leases += l->pending > 0;
+            load.tiles += l->pending;
+            load.points += l->pending_points;
+            load.work_ns += l->pending * l->tile_ns;
+        }
         to_solve += l->pending_points * l->point_bytes;
         if (l->count && l->pending == 0)
             load.bytes -= (uint64_t)l->count * l->point_bytes;
@@ -124,91 +137,114 @@ static uint64_t may_solve(const struct queue *q, const struct job_entry *j, uint
     return job_is_quick(j, tile) ? window_to_solve(q, job_bytes_in(j, tile)) : UINT64_MAX;
 }
 
-static bool is_full(const struct queue *q, const struct worker *w, const struct job_entry *j,
-                    uint32_t tile)
+static bool is_full(const struct queue *q, const struct worker *w, const struct worker_load *load,
+                    const struct job_entry *j, uint32_t tile)
 {
-    const struct worker_load load = measure_load(q, w);
     if (w->hold_bytes == 0 ||
-        (load.bytes > 0 && load.bytes + job_bytes_in(j, tile) > w->hold_bytes))
+        (load->bytes > 0 && load->bytes + job_bytes_in(j, tile) > w->hold_bytes))
         return true;
-    if (load.leases == 0)
+    if (load->leases == 0)
+        return false;
+    if (load->points * j->point_bytes > may_solve(q, j, tile) / 2)
+        return true;
+    if (load->tiles < w->threads)
         return false;
     /* towards the end of a job: no more of it in hand than a fair share of what is left for all */
     uint64_t left = (uint64_t)j->tiles.in_state[TILE_OPEN] * job_points_in(j, tile);
-    if (load.points * q->workers_up > left && points_of_job(w, j) * q->workers_up > left)
+    if (load->points * q->workers_up > left && points_of_job(w, j) * q->workers_up > left)
         return true;
-    uint64_t solve = may_solve(q, j, tile);
-    if (load.points * j->point_bytes > solve / 2)
+    if (worker_busy_threads(w) <= 0)
         return true;
-    uint64_t points = job_points_in(j, tile);
-    double soon = points_in(w, j, q->config.lease_ms) + 0.5 * (double)points;
-    if (w->rate > 0 && (double)(load.points + points) <= soon)
+    if (load->tiles == w->threads)
+        return false; /* one tile waits for the first thread that ends */
+    double soon_ns = processor_ns(w, q->config.lease_ms);
+    double tile_ns = job_tile_ns(j, tile) * worker_slowness(w);
+    if ((is_measured(w, j) || !worker_holds_job(w, j->id)) &&
+        load->work_ns + tile_ns / 2 <= soon_ns)
         return false; /* less than half a second of work: one more, however many leases */
-    if (w->rate > 0 && lease_ms(q) > q->config.lease_ms && load.tiles > w->threads)
+    if (load->work_ns + tile_ns > 3 * soon_ns)
+        return true;
+    if (lease_ms(q) > q->config.lease_ms)
         return true;                                /* many workers: the next lease is a long one */
     uint32_t most = tile < j->tiles.cursor ? 3 : 2; /* tiles that came back go out at once */
-    return load.leases >= most || w->rate <= 0;
+    return load->leases >= most;
 }
 
-/* Returns how many tiles the worker's threads solve in ns of processor time, which does not count
- * how long messages wait. */
-static uint32_t tiles_in(const struct worker *w, const struct job_entry *j, uint32_t tile,
-                         double ns)
+/* Returns how many tiles of tile_ns the worker's threads solve in ns of processor time, which does
+ * not count how long messages wait. */
+static uint32_t tiles_in(const struct worker *w, double tile_ns, double ns)
 {
-    double n = w->threads * ns / (j->cost_ns * job_points_in(j, tile) + 1);
+    double n = w->threads * ns / (tile_ns + 1);
     return n <= 1 ? 1 : n >= LEASE_TILES_MAX ? LEASE_TILES_MAX : (uint32_t)n;
 }
 
-/* Returns how many tiles from `first` on make a good lease for this worker. */
-static uint32_t run_length(const struct queue *q, const struct worker *w, const struct job_entry *j,
-                           uint32_t first)
+static uint32_t larger(uint32_t a, uint32_t b)
 {
-    const struct tile_table *t = &j->tiles;
-    const double worth_ns = 2e5, turn_ns = 5e4;
-    double aim = points_in(w, j, lease_ms(q)) + 0.5 * (double)job_points_in(j, first);
-    uint32_t most = LEASE_TILES_MAX, least = tiles_in(w, j, first, worth_ns);
+    return a > b ? a : b;
+}
+
+/* The number of tiles that a lease should have whatever their cost, and the number it may have. */
+struct run_bounds {
+    uint32_t least, most;
+};
+
+static struct run_bounds bound_run(const struct queue *q, const struct worker *w,
+                                   const struct worker_load *load, const struct job_entry *j,
+                                   uint32_t first)
+{
+    const double worth_ns = 2e5, turn_ns = 5e4, tile_ns = job_tile_ns(j, first);
+    uint32_t worth = tiles_in(w, tile_ns, worth_ns);
     /* A worker that waits longer for its leases than it takes to solve them looks slow. Were it
      * given less for that, there would be more messages, and more to wait for: the more workers
      * there are, the longer is what each is given, so that a turn of all takes no longer. */
-    uint32_t turn = tiles_in(w, j, first, turn_ns * (double)q->workers_up);
-    if (w->rate <= 0) /* unknown: a tile a thread */
-        most = w->threads > turn ? w->threads : turn;
+    uint32_t turn = tiles_in(w, tile_ns, turn_ns * (double)q->workers_up);
+    uint32_t most = is_measured(w, j) ? LEASE_TILES_MAX : larger(w->threads, turn);
     if (most > LEASE_TILES_MAX)
         most = LEASE_TILES_MAX;
     /* towards the end all workers are to finish together */
-    uint32_t open = t->in_state[TILE_OPEN];
-    uint32_t share = open / (uint32_t)(2 * (q->workers_up ? q->workers_up : 1));
-    if (most > share)
-        most = share;
-    if (most < least)
-        most = least;
-    least = least > turn ? least : turn;
-    if (aim < (double)least * job_points_in(j, first))
-        aim = (double)least * job_points_in(j, first);
-    const struct worker_load load = measure_load(q, w);
-    uint64_t points = 0, bytes = 0, hold = w->hold_bytes - load.bytes;
-    uint64_t solve = may_solve(q, j, first) - load.points * j->point_bytes;
-    hold = hold < solve ? hold : solve;
-    uint32_t n = 0;
-    while (n < most && first + n < j->frontier && tile_get(t, first + n) == TILE_OPEN) {
-        points += job_points_in(j, first + n);
-        bytes += job_bytes_in(j, first + n);
-        if (n > 0 && ((double)points > aim || bytes > q->config.lease_bytes || bytes > hold))
-            break;
-        n++;
-    }
-    return n;
+    uint32_t share = j->tiles.in_state[TILE_OPEN] / (2 * larger((uint32_t)q->workers_up, 1));
+    uint32_t idle = w->threads > load->tiles ? w->threads - load->tiles : 0;
+    return (struct run_bounds){.least = larger(larger(worth, turn), idle),
+                               .most = larger(most < share ? most : share, worth)};
 }
 
-static void lease_run(struct queue *q, struct worker *w, struct job_entry *j, uint32_t first)
+/* Leases the worker a run of tiles from `first` on, of about lease_ms of its time. */
+static void lease_run(struct queue *q, struct worker *w, const struct worker_load *load,
+                      struct job_entry *j, uint32_t first)
 {
-    uint32_t n = run_length(q, w, j, first);
+    const struct tile_table *t = &j->tiles;
+    const struct run_bounds bounds = bound_run(q, w, load, j, first);
+    const double slowness = worker_slowness(w), aim_ns = processor_ns(w, lease_ms(q)) / slowness;
+    uint64_t bytes = 0, room = w->hold_bytes - load->bytes;
+    uint64_t solve = may_solve(q, j, first) - load->points * j->point_bytes;
+    room = room < solve ? room : solve;
+    room = room < q->config.lease_bytes ? room : q->config.lease_bytes;
+    uint32_t n = 0, most = bounds.most;
+    double work_ns = 0;
+    while (n < most && first + n < j->frontier && tile_get(t, first + n) == TILE_OPEN) {
+        double tile_ns = job_tile_ns(j, first + n);
+        bytes += job_bytes_in(j, first + n);
+        if ((n > 0 && bytes > room) || (n >= bounds.least && work_ns + tile_ns / 2 > aim_ns))
+            break;
+        work_ns += tile_ns;
+        n++;
+    }
     struct lease *l = lease_begin(q, w, j, first, n);
-    l->charge_ns = j->cost_ns;
-    for (uint32_t i = 0; i < n; i++)
-        j->served_ns += job_points_in(j, first + i) * l->charge_ns;
-    ready_move_job(q, j);
+    l->tile_ns = work_ns / n * slowness;
     lease_send(q, w, j, l);
+}
+
+/* Leases a sample, if the cost map asks for one. It may lie beyond the frontier: after a restart it
+ * is not held back for its worker, and at worst is solved twice. */
+static bool lease_sample(struct queue *q, struct worker *w, struct job_entry *j)
+{
+    uint32_t tile;
+    if (!j->costs || !cost_map_take_sample(j->costs, &tile))
+        return false;
+    struct lease *l = lease_begin(q, w, j, tile, 1);
+    l->flags = WIRE_LEASE_SAMPLE;
+    lease_send(q, w, j, l);
+    return true;
 }
 
 /* Leases a piece to the worker that bisects its tile: one at a time, with nothing beside it but
@@ -230,10 +266,13 @@ static bool give_piece(struct queue *q, struct worker *w, struct job_entry *j, s
 static bool give_run(struct queue *q, struct worker *w, struct job_entry *j)
 {
     uint32_t tile;
-    if (is_bisecting(w) || !tile_first_open(&j->tiles, j->frontier, &tile) ||
-        is_full(q, w, j, tile))
+    if (is_bisecting(w) || !tile_first_open(&j->tiles, j->frontier, &tile))
         return false;
-    lease_run(q, w, j, tile);
+    const struct worker_load load = measure_load(q, w, j->priority);
+    if (is_full(q, w, &load, j, tile))
+        return false;
+    if (!lease_sample(q, w, j))
+        lease_run(q, w, &load, j, tile);
     job_ask_frontier(q, j);
     return true;
 }
@@ -241,7 +280,7 @@ static bool give_run(struct queue *q, struct worker *w, struct job_entry *j)
 /* Leases one tile to verify, beside other work. */
 static bool give_verification(struct queue *q, struct worker *w)
 {
-    if (q->verify_open == 0 || w->hold_bytes == 0 || measure_load(q, w).leases >= 2)
+    if (q->verify_open == 0 || w->hold_bytes == 0 || measure_load(q, w, INT32_MIN).leases >= 2)
         return false;
     for (const struct lease *l = w->first; l; l = l->next)
         if (l->flags & WIRE_LEASE_VERIFY || l->count)
@@ -263,6 +302,7 @@ static enum served serve_worker(struct queue *q, struct worker *w)
     struct job_entry *j = choose_job(q, w);
     if (!j)
         return w->hold_bytes == 0 ? SERVED_ENOUGH : SERVED_NOTHING;
+    recall_less_urgent(q, w, j->priority);
     struct piece *p = piece_find_open(q, j, w, &s);
     return (p ? give_piece(q, w, j, s, p) : give_run(q, w, j)) ? SERVED_MORE : SERVED_ENOUGH;
 }

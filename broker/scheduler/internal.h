@@ -1,6 +1,7 @@
 #ifndef BROKER_SCHEDULER_INTERNAL_H
 #define BROKER_SCHEDULER_INTERNAL_H
 
+#include "broker/queue/account.h"
 #include "broker/queue/ack.h"
 #include "broker/queue/action.h"
 #include "broker/queue/host.h"
@@ -17,6 +18,16 @@
 
 /* Gives work to some of the workers whose turn it is; false: nothing is left to do. */
 bool dispatch_some(struct queue *q);
+
+/* Recalls the worker's waiting tiles of a priority below this one. */
+void recall_less_urgent(struct queue *q, struct worker *w, int32_t priority);
+/* Recalls the worker's waiting tiles if they have turned out to be far more work than estimated. */
+void recall_excess(struct queue *q, struct worker *w);
+/* Finds workers that are kept from more urgent work by their tiles. */
+void recall_tick(struct queue *q);
+
+/* Returns the estimated time until the job ends, or NaN if it is not known. */
+double eta_seconds(const struct queue *q, int64_t now_ms, const struct job_entry *j);
 
 /* Gives late work to idle workers as well. */
 void straggler_help(struct queue *q);

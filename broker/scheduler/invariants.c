@@ -1,5 +1,6 @@
 #include "broker/scheduler/internal.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,6 +19,7 @@ static void check_job(const struct queue *q, const struct job_entry *j)
 {
     uint32_t in_state[TILE_CUT + 1] = {0}, leases = 0, holders = 0;
     uint64_t done = 0;
+    double reserved_ns = 0;
     uint8_t *held = mem_alloc(j->tiles.count, 1);
     for (size_t i = 0; i < q->worker_count; i++) {
         bool holds = false;
@@ -50,10 +52,11 @@ static void check_job(const struct queue *q, const struct job_entry *j)
         assert(in_state[s] == j->tiles.in_state[s]);
     assert(leases == j->lease_count && holders == j->holders);
     for (const struct lease *l = j->leases; l; l = l->job_next, leases--) {
-        assert(l->job == j->id && !l->ended);
+        assert(l->job == j->id && !l->ended && l->priority == j->priority);
+        reserved_ns += l->reserved_ns;
         assert(!l->job_next || l->job_next->job_prev == l);
     }
-    assert(leases == 0);
+    assert(leases == 0 && fabs(reserved_ns - j->service.reserved_ns) < 1e3);
     assert(done == j->points_done);
     assert(j->frontier <= j->frontier_asked && j->frontier_asked <= j->tiles.count);
     if (j->state == JOB_FINISHING || j->state == JOB_DONE)
@@ -162,7 +165,9 @@ static void check_ready_jobs(const struct queue *q)
         bool open = j->tiles.in_state[TILE_CUT] > 0;
         for (uint32_t t = 0; t < j->frontier && !open; t++)
             open = tile_get(&j->tiles, t) == TILE_OPEN;
-        assert(j->ready_at == 0 || (job_is_live(j) && q->ready_jobs.items[j->ready_at - 1] == j));
+        assert(j->ready_at == 0 ||
+               (job_is_live(j) && j->share->ready_jobs.items[j->ready_at - 1] == j));
+        assert(j->priority == j->share->priority);
         assert(j->ready_at > 0 || !job_is_live(j) || !open);
         assert(j->has_pieces == (job_is_live(j) && j->tiles.in_state[TILE_CUT] > 0));
         offered += j->ready_at > 0;
@@ -170,9 +175,14 @@ static void check_ready_jobs(const struct queue *q)
         for (size_t k = 0; k < j->verify_count; k++)
             waiting += j->verify_list[k].worker == 0;
     }
-    assert(offered == q->ready_jobs.count && in_pieces == q->jobs_in_pieces);
+    for (const struct share *s = q->shares; s; s = s->next) {
+        assert(s->jobs && (s->ready_at > 0) == (s->ready_jobs.count > 0));
+        offered -= s->ready_jobs.count;
+        heap_check(&s->ready_jobs);
+    }
+    assert(offered == 0 && in_pieces == q->jobs_in_pieces);
     assert(waiting == q->verify_open);
-    heap_check(&q->ready_jobs);
+    heap_check(&q->ready_shares);
 }
 
 void scheduler_check(const struct queue *q)

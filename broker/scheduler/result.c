@@ -95,23 +95,6 @@ static void mark_arrived(struct lease *l, uint32_t tile, uint32_t points)
     l->pending_points -= points;
 }
 
-/* Replaces the estimated charge of a tile by the processor time that the worker reports, but for no
- * more time than there was, and corrects the estimate. */
-static void correct_charge(struct queue *q, struct job_entry *j, const struct worker *w,
-                           const struct lease *l, const struct wire_msg *m)
-{
-    enum { SMOOTH = 16 };
-    if (l->charge_ns <= 0 || l->ended)
-        return;
-    double used_ns = m->result.solve_us * 1e3, points = m->result.count;
-    double most_ns = (double)(q->now_ms - l->out_ms + 1) * 1e6 * w->threads;
-    if (used_ns > most_ns)
-        used_ns = most_ns;
-    j->served_ns += used_ns - points * l->charge_ns;
-    ready_move_job(q, j);
-    j->cost_ns += (used_ns / points - j->cost_ns) / SMOOTH;
-}
-
 enum queue_complete scheduler_result_complete(struct queue *q, int64_t now_ms, uint32_t worker,
                                               const struct wire_msg *m, uint64_t data_bytes)
 {
@@ -127,11 +110,7 @@ enum queue_complete scheduler_result_complete(struct queue *q, int64_t now_ms, u
     uint32_t tile = m->result.tile;
     mark_arrived(l, tile, m->result.count);
     w->tiles_done++;
-    correct_charge(q, j, w, l, m);
-    if (l->adopted) /* it is unknown when it began, and how much was solved before */
-        worker_count_from(w, now_ms);
-    else
-        worker_learn(w, now_ms, m->result.count, m->result.solve_us);
+    account_result(q, j, w, l, m);
     if (l->pending == 0 && !l->ended && !worker_has_pending(w))
         w->idle_from_ms = now_ms;
     enum queue_complete where = COMPLETE_STORE;
@@ -149,6 +128,7 @@ enum queue_complete scheduler_result_complete(struct queue *q, int64_t now_ms, u
         window_enter_storage(q, w, data_bytes);
     else
         window_settle(q, w, data_bytes);
+    recall_excess(q, w);
     ready_add_worker(q, w);
     return where;
 }

@@ -49,7 +49,7 @@ void scheduler_destroy(struct queue *q)
     worker_free_all(q);
     free(q->hosts);
     free(q->old_hosts);
-    heap_fini(&q->ready_jobs);
+    heap_fini(&q->ready_shares);
     heap_fini(&q->timers);
     free(q->actions);
     free(q);
@@ -164,8 +164,10 @@ int64_t scheduler_tick(struct queue *q, int64_t now_ms)
             release_held(q, q->jobs[i]);
     }
     if (now_ms >= q->straggle_ms) {
-        if (q->lease_count > 0)
+        if (q->lease_count > 0) {
+            recall_tick(q);
             straggler_help(q);
+        }
         q->straggle_ms = q->lease_count > 0 ? now_ms + STRAGGLE_EVERY_MS : INT64_MAX;
     }
     return next_due_ms(q);

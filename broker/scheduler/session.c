@@ -303,6 +303,8 @@ static bool renew_named(struct queue *q, struct worker *w, const struct wire_pro
         any = true;
         if (!renew_lease(q, l, p, busy))
             failure_end_lease(q, l);
+        else
+            account_progress(q, job_find(q, l->job), w, l);
     }
     return any;
 }
@@ -393,6 +395,7 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
     if (lost || (w->who_ms > 0 && now_ms - w->who_ms >= WHO_AGAIN_MS))
         ask_who(q, w);
     read_progress(q, w, &heartbeat->heartbeat.progress);
+    recall_excess(q, w);
     ack_review(q, w);
     bool is_short = !window_covers(w), to_hear = is_to_hear(q, w);
     uint64_t granted = w->granted;

@@ -1,7 +1,6 @@
 /* Figures for `status`, `workers` and `why`. */
 #include "broker/scheduler/internal.h"
 
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -94,7 +93,7 @@ int scheduler_job_info(const struct queue *q, int64_t now_ms, uint32_t job,
     info->workers = j->holders;
     bool moving = j->state == JOB_RUNNING && now_ms - j->rate_ms < 30000;
     info->rate = moving ? j->rate : 0;
-    info->eta_s = info->rate > 0 ? (double)(j->points_total - j->points_done) / info->rate : NAN;
+    info->eta_s = eta_seconds(q, now_ms, j);
     return 0;
 }
 
@@ -148,7 +147,7 @@ static void show_worker(const struct queue *q, const struct worker *w,
     info->job = w->first ? w->first->job : 0;
     info->leases = w->lease_count;
     info->tiles_done = w->tiles_done;
-    info->points_per_s = w->lease_count > 0 ? w->rate : 0;
+    info->points_per_s = w->lease_count > 0 ? 1000 * meter_rate(&w->points) : 0;
     info->heard_ms_ago = q->now_ms - w->heard_ms;
 }
 
@@ -207,9 +206,12 @@ static void count_leases(const struct queue *q, const struct job_entry *j, const
                          struct queue_why *why)
 {
     bool here = false;
+    uint32_t ahead = 0; /* tiles of other jobs that the worker solves first */
     for (const struct lease *l = w->first; l; l = l->next) {
-        if (l->job != j->id)
+        if (l->job != j->id) {
+            ahead += here ? 0 : l->pending;
             continue;
+        }
         here = true;
         why->points_on_their_way += points_on_their_way(j, l);
         int64_t out_ms = q->now_ms - l->out_ms;
@@ -219,8 +221,9 @@ static void count_leases(const struct queue *q, const struct job_entry *j, const
     if (!here)
         return;
     why->workers_here++;
+    why->workers_queued += ahead >= w->threads;
     why->threads_here += w->threads;
-    why->cpu_threads += w->cpu_share * w->threads;
+    why->cpu_threads += worker_busy_threads(w);
     if (!w->sharing[0])
         return;
     why->workers_sharing++;
@@ -241,14 +244,26 @@ static void count_worker(const struct queue *q, const struct job_entry *j, const
         return;
     }
     why->workers_elsewhere += w->lease_count > 0 && !worker_holds_job(w, j->id);
-    why->workers_resting += w->lease_count == 0 && w->hold_bytes == 0;
-    why->workers_idle += w->lease_count == 0 && w->hold_bytes > 0;
+    bool rests = w->lease_count == 0 && (w->paused || w->hold_bytes == 0);
+    why->workers_resting += rests;
+    why->workers_paused += rests && w->paused;
+    if (rests && !w->paused && w->rest_reason[0])
+        memcpy(why->rest_reason, w->rest_reason, sizeof why->rest_reason);
+    why->workers_idle += w->lease_count == 0 && !rests;
     count_leases(q, j, w, why);
 }
 
 static bool wants_workers(const struct job_entry *j)
 {
     return job_is_live(j) && j->tiles.in_state[TILE_DONE] < j->tiles.count;
+}
+
+static bool share_wants_workers(const struct share *s)
+{
+    for (const struct job_entry *j = s->jobs; j; j = j->share_next)
+        if (wants_workers(j))
+            return true;
+    return false;
 }
 
 static void count_jobs(const struct queue *q, const struct job_entry *j, struct queue_why *why)
@@ -259,12 +274,15 @@ static void count_jobs(const struct queue *q, const struct job_entry *j, struct 
             continue;
         why->jobs_before += other->priority > j->priority;
         why->jobs_beside += other->priority == j->priority;
+        why->own_jobs_beside += other->share == j->share;
         if (other->priority > j->priority &&
             (why->job_before == 0 || other->priority > why->priority_before)) {
             why->job_before = other->id;
             why->priority_before = other->priority;
         }
     }
+    for (const struct share *s = q->shares; s; s = s->next)
+        why->owners_beside += s != j->share && s->priority == j->priority && share_wants_workers(s);
 }
 
 int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queue_why *why)

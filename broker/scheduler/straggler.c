@@ -29,26 +29,26 @@ static uint32_t times_leased(const struct job_entry *j, uint32_t tile)
     return times;
 }
 
-/* Whether the worker reports all points solved: the results wait for a window or for the disk. */
-static bool is_solved(const struct lease *l)
+/* Returns how long the worker takes for so much processor time; 0: not known. */
+static double wall_ms(const struct worker *w, double ns)
 {
-    return !l->adopted && l->points_done >= l->points;
+    double threads = worker_busy_threads(w);
+    return threads > 0 ? ns * 1e-6 / threads : 0;
 }
 
 /* Adds the worker's leases that may get help, in the order in which it solves them. */
 static void add_leases(const struct queue *q, const struct worker *w, struct candidate *list,
                        size_t *count)
 {
-    uint64_t before = 0;
+    double before_ns = 0;
     for (const struct lease *l = w->first; l; l = l->next) {
         const struct job_entry *j = job_find(q, l->job);
-        if (l->pending == 0 || is_solved(l))
+        if (l->pending == 0 || lease_is_solved(l))
             continue;
-        before += l->pending_points;
+        before_ns += l->pending * l->tile_ns;
         if (l->count || (l->flags & WIRE_LEASE_VERIFY) || !job_is_live(j))
             continue;
-        list[(*count)++] =
-            (struct candidate){w, l, w->rate > 0 ? 1000 * (double)before / w->rate : 0};
+        list[(*count)++] = (struct candidate){w, l, wall_ms(w, before_ns)};
     }
 }
 
@@ -64,14 +64,12 @@ static bool may_be_helped(const struct queue *q, const struct candidate *c,
                           const struct worker *helper, const struct job_entry *j, uint32_t tile)
 {
     int64_t out_ms = q->now_ms - c->lease->out_ms;
-    double expected_ms =
-        c->holder->rate > 0 ? 1000 * (double)c->holder->points_in_hand / c->holder->rate : 0;
+    double expected_ms = wall_ms(c->holder, c->holder->tiles_in_hand * job_tile_ns(j, tile) *
+                                                worker_slowness(c->holder));
     if (out_ms > 2 * q->config.lease_ms && (double)out_ms > 2 * expected_ms)
         return true;
-    if (c->wait_ms <= 0 || helper->rate <= 0)
-        return false;
-    double help_ms = 1000.0 * job_points_in(j, tile) / helper->rate;
-    return c->wait_ms > HELP_TIMES * help_ms + HELP_MS;
+    double help_ms = wall_ms(helper, job_tile_ns(j, tile) * worker_slowness(helper));
+    return help_ms > 0 && c->wait_ms > HELP_TIMES * help_ms + HELP_MS;
 }
 
 /* Finds the lease's last pending tile that not too many workers have already. */

@@ -64,6 +64,7 @@ enum {
     WIRE_LEASE_VERIFY = 1,
     WIRE_LEASE_STRAGGLER = 2,
     WIRE_LEASE_LEAVES = 4, /* answers may come as leaves */
+    WIRE_LEASE_SAMPLE = 8, /* one tile out of order, to measure the cost of its region */
 };
 
 struct token {

@@ -52,6 +52,7 @@ static void queue_add(struct sim *s, const struct sim_job *j, const struct disk_
 {
     uint8_t done[SIM_TILES];
     struct queue_job q = {.id = j->id, .priority = j->priority, .state = JOB_QUEUED};
+    q.owner = s->knobs.two_owners && j->id % 2 == 0 ? "guest" : "host";
     q.row_count = (uint32_t)job_rows(&j->shape);
     q.column_count = (uint32_t)job_columns(&j->shape);
     q.row_blocks = j->shape.row_blocks;

@@ -123,7 +123,10 @@ static void judge_lease(struct sim *s, uint32_t worker, const struct wire_msg *m
     }
     if (!job_is_live(j) && !verify)
         sim_fail(s, "a lease of job %u, which is %s", j->id, job_state_name(j->state));
-    if (m->lease.first_tile + m->lease.tile_count > d->frontier)
+    if (m->lease.flags & WIRE_LEASE_SAMPLE)
+        known->sampled[m->lease.first_tile] = true;
+    bool sample = m->lease.tile_count == 1 && known->sampled[m->lease.first_tile];
+    if (m->lease.first_tile + m->lease.tile_count > d->frontier && !sample)
         sim_fail(s, "job %u: tiles %u..%u go out, the frontier on disk is %u", j->id,
                  m->lease.first_tile, m->lease.first_tile + m->lease.tile_count - 1, d->frontier);
     for (uint32_t t = m->lease.first_tile; t < m->lease.first_tile + m->lease.tile_count; t++) {

@@ -177,6 +177,7 @@ void script_draw(struct sim *s)
     k->lease_bytes = dice_below(s, 2) ? 4u << 20 : 100 + dice_below(s, 2000);
     k->hold_bytes = dice_below(s, 2) ? 1u << 20 : 2 * SIM_TILE_BYTES + dice_below(s, 4000);
     k->whole_bytes = dice_below(s, 2) ? 0 : 1 + dice_below(s, 200);
+    k->two_owners = s->seed % 2 == 0;
     k->verify_one_in = dice_below(s, 2) ? 1 + dice_below(s, 2) : 256;
     draw_network(s);
     draw_doom(s);

@@ -46,6 +46,7 @@ struct sim_knobs {
     uint32_t lease_bytes, hold_bytes;
     uint64_t whole_bytes; /* answers longer than this go in parts */
     uint32_t verify_one_in;
+    bool two_owners; /* jobs alternate between them */
     int64_t faults_end_ms;
 };
 
@@ -95,6 +96,7 @@ struct sim_job {
     uint64_t lent[SIM_TILES];       /* a bit for each worker (by number, modulo 64) it went to */
     uint32_t near_death[SIM_TILES]; /* how often such a one died or hung */
     bool acked[SIM_TILES];
+    bool sampled[SIM_TILES];    /* it was leased as a sample, perhaps beyond the frontier */
     bool rotted;                /* some tile of it was damaged on disk at some time */
     uint8_t lost[SIM_TILES];    /* how often damaged on disk without the queue knowing yet */
     int64_t last_us, passed_us; /* work of its last lease, and of those of others since then */

@@ -31,7 +31,7 @@ static void test_a_job_is_done(void **state)
 static void test_nothing_is_leased_beyond_the_durable_frontier(void **state)
 {
     struct world *w = *state;
-    world_job(w, 100, 10, 0);
+    world_job(w, 90, 10, 0); /* too cheap to be sampled */
     for (size_t i = 0; i < 3; i++)
         world_hello(w, i);
     for (int round = 0; round < 200; round++) {

@@ -286,6 +286,7 @@ static void test_who_compares_a_tile_does_not_hold_it(void **state)
     world_store(w, 9);
     world_hello(w, 1);
     assert_int_equal(w->last.flags, WIRE_LEASE_VERIFY);
+    scheduler_worker_pause(w->q, w->now_ms, w->workers[1].number, true); /* it takes no more */
     w->jobs[job - 1].durable[0] = 0;
     scheduler_tile_damaged(w->q, w->now_ms, job, 0, 0);
     world_act(w);

@@ -1,0 +1,109 @@
+/* See account.h. */
+#include "broker/queue/account.h"
+
+enum {
+    WORKER_SMOOTH_MS = 1000,
+    THROUGHPUT_SMOOTH_MS = 3000,
+    SLOWNESS_RESULTS = 32, /* over which a worker's slowness is smoothed */
+    LEASE_RESULTS = 4,     /* over which a lease's cost per tile is smoothed */
+    ROUNDING_NS = 500,     /* workers round a tile's time down to whole microseconds */
+};
+
+#define LEAST_PROGRESS 0.1 /* of a tile: less is too little to extrapolate from */
+
+static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
+{
+    double started_ns = l->ended ? 0 : l->used_ns - l->results_ns;
+    double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
+    reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
+    share_charge(q, j, used_ns, reserved_ns - l->reserved_ns);
+    j->started_ns += started_ns - l->started_ns;
+    l->reserved_ns = reserved_ns;
+    l->started_ns = started_ns;
+}
+
+static double limit_ns(const struct queue *q, const struct worker *w, const struct lease *l,
+                       double ns)
+{
+    double most_ns = (double)(q->now_ms - l->out_ms + 1) * 1e6 * w->threads;
+    return ns < most_ns ? ns : most_ns;
+}
+
+/* Raises the lease's used time to total_ns, and returns the increase. */
+static double count_use(struct queue *q, struct worker *w, struct lease *l, double total_ns)
+{
+    double ns = total_ns - l->used_ns;
+    if (ns <= 0)
+        return 0;
+    l->used_ns = total_ns;
+    meter_add(&q->throughput, q->now_ms, ns, THROUGHPUT_SMOOTH_MS);
+    if (!l->adopted)
+        meter_add(&w->processor, q->now_ms, ns, WORKER_SMOOTH_MS);
+    return ns;
+}
+
+static void learn_cost(struct job_entry *j, struct worker *w, uint32_t tile, double ns)
+{
+    if (cost_map_is_measured(j->costs)) {
+        w->actual_ns += (ns - w->actual_ns) / SLOWNESS_RESULTS;
+        w->expected_ns += (cost_map_tile_ns(j->costs, tile) - w->expected_ns) / SLOWNESS_RESULTS;
+    }
+    cost_map_note_cost(j->costs, tile, ns);
+}
+
+void account_reserve(struct queue *q, struct job_entry *j, struct lease *l)
+{
+    update_charges(q, j, l, 0);
+}
+
+void account_result(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l,
+                    const struct wire_msg *result)
+{
+    if (l->adopted) /* it is unknown when it began, and how much was solved before */
+        worker_count_from(w, q->now_ms);
+    else
+        meter_add(&w->points, q->now_ms, result->result.count, WORKER_SMOOTH_MS);
+    if (l->ended)
+        return;
+    double reported_ns = result->result.solve_us * 1e3 + ROUNDING_NS;
+    double ns = limit_ns(q, w, l, reported_ns);
+    if (j->costs && !l->count && !l->adopted)
+        learn_cost(j, w, result->result.tile, ns);
+    l->tile_ns += (ns - l->tile_ns) / (l->results == 0 ? 1 : LEASE_RESULTS);
+    l->results++;
+    l->results_ns = limit_ns(q, w, l, l->results_ns + ns);
+    update_charges(q, j, l, count_use(q, w, l, l->results_ns));
+}
+
+/* Returns the cost of a tile as extrapolated from the lease's tiles in progress, of which a part of
+ * the points is solved. Without a solved point it is a lower bound. */
+static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
+{
+    uint64_t arrived = l->points - l->pending_points;
+    double tiles = l->pending < w->threads ? l->pending : w->threads;
+    if (l->points_done > arrived)
+        tiles = (double)(l->points_done - arrived) * l->pending / (double)l->pending_points;
+    return (l->used_ns - l->results_ns) / (tiles > LEAST_PROGRESS ? tiles : LEAST_PROGRESS);
+}
+
+static uint32_t first_pending(const struct lease *l)
+{
+    uint32_t i = 0;
+    while (l->tile[i] != LEASE_PENDING)
+        i++;
+    return l->first_tile + i;
+}
+
+void account_progress(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l)
+{
+    if (l->adopted || l->pending == 0)
+        return;
+    double ns = count_use(q, w, l, limit_ns(q, w, l, l->cpu_ms * 1e6));
+    double tile_ns = extrapolate_tile_ns(w, l);
+    if (tile_ns > l->tile_ns) {
+        l->tile_ns = tile_ns;
+        if (j->costs && !l->count)
+            cost_map_note_progress(j->costs, first_pending(l), tile_ns);
+    }
+    update_charges(q, j, l, ns);
+}

@@ -1,0 +1,45 @@
+#ifndef BROKER_QUEUE_COST_MAP_H
+#define BROKER_QUEUE_COST_MAP_H
+
+#include "broker/queue/tile.h"
+
+/* The processor time of a job's tiles as a function of their place in the grid. The map divides the
+ * tiles into at most 1,024 rectangular cells. A cell with results has their mean cost; every other
+ * cell has the cost of the nearest cell with results. The map also chooses samples: tiles to solve
+ * out of order, so that expensive regions are known before the sweep reaches them. */
+
+struct cost_map;
+
+struct cost_map_spec {
+    uint32_t column_blocks;
+    double prior_ns; /* the cost of a tile until one is measured */
+    /* The cost of writing a tile apart from its neighbours; 0: negligible. If it is positive, the
+     * job is sampled only once its tiles are measured to cost more than this. */
+    double write_ns;
+};
+
+/* Borrows `tiles` until the map is destroyed. Returns owned. */
+struct cost_map *cost_map_create(const struct tile_table *tiles, const struct cost_map_spec *spec);
+void cost_map_destroy(struct cost_map *m);
+
+void cost_map_note_leased(struct cost_map *m, uint32_t tile);
+void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns);
+/* An estimate for a tile in progress. It stands for its cell until the cell's first result, because
+ * the most expensive samples are the last to end. */
+void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns);
+/* The tile has entered or left the state TILE_DONE. */
+void cost_map_note_done(struct cost_map *m, uint32_t tile, bool done);
+
+bool cost_map_is_measured(const struct cost_map *m);
+double cost_map_tile_ns(const struct cost_map *m, uint32_t tile);
+
+/* The estimated cost of the tiles that are not done. */
+struct cost_left {
+    double total_ns, largest_ns;
+};
+struct cost_left cost_map_left(struct cost_map *m);
+
+/* Chooses an open tile to solve next, out of order. False: no sample is needed now. */
+bool cost_map_take_sample(struct cost_map *m, uint32_t *tile);
+
+#endif

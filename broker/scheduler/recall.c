@@ -1,0 +1,121 @@
+/* Takes leased tiles back from workers, by DROP. A worker solves its tiles in the order in which it
+ * received them, so the first pending tiles, one per thread, are in progress and the others wait.
+ *
+ *   1. Waiting tiles are recalled when the worker is about to get a job of higher priority.
+ *   2. Waiting tiles are recalled when they turn out to be much more work than a lease should be.
+ *   3. Tiles in progress are recalled, and their work is lost, only when they have kept every
+ * thread from a lease of higher priority for PREEMPT_MS.
+ *
+ * Pieces of a tile that kills workers are never recalled. */
+#include "broker/scheduler/internal.h"
+
+enum {
+    PREEMPT_MS = 1000,
+    EXCESS_LEASES = 4, /* a worker normally holds up to two or three leases' worth */
+};
+
+/* Recalls the lease's pending tiles except the first `keep`. */
+static void recall_tiles(struct queue *q, struct worker *w, struct lease *l, uint32_t keep)
+{
+    for (uint32_t i = 0; i < l->tile_count && !l->ended && !l->count; i++) {
+        if (l->tile[i] != LEASE_PENDING)
+            continue;
+        if (keep > 0) {
+            keep--;
+            continue;
+        }
+        action_drop(q, w, l->job, l->first_tile + i, 1);
+        lease_release_tile(q, l, l->first_tile + i);
+    }
+}
+
+/* Recalls the worker's unsolved tiles of a priority below `below`, except its first `keep` tiles.
+ * Adopted leases may hold solved tiles that no heartbeat has told of, and are left alone. */
+static void recall_waiting(struct queue *q, struct worker *w, int64_t below, uint32_t keep)
+{
+    struct lease *next;
+    for (struct lease *l = w->first; l; l = next) {
+        next = l->next;
+        uint32_t solved = lease_count_solved(l), unsolved = l->pending - solved;
+        if (unsolved > keep && l->priority < below && !l->adopted &&
+            !(l->flags & WIRE_LEASE_VERIFY))
+            recall_tiles(q, w, l, solved + keep);
+        keep -= keep < unsolved ? keep : unsolved;
+    }
+}
+
+static bool holds_lower(const struct worker *w, int32_t priority)
+{
+    for (const struct lease *l = w->first; l; l = l->next)
+        if (l->priority < priority && l->pending > 0)
+            return true;
+    return false;
+}
+
+void recall_less_urgent(struct queue *q, struct worker *w, int32_t priority)
+{
+    if (holds_lower(w, priority))
+        recall_waiting(q, w, priority, w->threads);
+}
+
+void recall_excess(struct queue *q, struct worker *w)
+{
+    double work_ns = 0;
+    for (const struct lease *l = w->first; l; l = l->next)
+        work_ns += l->reserved_ns;
+    if (work_ns > EXCESS_LEASES * (double)q->config.lease_ms * 1e6 * w->threads)
+        recall_waiting(q, w, INT64_MAX, w->threads + 1U);
+}
+
+/* Returns the worker's first lease of the highest priority that has something to solve, or NULL. */
+static const struct lease *find_most_urgent(const struct worker *w)
+{
+    const struct lease *urgent = NULL;
+    for (const struct lease *l = w->first; l; l = l->next)
+        if (l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY) &&
+            (!urgent || l->priority > urgent->priority))
+            urgent = l;
+    return urgent;
+}
+
+static uint32_t count_unsolved(const struct lease *l)
+{
+    return lease_is_solved(l) ? 0 : l->pending;
+}
+
+/* Frees as many threads as the urgent lease can use, at the cost of the tiles begun last. */
+static void preempt_threads(struct queue *q, struct worker *w, const struct lease *urgent)
+{
+    uint32_t ahead = 0;
+    for (const struct lease *l = w->first; l != urgent; l = l->next)
+        ahead += count_unsolved(l);
+    if (ahead < w->threads)
+        return;
+    uint32_t keep = urgent->pending < w->threads ? w->threads - urgent->pending : 0;
+    struct lease *next;
+    for (struct lease *l = w->first; l != urgent; l = next) {
+        next = l->next;
+        uint32_t unsolved = count_unsolved(l);
+        if (unsolved > keep && l->priority < urgent->priority)
+            recall_tiles(q, w, l, keep);
+        keep -= keep < unsolved ? keep : unsolved;
+    }
+}
+
+void recall_tick(struct queue *q)
+{
+    const struct job_entry *first = ready_first_job(q);
+    if (!q->shares || !q->shares->next || q->stalled)
+        return; /* with one share, all jobs have the same priority */
+    for (size_t i = 0; i < q->worker_count; i++) {
+        struct worker *w = q->workers[i];
+        const struct lease *urgent = w->state == WORKER_UP ? find_most_urgent(w) : NULL;
+        if (!urgent)
+            continue;
+        if (first && first->priority > urgent->priority)
+            ready_add_worker(q, w); /* it may have room once its waiting tiles are recalled */
+        if (urgent->used_ns <= 0 && q->now_ms - urgent->out_ms >= PREEMPT_MS &&
+            !w->waits_for_window)
+            preempt_threads(q, w, urgent);
+    }
+}
