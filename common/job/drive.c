@@ -374,14 +374,19 @@ static int check_breaks(struct job_reader *r, const struct json *w)
 /* w looks at y all over w.t. */
 static int check_y_covers(struct job_reader *r, const struct json *w)
 {
-    const struct job *job = r->job;
+    struct job *job = r->job;
+    if (job->y_t_left_out)
+        job->y_to = fmax(job->y_to, job->w_to);
     if (!job_has_y(job) || (job->y_from <= job->w_from && job->y_to >= job->w_to))
         return 0;
-    const struct json *y_t = json_get(json_get(json_parent(w), "y"), "t");
+    const struct json *y = json_get(json_parent(w), "y"), *y_t = json_get(y, "t");
     bool early = job->y_from > job->w_from;
-    job_refuse_at(r, y_t, early ? 0 : 1, "y is solved from %s to %s, but w is needed from %s to %s",
-                  JOB_SHOW(job->y_from), JOB_SHOW(job->y_to), JOB_SHOW(job->w_from),
-                  JOB_SHOW(job->w_to));
+    if (!y_t)
+        job_refuse_missing(r, y, "t", "\"t\" is required, because w begins before z and before 0");
+    else
+        job_refuse_at(
+            r, y_t, early ? 0 : 1, "y is solved from %s to %s, but w is needed from %s to %s",
+            JOB_SHOW(job->y_from), JOB_SHOW(job->y_to), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     return err_hint(r->err, "let y.t cover w.t: write [%s, %s]",
                     JOB_SHOW(early ? job->w_from : job->y_from),
                     JOB_SHOW(job->y_to < job->w_to ? job->w_to : job->y_to));

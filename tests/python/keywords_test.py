@@ -68,6 +68,14 @@ class NothingIsDropped(Case):
         self.assert_same(solve(w="cos(k*t)", n=1, k="2*n"), solve())
 
 
+class Defaults(Case):
+    def test_the_background_covers_the_drive(self):
+        y = {"f": "4", "start": [1, 0]}
+        for w in {"is": "y", "t": [0, 12]}, {"is": "y", "period": "4*pi"}:
+            np.testing.assert_allclose(solve(y=y, w=w)["F"], solve()["F"], atol=1e-8)
+        self.assert_refused({"y": y, "w": {"is": "y", "t": [-1, 12]}}, "y.t", "[-1, 12]")
+
+
 class Objects(Case):
     def test_numbers(self):
         halves = Fraction(1, 2), Decimal("0.5"), sympy.Rational(1, 2), np.longdouble(0.5), 0.5 + 0j
