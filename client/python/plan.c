@@ -11,6 +11,14 @@ static PyObject *tell_failures(const struct hillsweep_error *e)
     Py_RETURN_NONE;
 }
 
+/* Invalid parameters or times in a call of a plan are faults of the job that it solves. */
+static PyObject *raise_plan_error(struct hillsweep_error *e)
+{
+    if (e->code == HILLSWEEP_USAGE)
+        e->code = HILLSWEEP_JOB_REFUSED;
+    return raise_error(e);
+}
+
 /* ---- buffers ---- */
 
 /* The memory of arrays while the library works on it. */
@@ -120,7 +128,7 @@ static PyObject *plan_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
     rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
     end_call(&listener);
     if (rc != 0)
-        return raise_error(&error);
+        return raise_plan_error(&error);
     allocfunc allocate = (allocfunc)PyType_GetSlot(type, Py_tp_alloc);
     struct plan *self = (struct plan *)allocate(type, 0);
     if (!self) {
@@ -238,7 +246,7 @@ static PyObject *plan_solve(PyObject *self, PyObject *args)
                              ask_python, &listener, &error);
     PyEval_RestoreThread(listener.thread);
     release_views(&views);
-    return rc == 0 ? tell_failures(&error) : raise_error(&error);
+    return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
 }
 
 /* An array for each parameter. Returns -1 with an exception. */
@@ -285,7 +293,7 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
                                     threads, ask_python, &listener, &error);
     PyEval_RestoreThread(listener.thread);
     release_views(&views);
-    return rc == 0 ? tell_failures(&error) : raise_error(&error);
+    return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
 }
 
 /* Parameters as numbers, in their order. Returns -1 with an exception. */
@@ -329,7 +337,7 @@ static PyObject *plan_point(PyObject *self, PyObject *args)
     rc = hillsweep_points(p->plan, 1, coordinates, values, bounds, &status, &error);
     end_call(&listener);
     if (rc != 0)
-        return raise_error(&error);
+        return raise_plan_error(&error);
     PyObject *numbers = PyTuple_New((Py_ssize_t)outputs),
              *errors = PyTuple_New((Py_ssize_t)outputs);
     for (size_t k = 0; numbers && errors && k < outputs; k++) {
@@ -365,7 +373,7 @@ static PyObject *plan_curve(PyObject *self, PyObject *args)
     rc = hillsweep_curve(p->plan, at, count, times, value, slope, bounds, &error);
     end_call(&listener);
     release_views(&views);
-    return rc == 0 ? tell_failures(&error) : raise_error(&error);
+    return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
 }
 
 static PyObject *plan_span(PyObject *self, PyObject *parameters)
@@ -380,7 +388,7 @@ static PyObject *plan_span(PyObject *self, PyObject *parameters)
     begin_call(&listener);
     rc = hillsweep_span(p->plan, at, span, &error);
     end_call(&listener);
-    return rc == 0 ? Py_BuildValue("dd", span[0], span[1]) : raise_error(&error);
+    return rc == 0 ? Py_BuildValue("dd", span[0], span[1]) : raise_plan_error(&error);
 }
 
 /* ---- the type ---- */
