@@ -172,7 +172,7 @@ static void on_other_message(struct server *s, const struct route *from, const s
                              zmq_msg_t *frame)
 {
     perform_pending(s);
-    if (msg->type >= WIRE_HELLO && msg->type <= WIRE_RESULTS)
+    if (msg->type >= WIRE_HELLO && msg->type <= WIRE_POINT_FAIL)
         receive_message(s, from, msg, frame);
     else if (msg->type >= WIRE_REQUEST && msg->type <= WIRE_FETCH)
         request_receive(s, from, msg);

@@ -5,6 +5,7 @@
 #include "broker/net/reply.h"
 #include "broker/net/send.h"
 #include "broker/workers/documents.h"
+#include "broker/workers/failures.h"
 
 #include "common/base/log.h"
 #include <assert.h>
@@ -227,4 +228,6 @@ void receive_message(struct server *s, const struct route *from, const struct wi
         documents_get_table(s, worker, msg);
     else if (msg->type == WIRE_PUT_TABLE)
         documents_put_table(s, worker, msg);
+    else if (msg->type == WIRE_POINT_FAIL)
+        failures_receive(s, msg);
 }

@@ -3,6 +3,7 @@
 
 #include "broker/net/reply.h"
 #include "broker/net/send.h"
+#include "broker/workers/failures.h"
 
 #include "common/base/log.h"
 #include "broker/results/expand.h"
@@ -74,6 +75,8 @@ static void store_pieces(struct server *s, const struct queue_action *a)
     shape.tile_points = (uint32_t)job_tile_points(job->job, a->tile);
     size_t count;
     const uint32_t *failed = scheduler_tile_failed_points(s->queue, a->job, a->tile, &count);
+    if (count > 0)
+        failures_note_fatal(s, job, a->tile, failed[0]);
     storage_store(s->storage,
                   assembly_join_pieces(s->assembly, a->job, a->tile, &shape, failed, count));
 }

@@ -295,8 +295,9 @@ void *arena_resize(void *block, size_t bytes)
     struct arena *owner = find_owner(block, &slot);
     size_t old_bytes = owner ? slot->bytes : 0;
     set_busy(true);
-    void *resized =
-        bytes <= old_bytes || may_allocate(bytes - old_bytes) ? realloc(block, bytes) : NULL;
+    void *resized = bytes <= old_bytes || may_allocate(bytes - old_bytes)
+                        ? realloc(block, bytes ? bytes : 1)
+                        : NULL;
     if (!resized)
         unwind(ERR_NO_MEMORY);
     if (owner) {

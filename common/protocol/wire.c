@@ -334,6 +334,11 @@ static bool walk_work(struct cursor *c, struct wire_msg *m)
     case WIRE_TABLE_PART:
         walk_part(c, m);
         return true;
+    case WIRE_POINT_FAIL:
+        cursor_u32(c, &m->point_fail.job);
+        cursor_u64(c, &m->point_fail.point);
+        cursor_str(c, &m->point_fail.text);
+        return true;
     case WIRE_JOB_FAIL:
         cursor_u32(c, &m->job_fail.job);
         cursor_u16(c, &m->job_fail.code);
@@ -552,6 +557,7 @@ const char *wire_type_name(enum wire_type type)
         {WIRE_JOB_FAIL, "JOB_FAIL"},
         {WIRE_BYE, "BYE"},
         {WIRE_RESULTS, "RESULTS"},
+        {WIRE_POINT_FAIL, "POINT_FAIL"},
         {WIRE_WELCOME, "WELCOME"},
         {WIRE_REFUSED, "REFUSED"},
         {WIRE_WHO, "WHO"},

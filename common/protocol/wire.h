@@ -36,6 +36,7 @@ enum wire_type {
     WIRE_JOB_FAIL = 8,
     WIRE_BYE = 9,
     WIRE_RESULTS = 10,
+    WIRE_POINT_FAIL = 11,
     WIRE_WELCOME = 17,
     WIRE_REFUSED = 18,
     WIRE_WHO = 19,
@@ -158,6 +159,11 @@ struct wire_msg {
             uint16_t code;
             struct wire_span text;
         } job_fail;
+        struct {
+            uint32_t job;
+            uint64_t point;
+            struct wire_span text;
+        } point_fail;
         struct {
             struct wire_span reason;
         } bye;

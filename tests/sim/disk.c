@@ -109,6 +109,12 @@ void storage_set_table(struct storage *storage, uint32_t job, const void *table,
     begin(s);
 }
 
+/* No decision depends on the reason of a failed point, so the model does not keep it. */
+void storage_set_failure(struct storage *storage, uint32_t job, const struct point_failure *failure)
+{
+    (void)storage, (void)job, (void)failure;
+}
+
 void storage_distrust(struct storage *storage, uint32_t job, uint32_t tile)
 {
     struct sim *s = of(storage);

@@ -1,0 +1,48 @@
+/* See failures.h. */
+#include "broker/workers/failures.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static void keep_first(struct server *s, struct catalogue_job *job,
+                       const struct point_failure *failure)
+{
+    if (job->failure && job->failure->point <= failure->point)
+        return;
+    if (!job->failure)
+        job->failure = mem_alloc(1, sizeof *job->failure);
+    *job->failure = *failure;
+    storage_set_failure(s->storage, job->id, failure);
+}
+
+/* Replaces control characters (C0, DEL and, as UTF-8 has them, C1): the text goes to terminals. */
+static void make_printable(char *text)
+{
+    for (unsigned char *c = (unsigned char *)text; *c; c++) {
+        if (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0)
+            c[0] = c[1] = '?';
+        else if (*c < ' ' || *c == 0x7f)
+            *c = '?';
+    }
+}
+
+void failures_receive(struct server *s, const struct wire_msg *msg)
+{
+    struct catalogue_job *job = catalogue_get(s->catalogue, msg->point_fail.job);
+    struct point_failure failure = {.point = msg->point_fail.point};
+    if (!job || job->stage != CATALOGUE_READY || failure.point >= job_points(job->job))
+        return;
+    snprintf(failure.reason, sizeof failure.reason, "%.*s", (int)msg->point_fail.text.len,
+             (const char *)msg->point_fail.text.data);
+    make_printable(failure.reason);
+    keep_first(s, job, &failure);
+}
+
+void failures_note_fatal(struct server *s, struct catalogue_job *job, uint32_t tile, uint32_t index)
+{
+    struct point_failure failure = {.point = point_failure_locate(job->job, tile, index)};
+    snprintf(failure.reason, sizeof failure.reason,
+             "workers crashed or hung three times at the point with the flat index %" PRIu64,
+             failure.point);
+    keep_first(s, job, &failure);
+}
