@@ -144,6 +144,14 @@ class Brokers(unittest.TestCase):
         np.testing.assert_array_equal(curves.axes["t"], np.linspace(0, 10, 201))
         self.assertEqual(curves["z"].shape, (2, 100, 201))
 
+    def test_workers_solve_a_sampled_function(self) -> None:
+        self.start_worker()
+        job: dict[str, Any] = {"w": lambda t: abs(np.cos(t)), "q": [1, 2], "a": 3, "t": 10}
+        chart = self.connect().submit(**job, output="z(10)").result(60)
+        wanted = hs.solve(**job, output="z(10)")
+        self.assertEqual(chart["F"].tobytes(), wanted["F"].tobytes())
+        self.assertEqual(chart.error["F"].tobytes(), wanted.error["F"].tobytes())
+
     def test_jobs_are_cancelled(self) -> None:
         broker = self.connect()
         job = broker.submit(**ENDLESS)

@@ -188,6 +188,8 @@ class Advice(Case):
             self.assert_refused({name: [0, 1]}, name, f"did you mean {ours}?")
         self.assert_refused({"output": ["floquet"]}, "output[0]", 'did you mean "mu"?')
         self.assert_refused({"ddz": "-(a + q*cos(t))*x"}, "z.ddz", "function is called z")
+        self.assert_refused({"ddz": "-a*z - 2q*z"}, "z.ddz", "an operator is missing")
+        self.assert_refused({"w": "1e-3*t", "e": 2}, "e", "unknown keyword")
 
     def test_functions_as_equations(self):
         self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of t as w")

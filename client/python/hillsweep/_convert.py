@@ -50,6 +50,8 @@ def _complex_error(path: str) -> Exception:
 
 def to_floats(path: str, value: Any) -> NDArray[np.float64]:
     """A number or an array of any shape as float64. Masked elements become NaN."""
+    if type(value) is float or (type(value) is np.ndarray and value.dtype == np.float64):
+        return np.asarray(value)  # a shortcut for calls of a plan in a loop
     try:
         is_iterable = is_array(value) and not hasattr(value, "__array__")
         array = np.asarray(list(value) if is_iterable else value)
@@ -98,6 +100,8 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         return value
     if isinstance(value, float) and math.isfinite(value):
         return value
+    if isinstance(value, list) and set(map(type, value)) == {float} and math.isfinite(sum(value)):
+        return value  # a shortcut for long tables
     if depth > _DEPTH_MAX:
         raise job_error(path, f"lists and dictionaries are nested more than {_DEPTH_MAX} deep")
     if isinstance(value, Mapping):

@@ -25,6 +25,7 @@ _W_KEYS = ("interpolation", "knots", "breaks", "file", "columns", "table")
 _KEYWORDS = (*_JOB_KEYS, *_Z_KEYS, *_W_KEYS, "z", "grid", "let", "t", "w", "period", "output")
 _NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns")
 _HILL = ("q", "a")  # the parameters of Hill's equation, which no expression needs to mention
+_NUMBER_OR_NAME = re.compile(r"\d+\.?\d*(?:[eE][-+]?\d+)?|(\w+)")
 _BOM = "\ufeff"
 
 
@@ -103,7 +104,7 @@ def _find(job: object) -> Source:
 def _find_names(value: Any, path: str = "") -> Iterator[str]:
     """The names in the expressions of a job, or of a part of one, that is in JSON form."""
     if isinstance(value, str):
-        yield from re.findall(r"\b[^\W\d]\w*", value)
+        yield from filter(None, _NUMBER_OR_NAME.findall(value))
     elif isinstance(value, list):
         for element in value:
             if not isinstance(element, float):
