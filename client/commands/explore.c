@@ -95,7 +95,7 @@ static void report_page(const struct session *s, const char *path, bool opened)
     session_print(out);
 }
 
-/* The page draws two axes; a number of "let" may become one. */
+/* The page needs an axis; a number of "let" may become one. */
 static int check_parameters(const struct job *job, struct err *err)
 {
     size_t count = job->axis_count;
@@ -105,12 +105,12 @@ static int check_parameters(const struct job *job, struct err *err)
             strtod(job->names.list[i].text, &end);
         count += *end == '\0';
     }
-    if (count >= 2)
+    if (count > 0)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "the page draws two parameters, and the job has %zu", count);
+    err_set(err, ERR_JOB_REFUSED, "the page needs a parameter to vary, but the job has none");
     if (err)
         snprintf(err->path, sizeof err->path, "grid");
-    return err_hint(err, "add an axis, or a number in \"let\" that the equation uses");
+    return err_hint(err, "add an axis, or draw the single solution with hillsweep curve");
 }
 
 int command_explore(struct session *s, struct err *err)

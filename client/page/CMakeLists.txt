@@ -21,8 +21,9 @@ endif()
 # The library and what it is made of. What else programs share needs a system. In the library alone.c stands
 # in for threads and the host; probe.c reads clocks.
 file(GLOB sources CONFIGURE_DEPENDS module/*.c)
-list(APPEND sources ${CMAKE_SOURCE_DIR}/client/plot/colour.c ${CMAKE_SOURCE_DIR}/client/plot/scale.c
-     ${CMAKE_SOURCE_DIR}/client/plot/shade.c ${CMAKE_SOURCE_DIR}/client/library/alone.c)
+foreach(name plot/colour plot/criterion plot/label plot/scale plot/shade library/alone)
+    list(APPEND sources ${CMAKE_SOURCE_DIR}/client/${name}.c)
+endforeach()
 set(pure "/client/library/|/common/(expr|job|json|leaf|outputs|problem|simd|solver)/|/base/(arena|buf|err|number|shortest)\\.c")
 foreach(target library problem solver leaf common)
     get_target_property(files ${target} SOURCES)
@@ -74,8 +75,8 @@ add_custom_command(OUTPUT ${module}
 # --- the file -------------------------------------------------------------------------------------
 
 set(scripts)
-foreach(script solver worker crew axis address trail job numbers passes picture frame chart below questions
-               readout equation explorer pointer keys share controls main)
+foreach(script solver worker crew axis address trail mode job numbers passes profile picture frame legend
+               chart below questions readout equation explorer pointer keys share controls main)
     list(APPEND scripts ${CMAKE_CURRENT_SOURCE_DIR}/script/${script}.js)
 endforeach()
 set(template ${CMAKE_CURRENT_BINARY_DIR}/page.html)

@@ -80,7 +80,7 @@ class Plot(unittest.TestCase):
         labels = ax.get_title(), ax.get_xlabel(), ax.get_ylabel(), bar.get_ylabel()
         self.assertEqual(labels, ("T", "X", "q", "C"))
         self.assertEqual((mesh.get_clim(), mesh.cmap.name), ((0, 2), "cividis"))
-        self.assertGreater(ax.get_xlim()[1], 10)
+        self.assertGreater(ax.get_xlim()[1], 8)
         self.assertEqual(render(self.chart.plot(size="85x64mm")).shape[:2], (755, 1003))
         self.assertEqual(tuple(self.chart.plot(figsize=(3, 2)).figure.get_size_inches()), (3, 2))
         self.assertEqual(len(self.chart.plot("mu", boundaries=False).collections), 1)

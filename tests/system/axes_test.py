@@ -108,10 +108,10 @@ class Axes(House):
                 outside, inside = numpy.load(self.path(f"{name}{om}/mu.npy"))[0, 0]
                 self.assertTrue(outside < 0 < inside, (name, om, k, outside, inside))
 
-    def test_a_page_draws_two(self):
-        job = {"z": {"ddz": "-k*z", "t": 3}, "grid": {"k": [1, 2]}, "output": {"z": "z(3)"}}
+    def test_a_page_needs_a_parameter(self):
+        job = {"z": {"ddz": "-z", "t": 3}, "output": {"z": "z(3)"}}
         said = self.client("explore", self.write_job(job), "--no-open", broker=False, code=8).stderr
-        self.assertIn("grid: the page draws two parameters, and the job has 1", said)
+        self.assertIn("grid: the page needs a parameter to vary, but the job has none", said)
 
 
 if __name__ == "__main__":

@@ -235,7 +235,7 @@ class Whole:
         self.check_values(changed)
         self.write_formula("w.is", "cos(t)")  # which has not the period that the job names
         self.wait_for("document.getElementById('w.period').value === 'find' && location.hash.includes('find')")
-        self.assertEqual(self.browser.run("return hillsweep.job().w"), {"is": "cos(t)", "period": "find"})
+        self.assertEqual(self.browser.run("return (await hillsweep.job()).w"), {"is": "cos(t)", "period": "find"})
 
     def test_a_number_is_slid(self: Any) -> None:
         job = example("strutt")

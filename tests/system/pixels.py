@@ -15,13 +15,13 @@ COUNT = 40
 
 
 def mathieu(damping=None):
-    """Return a job with wide stable and unstable regions and the three stability outputs."""
+    """Return a job with the three stability outputs, and only tongues that its grid resolves."""
     return {
         "w": {"is": "-2*cos(2*t)", "period": "pi"},
         "z": {"t": [0], **({"damping": damping} if damping else {})},
         "grid": {
             "q": {"from": 0, "to": 5, "count": COUNT},
-            "a": {"from": -2, "to": 10, "count": COUNT},
+            "a": {"from": -2, "to": 8, "count": COUNT},
         },
         "output": ["stable", "mu", "trace"],
     }

@@ -75,9 +75,25 @@ static void put_times(struct json_out *o, const struct job *job)
     double last = job->times.values[job->times.count - 1];
     json_put_number(o, "from", job->times.values[0]);
     json_put_number(o, "to", fmax(last, job->last_time));
+    json_put_number(o, "last", last);
     json_put_number(o, "period", job->period);
     json_put_bool(o, "edges",
                   job_has_period(job) && job->slot[0].axis == 0 && job->slot[1].axis == 1);
+}
+
+/* For each output: how it decides stability, and whether it is a series at fixed times. */
+static void put_outputs(struct json_out *o, const struct job *job)
+{
+    struct json_out *criteria = json_put_array(o, "criteria");
+    struct json_out *series = json_put_array(o, "series");
+    for (size_t k = 0; k < job->output_count; k++) {
+        struct criterion c = criterion_of_output(job, k);
+        struct json_out *criterion = json_add_object(criteria);
+        json_put_integer(criterion, "kind", c.decisive ? c.kind : CRITERION_NONE);
+        json_put_number(criterion, "level", c.level);
+        json_add_number(series, (job->series >> k & 1) && job->time_axes == 0);
+    }
+    json_put_bool(o, "linear", !job->ddz || job->form);
 }
 
 /* Takes another job; the one before stays when it is refused. */
@@ -98,6 +114,7 @@ EXPORT const char *page_set_job(struct page *p, const char *job, size_t length)
     for (size_t i = 0; i < layout->axis_count; i++)
         put_axis(axes, &layout->axes[i]);
     put_times(o, parsed);
+    put_outputs(o, parsed);
     job_destroy(parsed);
     return page_print(p, o);
 }

@@ -24,10 +24,13 @@ struct page {
     struct hillsweep_plan *view; /* what is drawn: the job with another grid and one output */
     struct shade shade;
     double *values; /* of the columns that were solved last, [column][a] */
+    float *errors;  /* of these, if the view has them */
     uint8_t *status;
     uint32_t *pixels;
-    size_t room;    /* points that these three have room for */
-    double *answer; /* other numbers */
+    size_t room; /* points that these four have room for */
+    bool has_errors;
+    size_t unreliable; /* transparent pixels of the last page_paint */
+    double *answer;    /* other numbers */
     struct buf text;
     struct hillsweep_error error;
 };

@@ -1,6 +1,7 @@
 /* Single points: all outputs with their errors, z over time, and how both are written. */
 #include "client/page/module/page.h"
 
+#include "client/plot/label.h"
 #include "common/job/job.h"
 
 #include <math.h>
@@ -87,6 +88,23 @@ EXPORT const char *page_ticks(struct page *p, int kind, double lo, double hi, do
         json_add_string(tick, ticks.items[i].minor ? "" : ticks.items[i].label);
         json_add(o, tick);
     }
+    return page_print(p, o);
+}
+
+/* The name of a parameter or an output as [[text, level], ...]; see label.h. */
+EXPORT const char *page_typeset(struct page *p, const char *name)
+{
+    char text[LABEL_NAME_MAX];
+    struct label label;
+    struct json_out *o = json_array();
+    label_parse(label_of_name(name, text), &label);
+    for (size_t i = 0; i < label.count; i++) {
+        struct json_out *run = json_array();
+        json_add_string(run, label.runs[i].text);
+        json_add_number(run, label.runs[i].level);
+        json_add(o, run);
+    }
+    label_fini(&label);
     return page_print(p, o);
 }
 

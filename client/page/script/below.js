@@ -1,5 +1,5 @@
 import { placeOn } from "./axis.js";
-import { drawFrame, fit, FONT, inks, NAMES } from "./frame.js";
+import { drawFrame, drawName, fit, FONT, inks, marginOf } from "./frame.js";
 import { errorText, placeText } from "./numbers.js";
 
 /** What stands below the chart: z(t) at the point, or an output along the line. */
@@ -31,7 +31,7 @@ export class Below {
     const [x, y] = s.facts.axes, q = placeText(solver, curve.q, v.q0, v.q1, s.log.q, box.w);
     const a = placeText(solver, curve.a, v.a0, v.a1, s.log.a, this.chart.box.h);
     const error = worst > 0 && isFinite(worst) ? `error below ${errorText(solver, worst).slice(2)}` : "error unknown";
-    const where = `at ${x.name} = ${q}, ${y.name} = ${a}`;
+    const where = `at ${x.name} = ${q}${y ? `, ${y.name} = ${a}` : ""}`;
     const unknown = curve.z.every(z => isNaN(z)) ? "no solution" : error;
     this.drawHead(pen, box, "z(t)", box.w > 400 ? `${where}    ${unknown}` : where, "t");
     this.drawLine(pen, box, curve.z, { kind: 0, lo: curve.from, hi: curve.to }, scaleOf(curve.z));
@@ -53,27 +53,22 @@ export class Below {
   /** @param {Pen} pen @param {Box} box @param {string} name @param {string} text @param {string} axis */
   drawHead(pen, box, name, text, axis) {
     const { ink, soft } = inks(true);
-    pen.textBaseline = "alphabetic";
-    pen.textAlign = "left";
-    pen.font = NAMES;
     pen.fillStyle = ink;
-    pen.fillText(name, box.x, 15);
-    const width = pen.measureText(name).width;
-    pen.textAlign = "right";
-    pen.fillText(axis, box.x + box.w, 15);
-    pen.textAlign = "left";
+    const width = drawName(pen, this.solver.typeset(name), box.x, 15, 0);
+    drawName(pen, this.solver.typeset(axis), box.x + box.w, 15, 1);
     pen.font = FONT;
     pen.fillStyle = soft;
     pen.fillText(text, box.x + width + 10, 15, box.w - width - 30);
   }
 
   /** Values over equidistant places, or over xs.
-   * @param {Pen} pen @param {Box} box @param {Float64Array} values @param {Scale} across @param {Scale} up
+   * @param {Pen} pen @param {Box} room @param {Float64Array} values @param {Scale} across @param {Scale} up
    * @param {Float64Array} [xs] */
-  drawLine(pen, box, values, across, up, xs) {
-    const { solver } = this, { ink, soft, mark } = inks(true);
+  drawLine(pen, room, values, across, up, xs) {
+    const { solver } = this, { ink, soft, mark } = inks(true), ticks = solver.ticks(up, room.h / 18);
+    const left = Math.max(room.x, marginOf(pen, ticks)), box = { ...room, x: left, w: room.x + room.w - left };
     const y = (/** @type {number} */ v) => box.y + box.h * (1 - placeOn(up, v));
-    drawFrame(pen, box, solver.ticks(across, Math.max(3, box.w / 90)), solver.ticks(up, box.h / 18), ink);
+    drawFrame(pen, box, solver.ticks(across, Math.max(3, box.w / 90)), ticks, ink);
     pen.save();
     pen.beginPath();
     pen.rect(box.x, box.y, box.w, box.h);

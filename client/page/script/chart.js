@@ -1,8 +1,13 @@
 import { placeOf, valueAt } from "./axis.js";
-import { drawFrame, fit, FONT, inks, NAMES } from "./frame.js";
+import { drawFrame, drawName, fit, FONT, inks, NAMES } from "./frame.js";
+import { drawLegend, legendOf, stipple } from "./legend.js";
+import { CRITERION, namesOf } from "./mode.js";
 import { sheet } from "./picture.js";
+import { drawProfile } from "./profile.js";
+import { rowsOf } from "./readout.js";
 
 const HEAD = 50; // above a saved picture: its title
+const NARROW = 720; // a narrower canvas has the legend on a row of its own
 
 /** The chart: picture, edges of stability, line, point, axes and colour bar. */
 export class Chart {
@@ -22,8 +27,8 @@ export class Chart {
   /** Fits the box to the canvas. */
   measure() {
     const w = this.canvas.clientWidth, h = this.canvas.clientHeight, narrow = w < 480;
-    const left = narrow ? 44 : 58, right = narrow ? 68 : 92;
-    this.box = { x: left, y: 10, w: Math.max(40, Math.round(w - left - right)), h: Math.max(40, Math.round(h - 56)) };
+    const x = narrow ? 44 : 58, right = narrow ? 68 : 92, y = 26, bottom = w < NARROW ? 64 : 46;
+    this.box = { x, y, w: Math.max(40, Math.round(w - x - right)), h: Math.max(40, Math.round(h - y - bottom)) };
   }
 
   /** Pixels of the picture. */
@@ -47,14 +52,17 @@ export class Chart {
   /** Lines over the picture are light on the dark colours of viridis and cividis, else dark.
    * @param {number} opacity @param {boolean} [halo] the other one, to stand out from what is as dark or as light */
   over(opacity, halo = false) {
-    const light = Boolean(this.picture.shade && this.picture.shade.map < 2) !== halo;
+    const { shade, profile } = this.picture;
+    if (profile && !halo) return `rgba(128,134,142,${Math.min(1, 2 * opacity)})`; // on light or dark paper
+    const light = Boolean(shade && shade.map < 2) !== halo;
     return light ? `rgba(255,255,255,${opacity})` : `rgba(15,18,22,${opacity})`;
   }
 
   /** @param {State} s */
   draw(s) {
-    const pen = fit(this.canvas), colours = inks(true);
-    this.drawAll(pen, s, colours.ink, colours.soft, true);
+    const pen = fit(this.canvas);
+    this.drawAll(pen, s, true);
+    if (s.picked && this.canvas.clientWidth < NARROW) this.drawTag(pen, s);
   }
 
   /** The chart for a paper or a talk: with its title, on white, twice as fine.
@@ -71,19 +79,19 @@ export class Chart {
     pen.fillStyle = colours.soft;
     pen.font = FONT;
     pen.fillText(equation, this.box.x, -4, w - this.box.x);
-    this.drawAll(pen, s, colours.ink, colours.soft, false);
+    this.drawAll(pen, s, false);
     return out;
   }
 
-  /** @param {Pen} pen @param {State} s @param {string} ink @param {string} soft
-   * @param {boolean} screen */
-  drawAll(pen, s, ink, soft, screen) {
-    const { box, solver } = this, v = s.view;
+  /** @param {Pen} pen @param {State} s @param {boolean} screen */
+  drawAll(pen, s, screen) {
+    const { box, solver } = this, v = s.view, { ink, mark } = inks(screen), { profile } = this.picture;
     pen.save();
     pen.beginPath();
     pen.rect(box.x, box.y, box.w, box.h);
     pen.clip();
-    this.drawPicture(pen, s);
+    if (s.mode !== "curve") this.drawPicture(pen, s);
+    else if (profile) drawProfile(pen, profile, mark, q => this.x(s, q), a => this.y(s, a));
     if (s.edges) this.drawEdges(pen, s, s.edges);
     if (s.slope !== null) this.drawLine(pen, s, s.slope);
     if (s.kept || screen) this.drawPoint(pen, s);
@@ -95,14 +103,44 @@ export class Chart {
     const xs = solver.ticks({ kind: s.log.q ? 1 : 0, lo: v.q0, hi: v.q1 }, Math.max(3, box.w / 90));
     const ys = solver.ticks({ kind: s.log.a ? 1 : 0, lo: v.a0, hi: v.a1 }, Math.max(3, box.h / 65));
     drawFrame(pen, box, xs, ys, ink);
-    pen.font = NAMES;
-    pen.textAlign = "center";
-    pen.textBaseline = "alphabetic";
-    pen.fillText(s.facts.axes[0].name, box.x + box.w / 2, box.y + box.h + 41);
+    this.drawLabels(pen, s, screen);
+  }
+
+  /** The names of the axes, the legend and the colour bar.
+   * @param {Pen} pen @param {State} s @param {boolean} screen */
+  drawLabels(pen, s, screen) {
+    const { box, solver } = this, { ink, soft } = inks(screen), { shade } = this.picture, [x, y] = namesOf(s);
+    const right = box.x + box.w, bottom = box.y + box.h, legend = legendOf(s, this.picture);
+    pen.fillStyle = ink;
+    const width = drawName(pen, solver.typeset(x), box.x + box.w / 2, bottom + 39, 0.5);
+    drawName(pen, solver.typeset(y), box.x - 9, box.y - 11, 1);
+    if (this.canvas.clientWidth < NARROW) drawLegend(pen, legend, right, bottom + 55, right - 2, soft);
+    else drawLegend(pen, legend, right, bottom + 36, (box.w - width) / 2 - 16, soft);
+    if (shade && shade.criterion !== CRITERION.FLAG) this.drawBar(pen, shade, s.facts.outputs[s.output], ink);
+  }
+
+  /** The point's coordinates and value, beside the point: on a phone the table of values is off screen.
+   * @param {Pen} pen @param {State} s */
+  drawTag(pen, s) {
+    const { box } = this, { ink, paper } = inks(true), LINE = 15, GAP = 12, PADDING = 5;
+    const shown = [...namesOf(s), s.facts.outputs[s.output]];
+    const lines = rowsOf(s, this.solver, box).filter(([name]) => shown.includes(name))
+      .map(([name, value, error]) => `${name} = ${value} ${error}`);
+    if (!lines.length) return;
+    pen.font = FONT;
+    const w = Math.max(...lines.map(line => pen.measureText(line).width)) + 2 * PADDING;
+    const h = lines.length * LINE + 2 * PADDING, [x, at] = this.placeOfPoint(s);
+    const y = Math.max(box.y, Math.min(box.y + box.h, at || 0));
+    const left = Math.max(0, Math.min(x - w / 2, this.canvas.clientWidth - w));
+    const top = y - GAP - h < box.y ? y + GAP : y - GAP - h;
+    pen.fillStyle = paper;
+    pen.fillRect(left, top, w, h);
+    pen.strokeStyle = pen.fillStyle = ink;
+    pen.lineWidth = 1;
+    pen.strokeRect(left, top, w, h);
     pen.textAlign = "left";
-    pen.fillText(s.facts.axes[1].name, 4, box.y + box.h / 2 + 5);
-    if (s.edges && box.w > 400) this.drawLegend(pen, ink, soft);
-    if (this.picture.shade) this.drawBar(pen, this.picture.shade, ink);
+    pen.textBaseline = "middle";
+    lines.forEach((line, k) => pen.fillText(line, left + PADDING, top + PADDING + (k + 0.5) * LINE));
   }
 
   /** The last picture, wherever it now belongs.
@@ -115,6 +153,10 @@ export class Chart {
     const PART = 16; // of a pixel: a picture in its place is copied, not interpolated
     const [x0, x1, y0, y1] = [this.x(s, v.q0), this.x(s, v.q1), this.y(s, v.a1), this.y(s, v.a0)]
       .map(at => Math.round(at * PART) / PART);
+    if (this.picture.unreliable) { // these values are transparent
+      pen.fillStyle = stipple(pen);
+      pen.fillRect(x0, y0, x1 - x0, y1 - y0);
+    }
     pen.drawImage(canvas, x0, y0, x1 - x0, y1 - y0);
   }
 
@@ -154,8 +196,8 @@ export class Chart {
     pen.textAlign = "right";
     pen.textBaseline = "alphabetic";
     pen.fillStyle = this.over(0.9);
-    pen.strokeStyle = this.over(0.5, true);
-    pen.lineWidth = 2.5;
+    pen.strokeStyle = this.over(0.85, true);
+    pen.lineWidth = 3;
     for (const { name, pieces } of edges.curves) {
       const [, letter, m] = /^([ab])_(\d+)$/.exec(name) || [];
       const piece = pieces.find(p => p.first <= last - 4 && last < p.first + p.a.length);
@@ -183,9 +225,16 @@ export class Chart {
     pen.setLineDash([]);
   }
 
+  /** The point in pixels. On a curve it has the height of its value.
+   * @param {State} s */
+  placeOfPoint(s) {
+    const height = s.mode === "curve" && s.answer ? s.answer.values[s.output].value : s.point.a;
+    return [this.x(s, s.point.q), this.y(s, height)];
+  }
+
   /** @param {Pen} pen @param {State} s */
   drawPoint(pen, s) {
-    const { box } = this, x = this.x(s, s.point.q), y = this.y(s, s.point.a);
+    const { box } = this, [x, y] = this.placeOfPoint(s);
     if (s.kept) {
       for (const [colour, width] of /** @type {[string, number][]} */ ([["#fff", 4], ["#14171b", 1.8]])) {
         pen.strokeStyle = colour;
@@ -206,27 +255,10 @@ export class Chart {
     pen.stroke();
   }
 
-  /** @param {Pen} pen @param {string} ink @param {string} soft */
-  drawLegend(pen, ink, soft) {
-    const right = this.box.x + this.box.w, y = this.box.y + this.box.h + 37, text = "edge of stability";
-    pen.font = FONT;
-    pen.textAlign = "right";
-    pen.textBaseline = "middle";
-    pen.fillStyle = soft;
-    pen.fillText(text, right, y);
-    const x = right - pen.measureText(text).width - 8;
-    pen.strokeStyle = ink;
-    pen.lineWidth = 1.1;
-    pen.beginPath();
-    pen.moveTo(x - 20, y);
-    pen.lineTo(x, y);
-    pen.stroke();
-  }
-
   /** The part of the colours that is in use.
    * @param {Pen} pen @param {Shade} shade
-   * @param {string} ink */
-  drawBar(pen, shade, ink) {
+   * @param {string} name of the output @param {string} ink */
+  drawBar(pen, shade, name, ink) {
     const { box, solver } = this, x = box.x + box.w + (box.w < 380 ? 8 : 18), width = 13, count = Math.round(box.h);
     if (shade !== this.shade) solver.colours(shade);
     this.shade = shade;
@@ -237,6 +269,7 @@ export class Chart {
     pen.strokeStyle = pen.fillStyle = ink;
     pen.lineWidth = 1;
     pen.strokeRect(x - 0.5, box.y - 0.5, width + 1, box.h + 1);
+    drawName(pen, solver.typeset(name), x, box.y - 11, 0);
     pen.font = FONT;
     pen.textAlign = "left";
     pen.textBaseline = "middle";
@@ -246,7 +279,7 @@ export class Chart {
       const y = Math.round(box.y + (1 - tick.at) * box.h) - 0.5;
       pen.moveTo(x + width + 1, y);
       pen.lineTo(x + width + (tick.label ? 6 : 4), y);
-      pen.fillText(tick.label, x + width + 10, y);
+      pen.fillText(tick.label, x + width + 9, y, this.canvas.clientWidth - x - width - 10);
     }
     pen.stroke();
   }

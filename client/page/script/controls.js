@@ -62,7 +62,11 @@ export function listen(page) {
   $("home").onclick = () => page.home();
   $("back").onclick = () => page.back();
   $("box").onclick = () => page.drawBoxes(!page.boxes);
-  $("output").onchange = () => { s.output = Number($("output").value); page.solve(); };
+  $("output").onchange = () => {
+    page.select(Number($("output").value));
+    page.solve();
+    page.askPoint();
+  };
   $("map").onchange = () => { s.map = Number($("map").value); page.solve(); };
   $("scale").onchange = () => { s.scale = Number($("scale").value); page.solve(); };
   $("copy-command").onclick = () => copyCommand(page.job(), page.text());

@@ -1,4 +1,4 @@
-import { equationOf, formulasOf, withFormula } from "./job.js";
+import { equationOf, formulasOf, withFormula, withoutName } from "./job.js";
 import { $ } from "./readout.js";
 
 /** The formulas of the job, to be changed. Numbers of `let` have a slider each, others share one: it moves the number
@@ -14,10 +14,19 @@ export function numberAt(text, at) {
   return all.find(n => at <= n.to) || all[all.length - 1] || null;
 }
 
+/** The name that a refusal calls unknown, or "".
+ * @param {import("./solver.js").Refusal | null} why */
+function unknownName(why) {
+  const [, name = ""] = why && /(?:there is no|unknown name) "([\p{L}\d_]+)"/u.exec(why.message) || [];
+  return name;
+}
+
 export class Equation {
-  /** @param {(job: Job) => void} change called with a job in which one formula is another */
-  constructor(change) {
+  /** @param {(job: Job) => void} change called with a job in which one formula is another
+   * @param {Job} given the job of the page */
+  constructor(change, given) {
     this.change = change;
+    this.givenNames = Object.keys(given.let || {}); // the reader has added all others
     /** @type {Job} */
     this.job = {};
     /** @type {Record<string, {min: number, max: number}>} of sliders, where the job has them */
@@ -83,11 +92,31 @@ export class Equation {
   edited(field) {
     this.latest = field.id;
     this.job = withFormula(this.job, field.id, field.value);
+    this.removeUnusedNames();
     this.change(this.job);
   }
 
+  /** Defines a new parameter with the value 1, and adds its slider.
+   * @param {string} name */
+  addName(name) {
+    const path = `let.${name}`;
+    this.job = withFormula(this.job, path, "1");
+    $("fields").append(this.makeField({ path, label: name, text: "1", slides: true }));
+    this.change(this.job);
+  }
+
+  /** Removes the added parameters that no formula uses, such as the first letters of a name that was being typed. */
+  removeUnusedNames() {
+    const formulas = formulasOf(this.job), words = formulas.flatMap(({ text }) => text.split(/[^\p{L}\d_]+/u));
+    for (const { path, label } of formulas)
+      if (path.startsWith("let.") && !this.givenNames.includes(label) && !words.includes(label)) {
+        this.job = withoutName(this.job, label);
+        $(path).parentElement.remove();
+      }
+  }
+
   /** Marks what the solver refuses; null: all is well. The period of the drive before is not that of another one,
-   * which is found then.
+   * which is found then. An unknown name becomes a parameter, on request if it may be a misspelling.
    * @param {import("./solver.js").Refusal | null} why */
   mark(why) {
     const period = why && why.path.endsWith(".period") && why.path !== this.latest && $(why.path);
@@ -96,6 +125,14 @@ export class Equation {
       this.edited(period);
       return;
     }
+    const name = unknownName(why), isNew = name !== "" && !$(`let.${name}`);
+    if (why && isNew && !why.hint.includes("did you mean")) {
+      this.addName(name);
+      return;
+    }
+    $("add").hidden = !isNew;
+    $("add").textContent = `add the parameter ${name}`;
+    $("add").onclick = () => { if (!$(`let.${name}`)) this.addName(name); };
     for (const field of $("fields").querySelectorAll("textarea")) {
       const wrong = why !== null && why.path === field.id;
       field.setAttribute("aria-invalid", String(wrong));

@@ -5,31 +5,23 @@ import { Chart } from "./chart.js";
 import { newest, Stopped } from "./crew.js";
 import { Equation } from "./equation.js";
 import { equationOf, formulasOf, isLog, jobOfView } from "./job.js";
+import { confine, homeOf, modeOf, namesOf } from "./mode.js";
 import { rounded } from "./numbers.js";
 import { Picture } from "./picture.js";
-import { askCurve, askEdges, askPoint, askScan, reaches } from "./questions.js";
-import { $, say, sentence, tellPoint } from "./readout.js";
+import { rangeOf } from "./profile.js";
+import { askCurve, askEdges, askOutputs, askScan, reaches } from "./questions.js";
+import { $, say, sentence, tellPicture, tellPoint } from "./readout.js";
 import { Trail } from "./trail.js";
 
 const REST = 500; // ms after the last move until it is noted and told
 
-/** All of the chart.
- * @param {Facts} facts @returns {View} */
-function homeOf(facts) {
-  const [q, a] = facts.axes.map(({ from, to }) => {
-    const half = from === to ? Math.abs(from) / 2 || 0.5 : 0; // one value is a chart, too
-    return [from - half, to + half];
-  });
-  return { q0: q[0], q1: q[1], a0: a[0], a1: a[1] };
-}
-
 /** @param {Job} job @param {Facts} facts @returns {State} */
 function begin(job, facts) {
-  const home = homeOf(facts), log = { q: isLog(job, 0), a: isLog(job, 1) };
+  const mode = modeOf(job, facts, 0), home = homeOf(facts, mode), log = { q: isLog(job, 0), a: isLog(job, 1) };
   const { q0: q, a0: a } = partOf(home, log, 0.68, 1, 0.42, 1); // a point to begin with
   return {
-    job, facts, home, view: { ...home }, log, output: 0, map: -1, scale: -1, point: { q, a }, kept: false,
-    answer: null, curve: null, slope: null, scan: null, edges: null, frame: null,
+    job, facts, mode, fitted: true, home, view: { ...home }, log, output: 0, map: -1, scale: -1, point: { q, a },
+    kept: false, picked: false, answer: null, curve: null, slope: null, scan: null, edges: null, frame: null,
   };
 }
 
@@ -46,11 +38,11 @@ export class Explorer {
     this.boxes = false; // a drag draws a box
     this.drawing = false;
     this.noting = this.telling = 0; // timers
-    this.picture = new Picture(hands, () => this.draw(), fail);
+    this.picture = new Picture(hands, () => { this.fitCurve(); this.draw(); }, fail);
     this.chart = new Chart($("chart").firstElementChild, solver, this.picture);
     this.below = new Below($("below").firstElementChild, solver, this.chart);
     this.change = newest(next => this.take(next), fail);
-    this.equation = new Equation(this.change);
+    this.equation = new Equation(this.change, job);
     this.askPoint = newest(() => this.answerPoint(), fail, () => this.clerk.restart());
     this.askEdges = newest(() => this.answerEdges(), fail);
     this.askScan = newest(() => this.answerScan(), fail);
@@ -60,8 +52,8 @@ export class Explorer {
 
   /** The view, the output or the size has changed. */
   solve() {
-    const { job, view, facts, output, map, scale } = this.state;
-    this.picture.show({ job, view, output: facts.outputs[output], map, scale, ...this.chart.size });
+    const { job, view, facts, mode, log, output, map, scale } = this.state;
+    this.picture.show({ job, facts, mode, log, view, output: facts.outputs[output], map, scale, ...this.chart.size });
     if (!reaches(this.state.edges, this.state)) this.askEdges();
     if (this.state.slope !== null) this.askScan();
     this.draw();
@@ -69,13 +61,36 @@ export class Explorer {
     this.noting = window.setTimeout(() => this.note(), REST);
   }
 
+  /** Selects the output to show. With one parameter, the vertical axis depends on the output.
+   * @param {number} output */
+  select(output) {
+    const s = this.state;
+    s.output = output;
+    if (s.mode === "map") return;
+    s.mode = modeOf(s.job, s.facts, output);
+    s.home = homeOf(s.facts, s.mode);
+    s.view = { ...s.view, a0: s.home.a0, a1: s.home.a1 };
+    s.point = { ...s.point, a: (s.home.a0 + s.home.a1) / 2 };
+    s.fitted = true;
+    this.trail.views = [];
+  }
+
+  /** Fits the vertical axis to a curve, unless the reader has moved the view. */
+  fitCurve() {
+    const s = this.state, { profile } = this.picture;
+    if (s.mode !== "curve" || !s.fitted || !profile || profile.output !== s.facts.outputs[s.output]) return;
+    s.home = { ...s.home, ...rangeOf(profile) };
+    s.view = { ...s.view, a0: s.home.a0, a1: s.home.a1 };
+  }
+
   /** The address and the name of the chart say what is in view. */
   note() {
-    const { view: v, facts, output } = this.state, [x, y] = facts.axes, name = facts.outputs[output];
+    const { view: v, facts, output, mode, fitted } = this.state, [x, y] = namesOf(this.state);
+    const name = facts.outputs[output];
     const [q0, q1, a0, a1] = [v.q0, v.q1, v.a0, v.a1].map(end => this.solver.label(end));
-    remember(v, name, this.changedFormulas());
+    remember(mode === "curve" && fitted ? null : v, name, this.changedFormulas());
     this.chart.canvas.setAttribute("aria-label",
-      `${name} over ${x.name} from ${q0} to ${q1} and ${y.name} from ${a0} to ${a1}`);
+      `${name} over ${x} from ${q0} to ${q1}${mode === "curve" ? "" : ` and ${y} from ${a0} to ${a1}`}`);
   }
 
   /** By their paths. */
@@ -98,6 +113,8 @@ export class Explorer {
     this.equation.mark(null);
     this.state.job = job;
     this.state.edges = null;
+    if (this.state.mode !== modeOf(job, this.state.facts, this.state.output)) this.select(this.state.output);
+    this.state.view = confine(this.state, this.state.view);
     this.solve();
     this.askPoint();
     return true;
@@ -105,7 +122,7 @@ export class Explorer {
 
   async answerPoint() {
     const s = this.state, { point } = s;
-    s.answer = await askPoint(this.clerk, point);
+    s.answer = await askOutputs(this.clerk, s);
     tellPoint(s, this.solver, this.chart.box);
     s.curve = await askCurve(this.clerk, s.facts, point);
     this.draw();
@@ -129,11 +146,10 @@ export class Explorer {
     if (this.drawing) return;
     this.drawing = true;
     requestAnimationFrame(() => {
-      const { fine, w, h } = this.picture.clock;
       this.drawing = false;
       this.chart.draw(this.state);
       this.below.draw(this.state);
-      $("cost").textContent = fine ? `${w} × ${h} points in ${Math.round(fine)} ms` : "";
+      tellPicture(this.state, this.picture);
       $("back").disabled = !this.trail.views.length;
     });
   }
@@ -144,7 +160,8 @@ export class Explorer {
   look(view, whole) {
     if (!isFine(view)) return;
     this.trail.leave(this.state.view, performance.now(), whole);
-    this.state.view = view;
+    this.state.view = confine(this.state, view);
+    this.state.fitted = false;
     this.solve();
   }
 
@@ -162,10 +179,14 @@ export class Explorer {
     const view = this.trail.back();
     if (!view) return;
     this.state.view = view;
+    this.state.fitted = false;
     this.solve();
   }
 
-  home() { this.look({ ...this.state.home }, true); }
+  home() {
+    this.look({ ...this.state.home }, true);
+    this.state.fitted = true;
+  }
 
   /** Whether a drag draws a box to zoom to.
    * @param {boolean} on */
@@ -186,6 +207,7 @@ export class Explorer {
   /** @param {Point} point */
   go(point) {
     this.state.point = point;
+    this.state.picked = true;
     this.askPoint();
     this.draw();
   }

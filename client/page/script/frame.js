@@ -29,6 +29,35 @@ export function fit(canvas) {
   return pen;
 }
 
+/** Draws the name of a parameter or an output with Greek letters and subscripts, and returns its width. `align` is
+ * the part of the width left of x; the name is moved if it would leave the canvas.
+ * @param {Pen} pen @param {[string, number][]} runs from Solver.typeset @param {number} x @param {number} y
+ * @param {number} align */
+export function drawName(pen, runs, x, y, align) {
+  const fontOf = (/** @type {number} */ level) => level ? NAMES.replace("14px", "10px") : NAMES;
+  const widths = runs.map(([text, level]) => {
+    pen.font = fontOf(level);
+    return pen.measureText(text).width;
+  });
+  const width = widths.reduce((sum, each) => sum + each, 0), right = pen.canvas.width / pen.getTransform().a;
+  let left = Math.max(2, Math.min(x - align * width, right - width - 2));
+  pen.textAlign = "left";
+  pen.textBaseline = "alphabetic";
+  runs.forEach(([text, level], k) => {
+    pen.font = fontOf(level);
+    pen.fillText(text, left, y - 3 * level);
+    left += widths[k];
+  });
+  return width;
+}
+
+/** The width that the labels of a vertical axis need left of the frame.
+ * @param {Pen} pen @param {Tick[]} ticks */
+export function marginOf(pen, ticks) {
+  pen.font = FONT;
+  return Math.ceil(Math.max(0, ...ticks.map(tick => pen.measureText(tick.label).width))) + 10;
+}
+
 /** @param {Pen} pen @param {Box} box @param {Tick[]} xs @param {Tick[]} ys @param {string} ink */
 export function drawFrame(pen, box, xs, ys, ink) {
   const bottom = box.y + box.h;
@@ -51,7 +80,7 @@ export function drawFrame(pen, box, xs, ys, ink) {
     const y = Math.round(box.y + (1 - tick.at) * box.h) - 0.5;
     pen.moveTo(box.x - 1, y);
     pen.lineTo(box.x - (tick.label ? 6 : 4), y);
-    pen.fillText(tick.label, box.x - 9, y);
+    pen.fillText(tick.label, box.x - 9, y, box.x - 10);
   }
   pen.stroke();
 }

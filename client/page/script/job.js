@@ -1,4 +1,5 @@
-import { partOf } from "./axis.js";
+import { partOf, valueAt } from "./axis.js";
+import { usesTimeIndex } from "./mode.js";
 
 /** Jobs made of the page's job: of what is in view, of a picture, of an edited equation. */
 
@@ -17,7 +18,7 @@ const spanOf = values => Array.isArray(values)
   : { min: values.from, max: values.to, first: values.from, count: values.count };
 
 /** The job with the two longest axes. Others are numbers of `let` from then on, and have a slider there; where an axis
- * is missing a number of `let` becomes one.
+ * is missing a number of `let` becomes one, if there is any.
  * @param {Job} job @returns {Job} */
 function withTwoAxes(job) {
   const grid = job.grid || {}, names = axesOf(job), longest = names.slice();
@@ -25,7 +26,7 @@ function withTwoAxes(job) {
   const drawn = longest.slice(0, 2);
   const others = names.filter(name => !drawn.includes(name)).map(name => [name, spanOf(grid[name]).first]);
   const numbers = formulasOf(job).filter(({ slides }) => slides).slice(0, 2 - drawn.length);
-  if (drawn.length + numbers.length < 2) throw new Error("a page draws two parameters: add an axis");
+  if (!drawn.length && !numbers.length) throw new Error("the page needs a parameter to vary: add an axis");
   const made = numbers.map(({ label, text }) => {
     const [from, to] = [0, 2 * Number(text) || 1].sort((x, y) => x - y);
     return [label, { from, to, count: 100 }];
@@ -36,7 +37,7 @@ function withTwoAxes(job) {
   return { ...job, ...(job.let || others.length) && { let: all }, grid: Object.fromEntries(axes) };
 }
 
-/** The job without short forms, and with two axes: client/JOB.md says what they stand for.
+/** The job without short forms, and with at most two axes: client/JOB.md says what they stand for.
  * @param {Job} job @returns {Job} */
 export function spellOut(job) {
   const { w, output } = job;
@@ -58,7 +59,7 @@ export function rangesOf(job) {
  * @param {Job} job @param {number} axis */
 export function isLog(job, axis) {
   const values = job.grid[axesOf(job)[axis]];
-  return values.scale === "log" && values.from > 0;
+  return Boolean(values) && values.scale === "log" && values.from > 0;
 }
 
 /** The grid of a view.
@@ -66,7 +67,8 @@ export function isLog(job, axis) {
 function gridOf(job, v, w, h) {
   const [x, y] = axesOf(job), scale = (/** @type {number} */ axis) => isLog(job, axis) && { scale: "log" };
   return {
-    [x]: { from: v.q0, to: v.q1, count: w, ...scale(0) }, [y]: { from: v.a0, to: v.a1, count: h, ...scale(1) },
+    [x]: { from: v.q0, to: v.q1, count: w, ...scale(0) },
+    ...y && { [y]: { from: v.a0, to: v.a1, count: h, ...scale(1) } },
   };
 }
 
@@ -78,30 +80,45 @@ export function jobOfView(job, v, facts) {
   return { ...job, grid: gridOf(job, v, w, h), tiles: undefined }; // the tiles were those of another grid
 }
 
-/** Times of z for a picture, which has the last one of a series: the others would cost a hundred times as much.
- * @param {Job} job @param {string} text of the output */
-function timesOf({ z, let: names }, text) {
-  const { t } = z, isCounted = /\bt\s*\[/.test(JSON.stringify([text, names]));
-  if (isCounted || !t) return z;
+/** Times of z for a map, which has the last one of a series: the others would cost a hundred times as much.
+ * @param {Job} job @param {string} output */
+function timesOf(job, output) {
+  const { z } = job, { t } = z || {};
+  if (usesTimeIndex(job, output) || !t) return z;
   if (Array.isArray(t) && t.length > 2) return { ...z, t: [t[0], t[t.length - 1]] };
   return t.count > 2 ? { ...z, t: { ...t, count: 2 } } : z;
 }
 
-/** The job of some of the view's values, w x h of one output from end to end.
- * @param {Job} job @param {View} v @param {number} w @param {number} h @param {string} output
- * @param {number} strips tiles, side by side */
-export function jobOfSamples(job, v, w, h, output, strips) {
+/** The job of w x h values of the wished output, from end to end of a view. Errors cost time, and are computed only
+ * for nonlinear equations, where chaos can make them infinite.
+ * @param {Wish} wish @param {View} v @param {number} w @param {number} h @param {number} strips tiles, side by side */
+function jobOfValues({ job, facts, mode, output }, v, w, h, strips) {
+  const times = () => Array.from({ length: h }, (_, j) => valueAt(false, v.a0, v.a1, j / (h - 1)));
   return JSON.stringify({
-    ...job, z: timesOf(job, job.output[output]), grid: gridOf(job, v, w, h),
-    output: { [output]: job.output[output] }, errors: false, tiles: [strips, 1],
+    ...job, z: mode === "series" ? { ...job.z, t: [facts.from, ...times()] } : timesOf(job, output),
+    grid: gridOf(job, v, w, h), output: { [output]: job.output[output] },
+    errors: !facts.linear && job.errors !== false, tiles: mode === "series" ? undefined : [strips, 1],
   });
 }
 
-/** The same at the middles of w x h pixels.
- * @param {Job} job @param {View} v @param {number} w @param {number} h @param {string} output @param {number} strips */
-export function jobOfPicture(job, v, w, h, output, strips) {
-  const x = 0.5 / w, y = 0.5 / h, log = { q: isLog(job, 0), a: isLog(job, 1) };
-  return jobOfSamples(job, partOf(v, log, x, 1 - x, y, 1 - y), w, h, output, strips);
+/** The job of the middles of w x h pixels.
+ * @param {Wish} wish @param {number} w @param {number} h @param {number} strips */
+export function jobOfPicture(wish, w, h, strips) {
+  const x = 0.5 / w, y = 0.5 / h;
+  return jobOfValues(wish, partOf(wish.view, wish.log, x, 1 - x, y, 1 - y), w, h, strips);
+}
+
+/** The same up to the edges of the view, where values are often extreme. A series cannot repeat its initial time.
+ * @param {Wish} wish @param {number} w @param {number} h @param {number} strips */
+export const jobOfSamples = (wish, w, h, strips) =>
+  wish.mode === "series" ? jobOfPicture(wish, w, h, strips) : jobOfValues(wish, wish.view, w, h, strips);
+
+/** The job whose series end at a given time.
+ * @param {Job} job @param {Facts} facts @param {string[]} outputs @param {number} time */
+export function jobOfTime(job, { from, last }, outputs, time) {
+  const t = [from, Math.max(Math.min(time, last), from + 1e-9 * (last - from))];
+  const output = Object.fromEntries(outputs.map(name => [name, job.output[name]]));
+  return JSON.stringify({ ...job, z: { ...job.z, t }, output });
 }
 
 /** The job whose edges of stability are drawn.
@@ -148,6 +165,13 @@ export function withFormula(job, path, text) {
   return replace(job, path.split("."), path.startsWith("let.") && isNumber ? number : text);
 }
 
+/** The job without a name of `let`.
+ * @param {Job} job @param {string} name @returns {Job} */
+export function withoutName(job, name) {
+  const others = Object.entries(job.let).filter(([key]) => key !== name);
+  return { ...job, let: others.length ? Object.fromEntries(others) : undefined };
+}
+
 /** @param {any} part @param {string[]} path @param {string | number} value @returns {any} */
 function replace(part, [key, ...rest], value) {
   return { ...part, [key]: rest.length ? replace(part[key], rest, value) : value };
@@ -156,7 +180,7 @@ function replace(part, [key, ...rest], value) {
 /** The equation that the formulas are for.
  * @param {Job} job */
 export function equationOf(job) {
-  const { y, z } = job;
+  const { y, z = {} } = job;
   const drive = y && y.f ? "y″ + f(t) y = 0,  " : "";
   if (z.ddz) return y && y.f ? "y″ + f(t) y = 0" : "";
   const damping = z.damping ? " + d(t) z′" : "";

@@ -1,8 +1,9 @@
-import { recall } from "./address.js";
+import { nameOfFile, recall } from "./address.js";
 import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
 import { Explorer } from "./explorer.js";
 import { commandOf, formulasOf, rangesOf, spellOut, withFormula } from "./job.js";
+import { confine, namesOf } from "./mode.js";
 import { askPoint } from "./questions.js";
 import { $ } from "./readout.js";
 import { startSolver } from "./solver.js";
@@ -32,16 +33,16 @@ async function startAll(job) {
 async function open() {
   /** @type {Job} */
   const given = JSON.parse($("job").textContent), job = spellOut(given), { view, output, formulas } = recall();
-  const [, file = "hillsweep"] = /([^/]+)\.html$/.exec(decodeURI(location.pathname)) || [];
-  $("name").textContent = document.title = job.name || file;
+  $("name").textContent = document.title = job.name || nameOfFile();
   const page = await startAll(job), s = page.state;
-  const changed = formulas.filter(([path]) => formulasOf(job).some(formula => formula.path === path));
+  const paths = formulasOf(job).map(formula => formula.path);
+  const changed = formulas.filter(([path]) => paths.includes(path) || /^let\.[^.]+$/.test(path));
   const edited = changed.reduce((all, [path, text]) => withFormula(all, path, text), job);
-  if (view) s.view = view;
-  s.output = Math.max(0, s.facts.outputs.indexOf(output || ""));
+  page.select(Math.max(0, s.facts.outputs.indexOf(output || "")));
+  if (view) Object.assign(s, { view: confine(s, view), fitted: false });
   $("output").replaceChildren(...s.facts.outputs.map((name, k) => new Option(name, String(k))));
   $("output").value = String(s.output);
-  [$("right").textContent, $("left").textContent] = s.facts.axes.map(axis => axis.name);
+  [$("right").textContent, $("left").textContent] = namesOf(s);
   page.equation.ranges = rangesOf(given);
   page.equation.show(edited);
   listen(page);
@@ -53,7 +54,7 @@ async function open() {
 /** What scripts and tests call: `await hillsweep.at({q: 1.5, a: 0.5})`, with the job's names for its axes. */
 function offer() {
   const ready = open();
-  ready.catch(e => { $("say").textContent = e.message; });
+  ready.catch(e => { $("busy").textContent = `The solver cannot start: ${e.message}`; });
   window.hillsweep = {
     ready: ready.then(() => undefined),
     /** All outputs at a point: {trace: {value, error}, ...}. */

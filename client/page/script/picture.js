@@ -1,6 +1,7 @@
 import { Stopped } from "./crew.js";
 import { jobOfPicture, jobOfSamples } from "./job.js";
 import { DEAR, firstStep, nextStep, stripsOf } from "./passes.js";
+import { countsOf, solveProfile } from "./profile.js";
 
 const SOON = 30, LATER = 200; // ms for a first choice of colours, and for a better one
 const TILE = 262144, TILE_COLUMNS = 512; // what a job may have in one tile: client/JOB.md
@@ -30,6 +31,9 @@ export class Picture {
     this.shade = null;
     /** @type {Wish | null} what the colours were chosen for */
     this.shaded = null;
+    /** @type {Profile | null} takes the place of canvas and shade for a curve */
+    this.profile = null;
+    this.unreliable = false; // whether some values have an infinite error
     this.rough = true; // they were chosen by few points
     /** @type {Wish | null} */
     this.wanted = null;
@@ -56,9 +60,12 @@ export class Picture {
     while (this.wanted) {
       const now = this.wanted;
       this.wanted = null;
-      try { await this.solve(now); } catch (e) { if (!(e instanceof Stopped)) this.fail(e); }
+      try {
+        await (now.mode === "curve" ? this.solveCurve(now) : this.solve(now));
+      } catch (e) { if (!(e instanceof Stopped)) this.fail(e); }
     }
     this.busy = false;
+    this.shown();
     for (const done of this.waiting.splice(0)) done();
   }
 
@@ -68,17 +75,38 @@ export class Picture {
   /** Resolves when the finest picture is there. */
   settled() { return new Promise(done => { if (this.busy) this.waiting.push(done); else done(undefined); }); }
 
+  /** Records that the first pass is done.
+   * @param {number} start */
+  noteCoarse(start) {
+    this.clock.coarse = performance.now() - start;
+    this.clock.first = this.clock.first || performance.now();
+    if (!this.wanted) for (const done of this.seeing.splice(0)) done();
+  }
+
+  /** @param {Wish} wish */
+  async solveCurve(wish) {
+    const start = performance.now(), counts = countsOf(wish.w);
+    this.canvas = this.shade = null;
+    for (const count of counts) {
+      const profile = await solveProfile(this.hands, wish, count, () => count > counts[0] && this.wanted !== null);
+      if (!profile) return;
+      this.profile = profile;
+      this.shown();
+      if (count === counts[0]) this.noteCoarse(start);
+    }
+    this.clock = { ...this.clock, fine: performance.now() - start, w: counts[counts.length - 1], h: 1 };
+  }
+
   /** @param {Wish} wish */
   async solve(wish) {
+    this.profile = null;
     const start = performance.now(), was = this.shaded;
     if (!this.shade || !was || was.output !== wish.output || was.map !== wish.map || was.scale !== wish.scale)
       this.use(await this.choose(wish, wish.map, wish.scale, SOON), wish);
     const whole = () => this.each * wish.w * wish.h / this.hands.length;
     let step = firstStep(whole());
     await this.pass(wish, step, true);
-    this.clock.coarse = performance.now() - start;
-    this.clock.first = this.clock.first || performance.now();
-    if (!this.wanted) for (const done of this.seeing.splice(0)) done();
+    this.noteCoarse(start);
     while (step > 1) {
       step = nextStep(step, whole());
       if (!await this.pass(wish, step, false)) return;
@@ -94,28 +122,32 @@ export class Picture {
     const w = Math.max(2, Math.round(wish.w / step)), h = Math.max(2, Math.round(wish.h / step));
     const hands = this.hands.length, least = Math.max(Math.ceil(w * h / TILE), Math.ceil(w / TILE_COLUMNS));
     const parts = Math.min(w, Math.max(least, hands * stripsOf(this.each, w * h / hands, first && step > 1)));
-    const job = jobOfPicture(wish.job, wish.view, w, h, wish.output, parts);
+    const job = jobOfPicture(wish, w, h, parts);
     const canvas = this.nextSheet(step, w, h);
-    const pen = /** @type {Pen} */ (canvas.getContext("2d", { alpha: false }));
+    const pen = /** @type {Pen} */ (canvas.getContext("2d"));
     const SHORT = 200, slow = !first && this.each * w * h / hands > SHORT; // ms
     if (slow && this.canvas) {
+      if (this.canvas !== canvas) pen.clearRect(0, 0, w, h);
       pen.drawImage(this.canvas, 0, 0, w, h);
       this.canvas = canvas;
     }
     const order = Array.from({ length: parts }, (_, k) => k); // the middle first: that is where one looks
     order.sort((x, y) => Math.abs(x + 0.5 - parts / 2) - Math.abs(y + 0.5 - parts / 2));
-    let took = 0;
+    let took = 0, unreliable = 0;
     await Promise.all(this.hands.map(async hand => {
       while (order.length && (first || !this.wanted)) {
         const k = /** @type {number} */ (order.shift());
         const strip = await this.strip(hand, job, Math.floor(w * k / parts), Math.floor(w * (k + 1) / parts));
         pen.putImageData(new ImageData(new Uint8ClampedArray(strip.pixels), strip.to - strip.from, h), strip.from, 0);
         took += strip.took;
+        unreliable += strip.unreliable;
+        if (unreliable) this.unreliable = true;
         if (slow) this.shown();
       }
     }));
     if (order.length) return false;
     this.each = took / (w * h);
+    this.unreliable = unreliable > 0;
     this.canvas = canvas;
     this.view = wish.view;
     this.shown();
@@ -150,10 +182,10 @@ export class Picture {
   async choose(wish, map, scale, enough) {
     const sizes = [[64, 48], [24, 18], [12, 9]];
     const look = async (/** @type {number[]} */ [w, h]) => { // an equation may cost most at the ends: not at first
-      const make = this.each ? jobOfSamples : jobOfPicture, job = make(wish.job, wish.view, w, h, wish.output, 1);
-      const hand = this.hands[0];
+      const make = this.each ? jobOfSamples : jobOfPicture, job = make(wish, w, h, 1);
+      const hand = this.hands[0], criterion = wish.facts.criteria[wish.facts.outputs.indexOf(wish.output)];
       hand.view = "";
-      const { shade, took } = await hand.call("choose", job, w, map, scale);
+      const { shade, took } = await hand.call("choose", job, w, map, scale, criterion);
       if (!this.each) this.each = took / (w * h);
       return shade;
     };

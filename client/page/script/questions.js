@@ -1,5 +1,6 @@
 import { partOf, valueAt } from "./axis.js";
-import { jobOfEdges } from "./job.js";
+import { jobOfEdges, jobOfTime } from "./job.js";
+import { modeOf } from "./mode.js";
 
 /** What the clerk is asked: one solver beside the others, so that answers never wait for a picture. */
 
@@ -12,6 +13,19 @@ export async function askPoint(clerk, p) {
   /** @type {{values: Float64Array[], errors: Float64Array[], status: Float64Array}} */
   const { values, errors, status } = await clerk.call("points", Float64Array.of(p.q), Float64Array.of(p.a));
   return { ...p, failed: status[0] === FAILED, values: values.map((v, k) => ({ value: v[0], error: errors[k][0] })) };
+}
+
+/** The outputs at the chart's point. If time is the vertical axis, series are taken at the point's time.
+ * @param {Hand} clerk @param {State} s */
+export async function askOutputs(clerk, { job, facts, mode, point }) {
+  const answer = await askPoint(clerk, point);
+  if (mode !== "series") return answer;
+  const names = facts.outputs.filter((_, k) => modeOf(job, facts, k) === "series"), q = Float64Array.of(point.q);
+  const { values, errors } = await clerk.call("pointsOf", jobOfTime(job, facts, names, point.a), q, q);
+  names.forEach((name, k) => {
+    answer.values[facts.outputs.indexOf(name)] = { value: values[k][0], error: errors[k][0] };
+  });
+  return answer;
 }
 
 /** z over the job's times; for a periodic drive over some periods, fewer where z grows much.

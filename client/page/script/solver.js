@@ -16,6 +16,7 @@ export class Solver {
     this.x._initialize();
     this.page = this.x.page_create();
     this.outputs = 0;
+    this.json = ""; // the job that points and curves are of
   }
 
   /** @param {number} at @param {number} count */
@@ -52,6 +53,7 @@ export class Solver {
       (at, length) => this.text(this.need(this.x.page_set_job(this.page, at, length))));
     const facts = JSON.parse(answer);
     this.outputs = facts.outputs.length;
+    this.json = json;
     return facts;
   }
 
@@ -72,8 +74,9 @@ export class Solver {
 
   /** @param {string} json */
   view(json) {
+    const hasErrors = JSON.parse(json).errors;
     this.lend(new TextEncoder().encode(json),
-      (at, length) => this.need(this.x.page_set_view(this.page, at, length) + 1));
+      (at, length) => this.need(this.x.page_set_view(this.page, at, length, hasErrors) + 1));
   }
 
   /** @param {number} from @param {number} to @param {string | null} view @param {Shade | null} shade null: as before
@@ -85,22 +88,24 @@ export class Solver {
     this.need(this.x.page_solve(this.page, from, to) + 1);
     const count = this.x.page_rows(this.page) * (to - from);
     const pixels = this.bytes(this.x.page_paint(this.page, to - from), 4 * count).slice().buffer;
-    return { from, to, pixels, took: performance.now() - start };
+    return { from, to, pixels, unreliable: this.x.page_unreliable(this.page), took: performance.now() - start };
   }
 
   /** Colours for a picture of so many columns.
    * @param {string} json @param {number} columns
-   * @param {number} map @param {number} scale @returns {{shade: Shade, took: number}} */
-  choose(json, columns, map, scale) {
+   * @param {number} map @param {number} scale @param {Criterion} criterion @returns {{shade: Shade, took: number}} */
+  choose(json, columns, map, scale, { kind, level }) {
     this.view(json);
     const start = performance.now();
     this.need(this.x.page_solve(this.page, 0, columns) + 1);
-    const shade = JSON.parse(this.text(this.x.page_choose_shade(this.page, columns, map, scale)));
+    const shade = JSON.parse(this.text(this.x.page_choose_shade(this.page, columns, map, scale, kind, level)));
     return { shade, took: performance.now() - start };
   }
 
   /** @param {Shade} s */
-  colours(s) { this.x.page_set_shade(this.page, s.map, s.kind, s.lo, s.hi, s.linear, s.low, s.high); }
+  colours(s) {
+    this.x.page_set_shade(this.page, s.map, s.kind, s.lo, s.hi, s.linear, s.low, s.high, s.criterion, s.level);
+  }
 
   /** Pixels of the colour bar, from its lower end on.
    * @param {number} count */
@@ -122,6 +127,15 @@ export class Solver {
     return { values, errors, status: part(2 * this.outputs) };
   }
 
+  /** Points of another job; the current one stays.
+   * @param {string} json @param {Float64Array} q @param {Float64Array} a */
+  pointsOf(json, q, a) {
+    const current = this.json;
+    if (json === current) return this.points(q, a);
+    this.job(json);
+    try { return this.points(q, a); } finally { if (current) this.job(current); }
+  }
+
   /** @param {Point} p @param {number} from @param {number} to @param {number} count @returns {Curve} */
   curve(p, from, to, count) {
     const all = this.doubles(this.need(this.x.page_curve(this.page, p.q, p.a, from, to, count)), 2 * count);
@@ -138,6 +152,13 @@ export class Solver {
   ticks(s, most) {
     const answer = this.text(this.x.page_ticks(this.page, s.kind, s.lo, s.hi, s.linear || 0, Math.floor(most)));
     return JSON.parse(answer).map((/** @type {[number, string]} */ [at, label]) => ({ at, label }));
+  }
+
+  /** A name as runs of text, each with its level: -1 is a subscript.
+   * @param {string} name @returns {[string, number][]} */
+  typeset(name) {
+    return JSON.parse(this.lend(new TextEncoder().encode(`${name}\0`),
+      at => this.text(this.x.page_typeset(this.page, at))));
   }
 
   /** A value with the digits that its error leaves.

@@ -22,13 +22,45 @@ interface Axis {
   to: number;
 }
 
+/** See mode.js. */
+type Mode = "map" | "series" | "curve";
+
+/** How an output decides stability (client/plot/criterion.h); kind 0: it does not. */
+interface Criterion {
+  kind: number;
+  level: number;
+}
+
+/** An output over the only parameter. */
+interface Profile {
+  output: string;
+  q: Float64Array;
+  values: Float64Array;
+  errors: Float64Array;
+}
+
+/** A square of the colour, or a line if there is none. */
+interface LegendEntry {
+  text: string;
+  colour?: string;
+  stippled?: boolean;
+}
+
 /** What the solver says of a job. */
 interface Facts {
   outputs: string[];
+  /** For each output. */
+  criteria: Criterion[];
+  /** For each output: 1 if it is a series whose times depend on no parameter. */
+  series: number[];
+  /** Whether the equation is linear. */
+  linear: boolean;
   axes: Axis[];
   /** Where z begins, and the latest time that the job names. */
   from: number;
   to: number;
+  /** The last time of a series. */
+  last: number;
   /** Of the drive; 0: none, or not known beforehand. */
   period: number;
   /** Whether edges of stability can be had while one moves. */
@@ -44,6 +76,12 @@ interface Shade {
   linear: number;
   low: number;
   high: number;
+  /** The criterion that the colours show. */
+  criterion: number;
+  level: number;
+  /** CSS colours for the legend. */
+  stable: string;
+  unstable: string;
 }
 
 /** 0 linear, 1 logarithmic, 2 logarithmic on both sides of 0. */
@@ -112,6 +150,8 @@ interface Strip {
   from: number;
   to: number;
   pixels: ArrayBuffer;
+  /** The number of values with an infinite error. */
+  unreliable: number;
   /** How long it took, in ms. */
   took: number;
 }
@@ -122,6 +162,9 @@ type Job = Record<string, any>;
 /** What a picture is to show. */
 interface Wish {
   job: Job;
+  facts: Facts;
+  mode: Mode;
+  log: { q: boolean; a: boolean };
   view: View;
   output: string;
   /** As in client/plot/shade.h; -1: whatever suits the values. */
@@ -136,6 +179,9 @@ interface Wish {
 interface State {
   job: Job;
   facts: Facts;
+  mode: Mode;
+  /** Whether the vertical axis of a curve follows its values; false once the reader has moved the view. */
+  fitted: boolean;
   /** Which axes are logarithmic. */
   log: { q: boolean; a: boolean };
   view: View;
@@ -146,6 +192,8 @@ interface State {
   /** Under the pointer, or kept. */
   point: Point;
   kept: boolean;
+  /** Whether the reader has chosen a point. */
+  picked: boolean;
   answer: Answer | null;
   curve: Curve | null;
   /** Of the line a = slope q; null: none. */
