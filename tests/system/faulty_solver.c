@@ -12,12 +12,14 @@ __typeof__(job_solver_build) faulty_build __asm__("__wrap_job_solver_build");
 __typeof__(job_solver_solve) real_solve __asm__("__real_job_solver_solve");
 __typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
 
-/* Spends part of its time in the allocator, where it must not be interrupted. It never touches the
+/* Spends part of its time in the C library, where it must not be interrupted. It never touches the
  * large blocks, so the test needs address space but little memory. */
 static int misbehave(void *arg, struct err *err)
 {
     const char *name = arg;
     bool polls = strstr(name, "loop") != NULL, grows = strstr(name, "grow") != NULL;
+    const size_t size = 5000;
+    char *text = mem_alloc(size, 1);
     (void)err;
     for (volatile uint64_t i = 0; i < UINT64_MAX; i++) {
         if (polls)
@@ -25,7 +27,7 @@ static int misbehave(void *arg, struct err *err)
         if (grows)
             mem_resize(mem_alloc(1, 24), 16, 1 << 20);
         else if (i % 256 == 0)
-            mem_free(mem_alloc(1, 5000));
+            snprintf(text, size, "%g", (double)i);
     }
     return 0;
 }

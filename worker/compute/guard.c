@@ -47,7 +47,10 @@ extern const char program_end[] __asm__("etext");
 
 static bool is_in_own_code(const ucontext_t *context)
 {
-#if defined(__x86_64__)
+#if defined(__SANITIZE_THREAD__)
+    uintptr_t address = 0; /* ThreadSanitizer cannot follow a longjmp out of a signal handler */
+    (void)context;
+#elif defined(__x86_64__)
     uintptr_t address = (uintptr_t)context->uc_mcontext.gregs[REG_RIP];
 #elif defined(__aarch64__)
     uintptr_t address = context->uc_mcontext.pc;
