@@ -226,6 +226,8 @@ static bool has_pairs_alone(const struct job *job)
 void advice_of_lists(const struct job *job, struct advice *list)
 {
     char key[JOB_FIELD_MAX + 8];
+    if (job->drive_warning)
+        advice_add(list, "file", "warning: %s", job->drive_warning);
     for (size_t i = 0; i < job->axis_count; i++) {
         snprintf(key, sizeof key, "grid.%s", job->axis[i].name);
         advise_on_list(key, &job->axis[i].values, has_pairs_alone(job), list);

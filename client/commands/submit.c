@@ -47,6 +47,8 @@ int command_submit(struct session *s, struct err *err)
     s->file = s->args->words[0];
     if (job_file_load(s->file, &job, err))
         return -1;
+    if (job.job->drive_warning)
+        session_say(s, "warning: %s", job.job->drive_warning);
     int rc = session_link(s, &connection, err);
     if (rc == 0) {
         rc = submit_job(s, &job, connection, err);

@@ -1,7 +1,6 @@
 /* See internal.h: step 2 of a job, w. The tables are read from top to bottom, so what a key is
  * checked against stands above it. */
 #include "common/job/internal.h"
-#include "common/table/table.h"
 
 #include <float.h>
 #include <math.h>
@@ -106,53 +105,6 @@ static int read_table(struct job_reader *r, const struct json *v)
     return job_read_keys(r, v, &table_level);
 }
 
-static int read_columns(struct job_reader *r, const struct json *v)
-{
-    const struct json *file = json_get(json_parent(v), "file");
-    if (!file) {
-        job_refuse_key(r, v, "columns are those of a file");
-        return err_hint(r->err, "leave \"columns\" out");
-    }
-    for (size_t i = 0; i < 2; i++) {
-        const struct json *c = json_at(v, i);
-        if (json_length(v) != 2 || (!json_string(c) && json_type(c) != JSON_NUMBER) ||
-            (json_string(c) && (!json_length(c) || json_length(c) >= JOB_COLUMN_MAX))) {
-            job_refuse(r, v, "two columns are needed, those of t and of w");
-            return err_hint(r->err, "write \"columns\": [\"Time\", \"CH2\"], or [1, 3]");
-        }
-        if (json_string(c))
-            strcpy(r->columns[i], json_string(c));
-        else
-            number_format(json_number(c), r->columns[i]);
-    }
-    return 0;
-}
-
-static int read_file(struct job_reader *r, const struct json *v)
-{
-    struct job *job = r->job;
-    const struct json *t = json_get(json_parent(v), "t");
-    struct table_request request = {
-        .name = json_string(v), .from = 1, .to = 0, .rows_max = JOB_LISTED_MAX / 2};
-    if (!r->folder) {
-        job_refuse(r, v, "only the client reads files, a job under way carries its table");
-        return err_hint(r->err, "submit the job with hillsweep submit or hillsweep run");
-    }
-    if (job->table_t)
-        return 0; /* check_source complains */
-    if (t && JOB_SPAN & (1u << json_type(t)) && job_read_span(r, t, &request.from, &request.to))
-        return -1;
-    for (size_t i = 0; i < 2; i++)
-        request.columns[i] = r->columns[i][0] ? r->columns[i] : NULL;
-    struct err err = {0};
-    if (job_file_read(r->folder, &request, job, &err)) {
-        job_refuse(r, v, "%s", err.text);
-        return err_hint(r->err, "%s", err.hint);
-    }
-    r->listed += 2 * job->table_count;
-    return 0;
-}
-
 static int read_w_t(struct job_reader *r, const struct json *v)
 {
     return job_read_span(r, v, &r->job->w_from, &r->job->w_to);
@@ -186,8 +138,9 @@ static const struct job_key w_keys[] = {
     {"is", JOB_EXPRESSION, read_w_is, "\"is\": \"cos(2*t)\"", false},
     {"table", JOB_TYPE(OBJECT), read_table,
      "\"table\": {\"t\": [0, 0.5, 1], \"w\": [1, 0.88, 0.54]}", false},
-    {"columns", JOB_TYPE(ARRAY), read_columns, "\"columns\": [\"Time\", \"CH2\"]", false},
-    {"file", JOB_TYPE(STRING), read_file, "\"file\": \"drive.txt\"", false},
+    {"step", JOB_EXPRESSION, job_file_read_step, "\"step\": 0.01", false},
+    {"columns", JOB_TYPE(ARRAY), job_file_check_columns, "\"columns\": [\"Time\", \"CH2\"]", false},
+    {"file", JOB_TYPE(STRING), job_file_read, "\"file\": \"drive.txt\"", false},
     {"t", JOB_SPAN, read_w_t, "\"t\": [0, 12]", false},
     {"interpolation", JOB_TYPE(STRING), read_interpolation, "\"interpolation\": \"cspline\"",
      false},

@@ -5,10 +5,15 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+enum { COLUMN_NAME_MAX = 64 };
+
+/* ---- the file ---- */
 
 /* NULL and errno when it cannot be opened. O_NONBLOCK: a pipe that nobody writes to must not hang
  * us before fstat has seen it. */
@@ -37,8 +42,9 @@ static void close_file(void *file)
     fclose(file);
 }
 
-int job_file_read(const char *folder, const struct table_request *request, struct job *job,
-                  struct err *err)
+/* The error has code, text ("drive.txt:17: ...") and hint. */
+static int load_table(const char *folder, const struct table_request *request, struct job *job,
+                      struct err *err)
 {
     struct table table;
     struct buf text = {0};
@@ -58,10 +64,106 @@ int job_file_read(const char *folder, const struct table_request *request, struc
     buf_printf(&text, "%s, ", request->name);
     table_describe(&table, &text);
     job->drive_file = buf_take(&text);
+    job->drive_warning = table.warning.len > 0 ? buf_take(&table.warning) : NULL;
     job->table_t = table.t;
     job->table_w = table.w;
     job->table_count = table.count;
     table.t = table.w = NULL;
     table_fini(&table);
+    return 0;
+}
+
+/* ---- its keys ---- */
+
+static int check_has_file(struct job_reader *r, const struct json *v)
+{
+    if (json_get(json_parent(v), "file"))
+        return 0;
+    job_refuse_key(r, v, "\"%s\" applies only to a file", json_key(v));
+    return err_hint(r->err, "remove \"%s\"", json_key(v));
+}
+
+/* Reads an entry of "columns". `number` has room for the text of a number. */
+static bool read_selector(const struct json *entry, char number[NUMBER_TEXT], const char **text,
+                          enum table_match *match)
+{
+    *match = TABLE_BY_NAME_OR_POSITION;
+    if (json_type(entry) == JSON_OBJECT) {
+        const struct json *name = json_get(entry, "name");
+        const struct json *position = json_get(entry, "position");
+        if (json_length(entry) != 1 || !(name || (position && json_type(position) == JSON_NUMBER)))
+            return false;
+        *match = name ? TABLE_BY_NAME : TABLE_BY_POSITION;
+        entry = name ? name : position;
+    }
+    if (json_type(entry) == JSON_NUMBER) {
+        *text = job_show(json_number(entry), number);
+        return true;
+    }
+    *text = json_string(entry);
+    return *text && json_length(entry) > 0 && json_length(entry) < COLUMN_NAME_MAX;
+}
+
+int job_file_read_step(struct job_reader *r, const struct json *v)
+{
+    bool varies = r->varies;
+    r->varies = false; /* the file is read once for all points */
+    int rc = check_has_file(r, v) || job_read_number(r, v, &r->step) ? -1 : 0;
+    r->varies = varies;
+    if (rc || (r->step > 0 && isfinite(r->step)))
+        return rc;
+    job_refuse(r, v, "the step is %s, but it must be positive and finite", JOB_SHOW(r->step));
+    return err_hint(r->err, "give the time between two samples");
+}
+
+int job_file_check_columns(struct job_reader *r, const struct json *v)
+{
+    if (check_has_file(r, v))
+        return -1;
+    if (r->step > 0 && json_length(v) != 1) {
+        job_refuse(r, v, "with \"step\", \"columns\" must list only the column of w");
+        return err_hint(r->err, "remove \"step\" if the file has a column of times");
+    }
+    if (json_length(v) < 1 || json_length(v) > 2) {
+        job_refuse(r, v, "\"columns\" must list two columns, those of t and of w");
+        return err_hint(r->err, "write \"columns\": [\"Time\", \"CH2\"], or [1, 3]");
+    }
+    for (size_t i = 0; i < json_length(v); i++) {
+        char number[NUMBER_TEXT];
+        const char *text;
+        enum table_match match;
+        if (read_selector(json_at(v, i), number, &text, &match))
+            continue;
+        job_refuse(r, v, "entry %zu of \"columns\" is neither a name nor a position", i + 1);
+        return err_hint(r->err, "write \"CH2\", 3, {\"name\": \"2\"} or {\"position\": 2}");
+    }
+    return 0;
+}
+
+int job_file_read(struct job_reader *r, const struct json *v)
+{
+    const struct json *t = json_get(json_parent(v), "t");
+    const struct json *columns = json_get(json_parent(v), "columns");
+    char numbers[2][NUMBER_TEXT];
+    struct table_request request = {
+        .name = json_string(v), .step = r->step, .from = 1, .rows_max = JOB_LISTED_MAX / 2};
+    if (!r->folder) {
+        job_refuse(r, v, "only the client reads files, a job under way carries its table");
+        return err_hint(r->err, "submit the job with hillsweep submit or hillsweep run");
+    }
+    if (r->job->table_t)
+        return 0; /* check_source complains */
+    if (t && JOB_SPAN & (1U << json_type(t)) && job_read_span(r, t, &request.from, &request.to))
+        return -1;
+    for (size_t count = columns ? json_length(columns) : 0, i = 0; i < count; i++) {
+        size_t k = 2 - count + i; /* a single column is that of w */
+        read_selector(json_at(columns, i), numbers[k], &request.columns[k], &request.match[k]);
+    }
+    struct err err = {0};
+    if (load_table(r->folder, &request, r->job, &err)) {
+        job_refuse(r, v, "%s", err.text);
+        return err_hint(r->err, "%s", err.hint);
+    }
+    r->listed += 2 * r->job->table_count;
     return 0;
 }

@@ -28,14 +28,13 @@
  *   job.c      lifecycle
  */
 
-#define JOB_COLUMN_MAX 64
-#define JOB_KNOWN_MAX  48
+#define JOB_KNOWN_MAX 48
 
 struct job_reader {
     struct job *job;
     struct err *err;
     const char *folder;               /* of w.file, or NULL */
-    char columns[2][JOB_COLUMN_MAX];  /* of w.file; "" where it has to find them */
+    double step;                      /* of w.file; 0: not given */
     const double *data;               /* the doubles of a document; NULL when a text is read */
     size_t data_count;                /* how many there are */
     size_t data_used;                 /* how many the placeholders so far have claimed, in order */
@@ -190,10 +189,11 @@ int job_check_increasing(struct job_reader *r, const struct json *v, const doubl
 
 /* ---- file.c ---- */
 
-/* Fills the table and drive_file. The error has code, text ("drive.txt:17: ...") and hint. */
-struct table_request;
-int job_file_read(const char *folder, const struct table_request *request, struct job *job,
-                  struct err *err);
+/* The keys step, columns and file of w, in this order. The last one fills the table, drive_file and
+ * drive_warning. */
+int job_file_read_step(struct job_reader *r, const struct json *v);
+int job_file_check_columns(struct job_reader *r, const struct json *v);
+int job_file_read(struct job_reader *r, const struct json *v);
 
 /* ---- y.c ---- */
 

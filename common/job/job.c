@@ -28,6 +28,7 @@ void job_destroy(struct job *job)
     free(job->table_w);
     free(job->table_error);
     free(job->drive_file);
+    free(job->drive_warning);
     free(job->breaks);
     free(job->u);
     free(job->v);

@@ -127,6 +127,7 @@ struct job {
     double *table_error; /* error bound of the interpolant near each row; NULL: 0 */
     size_t table_count;
     char *drive_file;    /* what w.file was read as, for people; else NULL */
+    char *drive_warning; /* if that file has a second plausible reading; else NULL */
     double w_from, w_to; /* left out: of a table its first and last time, else [0, period] */
     double period;       /* of w, u, v and the damping; 0: none. w.t has one from times[0] on */
     bool finds_period;   /* it is to be found by the solver, and is 0 here */

@@ -9,6 +9,8 @@
 
 enum { BLOCK_ITEMS = 1 << 16 };
 
+static const char SAVE_HINT[] = "save it with numpy.save(\"w.npy\", numpy.column_stack([t, w]))";
+
 struct array {
     struct npy_head head;
     uint64_t rows, columns;
@@ -47,17 +49,18 @@ static int read_head(struct table_reader *r, struct array *a)
     struct err why;
     size_t len = lines_read_bytes(r->source, 0, head, sizeof head);
     if (npy_parse_any_head(head, len, &a->head, &why))
-        return table_refuse(r, 0, "numpy.save(\"w.npy\", numpy.column_stack([t, w])) writes one",
-                            "this .npy file is not understood%s", strchr(why.text, ':'));
+        return table_refuse(r, 0, SAVE_HINT, "this .npy file cannot be read%s",
+                            strchr(why.text, ':'));
     if (a->head.kind == 'f' && a->head.item_bytes != 4 && a->head.item_bytes != 8)
-        return table_refuse(r, 0, "save it with .astype(float)", "its numbers have %zu bytes",
+        return table_refuse(r, 0, "convert it with .astype(float) before saving",
+                            "%zu-byte floating-point numbers are not supported",
                             a->head.item_bytes);
     if (a->head.dimensions > 2)
-        return table_refuse(r, 0, "numpy.save(\"w.npy\", numpy.column_stack([t, w])) writes one",
-                            "this .npy file has %u dimensions, rows and columns are needed",
+        return table_refuse(r, 0, SAVE_HINT,
+                            "this .npy file has %u dimensions, but at most 2 are supported",
                             a->head.dimensions);
     uint64_t n = a->head.shape[0], m = a->head.shape[1];
-    bool turned = n == 2 && m > 2; /* numpy.array([t, w]) */
+    bool turned = (n == 2 || (n == 1 && r->request->step > 0)) && m > 2; /* numpy.array([t, w]) */
     a->rows = turned ? m : n;
     a->columns = turned ? n : m;
     a->row_step = turned != a->head.columns_first ? 1 : a->columns;
@@ -65,26 +68,35 @@ static int read_head(struct table_reader *r, struct array *a)
     return 0;
 }
 
-static int choose_columns(struct table_reader *r, const struct array *a, uint64_t column[2])
+/* column[0] is COLUMN_NONE where the step gives the times. */
+static int choose_columns(struct table_reader *r, const struct array *a, size_t column[2])
 {
-    for (uint64_t i = 0; i < 2; i++) {
-        struct cell c = {r->request->columns[i], 0};
-        double number = (double)(i + 1);
-        if (c.at)
-            c.len = strlen(c.at);
-        if (c.at && (!numeral_read(&c, '.', &number) || !(number >= 1) ||
-                     !(number <= (double)a->columns) || number != floor(number)))
-            return table_refuse(r, 0, "count them from 1", "there is no column \"%.40s\", but %llu",
-                                c.at, (unsigned long long)a->columns);
-        column[i] = (uint64_t)number - 1;
+    const struct table_request *request = r->request;
+    bool has_times = request->step == 0;
+    column[0] = has_times ? 0 : COLUMN_NONE;
+    column[1] = has_times ? 1 : 0;
+    for (size_t i = 0; i < 2; i++) {
+        if (!request->columns[i])
+            continue;
+        column[i] = selector_position(request->columns[i], a->columns);
+        if (column[i] == COLUMN_NONE || request->match[i] == TABLE_BY_NAME)
+            return table_refuse(r, 0, "select columns by position, counting from 1",
+                                "there is no column \"%.40s\"; the array has %llu unnamed columns",
+                                request->columns[i], (unsigned long long)a->columns);
     }
-    if (a->columns < 2)
-        return table_refuse(r, 0, "numpy.save(\"w.npy\", numpy.column_stack([t, w])) writes both",
+    if (a->columns == 0)
+        return table_refuse(r, 0, "save two columns, t and w", "the file contains no numbers");
+    if (has_times && (a->columns == 1 || (request->columns[1] && !request->columns[0])))
+        return table_refuse(r, 0, "add \"step\" to w with the time between samples",
                             "there is one column of numbers, t is missing");
-    if (a->columns > 2 && !r->request->columns[0])
-        return table_refuse(r, 0, "add \"columns\": [1, 2] to w, or others of them",
-                            "there are %llu columns: which are t and w?",
-                            (unsigned long long)a->columns);
+    if (a->columns > 1 + (uint64_t)has_times && !request->columns[1])
+        return table_refuse(
+            r, 0,
+            has_times
+                ? "add the columns of t and w to w, for example \"columns\": [1, 2]"
+                : "select it with \"columns\": [N], or remove \"step\" if a column holds times",
+            "there are %llu columns: which %s w?", (unsigned long long)a->columns,
+            has_times ? "are t and" : "of them is");
     return 0;
 }
 
@@ -103,6 +115,18 @@ static size_t read_items(const struct table_reader *r, const struct array *a, ui
     return got;
 }
 
+/* As read_items, for the times. */
+static size_t read_times(const struct table_reader *r, const struct array *a, size_t column,
+                         uint64_t row, size_t n, unsigned char *bytes, double *out)
+{
+    const struct steps steps = {.known = true, .step = r->request->step};
+    if (column != COLUMN_NONE)
+        return read_items(r, a, column, row, n, bytes, out);
+    for (size_t i = 0; i < n; i++)
+        out[i] = head_time(&steps, (double)(row + i));
+    return n;
+}
+
 static int add_items(struct series *s, const double *t, const double *w, size_t n, uint64_t row,
                      uint64_t *missing)
 {
@@ -113,7 +137,7 @@ static int add_items(struct series *s, const double *t, const double *w, size_t 
             continue;
         }
         if (*missing)
-            return table_refuse(s->reader, (size_t)*missing, "take the row out",
+            return table_refuse(s->reader, (size_t)*missing, "fill in the value",
                                 "w is not a number");
         if (series_add(s, t[i], w[i], number))
             return -1;
@@ -125,20 +149,22 @@ int array_read(struct table_reader *r)
 {
     struct array a;
     struct series s = {.reader = r};
-    uint64_t column[2], missing = 0;
+    size_t column[2];
+    uint64_t missing = 0;
     if (read_head(r, &a) || choose_columns(r, &a, column))
         return -1;
     if (a.row_step > BLOCK_ITEMS)
-        return table_refuse(r, 0, "save two columns", "there are too many columns");
+        return table_refuse(r, 0, "save only the columns t and w",
+                            "the array has too many columns");
     size_t most = BLOCK_ITEMS / (size_t)a.row_step;
     unsigned char *bytes = mem_alloc(BLOCK_ITEMS, a.head.item_bytes);
     double *t = mem_alloc(most, sizeof *t), *w = mem_alloc(most, sizeof *w);
     int rc = 0;
     for (uint64_t row = 0; rc == 0 && row < a.rows;) {
         size_t n = a.rows - row < most ? (size_t)(a.rows - row) : most;
-        if (read_items(r, &a, column[0], row, n, bytes, t) < n ||
+        if (read_times(r, &a, column[0], row, n, bytes, t) < n ||
             read_items(r, &a, column[1], row, n, bytes, w) < n)
-            rc = table_refuse(r, 0, "copy it again", "the file ends before its last row");
+            rc = table_refuse(r, 0, "copy or save it again", "the file is truncated");
         else
             rc = add_items(&s, t, w, n, row, &missing);
         row += n;

@@ -44,7 +44,7 @@ static size_t error_length(const char *p, const char *end)
     return 0;
 }
 
-static bool starts_comment(const char *p, const char *end)
+bool cells_start_comment(const char *p, const char *end)
 {
     if (*p == '#')
         return error_length(p, end) == 0;
@@ -81,7 +81,7 @@ static struct cell take_cell(const char **at, const char **end, enum separator s
         *at = stop;
         return c;
     }
-    if (!head && p < *end && starts_comment(p, *end))
+    if (!head && p < *end && cells_start_comment(p, *end))
         *end = p;
     size_t error = p < *end && *p == '#' ? error_length(p, *end) : 0;
     for (stop = p + error; stop < *end && !is_separator(separator, *stop); stop++)
@@ -93,6 +93,41 @@ static struct cell take_cell(const char **at, const char **end, enum separator s
     while (stop > p && is_blank(stop[-1]))
         stop--;
     return (struct cell){p, (size_t)(stop - p)};
+}
+
+/* Returns the cell without the brackets that open or close a vector. A single number in parentheses
+ * is negative, as in accounting, and keeps them. */
+static struct cell strip_brackets(struct cell c)
+{
+    struct cell inner = c;
+    while (inner.len > 0 && (*inner.at == '(' || *inner.at == '[')) {
+        inner.at++;
+        inner.len--;
+    }
+    size_t len = inner.len;
+    while (inner.len > 0 && (inner.at[inner.len - 1] == ')' || inner.at[inner.len - 1] == ']'))
+        inner.len--;
+    return len < c.len && inner.len < len ? c : inner;
+}
+
+/* Makes columns of the vectors in a row such as "0.1 ((1 2 3) (4 5 6))". Titles stay as they are.
+ */
+static void unpack_vectors(struct cells *cells)
+{
+    bool has_vector = false;
+    for (size_t i = 1; i < cells->count; i++) {
+        const struct cell *c = &cells->all[i];
+        has_vector |= c->len > 0 && (*c->at == '(' || *c->at == '[');
+    }
+    if (!has_vector || cell_kind(&cells->all[0]) != CELL_NUMBER)
+        return;
+    for (size_t i = 1; i < cells->count; i++) {
+        struct cell inner = strip_brackets(cells->all[i]);
+        if (cell_kind(&inner) == CELL_TEXT)
+            return;
+    }
+    for (size_t i = 1; i < cells->count; i++)
+        cells->all[i] = strip_brackets(cells->all[i]);
 }
 
 static void cut_line(const char *at, const char *end, enum separator separator, bool head,
@@ -127,6 +162,7 @@ void cells_cut(const struct line *line, enum separator separator, struct cells *
             end--;
     }
     cut_line(p, end, separator, false, out);
+    unpack_vectors(out);
 }
 
 void cells_cut_head(const struct line *line, enum separator separator, struct cells *out)
@@ -164,7 +200,7 @@ enum cell_kind cell_kind(const struct cell *c)
     if (isalpha((unsigned char)*c->at) && c->len > 9)
         return CELL_TEXT;
     if (numeral_read(c, '.', &value) || numeral_read(c, ',', &value))
-        return value == 9.91e37 ? CELL_MISSING : CELL_NUMBER; /* SCPI's "not a number" */
+        return value == NUMERAL_SCPI_NAN ? CELL_MISSING : CELL_NUMBER;
     if (is_missing(c))
         return CELL_MISSING;
     if (*c->at == '#')

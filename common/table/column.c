@@ -3,6 +3,7 @@
 #include "common/table/internal.h"
 #include "common/base/number.h"
 
+#include <math.h>
 #include <string.h>
 #include <strings.h>
 
@@ -138,31 +139,91 @@ static void list_columns(const struct layout *l, const struct candidates *c, str
         buf_str(out, ", ...");
 }
 
-static void show_column(const struct layout *l, size_t column, char out[TABLE_NAME + 2])
+/* How plausible a column is as t; 0: impossible. */
+static int rate_as_time(const struct column_use *use)
 {
-    if (l->columns[column].name[0])
-        snprintf(out, TABLE_NAME + 2, "\"%s\"", l->columns[column].name);
-    else
-        snprintf(out, TABLE_NAME + 2, "%zu", column + 1);
+    if (!selector_can_be_time(use))
+        return is_time(use); /* the rows may be unsorted */
+    if (is_time(use) || use->moments > 0)
+        return 5;
+    return is_abscissa(use) ? 4 : 3 - (use->counts && is_counter(use->name));
 }
 
-static int ask_for_columns(struct table_reader *r, const struct candidates *c, size_t time)
+/* Of equally plausible named times, the elapsed time is preferred to a time stamp. */
+static size_t propose_time(const struct layout *l, const struct candidates *c)
+{
+    const struct column_use *best = &l->columns[c->all[0]];
+    for (size_t i = 1; i < c->count; i++) {
+        const struct column_use *use = &l->columns[c->all[i]];
+        int gain = rate_as_time(use) - rate_as_time(best);
+        if (gain > 0 || (gain == 0 && is_time(use) && fabs(use->first) < fabs(best->first)))
+            best = use;
+    }
+    return rate_as_time(best) > 0 ? (size_t)(best - l->columns) : COLUMN_NONE;
+}
+
+/* Returns the first column that is neither t, another time nor a counter, if there is one. */
+static size_t propose_drive(const struct layout *l, const struct candidates *c, size_t t)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        const struct column_use *use = &l->columns[c->all[i]];
+        if (c->all[i] != t && !is_time(use) && use->moments == 0 && !is_counter(use->name))
+            return c->all[i];
+    }
+    return c->all[c->count > 1 && c->all[0] == t ? 1 : 0];
+}
+
+/* Whether the last line is shorter than the others, as where a record's values wrap around. */
+static bool is_wrapped(const struct layout *l, const struct candidates *c)
+{
+    const struct column_use *first = &l->columns[c->all[0]];
+    return !first->name[0] && first->wanders &&
+           l->columns[c->all[c->count - 1]].values + 1 == first->values;
+}
+
+static int ask_for_step(struct table_reader *r, const struct candidates *c)
+{
+    struct buf w = {0};
+    const struct layout *l = &r->layout;
+    bool has_step = r->request->step > 0 || l->steps.known;
+    selector_format(l, propose_drive(l, c, COLUMN_NONE), &w);
+    table_refuse(r, l->first_line, NULL,
+                 "the lines have %zu values, but no column of increasing times", c->count);
+    if (l->columns[c->all[0]].name[0] || r->request->step > 0)
+        err_hint(r->err, "if these are evenly sampled columns, select w as in \"columns\": [%s]%s",
+                 buf_text(&w), has_step ? "" : ", and add \"step\" with the time between rows");
+    else
+        err_hint(r->err, "if the values are consecutive samples, add \"step\" to w with the time "
+                         "between them; if they are separate columns, also add \"columns\": [N]");
+    buf_fini(&w);
+    return -1;
+}
+
+static int ask_for_columns(struct table_reader *r, const struct candidates *c, bool time_is_named)
 {
     const struct layout *l = &r->layout;
-    struct buf list = {0};
-    char t[TABLE_NAME + 2], w[TABLE_NAME + 2];
-    if (c->count > 3 && l->columns[c->all[0]].values == 2 && r->sample.whole)
-        return table_refuse(r, l->first_line,
-                            "numpy.savetxt(\"w.txt\", numpy.loadtxt(\"old.txt\").T) turns them",
-                            "t and w stand in lines of %zu numbers, columns are needed", c->count);
-    list_columns(l, c, &list);
-    size_t t_at = time == COLUMN_NONE ? c->all[0] : time;
-    show_column(l, t_at, t);
-    show_column(l, c->all[c->all[0] == t_at ? 1 : 0], w);
-    table_refuse(r, 0, NULL, "there are %zu columns, %s: which %s w?", c->count, buf_text(&list),
-                 time == COLUMN_NONE ? "are t and" : "of them is");
-    buf_fini(&list);
-    return err_hint(r->err, "add \"columns\": [%s, %s] to w, or others of them", t, w);
+    if (c->count > 3 && l->columns[c->all[0]].values == 2 && r->sample.whole && !is_wrapped(l, c))
+        return table_refuse(
+            r, l->first_line,
+            "if the lines are t and w, transpose them: numpy.savetxt(\"w.txt\", "
+            "numpy.loadtxt(\"old.txt\").T); if they are consecutive samples, add \"step\"",
+            "the data are in lines of %zu numbers, but columns are needed", c->count);
+    size_t t = propose_time(l, c);
+    if (t == COLUMN_NONE || is_wrapped(l, c))
+        return ask_for_step(r, c);
+    struct buf text = {0};
+    list_columns(l, c, &text);
+    table_refuse(r, 0, NULL, "there are %zu columns, %s: which %s w?", c->count, buf_text(&text),
+                 time_is_named ? "of them is" : "are t and");
+    buf_clear(&text);
+    selector_format(l, t, &text);
+    buf_str(&text, ", ");
+    selector_format(l, propose_drive(l, c, t), &text);
+    err_hint(r->err, "add the columns of t and w to w, for example \"columns\": [%s]%s",
+             buf_text(&text),
+             l->columns[t].name[0] ? "" : "; if the file has no times, add \"step\" instead");
+    buf_fini(&text);
+    return -1;
 }
 
 /* ---- one column, or two ---- */
@@ -212,17 +273,21 @@ static int check_commas(struct table_reader *r)
     look_at_commas(r, &c);
     int shown = (int)(c.first.len < 24 ? c.first.len : 24);
     if (l->column_count > 2 && c.zero)
-        return table_refuse(r, l->first_line, "separate the columns by ; or a tab",
-                            "in \"%.*s\" commas are decimal marks and separate columns", shown,
-                            c.first.at);
+        return table_refuse(r, l->first_line, "separate the columns with semicolons or tabs",
+                            "in \"%.*s\" commas are used both as decimal marks and as separators",
+                            shown, c.first.at);
     if (l->column_count == 2 && (c.zero || (c.wanders && c.width > 0)))
-        return table_refuse(r, l->first_line, "write t before each, separated by ; or a tab",
+        return table_refuse(r, l->first_line,
+                            "add \"step\" to w with the time between samples, or add a column of "
+                            "times separated by a semicolon or tab",
                             "\"%.*s\" is one number with a decimal comma: t is missing", shown,
                             c.first.at);
     if (l->column_count == 2 && c.width > 1 && c.rows > 1 && c.rows < LONG)
-        return table_refuse(
-            r, l->first_line, "write t,w above the rows if they are two, or separate them by ;",
-            "\"%.*s\" may be t and w, or one number with a decimal comma", shown, c.first.at);
+        return table_refuse(r, l->first_line,
+                            "if these are two columns, write the header t,w above them; if they "
+                            "are one, add \"step\" to w with the time between samples",
+                            "\"%.*s\" may be t and w, or one number with a decimal comma", shown,
+                            c.first.at);
     return 0;
 }
 
@@ -246,54 +311,44 @@ static int choose_alone(struct table_reader *r, size_t column)
     struct cells cells;
     r->layout.w = column;
     if (r->layout.steps.known)
+        return head_check_step(r, &r->layout.steps);
+    if (r->request->step > 0) {
+        r->layout.steps.known = true;
+        r->layout.steps.step = r->request->step;
         return 0;
+    }
     const struct cell *unit = find_unit_cell(r, &cells);
     if (unit)
-        return table_refuse(r, r->layout.first_line, "write units above the columns",
-                            "\"%.*s\" has more in it than a number", CELL_SHOW(unit));
+        return table_refuse(r, r->layout.first_line, "move the units to the header",
+                            "\"%.*s\" is not a plain number", CELL_SHOW(unit));
     return table_refuse(r, r->layout.first_line,
-                        "write t and w in each line, or their step above them: dt = 0.001",
-                        "there is one column of numbers, t is missing");
+                        "add \"step\" to w with the time between samples, or add a column of times",
+                        r->layout.chosen ? "\"columns\" selects only w, so t is missing"
+                                         : "there is one column of numbers, t is missing");
 }
 
 /* ---- the choice ---- */
-
-static size_t find_column(const struct layout *l, const char *wanted)
-{
-    double number;
-    struct cell c = {wanted, strlen(wanted)};
-    for (size_t i = 0; i < l->column_count; i++) {
-        size_t len = strlen(l->columns[i].name); /* a unit may follow */
-        if (len > 0 && strncasecmp(l->columns[i].name, wanted, len) == 0 &&
-            (!wanted[len] || strchr(" ([/", wanted[len])))
-            return i;
-    }
-    if (numeral_read(&c, '.', &number) && number >= 1 && number <= (double)l->column_count &&
-        number == (double)(size_t)number)
-        return (size_t)number - 1;
-    return COLUMN_NONE;
-}
 
 static int choose_wanted(struct table_reader *r, const struct candidates *c)
 {
     struct layout *l = &r->layout;
     size_t found[2];
-    for (int i = 0; i < 2; i++) {
-        found[i] = find_column(l, r->request->columns[i]);
-        if (found[i] != COLUMN_NONE && l->columns[found[i]].values > 0)
-            continue;
+    int missing = selector_find(r, found);
+    if (missing != SELECTOR_FOUND) {
         struct buf list = {0};
         list_columns(l, c, &list);
-        table_refuse(r, 0, "take names or numbers from these",
-                     "there is no column \"%.40s\" of numbers, but %s", r->request->columns[i],
-                     buf_text(&list));
+        table_refuse(r, 0, "use one of these names or positions",
+                     "there is no numeric column \"%.40s\"; available: %s",
+                     r->request->columns[missing], buf_text(&list));
         buf_fini(&list);
         return -1;
     }
+    l->chosen = true;
+    if (found[0] == COLUMN_NONE)
+        return choose_alone(r, found[1]);
     l->t = found[0];
     l->w = found[1];
     l->clock = l->columns[l->t].dates == l->columns[l->t].values ? c->clock : COLUMN_NONE;
-    l->chosen = true;
     return 0;
 }
 
@@ -315,8 +370,11 @@ static int choose_columns(struct table_reader *r)
     struct layout *l = &r->layout;
     struct candidates c;
     gather_columns(l, &c);
-    if (r->request->columns[0])
+    if (r->request->columns[1])
         return choose_wanted(r, &c);
+    if (c.count == 0)
+        return table_refuse(r, l->first_line, "write two columns, t and w",
+                            "no column consists mainly of numbers");
     drop_index(l, &c);
     size_t time = find_only(l, &c, is_time), drive = find_only(l, &c, is_drive);
     if (time == COLUMN_NONE)
@@ -326,6 +384,13 @@ static int choose_columns(struct table_reader *r)
         return -1;
     if (c.count == 1)
         return choose_alone(r, c.all[0]);
+    if (r->request->step > 0)
+        return propose_time(l, &c) == COLUMN_NONE
+                   ? ask_for_step(r, &c)
+                   : table_refuse(
+                         r, l->first_line,
+                         "remove \"step\", or select the column of w with \"columns\": [N]",
+                         "\"step\" is given, but the file seems to have a column of times");
     if (c.count == 2) {
         bool second = time == c.all[1] && !l->columns[time].wanders; /* not of "# in real time" */
         l->t = c.all[second];
@@ -334,7 +399,7 @@ static int choose_columns(struct table_reader *r)
         l->t = time;
         l->w = drive;
     } else {
-        return ask_for_columns(r, &c, time);
+        return ask_for_columns(r, &c, time != COLUMN_NONE && rate_as_time(&l->columns[time]) > 0);
     }
     l->clock = c.clock;
     return 0;

@@ -139,6 +139,42 @@ static bool is_value(enum cell_kind kind)
     return kind == CELL_NUMBER || kind == CELL_MOMENT;
 }
 
+/* Whether a line has several cells, with numbers and perhaps gaps but no text. */
+static bool is_numeric(const struct cells *cells)
+{
+    size_t numbers = 0;
+    for (size_t i = 0; i < cells->count; i++) {
+        if (cell_kind(&cells->all[i]) == CELL_TEXT)
+            return false;
+        numbers += cell_kind(&cells->all[i]) == CELL_NUMBER;
+    }
+    return numbers > 0 && cells->count > 1;
+}
+
+/* Whether the first row is 0,1,2,... as pandas labels columns without names. */
+static bool has_labels(const struct table_reader *r)
+{
+    struct cells cells;
+    cells_cut(&r->sample.lines[r->layout.first], r->layout.separator, &cells);
+    for (size_t i = 0; i < cells.count; i++) {
+        char label[24];
+        snprintf(label, sizeof label, "%zu", i);
+        if (!cell_is(&cells.all[i], label))
+            return false;
+    }
+    return cells.count > 1;
+}
+
+static int refuse_labels(struct table_reader *r)
+{
+    const struct line *line = &r->sample.lines[r->layout.first];
+    return table_refuse(r, r->layout.first_line,
+                        "remove the line if it is a header; if it is data, write its numbers with "
+                        "decimals, such as 0.0",
+                        "\"%.*s\" looks like the numbers of the columns, but may also be data",
+                        (int)(line->len < 24 ? line->len : 24), line->at);
+}
+
 /* Whether a line above the first whole row is a row that lacks something. Below the names it is one
  * if it has a value, unless that is how many rows follow; elsewhere titles have values, too, but no
  * gap or error beside them. */
@@ -154,7 +190,7 @@ static bool is_damaged(const struct table_reader *r, size_t i)
     enum cell_kind kt = cell_kind(t), kw = cell_kind(w), other = is_value(kt) ? kw : kt;
     bool whole = numeral_read(is_value(kt) ? t : w, l->decimal, &value) && value == floor(value);
     if (l->t == COLUMN_NONE) /* each of them takes a step */
-        return kw == CELL_MISSING && i + 1 == l->first;
+        return i + 1 == l->first && (kw == CELL_MISSING || (l->chosen && is_numeric(&cells)));
     if (!is_value(kt) && !is_value(kw))
         return false;
     if (l->head_end > 0)
@@ -176,7 +212,9 @@ int first_check(struct table_reader *r)
 {
     const struct layout *l = &r->layout;
     find_damaged(r);
-    if (l->t == COLUMN_NONE || l->columns[l->t].moments > 0)
+    if (l->t == COLUMN_NONE)
+        return l->chosen && has_labels(r) ? refuse_labels(r) : 0;
+    if (l->columns[l->t].moments > 0)
         return 0;
     struct rows *x = mem_alloc(1, sizeof *x);
     take_rows(r, x);
@@ -193,14 +231,8 @@ int first_check(struct table_reader *r)
     mem_free(x);
     if (serials)
         return table_refuse(r, l->first_line, "format that column as a time and save it again",
-                            "t looks like dates in days, as spreadsheets store them");
+                            "t looks like spreadsheet serial dates, which count days");
     if (size || (numbers && certain))
         begin_at(r, l->first + 1);
-    const struct line *line = &r->sample.lines[l->first];
-    if (numbers && !certain && !size)
-        return table_refuse(r, l->first_line,
-                            "take the line out, or write its numbers as 0.0 and 1.0",
-                            "\"%.*s\" looks like the numbers of the columns, but may be a row, too",
-                            (int)(line->len < 24 ? line->len : 24), line->at);
-    return 0;
+    return numbers && !certain && !size ? refuse_labels(r) : 0;
 }

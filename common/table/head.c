@@ -1,6 +1,7 @@
 /* See internal.h: what stands above the rows: names and units of the columns, and the times of
  * instruments that write a first one and a step instead of a column. */
 #include "common/table/internal.h"
+#include "common/base/number.h"
 #include "common/base/shortest.h"
 
 #include <ctype.h>
@@ -66,10 +67,51 @@ static void shift_names(struct cells *cells, const struct layout *l)
     cells->count++;
 }
 
+size_t head_number_length(const struct cell *text, size_t number)
+{
+    static const char *const forms[][2] = {
+        {"", ":"}, {"[", "]="}, {"[", "]:"}, {"[", "]"}, {"(", ")"}};
+    for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
+        char prefix[32];
+        size_t len =
+            (size_t)snprintf(prefix, sizeof prefix, "%s%zu%s", forms[i][0], number, forms[i][1]);
+        if (len >= text->len || memcmp(text->at, prefix, len) != 0)
+            continue;
+        while (len < text->len && text->at[len] == ' ')
+            len++;
+        return len < text->len && !isdigit((unsigned char)text->at[len]) ? len : 0; /* not 1:30 */
+    }
+    return 0;
+}
+
+/* Cuts a line that numbers its names, which may then contain spaces: "# 1:z  2:conf. time [Mpc]" */
+static bool cut_numbered_names(const struct line *line, const struct layout *l, struct cells *out)
+{
+    const char *end = line->at + line->len;
+    out->count = 0;
+    for (const char *p = line->at; p < end && out->count < CELLS_MAX; p++) {
+        bool starts_word = p == line->at || strchr(" \t,;|#%!\"", p[-1]);
+        struct cell rest = {p, (size_t)(end - p)};
+        size_t len = starts_word ? head_number_length(&rest, out->count + 1) : 0;
+        if (len == 0)
+            continue;
+        if (out->count > 0)
+            out->all[out->count - 1].len -= rest.len;
+        out->all[out->count++] = (struct cell){p + len, rest.len - len};
+        p += len;
+    }
+    for (size_t i = 0; i < out->count; i++)
+        while (out->all[i].len > 0 && strchr(" \t,;|\"", out->all[i].at[out->all[i].len - 1]))
+            out->all[i].len--;
+    return out->count > 1 && out->count == count_used(l);
+}
+
 /* A line as one cell for each column: "Time (s)  CH1 (V)" has two where blanks separate. */
 static bool cut_names(const struct line *line, const struct layout *l, struct cells *out)
 {
     bool blank = l->separator >= SEPARATOR_BLANK;
+    if (cut_numbered_names(line, l, out))
+        return true;
     if (!blank) {
         cells_cut_head(line, l->separator, out);
         shift_names(out, l);
@@ -219,7 +261,8 @@ static bool read_labelled(const struct cells *cells, size_t i, const char *end,
            (i < below->count && read_either(&below->all[i], value));
 }
 
-static void read_steps(struct layout *l, const struct sample *s)
+static void read_steps(const struct sample *s, size_t lines, enum separator separator,
+                       struct steps *out)
 {
     static const char *const starts[] = {"start", "x0",    "t0",        "xorigin",
                                          "xorg",  "xzero", "starttime", NULL};
@@ -241,26 +284,49 @@ static void read_steps(struct layout *l, const struct sample *s)
                                         "timestep",
                                         NULL};
     static const struct cells none = {.count = 0};
-    enum separator separator = l->separator < SEPARATOR_BLANK ? l->separator : SEPARATOR_SEMICOLON;
     struct cells cells, below;
     const char *end;
     double value;
-    for (size_t i = 0; i < l->first; i++) {
+    for (size_t i = 0; i < lines; i++) {
         cells_cut_head(&s->lines[i], separator, &cells);
-        if (i + 1 < l->first)
+        if (i + 1 < lines)
             cells_cut_head(&s->lines[i + 1], separator, &below);
         for (size_t c = 0; c < cells.count; c++) {
-            const struct cells *next = i + 1 < l->first ? &below : &none;
+            const struct cells *next = i + 1 < lines ? &below : &none;
             if (has_label(&cells.all[c], starts, &end) &&
                 read_labelled(&cells, c, end, next, &value))
-                l->steps.start = value;
+                out->start = value;
             if (has_label(&cells.all[c], steps, &end) &&
                 read_labelled(&cells, c, end, next, &value) && value > 0 && isfinite(value)) {
-                l->steps.step = value;
-                l->steps.known = true;
+                out->step = value;
+                out->known = true;
             }
         }
     }
+}
+
+/* Commas are tried first, so that a decimal comma in the value overrides its integer part. */
+struct steps head_find_steps(const struct sample *s, size_t lines)
+{
+    struct steps steps = {0};
+    lines = lines < s->count ? lines : s->count;
+    read_steps(s, lines, SEPARATOR_COMMA, &steps);
+    read_steps(s, lines, SEPARATOR_TAB, &steps);
+    read_steps(s, lines, SEPARATOR_SEMICOLON, &steps);
+    return steps;
+}
+
+int head_check_step(struct table_reader *r, const struct steps *stated)
+{
+    char given[NUMBER_TEXT];
+    char found[NUMBER_TEXT];
+    double step = r->request->step;
+    if (step == 0 || !stated->known || fabs(step - stated->step) <= 1e-9 * step)
+        return 0;
+    number_format(step, given);
+    number_format(stated->step, found);
+    return table_refuse(r, 0, "remove \"step\", or correct the header of the file",
+                        "\"step\" is %s, but the file states a step of %s", given, found);
 }
 
 static struct shortest decimal_of(double value)
@@ -295,6 +361,8 @@ double head_time(const struct steps *steps, double count)
 
 void head_read(struct table_reader *r)
 {
-    read_names(&r->layout, &r->sample);
-    read_steps(&r->layout, &r->sample);
+    struct layout *l = &r->layout;
+    read_names(l, &r->sample);
+    read_steps(&r->sample, l->first,
+               l->separator < SEPARATOR_BLANK ? l->separator : SEPARATOR_SEMICOLON, &l->steps);
 }

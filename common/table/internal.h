@@ -8,6 +8,8 @@
  *   table.c     the order of things; what is said of a table
  *   format.c    other formats, by their first bytes
  *   array.c     .npy
+ *   record*.c   evenly sampled records (record.h), whose lines tokens.c splits
+ *   sample.c    the beginning of the file
  *   lines.c     bytes to lines: encoding, line ends, look-alikes of ASCII
  *   cells.c     a line to cells, and what each of them is
  *   numeral.c   a cell as a number
@@ -15,6 +17,7 @@
  *   layout.c    separator, decimal mark, first row: decided once
  *   head.c      names, units and time steps above the rows
  *   column.c    which column is t, which is w
+ *   selector.c  columns that the job selects
  *   first.c     a first row that may be none
  *   rows.c      all rows
  *   series.c    rows to a table in order
@@ -79,6 +82,9 @@ void cells_cut(const struct line *line, enum separator separator, struct cells *
 /* Cuts a line above the data: a comment sign at its beginning is skipped, whatever sign it is. */
 void cells_cut_head(const struct line *line, enum separator separator, struct cells *out);
 
+/* Whether a comment begins at p, which is before `end`. */
+bool cells_start_comment(const char *p, const char *end);
+
 /* A number counts with a point and with a comma for its decimal mark. */
 enum cell_kind cell_kind(const struct cell *c);
 bool cell_is(const struct cell *c, const char *word); /* in any letter case */
@@ -87,6 +93,8 @@ bool cell_is(const struct cell *c, const char *word); /* in any letter case */
 #define CELL_SHOW(c) (int)((c)->len < 32 ? (c)->len : 32), (c)->at
 
 /* ---- numeral.c ---- */
+
+#define NUMERAL_SCPI_NAN 9.91e37 /* what SCPI instruments write for "not a number" */
 
 /* All of the cell as a number with that decimal mark, '.' or ','. It may be infinite. */
 bool numeral_read(const struct cell *c, char decimal, double *value);
@@ -112,9 +120,9 @@ enum date_order moment_order(const struct moment *m);
 /* Seconds from a to b, correctly rounded. */
 double moment_difference(const struct moment *a, const struct moment *b, enum date_order order);
 
-/* ---- layout.c ---- */
+/* ---- sample.c ---- */
 
-#define COLUMN_NONE SIZE_MAX
+#define SAMPLE_BYTES ((size_t)1 << 17) /* at first */
 
 /* The beginning of the file, from which the layout is decided. */
 struct sample {
@@ -123,6 +131,14 @@ struct sample {
     size_t count, cap;
     bool whole; /* it is all of the file */
 };
+
+/* Replaces the sample with the lines of about so many bytes. */
+void sample_take(struct sample *s, const struct table_source *source, size_t bytes);
+void sample_fini(struct sample *s);
+
+/* ---- layout.c ---- */
+
+#define COLUMN_NONE SIZE_MAX
 
 /* Times that the head gives as a first one and a step: start + k step, in decimal. */
 struct steps {
@@ -154,6 +170,7 @@ struct layout {
     size_t t, w;        /* columns from 0; t: COLUMN_NONE where only the head gives times */
     size_t clock;       /* column of the time of day where t is a date, or COLUMN_NONE */
     bool chosen;        /* the columns were asked for */
+    bool ambiguous;     /* they could be meant by name or by position */
     bool named;         /* the head names both columns */
     struct steps steps; /* t counts steps */
     struct column_use *columns;
@@ -165,6 +182,7 @@ struct table_reader {
     const struct table_request *request;
     struct sample sample;
     struct layout layout;
+    size_t ignored_line; /* a header line that would pass for a row; 0: none */
     struct table *out;
     struct err *err;
 };
@@ -173,6 +191,9 @@ struct table_reader {
 int table_refuse(struct table_reader *r, size_t line, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* Sets the table's warning to "NAME: text". */
+void table_warn(struct table_reader *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
 int layout_find(struct table_reader *r);
 void layout_fini(struct table_reader *r);
 
@@ -180,6 +201,12 @@ void layout_fini(struct table_reader *r);
 
 /* Names and units of the columns, and steps. */
 void head_read(struct table_reader *r);
+/* The first time and the step that the first lines state, whatever separates their cells. */
+struct steps head_find_steps(const struct sample *s, size_t lines);
+/* Refuses a step of the request that contradicts the one that the file states. */
+int head_check_step(struct table_reader *r, const struct steps *stated);
+/* The length of a column's number in front of its name ("2:", "[2]=", "(2) "), or 0. */
+size_t head_number_length(const struct cell *text, size_t number);
 /* start + count step, correctly rounded. */
 double head_time(const struct steps *steps, double count);
 
@@ -187,6 +214,20 @@ double head_time(const struct steps *steps, double count);
 
 /* Fills layout.t, w, clock. */
 int column_choose(struct table_reader *r);
+
+/* ---- selector.c ---- */
+
+enum { SELECTOR_FOUND = -1 };
+
+/* Finds the columns of the request; that of t is COLUMN_NONE if it has none. Returns
+ * SELECTOR_FOUND, or the index of a selector that matches no column with values. */
+int selector_find(struct table_reader *r, size_t found[2]);
+/* The index of the column whose position is the text, or COLUMN_NONE. */
+size_t selector_position(const char *text, uint64_t columns);
+/* Whether a column has dates, or numbers that only rise or only fall. */
+bool selector_can_be_time(const struct column_use *use);
+/* Appends the JSON that selects the column without ambiguity. */
+void selector_format(const struct layout *l, size_t column, struct buf *out);
 
 /* ---- rows.c, array.c, format.c ---- */
 

@@ -4,51 +4,10 @@
  * one of the file. */
 #include "common/table/internal.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SAMPLE_BYTES = 1 << 17, SAMPLE_BYTES_MAX = 1 << 24 };
-
-/* ---- the beginning of the file ---- */
-
-static void sample_add(struct sample *s, const struct line *line)
-{
-    if (s->count == s->cap) {
-        s->cap = s->cap ? 2 * s->cap : 64;
-        s->lines = mem_resize(s->lines, s->cap, sizeof *s->lines);
-    }
-    size_t at = s->text.len;
-    buf_add(&s->text, line->at, line->len);
-    s->lines[s->count++] = (struct line){.len = line->len, .number = at};
-}
-
-static void sample_fini(struct sample *s)
-{
-    buf_fini(&s->text);
-    mem_free(s->lines);
-    *s = (struct sample){0};
-}
-
-/* While lines are added their number is their offset, because the text may move. */
-static void sample_take(struct sample *s, const struct table_source *source, size_t bytes)
-{
-    struct lines lines;
-    struct line line;
-    lines_open(&lines, source);
-    sample_fini(s);
-    s->whole = true;
-    while (s->whole && lines_next(&lines, &line)) {
-        sample_add(s, &line);
-        s->whole = s->text.len + s->count < bytes;
-    }
-    buf_text(&s->text);
-    for (size_t i = 0; i < s->count; i++) {
-        s->lines[i].at = (const char *)s->text.data + s->lines[i].number;
-        s->lines[i].number = i + 1;
-    }
-    lines_close(&lines);
-}
+enum { SAMPLE_BYTES_MAX = 1 << 24 };
 
 /* ---- separator ---- */
 
@@ -377,38 +336,28 @@ static int find_marks(struct table_reader *r)
     l->minutes = e.minutes;
     if (e.brief && !e.minutes)
         return table_refuse(r, e.brief, "write 12:01:00 or 00:12:01",
-                            "a time like 12:01 may be hours and minutes, or minutes and seconds");
+                            "a time such as 12:01 is ambiguous: it may be hours and minutes, or "
+                            "minutes and seconds");
     if (e.point > 0 || e.comma > 0 || !e.doubt_line)
         return 0;
-    return table_refuse(r, e.doubt_line, "write a decimal point, and no marks between thousands",
-                        "\"%.*s\" may be a whole number with a mark between its thousands, or a "
-                        "fraction with a decimal comma",
+    return table_refuse(r, e.doubt_line, "use a decimal point and no thousands separators",
+                        "\"%.*s\" may be an integer with a thousands separator, or a "
+                        "number with a decimal comma",
                         CELL_SHOW(&e.doubt));
 }
 
 /* ---- all of it ---- */
-
-int table_refuse(struct table_reader *r, size_t line, const char *hint, const char *fmt, ...)
-{
-    char text[400], place[24] = "";
-    va_list ap;
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    if (line > 0)
-        snprintf(place, sizeof place, ":%zu", line);
-    err_set(r->err, ERR_JOB_REFUSED, "%.100s%s: %s", r->request->name, place, text);
-    return hint ? err_hint(r->err, "%s", hint) : -1;
-}
 
 int layout_find(struct table_reader *r)
 {
     enum rule rule = RULE_NONE;
     for (size_t bytes = SAMPLE_BYTES; rule == RULE_NONE; bytes *= 8) {
         sample_take(&r->sample, r->source, bytes);
+        if (r->ignored_line > 0)
+            r->sample.lines[r->ignored_line - 1].len = 0;
         rule = choose_separator(r);
         if (rule == RULE_NONE && (r->sample.whole || bytes > SAMPLE_BYTES_MAX))
-            return table_refuse(r, 0, "write two columns, t and w", "there are no numbers in it");
+            return table_refuse(r, 0, "write two columns, t and w", "the file contains no numbers");
     }
     find_first(r, rule);
     if (find_marks(r))

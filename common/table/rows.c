@@ -31,7 +31,8 @@ struct reading {
 static int refuse_order(struct reading *x, const struct line *line, const struct cell *cell)
 {
     return table_refuse(x->reader, line->number, "write dates as 2024-01-31",
-                        "in \"%.*s\" the day or the month may come first", CELL_SHOW(cell));
+                        "the date \"%.*s\" is ambiguous: the day or the month may come first",
+                        CELL_SHOW(cell));
 }
 
 /* Seconds since the first row. Without a date, what falls by more than half a day (half an hour,
@@ -106,22 +107,26 @@ static int refuse_pending(struct reading *x)
 {
     const struct pending *p = &x->pending;
     if (p->what == MISSING_W)
-        return table_refuse(x->reader, p->line, "fill it in, or take the row out",
-                            *p->text ? "there is no w, but \"%s\"" : "there is no w%s", p->text);
-    return table_refuse(x->reader, p->line, "correct it, or take the row out; # begins a comment",
+        return table_refuse(x->reader, p->line,
+                            x->reader->layout.t == COLUMN_NONE
+                                ? "fill it in; removing the row would shift all later times"
+                                : "fill it in, or remove the row",
+                            *p->text ? "w is missing: the cell contains \"%s\"" : "w is missing%s",
+                            p->text);
+    return table_refuse(x->reader, p->line, "correct it, or remove the row; # starts a comment",
                         "\"%s\" is not a number", p->text);
 }
 
 static int refuse_cell(struct reading *x, const struct line *line, const struct cell *cell)
 {
     if (cell_kind(cell) == CELL_ERROR)
-        return table_refuse(x->reader, line->number, "correct the cell, or take the row out",
-                            "there is an Excel error, %.*s", CELL_SHOW(cell));
+        return table_refuse(x->reader, line->number, "correct the cell, or remove the row",
+                            "the cell contains the spreadsheet error %.*s", CELL_SHOW(cell));
     bool mark = cell_kind(cell) == CELL_NUMBER;
     return table_refuse(x->reader, line->number,
                         mark ? "write all numbers with a decimal point"
-                             : "correct it, or take the row out; # begins a comment",
-                        mark ? "\"%.*s\" has another decimal mark than the rows above"
+                             : "correct it, or remove the row; # starts a comment",
+                        mark ? "\"%.*s\" has a different decimal mark from the rows above"
                              : "\"%.*s\" is not a number",
                         CELL_SHOW(cell));
 }
@@ -157,7 +162,7 @@ static int take_other(struct reading *x, const struct line *line, const struct c
     const struct cell *t = l->t < cells->count ? &cells->all[l->t] : &none;
     const struct cell *w = l->w < cells->count ? &cells->all[l->w] : &none;
     enum cell_kind kt = cell_kind(t), kw = cell_kind(w);
-    if (l->t == COLUMN_NONE && kw == CELL_MISSING) {
+    if (l->t == COLUMN_NONE && (kw == CELL_MISSING || (kw == CELL_EMPTY && has_others(cells, l)))) {
         x->missing++;
         postpone_refusal(x, line, w, MISSING_W);
         return 0;
@@ -173,13 +178,13 @@ static int take_other(struct reading *x, const struct line *line, const struct c
     if (cells->count == 1 && kt == CELL_ERROR)
         return 0; /* ##### drawn as a line */
     if (!has_t && (kt == CELL_EMPTY || kt == CELL_MISSING))
-        return table_refuse(x->reader, line->number, "fill it in, or take the row out",
-                            "there is no t");
+        return table_refuse(x->reader, line->number, "fill it in, or remove the row",
+                            "t is missing");
     if (!has_t)
         return refuse_cell(x, line, t);
     if (l->w >= cells->count)
-        return table_refuse(x->reader, line->number, "write t and w in each line",
-                            "there is one number, two are needed");
+        return table_refuse(x->reader, line->number, "write t and w on every line",
+                            "this line has one number, but two are needed");
     if (kw == CELL_TEXT || kw == CELL_NUMBER || kw == CELL_MOMENT || kw == CELL_ERROR)
         return refuse_cell(x, line, w);
     if (l->chosen && has_others(cells, l))
@@ -194,8 +199,8 @@ static int take_other(struct reading *x, const struct line *line, const struct c
 static int refuse_sets(struct reading *x, size_t line)
 {
     return table_refuse(x->reader, line,
-                        "keep one of them in the file, or take the empty lines out",
-                        "there are two sets of data, up to line %zu and from here on: which one?",
+                        "keep only one of them in the file, or remove the lines between them",
+                        "there are two sets of data: one ends on line %zu, and another starts here",
                         x->series.last_line);
 }
 
@@ -211,7 +216,7 @@ static bool begins_set(const struct reading *x, double t)
 static void remark_missing(struct reading *x, const char *where)
 {
     size_t n = x->pending.count;
-    buf_printf(&x->reader->out->remarks, "; %zu row%s without w at the %s left out", n,
+    buf_printf(&x->reader->out->remarks, "; %zu row%s without w at the %s ignored", n,
                n == 1 ? "" : "s", where);
 }
 
@@ -228,7 +233,7 @@ static int take_line(struct reading *x, const struct line *line, struct cells *c
         return 0;
     }
     bool has_w = l->w < cells->count && numeral_read(&cells->all[l->w], l->decimal, &w) &&
-                 w != 9.91e37; /* SCPI's "not a number" */
+                 w != NUMERAL_SCPI_NAN;
     int time = has_w || l->t != COLUMN_NONE ? take_time(x, line, cells, &t) : -1;
     if (time == -2)
         return -1;
@@ -248,8 +253,8 @@ static int take_line(struct reading *x, const struct line *line, struct cells *c
         x->width = cells->count;
     if (l->separator >= SEPARATOR_BLANK && cells->count > x->width &&
         cell_kind(&cells->all[x->width]) == CELL_NUMBER)
-        return table_refuse(x->reader, line->number, "keep the columns t and w only",
-                            "there are more columns than in the rows above");
+        return table_refuse(x->reader, line->number, "keep only the columns t and w",
+                            "this row has more columns than the rows above");
     x->taken++;
     x->empty_lines = 0;
     return series_add(&x->series, t, w, line->number);
@@ -268,8 +273,9 @@ static int check_above(struct table_reader *r)
             part |= numeral_read(&cells.all[c], r->layout.decimal, &value) && value != floor(value);
         }
         if (part && !texts)
-            return table_refuse(r, i + 1, "write t and w in each line",
-                                "there is one number, two are needed");
+            return table_refuse(r, i + 1,
+                                "write t and w on every line, or start header lines with #",
+                                "this line has fewer numbers than the rows below");
     }
     return 0;
 }
@@ -281,9 +287,9 @@ static void write_remarks(struct reading *x)
     if (p->what == MISSING_W)
         remark_missing(x, "end");
     else if (p->what == NO_ROW)
-        buf_printf(out, "; \"%s\" below the rows left out", p->text);
+        buf_printf(out, "; \"%s\" below the data ignored", p->text);
     if (x->series.repeated > 0)
-        buf_printf(out, "; %llu row%s there twice", (unsigned long long)x->series.repeated,
+        buf_printf(out, "; %llu duplicate row%s ignored", (unsigned long long)x->series.repeated,
                    x->series.repeated == 1 ? "" : "s");
     if (x->elsewhere > 0)
         buf_printf(out, "; %zu rows have no w", x->elsewhere);

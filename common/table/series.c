@@ -74,11 +74,16 @@ static int refuse_order(const struct series *s, double t, double before, size_t 
                         size_t line_before)
 {
     bool falls = s->direction < 0 && t > before;
-    return table_refuse(s->reader, line,
-                        t == before ? "write t with more digits, or each t once"
-                                    : "sort the rows by t, each t once",
-                        "t = %s is not %s t = %s of line %zu", SHOW(t), falls ? "before" : "after",
-                        SHOW(before), line_before);
+    const char *hint = "if this column is t, sort the rows by t; if the file has no times, add "
+                       "\"step\" to w with the time between samples";
+    if (t == before)
+        hint = "write t with more digits, or keep one row for each t";
+    else if (s->reader->request->columns[0])
+        hint = "check that \"columns\" lists t first; if it does, sort the rows by t";
+    else if (s->reader->out->rows == 2 && line_before == s->before_line && before == floor(before))
+        hint = "if the earlier line is a header, start it with #; otherwise sort the rows by t";
+    return table_refuse(s->reader, line, hint, "t = %s is not %s t = %s of line %zu", SHOW(t),
+                        falls ? "before" : "after", SHOW(before), line_before);
 }
 
 static void widen_range(struct table_column *c, double value, bool first)
@@ -92,7 +97,7 @@ int series_add(struct series *s, double t, double w, size_t line)
     struct table *table = s->reader->out;
     bool first = table->rows == 0;
     if (!isfinite(t) || !isfinite(w))
-        return table_refuse(s->reader, line, "every number has to be finite",
+        return table_refuse(s->reader, line, "every number must be finite",
                             "a number is out of range");
     if (!first && t == s->last_t && w == s->last_w) {
         s->repeated++;
@@ -126,12 +131,12 @@ int series_finish(struct series *s)
     struct table *table = s->reader->out;
     if (table->rows == 0)
         return table_refuse(s->reader, 0, "write two columns, t and w",
-                            "there are no numbers in it");
+                            "the file contains no numbers");
     if (s->full) {
-        table_refuse(s->reader, 0, NULL, "%llu of its %llu rows are needed, %zu are possible",
+        table_refuse(s->reader, 0, NULL, "%llu of its %llu rows are needed, but the limit is %zu",
                      (unsigned long long)s->needed, (unsigned long long)table->rows,
                      s->reader->request->rows_max);
-        return err_hint(s->reader->err, "let w.t be shorter, or keep one row in %llu",
+        return err_hint(s->reader->err, "set w.t to a shorter interval, or keep one row in %llu",
                         (unsigned long long)(s->needed / s->reader->request->rows_max + 1));
     }
     for (size_t i = 0, j = table->count; s->direction < 0 && i + 1 < j; i++) {

@@ -1,13 +1,58 @@
 /* See table.h. */
 #include "common/table/internal.h"
 #include "common/base/number.h"
+#include "common/table/record.h"
 
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
+int table_refuse(struct table_reader *r, size_t line, const char *hint, const char *fmt, ...)
+{
+    char text[400], place[24] = "";
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    if (line > 0)
+        snprintf(place, sizeof place, ":%zu", line);
+    err_set(r->err, ERR_JOB_REFUSED, "%.100s%s: %s", r->request->name, place, text);
+    return hint ? err_hint(r->err, "%s", hint) : -1;
+}
+
+void table_warn(struct table_reader *r, const char *fmt, ...)
+{
+    char text[512];
+    va_list ap;
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    buf_clear(&r->out->warning);
+    buf_printf(&r->out->warning, "%s: %s", r->request->name, text);
+}
+
+static int read_columns(struct table_reader *r)
+{
+    if (layout_find(r) || first_check(r))
+        return -1;
+    int rc = rows_read(r);
+    if (rc && r->layout.ambiguous) {
+        char hint[sizeof r->err->hint];
+        memcpy(hint, r->err->hint, sizeof hint);
+        err_hint(r->err,
+                 "a number in \"columns\" is also the name of another column, so first choose "
+                 "with {\"position\": N} or {\"name\": \"N\"}; if the error remains, %.110s",
+                 hint);
+    }
+    return rc;
+}
+
 static int read_text(struct table_reader *r)
 {
-    return format_check(r) || layout_find(r) || first_check(r) || rows_read(r) ? -1 : 0;
+    if (format_check(r))
+        return -1;
+    sample_take(&r->sample, r->source, SAMPLE_BYTES);
+    return record_read(r, read_columns);
 }
 
 int table_read(const struct table_source *source, const struct table_request *request,
@@ -29,6 +74,7 @@ void table_fini(struct table *table)
     mem_free(table->t);
     mem_free(table->w);
     buf_fini(&table->remarks);
+    buf_fini(&table->warning);
     *table = (struct table){0};
 }
 
@@ -54,6 +100,6 @@ void table_describe(const struct table *table, struct buf *out)
     describe_column(&table->columns[0], "t", out);
     describe_column(&table->columns[1], "w", out);
     if (table->rows > table->count)
-        buf_printf(out, "; the %zu around w.t are kept", table->count);
+        buf_printf(out, "; the %zu rows around w.t are kept", table->count);
     buf_add(out, table->remarks.data, table->remarks.len);
 }

@@ -8,10 +8,11 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* A drive w(t) as instruments, spreadsheets and programs save it: text in columns, or a .npy file.
- * The layout of the whole file is decided first, from its beginning, then every row is held to it.
- * What has two readings is refused with both of them, what is missing with its line: a table that
- * is half understood is worse than none. The rules stand in client/JOB.md.
+/* A drive w(t) as instruments, spreadsheets and programs save it: text in columns, an evenly
+ * sampled record, or a .npy file. The layout of the whole file is decided first, from its
+ * beginning, then every row is held to it. What has two readings is refused with both of them, what
+ * is missing with its line: a table that is half understood is worse than none. The rules stand in
+ * client/JOB.md.
  *
  * Knows neither jobs nor the file system: it reads an open FILE, or bytes. A long file is read as a
  * stream; of its rows only those around [from, to] are kept. */
@@ -22,11 +23,20 @@ struct table_source {
     size_t len; /* of data, where there is no file */
 };
 
+/* How the text that selects a column is understood. */
+enum table_match {
+    TABLE_BY_NAME_OR_POSITION, /* where these differ, the table gets a warning */
+    TABLE_BY_NAME,
+    TABLE_BY_POSITION, /* from 1 */
+};
+
 struct table_request {
     const char *name;       /* of the file, for messages */
-    const char *columns[2]; /* those of t and of w, by name or number ("2"); NULL: to be found */
-    double from, to;        /* the times that are needed; from > to: all */
-    size_t rows_max;        /* that may be kept */
+    const char *columns[2]; /* of t and w; both NULL: to be found; t alone NULL: evenly sampled */
+    enum table_match match[2];
+    double step;     /* between the samples of a file without times; 0: not given */
+    double from, to; /* the times that are needed; from > to: all */
+    size_t rows_max; /* that may be kept */
 };
 
 #define TABLE_NAME 48 /* bytes of a column's name, NUL included */
@@ -41,7 +51,8 @@ struct table {
     size_t count;
     uint64_t rows; /* in the file */
     struct table_column columns[2];
-    struct buf remarks; /* "; 2 rows without w at the end left out" */
+    struct buf remarks; /* "; 2 rows without w at the end ignored" */
+    struct buf warning; /* "NAME: ..." if the file has a second plausible reading; else empty */
 };
 
 /* 0, or -1 and ERR_JOB_REFUSED with "NAME:LINE: what is wrong" and a hint. */

@@ -1,5 +1,5 @@
 /* Any bytes as the file of a drive. What is accepted is a table that a curve can go through.
- * The last byte says which columns and times are asked for. */
+ * The last byte says which columns, times and step are asked for. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/table/table.h"
@@ -10,7 +10,7 @@ enum { ROWS_MAX = 100 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    unsigned way = size > 0 ? data[size - 1] % 4 : 0;
+    unsigned way = size > 0 ? data[size - 1] % 8 : 0;
     struct table_request request = {
         .name = "w", .from = way == 2 ? 1 : 0, .to = way == 2 ? 2 : 0, .rows_max = ROWS_MAX};
     struct table table;
@@ -19,6 +19,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         request.columns[0] = "2";
         request.columns[1] = "t";
     }
+    if (way == 4 || way == 5)
+        request.step = 0.5;
+    if (way == 5 || way == 6)
+        request.columns[1] = "2";
     if (table_read(&(struct table_source){.data = data, .len = size}, &request, &table, &err)) {
         assert(err.code == ERR_JOB_REFUSED && err.text[0]);
         assert(!table.t && !table.w);

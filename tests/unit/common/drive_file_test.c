@@ -279,8 +279,8 @@ static const struct refusal refusals[] = {
      "\"columns\": [1, 2]"},
     {"three names", "t,A,B\n", "T,W,7\n", "", "1 \"t\", 2 \"A\", 3 \"B\": which of them",
      "\"columns\": [\"t\", \"A\"]"},
-    {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n", "w:10: there is an Excel error",
-     "correct"},
+    {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n",
+     "w:10: the cell contains the spreadsheet error", "correct"},
     {"one column", "", "W\n", "", "w:1: there is one column of numbers, t is missing", ""},
     {"decimal commas, one column", "0,95\n1,02\n2,50\n3,75\n4,00\n", "", "",
      "\"0,95\" is one number with a decimal comma: t is missing", "separated by"},
@@ -291,14 +291,14 @@ static const struct refusal refusals[] = {
     {"steps of LTspice", "time\tV(a)\nStep Information: R=1\n", "T\tW\n",
      "Step Information: R=2\n0\t1\n", "w:13: there are two sets of data", "one of them"},
     {"lines, not columns", "0 1 2 3 4\n1 2 1 2 1\n", "", "", "in lines of 5 numbers", ".T"},
-    {"a gap in one column", "# dt = 0.5\n", "W\n", "nan\n3\n", "w:11: there is no w", "fill it in"},
-    {"a gap", "", "T,W\n", "4.5,\n5,1\n", "w:10: there is no w", "fill it in"},
-    {"no time", "", "T,W\n", ",1\n", "w:10: there is no t", "fill it in"},
+    {"a gap in one column", "# dt = 0.5\n", "W\n", "nan\n3\n", "w:11: w is missing", "fill it in"},
+    {"a gap", "", "T,W\n", "4.5,\n5,1\n", "w:10: w is missing", "fill it in"},
+    {"no time", "", "T,W\n", ",1\n", "w:10: t is missing", "fill it in"},
     {"a word between", "", "T,W\n", "4.5,about 3\n", "\"about 3\" is not a number", "#"},
-    {"two marks", "", "T;W\n", "4.5;1,5\n", "\"1,5\" has another decimal mark", "point"},
+    {"two marks", "", "T;W\n", "4.5;1,5\n", "\"1,5\" has a different decimal mark", "point"},
     {"thousands or not", "1;1,234\n2;2,345\n", "", "", "\"1,234\" may be", "point"},
     {"minutes or hours", "12:01;1\n12:02;2\n", "", "", "hours and minutes, or", "00:12:01"},
-    {"a packed file", "\x1F\x8B\x08", "", "", "this is packed by gzip", "gunzip"},
+    {"a packed file", "\x1F\x8B\x08", "", "", "is compressed with gzip", "gunzip"},
     {"a workbook", "PK\x03\x04", "", "", "a zip archive", "unpack"},
     {"MATLAB's own", "MATLAB 5.0 MAT-file, Platform", "", "", ".mat", "writematrix"},
 };
@@ -360,7 +360,7 @@ static void long_files_are_read(void **state)
     }
     assert_int_equal(solve(text.data, text.len, "", 2000, 2004, whole, &error), -1);
     assert_non_null(
-        strstr(error.text, "330000 of its 330000 rows are needed, 320000 are possible"));
+        strstr(error.text, "330000 of its 330000 rows are needed, but the limit is 320000"));
     assert_int_equal(solve(text.data, text.len, ", \"t\": [2000, 2004]", 2000, 2004, whole, &error),
                      0);
     assert_int_equal(solve(text.data + from, to - from, "", 2000, 2004, part, &error), 0);

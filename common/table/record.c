@@ -1,0 +1,308 @@
+/* See record.h. A header alone does not make a file a record, because people also copy such
+ * headers above tables of t and w. The values below it decide. */
+#include "common/table/record.h"
+#include "common/base/number.h"
+#include "common/table/tokens.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <string.h>
+
+struct record {
+    struct table_reader *reader;
+    struct record_header header;
+    struct record_survey survey;
+};
+
+static const char *const FORMAT_NAMES[] = {
+    [RECORD_PEER] = "PEER record",
+    [RECORD_SMC] = "SMC record",
+    [RECORD_KNET] = "K-NET record",
+    [RECORD_SLIST] = "SLIST record",
+    [RECORD_COUNT_STEP] = "record with a count and a step",
+    [RECORD_PLAIN] = "evenly sampled record",
+};
+
+/* ---- record or table ---- */
+
+/* Whether there are several lines, and all have the same number of values, at least two. */
+static bool is_rectangular(const struct record_survey *s)
+{
+    return s->lines > 1 && s->width > 1 && s->odd_line == 0 && s->last_width == s->width;
+}
+
+/* Whether the header stands above a table whose first column holds times. */
+static bool has_time_column(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    const struct record_column *t = &s->columns[0];
+    if (s->lines < 2 || s->width < 2 || t->irregular)
+        return false;
+    double mean_step = (t->last - t->first) / (double)(s->lines - 1);
+    bool counts_steps = fabs(mean_step - x->header.steps.step) <= 0.01 * x->header.steps.step;
+    if (x->header.format == RECORD_COUNT_STEP)
+        return counts_steps && s->lines == x->header.count;
+    if (s->width == 2) /* in a record, only a ramp has a monotonic first column */
+        return counts_steps || (s->lines > 2 && s->sequence.irregular);
+    return counts_steps && s->values != x->header.count;
+}
+
+/* Whether the supposed count and step are just the first row of a table with two columns. */
+static bool is_first_row(const struct record *x)
+{
+    for (size_t i = 0; i < 2 && x->survey.widest == 2; i++) {
+        const struct record_column *c = &x->survey.columns[i];
+        double step = c->first - x->header.numbers[i];
+        if (!c->irregular && step != 0 && (x->survey.lines == 1 || (step > 0) == (c->step > 0)))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the number of values is the announced one. The last line of a standard format may be
+ * padded, and K-NET states only a duration. */
+static bool has_count(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    if (x->header.format == RECORD_KNET || x->header.count == 0)
+        return true;
+    if (x->header.format == RECORD_COUNT_STEP || s->widest <= 2)
+        return s->values == x->header.count;
+    return s->values >= x->header.count && s->values - s->last_width < x->header.count;
+}
+
+/* Whether the supposed count and step fit neither the values nor the step of the request. */
+static bool is_first_samples(const struct record *x)
+{
+    double step = x->reader->request->step;
+    return step > 0 && step != x->header.steps.step && !has_count(x) && x->survey.widest >= 2;
+}
+
+/* Whether a file that does not match its header may be a table that merely carries this header. */
+static bool may_be_table(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    if (x->header.format == RECORD_PLAIN)
+        return s->widest <= 1 || s->fault_line > 0;
+    return x->header.format == RECORD_COUNT_STEP || s->widest <= 2 || s->lines == x->header.count ||
+           !s->columns[0].irregular;
+}
+
+/* Whether the lines of numbers, if there are any, begin to mix with labels or dates at once. */
+static bool has_text_column(const struct record_survey *s)
+{
+    struct cell fault = {s->fault, strlen(s->fault)};
+    return s->lines == 0 || (s->fault_line == s->first_line &&
+                             (cell_kind(&fault) == CELL_TEXT || cell_kind(&fault) == CELL_MOMENT));
+}
+
+/* ---- refusals ---- */
+
+static int refuse_fault(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    if (x->header.count > 0 && s->values_before_fault >= x->header.count)
+        return table_refuse(x->reader, s->fault_line, "save each record in a file of its own",
+                            "more data follow the %" PRIu64 " values of the record",
+                            x->header.count);
+    if (!*s->fault)
+        return table_refuse(x->reader, s->fault_line, "write one value per line",
+                            "the line is longer than %u MiB", TABLE_LINE_MAX >> 20);
+    return table_refuse(x->reader, s->fault_line,
+                        "correct the value; removing it would shift all later times",
+                        "\"%s\" is not a number", s->fault);
+}
+
+static int check_values(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    if (s->fault_line > 0)
+        return refuse_fault(x);
+    if (!has_count(x))
+        return table_refuse(
+            x->reader, x->header.lines, "check that the file is complete and has a single record",
+            "the header of this %s announces %" PRIu64 " values, but %" PRIu64 " follow",
+            FORMAT_NAMES[x->header.format], x->header.count, s->values);
+    if (s->ambiguous_commas)
+        return table_refuse(x->reader, s->first_line,
+                            "use a decimal point and no thousands separators",
+                            "a number such as 1,234 is ambiguous: its comma may be a decimal mark "
+                            "or a thousands separator");
+    if (x->header.format == RECORD_PLAIN && s->odd_line > 0)
+        return table_refuse(x->reader, s->odd_line,
+                            "start header lines with #; only the last line may be shorter",
+                            "this line has %zu values, but line %zu has %zu", s->odd_width,
+                            s->first_line, s->width);
+    return 0;
+}
+
+/* Whether the line above the values has a word for each of them. */
+static bool has_names(const struct record *x)
+{
+    const struct sample *sample = &x->reader->sample;
+    struct cells cells;
+    if (x->survey.first_line < 2 || x->survey.first_line > sample->count)
+        return false;
+    for (enum separator separator = SEPARATOR_TAB; separator < SEPARATORS; separator++) {
+        cells_cut_head(&sample->lines[x->survey.first_line - 2], separator, &cells);
+        if (cells.count == x->survey.width)
+            return true;
+    }
+    return false;
+}
+
+/* Without a header, full lines of several values may be consecutive samples or columns. */
+static int check_columns(const struct record *x)
+{
+    const struct record_survey *s = &x->survey;
+    if (x->header.format != RECORD_PLAIN || s->width < 2)
+        return 0;
+    if (s->lines > 2 && !s->columns[0].irregular && !s->columns[0].uneven && s->sequence.irregular)
+        return table_refuse(x->reader, s->first_line,
+                            "remove \"step\"; or, if that column only counts the samples, select "
+                            "the values with \"columns\": [N]",
+                            "\"step\" is given, but the first column looks like times");
+    if (!is_rectangular(s))
+        return 0;
+    if (has_names(x))
+        return table_refuse(x->reader, s->first_line - 1,
+                            "select the column of w with \"columns\": [N]; or, if each line holds "
+                            "consecutive samples, remove this line",
+                            "this line seems to name %zu columns", s->width);
+    table_warn(x->reader,
+               "the %zu values on each line were read as consecutive samples; if they are "
+               "separate columns, select the column of w with \"columns\": [N]",
+               s->width);
+    return 0;
+}
+
+static int check_request(const struct record *x)
+{
+    if (!x->reader->request->columns[1])
+        return head_check_step(x->reader, &x->header.steps);
+    return table_refuse(x->reader, 0, "remove \"columns\"",
+                        "this %s lists consecutive samples and has no columns",
+                        FORMAT_NAMES[x->header.format]);
+}
+
+/* ---- reading ---- */
+
+static double get_time(const struct record_header *header, uint64_t index)
+{
+    if (header->rate > 0)
+        return (double)index / header->rate;
+    return head_time(&header->steps, (double)index);
+}
+
+static void describe_record(const struct record *x, uint64_t count, double sum)
+{
+    const struct record_survey *s = &x->survey;
+    struct table *table = x->reader->out;
+    char step[NUMBER_TEXT];
+    number_format(x->header.steps.step, step);
+    memcpy(table->columns[1].unit, x->header.unit, TABLE_NAME);
+    buf_printf(&table->remarks, "; %s, step %s", FORMAT_NAMES[x->header.format], step);
+    if (s->widest > 1)
+        buf_printf(&table->remarks, ", %zu values per line", s->widest);
+    if (count < s->values)
+        buf_printf(&table->remarks, "; %" PRIu64 " values of padding ignored", s->values - count);
+    if (x->header.format != RECORD_KNET)
+        return;
+    char mean[NUMBER_TEXT];
+    number_format(round(sum / (double)count * 1000) / 1000, mean);
+    buf_printf(&table->remarks, "; scaled, but the offset (mean %s) is not removed", mean);
+    if ((double)count + x->header.rate < (double)x->header.count)
+        table_warn(x->reader,
+                   "the duration in the header implies %" PRIu64 " values, but only %" PRIu64
+                   " follow; check that the file is complete",
+                   x->header.count, count);
+}
+
+static int read_values(const struct record *x)
+{
+    const struct record_header *header = &x->header;
+    bool is_counted = header->count > 0 && header->format != RECORD_KNET;
+    uint64_t count = is_counted ? header->count : x->survey.values;
+    struct series series = {.reader = x->reader};
+    struct lines lines;
+    struct line line;
+    uint64_t index = 0;
+    double sum = 0;
+    int rc = 0;
+    lines_open(&lines, x->reader->source);
+    while (rc == 0 && index < count && lines_next(&lines, &line)) {
+        struct tokens tokens = tokens_open(&line, x->survey.decimal);
+        struct token token;
+        while (rc == 0 && line.number >= x->survey.first_line && index < count &&
+               tokens_next(&tokens, &token) && token.is_number) {
+            double w = token.value * header->scale[0] / header->scale[1];
+            sum += w;
+            rc = series_add(&series, get_time(header, index++), w, line.number);
+        }
+    }
+    lines_close(&lines);
+    if (rc || series_finish(&series))
+        return -1;
+    describe_record(x, count, sum);
+    return 0;
+}
+
+/* Prepares a record that has only the step of the request. A first line with a single integer is a
+ * header if it counts the rest, unless it could be one of a column of integers. */
+static void survey_plain(struct record *x)
+{
+    struct table_reader *r = x->reader;
+    record_survey_take(r->source, 0, &x->survey);
+    const struct record_survey *s = &x->survey;
+    struct steps stated = head_find_steps(&r->sample, s->first_line > 0 ? s->first_line - 1 : 0);
+    x->header = (struct record_header){.format = RECORD_PLAIN, .steps = stated, .scale = {1, 1}};
+    if (!stated.known)
+        x->header.steps.step = r->request->step;
+    if (s->lines > 1 && s->width == 1 && s->columns[0].first == (double)(s->values - 1) &&
+        (s->fractional || s->widest > 1)) {
+        x->header.lines = s->first_line;
+        x->header.count = s->values - 1;
+        record_survey_take(r->source, x->header.lines, &x->survey);
+    }
+}
+
+/* Tries a file as a table, and discards the result of a failure. */
+static bool try_table(struct table_reader *r, int (*read_table)(struct table_reader *r))
+{
+    if (read_table(r) == 0)
+        return true;
+    table_fini(r->out);
+    return false;
+}
+
+int record_read(struct table_reader *r, int (*read_table)(struct table_reader *r))
+{
+    struct record x = {.reader = r};
+    if (record_header_read(r, &x.header))
+        return -1;
+    if (x.header.format != RECORD_NONE)
+        record_survey_take(r->source, x.header.lines, &x.survey);
+    if (x.header.format == RECORD_COUNT_STEP && (is_first_row(&x) || is_first_samples(&x)))
+        x.header.format = RECORD_NONE;
+    if (x.header.format != RECORD_NONE && has_time_column(&x)) {
+        r->ignored_line = x.header.format == RECORD_COUNT_STEP ? x.header.lines : 0;
+        return read_table(r);
+    }
+    if (x.header.format == RECORD_NONE) {
+        if (r->request->step == 0 || r->request->columns[1])
+            return read_table(r);
+        survey_plain(&x);
+        if (has_text_column(&x.survey))
+            return read_table(r);
+    }
+    bool matches = x.survey.fault_line == 0 && has_count(&x);
+    bool may_be_pairs = x.header.format == RECORD_PEER && x.survey.decimal == ','; /* 0,5 */
+    if ((!matches || may_be_pairs) && may_be_table(&x)) {
+        /* An unlabelled pair of numbers above full columns is more likely a faulty row. */
+        if (x.header.format == RECORD_COUNT_STEP && x.survey.widest == 2)
+            return read_table(r);
+        if (try_table(r, read_table))
+            return 0;
+    }
+    return check_values(&x) || check_request(&x) || check_columns(&x) ? -1 : read_values(&x);
+}
