@@ -9,6 +9,7 @@
 #include "client/commands/command.h"
 #include "common/message/message.h"
 #include "common/base/number.h"
+#include "client/results/default_file.h"
 #include "client/results/points.h"
 #include "client/results/output_file.h"
 #include "client/terminal/text.h"
@@ -418,7 +419,11 @@ static int plot_fields(struct plot *p, struct err *err)
         write_subtitle(p, k);
         draw_field(p, k);
     }
-    if (canvas_finish(p->canvas, err) || output_file_save(p->file, &p->picture, err))
+    if (canvas_finish(p->canvas, err))
+        return -1;
+    if (args_has(p->session->args, "output")
+            ? output_file_save(p->file, &p->picture, err)
+            : default_file_save(p->session, p->file, &p->picture, err))
         return -1;
     say_what(p);
     return 0;

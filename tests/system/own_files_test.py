@@ -9,6 +9,7 @@ import signal
 import subprocess
 import tarfile
 import unittest
+import zlib
 from pathlib import Path
 
 import numpy as np
@@ -245,6 +246,31 @@ class WithoutManifest(Folder):
         backups = [files[name] for name in ("F.npy.bak2", "q.npy.bak", "load.py.bak")]
         self.assertEqual(backups, list(changed.values()))
         self.assertEqual((files["load.jl"], files["F.npy.bak"]), (b"# mine\n", b"mine"))
+
+
+class DefaultNames(Folder):
+    def check_default_name(self, name, *command):
+        file = Path(self.path(name))
+        file.write_text("mine")
+        self.assertIn(f"{name}.bak", self.client(*command, broker=False).stderr)
+        self.client(*command, broker=False)  # replaces its own file
+        changed = bytearray(file.read_bytes())
+        changed[100] ^= 1
+        file.write_bytes(changed)
+        self.client(*command, broker=False)
+        backups = sorted(Path(self.folder).glob(f"{name}.*"))
+        self.assertEqual([path.read_bytes() for path in backups], [b"mine", changed])
+        return file.read_bytes()
+
+    def test_plot_keeps_a_figure_of_the_user(self):
+        self.solve(job())
+        image = self.check_default_name("chart.png", "plot", "out")
+        at = 8
+        while at < len(image):  # every chunk is intact, and the last one ends the image
+            end = at + 8 + int.from_bytes(image[at : at + 4])
+            self.assertEqual(zlib.crc32(image[at + 4 : end]), int.from_bytes(image[end : end + 4]))
+            at = end + 4
+        self.assertEqual(image[-8:-4], b"IEND")
 
 
 if __name__ == "__main__":
