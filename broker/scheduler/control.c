@@ -97,6 +97,7 @@ static void end_job(struct queue *q, struct job_entry *j, enum job_event event, 
     job_event(q, j, event, reason);
     recall_leases(q, j);
     verify_list_clear(q, j);
+    worker_lift_bans(q, j->id);
     ready_note_work(q);
 }
 

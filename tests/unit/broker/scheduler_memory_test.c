@@ -36,6 +36,9 @@ static void test_the_job_fails_when_every_worker_has_run_out(void **state)
     run_out_of_memory(w, 1, job);
     assert_int_equal(world_info(w, job).state, JOB_FAILED);
     assert_string_equal(world_info(w, job).reason, "out of memory");
+    struct queue_worker_info worker;
+    assert_true(scheduler_worker_next(w->q, w->now_ms, &(uint64_t){0}, &worker));
+    assert_string_equal(worker.reason, ""); /* the job is no longer why it is idle */
 }
 
 /* This is how a failed job is resumed. */
