@@ -139,17 +139,19 @@ struct part {
 };
 
 /* The parts of a sum. Sums within it that nothing else uses are taken apart, too, and products by
- * what is constant over a step. Returns how many parts there are. */
+ * what is constant over a step. Returns how many parts there are. `pending` operands of enclosing
+ * sums still need room in part[PARTS_MOST + 2]. */
 static int take_apart(const struct tape *t, int n, int minus, int is_top, struct part *part,
-                      int count)
+                      int count, int pending)
 {
     const struct graph_node *x = node_of(t, n);
     int alone = is_top || t->plan[n].uses == 1;
-    if (alone && is_sum(x) && count + 2 < PARTS_MOST) {
-        count = take_apart(t, x->a, x->op == GRAPH_NEGATE ? !minus : minus, 0, part, count);
-        return x->op == GRAPH_NEGATE
-                   ? count
-                   : take_apart(t, x->b, x->op == GRAPH_ADD ? minus : !minus, 0, part, count);
+    int splits = alone && is_sum(x) && count + 2 < PARTS_MOST;
+    if (splits && x->op == GRAPH_NEGATE)
+        return take_apart(t, x->a, !minus, 0, part, count, pending);
+    if (splits && count + pending <= PARTS_MOST) {
+        count = take_apart(t, x->a, minus, 0, part, count, pending + 1);
+        return take_apart(t, x->b, x->op == GRAPH_ADD ? minus : !minus, 0, part, count, pending);
     }
     int scaled = alone && x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
     int by = scaled ? x->a : graph_constant(t->graph, 1);
@@ -178,7 +180,7 @@ static void read_node(struct tape *t, int n, enum tape_need level);
 static void read_parts(struct tape *t, int n, enum tape_need level)
 {
     struct part part[PARTS_MOST + 2];
-    for (int i = take_apart(t, n, 0, 1, part, 0); i-- > 0;) {
+    for (int i = take_apart(t, n, 0, 1, part, 0, 0); i-- > 0;) {
         read_node(t, part[i].node, level);
         read_node(t, part[i].by, TAPE_START);
     }
@@ -267,7 +269,7 @@ static void emit_terms(struct tape *t, struct tape_term *term, int n, double sca
 static void emit_sum(struct tape *t, int n, int k, double scale, double *to)
 {
     struct part part[PARTS_MOST + 2];
-    int count = take_apart(t, n, 0, 1, part, 0), used = 0;
+    int count = take_apart(t, n, 0, 1, part, 0, 0), used = 0;
     struct tape_term *term = mem_alloc((size_t)count + 1, sizeof *term);
     for (int i = 0; i < count; i++)
         if (k <= node_of(t, part[i].node)->degree)
