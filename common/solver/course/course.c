@@ -17,6 +17,9 @@
 #define POLE_LOOK  20  /* halvings left when a function's range is noted: what bounds it has hold */
 #define PIECES     512 /* of a function on a stretch: one that needs more is not followed */
 #define CUTS       64
+#define OVERFLOW   0x1p1018 /* below it the series through TERMS values is finite */
+
+enum { POLL_PIECES = 64 };
 
 /* Where a function may have kinks and jumps. */
 struct breaks {
@@ -42,6 +45,7 @@ struct course {
     struct breaks *breaks; /* of each reduction */
     struct tally *tally;   /* [reduction][LANES] */
     double a[LANES], q[LANES];
+    size_t pieces; /* fitted so far */
     /* the stretch at hand */
     const struct stretch *stretch;
     struct samples samples;
@@ -219,6 +223,22 @@ static void find_pole(struct piece *p, const double *value, const struct range *
         p->unseen = own.area > 0.1 * outer->area ? INFINITY : own.area;
 }
 
+/* Makes a piece whose series has overflowed, without a value that is NaN, an infinite constant.
+ * Returns whether it also has values in range, which halving can separate. */
+static int settle_overflow(struct piece *p, const double *value)
+{
+    double size = 0, infinity = copysign(INFINITY, p->c[0]);
+    int has_finite = 0;
+    for (int k = 0; k < TERMS; k++)
+        size += fabs(p->c[k]);
+    if (isfinite(size) || isnan(p->c[0]))
+        return 0;
+    for (int i = 0; i < TERMS; i++)
+        has_finite |= fabs(value[i]) < OVERFLOW;
+    *p = (struct piece){.from = p->from, .to = p->to, .c = {infinity}};
+    return has_finite;
+}
+
 /* ---- pieces ---- */
 
 typedef void visit_fn(void *arg, const struct piece *p);
@@ -230,11 +250,18 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
     struct piece p = {.from = from, .to = to};
     double value[TERMS], allowed[2], rest = fit_series(c, lane, e, &p, value, allowed);
     double middle = 0.5 * (from + to);
+    if (++c->pieces % POLL_PIECES == 0)
+        cancel_poll();
     if (halvings == POLE_LOOK)
         c->outer = find_range(&p, value);
-    if (rest > allowed[0] && halvings > 0 && --c->pieces_left > 0) {
+    int is_incomplete = settle_overflow(&p, value) || rest > allowed[0];
+    if (is_incomplete && halvings > 0 && --c->pieces_left > 0) {
         walk_pieces(c, lane, e, from, middle, halvings - 1, visit, arg);
         walk_pieces(c, lane, e, middle, to, halvings - 1, visit, arg);
+        return;
+    }
+    if (isinf(p.c[0])) {
+        visit(arg, &p);
         return;
     }
     int is_vague = p.error > c->outer.high - c->outer.low; /* as a logarithm beside z = 0 */
@@ -365,7 +392,6 @@ void course_start(struct course *c, size_t k, double a, double q, double t, doub
 
 void course_follow(struct course *c, size_t k, const struct stretch *s)
 {
-    cancel_poll();
     c->stretch = s;
     c->samples.from = c->samples.to = NAN;
     for (size_t i = 0; i < c->outputs->reduction_count; i++)

@@ -5,6 +5,7 @@
 
 #define SMALLEST    0x1p-20 /* half an interval whose turns differ by roundings alone */
 #define STEPS       60
+#define LARGEST     0x1p960 /* sum of coefficients whose third derivative cannot overflow */
 #define ROUNDINGS   0x1p-50 /* of the terms */
 #define NOISE_SHARE 0.01    /* of the error */
 
@@ -104,13 +105,20 @@ static int find_turns(const struct piece *p, const struct slopes *s, double from
 int piece_turns(const struct piece *p, struct knot *knot)
 {
     struct slopes s = {.noise = NOISE_SHARE * p->error};
-    for (int k = 0; k < TERMS; k++)
+    double c[TERMS], size = 0;
+    for (int k = 0; k < TERMS; k++) {
         s.noise += ROUNDINGS * fabs(p->c[k]);
-    derive_series(p->c, TERMS, s.first);
+        size += fabs(p->c[k]);
+    }
+    double scale = size > LARGEST ? 0x1p-64 : 1; /* exact, and moves no turn */
+    for (int k = 0; k < TERMS; k++)
+        c[k] = scale * p->c[k];
+    s.noise *= scale;
+    derive_series(c, TERMS, s.first);
     s.bend = derive_series(s.first, TERMS - 1, s.second);
     s.twist = derive_series(s.second, TERMS - 2, s.third);
     knot[0] = (struct knot){-1, evaluate(p, -1)};
-    int count = find_turns(p, &s, -1, 1, knot, 1);
+    int count = isfinite(size) ? find_turns(p, &s, -1, 1, knot, 1) : 1;
     knot[count] = (struct knot){1, evaluate(p, 1)};
     return count + 1;
 }

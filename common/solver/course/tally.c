@@ -262,7 +262,9 @@ void tally_read(const struct tally *tally, const struct expr_reduction *what, do
         *error = t.doubt;
         break;
     }
-    if (t.is_lost) {
+    if (isinf(*value) && what->kind <= EXPR_MEAN) {
+        *error = INFINITY;
+    } else if (t.is_lost) {
         *value = isfinite(*value) ? *value : t.end;
         *error = INFINITY;
     }
