@@ -665,7 +665,7 @@ static void solve_background(const struct trial *t, struct solver_job *j)
         assert_int_equal(expr_compile(texts[i], &scope, &system.rates[i], NULL), 0);
         system.start[i] = atof(t->start[i]);
         struct function rate = {.expr = system.rates[i], .solution = &y};
-        breaks_find(&breaks, &rate, &gauss, 0, system.to);
+        breaks_find(&breaks, &rate, &gauss, 0, system.to, NULL);
     }
     struct err err;
     int rc = y_system_build(&y, &system, &err);

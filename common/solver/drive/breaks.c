@@ -3,6 +3,7 @@
  * intervals without a zero, and tells those on which it goes one way. */
 #include "common/solver/drive/breaks.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/search.h"
 #include <float.h>
@@ -16,6 +17,10 @@
 #define SPILL   0x1p-20 /* beyond its ends a series is looked at: a zero at a joint has two sides */
 #define DOUBLED 30      /* times at most a bracket is */
 #define NOISE   1e3 /* times what is nothing: in shorter segments, beside poles, nothing is known */
+
+/* Of one argument: levels that are tried. A segment's bounds include some that it does not reach.
+ */
+enum { LEVELS_MAX = 16 * CURVE_SEGMENTS_MAX };
 
 void breaks_init(struct breaks *b, const double *t, size_t count)
 {
@@ -142,6 +147,7 @@ struct search {
     double from, to, near, narrow; /* the whole time, what of it is nothing, and what is little */
     const struct segment *at;      /* of the argument's curve, ... */
     struct series value, slope, bend;
+    size_t levels; /* tried so far */
 };
 
 static double time_of(const struct search *s, double x)
@@ -221,7 +227,32 @@ static void find_extrema(struct search *s)
     }
 }
 
-static void search_segment(struct search *s, const struct curve *c, size_t k)
+/* Whether the segment has more crossings than a curve can have, closer together than two times can
+ * be told apart. */
+static int is_too_dense(const struct search *s)
+{
+    double crossings = fabs(value_of(&s->value, 1) - value_of(&s->value, -1)) / s->s->every;
+    return crossings > CURVE_SEGMENTS_MAX && crossings * s->near > s->at->t1 - s->at->t0;
+}
+
+/* Crossings of equally spaced levels between low and high. Returns -1 where they cannot be listed.
+ */
+static int find_levels(struct search *s, double low, double high)
+{
+    const struct expr_switch *w = s->s;
+    if (is_too_dense(s))
+        return -1;
+    for (double n = ceil((low - w->at) / w->every);
+         w->at + n * w->every <= high && s->found->count <= CURVE_SEGMENTS_MAX; n++) {
+        if (++s->levels > LEVELS_MAX || n + 1 == n)
+            return -1;
+        cancel_poll();
+        find_crossings(s, w->at + n * w->every);
+    }
+    return 0;
+}
+
+static int search_segment(struct search *s, const struct curve *c, size_t k)
 {
     const struct expr_switch *w = s->s;
     s->at = &c->segments[k];
@@ -231,19 +262,31 @@ static void search_segment(struct search *s, const struct curve *c, size_t k)
     s->bend = slope_of(&s->slope);
     double most = bound_of(&s->value), rest = most - fabs(s->value.coef[0]);
     if (rest <= CURVE_ROUNDING * most + s->at->error || s->at->t1 - s->at->t0 < NOISE * s->near)
-        return;
+        return 0;
     double low = s->value.coef[0] - rest, high = s->value.coef[0] + rest;
     if (!(w->every > 0)) {
         if (low <= w->at && w->at <= high)
             find_crossings(s, w->at);
-    } else {
-        for (double n = ceil((low - w->at) / w->every); w->at + n * w->every <= high; n++) {
-            if (s->found->count > CURVE_SEGMENTS_MAX)
-                return;
-            find_crossings(s, w->at + n * w->every);
-        }
+    } else if (find_levels(s, low, high) != 0) {
+        return -1;
     }
-    find_extrema(s);
+    if (s->found->count <= CURVE_SEGMENTS_MAX)
+        find_extrema(s);
+    return 0;
+}
+
+static int search_curve(struct search *s, const struct curve *c, struct err *err)
+{
+    for (size_t k = 0; k < c->count && s->found->count <= CURVE_SEGMENTS_MAX; k++) {
+        cancel_poll();
+        if (search_segment(s, c, k) == 0)
+            continue;
+        err_set(err, ERR_JOB_REFUSED, "it has more than %d jumps or poles near t = %.9g",
+                CURVE_SEGMENTS_MAX, s->at->t0);
+        return err_hint(err, "check the arguments of mod, floor, tan and the like, or leave that "
+                             "time out of w.t and z.t");
+    }
+    return 0;
 }
 
 /* Whether an argument can be evaluated: that of a rate of y depends on y, which is to come. */
@@ -256,10 +299,11 @@ static int is_known(const struct function *f, const struct expr *argument)
     return known;
 }
 
-void breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
-                 double to)
+int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
+                double to, struct err *err)
 {
-    for (size_t i = 0; i < expr_step_count(f->expr); i++) {
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < expr_step_count(f->expr); i++) {
         struct expr_switch w;
         struct curve c = {0};
         struct breaks before;
@@ -281,12 +325,12 @@ void breaks_find(struct breaks *b, const struct function *f, const struct gauss 
         struct curve_span span = {from, to, before.t, before.count, 1, NULL, 0};
         /* What cannot be a curve to the end is refused with the function itself. */
         curve_build(&c, g, function_eval, &s.argument, &span, NULL);
-        for (size_t k = 0; k < c.count && b->count <= CURVE_SEGMENTS_MAX; k++)
-            search_segment(&s, &c, k);
+        rc = search_curve(&s, &c, err);
         curve_fini(&c);
         breaks_fini(&before);
         expr_destroy(w.argument);
     }
+    return rc;
 }
 
 void breaks_blur(const struct breaks *b, struct curve *c)

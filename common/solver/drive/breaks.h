@@ -21,9 +21,10 @@ void breaks_fini(struct breaks *b);
 void breaks_add(struct breaks *b, double t, double off, double near);
 
 /* Adds those of a function between `from` and `to`. The argument of each switch becomes a curve of
- * its own, whose zeros are isolated and then placed by the argument itself. */
-void breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
-                 double to);
+ * its own, whose zeros are isolated and then placed by the argument itself. The search stops after
+ * CURVE_SEGMENTS_MAX breaks. Returns -1 where they are too dense to be listed. */
+int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
+                double to, struct err *err);
 
 /* Adds to the errors of a curve what misplaced jumps amount to. */
 void breaks_blur(const struct breaks *b, struct curve *c);

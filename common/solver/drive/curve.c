@@ -2,6 +2,7 @@
  * twice the length after each success. All decisions depend on the function's values alone. */
 #include "common/solver/drive/curve.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/search.h"
 #include "common/solver/drive/series_check.h"
@@ -23,6 +24,10 @@
 #define SMALL        1e-9 /* beside the largest value: digits of less are of no use */
 #define REST         1e-6 /* of a segment: what is no segment by itself */
 
+#define STALLED 1e-3 /* of the time covered: the last tenth of the segments covers less */
+
+enum { POLL_SEGMENTS = 1024 };
+
 void curve_fini(struct curve *c)
 {
     mem_free(c->segments);
@@ -33,6 +38,8 @@ void curve_fini(struct curve *c)
 void curve_add(struct curve *c, double t0, double t1, const double *coef, int n, double error,
                double bound)
 {
+    if (c->count % POLL_SEGMENTS == 0)
+        cancel_poll();
     if (c->count == c->cap) {
         c->cap = c->cap != 0 ? 2 * c->cap : 16;
         c->segments = mem_resize(c->segments, c->cap, sizeof *c->segments);
@@ -88,6 +95,29 @@ double curve_next_stop(const double *stops, size_t stop_count, double t, double 
 double curve_segment_end(double t, double length, double stop)
 {
     return t + length < stop - REST * length ? t + length : stop;
+}
+
+int curve_is_stalled(const struct curve *c)
+{
+    double end = c->segments[c->count - 1].t1;
+    return end - c->segments[c->count - c->count / 10 - 1].t0 < STALLED * (end - c->segments[0].t0);
+}
+
+int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
+                       struct err *err)
+{
+    double from = c->segments[0].t0, t = c->segments[c->count - 1].t1;
+    size_t first = SEARCH_FIRST(0, stop_count, i, !(stops[i] > from));
+    size_t passed = SEARCH_FIRST(first, stop_count, i, !(stops[i] > t)) - first;
+    if (curve_is_stalled(c)) {
+        err_set(err, ERR_JOB_REFUSED, "it cannot be resolved near t = %.9g with %d segments", t,
+                CURVE_SEGMENTS_MAX);
+        return err_hint(err, "if it is singular there, leave that time out of w.t and z.t");
+    }
+    err_set(err, ERR_JOB_REFUSED,
+            "it has too many %s: the limit of %d segments is reached at t = %.6g",
+            passed > c->count / 2 ? "jumps and kinks" : "oscillations", CURVE_SEGMENTS_MAX, t);
+    return err_hint(err, "shorten z.t, or set w.period if the drive is periodic");
 }
 
 double curve_tail(const double *coef, int n)
@@ -250,10 +280,8 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
         }
         (*noise)[c->count] = d.noise;
         curve_add(c, t, s->t1, d.coef, g->n, s->error + left_out(&d), s->bound);
-        if (c->count > CURVE_SEGMENTS_MAX) {
-            err_set(err, ERR_JOB_REFUSED, "it cannot be resolved near t = %.9g", t);
-            return err_hint(err, "list jumps and kinks in w.breaks");
-        }
+        if (c->count > CURVE_SEGMENTS_MAX)
+            return curve_refuse_count(c, span->stops, span->stop_count, err);
         step = 2 * (s->t1 - t);
         t = s->t1;
     }

@@ -68,10 +68,18 @@ double curve_next_stop(const double *stops, size_t stop_count, double t, double 
  * than nothing would be left before it. */
 double curve_segment_end(double t, double length, double stop);
 
+/* Whether the last segments of c cover next to nothing of the time before them. */
+int curve_is_stalled(const struct curve *c);
+
+/* Refuses a function whose curve c has exceeded CURVE_SEGMENTS_MAX, with the reason: a place that
+ * cannot be resolved, too many stops, or too many oscillations. Returns -1. */
+int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
+                       struct err *err);
+
 /* What the last coefficients say about those that follow. */
 double curve_tail(const double *coef, int n);
 
 #define CURVE_ROUNDING     2e-15 /* a series whose tail is below this (relative) is complete */
-#define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve; more means that it cannot be resolved */
+#define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve */
 
 #endif

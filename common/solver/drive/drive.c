@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/solver/drive/breaks.h"
 #include "common/solver/drive/period.h"
+#include "common/solver/drive/singularity.h"
 #include "common/solver/drive/table_curve.h"
 #include "common/solver/drive/y_system.h"
 #include <float.h>
@@ -86,7 +87,7 @@ static int integrate_system(struct builder *b, struct err *err)
         system.rates[i] = rates[i].expr;
     }
     for (size_t i = 0; rc == 0 && i < y->count; i++)
-        breaks_find(&b->breaks, &rates[i], &b->gauss, spec->y_from, spec->w_to);
+        rc = breaks_find(&b->breaks, &rates[i], &b->gauss, spec->y_from, spec->w_to, err);
     if (rc == 0)
         rc = y_system_build(y, &system, err);
     for (size_t i = 0; i < y->count; i++)
@@ -110,10 +111,12 @@ static int integrate_y(struct builder *b, struct err *err)
     if (function_compile(&f, spec->f, spec->names, "y.f", err) != 0)
         return -1;
     size_t listed = b->breaks.count;
-    breaks_find(&b->breaks, &f, &b->gauss, spec->y_from, spec->w_to);
+    int rc = breaks_find(&b->breaks, &f, &b->gauss, spec->y_from, spec->w_to, err);
     struct curve shape = {0};
-    int has_more = b->breaks.count > listed;
-    int rc = has_more ? sample_function(b, &f, spec->y_from, spec->w_to, &shape, err) : 0;
+    if (rc == 0 && b->breaks.count > listed)
+        rc = sample_function(b, &f, spec->y_from, spec->w_to, &shape, err);
+    if (rc == 0)
+        rc = singularity_check(&f, spec->y_from, spec->w_to, spec->y_start[0] == 0 ? 2 : 1, err);
     struct y_equation equation = {.gauss = &b->gauss,
                                   .f = function_eval,
                                   .arg = &f,
@@ -129,6 +132,42 @@ static int integrate_y(struct builder *b, struct err *err)
     return rc == 0 ? 0 : at_path(err, "y.f");
 }
 
+static int starts_at_zero(const struct sweep_spec *spec, int derivative)
+{
+    const struct expr_scope scope = {.names = spec->names};
+    const char *text = spec->z_start[derivative];
+    struct expr *e;
+    if (text == NULL || expr_compile(text, &scope, &e, NULL) != 0)
+        return 0; /* it depends on a parameter */
+    int is_zero = expr_eval(e, NULL) == 0;
+    expr_destroy(e);
+    return is_zero;
+}
+
+static int is_always_zero(const struct sweep_label *label, const double *values, size_t count)
+{
+    int is_zero = label->taken == NULL;
+    for (size_t i = 0; i < count; i++)
+        is_zero &= values[i] == 0;
+    return is_zero;
+}
+
+/* The lowest order of a pole of the coefficient c at the initial time that leaves Hill's equation
+ * without a solution. An initial value of 0 cancels one power: Coulomb's 1/t is solved from z = 0.
+ */
+static double fatal_order(const struct builder *b, const struct curve *c)
+{
+    const struct sweep_spec *spec = b->spec;
+    const struct drive *d = b->drive;
+    if (spec->ddz != NULL || spec->times[0] != 0 ||
+        (c == &d->w && is_always_zero(&spec->q_label, spec->q, spec->q_count)) ||
+        (c == &d->v && is_always_zero(&spec->a_label, spec->a, spec->a_count)))
+        return INFINITY;
+    if (c == &d->w || c == &d->u || c == &d->v)
+        return starts_at_zero(spec, 0) ? 2 : 1;
+    return c == &d->damping && !starts_at_zero(spec, 1) ? 1 : INFINITY;
+}
+
 /* One expression as an adaptive curve over [t0, t1]; a NULL text leaves the curve empty. */
 static int build_curve(struct builder *b, struct curve *c, const char *text, const char *path,
                        struct err *err)
@@ -138,8 +177,9 @@ static int build_curve(struct builder *b, struct curve *c, const char *text, con
         return 0;
     if (function_compile(&f, text, b->spec->names, path, err) != 0)
         return -1;
-    breaks_find(&b->breaks, &f, &b->gauss, b->drive->t0, b->drive->t1);
-    int rc = sample_function(b, &f, b->drive->t0, b->drive->t1, c, err);
+    int rc = breaks_find(&b->breaks, &f, &b->gauss, b->drive->t0, b->drive->t1, err) ||
+             sample_function(b, &f, b->drive->t0, b->drive->t1, c, err) ||
+             singularity_check(&f, b->spec->times[0], b->drive->t1, fatal_order(b, c), err);
     function_fini(&f);
     return rc == 0 ? 0 : at_path(err, path);
 }
@@ -214,8 +254,8 @@ static int build_knots(struct builder *b, struct err *err)
         rc = measure_interpolation(d, &f, err);
 out:
     function_fini(&f);
-    free(error);
-    free(noise);
+    mem_free(error);
+    mem_free(noise);
     return rc == 0 ? 0 : at_path(err, "w.is");
 }
 
@@ -314,9 +354,9 @@ void drive_destroy(struct drive *d)
     curve_fini(&d->damping);
     for (int i = 0; i < FORCES; i++)
         curve_fini(&d->force[i]);
-    free(d->knot_t);
-    free(d->knot_w);
-    free(d);
+    mem_free(d->knot_t);
+    mem_free(d->knot_w);
+    mem_free(d);
 }
 
 int drive_is_forced(const struct drive *d)

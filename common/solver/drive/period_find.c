@@ -119,7 +119,8 @@ static int integrate_background(struct search *s, double span, size_t segments, 
         system.start[i] = 0;
     for (size_t i = 0; i < s->x.count; i++) {
         system.rates[i] = s->rates[i].expr;
-        breaks_find(&s->breaks, &s->rates[i], &s->gauss, system.from, system.to);
+        if (breaks_find(&s->breaks, &s->rates[i], &s->gauss, system.from, system.to, err) != 0)
+            return -1;
     }
     if (y_system_draft(&s->x, &system, err) != 0)
         return -1;

@@ -105,12 +105,6 @@ static double largest(const double *v, int n)
     return m;
 }
 
-static int refuse(struct err *err, const char *what, double t)
-{
-    err_set(err, ERR_JOB_REFUSED, "y %s near t = %.9g", what, t);
-    return -1;
-}
-
 /* One integration with steps of the given reach; errors are left at 0. */
 static int integrate(struct y_solution *s, const struct y_equation *equation, double reach,
                      struct err *err)
@@ -128,14 +122,12 @@ static int integrate(struct y_solution *s, const struct y_equation *equation, do
             return -1;
         now = advance(&now, &p.step, end - t);
         if (!isfinite(now.y) || !isfinite(now.dy))
-            return refuse(err, "overflows", t);
+            return err_set(err, ERR_JOB_REFUSED, "y overflows near t = %.9g", t);
         int n = equation->gauss->n;
         curve_add(&s->curves[0], t, end, p.y_coef, n, 0, largest(p.y, n));
         curve_add(&s->curves[1], t, end, p.dy_coef, n, 0, largest(p.dy, n));
-        if (s->curves[0].count > CURVE_SEGMENTS_MAX) {
-            refuse(err, "cannot be resolved", t);
-            return err_hint(err, "list the jumps and kinks of f in w.breaks");
-        }
+        if (s->curves[0].count > CURVE_SEGMENTS_MAX)
+            return curve_refuse_count(&s->curves[0], equation->stops, equation->stop_count, err);
         length = 2 * (end - t);
         t = end;
     }

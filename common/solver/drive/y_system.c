@@ -399,8 +399,12 @@ static int integrate_all(struct y_solution *s, struct run *r, struct err *err)
             return -1;
         double end = r->t + p.h;
         end = fabs(end - stop) <= DBL_EPSILON * fabs(stop) ? stop : end;
-        if (advance_state(r, &p) != 0 || s->curves[0].count > CURVE_SEGMENTS_MAX)
+        if (advance_state(r, &p) != 0)
             return refuse_end(r, err);
+        if (s->curves[0].count > CURVE_SEGMENTS_MAX)
+            return curve_is_stalled(&s->curves[0])
+                       ? refuse_end(r, err)
+                       : curve_refuse_count(&s->curves[0], r->breaks->t, r->breaks->count, err);
         for (size_t k = 0; k < r->count; k++)
             curve_add(&s->curves[k], r->t, end, p.series.coef[k], GAUSS_MAX, 0,
                       find_largest(p.x[k], GAUSS_MAX));

@@ -45,7 +45,7 @@ static void expressions_show_their_breaks(void **state)
         breaks_init(&b, NULL, 0);
         assert_int_equal(function_compile(&f, cases[i].text, (struct expr_names){0}, "w.is", NULL),
                          0);
-        breaks_find(&b, &f, &g, 0, cases[i].to);
+        breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
         print_message("%s\n", cases[i].text);
         assert_int_equal(b.count, cases[i].count);
         for (size_t k = 0; k < b.count; k++)
@@ -68,7 +68,7 @@ static void listed_ones_stay(void **state)
     breaks_init(&b, listed, 2);
     assert_int_equal(
         function_compile(&f, "abs(t - 5) + abs(t - 4)", (struct expr_names){0}, "w.is", NULL), 0);
-    breaks_find(&b, &f, &g, 0, 10);
+    breaks_find(&b, &f, &g, 0, 10, NULL);
     assert_int_equal(b.count, 3);
     assert_true(b.t[0] == 2.5 && b.t[1] == 4 && b.t[2] == 5);
     breaks_fini(&b);
