@@ -11,7 +11,7 @@ enum {
     CREW_MAX = 1024,
     WAIT_MS = 20, /* between two calls of must_stop: Ctrl-C seems immediate */
     STACK_BYTES =
-        2 << 20, /* the default is 128 KiB with musl, and follows `ulimit -s` with glibc */
+        8 << 20, /* the default is 128 KiB with musl, and follows `ulimit -s` with glibc */
 };
 
 struct crew {

@@ -11,17 +11,20 @@
 
 void *mem_alloc(size_t n, size_t size)
 {
+    cancel_poll();
     return arena_add(calloc(n ? n : 1, size ? size : 1), n * size);
 }
 
 void *mem_alloc_aligned(size_t alignment, size_t size)
 {
     size_t bytes = size ? (size + alignment - 1) / alignment * alignment : alignment;
+    cancel_poll();
     return memset(arena_add(aligned_alloc(alignment, bytes), bytes), 0, bytes);
 }
 
 void *mem_resize(void *p, size_t n, size_t size)
 {
+    cancel_poll();
     if (size && n > PTRDIFF_MAX / size)
         return arena_add(NULL, 0); /* does not return */
     return arena_resize(p, n && size ? n * size : 1);

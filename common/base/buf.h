@@ -22,7 +22,7 @@ const char *buf_text(struct buf *b); /* ends with a NUL that len does not count 
 char *buf_take(struct buf *b);       /* the text, owned; the buf is empty then */
 
 /* The malloc family; n * size is checked. Running out of memory unwinds to the enclosing
- * arena_run (arena.h), or aborts if there is none. */
+ * arena_run (arena.h), or aborts if there is none. Allocating also polls for cancellation. */
 void *mem_alloc(size_t n, size_t size);                 /* zeroed; returns owned */
 void *mem_alloc_aligned(size_t alignment, size_t size); /* the same */
 void *mem_resize(void *p, size_t n, size_t size);

@@ -1,12 +1,28 @@
 /* Runs compiled expressions: operation by operation over a block of values. Every intermediate
- * lives in a register of one block on the stack: 67 KiB for values, 0.4 MiB with derivatives, of
- * which an expression touches the registers that it uses. */
+ * lives in a register of one block on the stack. An expression that needs many registers gets
+ * shorter blocks, which bounds the stack: 16 KiB for values, 48 KiB with derivatives. */
 #include "common/expr/internal.h"
 
 #include <math.h>
 
-#define GRAD_BLOCK  EXPR_BLOCK
 #define GRAD_INPUTS 4 /* derivatives carried along at a time */
+
+enum {
+    VALUE_ROOM = 16 * EXPR_BLOCK, /* numbers in all registers together */
+    GRAD_ROOM = 8 * EXPR_BLOCK,
+    BLOCK_UNIT = 8, /* the widest vector */
+};
+_Static_assert(GRAD_ROOM / EXPR_REGISTERS >= BLOCK_UNIT, "every expression has room for a block");
+
+/* The longest block for which all registers of an expression fit into `room` numbers. */
+static size_t block_length(const struct expr *e, size_t room)
+{
+    size_t registers = 1;
+    for (size_t k = 0; k < e->code_count; k++)
+        if (e->code[k].to >= registers)
+            registers = e->code[k].to + 1;
+    return registers * EXPR_BLOCK <= room ? EXPR_BLOCK : room / registers / BLOCK_UNIT * BLOCK_UNIT;
+}
 
 /* One NaN for all: its sign and payload would tell one processor or code path from another. */
 static double canonical(double x)
@@ -40,7 +56,7 @@ double expr_eval(const struct expr *e, const double *in)
 }
 
 static const double *operand(const struct expr *e, struct expr_ref ref, const double *const *in,
-                             size_t at, double (*registers)[EXPR_BLOCK])
+                             size_t at, const double *registers, size_t block)
 {
     switch (ref.kind) {
     case EXPR_CONSTANT:
@@ -50,26 +66,27 @@ static const double *operand(const struct expr *e, struct expr_ref ref, const do
     case EXPR_REGISTER:
         break;
     }
-    return registers[ref.index];
+    return registers + ref.index * block;
 }
 
 void expr_eval_batch(const struct expr *e, size_t n, const double *const *in, double *out)
 {
-    double registers[EXPR_REGISTERS][EXPR_BLOCK];
-    for (size_t at = 0; at < n; at += EXPR_BLOCK) {
-        size_t m = n - at < EXPR_BLOCK ? n - at : EXPR_BLOCK;
+    double registers[VALUE_ROOM];
+    size_t block = block_length(e, VALUE_ROOM);
+    for (size_t at = 0; at < n; at += block) {
+        size_t m = n - at < block ? n - at : block;
         for (size_t k = 0; k < e->code_count; k++) {
             const struct expr_instruction *c = &e->code[k];
-            c->op->value(m, operand(e, c->a, in, at, registers),
-                         operand(e, c->b, in, at, registers), registers[c->to]);
+            c->op->value(m, operand(e, c->a, in, at, registers, block),
+                         operand(e, c->b, in, at, registers, block), registers + c->to * block);
         }
-        const double *result = operand(e, e->result, in, at, registers);
+        const double *result = operand(e, e->result, in, at, registers, block);
         for (size_t i = 0; i < m; i++)
             out[at + i] = canonical(result[i]);
     }
 }
 
-/* What is known of an operand, GRAD_BLOCK values of each; NULL stands for zeros. */
+/* What is known of an operand, a block of values of each; NULL stands for zeros. */
 struct view {
     const double *value, *rounding;
     const double *tangent[GRAD_INPUTS];
@@ -80,9 +97,8 @@ struct forward {
     const double *const *in;
     const double *ones;
     size_t inputs[GRAD_INPUTS], input_count; /* to differentiate by */
-    double value[EXPR_REGISTERS][GRAD_BLOCK];
-    double rounding[EXPR_REGISTERS][GRAD_BLOCK];
-    double tangent[EXPR_REGISTERS][GRAD_INPUTS][GRAD_BLOCK];
+    size_t block;                            /* register r begins at r * block in each array */
+    double value[GRAD_ROOM], rounding[GRAD_ROOM], tangent[GRAD_INPUTS][GRAD_ROOM];
     bool depends[EXPR_REGISTERS][GRAD_INPUTS]; /* else the tangent is zero and not written */
 };
 
@@ -102,10 +118,10 @@ static struct view view_of(const struct forward *w, struct expr_ref ref, size_t 
             v.tangent[k] = ref.index == w->inputs[k] ? w->ones : NULL;
         break;
     case EXPR_REGISTER:
-        v.value = w->value[ref.index];
-        v.rounding = w->rounding[ref.index];
+        v.value = w->value + ref.index * w->block;
+        v.rounding = w->rounding + ref.index * w->block;
         for (size_t k = 0; k < w->input_count; k++)
-            v.tangent[k] = w->depends[ref.index][k] ? w->tangent[ref.index][k] : NULL;
+            v.tangent[k] = w->depends[ref.index][k] ? w->tangent[k] + ref.index * w->block : NULL;
         break;
     }
     return v;
@@ -113,20 +129,21 @@ static struct view view_of(const struct forward *w, struct expr_ref ref, size_t 
 
 static void forward_block(struct forward *w, size_t at, size_t m)
 {
-    double fa[GRAD_BLOCK], fb[GRAD_BLOCK];
+    double fa[EXPR_BLOCK], fb[EXPR_BLOCK];
     for (size_t k = 0; k < w->e->code_count; k++) {
         const struct expr_instruction *c = &w->e->code[k];
         struct view a = view_of(w, c->a, at), b = {.value = a.value};
         if (c->op->arguments == 2)
             b = view_of(w, c->b, at);
-        double *f = w->value[c->to];
+        size_t to = c->to * w->block;
+        double *f = w->value + to;
         c->op->value(m, a.value, b.value, f);
         c->op->slope(m, a.value, b.value, f, fa, fb);
-        expr_op_rounding(c->op, m, b.value, f, fa, a.rounding, fb, b.rounding, w->rounding[c->to]);
+        expr_op_rounding(c->op, m, b.value, f, fa, a.rounding, fb, b.rounding, w->rounding + to);
         for (size_t j = 0; j < w->input_count; j++) {
             w->depends[c->to][j] = a.tangent[j] || b.tangent[j];
             if (w->depends[c->to][j])
-                expr_op_chain(m, fa, a.tangent[j], fb, b.tangent[j], w->tangent[c->to][j]);
+                expr_op_chain(m, fa, a.tangent[j], fb, b.tangent[j], w->tangent[j] + to);
         }
     }
 }
@@ -134,8 +151,8 @@ static void forward_block(struct forward *w, size_t at, size_t m)
 static void forward_run(struct forward *w, size_t n, double *out, double *const *grad,
                         double *rounding)
 {
-    for (size_t at = 0; at < n; at += GRAD_BLOCK) {
-        size_t m = n - at < GRAD_BLOCK ? n - at : GRAD_BLOCK;
+    for (size_t at = 0; at < n; at += w->block) {
+        size_t m = n - at < w->block ? n - at : w->block;
         forward_block(w, at, m);
         struct view result = view_of(w, w->e->result, at);
         for (size_t j = 0; j < w->input_count; j++)
@@ -154,12 +171,13 @@ void expr_eval_grad(const struct expr *e, size_t n, const double *const *in, dou
                     double *const *grad, double *rounding)
 {
     struct forward w;
-    double ones[GRAD_BLOCK];
-    for (int i = 0; i < GRAD_BLOCK; i++)
+    double ones[EXPR_BLOCK];
+    for (int i = 0; i < EXPR_BLOCK; i++)
         ones[i] = 1;
     w.e = e;
     w.in = in;
     w.ones = ones;
+    w.block = block_length(e, GRAD_ROOM);
     size_t next = 0, inputs = grad ? expr_input_count(e) : 0;
     do {
         for (w.input_count = 0; next < inputs && w.input_count < GRAD_INPUTS; next++)

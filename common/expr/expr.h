@@ -92,7 +92,7 @@ int expr_calls_libm(const struct expr *e);
 double expr_eval(const struct expr *e, const double *in);
 
 /* n values: in[input][i] (in[input] may be NULL where expr_uses is 0), out[i]. The same bits as n
- * calls of expr_eval. n is any size; work is done in blocks of EXPR_BLOCK on the stack. */
+ * calls of expr_eval. n is any size; work is done in blocks of up to EXPR_BLOCK values. */
 #define EXPR_BLOCK 128
 void expr_eval_batch(const struct expr *e, size_t n, const double *const *in, double *out);
 

@@ -1,6 +1,7 @@
 /* See internal.h: lists of numbers, and the values that from/to/count stand for. */
 #include "common/job/internal.h"
 
+#include "common/base/arena.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,6 +228,7 @@ static int read_elements(struct job_reader *r, const struct json *list, double *
     if (numbers && json_length(list) > 0)
         memcpy(out, numbers, json_length(list) * sizeof *out);
     for (const struct json *v = numbers ? NULL : json_first(list); v; v = json_next(v)) {
+        cancel_poll();
         if (json_type(v) != JSON_NUMBER && json_type(v) != JSON_STRING) {
             job_refuse(r, v, "this is %s, a number is needed", json_type_name(json_type(v)));
             return err_hint(r->err, "write numbers only: [0, 0.5, 1]");

@@ -1,6 +1,7 @@
 /* See ode.h: the texts of the equation, and times at which steps end. */
 #include "common/solver/ode/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <math.h>
 #include <stdio.h>
@@ -45,6 +46,8 @@ static void fill_legendre(double (*p)[TAPE_W_TERMS])
             p[n + 1][i] = ((2 * n + 1) * (i > 0 ? p[n][i - 1] : 0) - n * p[n - 1][i]) / (n + 1);
 }
 
+enum { POLL_SEGMENTS = 1024 };
+
 static void copy_drive(struct ode *o, const struct ode_segment *segments, size_t count)
 {
     double legendre[TAPE_W_TERMS][TAPE_W_TERMS] = {{0}};
@@ -55,6 +58,8 @@ static void copy_drive(struct ode *o, const struct ode_segment *segments, size_t
     for (size_t k = 0; k < count; k++) {
         const struct ode_segment *s = &segments[k];
         struct drive_segment *d = &o->drive[k];
+        if (k % POLL_SEGMENTS == 0)
+            cancel_poll();
         *d = (struct drive_segment){s->t0 / o->unit, s->t1 / o->unit, s->error, {0}};
         for (int n = 0; n < s->n; n++)
             for (int i = 0; i <= n; i++)
@@ -198,9 +203,18 @@ struct ode_batch *ode_batch_create(const struct outputs *outputs)
 {
     struct ode_batch *b = mem_alloc(1, sizeof *b);
     b->quantities = outputs->quantity_count;
-    b->value = mem_alloc(b->quantities * ODE_BATCH + 1, sizeof(double));
-    b->error = mem_alloc(b->quantities * ODE_BATCH + 1, sizeof(double));
     return b;
+}
+
+void ode_batch_reserve(struct ode_batch *b)
+{
+    if (b->count <= b->capacity)
+        return;
+    b->capacity = (b->count + STRIP - 1) / STRIP * STRIP;
+    mem_free(b->value);
+    mem_free(b->error);
+    b->value = mem_alloc(b->quantities * b->capacity + 1, sizeof(double));
+    b->error = mem_alloc(b->quantities * b->capacity + 1, sizeof(double));
 }
 
 void ode_batch_destroy(struct ode_batch *b)

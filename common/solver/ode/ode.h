@@ -65,12 +65,16 @@ struct ode_batch {
     double q[ODE_BATCH], a[ODE_BATCH], start[2][ODE_BATCH];
     const double *seen[2]; /* a and q as outputs see them; borrowed */
     double *value, *error;
+    size_t capacity; /* points that these two have room for */
     unsigned char limited[ODE_BATCH];
     char fault[ODE_BATCH][FAULT_BYTES];
 };
 
 struct ode_batch *ode_batch_create(const struct outputs *outputs);
 void ode_batch_destroy(struct ode_batch *b);
+
+/* Makes room for the values and errors of `count` points; ode_work_solve calls it. */
+void ode_batch_reserve(struct ode_batch *b);
 
 static inline size_t ode_batch_at(const struct ode_batch *b, size_t quantity, size_t point)
 {

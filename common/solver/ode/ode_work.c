@@ -17,6 +17,7 @@
 
 #define COURSE_NS    1500    /* what a reduction sees of a lane's step */
 #define SLICE_ROUNDS 64      /* between two calls of yield */
+#define POLL_ROUNDS  8       /* and of cancel_poll */
 #define SHORTS_MOST  8       /* steps in a row for which f is constant */
 #define CHANGE_MOST  1e-6    /* of z, in one of these */
 #define EARLY_STEP   0x1p-10 /* of the time covered, */
@@ -420,6 +421,7 @@ static void round_of(struct ode_work *w)
 int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yield, void *arg,
                    size_t done)
 {
+    ode_batch_reserve(batch);
     w->batch = batch;
     w->next_point = w->live = 0;
     for (size_t i = 0; i < batch->count; i++) {
@@ -432,10 +434,10 @@ int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yi
         points_next(w, k);
     for (long rounds = 1; w->live > 0; rounds++) {
         round_of(w);
-        if (rounds % SLICE_ROUNDS != 0)
-            continue;
-        cancel_poll();
-        if (yield != NULL && yield(arg, done + w->next_point - w->live) != 0)
+        if (rounds % POLL_ROUNDS == 0)
+            cancel_poll();
+        if (rounds % SLICE_ROUNDS == 0 && yield != NULL &&
+            yield(arg, done + w->next_point - w->live) != 0)
             return -1;
     }
     return 0;

@@ -4,6 +4,7 @@
  * themselves give it, and knots cost nothing as long as their reflections are negligible. */
 #include "common/solver/phase/internal.h"
 
+#include "common/base/arena.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
@@ -234,6 +235,7 @@ static void project(const struct phase *p, const struct phase_coefficients *s, s
     double table[PHASE_NODES][GAUSS_MAX], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
     struct phase_coefficients atom;
     struct piece piece;
+    cancel_poll();
     phase_coefficients_read(p, p->atom[n], p->atom[n + 1], &atom);
     legendre_at(p, s, p->atom + n, table);
     for (int c = 0; c < PHASE_CURVES; c++) {
@@ -263,6 +265,7 @@ static void measure(const struct phase *p, const struct phase_coefficients *s, s
     double table[PHASE_NODES][GAUSS_MAX], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
     double sharpness = 1;
     struct phase_coefficients atom;
+    cancel_poll();
     phase_coefficients_read(p, p->atom[n], p->atom[n + 1], &atom);
     legendre_at(p, s, p->atom + n, table);
     for (int i = 0; i < PHASE_FADES; i++)

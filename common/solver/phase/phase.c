@@ -48,9 +48,14 @@ static void make_atoms(struct phase *p)
 
 /* ---- the tree ---- */
 
-/* The joint that halves a span best: nearest to its middle. */
-static size_t middle_of(const struct phase *p, size_t first, size_t last)
+/* Atoms that shrink geometrically towards t = 0 would make the tree a thousand levels deep. */
+enum { BY_TIME_LEVELS = 64 };
+
+/* The joint that halves a span best: nearest to its middle in time, at deep levels by number. */
+static size_t middle_of(const struct phase *p, size_t first, size_t last, int level)
 {
+    if (level >= BY_TIME_LEVELS)
+        return first + (last - first) / 2;
     double middle = p->atom[first] + (p->atom[last] - p->atom[first]) / 2;
     size_t at = SEARCH_FIRST(first + 1, last - 1, i, p->atom[i] < middle);
     return at > first + 1 && middle - p->atom[at - 1] < p->atom[at] - middle ? at - 1 : at;
@@ -73,21 +78,27 @@ size_t phase_add_span(struct phase *p, const struct phase_span *span)
     return at;
 }
 
-static size_t add_tree(struct phase *p, size_t first, size_t last)
+/* Returns owned coefficients for several atoms together, or NULL where no polynomial fits. */
+static struct phase_coefficients *fit_atoms(const struct phase *p, size_t first, size_t last)
+{
+    struct phase_coefficients *s = mem_alloc(1, sizeof *s);
+    if (phase_coefficients_fit(p, first, last, s))
+        return s;
+    mem_free(s);
+    return NULL;
+}
+
+static size_t add_tree(struct phase *p, size_t first, size_t last, int level)
 {
     struct phase_span span = {
         .t0 = p->atom[first], .t1 = p->atom[last], .first = first, .last = last};
-    if (last - first > 1) {
-        struct phase_coefficients s;
-        if (phase_coefficients_fit(p, first, last, &s)) {
-            span.coefficients = mem_alloc(1, sizeof s);
-            *span.coefficients = s;
-        }
-    }
+    if (last - first > 1)
+        span.coefficients = fit_atoms(p, first, last);
     size_t at = phase_add_span(p, &span);
     if (last - first > 1) {
-        size_t middle = middle_of(p, first, last);
-        size_t early = add_tree(p, first, middle), late = add_tree(p, middle, last);
+        size_t middle = middle_of(p, first, last, level);
+        size_t early = add_tree(p, first, middle, level + 1);
+        size_t late = add_tree(p, middle, last, level + 1);
         p->span[at].child[0] = early;
         p->span[at].child[1] = late;
     }
@@ -103,7 +114,7 @@ static void make_spans(struct phase *p)
         size_t to = from;
         while (p->atom[to] < o->record[r])
             to++;
-        p->root[r] = to > from ? add_tree(p, from, to) : PHASE_NONE;
+        p->root[r] = to > from ? add_tree(p, from, to, 0) : PHASE_NONE;
         from = to;
     }
 }

@@ -3,6 +3,7 @@
  * neighbours. */
 #include "common/solver/phase/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
@@ -152,14 +153,17 @@ static void remember(struct phase_work *w, const struct place *p, size_t tried, 
 }
 
 /* One stretch for the lanes that come to it; returns the number of those that it is too long for.
- */
-static size_t try_stretch(struct phase_work *w, const struct phase_coefficients *coefficients,
-                          int force, const uint16_t *lane, size_t n, uint16_t *rest)
+ * Not inlined, to keep its arrays out of the recursion's frames. */
+__attribute__((noinline)) static size_t try_stretch(struct phase_work *w,
+                                                    const struct phase_coefficients *coefficients,
+                                                    int force, const uint16_t *lane, size_t n,
+                                                    uint16_t *rest)
 {
     _Alignas(64) double a[LANES], out[PHASE_ENTRIES][LANES];
     _Alignas(64) int64_t solved[LANES];
     struct phase_stretch stretch;
     size_t left = 0;
+    cancel_poll();
     phase_coefficients_combine(w->p, coefficients, w->q, &stretch);
     for (size_t from = 0; from < n; from += LANES) {
         size_t count = n - from < LANES ? n - from : LANES;

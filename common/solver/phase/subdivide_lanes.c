@@ -2,6 +2,7 @@
  * its own, so that none of them waits for the others. */
 #include "common/solver/phase/internal.h"
 
+#include "common/base/arena.h"
 #include <math.h>
 #include <string.h>
 
@@ -87,6 +88,7 @@ void phase_subdivide_lanes(struct phase_work *w, double t0, double t1, int depth
     }
     memcpy(now, lane, n * sizeof *now);
     while (n > 0 && !(w->visits > w->limit)) {
+        cancel_poll();
         size_t left = 0;
         for (size_t at = 0; at < n; at += PHASE_BLOCK)
             left +=

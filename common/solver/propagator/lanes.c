@@ -68,8 +68,6 @@ struct lanes_work *lanes_create(const struct ivp *ivp, struct levels *levels,
     w->sum = lanes_array(3 * LANES);
     w->kappa = lanes_array(LANES);
     w->weight = lanes_array(PARTS_WEIGHTS * LANES);
-    w->stated = lanes_array(ivp->outputs.probe_count * BOUNDS);
-    w->doubt = lanes_array(ivp->outputs.probe_count * BOUNDS);
     w->value = lanes_array(LANES);
     w->error = lanes_array(LANES);
     w->size = lanes_array(LANES);
@@ -317,6 +315,10 @@ static void put(struct strip *strip, size_t j, const uint16_t *at, size_t n,
 void lanes_take_strip(struct lanes_work *w, const struct strip *strip)
 {
     w->lead = strip->column % KERNEL_KNOT;
+    if (w->stated == NULL) { /* only tiles need them */
+        w->stated = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
+        w->doubt = lanes_array(w->ivp->outputs.probe_count * BOUNDS);
+    }
     for (size_t i = 0; i < w->ivp->outputs.probe_count; i++) {
         const struct margin_probe *p = &w->margin->probe[i];
         size_t first = strip->column - w->lead, n = strip->count + w->lead;

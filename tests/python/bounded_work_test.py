@@ -1,0 +1,159 @@
+"""Work is bounded and can be interrupted: singular drives, long intervals, infinite outputs."""
+
+import locale
+import math
+import os
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+import warnings
+from pathlib import Path
+from unittest import mock
+
+import hillsweep as hs
+import numpy as np
+
+JOB = {"w": "cos(2*t)", "z": {"t": 10}, "grid": {"q": [1], "a": [2]}, "output": {"F": "z(10)"}}
+KILL_AFTER_S = 20  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+
+
+class Bounded(unittest.TestCase):
+    def setUp(self):
+        warnings.simplefilter("ignore")
+        signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
+
+    def tearDown(self):
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+
+
+class Refusals(Bounded):
+    def assert_refused(self, reason, **changes):
+        with self.subTest(reason=reason, job=str(changes)[:80]):
+            self.assertRaisesRegex(hs.JobError, reason, hs.solve, JOB | changes)
+
+    def test_jumps_that_are_too_dense(self):
+        for w in ("mod(1, t)", "floor(1/t)", "tan(1/t)", "mod(t, 1e-20)", "floor(1e17 + 1e3*t)"):
+            self.assert_refused("more than 20000 jumps or poles near t", w=w)
+        self.assert_refused("y.f: .* jumps or poles", y={"f": "mod(1, t)", "start": [1, 0]}, w="y")
+        self.assert_refused(
+            "w.period: .* jumps or poles",
+            w={"is": "mod(t, 1e-20)", "period": "find"},
+            output={"F": "mu"},
+        )
+
+    def test_the_segment_limit_has_its_true_reason(self):
+        long = {"z": {"t": 1e5}, "output": {"F": "z(1e5)"}}
+        oscillations = "too many oscillations: the limit of 20000 segments"
+        self.assert_refused(oscillations, **long)
+        self.assert_refused(oscillations, y={"ddy": "-sin(y)", "start": [1, 0]}, w="y", **long)
+        self.assert_refused(oscillations, y={"f": "1", "start": [1, 0]}, w="y", **long)
+        breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
+        self.assert_refused("too many jumps and kinks", w={"is": "cos(t)", "breaks": breaks})
+
+    def test_a_pole_at_the_initial_time(self):
+        pole = "pole at the initial time"
+        self.assert_refused(pole, w="1/t")
+        self.assert_refused(pole, w="1/sin(t/4)")
+        self.assert_refused(pole, w="1/t^2", z={"t": 10, "start": [0, 1]})
+        self.assert_refused(pole, z={"t": 10, "start": [0, 1], "damping": "1/t"})
+
+    def test_poles_that_have_a_solution(self):
+        coulomb = hs.solve(JOB | {"w": "1/t", "z": {"t": 10, "start": [0, 1]}})
+        later = hs.solve(JOB | {"w": "1/t", "z": {"t": [1e-9, 10], "start": [1e-9, 1]}})
+        self.assertAlmostEqual(coulomb["F"].item(), later["F"].item(), delta=1e-7)
+        free = hs.solve(JOB | {"w": "1/t", "grid": {"q": [0], "a": [1]}})
+        self.assertAlmostEqual(free["F"].item(), math.cos(10), delta=1e-9)
+
+
+class Extremes(Bounded):
+    def reduce(self, expression):
+        return hs.solve(ddz="-z", t=10, a=[0], output={"F": expression})["F"].item()
+
+    def test_an_infinite_function(self):
+        self.assertEqual(self.reduce("max(z^2 + dz^2/a)"), math.inf)
+        self.assertEqual(self.reduce("min(-1/a - z)"), -math.inf)
+        self.assertEqual(self.reduce("mean(z^2/a)"), math.inf)
+
+    def test_a_function_that_overflows_at_times(self):
+        self.assertEqual(self.reduce("max(exp(800*z) + a)"), math.inf)
+        self.assertAlmostEqual(self.reduce("max(1e307*z + a)") / 1e307, 1, delta=1e-9)
+
+    def test_a_sum_of_many_terms(self):
+        def solve(ddz):
+            return hs.solve(ddz=ddz, start=[1, 0], t=3, output={"F": "z(3)"})["F"].item()
+
+        terms = [f"0.01*sin({k}*z)" for k in range(1, 49)]
+        groups = [f"tanh(1e-9*({' + '.join(terms[k : k + 8])}))" for k in range(0, 48, 8)]
+        expected = solve(f"-z + 1e9*({' + '.join(groups)})")
+        self.assertAlmostEqual(solve("-z + " + " + ".join(terms)), expected, delta=1e-7)
+
+
+class Interrupt(BaseException):
+    pass
+
+
+def raise_interrupt(number, frame):
+    raise Interrupt
+
+
+class Interrupts(Bounded):
+    """Each call takes seconds. The signal comes after 50 ms of processor time."""
+
+    def assert_interrupted(self, call):
+        signal.signal(signal.SIGPROF, raise_interrupt)
+        start = time.process_time()
+        signal.setitimer(signal.ITIMER_PROF, 0.05)
+        try:
+            self.assertRaises(Interrupt, call)
+        finally:
+            signal.setitimer(signal.ITIMER_PROF, 0)
+        self.assertLess(time.process_time() - start, 0.5, "the call ran to its end")
+
+    def test_searching_for_breakpoints(self):
+        w = " + ".join(f"abs(sin({100 + k}*t))" for k in range(40))
+        self.assert_interrupted(lambda: hs.plan(JOB | {"w": w}))
+
+    def test_searching_for_a_period(self):
+        w = " + ".join(f"abs(sin(sqrt({k})*t))" for k in range(2, 60))
+        job = JOB | {"w": {"is": w, "period": "find"}, "output": {"F": "mu"}}
+        self.assert_interrupted(lambda: hs.plan(job))
+
+    def test_a_point_a_curve_and_threads(self):
+        ddz = "-a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 15))
+        job = {"z": {"ddz": ddz, "start": [1, 0], "t": 1000}, "output": {"F": "z(1000)"}}
+        plan = hs.plan(job | {"grid": {"a": [1]}})
+        before = plan(a=1.0)["F"]
+        self.assert_interrupted(lambda: plan(a=1e6))
+        self.assert_interrupted(lambda: plan.curve(a=1e6, t=[0, 1000]))
+        self.assert_interrupted(lambda: plan(a=np.full(5000, 1e6), threads=3))
+        self.assertEqual(plan(a=1.0)["F"], before)
+
+
+COMMA_CHARMAP = "CHARMAP\n<U0000>..<U007F> \\x00\nEND CHARMAP\n"
+COMMA_LOCALE = 'LC_NUMERIC\ndecimal_point ","\nthousands_sep ""\ngrouping -1\nEND LC_NUMERIC\n'
+
+
+class Locale(unittest.TestCase):
+    def test_a_decimal_comma(self):
+        def solve():
+            y = {"ddy": "-0.5*sin(y)", "start": ["A", 0]}
+            return hs.solve(y=y, ddz="-(1 + cos(y))*z", A=[0, 1], output="mu")["mu"]
+
+        expected = solve()
+        with tempfile.TemporaryDirectory() as name, mock.patch.dict(os.environ, LOCPATH=name):
+            folder = Path(name)
+            (folder / "charmap").write_text(COMMA_CHARMAP)
+            (folder / "source").write_text(COMMA_LOCALE)
+            command = ["localedef", "-c", "-f", "./charmap", "-i", "./source", "./comma"]
+            subprocess.run(command, cwd=folder, capture_output=True, check=False)  # it warns
+            locale.setlocale(locale.LC_NUMERIC, "comma")
+        self.addCleanup(locale.setlocale, locale.LC_NUMERIC, "C")
+        self.assertFalse(np.isnan(expected).any())
+        np.testing.assert_array_equal(solve(), expected)
+        self.assertEqual(locale.localeconv()["decimal_point"], ",")
+
+
+if __name__ == "__main__":
+    unittest.main()
