@@ -51,6 +51,8 @@ class NothingIsDropped(Case):
         linear = {"table": {"t": TIMES, "w": VALUES}, "interpolation": "linear"}
         self.assert_same(solve(w=(TIMES, VALUES), interpolation="linear"), solve(w=linear))
         self.assert_same(solve(w=linear, interpolation="cspline"), solve(w=(TIMES, VALUES)))
+        np.savetxt(self.folder / "record.txt", VALUES)
+        self.assert_same(solve(w=self.folder / "record.txt", step=0.25), solve(w=(TIMES, VALUES)))
         spline = {"is": "cos(2*t)", "interpolation": "cspline", "knots": 9}
         self.assert_same(solve(w=spline, knots=99), solve(w=spline | {"knots": 99}))
 

@@ -121,7 +121,7 @@ class Job(Future[Any]):
 
     def _warn_of_failures(self) -> None:
         if failed := self.status.get("points_failed"):
-            reason = f": {self.status['reason']}" if self.status["reason"] else ""
+            reason = f": {self.status['first_failure']}" if "first_failure" in self.status else ""
             warn(f"{failed} of {self.progress[1]} points failed{reason}", PointsWarning)
 
     def _update(self, status: dict[str, Any]) -> None:

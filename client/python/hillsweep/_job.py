@@ -21,7 +21,7 @@ JobLike = str | os.PathLike[str] | Mapping[str, Any] | None
 
 _JOB_KEYS = ("name", "y", "tolerance", "solver", "errors", "tiles")
 _Z_KEYS = ("ddz", "start", "u", "v", "damping")
-_W_KEYS = ("interpolation", "knots", "breaks", "file", "columns", "table")
+_W_KEYS = ("interpolation", "knots", "breaks", "file", "columns", "step", "table")
 _KEYWORDS = (*_JOB_KEYS, *_Z_KEYS, *_W_KEYS, "z", "grid", "let", "t", "w", "period", "output")
 _NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns")
 _HILL = ("q", "a")  # the parameters of Hill's equation, which no expression needs to mention
