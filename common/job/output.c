@@ -165,7 +165,7 @@ static int check_solution(struct job_reader *r, const struct json *v, const char
     struct job *job = r->job;
     bool is_each = t == EXPR_EACH_TIME;
     if (job->ddz && !job->form && of->vector != VECTOR_START) {
-        job_refuse(r, v, "%s is a fundamental solution of Hill's form, ddz has none", name);
+        job_refuse(r, v, "%s is a fundamental solution, which requires a linear equation", name);
         return err_hint(r->err, "take z and dz; z.start says which solution that is");
     }
     t = is_each ? job->times.values[job->times.count - 1] : t;
@@ -215,11 +215,16 @@ static int read_field(struct job_reader *r, const struct json *v)
     if (job_read_expr(r, v, &scope, &out->text, &e)) {
         if (!needs_period(r, v))
             return -1;
+        if (job->ddz && !job->form) {
+            job_refuse(r, v,
+                       QUANTITIES_OF_PERIOD_TEXT
+                       " require a linear ddz, and this one is not recognised as linear");
+            return err_hint(r->err, "write ddz linear in z and dz, such as -(a + q*w)*z; for a "
+                                    "nonlinear equation, store z(T) or max(abs(z)) instead");
+        }
         job_refuse(r, v, QUANTITIES_OF_PERIOD_TEXT " belong to a period of w, which has none");
-        return err_hint(r->err, job->ddz && !job->form
-                                    ? "they are of Hill's form, ddz has none of them"
-                                    : "add the time after which w repeats itself to w: "
-                                      "\"period\": \"pi\"");
+        return err_hint(r->err, "add the time after which w repeats itself to w: "
+                                "\"period\": \"pi\"");
     }
     snprintf(out->name, sizeof out->name, "%s", field_name(v));
     int rc = expr_is_series(e) ? check_series(r, v) : 0;
