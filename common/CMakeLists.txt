@@ -56,6 +56,6 @@ isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
 add_subdirectory(solver)
 
 # A job in the solver's terms, for all who solve one.
-file(GLOB PROBLEM_SOURCES CONFIGURE_DEPENDS problem/*.c)
+file(GLOB PROBLEM_SOURCES CONFIGURE_DEPENDS executor/*.c problem/*.c)
 add_library(problem STATIC ${PROBLEM_SOURCES})
 target_link_libraries(problem PUBLIC common solver)

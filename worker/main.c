@@ -9,7 +9,7 @@
 #include "common/cli/duration.h"
 #include "common/cli/manual.h"
 #include "common/base/number.h"
-#include "common/problem/probe.h"
+#include "common/executor/probe.h"
 #include "common/problem/problem.h"
 #include <errno.h>
 #include <stdio.h>

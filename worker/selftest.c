@@ -2,7 +2,7 @@
 #include "worker/selftest.h"
 
 #include "common/base/crc32c.h"
-#include "common/solver/sweep.h"
+#include "common/solver/plan/solver.h"
 #include <math.h>
 #include <string.h>
 
@@ -89,10 +89,10 @@ static int solve(const struct known *k, uint32_t *crc, struct err *err)
         .output_count = 1,
         .tolerance = tolerance,
     };
-    struct sweep *sweep;
-    if (sweep_create(&spec, &sweep, err))
+    struct slice_plan *sweep;
+    if (slice_plan_create(&spec, NULL, &sweep, err))
         return -1;
-    struct solver *solver = solver_create(sweep);
+    struct solver *solver = solver_create(sweep, isa_default());
     size_t points = k->q_count * k->a_count;
     double z[POINTS_MAX], *fields[1] = {z};
     uint8_t status[POINTS_MAX];
@@ -102,7 +102,7 @@ static int solve(const struct known *k, uint32_t *crc, struct err *err)
     int rc = judge(k, z, status, err);
     *crc = crc32c(crc32c(0, z, points * sizeof *z), status, points);
     solver_destroy(solver);
-    sweep_destroy(sweep);
+    slice_plan_destroy(sweep);
     return rc;
 }
 

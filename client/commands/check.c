@@ -15,7 +15,7 @@
 #include "common/cli/wrap.h"
 #include "common/host/load.h"
 #include "common/host/quota.h"
-#include "common/problem/probe.h"
+#include "common/executor/probe.h"
 #include "client/connection/lists.h"
 #include "client/terminal/text.h"
 
@@ -260,6 +260,22 @@ static void print_equation(const struct job *job)
                                     : "z'' is linear in z: Hill's equation");
 }
 
+/* The planner's choice, and why it took no faster method. */
+static void print_method(const struct plan_summary *plan)
+{
+    line("method", "%s%s%s", plan->method, plan->reducer ? "; reductions by " : "",
+         plan->reducer ? plan->reducer : "");
+    for (size_t i = 0; i < plan->rejected_count; i++) {
+        const char *reason = plan->rejected[i].reason;
+        char names[256];
+        int length = snprintf(names, sizeof names, "%s", plan->rejected[i].method);
+        while (i + 1 < plan->rejected_count && strcmp(plan->rejected[i + 1].reason, reason) == 0)
+            length += snprintf(names + length, sizeof names - (size_t)length, ", %s",
+                               plan->rejected[++i].method);
+        line("", "not %s: %s", names, reason);
+    }
+}
+
 /* Bytes of the longest field. */
 static double count_memory(const struct check *c)
 {
@@ -275,6 +291,7 @@ static void print_plain(const struct session *s, const struct check *c)
     if (*job->name)
         line("job", "%s%s%s", d.before, job->name, d.after);
     print_equation(job);
+    print_method(&c->probe.plan);
     print_points(c);
     line("tiles", "%u", job_tile_count(job));
     print_fields(job);
@@ -333,6 +350,7 @@ static void print_json(const struct session *s, const struct check *c)
     message_put_number(out, "seconds", c->seconds);
     message_put_number(out, "point_ns", c->point_ns);
     message_put_integer(out, "threads", c->probe.threads);
+    message_put_string(out, "method", c->probe.plan.method);
     message_put_string(out, "isa", c->probe.isa);
     message_put_number(out, "others", c->others);
     message_put_integer(out, "sampled_points", c->probe.samples.points);

@@ -6,7 +6,7 @@
 #include "client/results/output_file.h"
 #include "client/results/run_folder.h"
 #include "common/json/json.h"
-#include "common/problem/problem.h"
+#include "common/executor/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -122,7 +122,7 @@ int command_explore(struct session *s, struct err *err)
     s->file = s->args->words[0];
     if (job_file_load(s->file, &file, err))
         return -1;
-    int rc = check_parameters(file.job, err) || problem_check(file.job, err) ? -1 : 0;
+    int rc = check_parameters(file.job, err) || plan_check(file.job, err) ? -1 : 0;
     if (rc == 0)
         rc = write_page(path, choose_text(&file), err);
     job_file_fini(&file);

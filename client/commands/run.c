@@ -11,7 +11,7 @@
 #include "common/message/message.h"
 #include "common/base/number.h"
 #include "common/outputs/point_status.h"
-#include "common/problem/failure.h"
+#include "common/executor/failure.h"
 #include "common/results/file_names.h"
 #include "common/message/job_shape.h"
 #include "client/results/points.h"

@@ -2,24 +2,16 @@
 #define CLIENT_LIBRARY_INTERNAL_H
 
 #include "client/library/hillsweep.h"
-#include "client/library/slice.h"
-#include "common/problem/slices.h"
+#include "client/library/executors.h"
 
 /* Between the files of the library. */
-
-enum { SLICES_KEPT = 8 }; /* for the next points with the same outer values */
-
-struct slices_kept {
-    _Atomic(struct slice *) slice[SLICES_KEPT];
-};
 
 struct hillsweep_plan {
     struct job *job;
     double *times; /* of series */
     size_t time_shape[JOB_AXES_MAX];
-    struct slices slices;
-    struct slice *only;       /* of a job without outer axes; of others NULL, */
-    struct slices_kept *kept; /* and some that wait here */
+    struct plan *core;
+    struct executors *executors;
     struct hillsweep_layout layout;
     struct hillsweep_axis axis[JOB_AXES_MAX];
     struct hillsweep_output output[JOB_OUTPUTS_MAX];

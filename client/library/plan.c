@@ -2,7 +2,6 @@
 
 #include "client/library/entry.h"
 #include "common/base/buf.h"
-#include <stdatomic.h>
 #include <stdlib.h>
 
 const char *hillsweep_version(void)
@@ -54,31 +53,6 @@ static int read_job(void *arg, struct err *err)
     return 0;
 }
 
-static bool has_outer_axes(const struct slices *s)
-{
-    for (size_t i = 0; i < s->job->axis_count; i++)
-        if (s->outer[i])
-            return true;
-    return false;
-}
-
-static int check_job(void *job, struct err *err)
-{
-    return problem_check(job, err);
-}
-
-/* Of a job with outer axes one slice stands for all. */
-static int prepare_slices(struct hillsweep_plan *p, struct err *err)
-{
-    slices_init(&p->slices, p->job);
-    if (!has_outer_axes(&p->slices)) {
-        p->only = (struct slice *)slice_take(p, NULL, 0, err);
-        return p->only ? 0 : -1;
-    }
-    p->kept = calloc(1, sizeof *p->kept);
-    return p->kept ? arena_run(&(struct arena){0}, check_job, p->job, err) : arena_no_memory(err);
-}
-
 static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct err *err)
 {
     struct arena arena = {0};
@@ -88,7 +62,8 @@ static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct e
     p->job = reading->job;
     p->times = reading->times;
     fill_layout(p);
-    return prepare_slices(p, err);
+    p->executors = calloc(1, sizeof *p->executors);
+    return p->executors ? plan_create(p->job, NULL, NULL, &p->core, err) : arena_no_memory(err);
 }
 
 int hillsweep_plan_create(const char *job, size_t length, const char *folder,
@@ -113,10 +88,10 @@ void hillsweep_plan_destroy(struct hillsweep_plan *plan)
 {
     if (!plan)
         return;
-    slice_destroy(plan->only);
-    for (size_t i = 0; plan->kept && i < SLICES_KEPT; i++)
-        slice_destroy(atomic_load(&plan->kept->slice[i]));
-    mem_free(plan->kept);
+    if (plan->executors)
+        executors_fini(plan->executors);
+    mem_free(plan->executors);
+    plan_destroy(plan->core);
     job_destroy(plan->job);
     mem_free(plan->times);
     mem_free(plan);

@@ -5,9 +5,6 @@
 
 #include "client/library/crew.h"
 #include "client/library/tally.h"
-#include "common/base/arena.h"
-#include "common/problem/arrays.h"
-#include "common/problem/slice_solver.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -24,24 +21,12 @@ struct solve {
 
 struct worker {
     struct solve *solve;
-    struct solver *solver; /* of a plain job; of others NULL */
-    struct slice_solver *slices;
+    struct executor *executor;
     struct tally_piece piece;
     struct arrays apart;
 };
 
-/* By whichever of the two solvers the thread has. */
-static int solve_rectangle(struct worker *w, const struct job_tile *b, const struct arrays *to)
-{
-    float *const *errors = to->error[0] ? to->error : NULL;
-    const struct block block = {b->row0, b->row1, b->column0, b->column1};
-    if (w->solver)
-        return solver_block(w->solver, &block, to->value, errors, to->status, tally_yield,
-                            &w->piece);
-    return slice_solver_solve(w->slices, b, to->value, errors, to->status, tally_yield, &w->piece);
-}
-
-static int solve_piece(struct worker *w, size_t piece)
+static int solve_piece(struct worker *w, size_t piece, struct err *err)
 {
     struct solve *s = w->solve;
     size_t rows = s->to - s->from, width = job_columns(s->plan->job);
@@ -50,52 +35,44 @@ static int solve_piece(struct worker *w, size_t piece)
                          width * column / s->columns, width * (column + 1) / s->columns};
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (solve_rectangle(w, &b, &to) != 0)
+    if (executor_block(w->executor, &b, &to, NULL, &(struct progress){tally_yield, &w->piece, 0},
+                       err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
         arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);
-    tally_end(&w->piece, piece, (b.row1 - b.row0) * count,
-              w->solver ? solver_reason(w->solver) : slice_solver_reason(w->slices));
+    tally_end(&w->piece, piece, (b.row1 - b.row0) * count, w->executor->reason);
     return 0;
 }
 
-static void solve_pieces(struct solver *solver, void *arg)
+static int solve_pieces(void *arg, struct err *err)
 {
     struct worker *w = arg;
     struct solve *s = w->solve;
     const struct job *job = s->plan->job;
     size_t piece,
         longest = ((s->to - s->from) / s->bands + 1) * (job_columns(job) / s->columns + 1);
-    w->solver = solver;
     if (s->columns > 1)
         arrays_init(&w->apart, job, longest, s->out.error[0] != NULL);
     while (!atomic_load(&s->tally.stop) &&
            (piece = atomic_fetch_add(&s->next, 1)) < s->bands * s->columns)
-        if (solve_piece(w, piece) != 0)
-            break;
-    arrays_fini(&w->apart);
-}
-
-static int solve_slices(void *arg, struct err *err)
-{
-    struct worker *w = arg;
-    (void)err;
-    const struct hillsweep_plan *plan = w->solve->plan;
-    w->slices =
-        slice_solver_create(&plan->slices, plan->only ? engine_sweep(plan->only->grid) : NULL);
-    solve_pieces(NULL, w);
-    slice_solver_destroy(w->slices);
+        if (solve_piece(w, piece, err) != 0)
+            return -1;
     return 0;
 }
 
 static void run_worker(void *arg, unsigned thread)
 {
     struct solve *s = arg;
-    struct worker w = {.solve = s, .piece = {&s->tally, thread, 0}};
+    struct arena arena = {0};
     struct err err;
-    if (job_is_plain(s->plan->job) ? engine_work(s->plan->only->grid, solve_pieces, &w, &err)
-                                   : arena_run(&(struct arena){0}, solve_slices, &w, &err))
-        tally_fail(&s->tally, err.code);
+    struct worker w = {.solve = s,
+                       .executor = executors_take(s->plan->executors, s->plan->core, &err),
+                       .piece = {&s->tally, thread, 0}};
+    if (!w.executor || arena_run(&arena, solve_pieces, &w, &err) != 0)
+        tally_fail(&s->tally, &err);
+    arena_fini(&arena);
+    if (w.executor)
+        executors_put(s->plan->executors, w.executor);
 }
 
 static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *error)

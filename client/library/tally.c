@@ -6,8 +6,11 @@
 
 void tally_init(struct tally *t, size_t points, hillsweep_progress *progress, void *arg)
 {
-    *t = (struct tally){
-        .progress = progress, .arg = arg, .points = points, .has_reason = ATOMIC_FLAG_INIT};
+    *t = (struct tally){.progress = progress,
+                        .arg = arg,
+                        .points = points,
+                        .has_failure = ATOMIC_FLAG_INIT,
+                        .has_reason = ATOMIC_FLAG_INIT};
 }
 
 bool tally_ask(void *arg)
@@ -46,22 +49,19 @@ void tally_end(struct tally_piece *p, size_t piece, size_t points, const char *r
     atomic_flag_clear(&t->has_reason);
 }
 
-void tally_fail(struct tally *t, enum err_code cause)
+void tally_fail(struct tally *t, const struct err *err)
 {
-    if (cause == ERR_NO_MEMORY)
-        atomic_store(&t->no_memory, true);
+    if (err->code != ERR_CANCELLED && !atomic_flag_test_and_set(&t->has_failure))
+        t->failure = *err;
     atomic_store(&t->stop, true);
 }
 
 int tally_result(struct tally *t, const uint8_t *status, struct hillsweep_error *error)
 {
-    struct err err = {0};
     tally_ask(t); /* it hears of the end, too */
     if (!atomic_load(&t->stop))
         return result_count(status, t->points, t->reason, error);
-    if (atomic_load(&t->no_memory))
-        arena_no_memory(&err);
-    else
-        err_set(&err, ERR_CANCELLED, "cancelled");
-    return result_give(-1, &err, error);
+    if (t->failure.code == 0)
+        err_set(&t->failure, ERR_CANCELLED, "cancelled");
+    return result_give(-1, &t->failure, error);
 }

@@ -13,9 +13,11 @@ struct tally {
     void *arg;
     size_t points;
     atomic_size_t done;
-    atomic_bool stop, no_memory;
-    atomic_flag has_reason; /* held for the few lines that change these two */
-    size_t reason_piece;    /* the first piece with a failed point */
+    atomic_bool stop;
+    atomic_flag has_failure; /* set by the one thread that writes it: */
+    struct err failure;      /* code 0: none, or cancelled */
+    atomic_flag has_reason;  /* held for the few lines that change these two */
+    size_t reason_piece;     /* the first piece with a failed point */
     char reason[256];
 };
 
@@ -38,8 +40,8 @@ int tally_yield(void *arg, size_t points_done);
 /* Ends a piece of so many points. reason: of the first failed one, or "". */
 void tally_end(struct tally_piece *p, size_t piece, size_t points, const char *reason);
 
-/* Ends all threads, because the work of this one was unwound: ERR_NO_MEMORY, ERR_CANCELLED. */
-void tally_fail(struct tally *t, enum err_code cause);
+/* Ends all threads, because the work of this one has failed or was cancelled. */
+void tally_fail(struct tally *t, const struct err *err);
 
 /* What the caller is told when all threads have ended. */
 int tally_result(struct tally *t, const uint8_t *status, struct hillsweep_error *error);

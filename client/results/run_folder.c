@@ -5,7 +5,7 @@
 #include "client/results/inventory.h"
 #include "client/results/replacement.h"
 #include "common/outputs/point_status.h"
-#include "common/problem/problem.h"
+#include "common/executor/plan.h"
 #include "common/results/file_names.h"
 #include "common/results/folder_size.h"
 #include "common/base/npy.h"
@@ -384,7 +384,7 @@ static int set_aside(struct run_folder *f, const struct inventory *old, const st
     if (inventory_find_conflict(old, job, conflict))
         return refuse_foreign(f, conflict, err);
     bool delete_now = needs_old_space(old, job);
-    if ((delete_now && problem_check(job, err)) || replacement_begin(old, err))
+    if ((delete_now && plan_check(job, err)) || replacement_begin(old, err))
         return -1;
     f->replacing = !delete_now;
     if (delete_now)

@@ -60,6 +60,20 @@ void arrays_copy(const struct job *job, const struct arrays *from, size_t first,
     memcpy(to->status + at, from->status + first, count);
 }
 
+void arrays_scatter(const struct job *job, const struct arrays *from, size_t count,
+                    const size_t *place, const struct arrays *to)
+{
+    for (size_t k = 0; k < job->output_count; k++) {
+        size_t n = job_output_values(job, k);
+        for (size_t i = 0; i < count; i++)
+            memcpy(to->value[k] + place[i] * n, from->value[k] + i * n, n * sizeof(double));
+        for (size_t i = 0; to->error[k] && i < count; i++)
+            memcpy(to->error[k] + place[i] * n, from->error[k] + i * n, n * sizeof(float));
+    }
+    for (size_t i = 0; i < count; i++)
+        to->status[place[i]] = from->status[i];
+}
+
 void arrays_fail(const struct arrays *a, const struct job *job, size_t count)
 {
     for (size_t k = 0; k < job->output_count; k++)

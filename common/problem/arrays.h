@@ -26,6 +26,10 @@ struct arrays arrays_from(const struct arrays *a, const struct job *job, size_t 
 void arrays_copy(const struct job *job, const struct arrays *from, size_t first, size_t count,
                  const struct arrays *to, size_t at);
 
+/* Copies the first `count` points to the given places. */
+void arrays_scatter(const struct job *job, const struct arrays *from, size_t count,
+                    const size_t *place, const struct arrays *to);
+
 /* The first points have failed: all of their values are NaN. */
 void arrays_fail(const struct arrays *a, const struct job *job, size_t count);
 

@@ -4,7 +4,7 @@
 #include "common/json/json.h"
 #include "common/solver/drive/period_find.h"
 #include "common/problem/problem.h"
-#include "common/solver/parameter.h"
+#include "common/solver/method/parameter.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

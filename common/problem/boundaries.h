@@ -2,7 +2,7 @@
 #define COMMON_PROBLEM_BOUNDARIES_H
 
 #include "common/job/job.h"
-#include "common/solver/stability/boundary.h"
+#include "common/solver/hill/stability/boundary.h"
 
 /* The edges of stability of a job's equation: curves over the longest of its axes, x, as values of
  * the one that moves the frequency, y, as far as they lie within the range of that. Of Hill's

@@ -1,10 +1,6 @@
 #include "common/problem/problem.h"
 
-#include "common/problem/slices.h"
-
 #include <string.h>
-
-enum { TRIES = 4 };
 
 static const enum sweep_interpolation interpolations[] = {
     [JOB_EXACT] = SWEEP_EXACT,     [JOB_LINEAR] = SWEEP_LINEAR,
@@ -155,30 +151,4 @@ int problem_init(struct problem *p, const struct job *job, const double *at, str
 void problem_fini(struct problem *p)
 {
     job_destroy(p->numbers);
-}
-
-/* Whether the solver takes one slice. */
-static int check_slice(const struct slices *slices, size_t slice, struct err *err)
-{
-    struct problem p;
-    struct sweep *sweep = NULL;
-    double at[JOB_AXES_MAX];
-    slices_values(slices, slice, at);
-    if (problem_init(&p, slices->job, at, err) != 0)
-        return -1;
-    int rc = sweep_create(&p.spec, &sweep, err);
-    sweep_destroy(sweep);
-    problem_fini(&p);
-    return rc;
-}
-
-int problem_check(const struct job *job, struct err *err)
-{
-    struct slices slices;
-    slices_init(&slices, job);
-    size_t last = slices.count - 1, tries = last < TRIES ? last : TRIES;
-    int rc = check_slice(&slices, 0, err);
-    for (size_t i = 1; rc != 0 && i <= tries; i++)
-        rc = check_slice(&slices, last / tries * i + last % tries * i / tries, NULL);
-    return rc;
 }

@@ -2,7 +2,7 @@
 #define COMMON_PROBLEM_PROBLEM_H
 
 #include "common/job/job.h"
-#include "common/solver/sweep.h"
+#include "common/solver/drive/spec.h"
 
 /* A job in the solver's terms: what the worker, the library and the commands that solve by
  * themselves have in common. */
@@ -25,9 +25,5 @@ struct problem {
  * first one. Fails where the job's numbers are impossible there. */
 int problem_init(struct problem *p, const struct job *job, const double *at, struct err *err);
 void problem_fini(struct problem *p);
-
-/* Whether the solver takes the job, too: it evaluates w, looks at its period and the like. Of outer
- * axes there has to be a value with which it does. */
-int problem_check(const struct job *job, struct err *err);
 
 #endif

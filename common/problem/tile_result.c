@@ -85,6 +85,16 @@ uint8_t *tile_result_status(struct tile_result *p)
     return p->plane[p->count - 1].data;
 }
 
+struct arrays tile_result_arrays(struct tile_result *p, const struct job *job)
+{
+    struct arrays a = {.status = tile_result_status(p)};
+    for (uint32_t k = 0; k < job->output_count; k++) {
+        a.value[k] = tile_result_field(p, k);
+        a.error[k] = job->errors ? tile_result_errors(p, k) : NULL;
+    }
+    return a;
+}
+
 void tile_result_offer_leaves(struct tile_result *p)
 {
     struct plane *plane = &p->plane[p->count];

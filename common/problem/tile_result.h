@@ -1,7 +1,7 @@
 #ifndef COMMON_PROBLEM_TILE_RESULT_H
 #define COMMON_PROBLEM_TILE_RESULT_H
 
-#include "common/job/job.h"
+#include "common/problem/arrays.h"
 #include "common/protocol/wire.h"
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,6 +23,7 @@ void tile_result_destroy(struct tile_result *p);
 double *tile_result_field(struct tile_result *p, uint32_t field);
 float *tile_result_errors(struct tile_result *p, uint32_t field);
 uint8_t *tile_result_status(struct tile_result *p);
+struct arrays tile_result_arrays(struct tile_result *p, const struct job *job); /* all of these */
 
 /* Room to write the same tile down as leaves (common/leaf/encoder.h), which must be shorter than
  * the planes by far; none unless tile_result_offer_leaves was called. Borrowed until

@@ -3,11 +3,11 @@
 file(GLOB_RECURSE SOLVER_SOURCES CONFIGURE_DEPENDS *.c)
 add_library(solver STATIC ${SOLVER_SOURCES})
 target_link_libraries(solver PUBLIC house leaf m)
-set_source_files_properties(drive/gauss.c propagator/kernel.c propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
+set_source_files_properties(drive/gauss.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
 # Nobody looks at errno: sqrt is one instruction.
-set_source_files_properties(ode/ode_work.c ode/points.c ode/shares.c ode/slides.c ode/switches.c ode/tape_kernel.c ode/taylor.c
-    phase/coefficients.c phase/coefficients_kernel.c phase/kernel.c phase/states_kernel.c turns/conditions.c turns/extremes.c turns/kernel.c turns/places.c turns/work.c
+set_source_files_properties(taylor/ode_work.c taylor/points.c taylor/shares.c taylor/slides.c taylor/switches.c taylor/tape_kernel.c taylor/taylor.c
+    hill/phase/coefficients.c hill/phase/coefficients_kernel.c hill/phase/kernel.c hill/phase/states_kernel.c hill/extrema/conditions.c hill/extrema/extremes.c hill/extrema/kernel.c hill/extrema/places.c hill/extrema/work.c
     PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
 
-isa_variants(solver ode/tape_kernel.c ode/taylor.c phase/coefficients_kernel.c phase/kernel.c
-             phase/states_kernel.c propagator/kernel.c turns/kernel.c)
+isa_variants(solver taylor/tape_kernel.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
+             hill/phase/states_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c)

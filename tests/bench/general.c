@@ -6,7 +6,7 @@
  * z'' = DDZ from z = Z, z' = DZ (expressions of a and q) to LAST, on SIDE x SIDE points. Prints
  * which points are compared, and their true z(LAST), then for each tolerance: thread CPU time of a
  * point in us, the largest error there, the largest stated error there, failed points. */
-#include "common/solver/sweep.h"
+#include "common/solver/plan/solver.h"
 #include "tests/unit/ode_reference.h"
 
 #include <math.h>
@@ -101,19 +101,19 @@ static void measure(const struct grid *g, double tolerance)
                                     .output_count = 1,
                                     .tolerance = tolerance};
     for (int round = 0; round < ROUNDS; round++) {
-        struct sweep *sweep;
+        struct slice_plan *sweep;
         struct err err;
         double begun = now_us();
-        if (sweep_create(&spec, &sweep, &err) != 0) {
+        if (slice_plan_create(&spec, NULL, &sweep, &err) != 0) {
             fprintf(stderr, "general_bench: %s\n", err.text);
             exit(1);
         }
-        struct solver *solver = solver_create(sweep);
+        struct solver *solver = solver_create(sweep, isa_default());
         const struct block all = {0, g->side, 0, g->side};
         solver_block(solver, &all, &z, &stated, status, NULL, NULL);
         best = fmin(best, now_us() - begun);
         solver_destroy(solver);
-        sweep_destroy(sweep);
+        slice_plan_destroy(sweep);
     }
     double off = 0, most = 0;
     for (int i = 0; i < SAMPLES; i++) {

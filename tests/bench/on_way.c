@@ -51,7 +51,7 @@ static void open_chart(struct chart *c, int drive, const char *output, size_t si
     c->job.spec.method = SWEEP_POINT;
     c->job.spec.tolerance = tolerance;
     job_create(&c->job);
-    c->solver = solver_create(c->job.sweep);
+    c->solver = solver_create(c->job.sweep, isa_default());
     solve_chart(c);
 }
 
@@ -64,15 +64,15 @@ static void close_chart(struct chart *c)
 /* ns of solving, and of a chart from scratch. */
 static void time_chart(struct chart *c, double ns[2])
 {
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     double start = now_ns();
     solve_chart(c);
     ns[0] = now_ns() - start;
     start = now_ns();
-    sweep_create(&c->job.spec, &sweep, NULL);
-    struct solver *solver = solver_create(sweep);
+    slice_plan_create(&c->job.spec, NULL, &sweep, NULL);
+    struct solver *solver = solver_create(sweep, isa_default());
     solver_destroy(solver);
-    sweep_destroy(sweep);
+    slice_plan_destroy(sweep);
     ns[1] = now_ns() - start + ns[0];
 }
 

@@ -2,7 +2,7 @@
  * equation (a Strutt chart, and one without symmetry) in memory, by each method: the four entries
  * after one period, ten thousand periods, and what follows from the monodromy matrix. Thread CPU
  * time of a point, the least of several rounds. */
-#include "common/solver/sweep.h"
+#include "common/solver/plan/solver.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -77,13 +77,13 @@ static double solve(const struct sweep_spec *spec, const struct room *room, size
 {
     size_t n = spec->q_count * spec->a_count;
     double start = now_ns();
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     struct err err;
-    if (sweep_create(spec, &sweep, &err) != 0) {
+    if (slice_plan_create(spec, NULL, &sweep, &err) != 0) {
         fprintf(stderr, "periods_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }
-    struct solver *solver = solver_create(sweep);
+    struct solver *solver = solver_create(sweep, isa_default());
     struct block all = {0, spec->q_count, 0, spec->a_count};
     solver_block(solver, &all, room->field, room->error, room->status, NULL, NULL);
     double spent = now_ns() - start;
@@ -91,7 +91,7 @@ static double solve(const struct sweep_spec *spec, const struct room *room, size
     for (size_t i = 0; i < n; i++)
         *limited += room->status[i] == POINT_LIMITED;
     solver_destroy(solver);
-    sweep_destroy(sweep);
+    slice_plan_destroy(sweep);
     return spent / (double)n;
 }
 

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/problem/slice_solver.h"
+#include "common/executor/executor.h"
 
 #include <cmocka.h>
 #include <math.h>
@@ -120,20 +120,23 @@ static void test_errors_are_covered(void **state)
         struct drawn d;
         struct job *job;
         struct err err;
-        struct slices slices;
-        double value[POINTS], *field = value;
-        float stated[POINTS], *error = stated;
+        struct plan *plan;
+        struct executor e;
+        double value[POINTS];
+        float stated[POINTS];
         uint8_t status[POINTS];
         draw_job(&seed, &d);
         if (job_parse(d.text, strlen(d.text), NULL, &job, &err) != 0)
             fail_msg("%s: %s", err.path, err.text);
-        slices_init(&slices, job);
-        struct slice_solver *solver = slice_solver_create(&slices, NULL);
+        assert_int_equal(plan_create(job, NULL, NULL, &plan, &err), 0);
+        executor_init(&e, plan);
+        const struct arrays out = {{value}, {stated}, status};
         const struct job_tile all = {0, POINTS / SIDE, 0, SIDE};
-        assert_int_equal(slice_solver_solve(solver, &all, &field, &error, status, NULL, NULL), 0);
+        assert_int_equal(executor_block(&e, &all, &out, NULL, &(struct progress){0}, &err), 0);
         for (int i = 0; i < POINTS; i++)
             judge_point(&d, i, value[i], (double)stated[i]);
-        slice_solver_destroy(solver);
+        executor_fini(&e);
+        plan_destroy(plan);
         job_destroy(job);
     }
 }

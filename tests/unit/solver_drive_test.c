@@ -229,7 +229,7 @@ static void test_long_source(void **state)
     j.spec.y_start[0] = 1;
     j.spec.w = "y";
     job_create(&j);
-    assert_int_equal(sweep_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
+    assert_int_equal(slice_plan_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
     gsl_odeiv2_system system = {source_derivative, NULL, 2, NULL};
     gsl_odeiv2_driver *d =
         gsl_odeiv2_driver_alloc_y_new(&system, gsl_odeiv2_step_rk8pd, 1e-3, 1e-14, 1e-14);
@@ -259,7 +259,7 @@ static void test_samples(void **state)
     j.spec.w_from = 3;
     j.outputs[0].text = "z(t[7])";
     job_run(&j);
-    assert_int_equal(sweep_drive_samples(j.sweep, 100, t, w), 100);
+    assert_int_equal(slice_plan_drive_samples(j.sweep, 100, t, w), 100);
     assert_true(t[0] == 3 && t[99] == 12);
     for (int i = 0; i < 100; i++) {
         double phase = 2 * (t[i] + 1), want = sin(phase) * sin(phase) + cos(phase);
@@ -348,7 +348,7 @@ static void test_spike_of_f(void **state)
     j.spec.y_start[0] = 1;
     j.spec.w = "y";
     job_create(&j);
-    assert_int_equal(sweep_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
+    assert_int_equal(slice_plan_drive_samples(j.sweep, SAMPLES, t, w), SAMPLES);
     for (int i = 0; i < SAMPLES; i++)
         if (fabs(t[i] - 5.3) > 0.009)
             assert_true(fabs(w[i] - (t[i] < 5.3 ? cos(t[i]) : after_spike(1, 2e-4, t[i]))) < 1e-7);
@@ -441,7 +441,7 @@ static void travelling_job(struct solver_job *j, enum sweep_interpolation kind)
 /* The bytes of another machine: the last bit of some numbers differs. */
 static void flip_low_bits(struct solver_job *other)
 {
-    struct drive *d = other->sweep->ivp.drive;
+    struct drive *d = other->sweep->chunks[0].ivp.drive;
     if (d->knot_count != 0)
         for (size_t i = 0; i < d->knot_count; i += 3)
             d->knot_w[i] = nextafter(d->knot_w[i], 9);
@@ -466,9 +466,9 @@ static void test_adopt(void **state)
         job_create(&one);
         job_create(&two);
         flip_low_bits(&two);
-        unsigned char *table = sweep_table_encode(two.sweep, &len);
-        assert_int_equal(sweep_table_adopt(one.sweep, table, len, &err), 0);
-        unsigned char *same = sweep_table_encode(one.sweep, &again);
+        unsigned char *table = job_encode_drive(&two, &len);
+        assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
+        unsigned char *same = job_encode_drive(&one, &again);
         assert_int_equal(len, again);
         assert_memory_equal(table, same, len);
         /* What is solved is what was adopted: a third that adopts it gives the same bits, and the
@@ -476,7 +476,7 @@ static void test_adopt(void **state)
         struct solver_job three;
         travelling_job(&three, kinds[k]);
         job_create(&three);
-        assert_int_equal(sweep_table_adopt(three.sweep, same, len, &err), 0);
+        assert_int_equal(job_adopt_drive(&three, same, len, &err), 0);
         job_solve_with(&one, isa_default());
         job_solve_with(&three, ISA_PORTABLE);
         assert_memory_equal(one.field[0], three.field[0], 4 * 33 * sizeof(double));
@@ -502,18 +502,18 @@ static void test_adopt_refuses(void **state)
         two.spec.w = "y + 1e-9";
         job_create(&one);
         job_create(&two);
-        unsigned char *table = sweep_table_encode(one.sweep, &len);
-        unsigned char *other = sweep_table_encode(two.sweep, &other_len);
-        assert_int_equal(sweep_table_adopt(one.sweep, other, other_len, &err), -1);
+        unsigned char *table = job_encode_drive(&one, &len);
+        unsigned char *other = job_encode_drive(&two, &other_len);
+        assert_int_equal(job_adopt_drive(&one, other, other_len, &err), -1);
         assert_non_null(strstr(err.text, "w at t = "));
         /* Damaged in any byte, or cut anywhere: refused or harmless, never believed blindly. */
         for (size_t i = 0; i < len; i += 7) {
-            assert_int_equal(sweep_table_adopt(one.sweep, table, i, &err), -1);
+            assert_int_equal(job_adopt_drive(&one, table, i, &err), -1);
             table[i] ^= 0x40;
-            (void)sweep_table_adopt(one.sweep, table, len, &err);
+            (void)job_adopt_drive(&one, table, len, &err);
             table[i] ^= 0x40;
         }
-        assert_int_equal(sweep_table_adopt(one.sweep, table, len, &err), 0);
+        assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
         job_solve_with(&one, isa_default());
         free(table);
         free(other);
@@ -537,7 +537,7 @@ static void test_poles(void **state)
         j.spec.y_to = 12;
         j.spec.y_start[0] = 1;
         j.spec.w = poles[i].w;
-        assert_int_equal(sweep_create(&j.spec, &j.sweep, &err), -1);
+        assert_int_equal(slice_plan_create(&j.spec, NULL, &j.sweep, &err), -1);
         assert_int_equal(err.code, ERR_JOB_REFUSED);
         assert_non_null(strstr(err.text, "t = 5"));
         job_fini(&j);
@@ -557,12 +557,12 @@ static void adopt_blind(const char *force)
     two.spec.w = "y + 1e-9";
     job_create(&one);
     job_create(&two);
-    unsigned char *own = sweep_table_encode(one.sweep, &own_len);
-    unsigned char *table = sweep_table_encode(two.sweep, &len);
+    unsigned char *own = job_encode_drive(&one, &own_len);
+    unsigned char *table = job_encode_drive(&two, &len);
     table[4] = 2; /* the version */
-    assert_int_equal(sweep_table_adopt(one.sweep, table, len, &err), 0);
+    assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
     free(table);
-    table = sweep_table_encode(one.sweep, &len);
+    table = job_encode_drive(&one, &len);
     assert_int_equal(len, own_len);
     assert_memory_equal(table, own, len);
     free(table);
@@ -593,8 +593,8 @@ static void test_adopt_force(void **state)
         two.spec.force[FORCE_BY_Q] = forces[i];
         job_create(&one);
         job_create(&two);
-        unsigned char *table = sweep_table_encode(two.sweep, &len);
-        assert_int_equal(sweep_table_adopt(one.sweep, table, len, &err), i < 2 ? 0 : -1);
+        unsigned char *table = job_encode_drive(&two, &len);
+        assert_int_equal(job_adopt_drive(&one, table, len, &err), i < 2 ? 0 : -1);
         assert_true(i < 2 || strstr(err.text, "the force"));
         free(table);
         job_fini(&one);

@@ -26,7 +26,7 @@ static void test_poles(void **state)
     j.outputs[1] = (struct output_text){"Z", "z(3)"};
     j.spec.output_count = 2;
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 1, 0, 5};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
     for (size_t i = 0; i < 5; i++) {
@@ -55,7 +55,7 @@ static void solve_row(struct solver_job *j, const char *ddz, const double *a, ch
     j->outputs[2] = (struct output_text){"Z", "z(0)"};
     j->spec.output_count = 3;
     job_create(j);
-    struct solver *s = solver_create(j->sweep);
+    struct solver *s = solver_create(j->sweep, isa_default());
     struct block all = {0, 1, 0, 5};
     assert_int_equal(solver_block(s, &all, j->field, j->error, j->status, NULL, NULL), 0);
     strcpy(reason, solver_reason(s));

@@ -53,7 +53,7 @@ static void check_pendulum(double tolerance)
     j.outputs[2] = (struct output_text){"L", "lnabs(t[157])"};
     j.spec.output_count = 3;
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     for (size_t n = 0; n < count; n++) {
         const struct swing *r = &rows[n];
         size_t q = (size_t)r->iq, a = (size_t)r->ia;
@@ -338,7 +338,7 @@ static void test_blocks(void **state)
     pendulum(&j);
     pendulum(&k);
     job_solve_with(&j, isa_default());
-    struct solver *s = solver_create(k.sweep);
+    struct solver *s = solver_create(k.sweep, isa_default());
     for (size_t q = 0; q < 17; q += 5)
         for (size_t a = 0; a < 23; a += 3) {
             struct block b = {q, q + 5 < 17 ? q + 5 : 17, a, a + 3 < 23 ? a + 3 : 23};
@@ -414,7 +414,7 @@ static void test_yield(void **state)
     struct solver_job j;
     size_t calls = 0;
     pendulum(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 17, 0, 23};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, stop_late, &calls), -1);
     assert_int_equal(calls, 4);
@@ -426,15 +426,15 @@ static void test_refusals(void **state)
 {
     (void)state;
     struct solver_job j;
-    struct sweep *s;
+    struct slice_plan *s;
     struct err err;
     job_init(&j, 0, 1, 2, 0, 1, 2);
     j.spec.ddz = "-y";
-    assert_int_equal(sweep_create(&j.spec, &s, &err), -1);
+    assert_int_equal(slice_plan_create(&j.spec, NULL, &s, &err), -1);
     assert_string_equal(err.path, "z.ddz");
     j.spec.ddz = "-z";
     j.outputs[0].text = "z1(3)";
-    assert_int_equal(sweep_create(&j.spec, &s, &err), -1);
+    assert_int_equal(slice_plan_create(&j.spec, NULL, &s, &err), -1);
     assert_string_equal(err.path, "output");
     job_fini(&j);
 }

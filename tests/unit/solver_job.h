@@ -4,7 +4,9 @@
 /* Jobs for the solver's tests: a spec with everything filled in, to be changed by the test, and the
  * whole grid solved in one call. */
 
-#include "common/solver/internal.h"
+#include "common/solver/hill/methods.h"
+#include "common/solver/plan/internal.h"
+#include "common/solver/plan/solver.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +20,7 @@ struct solver_job {
     struct sweep_spec spec;
     struct output_text outputs[JOB_FIELDS];
     double *q, *a, *times;
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     double *field[JOB_FIELDS];
     float *error[JOB_FIELDS];
     uint8_t *status;
@@ -64,23 +66,44 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
 static inline void job_create(struct solver_job *j)
 {
     struct err err;
-    if (sweep_create(&j->spec, &j->sweep, &err) != 0) {
+    if (slice_plan_create(&j->spec, NULL, &j->sweep, &err) != 0) {
         char text[1024];
         fail_msg("%s", err_format(&err, text, sizeof text));
     }
     size_t n = j->spec.q_count * j->spec.a_count;
     for (size_t k = 0; k < j->spec.output_count; k++) {
-        size_t values = n * j->sweep->ivp.outputs.output[k].all;
+        size_t values = n * j->sweep->chunks[0].ivp.outputs.output[k].all;
         j->field[k] = malloc(values * sizeof(double));
         j->error[k] = malloc(values * sizeof(float));
     }
     j->status = malloc(n);
 }
 
+/* Returns the drive table, owned. */
+static inline unsigned char *job_encode_drive(const struct solver_job *j, size_t *len)
+{
+    struct buf table = {0};
+    slice_plan_encode_drive(j->sweep, &table);
+    *len = table.len;
+    return table.data;
+}
+
+/* Plans the job again with a drive table. A refusal keeps the old plan. */
+static inline int job_adopt_drive(struct solver_job *j, const unsigned char *table, size_t len,
+                                  struct err *err)
+{
+    struct slice_plan *plan;
+    if (slice_plan_create(&j->spec, &(struct drive_table){table, len}, &plan, err) != 0)
+        return -1;
+    slice_plan_destroy(j->sweep);
+    j->sweep = plan;
+    return 0;
+}
+
 /* Solves the whole grid with the given instruction set. */
 static inline void job_solve_with(struct solver_job *j, enum isa isa)
 {
-    struct solver *s = solver_create_with(j->sweep, isa);
+    struct solver *s = solver_create(j->sweep, isa);
     struct block all = {0, j->spec.q_count, 0, j->spec.a_count};
     assert_int_equal(solver_block(s, &all, j->field, j->error, j->status, NULL, NULL), 0);
     solver_destroy(s);
@@ -117,7 +140,7 @@ static inline void job_check_apart(const struct solver_job *x, const struct solv
 
 static inline void job_fini(struct solver_job *j)
 {
-    sweep_destroy(j->sweep);
+    slice_plan_destroy(j->sweep);
     for (size_t k = 0; k < JOB_FIELDS; k++) {
         free(j->field[k]);
         free(j->error[k]);

@@ -249,7 +249,7 @@ static void test_no_end(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 1, 0, 1};
     assert_int_equal(solver_block(s, &all, field, NULL, &status, NULL, NULL), 0);
     assert_int_equal(status, POINT_FAILED);
@@ -276,7 +276,7 @@ static void check_alone(const char *ddz, size_t side)
     job_run(&j);
     for (size_t i = 0; i < side * side; i += 7) {
         struct block one = {i / side, i / side + 1, i % side, i % side + 1};
-        struct solver *s = solver_create(j.sweep);
+        struct solver *s = solver_create(j.sweep, isa_default());
         double z, *field[] = {&z};
         float e, *error[] = {&e};
         uint8_t status;

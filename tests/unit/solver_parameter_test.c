@@ -49,7 +49,7 @@ static void test_points(void **state)
         q[i] = j.q[i / 10];
         a[i] = j.a[i % 10];
     }
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     assert_int_equal(solver_points(s, 200, q, a, &field, NULL, status, NULL, NULL), 0);
     assert_memory_equal(value, j.field[0], sizeof value);
     solver_destroy(s);
@@ -76,7 +76,7 @@ static void check_gap(enum sweep_method method, double period)
         if (i % 81 != 0)
             job_check_apart(&own, &plain, 0, i);
     }
-    struct solver *s = solver_create(own.sweep);
+    struct solver *s = solver_create(own.sweep, isa_default());
     double q[] = {0.5, 0.5}, k[] = {0, own.a[1]}, value[2], *field = value;
     uint8_t status[2];
     assert_int_equal(solver_points(s, 2, q, k, &field, NULL, status, NULL, NULL), 0);
@@ -133,8 +133,8 @@ static void test_ddz(void **state)
     assert_memory_equal(own.field[0], plain.field[0], 6 * 40 * sizeof(double));
     assert_memory_equal(own.error[0], plain.error[0], 6 * 40 * sizeof(float));
     own.spec.ddz = "-a*z";
-    struct sweep *none;
-    assert_int_equal(sweep_create(&own.spec, &none, &err), -1);
+    struct slice_plan *none;
+    assert_int_equal(slice_plan_create(&own.spec, NULL, &none, &err), -1);
     assert_non_null(strstr(err.text, "there is no \"a\" here"));
     job_fini(&own);
     job_fini(&plain);
@@ -150,7 +150,7 @@ static void test_reason(void **state)
     j.spec.a_label.name = "mass";
     j.outputs[0].text = "z(1)/(mass - 1)*(mass - 1)";
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 1, 0, 3};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
     assert_int_equal(j.status[1], POINT_FAILED);

@@ -67,14 +67,14 @@ static void check_table(const char *name, const struct truth *truth, double tole
     double ratio[512];
     struct err err = {0};
     struct job *job;
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     struct problem p;
     int len = snprintf(text, sizeof text, "%s, \"tolerance\": %g}", truth->job, tolerance);
     assert_int_equal(job_parse(text, (size_t)len, NULL, &job, &err), 0);
     assert_int_equal(problem_init(&p, job, NULL, &err), 0);
     p.spec.method = SWEEP_PHASE;
-    assert_int_equal(sweep_create(&p.spec, &sweep, &err), 0);
-    struct solver *solver = solver_create(sweep);
+    assert_int_equal(slice_plan_create(&p.spec, NULL, &sweep, &err), 0);
+    struct solver *solver = solver_create(sweep, isa_default());
     for (size_t n = 0; n < truth->count; n++) {
         const struct truth_row *r = &truth->row[n];
         struct solved got;
@@ -89,7 +89,7 @@ static void check_table(const char *name, const struct truth *truth, double tole
         fail_msg("%s at %g: the stated error is %.3g times too large", name, tolerance,
                  ratio[truth->count / 2]);
     solver_destroy(solver);
-    sweep_destroy(sweep);
+    slice_plan_destroy(sweep);
     job_destroy(job);
 }
 
@@ -196,7 +196,7 @@ static void test_pieces(void **state)
     init_mixed(&piece);
     job_run(&j);
     job_create(&piece);
-    struct solver *s = solver_create(piece.sweep);
+    struct solver *s = solver_create(piece.sweep, isa_default());
     for (size_t q = 0; q < 5; q++) {
         for (size_t a = 0, n; a < 41; a += n) {
             n = 1 + (q + a) % 7 < 41 - a ? 1 + (q + a) % 7 : 41 - a;
@@ -254,7 +254,8 @@ static void test_knots(void **state)
         }
         assert_true(worst > 1e-9);
         if (kind == SWEEP_CSPLINE)
-            assert_true(sweep_point_cost_ns(knots.sweep) < 4 * sweep_point_cost_ns(exact.sweep));
+            assert_true(slice_plan_point_cost_ns(knots.sweep) <
+                        4 * slice_plan_point_cost_ns(exact.sweep));
         job_fini(&exact);
         job_fini(&knots);
     }
@@ -267,8 +268,8 @@ static double cost(double a, double q, double tolerance)
     job_init(&j, 0, q, 21, a / 2, a, 21);
     j.spec.tolerance = tolerance;
     job_create(&j);
-    assert_non_null(j.sweep->phase);
-    double ns = sweep_point_cost_ns(j.sweep);
+    assert_ptr_equal(j.sweep->chunks[0].method, &phase_method);
+    double ns = slice_plan_point_cost_ns(j.sweep);
     job_fini(&j);
     return ns;
 }

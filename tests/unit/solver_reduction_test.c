@@ -80,8 +80,8 @@ static void turns_are_those_of_the_whole_course(void **state)
         struct solver_job by_turns, by_course;
         solve_chart(&by_turns, &charts[i], of_z, side, times);
         solve_chart(&by_course, &charts[i], of_twice_z, side, times);
-        assert_non_null(by_turns.sweep->turns);
-        assert_null(by_course.sweep->turns);
+        assert_ptr_equal(by_turns.sweep->chunks[0].reducers.reducer[0], &extrema_reducer);
+        assert_ptr_not_equal(by_course.sweep->chunks[0].reducers.reducer[0], &extrema_reducer);
         apart += count_apart(&by_turns, &by_course, side * side, 0.5);
         job_fini(&by_turns);
         job_fini(&by_course);
@@ -102,10 +102,11 @@ static void turns_suffice_for_an_ion_trap(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, SIDE, 0, SIDE};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
-    assert_null(s->reducer); /* of whole courses */
+    assert_non_null(s->chunks[0].reducers.workspace[0]);
+    assert_null(s->chunks[0].reducers.workspace[1]); /* no point was left to the Taylor method */
     solver_destroy(s);
     job_fini(&j);
 }
@@ -213,11 +214,11 @@ static void backgrounds_travel(void **state)
     (void)state;
     start_beside_cosine(&here, rates, "y^2 + s^2", times[0], 200);
     start_beside_cosine(&there, rates, "y^2 + s^2", times[1], 200);
-    struct curve *u = &there.sweep->ivp.drive->u;
+    struct curve *u = &there.sweep->chunks[0].ivp.drive->u;
     for (size_t i = 0; i < u->coef_count; i += 3)
         u->coef[i] = nextafter(u->coef[i], 9);
-    unsigned char *table = sweep_table_encode(there.sweep, &len);
-    assert_int_equal(sweep_table_adopt(here.sweep, table, len, &err), 0);
+    unsigned char *table = job_encode_drive(&there, &len);
+    assert_int_equal(job_adopt_drive(&here, table, len, &err), 0);
     job_solve_with(&here, isa_default());
     job_solve_with(&there, isa_default());
     job_check_apart(&here, &there, 0, 0);

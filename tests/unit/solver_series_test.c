@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "common/simd/elementary.h"
-#include "common/solver/ode/tape_kernel.h"
+#include "common/solver/taylor/tape_kernel.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -107,7 +107,7 @@ static void square_wave(size_t break_count)
     }
     /* Announced jumps cost nothing but a joint. */
     if (break_count > 0)
-        assert_true(j.sweep->ivp.drive->w.count == 12);
+        assert_true(j.sweep->chunks[0].ivp.drive->w.count == 12);
     job_fini(&j);
 }
 
@@ -200,7 +200,7 @@ static void test_blocks(void **state)
     /* Long and unstable, so that many points take the second level. */
     j.spec.tolerance = 1e-12;
     job_run(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     for (size_t b = 0; b < sizeof blocks / sizeof *blocks; b++) {
         const struct block *at = &blocks[b];
         size_t width = at->a1 - at->a0, n = (at->q1 - at->q0) * width;
@@ -364,7 +364,7 @@ static void test_failures(void **state)
     j.outputs[1] = (struct output_text){"G", "log(-1 - z(1)^2) + q"};
     j.spec.output_count = 2;
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 2, 0, 3};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
     assert_non_null(strstr(solver_reason(s), "z.start"));
@@ -395,7 +395,7 @@ static void test_yield(void **state)
     size_t last = 0;
     job_init(&j, 0, 4, 300, -2, 7, 300);
     job_create(&j);
-    struct solver *s = solver_create(j.sweep);
+    struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, 300, 0, 300};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, stop_late, &last), -1);
     /* Called often: slices are far shorter than what is left of the block. */
@@ -433,9 +433,9 @@ static void test_ends(void **state)
 
 static void refused(const struct solver_job *j, const char *path)
 {
-    struct sweep *s;
+    struct slice_plan *s;
     struct err err;
-    assert_int_equal(sweep_create(&j->spec, &s, &err), -1);
+    assert_int_equal(slice_plan_create(&j->spec, NULL, &s, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_string_equal(err.path, path);
     assert_true(err.text[0] != '\0');

@@ -8,7 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/solver/tile/plan.h"
+#include "common/solver/hill/internal.h"
+#include "common/solver/hill/tile/plan.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/setting.h"
 #include <math.h>
@@ -90,7 +91,7 @@ static size_t compare(const struct solver_job *j, const struct solver_job *judge
     size_t n = j->spec.q_count * j->spec.a_count, uncovered = 0;
     for (size_t i = 0; i < n; i++) {
         double a = j->a[i % j->spec.a_count], q = j->q[i / j->spec.a_count];
-        double omega = ivp_omega(&j->sweep->ivp, a, q);
+        double omega = ivp_omega(&j->sweep->chunks[0].ivp, a, q);
         double size = 1 + hypot(judge->field[0][i], judge->field[1][i] / omega);
         for (size_t k = 0; k < 3; k++) {
             double off = fabs(j->field[k][i] - judge->field[k][i]);
@@ -173,7 +174,7 @@ static void assert_same(const struct solver_job *x, const struct solver_job *y)
 /* Solves the grid in blocks of odd sizes, in an order of its own. */
 static void solve_in_pieces(struct solver_job *j)
 {
-    struct solver *s = solver_create(j->sweep);
+    struct solver *s = solver_create(j->sweep, isa_default());
     double *field[2] = {calloc(1000, sizeof(double)), calloc(1000, sizeof(double))};
     float *error[2] = {calloc(1000, sizeof(float)), calloc(1000, sizeof(float))};
     uint8_t status[1000];
@@ -263,8 +264,9 @@ static void count_leaves(double span, size_t forms[3])
     struct leaf tile, *leaves = calloc(LEAVES_MAX, sizeof *leaves);
     unsigned char *seen = calloc(150 * 300, 1);
     for (size_t a = 0; a < 300; a = tile.a1) {
-        sweep_tile(j.sweep, 0, a, &tile);
-        size_t n = plan_root(j.sweep->cost_model, &tile, j.sweep->ivp.q, j.sweep->ivp.a, leaves);
+        const struct hill *h = j.sweep->chunks[0].shared;
+        tile = hill_find_tile(h->ivp, 0, a);
+        size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, leaves);
         for (size_t k = 0; k < n; k++) {
             const struct leaf *l = &leaves[k];
             forms[l->form]++;

@@ -77,13 +77,13 @@ static void test_the_bytes_of_single_times(void **state)
     }
 }
 
-struct progress {
+struct reports {
     size_t last, calls;
 };
 
 static int note(void *arg, size_t points_done)
 {
-    struct progress *p = arg;
+    struct reports *p = arg;
     assert_true(points_done >= p->last && points_done <= POINTS);
     p->last = points_done;
     p->calls++;
@@ -96,7 +96,7 @@ static void test_long_series_are_solved_in_lots(void **state)
     static const size_t at[] = {0, 49, 50, 157, 200};
     static const char *const text[] = {"z(t[0])", "z(t[49])", "z(t[50])", "z(t[157])", "z(t[200])"};
     struct solver_job series, single;
-    struct progress progress = {0, 0};
+    struct reports progress = {0, 0};
     const struct block all = {0, SIDE, 0, SIDE};
     job_init(&series, 0, 4, SIDE, -2, 7, SIDE);
     job_init(&single, 0, 4, SIDE, -2, 7, SIDE);
@@ -107,8 +107,8 @@ static void test_long_series_are_solved_in_lots(void **state)
     for (size_t k = 0; k < 5; k++)
         single.outputs[k] = (struct output_text){"F", text[k]};
     job_create(&series);
-    assert_non_null(series.sweep->rest);
-    struct solver *s = solver_create(series.sweep);
+    assert_true(series.sweep->chunk_count > 1);
+    struct solver *s = solver_create(series.sweep, isa_default());
     assert_int_equal(
         solver_block(s, &all, series.field, series.error, series.status, note, &progress), 0);
     assert_true(progress.calls > 0);
@@ -171,10 +171,10 @@ static void test_tables_of_all_lots_travel(void **state)
     job_init(&j, 0, 4, SIDE, -2, 7, SIDE);
     j.outputs[0].text = "z";
     job_create(&j);
-    unsigned char *table = sweep_table_encode(j.sweep, &len);
-    assert_int_equal(sweep_table_adopt(j.sweep, table, len, &err), 0);
-    assert_int_equal(sweep_table_adopt(j.sweep, table, len - 1, &err), -1);
-    assert_int_equal(sweep_table_adopt(j.sweep, table, 2, &err), -1);
+    unsigned char *table = job_encode_drive(&j, &len);
+    assert_int_equal(job_adopt_drive(&j, table, len, &err), 0);
+    assert_int_equal(job_adopt_drive(&j, table, len - 1, &err), -1);
+    assert_int_equal(job_adopt_drive(&j, table, 2, &err), -1);
     free(table);
     job_fini(&j);
 }

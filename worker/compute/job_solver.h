@@ -5,11 +5,11 @@
 #include "common/base/err.h"
 #include "common/job/job.h"
 #include "common/problem/tile_result.h"
-#include "common/solver/sweep.h"
+#include "common/solver/plan/solver.h"
 #include <stdint.h>
 
-/* One job made ready for solving: its document, the job in it, the solver's sweep with its drive
- * table, and one workspace for each solver thread. It knows nothing of the broker.
+/* One job made ready for solving: its document, the job in it, its plan with the drive
+ * table, and one executor for each solver thread. It knows nothing of the broker.
  *
  * Life: create (I/O thread), build, then adopt if the job's table is another one (on any one
  * thread, while no other uses it), then solve from many threads at once, then destroy when no
@@ -22,8 +22,8 @@ struct job_solver;
 struct job_solver *job_solver_create(struct buf *document, unsigned threads);
 void job_solver_destroy(struct job_solver *s);
 
-/* Decodes the document, builds the sweep and its table. Takes milliseconds to seconds. The errors
- * are job_decode's and sweep_create's. */
+/* Decodes the document, builds the plan and its table. Takes milliseconds to seconds. The errors
+ * are job_decode's and plan_create's. */
 int job_solver_build(struct job_solver *s, struct err *err);
 
 const struct job *job_solver_job(const struct job_solver *s); /* NULL before it is built */

@@ -46,7 +46,7 @@ void send_hello(struct session *s, int64_t now_ms)
                   .limit_percent = s->limit_percent,
                   .version = wire_str(HILLSWEEP_VERSION),
                   .host = wire_str(s->config.host),
-                  .isa = wire_str(solver_isa())},
+                  .isa = wire_str(isa_name(isa_default()))},
     };
     msg.hello.holdings.count = (uint32_t)leases_holdings(s->leases, holdings, HOLDINGS_MAX);
     msg.hello.holdings.items = holdings;

@@ -27,7 +27,13 @@ int drive_is_forced(const struct drive *d);
 /* Whether w is known but for roundings: as a formula, or where a table has all that there is. */
 int drive_is_exact(const struct drive *d);
 
-/* See sweep_table_encode and sweep_table_adopt. adopt returns 1 when the drive has changed. */
+/* An encoded drive; borrowed. */
+struct drive_table {
+    const unsigned char *bytes;
+    size_t length;
+};
+
+/* See slice_plan_encode_drive and slice_plan_create. adopt returns 1 when the drive has changed. */
 unsigned char *drive_encode(struct drive *d, size_t *len);
 int drive_adopt(struct drive *d, const unsigned char *table, size_t len, struct err *err);
 

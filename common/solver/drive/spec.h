@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What a job asks of the solver (sweep.h). Transparent. */
+/* What a job asks of the solver (plan/slice_plan.h). Transparent. */
 
 enum sweep_interpolation {
     SWEEP_EXACT, /* y is integrated to the very nodes of the segments */
@@ -37,7 +37,8 @@ struct sweep_label {
 /* What a force is made of: what is there for all points, and what a and q are factors of. */
 enum { FORCE_ALONE, FORCE_BY_A, FORCE_BY_Q, FORCES };
 
-/* All pointers are borrowed until sweep_create returns. Texts are expressions (expr/expr.h). */
+/* All pointers are borrowed until slice_plan_create returns. Texts are expressions (expr/expr.h).
+ */
 struct sweep_spec {
     struct expr_names names;                     /* known in all of them */
     const char *f;                               /* y'' + f(t) y = 0; NULL when w needs no y */
@@ -61,6 +62,7 @@ struct sweep_spec {
     const char *force[FORCES];   /* the same; NULL: 0. Their sum is on the right-hand side */
     const char *ddz;        /* z'' as an expression of t, z, dz, a, q, w; NULL: the form above */
     const char *general;    /* the same where there is that form, for what it does not pay for */
+    const char *not_hill;   /* why there is a ddz; NULL: the equation has no other form */
     const char *z_start[2]; /* z, z' at times[0]: expressions of a, q */
     const double *times;
     size_t time_count;
@@ -71,7 +73,7 @@ struct sweep_spec {
 
     const struct output_text *outputs;
     size_t output_count;
-    size_t lot_from, lot_to; /* sweep_create's own: see struct outputs_spec */
+    size_t lot_from, lot_to; /* slice_plan_create's own: see struct outputs_spec */
     double tolerance;
 
     enum sweep_method method;
@@ -82,6 +84,24 @@ static inline int spec_is_forced(const struct sweep_spec *s)
 {
     return s->force[FORCE_ALONE] != NULL || s->force[FORCE_BY_A] != NULL ||
            s->force[FORCE_BY_Q] != NULL;
+}
+
+/* Whether Hill's form has more than z'' + [a + q w(t)] z = 0. */
+static inline bool spec_has_coefficients(const struct sweep_spec *s)
+{
+    return s->u != NULL || s->v != NULL || s->damping != NULL || spec_is_forced(s);
+}
+
+/* Returns why the problem is not Hill's form with a tabulated drive, or NULL if it is. */
+static inline const char *spec_not_hill(const struct sweep_spec *s)
+{
+    if (s->interpolation == SWEEP_COUPLED)
+        return "the job asks to integrate y together with z";
+    if (s->ddz == NULL)
+        return NULL;
+    return s->not_hill != NULL ? s->not_hill
+                               : "the equation is not linear in z, or its coefficients are not "
+                                 "separable in the axes";
 }
 
 #endif

@@ -12,6 +12,7 @@
 #include "common/expr/expr.h"
 #include "common/job/job.h"
 #include "common/problem/problem.h"
+#include "common/solver/plan/solver.h"
 #include "tests/unit/truth.h"
 
 #include <math.h>
@@ -134,15 +135,15 @@ static size_t tile_start(const struct job *job, uint32_t tile)
 static struct result solve_once(const struct job *job, struct arrays *to)
 {
     struct problem p;
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     struct err err;
     double start = now_ns();
     problem_init(&p, job, NULL, &err);
-    if (sweep_create(&p.spec, &sweep, &err) != 0) {
+    if (slice_plan_create(&p.spec, NULL, &sweep, &err) != 0) {
         fprintf(stderr, "sweep_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }
-    struct solver *solver = solver_create(sweep);
+    struct solver *solver = solver_create(sweep, isa_default());
     double begun = now_ns();
     in_expressions_ns = 0;
     for (uint32_t n = 0; n < job_tile_count(job); n++) {
@@ -159,7 +160,7 @@ static struct result solve_once(const struct job *job, struct arrays *to)
     }
     double end = now_ns();
     solver_destroy(solver);
-    sweep_destroy(sweep);
+    slice_plan_destroy(sweep);
     return (struct result){end - begun, begun - start, in_expressions_ns};
 }
 

@@ -3,7 +3,8 @@
 #include "common/base/buf.h"
 #include "common/leaf/decoder.h"
 #include "common/problem/problem.h"
-#include "common/solver/internal.h"
+#include "common/leaf/encoder.h"
+#include "common/solver/plan/solver.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -22,7 +23,7 @@ static const enum isa SETS[] = {ISA_PORTABLE, ISA_AVX2, ISA_AVX512};
 
 struct bench {
     struct job *job;
-    struct sweep *sweep;
+    struct slice_plan *sweep;
     struct problem problem;
     double *field[2][FIELDS]; /* solved, expanded; of a tile */
     float *error[2][FIELDS];
@@ -39,7 +40,7 @@ static void begin(struct bench *b, const char *text)
     if (job_parse(text, strlen(text), NULL, &b->job, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
     assert_int_equal(problem_init(&b->problem, b->job, NULL, &err), 0);
-    assert_int_equal(sweep_create(&b->problem.spec, &b->sweep, &err), 0);
+    assert_int_equal(slice_plan_create(&b->problem.spec, NULL, &b->sweep, &err), 0);
     assert_true(b->job->output_count <= FIELDS);
     for (int i = 0; i < 2; i++) {
         for (size_t k = 0; k < FIELDS; k++) {
@@ -61,7 +62,7 @@ static void end(struct bench *b)
         free(b->status[i]);
     }
     free(b->out.data);
-    sweep_destroy(b->sweep);
+    slice_plan_destroy(b->sweep);
     job_destroy(b->job);
 }
 
@@ -187,7 +188,7 @@ static void compare_among_others(struct bench *b, struct leaf_decoder *e, uint32
  * leaves for a point. */
 static double all_tiles(struct bench *b, enum isa solves, enum isa expands)
 {
-    struct solver *s = solver_create_with(b->sweep, solves);
+    struct solver *s = solver_create(b->sweep, solves);
     struct leaf_decoder *e = expander(b, expands);
     struct err err;
     double bytes = 0, points = 0;
@@ -334,7 +335,7 @@ static void test_what_has_none(void **state)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct bench b;
         begin(&b, texts[i]);
-        struct solver *s = solver_create(b.sweep);
+        struct solver *s = solver_create(b.sweep, isa_default());
         solve(&b, s, 0);
         assert_int_equal(b.out.len, 0);
         solver_destroy(s);
@@ -344,7 +345,7 @@ static void test_what_has_none(void **state)
     begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]}," GRID(
                   "\"from\": 0, \"to\": 4", 80, "\"from\": 0, \"to\": 7",
                   300) ", \"output\": {\"F\": \"z(5)\"}}");
-    struct solver *s = solver_create(b.sweep);
+    struct solver *s = solver_create(b.sweep, isa_default());
     struct block piece = {0, 1, 0, 300};
     assert_int_equal(
         solver_tile(s, &piece, b.field[0], b.error[0], b.status[0], &b.out, NULL, NULL), 0);
@@ -368,7 +369,7 @@ static void test_leaves_that_do_not_suffice_after_all(void **state)
     begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 5]}," GRID(
                   "\"from\": 0, \"to\": 4", 128, "\"from\": -2, \"to\": 16",
                   128) ", \"output\": {\"F\": \"z(5)\"}, \"tiles\": [1, 1]}");
-    struct solver *s = solver_create(b.sweep);
+    struct solver *s = solver_create(b.sweep, isa_default());
     solve(&b, s, 0);
     size_t len = b.out.len, n = job_tile_points(b.job, 0);
     assert_true(len > 0 && b.out.leaves > 1);
@@ -414,7 +415,7 @@ static void test_malformed(void **state)
     begin(&b, "{\"w\": {\"is\": \"-2*cos(2*t)\", \"period\": \"pi\"}, \"z\": {\"start\": [1, 0], "
               "\"t\": [0]}," GRID("\"from\": -8, \"to\": 8", 100, "\"from\": -6, \"to\": 27",
                                   210) ", \"output\": {\"m\": \"mu\"}, \"tolerance\": 1e-11}");
-    struct solver *s = solver_create(b.sweep);
+    struct solver *s = solver_create(b.sweep, isa_default());
     struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;
     solve(&b, s, 0);
@@ -475,7 +476,7 @@ static void test_overlap(void **state)
     begin(&b, "{" PLAIN "\"z\": {\"start\": [1, 0], \"t\": [0, 1]}," GRID(
                   "\"from\": 0, \"to\": 4", 40, "\"from\": -2, \"to\": 7",
                   64) ", \"output\": {\"F\": \"z(1)\"}}");
-    struct solver *s = solver_create(b.sweep);
+    struct solver *s = solver_create(b.sweep, isa_default());
     struct leaf_decoder *e = expander(&b, isa_default());
     struct err err;
     solve(&b, s, 0);

@@ -1,6 +1,6 @@
 /* What a job would cost: a text and its document give the same answer, in bounded time, and a bad
  * job its reason. */
-#include "common/problem/probe.h"
+#include "common/executor/probe.h"
 #include "common/problem/problem.h"
 
 #include <math.h>

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "common/base/buf.h"
-#include "common/problem/slice_solver.h"
+#include "common/executor/executor.h"
 
 #include <cmocka.h>
 #include <math.h>
@@ -16,7 +16,8 @@
 
 struct solved {
     struct job *job;
-    struct slices slices;
+    struct plan *plan;
+    struct executor executor;
     double *field;
     float *error;
     uint8_t *status;
@@ -27,9 +28,10 @@ static struct solved solved_create(const char *text)
     struct solved s = {0};
     struct err err;
     char message[1024];
-    if (job_parse(text, strlen(text), NULL, &s.job, &err) != 0)
+    if (job_parse(text, strlen(text), NULL, &s.job, &err) != 0 ||
+        plan_create(s.job, NULL, NULL, &s.plan, &err) != 0)
         fail_msg("%s", err_format(&err, message, sizeof message));
-    slices_init(&s.slices, s.job);
+    executor_init(&s.executor, s.plan);
     s.field = calloc(job_points(s.job), sizeof *s.field);
     s.error = calloc(job_points(s.job), sizeof *s.error);
     s.status = calloc(job_points(s.job), 1);
@@ -38,6 +40,8 @@ static struct solved solved_create(const char *text)
 
 static void solved_destroy(struct solved *s)
 {
+    executor_fini(&s->executor);
+    plan_destroy(s->plan);
     job_destroy(s->job);
     free(s->field);
     free(s->error);
@@ -45,13 +49,15 @@ static void solved_destroy(struct solved *s)
 }
 
 /* Solves a rectangle into arrays of its own, and puts it where it belongs. */
-static void solve_rectangle(struct slice_solver *solver, struct solved *s, struct job_tile r)
+static void solve_rectangle(struct solved *s, struct job_tile r)
 {
     size_t width = r.column1 - r.column0, points = (r.row1 - r.row0) * width;
     double *field = calloc(points, sizeof *field);
     float *error = calloc(points, sizeof *error);
     uint8_t *status = calloc(points, 1);
-    assert_int_equal(slice_solver_solve(solver, &r, &field, &error, status, NULL, NULL), 0);
+    const struct arrays out = {{field}, {error}, status};
+    struct err err;
+    assert_int_equal(executor_block(&s->executor, &r, &out, NULL, &(struct progress){0}, &err), 0);
     for (size_t i = 0; i < points; i++) {
         size_t at = (r.row0 + i / width) * job_columns(s->job) + r.column0 + i % width;
         s->field[at] = field[i];
@@ -65,23 +71,19 @@ static void solve_rectangle(struct slice_solver *solver, struct solved *s, struc
 
 static void solve_whole(struct solved *s)
 {
-    struct slice_solver *solver = slice_solver_create(&s->slices, NULL);
-    solve_rectangle(solver, s, (struct job_tile){0, job_rows(s->job), 0, job_columns(s->job)});
-    slice_solver_destroy(solver);
+    solve_rectangle(s, (struct job_tile){0, job_rows(s->job), 0, job_columns(s->job)});
 }
 
 /* In bands of rows that end anywhere, each cut in the middle. */
 static void solve_in_pieces(struct solved *s, size_t rows)
 {
-    struct slice_solver *solver = slice_solver_create(&s->slices, NULL);
     size_t last = job_rows(s->job), columns = job_columns(s->job);
     for (size_t row = 0; row < last; row += rows) {
         size_t end = row + rows < last ? row + rows : last;
         if (columns > 1)
-            solve_rectangle(solver, s, (struct job_tile){row, end, 0, columns / 2});
-        solve_rectangle(solver, s, (struct job_tile){row, end, columns / 2, columns});
+            solve_rectangle(s, (struct job_tile){row, end, 0, columns / 2});
+        solve_rectangle(s, (struct job_tile){row, end, columns / 2, columns});
     }
-    slice_solver_destroy(solver);
 }
 
 /* ---- the jobs ---- */
@@ -154,7 +156,7 @@ static void test_points_are_those_of_constants(void **state)
     (void)state;
     for (size_t k = 0; k < KINDS; k++) {
         struct solved all = parse_kind(&kinds[k]);
-        assert_int_equal(all.slices.count, kinds[k].slices);
+        assert_int_equal(all.plan->slices.count, kinds[k].slices);
         solve_whole(&all);
         for (size_t i = 0; i < job_points(all.job); i++) {
             struct solved one = parse_point(&kinds[k], &all, i);
@@ -194,13 +196,11 @@ static void test_slices_fail_alone(void **state)
     struct solved s = solved_create(
         "{\"w\": \"sqrt(c - t)\", \"z\": {\"t\": 2}, \"grid\": {"
         "\"c\": [3, 1, 2], \"q\": [1, 2], \"a\": [1]}, \"output\": {\"F\": \"z(2)\"}}");
-    struct slice_solver *solver = slice_solver_create(&s.slices, NULL);
     const struct job_tile all = {0, 6, 0, 1};
-    assert_int_equal(slice_solver_solve(solver, &all, &s.field, &s.error, s.status, NULL, NULL), 0);
+    solve_rectangle(&s, all);
     for (size_t i = 0; i < 6; i++)
         assert_int_equal(s.status[i], i / 2 == 1 ? POINT_FAILED : POINT_DONE);
-    assert_non_null(strstr(slice_solver_reason(solver), " at c = 1"));
-    slice_solver_destroy(solver);
+    assert_non_null(strstr(s.executor.reason, " at c = 1"));
     solved_destroy(&s);
 }
 

@@ -1,0 +1,88 @@
+/* A rectangle of rows and columns, cut into one part for each slice that it crosses. A part that is
+ * contiguous in the results is solved in place, any other into temporary arrays. */
+#include "common/executor/internal.h"
+
+#include "common/leaf/encoder.h"
+
+struct block_call {
+    struct executor *executor;
+    const struct job_tile *rectangle;
+    const struct arrays *out;
+    struct leaf_encoder *leaves;
+    struct progress *progress;
+};
+
+static size_t count_points(const struct slices_part *part)
+{
+    return (part->q1 - part->q0) * (part->a1 - part->a0);
+}
+
+/* Tiles come in no useful order, so only the current slice is kept. */
+static int solve_part(const struct block_call *call, const struct slices_part *part,
+                      const struct arrays *to)
+{
+    struct executor *e = call->executor;
+    const struct block b = {part->q0, part->q1, part->a0, part->a1};
+    double at[JOB_AXES_MAX];
+    slices_values(&e->plan->slices, part->slice, at);
+    struct cached_slice *c = executor_find_slice(e, at, 1);
+    if (c->slice == NULL) {
+        arrays_fail(to, e->plan->job, count_points(part));
+        executor_note_failure(e, c, c->refusal.text);
+        return 0;
+    }
+    struct solver *solver = executor_find_solver(c, 0, NULL);
+    if (solver_tile(solver, &b, to->value, to->error[0] != NULL ? to->error : NULL, to->status,
+                    call->leaves, executor_yield, call->progress) != 0)
+        return -1;
+    executor_note_failure(e, c, solver_reason(solver));
+    return 0;
+}
+
+static int solve_strided_part(const struct block_call *call, const struct slices_part *part)
+{
+    const struct job *job = call->executor->plan->job;
+    size_t width = part->a1 - part->a0, count = count_points(part);
+    struct arrays temporary;
+    arrays_init(&temporary, job, count, call->out->error[0] != NULL);
+    int rc = solve_part(call, part, &temporary);
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        arrays_copy(job, &temporary, i, 1, call->out,
+                    part->place + i / width * part->down + i % width * part->right);
+    arrays_fini(&temporary);
+    return rc;
+}
+
+static int visit_part(void *arg, const struct slices_part *part)
+{
+    const struct block_call *call = arg;
+    const struct plan *plan = call->executor->plan;
+    size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
+    bool is_contiguous = (width == 1 || part->right == 1) && (rows == 1 || part->down == width);
+    const struct arrays in_place = arrays_from(call->out, plan->job, part->place);
+    if ((is_contiguous ? solve_part(call, part, &in_place) : solve_strided_part(call, part)) != 0)
+        return -1;
+    call->progress->done += rows * width;
+    return 0;
+}
+
+static int solve_block(void *arg, struct err *err)
+{
+    const struct block_call *call = arg;
+    if (slices_cut(&call->executor->plan->slices, call->rectangle, visit_part, arg) != 0)
+        return executor_stopped(err);
+    return 0;
+}
+
+/* Leaves are polynomials in the job's own two axes, so only plain jobs have them. */
+int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,
+                   struct leaf_encoder *leaves, struct progress *progress, struct err *err)
+{
+    struct block_call call = {e, rectangle, out, job_is_plain(e->plan->job) ? leaves : NULL,
+                              progress};
+    if (leaves != NULL) {
+        leaves->len = 0;
+        leaves->alone = false;
+    }
+    return executor_run(e, solve_block, &call, err);
+}

@@ -1,0 +1,151 @@
+/* The executor's guard and cache. */
+#include "common/executor/internal.h"
+
+#include "common/simd/bits.h"
+#include <stdio.h>
+#include <string.h>
+
+void executor_init(struct executor *e, const struct plan *plan)
+{
+    *e = (struct executor){.plan = plan};
+}
+
+void executor_fini(struct executor *e)
+{
+    arena_fini(&e->arena);
+}
+
+struct guarded_call {
+    struct executor *executor;
+    arena_work *work;
+    void *arg;
+    int rc;
+};
+
+static int run_guarded(void *arg, struct err *err)
+{
+    struct guarded_call *call = arg;
+    struct executor *e = call->executor;
+    if (e->cache == NULL)
+        e->cache = mem_alloc(1, sizeof *e->cache);
+    call->rc = call->work(call->arg, err);
+    return 0;
+}
+
+int executor_run(struct executor *e, arena_work *work, void *arg, struct err *err)
+{
+    struct guarded_call call = {e, work, arg, 0};
+    e->reason[0] = '\0';
+    if (arena_run(&e->arena, run_guarded, &call, err) == 0)
+        return call.rc;
+    e->cache = NULL; /* the arena has freed it */
+    return -1;
+}
+
+void executor_destroy_trajectory(struct trajectory_solver *t)
+{
+    if (t == NULL)
+        return;
+    solver_destroy(t->solver);
+    slice_plan_destroy(t->plan);
+    mem_free(t->times);
+    mem_free(t);
+}
+
+static void destroy_cached(const struct executor *e, struct cached_slice *c)
+{
+    if (c == NULL)
+        return;
+    for (struct range_solver *r = c->solvers, *next; r != NULL; r = next) {
+        next = r->next;
+        solver_destroy(r->solver);
+        mem_free(r);
+    }
+    for (size_t i = 0; i < CACHED_TRAJECTORIES; i++)
+        executor_destroy_trajectory(c->trajectories[i]);
+    if (c->slice != e->plan->shared)
+        slice_destroy(c->slice);
+    mem_free(c);
+}
+
+/* Compares bits, since 0.0 and -0.0 can give different results. */
+static bool has_outer_values(const struct slices *slices, const double *at, const double *point)
+{
+    for (size_t i = 0; i < slices->job->axis_count; i++)
+        if (slices->outer[i] && bits_of(at[i]) != bits_of(point[i]))
+            return false;
+    return true;
+}
+
+static struct cached_slice *create_cached(const struct plan *plan, const double *point)
+{
+    struct cached_slice *c = mem_alloc(1, sizeof *c);
+    memcpy(c->at, point, plan->job->axis_count * sizeof *point);
+    if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->at, point))
+        c->slice = plan->shared;
+    else
+        slice_create(plan->job, c->at, NULL, &c->slice, &c->refusal);
+    return c;
+}
+
+struct cached_slice *executor_find_slice(struct executor *e, const double *point, size_t capacity)
+{
+    struct cached_slice **slices = e->cache->slices, *found = NULL;
+    size_t place = 0;
+    for (; place < CACHED_SLICES && slices[place] != NULL && found == NULL; place++)
+        if (has_outer_values(&e->plan->slices, slices[place]->at, point))
+            found = slices[place];
+    if (found == NULL) {
+        for (size_t i = capacity - 1; i < CACHED_SLICES; i++) {
+            destroy_cached(e, slices[i]);
+            slices[i] = NULL;
+        }
+        found = create_cached(e->plan, point);
+        place = capacity;
+    }
+    for (size_t i = place - 1; i > 0; i--)
+        slices[i] = slices[i - 1];
+    slices[0] = found;
+    return found;
+}
+
+struct solver *executor_find_solver(struct cached_slice *c, unsigned range, struct err *err)
+{
+    for (const struct range_solver *r = c->solvers; r != NULL; r = r->next)
+        if (r->range == range)
+            return r->solver;
+    const struct slice_plan *plan = slice_find_plan(c->slice, range, err);
+    if (plan == NULL)
+        return NULL;
+    struct range_solver *added = mem_alloc(1, sizeof *added);
+    *added = (struct range_solver){c->solvers, range, solver_create(plan, isa_default())};
+    c->solvers = added;
+    return added->solver;
+}
+
+void executor_note_failure(struct executor *e, const struct cached_slice *c, const char *reason)
+{
+    const struct job *job = e->plan->job;
+    const char *separator = c->slice == NULL ? " at" : ","; /* the solver names the inner axes */
+    if (e->reason[0] != '\0' || reason[0] == '\0')
+        return;
+    size_t length = (size_t)snprintf(e->reason, sizeof e->reason, "%.250s", reason);
+    for (size_t i = 0; i < job->axis_count && length < sizeof e->reason; i++) {
+        if (!e->plan->slices.outer[i])
+            continue;
+        length += (size_t)snprintf(e->reason + length, sizeof e->reason - length, "%s %s = %.17g",
+                                   separator, job->axis[i].name, c->at[i]);
+        separator = ",";
+    }
+}
+
+int executor_yield(void *progress, size_t points_done)
+{
+    const struct progress *p = progress;
+    return p->yield != NULL && p->yield(p->arg, p->done + points_done) != 0;
+}
+
+int executor_stopped(struct err *err)
+{
+    return err_set(err, ERR_CANCELLED, "cancelled");
+}

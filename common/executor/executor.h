@@ -1,0 +1,54 @@
+#ifndef COMMON_EXECUTOR_EXECUTOR_H
+#define COMMON_EXECUTOR_EXECUTOR_H
+
+#include "common/base/arena.h"
+#include "common/executor/plan.h"
+#include "common/executor/point_set.h"
+#include "common/executor/smooth.h"
+#include "common/problem/arrays.h"
+#include "common/solver/plan/solver.h"
+
+/* Runs a plan on one thread, for the worker, the library, the page and `check` alike. It sets up
+ * slices, caches them with their workspaces, and puts results into the job's layout. It starts no
+ * threads: a caller with several has one executor for each.
+ *
+ * Every number depends on the job and the point alone. The points of a slice that cannot be set up
+ * have status POINT_FAILED. A call returns -1 with ERR_CANCELLED if progress->yield or the thread's
+ * cancel scope stopped it, or with ERR_NO_MEMORY; the results are then undefined, and the executor
+ * remains usable. No call takes a NULL err. */
+
+struct executor {
+    const struct plan *plan; /* borrowed */
+    struct arena arena;      /* owns the cache */
+    struct executor_cache *cache;
+    char reason[400]; /* why the first failed point of the last call failed, or "" */
+};
+
+/* Allocates nothing. */
+void executor_init(struct executor *e, const struct plan *plan);
+void executor_fini(struct executor *e);
+
+/* Solves a rectangle of the job's rows and columns into `out`, in C order. `leaves` may be NULL;
+ * otherwise it is as in solver_tile. progress->done grows by the number of points. */
+int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,
+                   struct leaf_encoder *leaves, struct progress *progress, struct err *err);
+
+/* Solves points anywhere; the results of point i go to place i of `out`. Without outer axes, a
+ * point that no method can reach refuses the call (ERR_JOB_REFUSED). */
+int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
+                    struct progress *progress, struct err *err);
+
+/* Sets up what executor_points would for a plan without outer axes, and refuses what it would. A
+ * caller with several threads does this first, so that they do not all set up the same. */
+int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err);
+
+/* Solves one point, coordinates[axis], at the increasing times t[0..count), none of them before the
+ * job's initial time. *status is the point's. */
+int executor_trajectory(struct executor *e, const double *coordinates, size_t count,
+                        const double *t, const struct smooth_values *out, uint8_t *status,
+                        struct err *err);
+
+/* Finds the period of the drive at one point; 0 if the job has none. */
+int executor_period(struct executor *e, const double *coordinates, double *period, struct err *err);
+
+#endif

@@ -1,0 +1,27 @@
+#include "common/executor/failure.h"
+
+#include "common/executor/executor.h"
+#include <stdio.h>
+
+void failure_explain(const struct job *job, uint64_t point, char *text, size_t size)
+{
+    struct arrays result;
+    struct plan *plan;
+    struct executor e;
+    struct err err;
+    size_t row = (size_t)(point / job_columns(job)), column = (size_t)(point % job_columns(job));
+    const struct job_tile one = {row, row + 1, column, column + 1};
+    text[0] = '\0';
+    if (plan_create(job, NULL, NULL, &plan, &err) != 0) {
+        snprintf(text, size, "%s", err.text);
+        return;
+    }
+    executor_init(&e, plan);
+    arrays_init(&result, job, 1, false);
+    if (executor_block(&e, &one, &result, NULL, &(struct progress){0}, &err) == 0 &&
+        *result.status == POINT_FAILED)
+        snprintf(text, size, "%s", e.reason);
+    executor_fini(&e);
+    plan_destroy(plan);
+    arrays_fini(&result);
+}

@@ -1,0 +1,64 @@
+#ifndef COMMON_EXECUTOR_INTERNAL_H
+#define COMMON_EXECUTOR_INTERNAL_H
+
+#include "common/executor/executor.h"
+
+/* Between executor.c (the guard and the cache), block.c, points.c and trajectory.c. */
+
+enum {
+    CACHED_SLICES = 8,       /* for later calls with the same outer values */
+    CACHED_TRAJECTORIES = 8, /* of a slice, for later calls with the same times */
+};
+
+/* A workspace for the plan of one range of a slice. */
+struct range_solver {
+    struct range_solver *next;
+    unsigned range;
+    struct solver *solver;
+};
+
+/* A plan whose outputs are z, and then z', at given times; with its workspace. */
+struct trajectory_solver {
+    unsigned range;
+    double tolerance;
+    double *times;
+    size_t time_count;
+    struct slice_plan *plan;
+    struct solver *solver;
+};
+
+struct cached_slice {
+    double at[JOB_AXES_MAX];
+    struct slice *slice; /* the plan's shared one, or owned; NULL if it was refused */
+    struct err refusal;
+    struct range_solver *solvers;
+    struct trajectory_solver *trajectories[CACHED_TRAJECTORIES]; /* the newest first */
+};
+
+struct executor_cache {
+    struct cached_slice *slices[CACHED_SLICES]; /* the most recently used first */
+    struct point_scratch *scratch;              /* points.c */
+};
+
+/* Runs work under the executor's arena. Unlike arena_run, a failure of work keeps the cache. */
+int executor_run(struct executor *e, arena_work *work, void *arg, struct err *err);
+
+/* Returns the slice with the outer values of `point`, [axis]. Before it sets one up, it shrinks the
+ * cache so that at most `capacity` slices are held. Borrowed until the next call. */
+struct cached_slice *executor_find_slice(struct executor *e, const double *point, size_t capacity);
+
+/* Returns the workspace for a range of a slice that was not refused, or NULL. */
+struct solver *executor_find_solver(struct cached_slice *c, unsigned range, struct err *err);
+
+void executor_destroy_trajectory(struct trajectory_solver *t);
+
+/* Keeps the first reason of a call, with the outer values. Ignores "". */
+void executor_note_failure(struct executor *e, const struct cached_slice *c, const char *reason);
+
+/* A solver_yield_fn for a struct progress whose `done` points precede the solver's call. */
+int executor_yield(void *progress, size_t points_done);
+
+/* Sets the error of a call that yield has stopped; returns -1. */
+int executor_stopped(struct err *err);
+
+#endif

@@ -1,0 +1,81 @@
+#include "common/executor/plan.h"
+
+#include "common/base/arena.h"
+
+enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
+
+struct plan_request {
+    const struct job *job;
+    const struct drive_table *table;
+    struct plan_report *report;
+    struct plan *result;
+};
+
+static int create_slice(const struct plan_request *r, size_t number, struct slice **out,
+                        struct err *err)
+{
+    double at[JOB_AXES_MAX];
+    slices_values(&r->result->slices, number, at);
+    return slice_create(r->job, at, r->table, out, err);
+}
+
+/* If every trial is refused, the error is that of the first slice. */
+static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
+{
+    size_t last = r->result->slices.count - 1;
+    size_t trials = last < FURTHER_TRIALS ? last : FURTHER_TRIALS;
+    int rc = create_slice(r, 0, out, err);
+    for (size_t i = 1; rc != 0 && i <= trials; i++)
+        rc = create_slice(r, last / trials * i + last % trials * i / trials, out, NULL);
+    return rc;
+}
+
+static int build_plan(void *arg, struct err *err)
+{
+    struct plan_request *r = arg;
+    struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
+    struct slice *slice;
+    plan->job = r->job;
+    slices_init(&plan->slices, r->job);
+    for (size_t i = 0; i < r->job->axis_count; i++)
+        plan->has_outer_axes |= plan->slices.outer[i];
+    if (find_accepted_slice(r, &slice, err) != 0)
+        return -1;
+    if (r->report != NULL)
+        *r->report = (struct plan_report){slice_plan_summary(slice->grid),
+                                          slice_plan_point_cost_ns(slice->grid)};
+    if (plan->slices.count == 1)
+        plan->shared = slice;
+    else
+        slice_destroy(slice);
+    return 0;
+}
+
+int plan_create(const struct job *job, const struct drive_table *table, struct plan_report *report,
+                struct plan **out, struct err *err)
+{
+    struct plan_request request = {job, table, report, NULL};
+    struct arena arena = {0};
+    *out = NULL;
+    if (arena_run(&arena, build_plan, &request, err) != 0)
+        return -1;
+    arena_release(&arena);
+    *out = request.result;
+    return 0;
+}
+
+void plan_destroy(struct plan *plan)
+{
+    if (plan == NULL)
+        return;
+    slice_destroy(plan->shared);
+    mem_free(plan);
+}
+
+int plan_check(const struct job *job, struct err *err)
+{
+    struct plan *plan;
+    int rc = plan_create(job, NULL, NULL, &plan, err);
+    plan_destroy(plan);
+    return rc;
+}

@@ -1,0 +1,34 @@
+#ifndef COMMON_EXECUTOR_PLAN_H
+#define COMMON_EXECUTOR_PLAN_H
+
+#include "common/executor/slice.h"
+#include "common/problem/slices.h"
+
+/* A job that the solver has accepted, ready for executors (executor.h). Any number of threads may
+ * share it. A job of one slice is set up here, once; executors set up the slices of other jobs as
+ * they need them. Transparent and read-only. */
+
+struct plan {
+    const struct job *job; /* borrowed */
+    struct slices slices;
+    bool has_outer_axes;  /* even one with a single value: scattered points may have others */
+    struct slice *shared; /* NULL if the job has several slices */
+};
+
+/* The planner's decision for a slice that it accepted. */
+struct plan_report {
+    struct plan_summary summary;
+    double point_ns; /* expected on this machine */
+};
+
+/* A job with several slices is accepted if one of a few, spread over the job, can be set up.
+ * `table` is as in slice_plan_create and needs a job of one slice. `report` may be NULL. Errors
+ * include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out is returned owned. */
+int plan_create(const struct job *job, const struct drive_table *table, struct plan_report *report,
+                struct plan **out, struct err *err);
+void plan_destroy(struct plan *plan);
+
+/* Returns whether plan_create would accept the job. */
+int plan_check(const struct job *job, struct err *err);
+
+#endif

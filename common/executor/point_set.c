@@ -1,0 +1,75 @@
+#include "common/executor/point_set.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+int point_set_check(const struct point_set *p, const struct job *job, struct err *err)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        size_t point = point_set_index(p, i);
+        for (size_t axis = 0; axis < job->axis_count; axis++)
+            if (!isfinite(p->coordinate[axis][point]))
+                return err_set(err, ERR_USAGE, "%s of point %zu is not a finite number",
+                               job->axis[axis].name, point);
+    }
+    return 0;
+}
+
+struct sort_context {
+    const double *const *coordinate;
+    const struct slices *slices;
+};
+
+/* qsort has no context argument, so every element carries it. */
+struct sort_element {
+    const struct sort_context *context;
+    size_t point;
+};
+
+static int compare_slices(const struct sort_context *c, size_t left, size_t right)
+{
+    for (size_t axis = 0; axis < c->slices->job->axis_count; axis++) {
+        const double *x = c->coordinate[axis];
+        if (c->slices->outer[axis] && x[left] != x[right])
+            return x[left] < x[right] ? -1 : 1;
+    }
+    return 0;
+}
+
+static int compare_elements(const void *left, const void *right)
+{
+    const struct sort_element *x = left, *y = right;
+    int order = compare_slices(x->context, x->point, y->point);
+    return order != 0 ? order : (x->point > y->point) - (x->point < y->point);
+}
+
+size_t *point_set_sort(const double *const *coordinate, size_t count, const struct slices *slices)
+{
+    const struct sort_context context = {coordinate, slices};
+    struct sort_element *elements = calloc(count + 1, sizeof *elements);
+    size_t *order = elements != NULL ? calloc(count + 1, sizeof *order) : NULL;
+    if (order != NULL) {
+        for (size_t i = 0; i < count; i++)
+            elements[i] = (struct sort_element){&context, i};
+        qsort(elements, count, sizeof *elements, compare_elements);
+        for (size_t i = 0; i < count; i++)
+            order[i] = elements[i].point;
+    }
+    mem_free(elements);
+    return order;
+}
+
+struct point_set point_set_next_run(const struct point_set *p, const struct slices *slices,
+                                    size_t i, size_t max)
+{
+    const struct sort_context context = {p->coordinate, slices};
+    struct point_set run = {p->coordinate, p->order, p->first + i, p->count - i};
+    bool has_outer_axes = false;
+    for (size_t axis = 0; axis < slices->job->axis_count; axis++)
+        has_outer_axes |= slices->outer[axis];
+    run.count = run.count < max ? run.count : max;
+    for (size_t n = 1; has_outer_axes && n < run.count; n++)
+        if (compare_slices(&context, point_set_index(&run, 0), point_set_index(&run, n)) != 0)
+            run.count = n;
+    return run;
+}

@@ -1,0 +1,166 @@
+/* Scattered points. They are taken in runs of one slice; within a run, the points of one range
+ * (slice.h) form a group and are solved together. */
+#include "common/executor/internal.h"
+
+#include <string.h>
+
+enum { RUN_MAX = 4096 }; /* long enough for the groups to fill the solver's lanes */
+
+struct point_scratch {
+    double value[2][RUN_MAX]; /* the parameters (q, a) of the run */
+    double room[2 * RUN_MAX];
+    unsigned range[RUN_MAX];
+    uint32_t pending[RUN_MAX]; /* points of the run that are in no group yet */
+    uint32_t member[RUN_MAX];  /* points of the run that are in the group */
+    double group_value[2][RUN_MAX];
+    size_t place[RUN_MAX]; /* of the group's points in the results */
+};
+
+struct points_call {
+    struct executor *executor;
+    const struct point_set *points;
+    const struct arrays *out;
+    struct progress *progress;
+};
+
+/* Finds the slice of a run and, unless that was refused, the range of each point. */
+static struct cached_slice *load_run(struct executor *e, const struct point_set *run)
+{
+    const struct job *job = e->plan->job;
+    double point[JOB_AXES_MAX];
+    if (e->cache->scratch == NULL)
+        e->cache->scratch = mem_alloc(1, sizeof *e->cache->scratch);
+    struct point_scratch *s = e->cache->scratch;
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        point[axis] = run->coordinate[axis][point_set_index(run, 0)];
+    struct cached_slice *c = executor_find_slice(e, point, CACHED_SLICES);
+    for (int k = 0; k < 2; k++) {
+        int axis = job->slot[k].axis;
+        for (size_t i = 0; i < run->count; i++)
+            s->value[k][i] = axis >= 0 ? run->coordinate[axis][point_set_index(run, i)] : 0;
+    }
+    if (c->slice != NULL)
+        slice_find_ranges(c->slice, run->count, (const double *const[]){s->value[0], s->value[1]},
+                          s->room, s->range);
+    else
+        memset(s->range, 0, run->count * sizeof *s->range);
+    return c;
+}
+
+/* Moves the pending points of the given range to the group and returns their number. There is no
+ * branch, because the ranges of scattered points cannot be predicted. */
+static size_t gather_group(struct point_scratch *s, const struct point_set *run, unsigned range,
+                           size_t pending)
+{
+    size_t count = 0, left = 0;
+    for (size_t i = 0; i < pending; i++) {
+        uint32_t point = s->pending[i];
+        s->member[count] = s->pending[left] = point;
+        count += s->range[point] == range;
+        left += s->range[point] != range;
+    }
+    for (size_t i = 0; i < count; i++) {
+        s->group_value[0][i] = s->value[0][s->member[i]];
+        s->group_value[1][i] = s->value[1][s->member[i]];
+        s->place[i] = point_set_index(run, s->member[i]);
+    }
+    return count;
+}
+
+static int solve_group(const struct points_call *call, struct cached_slice *c, unsigned range,
+                       size_t count, const struct arrays *to, struct err *err)
+{
+    struct executor *e = call->executor;
+    const struct point_scratch *s = e->cache->scratch;
+    struct solver *solver = c->slice != NULL ? executor_find_solver(c, range, err) : NULL;
+    if (solver == NULL && !e->plan->has_outer_axes)
+        return -1;
+    if (solver == NULL) {
+        arrays_fail(to, e->plan->job, count);
+        executor_note_failure(e, c, c->slice != NULL ? err->text : c->refusal.text);
+        return 0;
+    }
+    if (solver_points(solver, count, s->group_value[0], s->group_value[1], to->value,
+                      to->error[0] != NULL ? to->error : NULL, to->status, executor_yield,
+                      call->progress) != 0)
+        return executor_stopped(err);
+    executor_note_failure(e, c, solver_reason(solver));
+    return 0;
+}
+
+/* The places of a group increase. If they are consecutive, the group is solved in place. */
+static int store_group(const struct points_call *call, struct cached_slice *c, unsigned range,
+                       size_t count, struct err *err)
+{
+    const struct job *job = call->executor->plan->job;
+    const size_t *place = call->executor->cache->scratch->place;
+    struct arrays to;
+    if (place[count - 1] - place[0] == count - 1) {
+        to = arrays_from(call->out, job, place[0]);
+        return solve_group(call, c, range, count, &to, err);
+    }
+    arrays_init(&to, job, count, call->out->error[0] != NULL);
+    int rc = solve_group(call, c, range, count, &to, err);
+    if (rc == 0)
+        arrays_scatter(job, &to, count, place, call->out);
+    arrays_fini(&to);
+    return rc;
+}
+
+static int solve_run(const struct points_call *call, const struct point_set *run, struct err *err)
+{
+    struct cached_slice *c = load_run(call->executor, run);
+    struct point_scratch *s = call->executor->cache->scratch;
+    for (uint32_t i = 0; i < run->count; i++)
+        s->pending[i] = i;
+    for (size_t pending = run->count; pending > 0;) {
+        unsigned range = s->range[s->pending[0]];
+        size_t count = gather_group(s, run, range, pending);
+        if (store_group(call, c, range, count, err) != 0)
+            return -1;
+        call->progress->done += count;
+        pending -= count;
+    }
+    return 0;
+}
+
+static int prepare_run(const struct points_call *call, const struct point_set *run, struct err *err)
+{
+    enum { RECENT = 61 }; /* a prime, so that neighbouring ranges do not collide */
+    unsigned recent[RECENT] = {0};
+    struct cached_slice *c = load_run(call->executor, run);
+    const unsigned *range = call->executor->cache->scratch->range;
+    for (size_t i = 0; i < run->count; i++) {
+        if (recent[range[i] % RECENT] != range[i] &&
+            slice_find_plan(c->slice, range[i], err) == NULL)
+            return -1;
+        recent[range[i] % RECENT] = range[i];
+    }
+    return 0;
+}
+
+static int visit_runs(void *arg, struct err *err)
+{
+    const struct points_call *call = arg;
+    const struct slices *slices = &call->executor->plan->slices;
+    for (size_t i = 0; i < call->points->count;) {
+        const struct point_set run = point_set_next_run(call->points, slices, i, RUN_MAX);
+        if ((call->out != NULL ? solve_run : prepare_run)(call, &run, err) != 0)
+            return -1;
+        i += run.count;
+    }
+    return 0;
+}
+
+int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
+                    struct progress *progress, struct err *err)
+{
+    return executor_run(e, visit_runs, &(struct points_call){e, points, out, progress}, err);
+}
+
+int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
+{
+    if (e->plan->has_outer_axes)
+        return 0;
+    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL}, err);
+}

@@ -1,0 +1,44 @@
+#ifndef COMMON_EXECUTOR_PROBE_H
+#define COMMON_EXECUTOR_PROBE_H
+
+#include "common/job/job.h"
+#include "common/solver/plan/slice_plan.h"
+#include <stdint.h>
+
+/* What a job would cost on this machine, found by building its sweep and solving a few sample
+ * blocks for about half a second of processor time at most, or ten seconds where that is not to be
+ * had: for `hillsweep check` and `hillsweep-worker --probe`. A number that is not known is NaN. */
+
+struct probe_samples {
+    int64_t points, done, failed, overflow, limited;
+    char failed_reason[256]; /* of the first one that failed, or "" */
+    int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */
+    double worst_error;      /* the largest stated error, over tolerance * (1 + |value|) */
+    /* Where that is: the output (borrowed from the job, or ""), the point, the stated error itself,
+     * and the same with the exact w, unless w is exact or a table. */
+    const char *worst_field;
+    double worst_q, worst_a, worst_stated, exact_stated;
+};
+
+struct probe_report {
+    const char *isa; /* the code path */
+    struct plan_summary plan;
+    unsigned threads;
+    uint32_t tiles;
+    uint64_t points, result_bytes; /* of the whole grid */
+    uint64_t wire_bytes;           /* as another machine's worker would send it: charts as leaves */
+    double setup_ms;               /* to build w(t), its segments and the outputs, once a worker */
+    double planned_ns;             /* a point, from the plan alone */
+    double point_ns;               /* a point, as measured; planned_ns where no sample has ended */
+    double seconds;                /* the whole grid on these threads */
+    struct probe_samples samples;
+};
+
+/* cores: whose time the threads may use (quota_cores). ERR_JOB_REFUSED and the like. */
+int probe_run(const struct job *job, unsigned threads, double cores, struct probe_report *out,
+              struct err *err);
+
+/* As JSON: {"isa", "threads", "points", ..., "status": {"done", "failed", ...}, ...}. */
+void probe_format(const struct probe_report *p, struct buf *out);
+
+#endif

@@ -1,0 +1,142 @@
+#include "common/executor/slice.h"
+
+#include "common/base/arena.h"
+#include "common/simd/bits.h"
+#include <float.h>
+#include <math.h>
+#include <stdatomic.h>
+#include <string.h>
+
+enum {
+    INTERVALS = 1025,     /* of one coefficient: [-1, 1] and 512 on either side */
+    RANGE_AXIS_SIZE = 64, /* the planner weighs setup against a grid of this side */
+};
+
+struct range_plan {
+    struct range_plan *next;
+    unsigned range;
+    struct slice_plan *plan;
+};
+
+int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
+                 const struct drive_table *table, struct slice **out, struct err *err)
+{
+    struct slice *s = mem_alloc(1, sizeof *s);
+    *out = NULL;
+    memcpy(s->at, at, sizeof s->at);
+    if (problem_init(&s->problem, job, s->at, err) != 0 ||
+        slice_plan_create(&s->problem.spec, table, &s->grid, err) != 0) {
+        slice_destroy(s);
+        return -1;
+    }
+    slice_plan_range(s->grid, s->low, s->high);
+    *out = s;
+    return 0;
+}
+
+void slice_destroy(struct slice *s)
+{
+    if (s == NULL)
+        return;
+    for (struct range_plan *r = atomic_load(&s->ranges), *next; r != NULL; r = next) {
+        next = r->next;
+        slice_plan_destroy(r->plan);
+        mem_free(r);
+    }
+    slice_plan_destroy(s->grid);
+    problem_fini(&s->problem);
+    mem_free(s);
+}
+
+/* Interval 0 is [-1, 1], interval 2n - 1 is [4^(n-1), 4^n], and interval 2n is its negative. There
+ * is no branch, because the intervals of scattered points cannot be predicted. */
+static unsigned find_interval(double x)
+{
+    uint64_t rounded_up = (bits_of(x) & INT64_MAX) + ((1ULL << 52) - 1);
+    int exponent = (int)(rounded_up >> 52) - 1023; /* the least with |x| <= 2^exponent */
+    return (exponent > 0) * ((unsigned)(exponent + 1) / 2 * 2 - (x > 0));
+}
+
+static void find_bounds(unsigned interval, double *low, double *high)
+{
+    int exponent = ((int)interval + 1) / 2 * 2;
+    double outer = fmin(ldexp(1, exponent), DBL_MAX);
+    double inner = interval > 0 ? ldexp(1, exponent - 2) : -1;
+    bool is_negative = interval > 0 && interval % 2 == 0;
+    *low = is_negative ? -outer : inner;
+    *high = is_negative ? -inner : outer;
+}
+
+void slice_find_ranges(const struct slice *s, size_t count, const double *const value[2],
+                       double *room, unsigned *range)
+{
+    const double *coefficient[2];
+    slice_plan_coefficients(s->grid, count, value, room, coefficient);
+    for (size_t i = 0; i < count; i++) {
+        double q = coefficient[0][i], a = coefficient[1][i];
+        bool is_inside = q >= s->low[0] && q <= s->high[0] && a >= s->low[1] && a <= s->high[1];
+        range[i] = is_inside ? 0 : 1 + INTERVALS * find_interval(q) + find_interval(a);
+    }
+}
+
+static void fill_axis(double low, double high, double axis[RANGE_AXIS_SIZE])
+{
+    for (int i = 0; i < RANGE_AXIS_SIZE; i++)
+        axis[i] = low + (high - low) * i / (RANGE_AXIS_SIZE - 1);
+    axis[RANGE_AXIS_SIZE - 1] = high;
+}
+
+int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsigned range,
+                      struct slice_plan **out, struct err *err)
+{
+    struct sweep_spec own = *spec;
+    double low[2] = {s->low[0], s->low[1]}, high[2] = {s->high[0], s->high[1]};
+    double q[RANGE_AXIS_SIZE], a[RANGE_AXIS_SIZE];
+    if (range > 0) {
+        find_bounds((range - 1) / INTERVALS, &low[0], &high[0]);
+        find_bounds((range - 1) % INTERVALS, &low[1], &high[1]);
+    }
+    if (isfinite(low[0])) { /* otherwise the method takes any point */
+        fill_axis(low[0], high[0], q);
+        fill_axis(low[1], high[1], a);
+        own.q = q;
+        own.a = a;
+        own.q_count = own.a_count = RANGE_AXIS_SIZE;
+        own.q_label.is_range = own.a_label.is_range = true;
+    }
+    own.method = SWEEP_POINT;
+    own.q_blocks = own.a_blocks = 1;
+    return slice_plan_create(&own, NULL, out, err);
+}
+
+struct range_request {
+    const struct slice *slice;
+    unsigned range;
+    struct range_plan *result;
+};
+
+static int create_range_plan(void *arg, struct err *err)
+{
+    struct range_request *r = arg;
+    r->result = mem_alloc(1, sizeof *r->result);
+    r->result->range = r->range;
+    return slice_create_plan(r->slice, &r->slice->problem.spec, r->range, &r->result->plan, err);
+}
+
+/* Two threads may add a plan for the same range. Both plans give the same results. */
+const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err)
+{
+    struct range_request request = {s, range, NULL};
+    if (range == 0)
+        return s->grid;
+    for (const struct range_plan *r = atomic_load(&s->ranges); r != NULL; r = r->next)
+        if (r->range == range)
+            return r->plan;
+    if (arena_run_for(s, create_range_plan, &request, err) != 0)
+        return NULL;
+    struct range_plan *added = request.result;
+    added->next = atomic_load(&s->ranges);
+    while (!atomic_compare_exchange_weak(&s->ranges, &added->next, added))
+        continue;
+    return added->plan;
+}

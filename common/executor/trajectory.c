@@ -1,0 +1,198 @@
+/* One point over time. A smooth trajectory is interpolated from a few times (smooth.h). Any other
+ * is solved in chunks of times, each from the initial time, by a plan whose outputs are z and z' at
+ * those times. */
+#include "common/executor/internal.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { CHUNK_TIMES = 500 }; /* the work of a plan grows with the square of its times */
+
+/* Interpolation amplifies the errors at its nodes, so these get a tighter tolerance. */
+#define NODE_TIGHTENING    64
+#define NODE_TOLERANCE_MIN 1e-13
+
+struct trajectory_call {
+    struct executor *executor;
+    const double *coordinates, *t;
+    size_t count;
+    const struct smooth_values *out;
+    uint8_t status;
+    struct cached_slice *cached;
+    double value[2]; /* the parameters (q, a) */
+    unsigned range;
+};
+
+/* Returns the outputs z(t[k]) and then dz(t[k]) for k from `first` on, with their texts, owned. */
+static struct output_text *list_outputs(size_t first, size_t count)
+{
+    enum { TEXT_MAX = 32 };
+    struct output_text *outputs = mem_alloc(2 * count, sizeof *outputs + TEXT_MAX);
+    char *text = (char *)(outputs + 2 * count);
+    for (size_t k = 0; k < 2 * count; k++, text += TEXT_MAX) {
+        const char *name = k < count ? "z" : "dz";
+        snprintf(text, TEXT_MAX, "%s(t[%zu])", name, first + k % count);
+        outputs[k] = (struct output_text){name, text};
+    }
+    return outputs;
+}
+
+static int create_plan(const struct slice *slice, struct trajectory_solver *s, struct err *err)
+{
+    struct sweep_spec spec = slice->problem.spec;
+    size_t first = s->times[0] > spec.times[0]; /* 1 if the initial time has to be added */
+    double *times = mem_alloc(s->time_count + 1, sizeof *times), last = s->times[s->time_count - 1];
+    struct output_text *outputs = list_outputs(first, s->time_count);
+    times[0] = spec.times[0];
+    memcpy(times + first, s->times, s->time_count * sizeof *times);
+    spec.times = times;
+    spec.time_count = first + s->time_count;
+    spec.outputs = outputs;
+    spec.output_count = 2 * s->time_count;
+    spec.tolerance = s->tolerance;
+    /* A formula is defined beyond w.t, which ends where the job's own outputs do. */
+    if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
+        spec.w_to = last;
+    int rc = slice_create_plan(slice, &spec, s->range, &s->plan, err);
+    mem_free(outputs);
+    mem_free(times);
+    return rc;
+}
+
+static struct solver *find_solver(const struct trajectory_call *call, size_t count, const double *t,
+                                  double tolerance, struct err *err)
+{
+    struct trajectory_solver **cache = call->cached->trajectories;
+    for (size_t i = 0; i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
+        if (cache[i]->range == call->range && cache[i]->tolerance == tolerance &&
+            cache[i]->time_count == count && memcmp(cache[i]->times, t, count * sizeof *t) == 0)
+            return cache[i]->solver;
+    struct trajectory_solver *s = mem_alloc(1, sizeof *s);
+    *s = (struct trajectory_solver){.range = call->range,
+                                    .tolerance = tolerance,
+                                    .times = mem_alloc(count, sizeof *t),
+                                    .time_count = count};
+    memcpy(s->times, t, count * sizeof *t);
+    if (create_plan(call->cached->slice, s, err) != 0) {
+        executor_destroy_trajectory(s);
+        return NULL;
+    }
+    executor_destroy_trajectory(cache[CACHED_TRAJECTORIES - 1]);
+    for (size_t i = CACHED_TRAJECTORIES - 1; i > 0; i--)
+        cache[i] = cache[i - 1];
+    cache[0] = s;
+    s->solver = solver_create(s->plan, isa_default());
+    return s->solver;
+}
+
+/* Solves at t[0..count), count <= CHUNK_TIMES, into the places of `out` from `first` on. Returns
+ * the solver, which has the reason of a failure, or NULL if the times are refused. */
+static const struct solver *solve_chunk(struct trajectory_call *call, size_t count, const double *t,
+                                        double tolerance, const struct smooth_values *out,
+                                        size_t first, struct err *err)
+{
+    double unwanted, *value[2 * CHUNK_TIMES];
+    float unwanted_error, *error[2 * CHUNK_TIMES];
+    cancel_poll();
+    struct solver *solver = find_solver(call, count, t, tolerance, err);
+    if (solver == NULL)
+        return NULL;
+    for (size_t i = 0; i < count; i++) {
+        value[i] = &out->z[first + i];
+        value[count + i] = out->dz != NULL ? &out->dz[first + i] : &unwanted;
+        error[i] = out->error != NULL ? &out->error[first + i] : &unwanted_error;
+        error[count + i] = out->error != NULL ? &out->dz_error[first + i] : &unwanted_error;
+    }
+    solver_points(solver, 1, &call->value[0], &call->value[1], value, error, &call->status, NULL,
+                  NULL);
+    return solver;
+}
+
+static bool solve_nodes(void *arg, size_t count, const double *t, const struct smooth_values *out)
+{
+    struct trajectory_call *call = arg;
+    double tolerance =
+        fmax(call->executor->plan->job->tolerance / NODE_TIGHTENING, NODE_TOLERANCE_MIN);
+    return solve_chunk(call, count, t, tolerance, out, 0, NULL) != NULL &&
+           (call->status == POINT_DONE || call->status == POINT_LIMITED);
+}
+
+/* A chunk that fails makes all later ones fail, so the status is that of the last. */
+static int solve_chunks(struct trajectory_call *call, struct err *err)
+{
+    struct executor *e = call->executor;
+    for (size_t first = 0; first < call->count; first += CHUNK_TIMES) {
+        size_t count = call->count - first < CHUNK_TIMES ? call->count - first : CHUNK_TIMES;
+        const struct solver *solver = solve_chunk(call, count, call->t + first,
+                                                  e->plan->job->tolerance, call->out, first, err);
+        if (solver == NULL)
+            return -1;
+        executor_note_failure(e, call->cached, solver_reason(solver));
+    }
+    return 0;
+}
+
+static struct cached_slice *find_accepted_slice(struct executor *e, const double *coordinates,
+                                                struct err *err)
+{
+    struct cached_slice *c = executor_find_slice(e, coordinates, CACHED_SLICES);
+    if (c->slice != NULL)
+        return c;
+    *err = c->refusal;
+    return NULL;
+}
+
+static int solve_trajectory(void *arg, struct err *err)
+{
+    struct trajectory_call *call = arg;
+    const struct job *job = call->executor->plan->job;
+    double room[2];
+    call->cached = find_accepted_slice(call->executor, call->coordinates, err);
+    if (call->cached == NULL)
+        return -1;
+    for (int k = 0; k < 2; k++)
+        call->value[k] = job->slot[k].axis >= 0 ? call->coordinates[job->slot[k].axis] : 0;
+    slice_find_ranges(call->cached->slice, 1,
+                      (const double *const[]){&call->value[0], &call->value[1]}, room,
+                      &call->range);
+    if (!smooth_fill(call->count, call->t, call->out, job->tolerance, solve_nodes, call))
+        return solve_chunks(call, err);
+    call->status = POINT_DONE;
+    return 0;
+}
+
+int executor_trajectory(struct executor *e, const double *coordinates, size_t count,
+                        const double *t, const struct smooth_values *out, uint8_t *status,
+                        struct err *err)
+{
+    struct trajectory_call call = {
+        .executor = e, .coordinates = coordinates, .t = t, .count = count, .out = out};
+    int rc = executor_run(e, solve_trajectory, &call, err);
+    *status = call.status;
+    return rc;
+}
+
+struct period_call {
+    struct executor *executor;
+    const double *coordinates;
+    double period;
+};
+
+static int find_period(void *arg, struct err *err)
+{
+    struct period_call *call = arg;
+    const struct cached_slice *c = find_accepted_slice(call->executor, call->coordinates, err);
+    if (c == NULL)
+        return -1;
+    call->period = slice_plan_period(c->slice->grid);
+    return 0;
+}
+
+int executor_period(struct executor *e, const double *coordinates, double *period, struct err *err)
+{
+    struct period_call call = {e, coordinates, 0};
+    int rc = executor_run(e, find_period, &call, err);
+    *period = call.period;
+    return rc;
+}

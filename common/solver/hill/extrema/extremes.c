@@ -1,0 +1,82 @@
+/* The largest and least z, or |z|. */
+#include "common/solver/hill/extrema/internal.h"
+
+/* y of the wish. */
+static double value_of(const struct wish *wish, double z)
+{
+    return wish->is_size ? fabs(z) : wish->sign * z;
+}
+
+/* The largest or least y where z is between `low` and `high`, both of which it is somewhere. */
+static double best_of(const struct wish *wish, double low, double high)
+{
+    int is_max = wish->kind == EXPR_MAX;
+    if (wish->is_size)
+        return is_max ? find_greater(-low, high) : low > 0 ? low : high < 0 ? -high : 0;
+    return is_max == (wish->sign > 0) ? wish->sign * high : wish->sign * low;
+}
+
+/* Lists the turns of an extreme that may be further out than any node, where these are on both
+ * sides of 0: maxima of |z|; else they may be minima. */
+void extremes_find(struct turns_work *w, size_t index)
+{
+    const struct wish *wish = &w->turns->wish[index];
+    struct turns_tops *t = &w->tops[index];
+    int out = (wish->kind == EXPR_MAX) == (wish->sign > 0) ? 1 : -1, dips = 0;
+    int is_least = wish->is_size && wish->kind == EXPR_MIN, side = wish->is_size ? 0 : out;
+    w->loops->tops(&w->way, wish->from, wish->to, side, t);
+    for (size_t k = 0; k < w->way.lanes; k++) {
+        double best = wish->is_size ? find_greater(-t->low[k], t->high[k])
+                      : out > 0     ? t->high[k]
+                                    : -t->low[k];
+        double least = t->low[k] > 0 ? t->low[k] : t->high[k] < 0 ? -t->high[k] : -INFINITY;
+        double e = w->error[k];
+        int is_dip = is_least || best < 0;
+        w->beyond[k] = is_dip ? INFINITY : find_greater(best + e, t->sure[k] - e);
+        w->below[k] = is_dip ? least - e : -INFINITY;
+        dips |= is_dip;
+    }
+    w->loops->choose(&w->way, wish->from, wish->to, side, t, w->beyond, NULL, w->found);
+    if (dips)
+        w->loops->dips(&w->way, wish->from, wish->to, w->below, w->below, w->found);
+}
+
+/* The best value is off by no more than the largest error of any; where that is too much, by those
+ * that matter. */
+static double find_error(const struct turns_work *w, const struct wish *wish, size_t k, double best)
+{
+    double allowed = 0.1 * w->turns->ivp->promised * (1 + fabs(best)), most = w->error[k];
+    double out = wish->kind == EXPR_MAX ? 1 : -1, off = 0;
+    if (most <= allowed)
+        return most;
+    for (size_t n = wish->from; n < wish->to; n++) {
+        double error = error_at(w, n, k), y = out * value_of(wish, z_at(w, n, k));
+        y = find_greater(y, out * value_of(wish, z_at(w, n + 1, k)));
+        for (const struct place *t = places_first(w, n, k); t != NULL; t = places_next(w, t))
+            y = find_greater(y, out * value_of(wish, t->z));
+        off = y + error > out * best ? find_greater(off, error) : off;
+    }
+    return off;
+}
+
+void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const uint16_t *at,
+                  size_t n)
+{
+    const struct wish *wish = &w->turns->wish[index];
+    double promised = w->turns->ivp->promised, *low = w->tops[index].low;
+    double *high = w->tops[index].high;
+    for (size_t i = 0; i < w->places; i++) {
+        const struct place *p = &w->place[i];
+        if (p->aim != TURNS_TURN || p->node < wish->from || p->node >= wish->to)
+            continue;
+        low[p->lane] = find_lesser(p->z, low[p->lane]);
+        high[p->lane] = find_greater(p->z, high[p->lane]);
+    }
+    for (size_t k = 0; k < n; k++) {
+        int changes = wish->is_size && wish->kind == EXPR_MIN && low[k] <= 0 && high[k] >= 0;
+        double best = best_of(wish, low[k], high[k]);
+        double error = changes ? 0 : find_error(w, wish, k, best) + w->rest[k];
+        put_answer(strip, wish, at[k], best, error);
+        w->is_left[k] |= !(error <= promised * (1 + fabs(best)));
+    }
+}

@@ -1,0 +1,116 @@
+#ifndef COMMON_SOLVER_HILL_INTERNAL_H
+#define COMMON_SOLVER_HILL_INTERNAL_H
+
+#include "common/outputs/floquet.h"
+#include "common/solver/hill/phase/phase.h"
+#include "common/solver/hill/propagator/lanes.h"
+#include "common/solver/hill/retry_list.h"
+#include "common/solver/hill/tile/tile.h"
+#include "common/solver/method/method.h"
+
+/* What the three Hill methods share. They solve a strip at a time: up to STRIP points, as a rule of
+ * one row (one q). A strip is loaded, solved, reduced and stored.
+ *
+ *   methods.c    cost estimates and setup
+ *   workspace.c  the workspace; loading and storing a strip
+ *   strip.c      solving a strip at one accuracy level, or by the phase function
+ *   grid.c       a block: its tiles, their leaves, their rows
+ *   retry.c      the points of a block that need the fine accuracy level
+ *   scattered.c  points that lie on no grid */
+
+struct hill {
+    const struct ivp *ivp;
+    struct levels *levels;         /* the propagator at two accuracy levels */
+    struct phase *phase;           /* NULL: single points use the propagator */
+    double phase_point_ns;         /* on the reference machine */
+    struct cost_model *cost_model; /* for dividing tiles; NULL: no tile interpolation */
+};
+
+struct hill_workspace {
+    const struct hill *hill;
+    const struct ivp *ivp;
+    struct lanes_work *lanes;
+    struct phase_work *phase; /* NULL as in struct hill */
+    struct tile *tile;        /* NULL without tile interpolation */
+    struct floquet *floquet;  /* NULL: no output is derived from the monodromy matrix */
+    struct floquet_facts facts;
+    double point_ns; /* estimated; sets the interval between yields */
+
+    /* The current call. */
+    const struct results *results;
+    struct progress *progress;
+    struct leaf_encoder *leaves; /* NULL: this call stores points only */
+    bool may_have_gaps;          /* a coefficient may be undefined at some parameter values */
+    double unreported_ns;        /* estimated work since the last yield */
+    struct retry_list retries;
+
+    /* The current strip. */
+    struct strip strip;
+    const double *a; /* its parameter values */
+    double q[STRIP];
+    double coefficient[2][STRIP + LANES]; /* q and a, where they are functions of the parameters */
+    double gathered_a[STRIP + LANES];     /* a, for points that are not adjacent on the axis */
+    bool has_constant_start;              /* the initial conditions are already in the strip */
+    char (*fault)[FAULT_BYTES];           /* [STRIP]; NULL until a point can fail */
+    double **retry_field;                 /* [output]: the results of a strip of retried points */
+    float **retry_error;
+};
+
+/* Indices of points of the current strip. */
+struct point_list {
+    uint16_t index[STRIP];
+    size_t count;
+};
+
+/* ---- methods.c ---- */
+
+double hill_point_cost_ns(const void *shared);
+
+/* ---- workspace.c ---- */
+
+void *hill_workspace_create(const void *shared, enum isa isa);
+void hill_workspace_destroy(void *workspace);
+
+/* Loads `count` points of one row. LANES more values of a may be read. */
+void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t count);
+/* The same with one q per point. */
+void hill_load_points(struct hill_workspace *w, const double *q, const double *a, size_t count);
+
+/* Computes the reductions of the strip, if any. q_coefficient is as in struct reduction_batch. */
+int hill_reduce(struct hill_workspace *w, const double *q_coefficient);
+
+/* Stores the strip from point `offset` of the target on. is_retried (may be NULL) marks points that
+ * will be stored again. */
+void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const struct target *to,
+                size_t offset);
+
+/* Accounts for work and yields when it is time. Returns -1 if the caller wants to stop. */
+int hill_add_work(struct hill_workspace *w, double ns);
+
+/* ---- strip.c: each returns -1 if yield stopped it ---- */
+
+void hill_list_all(const struct hill_workspace *w, struct point_list *points);
+
+/* Solves the listed points at the level that the lanes are set to. Those that miss the tolerance
+ * stay in the list. */
+int hill_solve_lanes(struct hill_workspace *w, struct point_list *points);
+
+/* The same at the given level, for a strip of one row. If there is no such level, all stay. */
+int hill_solve_level(struct hill_workspace *w, enum level level, struct point_list *points);
+
+/* Evaluates the surface of the current leaf on the whole strip, and lists the inaccurate points. */
+int hill_solve_surface(struct hill_workspace *w, struct point_list *inaccurate);
+
+/* Solves the whole strip by the phase function, with retries at its own accuracy levels. */
+int hill_solve_phase(struct hill_workspace *w);
+
+/* ---- grid.c, retry.c, scattered.c: the same ---- */
+
+/* The block and parameter ranges of the tile that holds the point with indices (q, a). */
+struct leaf hill_find_tile(const struct ivp *ivp, size_t q, size_t a);
+
+int hill_solve_block(struct hill_workspace *w, const struct block *b);
+int hill_solve_retries(struct hill_workspace *w, const struct block *b);
+int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch);
+
+#endif

@@ -1,0 +1,215 @@
+/* Cost estimates and setup of the Hill methods. The constants are measured once on a reference
+ * machine, never at run time. */
+#include "common/solver/hill/methods.h"
+
+#include "common/base/buf.h"
+#include "common/solver/hill/internal.h"
+#include <math.h>
+
+#define COARSE_SETUP_NS 80e3  /* to compute the polynomials of one subinterval, coarse level */
+#define FINE_SETUP_NS   150e3 /* the same at the fine level */
+#define TILE_FRACTION   0.5   /* of the cost of single points that interpolation needs at most */
+#define PHASE_MARGIN    0.7
+
+#define PHASE_SUBINTERVALS_MIN 200 /* the phase function cannot pay for fewer, */
+#define PHASE_RADIANS_MIN      3   /* nor for less phase per segment of the drive */
+
+enum {
+    TILE_SUBINTERVALS_MAX = PARTS_MAX / 4,
+    TILE_TIMES_MAX = 4 * OUTPUTS_LOT, /* of a series: interpolants take memory for every time */
+};
+
+static struct subdivision subdivide_coarse(const struct ivp *ivp)
+{
+    const struct outputs *o = &ivp->outputs;
+    return parts_subdivide(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
+                           ivp->tolerance);
+}
+
+static size_t count_series_times(const struct ivp *ivp)
+{
+    size_t times = 0;
+    for (size_t k = 0; k < ivp->outputs.count; k++)
+        times = ivp->outputs.output[k].all > times ? ivp->outputs.output[k].all : times;
+    return times;
+}
+
+/* ---- estimates ---- */
+
+/* With too many subintervals the propagator is still the last resort: its setup says why it fails.
+ */
+static struct estimate estimate_propagator(const struct ivp *ivp, const struct estimate *best)
+{
+    (void)best;
+    if (ivp->not_hill != NULL)
+        return estimate_declined(ivp->not_hill);
+    struct subdivision s = subdivide_coarse(ivp);
+    return (struct estimate){.setup_ns =
+                                 s.count > PARTS_MAX ? (double)INFINITY : s.count * COARSE_SETUP_NS,
+                             .point_ns = s.point_ns};
+}
+
+/* Returns why the phase function is not worth a detailed estimate, or NULL. */
+static const char *why_not_phase(const struct ivp *ivp)
+{
+    const struct drive *d = ivp->drive;
+    if (ivp->not_hill != NULL)
+        return ivp->not_hill;
+    if (ivp->outputs.counts_zeros)
+        return "nu counts the zeros of a solution";
+    if (drive_is_forced(d))
+        return "the equation has a forcing term";
+    struct subdivision s = subdivide_coarse(ivp);
+    if (ivp->requested == SWEEP_TILE && s.count < TILE_SUBINTERVALS_MAX)
+        return "the job asks for tile interpolation";
+    if (ivp->requested == SWEEP_PHASE || s.count > PARTS_MAX)
+        return NULL;
+    if (!(s.count >= PHASE_SUBINTERVALS_MIN))
+        return "the solution has too few oscillations";
+    double segments = (double)(d->w.count + d->u.count + d->v.count + d->damping.count);
+    if (!(s.count * s.reach >= PHASE_RADIANS_MIN * segments))
+        return "the coefficients vary as fast as the solution oscillates";
+    return NULL;
+}
+
+static struct estimate estimate_phase(const struct ivp *ivp, const struct estimate *best)
+{
+    const char *reason = why_not_phase(ivp);
+    (void)best;
+    if (reason != NULL)
+        return estimate_declined(reason);
+    struct phase *phase = phase_create(ivp);
+    double ns = phase_point_ns(phase);
+    phase_destroy(phase);
+    return (struct estimate){.point_ns = ns, .is_requested = ivp->requested == SWEEP_PHASE};
+}
+
+/* Interpolation needs the propagator at the fine level for its nodes. */
+static struct estimate estimate_tiles(const struct ivp *ivp, const struct estimate *best)
+{
+    const struct outputs *o = &ivp->outputs;
+    if (ivp->not_hill != NULL)
+        return estimate_declined(ivp->not_hill);
+    if (o->counts_zeros)
+        return estimate_declined("nu counts the zeros of a solution");
+    if (ivp->requested == SWEEP_POINT || ivp->requested == SWEEP_PHASE)
+        return estimate_declined("the job asks for single points");
+    if (ivp->requested == SWEEP_AUTO && count_series_times(ivp) > TILE_TIMES_MAX)
+        return estimate_declined("the time series is too long");
+    double count = parts_estimate(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
+                                  PARTS_REACH_FINE);
+    if (!(count > 0))
+        return estimate_declined("no output needs the solution at a later time");
+    if (!(count < TILE_SUBINTERVALS_MAX))
+        return estimate_declined("the solution has too many oscillations");
+    return (struct estimate){.is_requested = ivp->requested == SWEEP_TILE,
+                             .setup_ns = best->setup_ns + count * FINE_SETUP_NS,
+                             .point_ns = TILE_FRACTION * best->point_ns,
+                             .fallback = best->method,
+                             .fallback_point_ns = best->point_ns};
+}
+
+/* ---- setup ---- */
+
+/* The nodes of a product fit resolve each interval, but not the combined effect of an error of w,
+ * which peaks between the nodes. Rounding errors are small enough for that; an interpolation error
+ * is not, so products need an exact drive. */
+static struct cost_model *create_cost_model(const struct hill *h, double point_ns)
+{
+    const struct ivp *ivp = h->ivp;
+    const struct outputs *o = &ivp->outputs;
+    const struct parts *fine = levels_parts(h->levels, LEVEL_FINE);
+    struct cost_model_spec spec = {.drive = ivp->drive,
+                                   .fine = fine,
+                                   .record = fine->record,
+                                   .record_count = o->record_count,
+                                   .probes = o->probe_count,
+                                   .surfaces = starts_alike(ivp->start) || !o->uses[VECTOR_START],
+                                   .products = drive_is_exact(ivp->drive),
+                                   .always = ivp->requested == SWEEP_TILE,
+                                   .entries = drive_is_forced(ivp->drive) ? 6 : 4,
+                                   .by_a = ivp->drive->force[FORCE_BY_A].count > 0,
+                                   .by_q = ivp->drive->force[FORCE_BY_Q].count > 0,
+                                   .tolerance = ivp->tolerance,
+                                   .point_ns = point_ns};
+    for (int v = 0; v < VECTOR_COUNT; v++)
+        spec.vectors += o->uses[v] != 0;
+    return cost_model_create(&spec);
+}
+
+static void destroy_shared(void *shared)
+{
+    struct hill *h = shared;
+    levels_destroy(h->levels);
+    cost_model_destroy(h->cost_model);
+    phase_destroy(h->phase);
+    mem_free(h);
+}
+
+/* One accuracy level is computed now, so that a job that cannot be solved is refused. The other is
+ * computed when a point first needs it. */
+static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
+                  const struct estimate *estimate, void **shared, struct err *err)
+{
+    bool has_tiles = estimate->method == &tile_method;
+    const struct method *for_points = has_tiles ? estimate->fallback : estimate->method;
+    double point_ns = has_tiles ? estimate->fallback_point_ns : estimate->point_ns;
+    struct hill *h = mem_alloc(1, sizeof *h);
+    (void)spec;
+    h->ivp = ivp;
+    h->levels = levels_create(ivp, subdivide_coarse(ivp).reach);
+    if (for_points == &phase_method) {
+        h->phase = phase_create(ivp);
+        h->phase_point_ns = point_ns;
+    }
+    if ((has_tiles || h->phase == NULL) &&
+        levels_make(h->levels, has_tiles ? LEVEL_FINE : LEVEL_COARSE, err) != 0) {
+        destroy_shared(h);
+        return -1;
+    }
+    if (has_tiles)
+        h->cost_model = create_cost_model(h, point_ns);
+    *shared = h;
+    return 0;
+}
+
+/* Measured on one core of a server of 2023; other machines differ by a factor of about two. */
+double hill_point_cost_ns(const void *shared)
+{
+    static const double operation_ns[ISA_COUNT] = {
+        [ISA_PORTABLE] = 0.2, [ISA_AVX2] = 0.1, [ISA_AVX512] = 0.06};
+    const struct hill *h = shared;
+    const struct outputs *o = &h->ivp->outputs;
+    double ns = operation_ns[isa_default()];
+    if (h->phase != NULL)
+        return h->phase_point_ns * ns / operation_ns[ISA_AVX512];
+    /* With tile interpolation the coarse level may never be computed. */
+    const struct parts *p =
+        levels_parts(h->levels, h->cost_model != NULL ? LEVEL_FINE : LEVEL_COARSE);
+    double row_ns = ns * (double)p->coef_count;
+    return 8 + ns * parts_operations(p) + row_ns / (double)h->ivp->a_count +
+           4 * (double)o->quantity_count + 6 * (double)o->count;
+}
+
+static int solve_batch(void *workspace, const struct batch *batch, const struct results *results,
+                       struct progress *progress)
+{
+    struct hill_workspace *w = workspace;
+    w->results = results;
+    w->progress = progress;
+    w->unreported_ns = 0;
+    return batch->block != NULL ? hill_solve_block(w, batch->block)
+                                : hill_solve_scattered(w, batch);
+}
+
+#define HILL_FUNCTIONS                                                                             \
+    .setup = set_up, .destroy = destroy_shared, .point_cost_ns = hill_point_cost_ns,               \
+    .workspace_create = hill_workspace_create, .workspace_destroy = hill_workspace_destroy,        \
+    .solve = solve_batch
+
+const struct method propagator_method = {
+    .name = "polynomial propagator", .margin = 1, .estimate = estimate_propagator, HILL_FUNCTIONS};
+const struct method phase_method = {
+    .name = "phase function", .margin = PHASE_MARGIN, .estimate = estimate_phase, HILL_FUNCTIONS};
+const struct method tile_method = {
+    .name = "tile interpolation", .margin = 1, .estimate = estimate_tiles, HILL_FUNCTIONS};

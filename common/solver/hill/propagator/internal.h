@@ -1,0 +1,26 @@
+#ifndef COMMON_SOLVER_HILL_PROPAGATOR_INTERNAL_H
+#define COMMON_SOLVER_HILL_PROPAGATOR_INTERNAL_H
+
+#include "common/solver/hill/propagator/propagator.h"
+
+/* Between propagator.c and fill.c. */
+
+struct curve_bounds {
+    double w, u, v, d;                         /* largest values */
+    double w_error, u_error, v_error, d_error; /* means */
+};
+struct curve_bounds bounds_over(const struct drive *d, double t0, double t1);
+
+/* The grid as a plan sees it. */
+struct frame {
+    const struct drive *drive;
+    double target;
+    double a_radius, q_radius; /* |a - a0| <= a_radius */
+    double a_scale, q_scale;   /* powers of two, at least the radius */
+    double a_most;             /* max |a| */
+};
+
+/* Fills the propagators and error weights of all parts. */
+int parts_fill(struct parts *p, const struct frame *f, struct err *err);
+
+#endif

@@ -1,0 +1,78 @@
+#include "common/solver/hill/propagator/levels.h"
+
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include <math.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#define FINEST 0x1p-57 /* what rounding leaves of an entry of a part */
+
+/* The coarse level has much less than the tolerance for each part, because an error made on the way
+ * can grow faster than the solution does; the fine one has what rounding leaves. */
+struct levels *levels_create(const struct ivp *p, double reach)
+{
+    struct levels *l = mem_alloc(1, sizeof *l);
+    l->ivp = p;
+    l->target = fmax(3e-4 * p->tolerance, FINEST);
+    l->reach = reach;
+    l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * FINEST);
+    return l;
+}
+
+void levels_destroy(struct levels *l)
+{
+    if (l == NULL)
+        return;
+    for (int i = 0; i < LEVEL_LEAF; i++)
+        parts_destroy(atomic_load(&l->parts[i]));
+    mem_free(l);
+}
+
+static int create_parts(const struct levels *l, enum level level, struct parts **out,
+                        struct err *err)
+{
+    const struct ivp *p = l->ivp;
+    const struct outputs *o = &p->outputs;
+    int fine = level == LEVEL_FINE;
+    return parts_create(p->drive, &p->grid, p->from, o->record, o->record_count,
+                        fine ? PARTS_REACH_FINE : l->reach, fine ? FINEST : l->target, out, err);
+}
+
+int levels_make(struct levels *l, enum level level, struct err *err)
+{
+    struct parts *parts;
+    if (create_parts(l, level, &parts, err) != 0)
+        return -1;
+    atomic_store(&l->parts[level], parts);
+    return 0;
+}
+
+struct shared_level {
+    const struct levels *levels;
+    enum level level;
+    struct parts *parts;
+};
+
+static int create_shared_level(void *arg, struct err *err)
+{
+    struct shared_level *s = arg;
+    return create_parts(s->levels, s->level, &s->parts, err);
+}
+
+const struct parts *levels_parts(struct levels *l, enum level level)
+{
+    if (level >= LEVEL_LEAF)
+        return NULL;
+    _Atomic(struct parts *) *at = &l->parts[level];
+    struct parts *p = atomic_load(at);
+    if (p != NULL || (level == LEVEL_FINE && l->fine_is_coarse))
+        return p;
+    struct shared_level mine = {l, level, NULL};
+    if (arena_run_for(l, create_shared_level, &mine, NULL) != 0)
+        return NULL;
+    if (atomic_compare_exchange_strong(at, &p, mine.parts))
+        return mine.parts;
+    parts_destroy(mine.parts); /* another thread was faster */
+    return p;
+}

@@ -1,0 +1,44 @@
+#ifndef COMMON_SOLVER_HILL_PROPAGATOR_WORKSPACE_H
+#define COMMON_SOLVER_HILL_PROPAGATOR_WORKSPACE_H
+
+#include "common/solver/hill/propagator/kernel.h"
+
+/* One thread's workspace of one level: its parts, the rows of polynomials that were made for some
+ * q, and room for matrices and states. */
+
+#define WORKSPACE_ROWS KERNEL_ROWS
+
+struct workspace {
+    const struct parts *parts;
+    double made[WORKSPACE_ROWS]; /* q of each row */
+    double *rows[WORKSPACE_ROWS];
+    /* the row at hand */
+    const double *row;
+    double q;
+    double omega; /* the largest of the row */
+    double *node;
+    double *matrix, *state, *scale; /* see kernel.h */
+    /* the same of a force */
+    double *force_rows[WORKSPACE_ROWS], *column, *one;
+    const double *force_row;
+    size_t row_cap, force_cap, node_cap, scale_cap;
+};
+
+void workspace_fini(struct workspace *w);
+
+void workspace_set_parts(struct workspace *w, const struct parts *p);
+
+/* Makes the rows of q[0..n), n <= WORKSPACE_ROWS, which are wanted next: together they cost less.
+ */
+void workspace_make_rows(struct workspace *w, const struct kernel *kernel, const double *q,
+                         size_t n);
+
+/* Turns to points that have a q each: errors are those of the largest |q| of the grid, so that no
+ * point depends on its neighbours. */
+void workspace_turn_each(struct workspace *w, const struct ivp *ivp);
+
+/* Turns to a row, which is made now unless it was made ahead. */
+void workspace_turn(struct workspace *w, const struct ivp *ivp, const struct kernel *kernel,
+                    double q);
+
+#endif

@@ -1,0 +1,188 @@
+/* One thread's workspace for the Hill methods; loading and storing a strip. */
+#include "common/solver/hill/internal.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#define YIELD_INTERVAL_NS 2e5 /* of estimated work */
+
+static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
+{
+    const struct symmetry *asymmetry = &ivp->cycle.symmetry;
+    const struct grid *g = &ivp->grid;
+    return (struct floquet_facts){
+        .period = ivp->cycle.period,
+        .damping = ivp->cycle.damping,
+        .damping_error = ivp->cycle.damping_error,
+        .u_bound = ivp->u_bound,
+        .v_bound = ivp->v_bound,
+        .w_bound = ivp->w_bound,
+        .u_uneven = asymmetry->u,
+        .v_uneven = asymmetry->v,
+        .w_uneven = asymmetry->w,
+        .force = ivp->force_bound,
+        .promised = ivp->promised,
+        .a_most = fmax(fabs(g->a_min), fabs(g->a_max)),
+        .q_most = fmax(fabs(g->q_min), fabs(g->q_max)),
+        .damped = ivp->drive->damping.count != 0,
+        .refines = drive_is_exact(ivp->drive),
+    };
+}
+
+static void load_initial_conditions(struct hill_workspace *w, size_t count)
+{
+    const double *parameters[] = {w->a, w->q};
+    for (int i = 0; i < 2; i++)
+        expr_eval_batch(w->ivp->start[i], count, parameters, w->strip.start[i]);
+}
+
+static void allocate_results(struct hill_workspace *w)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    w->strip.value = lanes_array(o->quantity_count * STRIP);
+    w->strip.error = lanes_array(o->quantity_count * STRIP);
+    if (o->derived_count > 0)
+        w->strip.exponent = mem_alloc(o->quantity_count * STRIP, sizeof(double));
+    w->retry_field = mem_alloc(o->count + 1, sizeof *w->retry_field);
+    w->retry_error = mem_alloc(o->count + 1, sizeof *w->retry_error);
+    for (size_t k = 0; k < o->count; k++) {
+        w->retry_field[k] = mem_alloc(STRIP * o->output[k].values, sizeof(double));
+        w->retry_error[k] = mem_alloc(STRIP * o->output[k].values, sizeof(float));
+    }
+}
+
+void *hill_workspace_create(const void *shared, enum isa isa)
+{
+    const struct hill *h = shared;
+    const struct ivp *ivp = h->ivp;
+    struct hill_workspace *w = mem_alloc(1, sizeof *w);
+    w->hill = h;
+    w->ivp = ivp;
+    w->point_ns = hill_point_cost_ns(h);
+    w->lanes = lanes_create(ivp, h->levels, kernel_for(isa));
+    if (h->cost_model != NULL)
+        w->tile =
+            tile_create(ivp, h->cost_model, levels_parts(h->levels, LEVEL_FINE), kernel_for(isa));
+    if (h->phase != NULL)
+        w->phase = phase_work_create(h->phase, isa);
+    if (ivp->outputs.derived_count > 0) {
+        w->facts = collect_floquet_facts(ivp);
+        w->floquet = floquet_create(&w->facts, &ivp->outputs, ivp->start, isa);
+    }
+    allocate_results(w);
+    w->has_constant_start = starts_alike(ivp->start);
+    if (w->has_constant_start)
+        load_initial_conditions(w, STRIP);
+    return w;
+}
+
+void hill_workspace_destroy(void *workspace)
+{
+    struct hill_workspace *w = workspace;
+    lanes_destroy(w->lanes);
+    tile_destroy(w->tile);
+    phase_work_destroy(w->phase);
+    floquet_destroy(w->floquet);
+    retry_list_fini(&w->retries);
+    mem_free(w->strip.value);
+    mem_free(w->strip.error);
+    mem_free(w->strip.exponent);
+    for (size_t k = 0; k < w->ivp->outputs.count; k++) {
+        mem_free(w->retry_field[k]);
+        mem_free(w->retry_error[k]);
+    }
+    mem_free(w->retry_field);
+    mem_free(w->retry_error);
+    mem_free(w->fault);
+    mem_free(w);
+}
+
+/* The values of q are already loaded. */
+static void load_strip(struct hill_workspace *w, const double *a, size_t count)
+{
+    w->strip.count = count;
+    if (w->strip.has_exponents)
+        memset(w->strip.exponent, 0, w->ivp->outputs.quantity_count * STRIP * sizeof(double));
+    w->strip.has_exponents = 0;
+    w->a = a;
+    w->strip.a = parameter_take(&w->ivp->a_parameter, a, count, w->coefficient[1]);
+    if (!w->has_constant_start)
+        load_initial_conditions(w, count);
+    if (w->fault == NULL && (w->may_have_gaps || w->results->reducers != NULL))
+        w->fault = mem_alloc(STRIP, sizeof *w->fault);
+    for (size_t i = 0; w->fault != NULL && i < count; i++)
+        w->fault[i][0] = '\0';
+}
+
+void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t count)
+{
+    w->strip.q = *parameter_take(&w->ivp->q_parameter, &q, 1, w->coefficient[0]);
+    for (size_t i = 0; i < count; i++)
+        w->q[i] = q;
+    load_strip(w, a, count);
+}
+
+void hill_load_points(struct hill_workspace *w, const double *q, const double *a, size_t count)
+{
+    memcpy(w->q, q, count * sizeof *q);
+    load_strip(w, a, count);
+}
+
+int hill_reduce(struct hill_workspace *w, const double *q_coefficient)
+{
+    if (w->results->reducers == NULL)
+        return 0;
+    struct reduction_batch batch = {.strip = &w->strip,
+                                    .q = w->q,
+                                    .a = w->a,
+                                    .q_coefficient = q_coefficient,
+                                    .fault = w->fault};
+    return reducers_run(w->results->reducers, &batch, w->progress);
+}
+
+/* A point whose coefficient is undefined, such as 1/k at k = 0, was solved with a substitute. */
+static void fail_undefined_points(struct hill_workspace *w)
+{
+    struct strip *strip = &w->strip;
+    for (size_t i = 0; i < strip->count; i++) {
+        if (!parameter_is_gap(&w->ivp->a_parameter, w->a[i]) &&
+            !parameter_is_gap(&w->ivp->q_parameter, w->q[i]))
+            continue;
+        snprintf(w->fault[i], sizeof w->fault[i], "z.ddz: its factor of z is no finite number");
+        for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
+            strip->value[j * STRIP + i] = strip->error[j * STRIP + i] = (double)NAN;
+    }
+}
+
+void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const struct target *to,
+                size_t offset)
+{
+    const struct strip *strip = &w->strip;
+    const struct points points = {.count = strip->count,
+                                  .q = w->q,
+                                  .a = w->a,
+                                  .start = {strip->start[0], strip->start[1]},
+                                  .starts_finite = w->has_constant_start &&
+                                                   isfinite(strip->start[0][0]) &&
+                                                   isfinite(strip->start[1][0]),
+                                  .value = strip->value,
+                                  .error = strip->error,
+                                  .limited = strip->limited,
+                                  .fault = (const char(*)[FAULT_BYTES])w->fault,
+                                  .later = is_retried};
+    if (w->may_have_gaps)
+        fail_undefined_points(w);
+    fields_put(w->results->fields, &points, to, offset);
+}
+
+int hill_add_work(struct hill_workspace *w, double ns)
+{
+    const struct progress *p = w->progress;
+    w->unreported_ns += ns;
+    if (w->unreported_ns < YIELD_INTERVAL_NS || p->yield == NULL)
+        return 0;
+    w->unreported_ns = 0;
+    return p->yield(p->arg, p->done) != 0 ? -1 : 0;
+}

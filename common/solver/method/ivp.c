@@ -1,0 +1,155 @@
+#include "common/solver/method/ivp.h"
+
+#include "common/base/buf.h"
+#include "common/leaf/nodes.h"
+#include <math.h>
+#include <stdio.h>
+
+/* The tightest tolerances that tile interpolation meets at moderate cost, for the monodromy matrix
+ * of a whole period and of half a period. */
+#define WHOLE_PERIOD_TOLERANCE_MIN 1e-12
+#define HALF_PERIOD_TOLERANCE_MIN  4e-13
+
+static int refuse_period(struct err *err, const char *text)
+{
+    err_set(err, ERR_JOB_REFUSED, "%s", text);
+    if (err != NULL)
+        snprintf(err->path, sizeof err->path, "w.period");
+    return -1;
+}
+
+static int init_grid(struct ivp *p, const struct sweep_spec *s, struct err *err)
+{
+    if (parameter_init(&p->q_parameter, &s->q_label, "q", s->q, s->q_count, s->names, err) != 0 ||
+        parameter_init(&p->a_parameter, &s->a_label, "a", s->a, s->a_count, s->names, err) != 0)
+        return -1;
+    p->q = p->q_parameter.taken;
+    p->a = p->a_parameter.taken;
+    p->q_count = s->q_count;
+    p->a_count = s->a_count;
+    p->q_blocks = s->q_blocks != 0 ? s->q_blocks : 1;
+    p->a_blocks = s->a_blocks != 0 ? s->a_blocks : 1;
+    p->grid.points = (double)s->q_count * (double)s->a_count;
+    axis_range(p->q, 0, p->q_count, &p->grid.q_min, &p->grid.q_max);
+    axis_range(p->a, 0, p->a_count, &p->grid.a_min, &p->grid.a_max);
+    return 0;
+}
+
+static double largest_a(const struct ivp *p)
+{
+    return fmax(fabs(p->grid.a_min), fabs(p->grid.a_max));
+}
+
+static double largest_q(const struct ivp *p)
+{
+    return fmax(fabs(p->grid.q_min), fabs(p->grid.q_max));
+}
+
+/* nu needs extra output times, so close that the solution has at most one zero between two. */
+static int number_outputs(struct ivp *p, const struct outputs_spec *spec, struct err *err)
+{
+    struct outputs *o = &p->outputs;
+    double *nodes = NULL;
+    size_t node_count = 0;
+    bool is_symmetric = cycle_measure(&p->cycle, p->drive);
+    if (o->counts_zeros)
+        nodes = cycle_nodes(&p->cycle, p->drive, largest_a(p), largest_q(p), &node_count);
+    if (node_count < CYCLE_NODES_MAX)
+        outputs_number(o, spec, is_symmetric && !o->counts_zeros && !spec->is_forced, nodes,
+                       node_count);
+    mem_free(nodes);
+    if (node_count < CYCLE_NODES_MAX)
+        return 0;
+    refuse_period(err, "the solution oscillates too often per period to count its zeros for nu");
+    return err_hint(err, "reduce the range of grid.a or grid.q, or remove the output nu");
+}
+
+/* Powers of the monodromy matrix, and the product of two half periods, amplify the errors of its
+ * entries. Points for which this tolerance is not enough are solved again (outputs/floquet.h). */
+static double integration_tolerance(const struct ivp *p)
+{
+    const struct outputs *o = &p->outputs;
+    if (!o->has_monodromy)
+        return p->promised;
+    double amplification = (o->half ? 4 : 2) * fmax(1, (double)o->most_periods);
+    double tightest = o->half ? HALF_PERIOD_TOLERANCE_MIN : WHOLE_PERIOD_TOLERANCE_MIN;
+    return fmax(p->promised / amplification, fmin(p->promised, tightest));
+}
+
+static void measure_bounds(struct ivp *p)
+{
+    static const double origin[2];
+    const struct drive *d = p->drive;
+    double a = largest_a(p), q = largest_q(p), bound, unused;
+    const double factor[] = {[FORCE_ALONE] = 1, [FORCE_BY_A] = a, [FORCE_BY_Q] = q};
+    drive_bounds(&d->w, p->from, p->last, 0, &p->w_bound, &unused);
+    drive_bounds(&d->u, p->from, p->last, 0, &p->u_bound, &unused);
+    drive_bounds(&d->v, p->from, p->last, 1, &p->v_bound, &unused);
+    p->force_bound = 0;
+    for (int i = 0; i < FORCES; i++) {
+        drive_bounds(&d->force[i], p->from, p->last, 0, &bound, &unused);
+        p->force_bound += factor[i] * bound;
+    }
+    if (starts_alike(p->start))
+        p->start_size = fmax(fabs(expr_eval(p->start[0], origin)),
+                             fabs(expr_eval(p->start[1], origin)) / ivp_omega(p, a, q));
+}
+
+int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
+{
+    const struct outputs_spec outputs = cycle_outputs(spec);
+    p->from = p->last = spec->times[0];
+    p->promised = spec->tolerance;
+    p->requested = spec->method;
+    p->not_hill = spec_not_hill(spec);
+    if (init_grid(p, spec, err) != 0 ||
+        starts_compile(spec->z_start, outputs.parameter, spec->names, p->start, err) != 0 ||
+        outputs_init(&p->outputs, &outputs, err) != 0 || drive_create(spec, &p->drive, err) != 0)
+        return -1;
+    p->drive->q_error = p->q_parameter.error;
+    p->drive->a_error = p->a_parameter.error;
+    cycle_init(&p->cycle, spec);
+    if (p->outputs.has_monodromy && p->not_hill != NULL)
+        return refuse_period(err, "only Hill's form with a drive of its own is solved by periods");
+    if (number_outputs(p, &outputs, err) != 0)
+        return -1;
+    if (p->outputs.record_count > 0)
+        p->last = p->outputs.record[p->outputs.record_count - 1];
+    p->slowest = p->last > p->from ? 1 / (p->last - p->from) : 1;
+    p->tolerance = integration_tolerance(p);
+    measure_bounds(p);
+    return 0;
+}
+
+void ivp_fini(struct ivp *p)
+{
+    outputs_fini(&p->outputs);
+    expr_destroy(p->start[0]);
+    expr_destroy(p->start[1]);
+    drive_destroy(p->drive);
+    parameter_fini(&p->q_parameter);
+    parameter_fini(&p->a_parameter);
+}
+
+int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err)
+{
+    int changed = drive_adopt(p->drive, table->bytes, table->length, err);
+    if (changed > 0) {
+        cycle_measure(&p->cycle, p->drive);
+        measure_bounds(p);
+    }
+    return changed;
+}
+
+double ivp_omega(const struct ivp *p, double a, double q)
+{
+    return fmax(p->slowest, sqrt(p->u_bound + fabs(a) * p->v_bound + fabs(q) * p->w_bound));
+}
+
+bool ivp_has_series(const struct ivp *p)
+{
+    for (size_t k = 0; k < p->outputs.count; k++)
+        if (p->outputs.output[k].all > 1)
+            return true;
+    return false;
+}

@@ -1,0 +1,56 @@
+#ifndef COMMON_SOLVER_METHOD_IVP_H
+#define COMMON_SOLVER_METHOD_IVP_H
+
+#include "common/outputs/outputs.h"
+#include "common/solver/drive/cycle.h"
+#include "common/solver/method/parameter.h"
+
+/* A family of initial value problems in two parameters, as every method sees it: the tabulated
+ * drive, the initial conditions, the grid of (q, a), the outputs and the tolerance. Transparent;
+ * immutable once a method has been set up. */
+
+/* The ranges of the coefficients a and q. */
+struct grid {
+    double a_min, a_max, q_min, q_max;
+    double points; /* the setup cost of a method is weighed against this number of points */
+};
+
+struct ivp {
+    struct parameter q_parameter, a_parameter;
+    const double *q, *a; /* the coefficients on the axes; LANES more numbers may be read */
+    size_t q_count, a_count;
+    size_t q_blocks, a_blocks; /* the partition into tiles */
+    struct grid grid;
+
+    struct drive *drive;
+    struct cycle cycle;
+    struct expr *start[2]; /* the initial conditions z and z', as expressions of (a, q) */
+    struct outputs outputs;
+    double from, last; /* the initial time and the last output time */
+
+    double promised;  /* the job's tolerance */
+    double tolerance; /* of the integration: tighter where powers of a matrix amplify errors */
+    enum sweep_method requested;
+    const char *not_hill; /* why the Hill methods do not apply; NULL if they do */
+
+    double u_bound, v_bound, w_bound; /* of the absolute values over [from, last] */
+    double force_bound;               /* the same for the forcing term, over the whole grid */
+    double slowest;                   /* 1 / (last - from), the smallest omega of any point */
+    double start_size;                /* max(|z|, |z'| / omega) if all points start alike, else 0 */
+};
+
+/* Tabulates the drive and numbers the outputs. *p must be zero, and needs ivp_fini even after a
+ * failure. */
+int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err);
+void ivp_fini(struct ivp *p);
+
+/* Replaces the drive by a table from another machine. Returns as drive_adopt does. */
+int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err);
+
+/* Returns omega of the error contract (README.md) at a point. */
+double ivp_omega(const struct ivp *p, double a, double q);
+
+/* Returns whether any output is a time series. */
+bool ivp_has_series(const struct ivp *p);
+
+#endif

@@ -1,0 +1,143 @@
+#include "common/solver/plan/planner.h"
+
+#include "common/solver/hill/methods.h"
+#include "common/solver/plan/legs.h"
+#include "common/solver/taylor/method.h"
+#include <assert.h>
+#include <string.h>
+
+/* A later method replaces the best one so far if it is cheaper by its margin. */
+static const struct method *const methods[] = {
+    &taylor_method,
+    &propagator_method,
+    &phase_method,
+    &tile_method,
+};
+static_assert(sizeof methods / sizeof *methods == PLANNER_METHODS, "one estimate per method");
+
+/* Every reducer that applies joins the chain, up to the first complete one. */
+static const struct reducer *const reducers[] = {
+    &legs_reducer,
+    &extrema_reducer,
+    &taylor_reducer,
+};
+
+/* Below this many points, the propagator of a forced equation takes longer to set up than the
+ * Taylor method takes for the whole grid. */
+#define FORCED_POINTS_MIN 500
+
+static double total_cost_ns(const struct estimate *e, const struct ivp *ivp)
+{
+    return ivp->grid.points * e->point_ns + e->setup_ns;
+}
+
+static bool is_better(const struct estimate *e, const struct estimate *best, const struct ivp *ivp)
+{
+    if (e->declined != NULL)
+        return false;
+    if (best == NULL || e->is_requested)
+        return true;
+    return total_cost_ns(e, ivp) < e->method->margin * total_cost_ns(best, ivp);
+}
+
+struct method_choice planner_choose(const struct ivp *ivp)
+{
+    struct method_choice choice = {0};
+    const struct estimate *best = NULL;
+    for (size_t i = 0; i < PLANNER_METHODS; i++) {
+        struct estimate *e = &choice.estimate[i];
+        *e = methods[i]->estimate(ivp, best);
+        e->method = methods[i];
+        if (is_better(e, best, ivp)) {
+            best = e;
+            choice.chosen = i;
+        }
+    }
+    assert(best != NULL); /* either Taylor or the propagator applies */
+    return choice;
+}
+
+int planner_add_reducers(const struct reducer_problem *problem, struct reducer_chain *chain,
+                         struct err *err)
+{
+    struct reducer_problem next = *problem;
+    for (size_t i = 0; i < sizeof reducers / sizeof *reducers; i++) {
+        void *shared = NULL;
+        next.is_first = chain->count == 0;
+        if (reducers[i]->setup(&next, &shared, err) != 0)
+            return -1;
+        if (shared == NULL)
+            continue;
+        assert(chain->count < REDUCERS_MAX);
+        chain->reducer[chain->count] = reducers[i];
+        chain->shared[chain->count++] = shared;
+        if (reducers[i]->is_complete)
+            break;
+    }
+    return 0;
+}
+
+static bool has_reductions(const struct sweep_spec *spec)
+{
+    const struct outputs_spec outputs = cycle_outputs(spec);
+    struct outputs o;
+    bool any = false;
+    if (outputs_init(&o, &outputs, NULL) == 0)
+        for (size_t k = 0; k < o.count; k++)
+            for (size_t i = 0; i < expr_solution_count(o.output[k].expr); i++)
+                any |= expr_reduction(o.output[k].expr, i) != NULL;
+    outputs_fini(&o);
+    return any;
+}
+
+/* The equation as written has no period, and needs the parameters themselves: an axis that holds
+ * the coefficients derived from them is of no use. */
+static bool has_general_form(const struct sweep_spec *spec)
+{
+    bool has_coefficient_axis = (spec->q_label.is_range && spec->q_label.taken != NULL) ||
+                                (spec->a_label.is_range && spec->a_label.taken != NULL);
+    return spec->general != NULL && !(spec->period > 0) && !has_coefficient_axis;
+}
+
+static struct sweep_spec general_form(const struct sweep_spec *spec, const char *reason)
+{
+    struct sweep_spec general = *spec;
+    general.ddz = spec->general;
+    general.not_hill = reason;
+    general.u = general.v = general.damping = NULL;
+    memset(general.force, 0, sizeof general.force);
+    general.q_label.taken = general.a_label.taken = NULL;
+    return general;
+}
+
+/* Returns why the general form is expected to be cheaper than Hill's, or NULL. */
+static const char *why_general_first(const struct sweep_spec *spec)
+{
+    if (!spec_is_forced(spec))
+        return NULL;
+    if ((double)spec->q_count * (double)spec->a_count < FORCED_POINTS_MIN)
+        return "the grid is too small to repay the setup for a forced equation";
+    if (has_reductions(spec))
+        return "reductions of a forced equation need Taylor steps anyway";
+    return NULL;
+}
+
+size_t planner_formulations(const struct sweep_spec *spec,
+                            struct sweep_spec out[PLANNER_FORMULATIONS])
+{
+    out[0] = *spec;
+    if (!has_general_form(spec))
+        return 1;
+    const char *reason = why_general_first(spec);
+    out[reason != NULL ? 1 : 0] = *spec;
+    out[reason != NULL ? 0 : 1] = general_form(
+        spec, reason != NULL ? reason : "the problem exceeds the limits of the Hill methods");
+    return 2;
+}
+
+/* The Hill methods bound the error at each output time by a pass back to the initial time, so their
+ * cost grows with the square of the number of times. */
+size_t planner_time_chunks(const struct sweep_spec *spec)
+{
+    return spec_not_hill(spec) != NULL ? 1 : (spec->time_count + OUTPUTS_LOT - 1) / OUTPUTS_LOT;
+}

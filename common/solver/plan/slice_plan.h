@@ -1,0 +1,62 @@
+#ifndef COMMON_SOLVER_PLAN_SLICE_PLAN_H
+#define COMMON_SOLVER_PLAN_SLICE_PLAN_H
+
+#include "common/base/buf.h"
+#include "common/solver/drive/drive.h"
+
+/* Everything that the points of one slice share: the tabulated drive, the compiled outputs, and the
+ * method that the planner chose, set up. A slice is a grid of two parameters,
+ *
+ *   z'' + damping(t) z' + [u(t) + a v(t) + q w(t)] z = force(t)    or    z'' = ddz(t, z, z', a, q,
+ * w)
+ *
+ * A plan is immutable and may be read by any number of threads; solver.h solves its points. Nothing
+ * here opens a file or socket, prints or reads a clock. */
+
+struct slice_plan;
+
+/* Takes milliseconds as a rule. Errors are ERR_JOB_REFUSED, with the path of the offending key.
+ *
+ * `table` may be NULL. Otherwise it is the result of slice_plan_encode_drive on another machine,
+ * and replaces the drive so that both machines compute the same bits. A table that is damaged, or
+ * differs from this machine's drive by more than its error, gives ERR_OTHER. */
+int slice_plan_create(const struct sweep_spec *spec, const struct drive_table *table,
+                      struct slice_plan **out, struct err *err);
+void slice_plan_destroy(struct slice_plan *plan);
+
+/* Appends the drive table: little-endian, a few kilobytes. */
+void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out);
+
+/* Writes up to `max` samples (t, w) of the drive: its knots if it has any, else equidistant ones.
+ * Returns their number. */
+size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w);
+
+/* Maps `count` parameter values (q, a) to the coefficients of Hill's form, such as a = k^2. The
+ * results are borrowed from value[] or from `room`, which holds 2 count numbers. */
+void slice_plan_coefficients(const struct slice_plan *plan, size_t count,
+                             const double *const value[2], double *room,
+                             const double *coefficient[2]);
+
+/* The ranges of the coefficients (q, a) in which scattered points may lie. */
+void slice_plan_range(const struct slice_plan *plan, double low[2], double high[2]);
+
+/* The period of the drive, declared or found; 0 if there is none. */
+double slice_plan_period(const struct slice_plan *plan);
+
+/* The expected time per point on this machine, from operation counts. */
+double slice_plan_point_cost_ns(const struct slice_plan *plan);
+
+/* The planner's decision, for people. All texts are static. */
+enum { PLAN_ALTERNATIVES_MAX = 8 };
+struct plan_summary {
+    const char *method;
+    const char *reducer; /* what computes reductions, if the method does not; else NULL */
+    struct {
+        const char *method, *reason;
+    } rejected[PLAN_ALTERNATIVES_MAX];
+    size_t rejected_count;
+};
+
+struct plan_summary slice_plan_summary(const struct slice_plan *plan);
+
+#endif

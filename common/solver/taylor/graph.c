@@ -1,0 +1,418 @@
+/* See graph.h. */
+#include "common/solver/taylor/graph.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- nodes ---- */
+
+static int find_largest(int x, int y)
+{
+    return x > y ? x : y;
+}
+
+static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
+{
+    int x = a >= 0 ? g->node[a].degree : 0, y = b >= 0 ? g->node[b].degree : 0;
+    int sum = x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
+    switch (op) {
+    case GRAPH_ADD:
+    case GRAPH_SUBTRACT:
+    case GRAPH_NEGATE:
+    case GRAPH_HELD:
+        return find_largest(x, y);
+    case GRAPH_MULTIPLY:
+        return sum;
+    case GRAPH_DIVIDE:
+        return y == 0 ? x : GRAPH_ENDLESS;
+    case GRAPH_RATE:
+        return x == 0 || x == GRAPH_ENDLESS ? x : x - 1;
+    case GRAPH_CONSTANT:
+    case GRAPH_SIGN:
+    case GRAPH_FLOOR:
+    case GRAPH_LIFT:
+    case GRAPH_DROP:
+    case GRAPH_RISE:
+    case GRAPH_FALL:
+    case GRAPH_EDGE:
+    case GRAPH_STEP:
+    case GRAPH_SIZE:
+        return 0;
+    default:
+        return sum == 0 ? 0 : GRAPH_ENDLESS;
+    }
+}
+
+static int is_same(const struct graph_node *x, const struct graph_node *y)
+{
+    return x->op == y->op && x->a == y->a && x->b == y->b && x->function == y->function &&
+           memcmp(&x->value, &y->value, sizeof x->value) == 0 && x->rounding == y->rounding;
+}
+
+static int find_node(struct graph *g, struct graph_node n)
+{
+    uint64_t hash;
+    memcpy(&hash, &n.value, sizeof hash);
+    hash = (hash ^ (uint64_t)n.op << 56 ^ (uint64_t)(n.a + 1) << 28 ^ (uint64_t)(n.b + 1)) *
+           0x9e3779b97f4a7c15;
+    int *bucket = &g->bucket[hash >> 54];
+    for (int i = *bucket; i >= 0; i = g->node[i].next)
+        if (is_same(&g->node[i], &n))
+            return i;
+    if (g->count == g->cap) {
+        g->cap = g->cap != 0 ? 2 * g->cap : 256;
+        g->node = mem_resize(g->node, (size_t)g->cap, sizeof *g->node);
+    }
+    n.degree = degree_of(g, n.op, n.a, n.b);
+    n.next = *bucket;
+    g->node[g->count] = n;
+    return *bucket = g->count++;
+}
+
+void graph_init(struct graph *g, int w_degree)
+{
+    memset(g, 0, sizeof *g);
+    g->surface = GRAPH_NONE;
+    for (int i = 0; i < GRAPH_BUCKETS; i++)
+        g->bucket[i] = GRAPH_NONE;
+    for (int i = 0; i < GRAPH_INPUTS; i++) {
+        find_node(g, (struct graph_node){
+                         .op = GRAPH_INPUT, .a = GRAPH_NONE, .b = GRAPH_NONE, .value = i});
+        g->node[i].degree = i == GRAPH_T                   ? 1
+                            : i == GRAPH_A || i == GRAPH_Q ? 0
+                            : i == GRAPH_W                 ? w_degree
+                                                           : GRAPH_ENDLESS;
+    }
+}
+
+void graph_fini(struct graph *g)
+{
+    mem_free(g->node);
+    memset(g, 0, sizeof *g);
+}
+
+int graph_make(struct graph *g, enum graph_op op, int a, int b)
+{
+    return find_node(g, (struct graph_node){.op = op, .a = a, .b = b, .slope = GRAPH_NONE});
+}
+
+int graph_rounded(struct graph *g, double value, double rounding)
+{
+    return find_node(g, (struct graph_node){.op = GRAPH_CONSTANT,
+                                            .a = GRAPH_NONE,
+                                            .b = GRAPH_NONE,
+                                            .slope = GRAPH_NONE,
+                                            .value = value,
+                                            .rounding = rounding});
+}
+
+int graph_constant(struct graph *g, double value)
+{
+    return graph_rounded(g, value, 0);
+}
+
+int graph_hold(struct graph *g, int lift, int a, int b)
+{
+    if (a == b)
+        return a;
+    return find_node(g, (struct graph_node){
+                            .op = GRAPH_HELD, .a = a, .b = b, .slope = GRAPH_NONE, .value = lift});
+}
+
+int graph_function(struct graph *g, void (*function)(size_t n, const double *x, double *f), int a)
+{
+    return find_node(g, (struct graph_node){.op = GRAPH_FUNCTION,
+                                            .a = a,
+                                            .b = GRAPH_NONE,
+                                            .slope = GRAPH_NONE,
+                                            .function = function,
+                                            .units = 4});
+}
+
+/* ---- simplified operations ---- */
+
+static int is_constant(const struct graph *g, int n)
+{
+    return g->node[n].op == GRAPH_CONSTANT && g->node[n].rounding == 0;
+}
+
+int graph_is(const struct graph *g, int n, double value)
+{
+    return is_constant(g, n) && g->node[n].value == value;
+}
+
+static int is_power_of_two(const struct graph *g, int n)
+{
+    int exponent;
+    return is_constant(g, n) && frexp(g->node[n].value, &exponent) == 0.5;
+}
+
+static int is_negative(const struct graph *g, int n)
+{
+    return g->node[n].op == GRAPH_NEGATE;
+}
+
+int graph_negate(struct graph *g, int a)
+{
+    if (is_constant(g, a))
+        return graph_constant(g, -g->node[a].value);
+    return is_negative(g, a) ? g->node[a].a : graph_make(g, GRAPH_NEGATE, a, GRAPH_NONE);
+}
+
+int graph_subtract(struct graph *g, int a, int b)
+{
+    if (graph_is(g, b, 0))
+        return a;
+    if (graph_is(g, a, 0))
+        return graph_negate(g, b);
+    if (is_negative(g, b))
+        return graph_add(g, a, g->node[b].a);
+    if (is_negative(g, a))
+        return graph_negate(g, graph_add(g, g->node[a].a, b));
+    return a == b && g->node[a].op == GRAPH_INPUT ? graph_constant(g, 0)
+                                                  : graph_make(g, GRAPH_SUBTRACT, a, b);
+}
+
+int graph_add(struct graph *g, int a, int b)
+{
+    if (graph_is(g, a, 0))
+        return b;
+    if (graph_is(g, b, 0))
+        return a;
+    if (is_negative(g, b))
+        return is_negative(g, a) ? graph_negate(g, graph_add(g, g->node[a].a, g->node[b].a))
+                                 : graph_subtract(g, a, g->node[b].a);
+    if (is_negative(g, a))
+        return graph_subtract(g, b, g->node[a].a);
+    return a < b ? graph_make(g, GRAPH_ADD, a, b) : graph_make(g, GRAPH_ADD, b, a);
+}
+
+/* p x with a p that is constant over a step: it is taken out of products, so that sums can have it.
+ */
+static int is_scaled(const struct graph *g, int n)
+{
+    const struct graph_node *x = &g->node[n];
+    return x->op == GRAPH_MULTIPLY && x->degree > 0 && g->node[x->a].degree == 0;
+}
+
+/* p b */
+static int multiply_by_power(struct graph *g, int p, int b)
+{
+    struct graph_node x = g->node[b];
+    double by = g->node[p].value;
+    if (x.op == GRAPH_CONSTANT)
+        return graph_rounded(g, by * x.value, by * x.rounding);
+    if (x.op == GRAPH_MULTIPLY && x.degree > 0 && g->node[x.a].degree == 0)
+        return graph_multiply(g, graph_multiply(g, p, x.a), x.b);
+    return graph_make(g, GRAPH_MULTIPLY, p, b);
+}
+
+/* Exact where it is done here: other products of constants are left to the series. */
+int graph_multiply(struct graph *g, int a, int b)
+{
+    if (g->node[a].degree > g->node[b].degree || (g->node[a].degree == g->node[b].degree && a > b))
+        return graph_multiply(g, b, a); /* what is constant comes first */
+    if (graph_is(g, a, 0) || graph_is(g, b, 0))
+        return graph_constant(g, 0);
+    if (graph_is(g, a, 1))
+        return b;
+    if (graph_is(g, b, 1))
+        return a;
+    if (graph_is(g, a, -1))
+        return graph_negate(g, b);
+    if (graph_is(g, b, -1))
+        return graph_negate(g, a);
+    if (is_negative(g, a))
+        return graph_negate(g, graph_multiply(g, g->node[a].a, b));
+    if (is_negative(g, b))
+        return graph_negate(g, graph_multiply(g, a, g->node[b].a));
+    if (is_power_of_two(g, a))
+        return multiply_by_power(g, a, b);
+    if (is_power_of_two(g, b))
+        return multiply_by_power(g, b, a);
+    if (is_scaled(g, a))
+        return graph_multiply(g, g->node[a].a, graph_multiply(g, g->node[a].b, b));
+    if (is_scaled(g, b) && g->node[a].degree > 0)
+        return graph_multiply(g, g->node[b].a, graph_multiply(g, a, g->node[b].b));
+    if (is_scaled(g, b))
+        return graph_multiply(g, graph_multiply(g, a, g->node[b].a), g->node[b].b);
+    return graph_make(g, GRAPH_MULTIPLY, a, b);
+}
+
+int graph_divide(struct graph *g, int a, int b)
+{
+    int exponent;
+    if (graph_is(g, a, 0) || graph_is(g, b, 1))
+        return a;
+    if (is_constant(g, b) && fabs(frexp(g->node[b].value, &exponent)) == 0.5)
+        return graph_multiply(g, graph_constant(g, 1 / g->node[b].value), a);
+    if (is_negative(g, a))
+        return graph_negate(g, graph_divide(g, g->node[a].a, b));
+    return graph_make(g, GRAPH_DIVIDE, a, b);
+}
+
+#define NESTED_MOST 12 /* sums within sums */
+
+static int scale_node(struct graph *g, int node, int power, int nested)
+{
+    struct graph_node x = g->node[node];
+    if (x.op == GRAPH_NEGATE)
+        return graph_negate(g, scale_node(g, x.a, power, nested));
+    if (nested > NESTED_MOST || (x.op != GRAPH_ADD && x.op != GRAPH_SUBTRACT))
+        return graph_multiply(g, power, node);
+    int a = scale_node(g, x.a, power, nested + 1), b = scale_node(g, x.b, power, nested + 1);
+    return x.op == GRAPH_ADD ? graph_add(g, a, b) : graph_subtract(g, a, b);
+}
+
+int graph_scale(struct graph *g, int node, double power)
+{
+    return scale_node(g, node, graph_constant(g, power), 0);
+}
+
+/* ---- derivatives ---- */
+
+static int slope_of(struct graph *g, int n, const int *by)
+{
+    struct graph_node x = g->node[n];
+    int a = x.a >= 0 ? by[x.a] : GRAPH_NONE, b = x.b >= 0 ? by[x.b] : GRAPH_NONE;
+    switch (x.op) {
+    case GRAPH_ADD:
+        return graph_add(g, a, b);
+    case GRAPH_SUBTRACT:
+        return graph_subtract(g, a, b);
+    case GRAPH_NEGATE:
+        return graph_negate(g, a);
+    case GRAPH_MULTIPLY:
+        return graph_add(g, graph_multiply(g, a, x.b), graph_multiply(g, x.a, b));
+    case GRAPH_DIVIDE:
+        return graph_divide(g, graph_subtract(g, a, graph_multiply(g, n, b)), x.b);
+    case GRAPH_HELD:
+        return graph_hold(g, (int)x.value, a, b);
+    case GRAPH_ROOT:
+        return graph_is(g, a, 0)
+                   ? a
+                   : graph_make(g, GRAPH_OVER, graph_multiply(g, graph_constant(g, 0.5), a), n);
+    case GRAPH_FUNCTION:
+    case GRAPH_SINE:
+    case GRAPH_COSINE:
+    case GRAPH_POWER:
+        return graph_multiply(g, x.slope, a);
+    default:
+        return graph_constant(g, 0);
+    }
+}
+
+int graph_slope(struct graph *g, int node, int input)
+{
+    int *by = mem_alloc((size_t)node + 1, sizeof *by);
+    for (int i = 0; i <= node; i++)
+        by[i] = i < GRAPH_INPUTS ? graph_constant(g, i == input) : slope_of(g, i, by);
+    int slope = by[node];
+    mem_free(by);
+    return slope;
+}
+
+int graph_depends(const struct graph *g, int node, int input)
+{
+    char *depends = mem_alloc((size_t)node + GRAPH_INPUTS + 1, 1);
+    depends[input] = 1;
+    for (int i = GRAPH_INPUTS; i <= node; i++) {
+        const struct graph_node *x = &g->node[i];
+        depends[i] = (x->a >= 0 && depends[x->a]) || (x->b >= 0 && depends[x->b]);
+    }
+    int result = depends[node];
+    mem_free(depends);
+    return result;
+}
+
+/* ---- rounding ---- */
+
+static int size_of(struct graph *g, int n)
+{
+    return is_constant(g, n) ? graph_constant(g, fabs(g->node[n].value))
+                             : graph_make(g, GRAPH_SIZE, n, GRAPH_NONE);
+}
+
+/* `share` of the node's own size and what `rest` says, or GRAPH_NONE: products have the shares of
+ * their factors. */
+struct noise {
+    double share;
+    int rest;
+};
+
+/* x + |by| y, where GRAPH_NONE is 0, but as a factor 1. */
+static int add_noise(struct graph *g, int x, int by, int y)
+{
+    if (y == GRAPH_NONE)
+        return x;
+    y = by == GRAPH_NONE ? y : graph_multiply(g, size_of(g, by), y);
+    return x == GRAPH_NONE ? y : graph_add(g, x, y);
+}
+
+static int sum_noise(struct graph *g, int n, const struct noise *noise)
+{
+    if (n < 0 || noise[n].share == 0)
+        return n < 0 ? GRAPH_NONE : noise[n].rest;
+    return add_noise(g, noise[n].rest, n, graph_constant(g, noise[n].share));
+}
+
+static struct noise noise_of(struct graph *g, int n, const struct noise *noise, int is_top)
+{
+    struct graph_node x = g->node[n];
+    struct noise none = {0, GRAPH_NONE}, a = x.a >= 0 ? noise[x.a] : none;
+    struct noise b = x.b >= 0 ? noise[x.b] : none;
+    double own = is_top ? 0 : x.units != 0 ? x.units : 1;
+    switch (x.op) {
+    case GRAPH_CONSTANT:
+        return x.rounding == 0 ? none : (struct noise){0, graph_constant(g, x.rounding * 0x1p53)};
+    case GRAPH_ADD:
+    case GRAPH_SUBTRACT:
+        return (struct noise){
+            own, add_noise(g, sum_noise(g, x.a, noise), GRAPH_NONE, sum_noise(g, x.b, noise))};
+    case GRAPH_NEGATE:
+        return a;
+    case GRAPH_HELD: {
+        int free = sum_noise(g, x.a, noise), held = sum_noise(g, x.b, noise);
+        return (struct noise){0, graph_hold(g, (int)x.value,
+                                            free != GRAPH_NONE ? free : graph_constant(g, 0),
+                                            held != GRAPH_NONE ? held : graph_constant(g, 0))};
+    }
+    case GRAPH_MULTIPLY:
+        return (struct noise){own + a.share + b.share,
+                              add_noise(g, add_noise(g, GRAPH_NONE, x.b, a.rest), x.a, b.rest)};
+    case GRAPH_DIVIDE:
+    case GRAPH_OVER: {
+        int rest = add_noise(g, a.rest, n, b.rest);
+        return (struct noise){own + a.share + b.share,
+                              rest != GRAPH_NONE ? graph_divide(g, rest, size_of(g, x.b)) : rest};
+    }
+    case GRAPH_ROOT:
+        return (struct noise){own + a.share, a.rest != GRAPH_NONE
+                                                 ? graph_make(g, GRAPH_OVER, a.rest, size_of(g, n))
+                                                 : GRAPH_NONE};
+    case GRAPH_FUNCTION:
+    case GRAPH_SINE:
+    case GRAPH_COSINE:
+    case GRAPH_POWER:
+        return (struct noise){own, add_noise(g, GRAPH_NONE, x.slope, sum_noise(g, x.a, noise))};
+    default: /* inputs and switches are what they are */
+        return none;
+    }
+}
+
+int graph_noise(struct graph *g, int node)
+{
+    struct noise *noise = mem_alloc((size_t)node + 1, sizeof *noise);
+    int last = node;
+    while (g->node[last].op == GRAPH_NEGATE)
+        last = g->node[last].a;
+    for (int i = 0; i <= node; i++)
+        noise[i] =
+            i < GRAPH_INPUTS ? (struct noise){0, GRAPH_NONE} : noise_of(g, i, noise, i == last);
+    int sum = sum_noise(g, node, noise);
+    mem_free(noise);
+    return sum;
+}

@@ -1,0 +1,116 @@
+#ifndef COMMON_SOLVER_TAYLOR_GRAPH_H
+#define COMMON_SOLVER_TAYLOR_GRAPH_H
+
+#include "common/expr/expr.h"
+#include <stddef.h>
+
+/* Right-hand sides z'' = f(t, z, z', a, q, w) as a graph of operations that power series in time
+ * can go through (tape.h). The same node is made once; what is known to be 0, 1 or a constant is
+ * simplified away. Nodes are numbers, each larger than those of its operands, but for `slope`.
+ *
+ * What is not smooth is cut into smooth sides: a switch is a node whose value an integrator sets
+ * and keeps over a step, the sign of its argument or the largest whole number below it; a step ends
+ * where the argument leaves that side. A mark keeps a step from going past a feature that its
+ * series does not show, such as a pulse that is still to come.
+ *
+ * A solution may slide along the surface on which a switch's argument is 0, as dry friction holds
+ * what it stops (slides.c). Then z'' is another node, and two more switches tell when that ends. */
+
+enum graph_op {
+    GRAPH_INPUT,
+    GRAPH_CONSTANT,
+    GRAPH_ADD,
+    GRAPH_SUBTRACT,
+    GRAPH_NEGATE,
+    GRAPH_MULTIPLY,
+    GRAPH_DIVIDE,
+    GRAPH_OVER, /* a / b of a power: 0 where b is 0 for ever */
+    GRAPH_HELD, /* b while the LIFT whose node is `value` holds a solution, else a */
+    GRAPH_ROOT,
+    GRAPH_RATE,     /* da/dt */
+    GRAPH_FUNCTION, /* of a, which starts with `function` and has the derivative `slope` by a */
+    GRAPH_SINE,     /* sin a, whose slope is ... */
+    GRAPH_COSINE,   /* ... cos a; b is the sine: their series come together */
+    GRAPH_POWER,    /* a^b, b without time */
+    GRAPH_SIGN,     /* switches: -1, 0 or 1, and ... */
+    GRAPH_FLOOR,    /* ... a whole number */
+    GRAPH_LIFT,     /* 1 while a solution slides along the surface of switch b, until a > 0, ... */
+    GRAPH_DROP,     /* ... or this one's a < 0: what z'' has more on its upper and lower side */
+    GRAPH_RISE,     /* marks, which nothing uses: a may not rise by much in a step, for e^a, ... */
+    GRAPH_FALL,     /* ... nor |a| fall to a fraction, for 1 / a, ... */
+    GRAPH_EDGE,     /* ... nor |a| come down from where tanh a is 1 */
+    GRAPH_STEP,     /* 1 where a switch is not negative, else 0 */
+    GRAPH_SIZE,     /* |a| where the step begins, for errors */
+};
+
+enum {
+    GRAPH_T,
+    GRAPH_A,
+    GRAPH_Q,
+    GRAPH_W,
+    GRAPH_Z
+}; /* inputs; z, z' of component c: Z + 2 c, .. */
+
+#define GRAPH_COMPONENTS 4
+#define GRAPH_INPUTS     (GRAPH_Z + 2 * GRAPH_COMPONENTS)
+#define GRAPH_ENDLESS    1000 /* degree of what is no polynomial in t */
+#define GRAPH_NONE       (-1) /* no node: zero */
+
+struct graph_node {
+    enum graph_op op;
+    int a, b;
+    int degree; /* as a polynomial in t; 0: constant over a step */
+    int slope;
+    int next; /* with the same hash */
+    double value, rounding;
+    void (*function)(size_t n, const double *x, double *f);
+    double units; /* of 2^-53 that evaluating it is off by */
+};
+
+#define GRAPH_BUCKETS 1024
+
+struct graph {
+    struct graph_node *node;
+    int count, cap;
+    int bucket[GRAPH_BUCKETS];
+    int surface, is_above; /* expressions are taken on this side of that switch, at its very place;
+                              GRAPH_NONE: everywhere */
+};
+
+/* w_degree: of w between two ends of steps. */
+void graph_init(struct graph *g, int w_degree);
+void graph_fini(struct graph *g);
+
+int graph_constant(struct graph *g, double value);
+int graph_rounded(struct graph *g, double value, double rounding); /* a constant that is off */
+int graph_add(struct graph *g, int a, int b);
+int graph_subtract(struct graph *g, int a, int b);
+int graph_negate(struct graph *g, int a);
+int graph_multiply(struct graph *g, int a, int b);
+int graph_divide(struct graph *g, int a, int b);
+int graph_make(struct graph *g, enum graph_op op, int a, int b);
+int graph_is(const struct graph *g, int node, double value);
+
+/* b while the node `lift` holds a solution, else a. */
+int graph_hold(struct graph *g, int lift, int a, int b);
+
+/* The node times a power of two, which goes into the parts of a sum. */
+int graph_scale(struct graph *g, int node, double power);
+
+/* The expression's node (graph_expr.c); in[i] is that of its input i. */
+int graph_expr(struct graph *g, const struct expr *e, const int *in);
+
+/* function(a), whose derivative by a its maker writes into `slope` when that is GRAPH_NONE. */
+int graph_function(struct graph *g, void (*function)(size_t n, const double *x, double *f), int a);
+
+/* d node / d input, of one side. */
+int graph_slope(struct graph *g, int node, int input);
+
+/* What evaluating the node rounds away at most, in units of 2^-53, to first order, where the step
+ * begins; without the last operation's own part, a few times the value. GRAPH_NONE: nothing. */
+int graph_noise(struct graph *g, int node);
+
+/* Whether the node's value can change with the input. */
+int graph_depends(const struct graph *g, int node, int input);
+
+#endif

@@ -1,0 +1,547 @@
+/* From an expression to its graph. A function is its value at the beginning of a step and its
+ * derivative, which is another node; what has kinks or jumps is made of switches. */
+#include "common/solver/taylor/graph.h"
+
+#include "common/simd/elementary.h"
+#include <assert.h>
+#include <math.h>
+#include <string.h>
+
+/* 0.5 or 1 as they are; pi or ln 2 are rounded. */
+static int add_constant(struct graph *g, double value)
+{
+    int exact = value * 0x1p20 == floor(value * 0x1p20);
+    return graph_rounded(g, value, exact ? 0 : fabs(value) * 0x1p-53);
+}
+
+static int add_square(struct graph *g, int x)
+{
+    return graph_multiply(g, x, x);
+}
+
+/* ---- switches ---- */
+
+/* On the surface of one switch (graph.h) there is no other, nor a mark. */
+static void add_mark(struct graph *g, enum graph_op op, int x)
+{
+    if (g->surface == GRAPH_NONE)
+        graph_make(g, op, x, GRAPH_NONE);
+}
+
+static int depends_on_speed(const struct graph *g, int x)
+{
+    for (int dz = GRAPH_Z + 1; dz < GRAPH_INPUTS; dz += 2)
+        if (graph_depends(g, x, dz))
+            return 1;
+    return 0;
+}
+
+/* What has the same zeros in fewer words. All that jumps where z' has some value is one switch
+ * then, be it written step(dz) or sign(-2*dz): the solution may slide there. is_turned: its sign is
+ * the other one. */
+static int find_argument(struct graph *g, int x, int *is_turned)
+{
+    for (*is_turned = 0; depends_on_speed(g, x);) {
+        struct graph_node n = g->node[x];
+        double by = n.op == GRAPH_NEGATE     ? -1
+                    : n.op == GRAPH_MULTIPLY ? g->node[n.a].value
+                    : n.op == GRAPH_DIVIDE   ? g->node[n.b].value
+                                             : 0;
+        int factor = n.op == GRAPH_MULTIPLY ? n.a : n.op == GRAPH_DIVIDE ? n.b : GRAPH_NONE;
+        if (n.op == GRAPH_SUBTRACT && n.a > n.b) {
+            x = graph_subtract(g, n.b, n.a);
+            by = -1;
+        } else if (by != 0 && (factor < 0 || g->node[factor].op == GRAPH_CONSTANT)) {
+            x = n.op == GRAPH_MULTIPLY ? n.b : n.a;
+        } else {
+            break;
+        }
+        *is_turned ^= by < 0;
+    }
+    return x;
+}
+
+static int is_on_surface(struct graph *g, int x)
+{
+    int is_turned;
+    return g->surface != GRAPH_NONE && g->node[g->surface].op == GRAPH_SIGN &&
+           find_argument(g, x, &is_turned) == g->node[g->surface].a;
+}
+
+static int add_sign(struct graph *g, int x)
+{
+    int is_turned, sign = graph_make(g, GRAPH_SIGN, find_argument(g, x, &is_turned), GRAPH_NONE);
+    if (sign == g->surface)
+        sign = graph_constant(g, g->is_above ? 1 : -1);
+    return is_turned ? graph_negate(g, sign) : sign;
+}
+
+static int add_floor(struct graph *g, int x)
+{
+    int whole = graph_make(g, GRAPH_FLOOR, x, GRAPH_NONE);
+    int is_below = whole == g->surface && !g->is_above;
+    return is_below ? graph_subtract(g, whole, graph_constant(g, 1)) : whole;
+}
+
+/* |x|, which on the surface of x is 0 and the same from both sides. */
+static int add_magnitude(struct graph *g, int x)
+{
+    return is_on_surface(g, x) ? graph_make(g, GRAPH_SIZE, x, GRAPH_NONE)
+                               : graph_multiply(g, add_sign(g, x), x);
+}
+
+/* ---- what has no series everywhere ---- */
+
+/* a / b where b is a factor of a; GRAPH_NONE: it is none. */
+static int cancel_factor(struct graph *g, int a, int b)
+{
+    struct graph_node x = g->node[a], y = g->node[b];
+    int rest = GRAPH_NONE;
+    if (a == b)
+        return graph_constant(g, 1);
+    if (y.op == GRAPH_SIZE && (rest = cancel_factor(g, a, y.a)) != GRAPH_NONE)
+        return graph_multiply(g, rest, add_sign(g, y.a));
+    if (y.op == GRAPH_MULTIPLY && g->node[y.a].degree == 0 &&
+        (rest = cancel_factor(g, a, y.b)) != GRAPH_NONE)
+        return graph_divide(g, rest, y.a);
+    if (x.op == GRAPH_SIZE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
+        return graph_multiply(g, rest, add_sign(g, x.a));
+    if (x.op == GRAPH_NEGATE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
+        return graph_negate(g, rest);
+    if (x.op == GRAPH_MULTIPLY && (rest = cancel_factor(g, x.b, b)) != GRAPH_NONE)
+        return graph_multiply(g, x.a, rest);
+    if (x.op == GRAPH_MULTIPLY && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
+        return graph_multiply(g, rest, x.b);
+    return GRAPH_NONE;
+}
+
+static int add_quotient(struct graph *g, int a, int b)
+{
+    /* abs(dz)/dz jumps like sign(dz), and has a value at its jump. */
+    int rest = depends_on_speed(g, b) ? cancel_factor(g, a, b) : GRAPH_NONE;
+    if (rest != GRAPH_NONE)
+        return rest;
+    if (g->node[b].degree > 1)
+        add_mark(g, GRAPH_FALL, b);
+    return graph_divide(g, a, b);
+}
+
+static int add_root(struct graph *g, int x)
+{
+    struct graph_node n = g->node[x];
+    if (n.op == GRAPH_MULTIPLY && n.a == n.b) /* |x|: there is a kink */
+        return add_magnitude(g, n.a);
+    if (n.degree > 1)
+        add_mark(g, GRAPH_FALL, x);
+    return graph_make(g, GRAPH_ROOT, x, GRAPH_NONE);
+}
+
+/* function(x) with the derivative `slope`. */
+static int add_function(struct graph *g, elementary_fn *f, int x, int slope)
+{
+    int n = graph_function(g, f, x);
+    g->node[n].slope = slope;
+    return n;
+}
+
+/* ---- functions of one argument ---- */
+
+static int make_exp(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = graph_function(g, elementary_exp, x);
+    if (g->node[x].degree > 0)
+        add_mark(g, GRAPH_RISE, x);
+    return g->node[n].slope = n;
+}
+
+static int make_exp2(struct graph *g, int x, int y)
+{
+    return make_exp(g, graph_multiply(g, add_constant(g, M_LN2), x), y);
+}
+
+static int make_expm1(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = graph_function(g, elementary_expm1, x), slope = graph_add(g, n, add_constant(g, 1));
+    g->node[n].slope = slope;
+    return n;
+}
+
+static int make_log(struct graph *g, int x, int y)
+{
+    (void)y;
+    return add_function(g, elementary_log, x, add_quotient(g, add_constant(g, 1), x));
+}
+
+static int make_log2(struct graph *g, int x, int y)
+{
+    return add_quotient(g, make_log(g, x, y), add_constant(g, M_LN2));
+}
+
+static int make_log10(struct graph *g, int x, int y)
+{
+    return add_quotient(g, make_log(g, x, y), add_constant(g, M_LN10));
+}
+
+static int make_log1p(struct graph *g, int x, int y)
+{
+    (void)y;
+    int one = add_constant(g, 1);
+    return add_function(g, elementary_log1p, x, add_quotient(g, one, graph_add(g, one, x)));
+}
+
+static int make_sin(struct graph *g, int x, int y)
+{
+    (void)y;
+    int s = graph_make(g, GRAPH_SINE, x, GRAPH_NONE), c = graph_make(g, GRAPH_COSINE, x, s);
+    int slope = graph_negate(g, s);
+    g->node[s].slope = c;
+    g->node[c].slope = slope;
+    g->node[s].units = g->node[c].units = 4;
+    return s;
+}
+
+static int make_cos(struct graph *g, int x, int y)
+{
+    return g->node[make_sin(g, x, y)].slope;
+}
+
+static int make_tan(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = graph_function(g, elementary_tan, x);
+    int slope = graph_add(g, add_constant(g, 1), add_square(g, n));
+    g->node[n].slope = slope;
+    return n;
+}
+
+static int make_sinh(struct graph *g, int x, int y)
+{
+    (void)y;
+    int s = graph_function(g, elementary_sinh, x), c = graph_function(g, elementary_cosh, x);
+    g->node[s].slope = c;
+    g->node[c].slope = s;
+    return s;
+}
+
+static int make_cosh(struct graph *g, int x, int y)
+{
+    return g->node[make_sinh(g, x, y)].slope;
+}
+
+static int make_tanh(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = graph_function(g, elementary_tanh, x);
+    if (g->node[x].degree > 0)
+        add_mark(g, GRAPH_EDGE, x);
+    int slope = graph_subtract(g, add_constant(g, 1), add_square(g, n));
+    g->node[n].slope = slope;
+    return n;
+}
+
+static int make_sech(struct graph *g, int x, int y)
+{
+    return add_quotient(g, add_constant(g, 1), make_cosh(g, x, y));
+}
+
+/* x less the nearest multiple of a period. */
+static int wrap_angle(struct graph *g, int x, double period)
+{
+    int p = add_constant(g, period), turns = add_quotient(g, x, p);
+    int whole = add_floor(g, graph_add(g, turns, add_constant(g, 0.5)));
+    return graph_subtract(g, x, graph_multiply(g, whole, p));
+}
+
+static int make_abs(struct graph *g, int x, int y)
+{
+    (void)y;
+    return add_magnitude(g, x);
+}
+
+/* The inverse of sin or cos, of a sine or a cosine: a triangular wave of their argument, whose
+ * kinks no power series would come to. GRAPH_NONE where x is neither. */
+static int find_triangle(struct graph *g, int x)
+{
+    struct graph_node n = g->node[x];
+    if (n.op != GRAPH_SINE && n.op != GRAPH_COSINE)
+        return GRAPH_NONE;
+    int shift = n.op == GRAPH_SINE ? add_constant(g, M_PI_2) : graph_constant(g, 0);
+    return add_magnitude(g, wrap_angle(g, graph_subtract(g, n.a, shift), 2 * M_PI));
+}
+
+static int inverse_slope(struct graph *g, int x)
+{
+    int one = add_constant(g, 1);
+    return add_quotient(g, one, add_root(g, graph_subtract(g, one, add_square(g, x))));
+}
+
+static int make_asin(struct graph *g, int x, int y)
+{
+    (void)y;
+    int wave = find_triangle(g, x);
+    if (wave != GRAPH_NONE)
+        return graph_subtract(g, add_constant(g, M_PI_2), wave);
+    return add_function(g, elementary_asin, x, inverse_slope(g, x));
+}
+
+static int make_acos(struct graph *g, int x, int y)
+{
+    (void)y;
+    int wave = find_triangle(g, x);
+    if (wave != GRAPH_NONE)
+        return wave;
+    return add_function(g, elementary_acos, x, graph_negate(g, inverse_slope(g, x)));
+}
+
+static int make_atan(struct graph *g, int x, int y)
+{
+    (void)y;
+    int one = add_constant(g, 1);
+    if (g->node[x].op == GRAPH_FUNCTION && g->node[x].function == elementary_tan)
+        return wrap_angle(g, g->node[x].a, M_PI);
+    return add_function(g, elementary_atan, x,
+                        add_quotient(g, one, graph_add(g, one, add_square(g, x))));
+}
+
+static int make_asinh(struct graph *g, int x, int y)
+{
+    (void)y;
+    int one = add_constant(g, 1), slope = add_root(g, graph_add(g, one, add_square(g, x)));
+    return add_function(g, elementary_asinh, x, add_quotient(g, one, slope));
+}
+
+static int make_acosh(struct graph *g, int x, int y)
+{
+    (void)y;
+    int one = add_constant(g, 1), slope = add_root(g, graph_subtract(g, add_square(g, x), one));
+    return add_function(g, elementary_acosh, x, add_quotient(g, one, slope));
+}
+
+static int make_atanh(struct graph *g, int x, int y)
+{
+    (void)y;
+    int one = add_constant(g, 1);
+    return add_function(g, elementary_atanh, x,
+                        add_quotient(g, one, graph_subtract(g, one, add_square(g, x))));
+}
+
+static int gauss_slope(struct graph *g, int x, double scale)
+{
+    int gauss = make_exp(g, graph_negate(g, add_square(g, x)), GRAPH_NONE);
+    return graph_multiply(g, add_constant(g, scale * M_2_SQRTPI), gauss);
+}
+
+static int make_erf(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = add_function(g, elementary_erf, x, gauss_slope(g, x, 1));
+    g->node[n].units = 12;
+    return n;
+}
+
+static int make_erfc(struct graph *g, int x, int y)
+{
+    (void)y;
+    int n = add_function(g, elementary_erfc, x, gauss_slope(g, x, -1));
+    g->node[n].units = 32;
+    return n;
+}
+
+static int make_neg(struct graph *g, int x, int y)
+{
+    (void)y;
+    return graph_negate(g, x);
+}
+
+static int make_root(struct graph *g, int x, int y)
+{
+    (void)y;
+    return add_root(g, x);
+}
+
+/* ---- powers ---- */
+
+static int whole_power(struct graph *g, int x, int power)
+{
+    if (power == 0)
+        return add_constant(g, 1);
+    int half = whole_power(g, x, power / 2), whole = add_square(g, half);
+    return power % 2 != 0 ? graph_multiply(g, whole, x) : whole;
+}
+
+#define POWER_SEEN 6    /* so high a power shows in a series that begins where it is 0 */
+#define POWER_LESS 40.0 /* what is smaller than e^-40 does not matter */
+
+/* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
+ * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
+ */
+static void mark_power(struct graph *g, int x, double n)
+{
+    if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+        return;
+    int sum = graph_add(g, add_square(g, x), add_constant(g, exp(-2 * POWER_LESS / n)));
+    int one = graph_constant(g, 1);
+    int log = add_function(g, elementary_log, sum, graph_divide(g, one, sum));
+    add_mark(g, GRAPH_RISE, graph_multiply(g, add_constant(g, 2 * n), log));
+}
+
+static int make_powi(struct graph *g, int x, int y)
+{
+    int power = (int)g->node[y].value;
+    mark_power(g, x, power);
+    return power >= 0 ? whole_power(g, x, power)
+                      : add_quotient(g, add_constant(g, 1), whole_power(g, x, -power));
+}
+
+static int make_pow(struct graph *g, int x, int y)
+{
+    struct graph_node n = g->node[y];
+    double twice = 2 * n.value;
+    if (n.op == GRAPH_CONSTANT)
+        mark_power(g, x, n.value);
+    if (n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice)) {
+        int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
+        if (power != fabs(n.value))
+            result = graph_multiply(g, result, add_root(g, x));
+        return twice < 0 ? add_quotient(g, add_constant(g, 1), result) : result;
+    }
+    if (n.degree != 0)
+        return make_exp(g, graph_multiply(g, y, make_log(g, x, GRAPH_NONE)), GRAPH_NONE);
+    if (g->node[x].degree > 1)
+        add_mark(g, GRAPH_FALL, x);
+    int power = graph_make(g, GRAPH_POWER, x, y), less = graph_make(g, GRAPH_OVER, power, x);
+    int slope = graph_multiply(g, y, less);
+    g->node[power].slope = slope;
+    g->node[power].units = 8;
+    return power;
+}
+
+static int make_cbrt(struct graph *g, int x, int y)
+{
+    (void)y;
+    if (is_on_surface(g, x))
+        return graph_constant(g, 0);
+    int sign = add_sign(g, x);
+    return graph_multiply(g, sign,
+                          make_pow(g, graph_multiply(g, sign, x), add_constant(g, 1.0 / 3)));
+}
+
+static int make_hypot(struct graph *g, int x, int y)
+{
+    return add_root(g, graph_add(g, add_square(g, x), add_square(g, y)));
+}
+
+/* ---- kinks and jumps ---- */
+
+static int make_sign(struct graph *g, int x, int y)
+{
+    (void)y;
+    return add_sign(g, x);
+}
+
+static int make_step(struct graph *g, int x, int y)
+{
+    (void)y;
+    int sign = add_sign(g, x);
+    return is_on_surface(g, x) ? graph_constant(g, g->node[sign].value > 0)
+                               : graph_make(g, GRAPH_STEP, sign, GRAPH_NONE);
+}
+
+static int make_floor(struct graph *g, int x, int y)
+{
+    (void)y;
+    return add_floor(g, x);
+}
+
+static int make_ceil(struct graph *g, int x, int y)
+{
+    return graph_negate(g, make_floor(g, graph_negate(g, x), y));
+}
+
+static int make_round(struct graph *g, int x, int y)
+{
+    return make_floor(g, graph_add(g, x, add_constant(g, 0.5)), y);
+}
+
+static int make_mod(struct graph *g, int x, int y)
+{
+    int whole = make_floor(g, add_quotient(g, x, y), GRAPH_NONE);
+    return graph_subtract(g, x, graph_multiply(g, whole, y));
+}
+
+/* x where `is_x` is 1, y where it is 0. */
+static int choose_either(struct graph *g, int is_x, int x, int y)
+{
+    int is_y = graph_subtract(g, add_constant(g, 1), is_x);
+    return graph_add(g, graph_multiply(g, is_x, x), graph_multiply(g, is_y, y));
+}
+
+static int make_max(struct graph *g, int x, int y)
+{
+    int more = graph_subtract(g, x, y);
+    return is_on_surface(g, more) ? x : choose_either(g, make_step(g, more, GRAPH_NONE), x, y);
+}
+
+static int make_min(struct graph *g, int x, int y)
+{
+    int more = graph_subtract(g, x, y);
+    return is_on_surface(g, more) ? x : choose_either(g, make_step(g, more, GRAPH_NONE), y, x);
+}
+
+/* The angle of (y, x): that to the nearer half of the x axis, by half of it, and half a turn. */
+static int make_atan2(struct graph *g, int y, int x)
+{
+    int to_axis = graph_add(g, make_hypot(g, x, y), add_magnitude(g, x));
+    int half = make_atan(g, add_quotient(g, y, to_axis), GRAPH_NONE);
+    int angle = graph_multiply(g, graph_constant(g, 2), half), up = make_step(g, y, GRAPH_NONE);
+    int turn = choose_either(g, up, add_constant(g, M_PI), add_constant(g, -M_PI));
+    return choose_either(g, make_step(g, x, GRAPH_NONE), angle, graph_subtract(g, turn, angle));
+}
+
+/* ---- the code of an expression ---- */
+
+static const struct maker {
+    const char *name;
+    int (*make)(struct graph *g, int x, int y);
+} makers[] = {
+    {"neg", make_neg},     {"add", graph_add},    {"sub", graph_subtract}, {"mul", graph_multiply},
+    {"div", add_quotient}, {"powi", make_powi},   {"sqrt", make_root},     {"pow", make_pow},
+    {"abs", make_abs},     {"sign", make_sign},   {"step", make_step},     {"floor", make_floor},
+    {"ceil", make_ceil},   {"round", make_round}, {"min", make_min},       {"max", make_max},
+    {"mod", make_mod},     {"hypot", make_hypot}, {"cbrt", make_cbrt},     {"exp", make_exp},
+    {"exp2", make_exp2},   {"expm1", make_expm1}, {"log", make_log},       {"log2", make_log2},
+    {"log10", make_log10}, {"log1p", make_log1p}, {"sin", make_sin},       {"cos", make_cos},
+    {"tan", make_tan},     {"asin", make_asin},   {"acos", make_acos},     {"atan", make_atan},
+    {"atan2", make_atan2}, {"sinh", make_sinh},   {"cosh", make_cosh},     {"tanh", make_tanh},
+    {"sech", make_sech},   {"asinh", make_asinh}, {"acosh", make_acosh},   {"atanh", make_atanh},
+    {"erf", make_erf},     {"erfc", make_erfc},
+};
+
+static const struct maker *find_maker(const char *name)
+{
+    for (size_t i = 0; i < sizeof makers / sizeof *makers; i++)
+        if (strcmp(makers[i].name, name) == 0)
+            return &makers[i];
+    return NULL;
+}
+
+static int node_of(struct graph *g, struct expr_part p, const int *in, const int *result)
+{
+    if (p.kind != EXPR_PART_CONSTANT)
+        return p.kind == EXPR_PART_INPUT ? in[p.index] : result[p.index];
+    return graph_rounded(g, p.value, p.rounding);
+}
+
+int graph_expr(struct graph *g, const struct expr *e, const int *in)
+{
+    int result[EXPR_PARTS];
+    for (size_t i = 0; i < expr_step_count(e); i++) {
+        struct expr_step s = expr_step(e, i);
+        const struct maker *m = find_maker(s.name);
+        assert(m != NULL);
+        result[s.to] = m->make(g, node_of(g, s.a, in, result), node_of(g, s.b, in, result));
+    }
+    return node_of(g, expr_result(e), in, result);
+}

@@ -1,0 +1,383 @@
+/* Points come onto lanes, are read at the output times, judged, sent again or left. See ode.h. */
+#include "common/simd/elementary.h"
+#include "common/solver/taylor/internal.h"
+
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#define TRIES       4
+#define SHARE_LEAST 1e-9    /* at a further try */
+#define TERM_LEAST  0x1p-56 /* of the size: there is nothing below */
+#define Y_SHARE     1e-4    /* a y that is carried along is more exact than what it drives */
+#define DOUBTFUL    1e-2    /* of the size: an error that does not grow as one that is small */
+#define CAREFUL     1.5     /* times what the last terms tell of a rest */
+
+/* ---- departures ---- */
+
+static void clear_errors(struct taylor_errors *e, size_t k)
+{
+    double(*row)[LANES] = (double(*)[LANES])(void *)e;
+    for (size_t r = 0; r < sizeof *e / sizeof *row; r++)
+        row[r][k] = 0;
+}
+
+static const struct term_limit *find_limit(struct ode_work *w, double term)
+{
+    int exponent;
+    double log;
+    frexp(term, &exponent);
+    struct term_limit *l = &w->limit[(unsigned)exponent % LIMITS];
+    if (l->term == term)
+        return l;
+    elementary_log(1, &term, &log);
+    *l = (struct term_limit){term, log * M_LOG2E};
+    return l;
+}
+
+static void start_component(struct ode_work *w, int c, size_t k, size_t point)
+{
+    const struct ode *o = w->o;
+    const struct taylor_rows *r = &w->equation.component[c];
+    struct taylor_errors *e = &w->errors[c];
+    clear_errors(e, k);
+    if (c < o->first) {
+        r->z[k] = o->y_start[0];
+        r->dz[k] = o->y_start[1];
+        ode_work_add_error(e, k, o->y_error[0], o->y_error[1]);
+    } else if (o->vector[c] == VECTOR_START) {
+        r->z[k] = w->batch->start[0][point];
+        r->dz[k] = w->batch->start[1][point] * o->unit;
+    } else {
+        r->z[k] = o->vector[c] == VECTOR_ONE;
+        r->dz[k] = o->vector[c] == VECTOR_TWO ? o->unit : 0;
+    }
+    /* Expressions of a and q, or an earlier solution: rounded. */
+    e->rounding[0][k] = 4 * UNIT * UNIT * r->z[k] * r->z[k];
+    e->rounding[2][k] = 4 * UNIT * UNIT * r->dz[k] * r->dz[k];
+    e->size[k] = find_greater(fabs(r->z[k]), DBL_MIN);
+    e->speed[k] = find_greater(fabs(r->dz[k]), DBL_MIN);
+    double share = w->lane[k].share * (c < o->first ? Y_SHARE : 1);
+    const struct term_limit *limit = find_limit(w, find_greater(o->tolerance * share, TERM_LEAST));
+    e->share[k] = limit->term;
+    w->tolerance[c][k] = limit->log2;
+}
+
+/* w from the joint on that lane k stands at. */
+static void enter_segment(struct ode_work *w, size_t k, size_t segment)
+{
+    const struct ode *o = w->o;
+    struct tape_drive *d = tape_drive(w->equation.tape);
+    const struct drive_segment *s = &o->drive[segment];
+    d->from[k] = s->t0;
+    d->to[k] = s->t1;
+    w->w_error[k] = s->error;
+    for (int i = 0; i < o->w_terms; i++)
+        d->coef[i][k] = s->coef[i];
+}
+
+static void find_next(struct ode_work *w, size_t k)
+{
+    const struct ode *o = w->o;
+    const struct lane *l = &w->lane[k];
+    w->next[k] = find_lesser(o->stops[l->stop].t, o->record[l->record]);
+}
+
+/* Puts the lane's point at the first time. */
+static void take_off(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    const struct ode *o = w->o;
+    *l = (struct lane){.point = l->point, .surface = NONE, .tries = l->tries, .share = l->share};
+    w->ending[k] = ENDING_NEW;
+    w->steps[k] = 0;
+    w->equation.t[k] = o->from;
+    w->equation.a[k] = w->batch->a[l->point];
+    w->equation.q[k] = w->batch->q[l->point];
+    w->h[k] = 0;
+    w->least[k] = 0x1p-45 * find_greater(fabs(o->from), fabs(o->last));
+    phases_reset(w, k);
+    for (int c = 0; c < o->count; c++)
+        start_component(w, c, k, l->point);
+    if (o->drive_count > 0)
+        enter_segment(w, k, o->stops[0].segment);
+    for (l->stop = 0; l->stop + 1 < o->stop_count && o->stops[l->stop].t <= o->from;)
+        l->stop++;
+    find_next(w, k);
+    if (w->stretches != NULL)
+        stretches_start(w, k);
+}
+
+void points_next(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    while (w->next_point < w->batch->count) {
+        size_t point = w->next_point++;
+        if (!isfinite(w->batch->start[0][point]) || !isfinite(w->batch->start[1][point]))
+            continue; /* fields_put says so */
+        const double axis[] = {w->batch->seen[0][point], w->batch->seen[1][point]};
+        l->point = point;
+        l->share = shares_find(w->o, axis);
+        l->tries = 0;
+        take_off(w, k);
+        w->live++;
+        return;
+    }
+    /* Idle: its numbers are those of the last point, and it stands still. */
+    *l = (struct lane){.point = NONE};
+    w->ending[k] = ENDING_NEW;
+    w->next[k] = -INFINITY;
+    w->h[k] = w->least[k] = 0;
+    for (int c = 0; c < w->equation.count; c++) {
+        clear_errors(&w->errors[c], k);
+        w->errors[c].speed[k] = 1; /* what rests takes longer to judge */
+        w->equation.component[c].z[k] = w->equation.component[c].dz[k] = 0;
+    }
+}
+
+/* ---- outputs ---- */
+
+/* What the series lacks a time s later: bounds for z and z'. Its last terms go on like a geometric
+ * series, or, where a singularity is near, like a power -m of their order n: then their ratio is
+ * 1 - m / n, and the rest n / (m - 1) of them. */
+void points_find_remainder(const struct ode_work *w, int c, size_t k, double s,
+                           const struct taylor_errors *there, double *remainder)
+{
+    const double *dz = w->equation.component[c].dz;
+    int order = w->equation.order;
+    double term[6], power = 1;
+    for (int i = 0; i < order - 5; i++)
+        power *= s;
+    for (int i = 0; i < 6; i++, power *= s)
+        term[i] = fabs(dz[(order - 5 + i) * LANES + (int)k]) * power;
+    double last = find_greater(term[4], term[5]), before = find_greater(term[0], term[1]);
+    double ratio = sqrt(sqrt(last / (before + 0x1p-1000))), most = 0.5 * order;
+    double all = ratio < 1 ? find_lesser(ratio / (1 - ratio), most) : most;
+    double tail = CAREFUL * all / (1 - all / order);
+    remainder[1] = find_greater(tail * last, find_greater(term[3], last));
+    remainder[0] = remainder[1] * s / order + there->doubted[k] * s;
+    remainder[1] += there->doubted[k];
+}
+
+/* Where a record is read: z, z' of a component a time `since` the step began, and its errors on
+ * lane k. */
+struct sample {
+    double since, state[2], remainder[2];
+    const struct taylor_errors *errors;
+    int component;
+};
+
+/* Of the way from where the step began: the next step would see it. */
+static double last_rounding(const struct ode_work *w, size_t k, const struct sample *r, int row)
+{
+    const double *f = w->equation.component[r->component].dz + LANES;
+    double rate = row == 0 ? r->state[1] : f[k], noise = w->errors[r->component].noise[k];
+    return UNIT * (2 * fabs(r->state[row]) +
+                   r->since * (2 * fabs(rate) + noise * (row == 0 ? r->since : 1)));
+}
+
+static void put_quantity(struct ode_work *w, size_t quantity, size_t k, double value, double error)
+{
+    size_t at = ode_batch_at(w->batch, quantity, w->lane[k].point);
+    if (w->o->outputs->quantity[quantity].kind == QUANTITY_LOG)
+        strip_log(&value, &error, 0);
+    w->batch->value[at] = value;
+    w->batch->error[at] = error == error ? error : INFINITY;
+}
+
+static double omega_of(const struct ode_work *w, const struct taylor_errors *e, size_t k)
+{
+    return find_greater(sqrt(e->stiffness[k]), 1 / (w->o->last - w->o->from));
+}
+
+/* libm's hypot is not the same everywhere. */
+static double root_of_squares(double x, double y)
+{
+    return sqrt(x * x + y * y);
+}
+
+double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k, int row,
+                    const double *state, const struct points_error *error)
+{
+    struct lane *l = &w->lane[k];
+    double omega = omega_of(w, e, k), size = fmax(e->size[k], fabs(state[0]));
+    double most = fmin(1 + root_of_squares(state[0], state[1] / omega), size);
+    double allowed = w->o->tolerance * most * (row == 0 ? 1 : omega);
+    double stated = error->method + error->rounding + error->drive;
+    /* smaller steps make these smaller */
+    double counts = error->method + (w->o->first > 0 ? error->drive : 0);
+    if (!w->equation.is_linear && !(sqrt(e->largest[k]) <= DOUBTFUL * size)) {
+        counts = fmax(counts, 1e3 * allowed);
+        stated = INFINITY;
+    }
+    if (!(counts <= l->worst * allowed))
+        l->worst = allowed > 0 ? counts / allowed : INFINITY;
+    l->is_limited |= !(error->rounding <= allowed);
+    return stated;
+}
+
+static void read_probe(struct ode_work *w, size_t index, size_t k, const struct sample *r)
+{
+    const struct outputs *o = w->o->outputs;
+    const struct taylor_errors *e = r->errors;
+    int row = o->probe[index].row;
+    double unit = row == 0 ? 1 : w->o->unit, steps = w->steps[k] + 1;
+    struct points_error error = {
+        .method = sqrt(e->method[2 * row][k]) + r->remainder[row] + w->blur[row][k],
+        .rounding = sqrt(steps * e->rounding[2 * row][k]) + last_rounding(w, k, r, row),
+        .drive = sqrt(steps * e->drive[2 * row][k])};
+    double stated = points_judge(w, e, k, row, r->state, &error);
+    for (size_t j = o->probe[index].first; j != NO_QUANTITY; j = o->quantity[j].next)
+        put_quantity(w, j, k, r->state[row] / unit, stated / unit);
+}
+
+static void read_component(struct ode_work *w, size_t k, const struct sample *r)
+{
+    const struct outputs *o = w->o->outputs;
+    size_t record = w->lane[k].record; /* where a solution ends there may be one more */
+    for (size_t i = record < o->record_count ? o->of_record[record] : NO_PROBE; i != NO_PROBE;
+         i = o->probe[i].next)
+        if (o->probe[i].vector == w->o->vector[r->component])
+            read_probe(w, i, k, r);
+}
+
+void points_read(struct ode_work *w, size_t k)
+{
+    const struct ode *o = w->o;
+    const struct equation *e = &w->equation;
+    struct lane *l = &w->lane[k];
+    double t = e->t[k];
+    for (; l->record < o->record_count; l->record++) {
+        double s = o->record[l->record] - t;
+        if (s > w->h[k] || (s == w->h[k] && w->ending[k] == ENDING_STOP))
+            return;
+        if (s > SAFE * w->longest[k] && w->ending[k] == ENDING_SMOOTH) {
+            w->h[k] = (t + SAFE * w->longest[k]) - t;
+            return;
+        }
+        for (int c = o->first; c < o->count; c++) {
+            struct sample r = {.since = s, .errors = &w->there, .component = c};
+            w->taylor->look(&e->component[c], &w->errors[c], e->order, k, s, r.state, &w->there);
+            points_find_remainder(w, c, k, s, &w->there, r.remainder);
+            read_component(w, k, &r);
+        }
+    }
+}
+
+/* ---- ends ---- */
+
+/* The records that lane k will not reach: not a number, or as large as it is now on its way to be.
+ */
+static void fill_rest(struct ode_work *w, size_t k, int overflow)
+{
+    const struct outputs *o = w->o->outputs;
+    for (size_t j = 0; j < o->quantity_count; j++) {
+        if (o->quantity[j].kind == QUANTITY_REDUCED)
+            continue;
+        const struct probe *p = &o->probe[o->quantity[j].probe];
+        if (p->record < w->lane[k].record)
+            continue;
+        int c = w->o->first;
+        while (w->o->vector[c] != p->vector)
+            c++;
+        const struct taylor_rows *r = &w->equation.component[c];
+        double value = p->row == 0 ? r->z[k] : r->dz[k];
+        size_t at = ode_batch_at(w->batch, j, w->lane[k].point);
+        w->batch->value[at] = !overflow                             ? NAN
+                              : o->quantity[j].kind == QUANTITY_LOG ? INFINITY
+                                                                    : copysign(INFINITY, value);
+        w->batch->error[at] = overflow ? INFINITY : NAN;
+    }
+    if (w->stretches != NULL && overflow)
+        stretches_read(w, k, 1);
+    w->lane[k].has_ended = 1;
+    w->h[k] = 0;
+}
+
+void points_fail(struct ode_work *w, size_t k, const char *what)
+{
+    const struct taylor_rows *r = &w->equation.component[w->o->first];
+    fill_rest(w, k, 0);
+    snprintf(w->batch->fault[w->lane[k].point], FAULT_BYTES, "%s t = %.9g (z = %.6g, dz = %.6g)",
+             what, w->equation.t[k] * w->o->unit, r->z[k], r->dz[k] / w->o->unit);
+}
+
+int points_overflow(struct ode_work *w, size_t k)
+{
+    int is_large = 0;
+    for (int c = w->o->first; c < w->o->count; c++)
+        is_large |= !(fabs(w->equation.component[c].z[k]) <= ODE_LARGE) ||
+                    !(fabs(w->equation.component[c].dz[k]) <= ODE_LARGE);
+    if (is_large)
+        fill_rest(w, k, 1);
+    return is_large;
+}
+
+/* All records are there. Again, with smaller steps, if the error is too large and can be made
+ * smaller; returns 1 when the lane goes on with this point. */
+static int judge_point(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    if (l->tries == 0 && w->first_count < FIRSTS)
+        w->first[w->first_count++] = (struct first_try){
+            l->worst, l->share, {w->batch->seen[0][l->point], w->batch->seen[1][l->point]}};
+    if (!(l->worst <= 1) && l->tries < TRIES && l->share > SHARE_LEAST) {
+        l->tries++;
+        l->share = fmax(l->share * fmax(0.3 / l->worst, 1e-4), SHARE_LEAST);
+        take_off(w, k);
+        return 1;
+    }
+    w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
+    if (w->stretches != NULL)
+        stretches_read(w, k, 0);
+    return 0;
+}
+
+void points_add_remainders(struct ode_work *w, size_t k)
+{
+    for (int c = 0; c < w->equation.count; c++) {
+        double remainder[2];
+        points_find_remainder(w, c, k, w->h[k], &w->errors[c], remainder);
+        ode_work_add_error(&w->errors[c], k, remainder[0], remainder[1]);
+    }
+}
+
+/* At a stop: the record that is there, and the drive from there on. */
+static void pass_stop(struct ode_work *w, size_t k)
+{
+    const struct ode *o = w->o;
+    struct lane *l = &w->lane[k];
+    const struct stop *stop = &o->stops[l->stop];
+    w->equation.t[k] = stop->t;
+    for (; l->record < o->record_count && o->record[l->record] <= stop->t; l->record++)
+        for (int c = o->first; c < o->count; c++) {
+            const struct taylor_rows *rows = &w->equation.component[c];
+            struct sample r = {w->h[k], {rows->z[k], rows->dz[k]}, {0, 0}, &w->errors[c], c};
+            read_component(w, k, &r);
+        }
+    if (stop->segment != NONE)
+        enter_segment(w, k, stop->segment);
+    if (l->stop + 1 < o->stop_count)
+        l->stop++;
+}
+
+void points_arrive(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    if (!l->has_ended && (w->ending[k] == ENDING_STOP || w->ending[k] == ENDING_SWITCH))
+        points_add_remainders(w, k);
+    if (!l->has_ended && !points_overflow(w, k) && w->ending[k] == ENDING_STOP)
+        pass_stop(w, k);
+    if (!l->has_ended && w->steps[k] >= ODE_STEPS)
+        points_fail(w, k, "too many steps (stiff, or fast): given up at");
+    if (!l->has_ended && l->record < w->o->record_count) {
+        find_next(w, k);
+        return;
+    }
+    if (l->has_ended || !judge_point(w, k)) {
+        w->live--;
+        w->ended++;
+        points_next(w, k);
+    }
+}

@@ -1,0 +1,199 @@
+/* Where z'' on both sides of a jump leads back to it, the solution goes neither way: it slides
+ * along the surface on which the argument of the switch stays at its level, as dry friction holds
+ * what it has stopped, and a belt takes along what sticks to it (A. F. Filippov, Differential
+ * Equations with Discontinuous Righthand Sides, 1988, par. 4). z'' there is what keeps the
+ * argument. Two more switches of the equation, LIFT and DROP, have what z'' is more than that on
+ * the upper and on the lower side: where one of these turns away from the surface, the solution is
+ * let go.
+ *
+ * What is off across the surface is lost on it: the ellipse of errors becomes a line. */
+#include "common/solver/taylor/internal.h"
+
+#include <math.h>
+
+#define AWAY  1e-7  /* of z': no more than that does a surface move at once without what it holds */
+#define REACH 1e-13 /* of a jump: the last terms of what tells when it lets go */
+
+static double lower_side(const struct switch_rows *s, double upper)
+{
+    return upper - (s->kind == GRAPH_SIGN ? 2 : 1);
+}
+
+/* By how much the argument is off the level between two sides. */
+static double distance(const struct switch_rows *s, size_t k, double upper)
+{
+    return s->argument[k] - (s->kind == GRAPH_SIGN ? 0 : upper);
+}
+
+/* (z, z') -> (z, slope z) */
+static void make_line(double (*m)[LANES], size_t k, double slope)
+{
+    m[1][k] = slope * m[0][k];
+    m[2][k] = slope * m[1][k];
+}
+
+/* z' is put to where the argument has its level. */
+static void stand_on_surface(struct ode_work *w, size_t k, const struct switch_rows *s)
+{
+    int c = w->o->first;
+    struct taylor_errors *e = &w->errors[c];
+    double *dz = &w->equation.component[c].dz[k], by_dz = s->by_dz[c][k];
+    double slope = s->by_z[c] != NULL ? -s->by_z[c][k] / by_dz : 0;
+    double driven = s->by_w != NULL ? s->by_w[k] / by_dz * w->w_error[k] : 0;
+    *dz -= distance(s, k, w->lane[k].upper) / by_dz;
+    make_line(e->method, k, slope);
+    make_line(e->rounding, k, slope);
+    make_line(e->drive, k, slope);
+    e->rounding[2][k] += 16 * UNIT * UNIT * *dz * *dz;
+    e->drive[2][k] += driven * driven;
+}
+
+/* ---- onto a surface ---- */
+
+static int has_crossed(const struct ode_work *w, size_t k, const struct switch_rows *lift)
+{
+    return w->ending[k] == ENDING_SWITCH && w->lane[k].flipped == lift->of;
+}
+
+static double upper_side(const struct ode_work *w, size_t k, const struct switch_rows *lift)
+{
+    const struct switch_rows *s = &w->equation.switches[lift->of];
+    if (s->kind == GRAPH_SIGN)
+        return 1;
+    if (lift->side[k] != 0)
+        return w->lane[k].upper;
+    return has_crossed(w, k, lift) ? s->side[k] + (w->lane[k].rate < 0) : floor(s->argument[k]);
+}
+
+/* Whether lane k has come to the surface of a switch, or is on it still after something else has
+ * changed. */
+static int is_on_surface(const struct ode_work *w, size_t k, const struct switch_rows *lift)
+{
+    double off = distance(&w->equation.switches[lift->of], k, w->lane[k].upper);
+    if (lift->side[k] != 0)
+        return fabs(off) <= AWAY * fabs(lift->slope[k]) * w->errors[w->o->first].speed[k];
+    return off == 0 || has_crossed(w, k, lift);
+}
+
+/* By z'' on both sides of the surface lane k stays on it, or leaves it. before: side of the switch.
+ */
+static void choose_way(struct ode_work *w, size_t k, const struct switch_rows *lift, double before)
+{
+    const struct switch_rows *s = &w->equation.switches[lift->of];
+    struct lane *l = &w->lane[k];
+    double up = lift->slope[k] * lift->argument[k], down = lift->slope[k] * lift[1].argument[k];
+    int was_held = lift->side[k] != 0, is_held = up <= 0 && down >= 0 && up < down;
+    if (was_held || is_held)
+        stand_on_surface(w, k, s);
+    if (!is_held)
+        s->side[k] = up >= 0 && down >= 0   ? l->upper
+                     : up <= 0 && down <= 0 ? lower_side(s, l->upper)
+                                            : before;
+    int passes = !is_held && has_crossed(w, k, lift) && s->side[k] == before;
+    l->leaves = !is_held && !passes;
+    l->surface = passes ? NONE : lift->of;
+    if (is_held && has_crossed(w, k, lift)) {
+        ode_work_add_error(&w->errors[w->o->first], k, fabs(l->moved[w->o->first][0]), 0);
+        l->flipped = NONE;
+    }
+    lift->side[k] = is_held;
+}
+
+/* The surface has jumped away from lane k. */
+static void lose_surface(struct ode_work *w, size_t k, const struct switch_rows *lift)
+{
+    const struct switch_rows *s = &w->equation.switches[lift->of];
+    lift->side[k] = 0;
+    s->side[k] = s->kind == GRAPH_SIGN ? copysign(1, s->argument[k]) : floor(s->argument[k]);
+    w->lane[k].surface = NONE;
+}
+
+static void find_slides(struct ode_work *w, const struct switch_rows *lift)
+{
+    const struct switch_rows *s = &w->equation.switches[lift->of];
+    tape_row before;
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < LANES; k++) {
+        struct lane *l = &w->lane[k];
+        if (w->ending[k] == ENDING_NEW)
+            lift->side[k] = 0;
+        if (w->ending[k] == ENDING_SMOOTH || l->point == NONE ||
+            (l->surface != NONE && l->surface != lift->of))
+            continue;
+        if (l->leaves) {
+            stand_on_surface(w, k, s);
+            continue;
+        }
+        l->upper = upper_side(w, k, lift);
+        if (is_on_surface(w, k, lift)) {
+            lanes |= 1u << k;
+            before[k] = s->side[k];
+            s->side[k] = l->upper;
+        } else if (lift->side[k] != 0) {
+            lose_surface(w, k, lift);
+        }
+    }
+    if (lanes == 0)
+        return;
+    tape_run_start(w->equation.tape);
+    for (size_t k = 0; k < LANES; k++)
+        if (lanes >> k & 1)
+            choose_way(w, k, lift, before[k]);
+}
+
+void slides_find(struct ode_work *w)
+{
+    for (size_t i = 0; i < w->equation.switch_count; i++)
+        if (w->equation.switches[i].kind == GRAPH_LIFT)
+            find_slides(w, &w->equation.switches[i]);
+}
+
+/* ---- along it, and off ---- */
+
+/* The last terms of a series of so many, a time h later. */
+static double last_terms(const double *row, int terms, size_t k, double h)
+{
+    double power = 1, most = 0;
+    for (int i = 0; i < terms; i++, power *= h)
+        most = i < terms - 3 ? 0 : fmax(most, fabs(row[(size_t)i * LANES + k]) * power);
+    return most;
+}
+
+void slides_limit(struct ode_work *w)
+{
+    const struct equation *e = &w->equation;
+    for (size_t i = 0; i < e->switch_count; i++) {
+        const struct switch_rows *s = &e->switches[i];
+        if (s->held == NULL || s->terms < e->order) /* a polynomial holds for ever */
+            continue;
+        const struct switch_rows *lift = s->kind == GRAPH_LIFT ? s : s - 1;
+        for (size_t k = 0; k < LANES; k++) {
+            double jump = fabs(lift->argument[k]) + fabs(lift[1].argument[k]);
+            while (s->held[k] != 0 && w->h[k] >= w->least[k] &&
+                   last_terms(s->argument, s->terms, k, w->h[k]) > REACH * jump)
+                w->h[k] *= 0.75;
+        }
+    }
+}
+
+static double slope_times(const double *slope, const double (*m)[LANES], size_t k, int row)
+{
+    return slope != NULL ? fabs(slope[k]) * sqrt(m[2 * row][k]) : 0;
+}
+
+void slides_leave(struct ode_work *w, size_t k, const struct switch_rows *s, double rate)
+{
+    int c = w->o->first;
+    const struct switch_rows *lift = s->kind == GRAPH_LIFT ? s : s - 1;
+    const struct switch_rows *jump = &w->equation.switches[lift->of];
+    struct taylor_errors *e = &w->errors[c];
+    struct lane *l = &w->lane[k];
+    /* It is let go too late, or too early, by what `s` is off by: z'' is off by as much then. */
+    double off =
+        slope_times(s->by_z[c], e->method, k, 0) + slope_times(s->by_dz[c], e->method, k, 1);
+    ode_work_add_error(e, k, 0, off > 0 ? 0.5 * off * off / fabs(rate) : 0);
+    jump->side[k] = s == lift ? l->upper : lower_side(jump, l->upper);
+    lift->side[k] = 0;
+    l->leaves = 1;
+    l->flipped = NONE;
+}

@@ -1,0 +1,536 @@
+/* Kinks, jumps and marks. Each switch of the equation keeps its side over a step; the step ends
+ * where the argument leaves it, which its power series tells. A mark does no more than end the
+ * step. */
+#include "common/solver/taylor/internal.h"
+
+#include <math.h>
+
+#define AT_ONCE    4096 /* shortest steps */
+#define LOOKS_MOST 200  /* at pieces of a step */
+#define SOON       1e-6 /* of a step: a straight line */
+#define SAMPLES    8    /* of a step, at a first glance */
+#define LAST       3    /* terms of an argument's series, which tell what it lacks: */
+#define REST_MOST  1e-6 /* of the others, in a step, ... */
+#define REST_SHARE 1e3  /* ... and at a switch, times what z may lack */
+#define RISE_MOST                                                                                  \
+    30.0 /* of the argument of exp: what is smaller by more is not seen in the series */
+#define RISE_FROM -700.0
+#define FALL_MOST 1e-3 /* of a divisor or the argument of a root */
+#define SAY       1e-2 /* of z' in the argument of a switch, beside that of z */
+#define EDGE      18.0 /* beyond, tanh is 1, and to its last digits ... */
+#define EDGE_END  6.0  /* ... down to here; what grows out of them is as rough, ... */
+#define EDGE_MOST 3.0  /* ... so that the argument may go no further in a step */
+
+/* ---- sides ---- */
+
+static int is_mark(const struct switch_rows *s)
+{
+    return s->kind == GRAPH_RISE || s->kind == GRAPH_FALL || s->kind == GRAPH_EDGE;
+}
+
+static double side_of(const struct switch_rows *s, size_t k, enum ending ending)
+{
+    double x = s->argument[k];
+    if (s->kind == GRAPH_FLOOR)
+        return floor(x);
+    return x > 0 ? 1 : x < 0 ? -1 : ending == ENDING_NEW ? 1 : s->side[k];
+}
+
+/* The value of the argument at which a lane has changed sides. */
+static double level_at(const struct switch_rows *s, size_t k, double rate)
+{
+    return s->kind == GRAPH_FLOOR ? s->side[k] + (rate < 0) : 0;
+}
+
+/* Whether lane k has passed the switch a moment ago, with others: by a rounding of time its
+ * argument may still be before its level, and would turn it back. */
+static int has_passed(const struct ode_work *w, size_t k, size_t index)
+{
+    const struct lane *l = &w->lane[k];
+    const struct switch_rows *s = &w->equation.switches[index];
+    int has = 0;
+    for (int i = 0; i <= l->at_once && w->ending[k] == ENDING_SWITCH; i++) {
+        double rate = l->passed[i].rate, off = s->argument[k] - level_at(s, k, rate);
+        has |= l->passed[i].index == index && fabs(off) <= AT_ONCE * w->least[k] * fabs(rate);
+    }
+    return has;
+}
+
+/* Returns whether any side of lane k has changed. */
+static int set_sides(struct ode_work *w, size_t k)
+{
+    const struct lane *l = &w->lane[k];
+    int changed = 0;
+    for (size_t i = 0; i < w->equation.switch_count; i++) {
+        const struct switch_rows *s = &w->equation.switches[i];
+        if (is_mark(s) || s->held != NULL || l->surface == i ||
+            (w->ending[k] == ENDING_SWITCH && l->flipped == i) || has_passed(w, k, i))
+            continue;
+        double side = side_of(s, k, w->ending[k]);
+        changed |= side != s->side[k];
+        s->side[k] = side;
+    }
+    return changed;
+}
+
+static double slope_of(const double *row, size_t k)
+{
+    return row != NULL ? row[k] : 0;
+}
+
+/* Time has steps of its own, and errors were put right: a lane may stand just before its switch,
+ * where what follows, a root of max(z, 0) say, is not a number. z is put to the very place, or z'
+ * where that has a say; what that is off by is put right later. Returns whether it was
+ * moved: then that is to be looked at again, for z has steps, too. */
+static int stand_at_switch(struct ode_work *w, size_t k, int tries)
+{
+    struct lane *l = &w->lane[k];
+    if (l->flipped == NONE)
+        return 0;
+    const struct switch_rows *s = &w->equation.switches[l->flipped];
+    double passed = s->argument[k] - level_at(s, k, l->rate);
+    int is_before = s->kind == GRAPH_SIGN && passed * l->rate < 0;
+    if (tries == 0)
+        l->late = passed / l->rate;
+    for (int c = 0; c < w->equation.count; c++) {
+        const struct taylor_rows *r = &w->equation.component[c];
+        const struct taylor_errors *e = &w->errors[c];
+        double by_z = slope_of(s->by_z[c], k), by_dz = slope_of(s->by_dz[c], k);
+        int row = fabs(by_dz) * e->speed[k] > SAY * fabs(by_z) * e->size[k];
+        double slope = row ? by_dz : by_z, *z = row ? &r->dz[k] : &r->z[k];
+        if (tries == 0)
+            l->moved[c][0] = l->moved[c][1] = 0;
+        if (!is_before || slope == 0)
+            continue;
+        double way = passed / slope + copysign(2 * tries * UNIT * *z, passed / slope);
+        l->moved[c][row] += way;
+        *z -= way;
+        return 1;
+    }
+    return 0;
+}
+
+/* Lanes that have come to a switch stand at it or beyond. */
+static void stand_at_switches(struct ode_work *w)
+{
+    int moved = 0;
+    for (size_t k = 0; k < LANES; k++)
+        moved |= w->ending[k] == ENDING_SWITCH;
+    for (int tries = 0; moved && tries < 4; tries++) {
+        tape_run_start(w->equation.tape);
+        moved = 0;
+        for (size_t k = 0; k < LANES; k++)
+            if (w->ending[k] == ENDING_SWITCH)
+                moved |= stand_at_switch(w, k, tries);
+    }
+}
+
+void switches_set(struct ode_work *w)
+{
+    int changed = 0;
+    for (size_t k = 0; k < LANES; k++)
+        changed |= w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE;
+    stand_at_switches(w);
+    for (int i = 0; changed && i < NESTED_MOST; i++) {
+        tape_run_start(w->equation.tape);
+        changed = 0;
+        for (size_t k = 0; k < LANES; k++)
+            if (w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE)
+                changed |= set_sides(w, k);
+    }
+    slides_find(w);
+}
+
+/* ---- how far arguments are known ---- */
+
+/* The last terms of an argument's series over the largest of the others, a time h later; NaN or
+ * infinite where nothing is known. */
+static double rest_at(const struct switch_rows *s, size_t k, double h)
+{
+    double power = 1, most = 0, last = 0;
+    for (int i = 0; i < s->terms; i++, power *= h) {
+        double term = fabs(s->argument[(size_t)i * LANES + k]) * power;
+        if (i < s->terms - LAST)
+            most = fmax(most, term);
+        else
+            last = fmax(last, term);
+    }
+    return last / most;
+}
+
+/* Lanes in which that may be too much at the end of the step: by the first terms alone. */
+static uint32_t find_vague(const struct switch_rows *s, const double *h)
+{
+    const double *first = s->argument, *last = first + (size_t)(s->terms - LAST) * LANES;
+    tape_row power, square;
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < LANES; k++) {
+        power[k] = 1;
+        square[k] = h[k];
+    }
+    for (int n = s->terms - LAST; n > 0; n /= 2)
+        for (size_t k = 0; k < LANES; k++) {
+            power[k] *= n % 2 != 0 ? square[k] : 1;
+            square[k] *= square[k];
+        }
+    for (size_t k = 0; k < LANES; k++) {
+        double start = fabs(first[k]) + h[k] * fabs(first[LANES + k]);
+        double end =
+            fabs(last[k]) + h[k] * (fabs(last[LANES + k]) + h[k] * fabs(last[2 * LANES + k]));
+        lanes |= (uint32_t)(end * power[k] > REST_MOST * start) << k;
+    }
+    return lanes;
+}
+
+void switches_limit(struct ode_work *w)
+{
+    for (size_t i = 0; i < w->equation.switch_count; i++) {
+        const struct switch_rows *s = &w->equation.switches[i];
+        if (s->terms < w->equation.order) /* a polynomial holds for ever */
+            continue;
+        for (uint32_t left = find_vague(s, w->h); left != 0; left &= left - 1) {
+            size_t k = (size_t)__builtin_ctz(left);
+            double rest = rest_at(s, k, w->h[k]);
+            for (; rest > REST_MOST && rest < INFINITY && w->h[k] >= w->least[k];
+                 rest = rest_at(s, k, w->h[k]))
+                w->h[k] *= 0.75;
+        }
+    }
+}
+
+/* Whether lane k's switch is so far off that its time is rough: it is looked at again from nearer.
+ */
+static int is_rough(const struct ode_work *w, size_t k, const struct switch_rows *s, double at)
+{
+    double rest = s->terms < w->equation.order ? 0 : rest_at(s, k, at);
+    return rest > REST_SHARE * w->errors[w->equation.count - 1].share[k] && rest < INFINITY;
+}
+
+/* ---- margins ---- */
+
+/* sign (argument - level) is not negative where a lane may go. */
+struct limits {
+    tape_row sign, level;
+};
+
+/* Of a whole number: upper is 1 for that above. */
+static void find_limits(const struct switch_rows *s, int upper, struct limits *l)
+{
+    for (size_t k = 0; k < LANES; k++) {
+        double x = s->argument[k];
+        switch (s->kind) {
+        case GRAPH_FLOOR:
+            l->sign[k] = upper ? -1 : 1;
+            l->level[k] = s->side[k] + upper;
+            break;
+        case GRAPH_RISE:
+            l->sign[k] = -1;
+            l->level[k] =
+                x < RISE_FROM / FALL_MOST ? FALL_MOST * x : fmax(x + RISE_MOST, RISE_FROM);
+            break;
+        case GRAPH_FALL:
+            l->sign[k] = x < 0 ? -1 : 1;
+            l->level[k] = FALL_MOST * x;
+            break;
+        case GRAPH_EDGE:
+            l->sign[k] = x > EDGE_END ? 1 : x < -EDGE_END ? -1 : 0;
+            l->level[k] = l->sign[k] * fmin(fabs(x) - EDGE_MOST, EDGE);
+            break;
+        case GRAPH_LIFT:
+        case GRAPH_DROP:
+            l->sign[k] = (s->kind == GRAPH_LIFT ? -1 : 1) * copysign(s->held[k], s->slope[k]);
+            l->level[k] = 0;
+            break;
+        default:
+            l->sign[k] = s->side[k];
+            l->level[k] = 0;
+        }
+    }
+}
+
+/* A polynomial that is not negative where the lane may go. */
+struct margin {
+    double c[TAPE_ORDER_MOST + 1];
+    int terms;
+    double bend;  /* bound of its second derivative */
+    double noise; /* of its values */
+    int looks;
+};
+
+static double value_at(const struct margin *m, double s)
+{
+    double sum = 0;
+    for (int i = m->terms - 1; i >= 0; i--)
+        sum = sum * s + m->c[i];
+    return sum;
+}
+
+static double slope_at(const struct margin *m, double s)
+{
+    double sum = 0;
+    for (int i = m->terms - 1; i > 0; i--)
+        sum = sum * s + i * m->c[i];
+    return sum;
+}
+
+static struct margin margin_of(const struct switch_rows *s, const struct limits *l, size_t k,
+                               double h, int terms)
+{
+    struct margin m = {.terms = terms};
+    for (int i = 0; i < terms; i++) {
+        double x = s->argument[(size_t)i * LANES + k];
+        m.c[i] = l->sign[k] * (x - (i == 0 ? l->level[k] : 0));
+    }
+    for (int i = terms - 1; i > 1; i--)
+        m.bend = m.bend * h + i * (i - 1) * fabs(m.c[i]);
+    for (int i = terms - 1; i >= 0; i--)
+        m.noise = m.noise * h + 8 * UNIT * fabs(s->argument[(size_t)i * LANES + k]);
+    return m;
+}
+
+/* The zero between a value that is not negative and one that is; by Newton's method, kept between
+ * them. */
+static double close_in(const struct margin *m, double from, double to)
+{
+    double x = 0.5 * (from + to), last = INFINITY;
+    for (int i = 0; i < 60 && to - from > 0x1p-53 * to; i++) {
+        double f = value_at(m, x), next = x - f / slope_at(m, x), way = fabs(next - x);
+        if (f >= 0)
+            from = x;
+        else
+            to = x;
+        if (way == 0 || (way <= 0x1p-40 * to && way >= 0.5 * last)) /* f is roundings */
+            break;
+        last = way;
+        x = next > from && next < to ? next : 0.5 * (from + to);
+    }
+    return x;
+}
+
+/* The first time in [from, to] at which the margin turns negative, or -1. What rests at 0 but for
+ * noise does not. */
+static double find_exit(struct margin *m, double from, double to)
+{
+    double x = 0.5 * (from + to), r = 0.5 * (to - from);
+    double f = value_at(m, x), slope = fabs(slope_at(m, x));
+    if (f > r * (slope + 0.5 * m->bend * r))
+        return -1;
+    if (slope > m->bend * r || ++m->looks > LOOKS_MOST) { /* it goes one way */
+        if (value_at(m, to) >= (m->looks > LOOKS_MOST ? -m->noise : 0))
+            return -1;
+        return value_at(m, from) < 0 ? from : close_in(m, from, to);
+    }
+    double first = find_exit(m, from, x);
+    return first >= 0 ? first : find_exit(m, x, to);
+}
+
+/* The same for a step from 0 to h, which may begin just outside, on its way in. */
+static double find_next_exit(struct margin *m, double h)
+{
+    double from = 0;
+    double soon = m->c[0] < 0 && m->terms > 1 ? -2 * m->c[0] / m->c[1] : 0;
+    if (soon > 0 && soon < SOON * h && value_at(m, soon) >= 0) {
+        from = soon; /* as a rule: outside by a rounding */
+    } else if (soon > 0) {
+        struct margin outside = *m;
+        for (int i = 0; i < m->terms; i++)
+            outside.c[i] = -m->c[i];
+        from = find_exit(&outside, 0, h);
+        if (from < 0)
+            return value_at(m, h) < -m->noise ? 0 : -1;
+        from += 0x1p-50 * h;
+    }
+    return from < h ? find_exit(m, from, h) : -1;
+}
+
+/* Lanes whose margin may turn negative within the step: by its values at some places, and by how
+ * much it can bend between them. */
+static uint32_t find_near(const struct ode_work *w, const struct switch_rows *s,
+                          const struct limits *l)
+{
+    tape_row least, bend = {0};
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < LANES; k++)
+        least[k] = l->sign[k] * (s->argument[k] - l->level[k]);
+    for (int j = 1; j <= SAMPLES; j++) {
+        tape_row sum = {0};
+        for (int i = s->terms - 1; i > 0; i--)
+            for (size_t k = 0; k < LANES; k++)
+                sum[k] =
+                    (sum[k] + s->argument[(size_t)i * LANES + k]) * (w->h[k] * j * (1.0 / SAMPLES));
+        for (size_t k = 0; k < LANES; k++) {
+            double x = l->sign[k] * (s->argument[k] - l->level[k] + sum[k]);
+            least[k] = x < least[k] ? x : least[k];
+        }
+    }
+    for (int i = s->terms - 1; i > 0; i--)
+        for (size_t k = 0; k < LANES; k++)
+            bend[k] = (bend[k] + i * (i - 1) * fabs(s->argument[(size_t)i * LANES + k])) * w->h[k];
+    for (size_t k = 0; k < LANES; k++) {
+        int is_far = least[k] > bend[k] * (0.125 / SAMPLES / SAMPLES) || l->sign[k] == 0;
+        lanes |= (uint32_t)!is_far << k;
+    }
+    return lanes;
+}
+
+/* ---- the ends of steps ---- */
+
+/* The first change of a lane so far. */
+struct change {
+    double at, side, rate;
+    size_t index;
+};
+
+/* At a zero a series ends by itself, or at a switch. */
+static int falls_to_zero(const struct switch_rows *s, const struct limits *l, size_t k, double h)
+{
+    struct margin m = margin_of(s, l, k, h, s->terms);
+    m.c[0] = fabs(s->argument[k]);
+    return find_exit(&m, 0, h) >= 0;
+}
+
+static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
+{
+    const struct switch_rows *s = &w->equation.switches[index];
+    struct limits limits;
+    find_limits(s, upper, &limits);
+    uint32_t near = find_near(w, s, &limits);
+    for (size_t k = 0; k < LANES && near >> k != 0; k++) {
+        const struct lane *l = &w->lane[k];
+        int is_short = w->ending[k] == ENDING_SHORT;     /* hardly more than a point */
+        int is_held = l->surface == index && !l->leaves; /* at 0 but for roundings */
+        if (!(near >> k & 1) || l->point == NONE || l->has_ended || is_held ||
+            (is_short && is_mark(s)))
+            continue;
+        double most = fmin(first[k].at, w->h[k]), sign = limits.sign[k];
+        struct margin m = margin_of(s, &limits, k, most, is_short ? 2 : s->terms);
+        int leaves = l->leaves && l->surface == index; /* slowly, from 0 but for roundings */
+        double at = leaves ? find_exit(&m, SOON * most, most) : find_next_exit(&m, most);
+        if (at < 0 || at >= first[k].at ||
+            (s->kind == GRAPH_FALL && falls_to_zero(s, &limits, k, w->h[k])))
+            continue;
+        double side = s->kind == GRAPH_FLOOR ? s->side[k] - sign : -sign;
+        first[k] = (struct change){at, side, sign * slope_at(&m, at), index};
+    }
+}
+
+static void end_step(struct ode_work *w, size_t k, const struct change *c)
+{
+    struct lane *l = &w->lane[k];
+    const struct switch_rows *s = &w->equation.switches[c->index];
+    double t = w->equation.t[k], reach = SAFE * w->longest[k];
+    w->special |= 1u << k;
+    if (((c->at > reach || is_rough(w, k, s, c->at)) && w->ending[k] != ENDING_SHORT) ||
+        is_mark(s)) { /* within reach of the next step, or a mark */
+        w->h[k] = (t + (is_mark(s) ? 1 : 0.6) * c->at) - t;
+        w->ending[k] = ENDING_SMOOTH;
+        return;
+    }
+    w->h[k] = (t + c->at) - t;
+    double end = t + w->h[k], soon = AT_ONCE * w->least[k];
+    l->at_once = end - l->switched > soon ? 0 : l->at_once + 1;
+    l->switched = end;
+    if (l->at_once > NESTED_MOST) {
+        points_fail(w, k, "ddz jumps to and fro without end at");
+        return;
+    }
+    w->ending[k] = ENDING_SWITCH;
+    l->passed[l->at_once] = (struct passage){s->held != NULL ? NONE : c->index, c->rate};
+    if (s->held != NULL) {
+        slides_leave(w, k, s, c->rate);
+        return;
+    }
+    l->flipped = c->index;
+    l->rate = c->rate;
+    s->side[k] = c->side;
+}
+
+void switches_find(struct ode_work *w)
+{
+    struct change first[LANES];
+    for (size_t k = 0; k < LANES; k++)
+        first[k].at = INFINITY;
+    for (size_t i = 0; i < w->equation.switch_count; i++)
+        for (int upper = 0; upper <= (w->equation.switches[i].kind == GRAPH_FLOOR); upper++)
+            if (w->equation.switches[i].terms > 1)
+                look_at(w, i, upper, first);
+    for (size_t k = 0; k < LANES; k++) {
+        struct lane *l = &w->lane[k];
+        l->surface = l->leaves ? NONE : l->surface;
+        l->leaves = 0;
+        if (first[k].at < INFINITY)
+            end_step(w, k, &first[k]);
+    }
+}
+
+/* Lane k turns to the side of the switch on which it is. */
+static void turn_side(struct ode_work *w, size_t k, size_t index)
+{
+    const struct switch_rows *s = &w->equation.switches[index];
+    struct lane *l = &w->lane[k];
+    double rate = 0;
+    for (int c = 0; c < w->equation.count; c++) {
+        struct taylor_errors *e = &w->errors[c];
+        double speed = e->share[k] * e->speed[k]; /* all that the last step may be off by */
+        ode_work_add_error(e, k, w->h[k] * speed, speed);
+        rate += s->by_z[c] != NULL ? s->by_z[c][k] * w->equation.component[c].dz[k] : 0;
+        l->moved[c][0] = l->moved[c][1] = 0;
+    }
+    w->ending[k] = ENDING_SWITCH;
+    w->special |= 1u << k;
+    l->flipped = index;
+    l->rate = rate * s->side[k] < 0 ? rate : -s->side[k];
+    l->late = s->argument[k] / l->rate;
+    l->passed[++l->at_once] = (struct passage){index, l->rate};
+    s->side[k] = -s->side[k];
+}
+
+int switches_cross(struct ode_work *w)
+{
+    int crossed = 0;
+    for (size_t k = 0; k < LANES; k++) {
+        if (w->lane[k].point == NONE || w->lane[k].at_once > NESTED_MOST ||
+            ode_work_is_defined(w, k))
+            continue;
+        for (size_t i = 0; i < w->equation.switch_count; i++) {
+            const struct switch_rows *s = &w->equation.switches[i];
+            if (s->kind == GRAPH_SIGN && s->side[k] * s->argument[k] < 0) {
+                turn_side(w, k, i);
+                crossed = 1;
+                break;
+            }
+        }
+    }
+    return crossed;
+}
+
+/* ---- the place of a jump ---- */
+
+/* Errors by which the argument is off move the jump: (z, z') -> (z, a z + (1 + b) z'). */
+static void move_jump(double (*m)[LANES], size_t k, double a, double b)
+{
+    double zz = m[0][k], zd = m[1][k], dd = m[2][k], c = 1 + b;
+    m[1][k] = a * zz + c * zd;
+    m[2][k] = a * a * zz + 2 * a * c * zd + c * c * dd;
+}
+
+void switches_settle(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    if (l->flipped == NONE)
+        return;
+    const struct switch_rows *s = &w->equation.switches[l->flipped];
+    for (int c = 0; c < w->equation.count; c++) {
+        struct taylor_errors *e = &w->errors[c];
+        double jump = w->equation.component[c].dz[LANES + k] - e->f[k];
+        double a = s->by_z[c] != NULL ? jump * s->by_z[c][k] / l->rate : 0;
+        double b = s->by_dz[c] != NULL ? jump * s->by_dz[c][k] / l->rate : 0;
+        move_jump(e->method, k, a, b);
+        move_jump(e->rounding, k, a, b);
+        move_jump(e->drive, k, a, b);
+        e->local[0][k] = l->moved[c][0];
+        e->local[1][k] = l->moved[c][1] + jump * l->late;
+        double rounding = 4 * UNIT * (fabs(w->equation.t[k]) + e->size[k] / fabs(l->rate));
+        ode_work_add_error(e, k, 0, fabs(jump) * (rounding + 0.01 * fabs(l->late)));
+    }
+}

@@ -1,0 +1,607 @@
+/* See tape.h. A tape is planned in four rounds: which nodes are needed to which order, in which
+ * order they come, which of them are mere parts of sums, and where their rows are. Then follow the
+ * instructions of each order. */
+#include "common/simd/elementary.h"
+#include "common/solver/taylor/tape_kernel.h"
+
+#include "common/base/buf.h"
+#include <stdlib.h>
+#include <string.h>
+
+#define PARTS_MOST 16 /* of a sum that is one instruction */
+
+struct plan {
+    enum tape_need need; /* its series, */
+    enum tape_need read; /* and its rows: what is part of sums alone has none */
+    int uses;            /* of the series */
+    int is_placed;
+    int rate; /* node of da/dt, where the node is a function of a */
+    double *row;
+};
+
+struct tape {
+    const struct tape_kernel *kernel;
+    struct graph *graph;
+    int order, w_terms;
+    struct plan *plan;
+    int *sequence, sequence_count; /* nodes in the order of evaluation */
+    int f[GRAPH_COMPONENTS], count;
+    double *rows;
+    struct tape_drive *drive;
+    struct tape_phase *phases;
+    size_t phase_count;
+    struct tape_code *code;
+    size_t code_count, code_cap;
+    size_t at[TAPE_ORDER_MOST + 2]; /* where the instructions of an order begin */
+    size_t operations;
+};
+
+static const struct graph_node *node_of(const struct tape *t, int n)
+{
+    return &t->graph->node[n];
+}
+
+static int is_sum(const struct graph_node *x)
+{
+    return x->op == GRAPH_ADD || x->op == GRAPH_SUBTRACT || x->op == GRAPH_NEGATE;
+}
+
+/* ---- what is needed, and when ---- */
+
+/* Terms of sums are products with what is constant over a step: -1 or 1 at least. Returns what that
+ * is with the other sign for the product n; GRAPH_NONE where it is none. */
+static int other_factor(struct graph *g, int n)
+{
+    const struct graph_node *x = &g->node[n];
+    int is_term = x->op == GRAPH_MULTIPLY && g->node[x->a].degree == 0;
+    return is_term ? graph_negate(g, x->a) : GRAPH_NONE;
+}
+
+static void add_factors(struct graph *g)
+{
+    graph_constant(g, 1);
+    graph_constant(g, -1);
+    for (int n = GRAPH_INPUTS, end = g->count; n < end; n++)
+        other_factor(g, n);
+}
+
+/* What an instruction for node n, to an order of that level, reads of operand a. */
+static enum tape_need level_of(const struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (x->op == GRAPH_RATE)
+        return level > TAPE_START ? level : TAPE_SOME;
+    int starts = x->op == GRAPH_SIZE || x->op == GRAPH_FUNCTION || x->op == GRAPH_SINE ||
+                 x->op == GRAPH_COSINE || x->degree == 0;
+    return starts ? TAPE_START : level;
+}
+
+static void need_node(struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (t->plan[n].need >= level)
+        return;
+    t->plan[n].need = level;
+    int factor = other_factor(t->graph, n);
+    if (factor >= 0)
+        need_node(t, factor, TAPE_START);
+    if (x->a >= 0)
+        need_node(t, x->a, level_of(t, n, level));
+    if (x->b >= 0)
+        need_node(t, x->b, x->op == GRAPH_COSINE ? level : level_of(t, n, level));
+    if (level > TAPE_START && t->plan[n].rate >= 0) {
+        need_node(t, x->slope, level);
+        need_node(t, t->plan[n].rate, level);
+    }
+}
+
+/* z' for a function of z; for others da/dt becomes a node. */
+static void find_rates(struct tape *t)
+{
+    struct graph *g = t->graph;
+    int count = g->count;
+    t->plan = mem_alloc(2 * (size_t)count, sizeof *t->plan);
+    for (int i = 0; i < 2 * count; i++)
+        t->plan[i].rate = GRAPH_NONE;
+    for (int i = 0; i < count; i++) {
+        struct graph_node x = g->node[i];
+        int is_function = x.op == GRAPH_FUNCTION || x.op == GRAPH_POWER || x.op == GRAPH_SINE;
+        if (!is_function || x.degree == 0)
+            continue;
+        int is_z = x.a >= GRAPH_Z && x.a < GRAPH_INPUTS && (x.a - GRAPH_Z) % 2 == 0;
+        t->plan[i].rate = is_z ? x.a + 1 : graph_make(g, GRAPH_RATE, x.a, GRAPH_NONE);
+    }
+}
+
+static void place_node(struct tape *t, int n)
+{
+    struct plan *p = &t->plan[n];
+    const struct graph_node *x = node_of(t, n);
+    if (p->need == TAPE_UNUSED || p->is_placed)
+        return;
+    p->is_placed = 1;
+    int factor = other_factor(t->graph, n);
+    if (factor >= 0)
+        place_node(t, factor);
+    if (x->a >= 0)
+        place_node(t, x->a);
+    if (x->b >= 0)
+        place_node(t, x->b);
+    if (p->rate >= 0)
+        place_node(t, p->rate);
+    t->sequence[t->sequence_count++] = n;
+}
+
+/* ---- sums ---- */
+
+struct part {
+    int node, by;
+};
+
+/* The parts of a sum. Sums within it that nothing else uses are taken apart, too, and products by
+ * what is constant over a step. Returns how many parts there are. `pending` operands of enclosing
+ * sums still need room in part[PARTS_MOST + 2]. */
+static int take_apart(const struct tape *t, int n, int minus, int is_top, struct part *part,
+                      int count, int pending)
+{
+    const struct graph_node *x = node_of(t, n);
+    int alone = is_top || t->plan[n].uses == 1;
+    int splits = alone && is_sum(x) && count + 2 < PARTS_MOST;
+    if (splits && x->op == GRAPH_NEGATE)
+        return take_apart(t, x->a, !minus, 0, part, count, pending);
+    if (splits && count + pending <= PARTS_MOST) {
+        count = take_apart(t, x->a, minus, 0, part, count, pending + 1);
+        return take_apart(t, x->b, x->op == GRAPH_ADD ? minus : !minus, 0, part, count, pending);
+    }
+    int scaled = alone && x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
+    int by = scaled ? x->a : graph_constant(t->graph, 1);
+    part[count] = (struct part){scaled ? x->b : n, minus ? graph_negate(t->graph, by) : by};
+    return count + 1;
+}
+
+/* Where an operation begins with another's value alone, that is no use of the series, if that has
+ * one. */
+static void count_uses(struct tape *t)
+{
+    for (int i = 0; i < t->sequence_count; i++) {
+        int n = t->sequence[i];
+        const struct graph_node *x = node_of(t, n);
+        int is_start = t->plan[n].need == TAPE_START || x->op == GRAPH_SIZE;
+        const int of[] = {x->a, x->b};
+        for (int j = 0; j < 2; j++)
+            if (of[j] >= 0 && (!is_start || t->plan[of[j]].need == TAPE_START))
+                t->plan[of[j]].uses++;
+    }
+}
+
+/* Rows for what is read, and for all that is read to compute it. */
+static void read_node(struct tape *t, int n, enum tape_need level);
+
+static void read_parts(struct tape *t, int n, enum tape_need level)
+{
+    struct part part[PARTS_MOST + 2];
+    for (int i = take_apart(t, n, 0, 1, part, 0, 0); i-- > 0;) {
+        read_node(t, part[i].node, level);
+        read_node(t, part[i].by, TAPE_START);
+    }
+}
+
+static void read_node(struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (t->plan[n].read >= level)
+        return;
+    t->plan[n].read = level;
+    if (is_sum(x)) {
+        read_parts(t, n, level);
+        return;
+    }
+    if (x->a >= 0)
+        read_node(t, x->a, level_of(t, n, level));
+    if (x->b >= 0)
+        read_node(t, x->b, x->op == GRAPH_COSINE ? level : level_of(t, n, level));
+    if (x->op == GRAPH_SINE || (level > TAPE_START && t->plan[n].rate >= 0))
+        read_node(t, x->slope, level);
+    if (level > TAPE_START && t->plan[n].rate >= 0)
+        read_node(t, t->plan[n].rate, level);
+}
+
+static size_t row_count(const struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (n < GRAPH_INPUTS)
+        return n == GRAPH_W ? TAPE_W_TERMS : n < GRAPH_W ? 2 : (size_t)t->order + 2;
+    if (x->degree == 0 || t->plan[n].read == TAPE_START)
+        return 1;
+    return t->plan[n].read == TAPE_SOME ? TAPE_FEW + 2 : (size_t)t->order + 2;
+}
+
+static void make_rows(struct tape *t)
+{
+    size_t total = 0;
+    for (int n = 0; n < t->graph->count; n++)
+        total += n < GRAPH_INPUTS || t->plan[n].read != TAPE_UNUSED ? row_count(t, n) : 0;
+    double *row = t->rows = lanes_array(total * LANES);
+    for (int n = 0; n < t->graph->count; n++) {
+        const struct graph_node *x = node_of(t, n);
+        if (n >= GRAPH_INPUTS && t->plan[n].read == TAPE_UNUSED)
+            continue;
+        t->plan[n].row = row;
+        for (int k = 0; x->op == GRAPH_CONSTANT && k < LANES; k++)
+            row[k] = x->value;
+        row += row_count(t, n) * LANES;
+    }
+    for (int k = 0; k < LANES; k++)
+        t->plan[GRAPH_T].row[LANES + k] = 1;
+}
+
+/* ---- instructions ---- */
+
+static double *row_at(const struct tape *t, int n, int order)
+{
+    return n >= 0 ? t->plan[n].row + order * LANES : NULL;
+}
+
+static void emit_code(struct tape *t, struct tape_code c)
+{
+    if (t->code_count == t->code_cap) {
+        t->code_cap = t->code_cap != 0 ? 2 * t->code_cap : 256;
+        t->code = mem_resize(t->code, t->code_cap, sizeof *t->code);
+    }
+    t->operations += 4 + 2 * (size_t)(c.n + c.m) + (c.function != NULL ? 40 : 0);
+    t->code[t->code_count++] = c;
+}
+
+static int find_lesser(int x, int y)
+{
+    return x < y ? x : y;
+}
+
+static void emit_terms(struct tape *t, struct tape_term *term, int n, double scale, double *to)
+{
+    emit_code(t, (struct tape_code){.run = t->kernel->sum[n < TAPE_SUMS ? n : 0],
+                                    .to = to,
+                                    .n = n,
+                                    .scale = scale,
+                                    .term = term});
+}
+
+static void emit_sum(struct tape *t, int n, int k, double scale, double *to)
+{
+    struct part part[PARTS_MOST + 2];
+    int count = take_apart(t, n, 0, 1, part, 0, 0), used = 0;
+    struct tape_term *term = mem_alloc((size_t)count + 1, sizeof *term);
+    for (int i = 0; i < count; i++)
+        if (k <= node_of(t, part[i].node)->degree)
+            term[used++] = (struct tape_term){row_at(t, part[i].node, k), row_at(t, part[i].by, 0)};
+    emit_terms(t, term, used, scale, to);
+}
+
+static void emit_scaled(struct tape *t, const double *from, double scale, double *to)
+{
+    struct tape_term *term = mem_alloc(1, sizeof *term);
+    *term = (struct tape_term){from, row_at(t, graph_constant(t->graph, 1), 0)};
+    emit_terms(t, term, 1, scale, to);
+}
+
+/* The last order of a node's series. */
+static int last_order(const struct tape *t, int n)
+{
+    enum tape_need level = t->plan[n].read;
+    return level == TAPE_ALL ? t->order - 1 : level == TAPE_SOME ? TAPE_FEW : 0;
+}
+
+/* Whether orders k come in pairs, an even one first: neither series is short, and k has a partner.
+ */
+static int has_partner(const struct tape *t, int a, int b, int k, int last)
+{
+    return node_of(t, a)->degree == GRAPH_ENDLESS && node_of(t, b)->degree == GRAPH_ENDLESS &&
+           k > 1 && (k % 2 != 0 || k < last);
+}
+
+/* Of a pair, which is order k of a b and becomes order `at` of node n. */
+static void emit_pair(struct tape *t, int a, int b, int k, int n, int at, double scale)
+{
+    tape_fn *pair = a == b ? t->kernel->square_pair : t->kernel->product_pair;
+    emit_code(t, (struct tape_code){.run = k % 2 == 0 ? pair : t->kernel->product_rest,
+                                    .a = row_at(t, a, 0),
+                                    .b = row_at(t, b, 0),
+                                    .to = row_at(t, n, at),
+                                    .n = k,
+                                    .scale = scale});
+}
+
+static void emit_product(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    int da = node_of(t, x->a)->degree, db = node_of(t, x->b)->degree;
+    int from = k > db ? k - db : 0, to = find_lesser(k, da);
+    if (has_partner(t, x->a, x->b, k, last_order(t, n))) {
+        emit_pair(t, x->a, x->b, k, n, k, 1);
+        return;
+    }
+    emit_code(t, (struct tape_code){.run = x->a == x->b ? t->kernel->square : t->kernel->convolve,
+                                    .a = row_at(t, x->a, from),
+                                    .b = row_at(t, x->b, k - from),
+                                    .to = row_at(t, n, k),
+                                    .n = to - from + 1,
+                                    .scale = 1});
+}
+
+static void emit_quotient(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    int above = k <= node_of(t, x->a)->degree;
+    emit_code(t,
+              (struct tape_code){.run = x->op == GRAPH_OVER ? t->kernel->over : t->kernel->divide,
+                                 .a = above ? row_at(t, x->a, k) : NULL,
+                                 .b = row_at(t, x->b, 0),
+                                 .to = row_at(t, n, k),
+                                 .m = find_lesser(k, node_of(t, x->b)->degree)});
+}
+
+/* How many coefficients of da/dt there are for order k of a function of a. */
+static int rate_terms(const struct tape *t, int n, int k)
+{
+    return find_lesser(k, node_of(t, t->plan[n].rate)->degree + 1);
+}
+
+/* Orders k of sin x and cos x, two orders at a time where both series are long. */
+static void emit_turn(struct tape *t, int n, int k)
+{
+    int rate = t->plan[n].rate;
+    tape_fn *run = node_of(t, rate)->degree == 0                   ? t->kernel->turn_steadily
+                   : !has_partner(t, rate, n, k, last_order(t, n)) ? t->kernel->turn
+                   : k % 2 == 0                                    ? t->kernel->turn_pair
+                                                                   : t->kernel->turn_rest;
+    emit_code(t, (struct tape_code){.run = run,
+                                    .b = row_at(t, rate, 0),
+                                    .to = row_at(t, n, 0),
+                                    .to2 = row_at(t, node_of(t, n)->slope, 0),
+                                    .n = k,
+                                    .m = rate_terms(t, n, k),
+                                    .scale = 1.0 / k});
+}
+
+/* f' = slope a' */
+static void emit_function(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (has_partner(t, t->plan[n].rate, x->slope, k - 1, last_order(t, n) - 1))
+        emit_pair(t, t->plan[n].rate, x->slope, k - 1, n, k, 1.0 / k);
+    else
+        emit_code(t, (struct tape_code){.run = t->kernel->convolve,
+                                        .a = row_at(t, t->plan[n].rate, 0),
+                                        .b = row_at(t, x->slope, k - 1),
+                                        .to = row_at(t, n, k),
+                                        .n = rate_terms(t, n, k),
+                                        .scale = 1.0 / k});
+    if (x->op == GRAPH_POWER && k <= node_of(t, x->a)->degree)
+        emit_code(t, (struct tape_code){.run = t->kernel->hidden,
+                                        .a = row_at(t, x->a, k),
+                                        .to = row_at(t, n, k),
+                                        .n = k});
+}
+
+/* Where a function's series begins; also all there is of what is constant over a step. */
+static void emit_start(struct tape *t, int n)
+{
+    const struct tape_kernel *k = t->kernel;
+    const struct graph_node *x = node_of(t, n);
+    tape_fn *run = x->op == GRAPH_POWER  ? k->power
+                   : x->op == GRAPH_ROOT ? k->root_0
+                   : x->op == GRAPH_SIZE ? k->size
+                   : x->op == GRAPH_STEP ? k->step
+                                         : k->seed;
+    emit_code(t, (struct tape_code){.run = run,
+                                    .a = row_at(t, x->a, 0),
+                                    .b = row_at(t, x->b, 0),
+                                    .to = row_at(t, n, 0),
+                                    .function = x->function});
+}
+
+/* Behind the cosine, which comes right after its sine. */
+static void emit_phase(struct tape *t, int cosine)
+{
+    int sine = node_of(t, cosine)->b;
+    double *at[] = {row_at(t, sine, 0), row_at(t, cosine, 0)};
+    int rate = t->plan[sine].rate;
+    if (at[0] == NULL || at[1] == NULL || rate < 0 || t->plan[rate].row == NULL ||
+        row_count(t, rate) < 2) /* a constant rate does not grow */
+        return;
+    struct tape_phase *p = &t->phases[t->phase_count++];
+    for (int i = 0; i < LANES; i++)
+        p->keep[i] = 1;
+    p->rate = row_at(t, rate, 0);
+    p->at[0] = at[0];
+    p->at[1] = at[1];
+    emit_code(t, (struct tape_code){.run = t->kernel->phase,
+                                    .b = (const double *)(const void *)p,
+                                    .to = at[0],
+                                    .to2 = at[1]});
+}
+
+static void emit_order(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    switch (x->op) {
+    case GRAPH_ADD:
+    case GRAPH_SUBTRACT:
+    case GRAPH_NEGATE:
+        emit_sum(t, n, k, 1, row_at(t, n, k));
+        break;
+    case GRAPH_MULTIPLY:
+        emit_product(t, n, k);
+        break;
+    case GRAPH_DIVIDE:
+    case GRAPH_OVER:
+        emit_quotient(t, n, k);
+        break;
+    case GRAPH_HELD:
+        emit_code(t,
+                  (struct tape_code){.run = t->kernel->held,
+                                     .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
+                                     .b = k <= node_of(t, x->b)->degree ? row_at(t, x->b, k) : NULL,
+                                     .to = row_at(t, n, k),
+                                     .to2 = row_at(t, (int)x->value, 0)});
+        break;
+    case GRAPH_ROOT:
+        emit_code(t,
+                  (struct tape_code){.run = t->kernel->root,
+                                     .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
+                                     .to = row_at(t, n, k),
+                                     .n = k});
+        break;
+    case GRAPH_SINE:
+        emit_turn(t, n, k);
+        break;
+    case GRAPH_FUNCTION:
+    case GRAPH_POWER:
+        emit_function(t, n, k);
+        break;
+    default: /* what has no series, and the cosine, which comes with its sine */
+        break;
+    }
+}
+
+static int starts_by_itself(const struct graph_node *x)
+{
+    int is_switch = x->op >= GRAPH_SIGN && x->op <= GRAPH_EDGE; /* the caller sets it */
+    return x->op >= GRAPH_ROOT && x->op != GRAPH_RATE && !is_switch;
+}
+
+static void emit_node(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (n < GRAPH_INPUTS || t->plan[n].read == TAPE_UNUSED || x->op == GRAPH_CONSTANT ||
+        k > last_order(t, n))
+        return;
+    if (x->op == GRAPH_RATE) { /* one order behind, but for w, which is there as a whole */
+        int of = x->a == GRAPH_W ? k + 1 : k;
+        if (of > 0 && of <= node_of(t, x->a)->degree)
+            emit_scaled(t, row_at(t, x->a, of), of, row_at(t, n, of - 1));
+    } else if (k == 0 && x->op == GRAPH_SINE) {
+        emit_code(t, (struct tape_code){.run = t->kernel->turn_0,
+                                        .a = row_at(t, x->a, 0),
+                                        .to = row_at(t, n, 0),
+                                        .to2 = row_at(t, x->slope, 0)});
+    } else if (k == 0 && x->op == GRAPH_COSINE) {
+        emit_phase(t, n);
+    } else if (k == 0 && starts_by_itself(x)) {
+        emit_start(t, n);
+    } else if (k <= x->degree) {
+        emit_order(t, n, k);
+    }
+}
+
+static void emit_orders(struct tape *t)
+{
+    for (int k = 0; k < t->order; k++) {
+        t->at[k] = t->code_count;
+        if (k == 0 && t->plan[GRAPH_W].need != TAPE_UNUSED)
+            emit_code(t, (struct tape_code){.run = t->kernel->drive,
+                                            .a = row_at(t, GRAPH_T, 0),
+                                            .b = (const double *)(const void *)t->drive,
+                                            .to = row_at(t, GRAPH_W, 0),
+                                            .n = t->w_terms});
+        for (int i = 0; i < t->sequence_count; i++)
+            emit_node(t, t->sequence[i], k);
+        for (int c = 0; c < t->count; c++) {
+            int z = GRAPH_Z + 2 * c;
+            emit_sum(t, t->f[c], k, 1.0 / (k + 1), row_at(t, z + 1, k + 1));
+            if (t->plan[z].read <= TAPE_START)
+                continue;
+            struct tape_code *f = &t->code[t->code_count - 1]; /* brings the next of z, too */
+            f->to2 = row_at(t, z, k + 2);
+            f->scale2 = 1.0 / (k + 2);
+            if (k == 0)
+                emit_scaled(t, row_at(t, z + 1, 0), 1, row_at(t, z, 1));
+        }
+    }
+    t->at[t->order] = t->code_count;
+}
+
+/* ---- the tape ---- */
+
+struct tape *tape_build(struct graph *g, const int *f, int count, int order,
+                        const struct tape_want *wanted, size_t wanted_count, int w_terms,
+                        const struct tape_kernel *kernel)
+{
+    struct tape *t = mem_alloc(1, sizeof *t);
+    *t = (struct tape){
+        .kernel = kernel, .graph = g, .order = order, .w_terms = w_terms, .count = count};
+    t->drive = (struct tape_drive *)(void *)lanes_array(sizeof *t->drive / sizeof(double));
+    add_factors(g);
+    find_rates(t);
+    t->sequence = mem_alloc((size_t)g->count, sizeof *t->sequence);
+    for (int c = 0; c < count; c++)
+        need_node(t, t->f[c] = f[c], TAPE_ALL);
+    for (size_t i = 0; i < wanted_count; i++) {
+        need_node(t, wanted[i].node, wanted[i].need);
+    }
+    for (int n = 0; n < g->count; n++)
+        place_node(t, n);
+    count_uses(t);
+    for (int c = 0; c < count; c++)
+        read_parts(t, f[c], TAPE_ALL);
+    for (size_t i = 0; i < wanted_count; i++)
+        read_node(t, wanted[i].node, wanted[i].need);
+    read_node(t, graph_constant(g, 1), TAPE_START);
+    make_rows(t);
+    t->phases = (struct tape_phase *)(void *)lanes_array((size_t)g->count * sizeof *t->phases /
+                                                         sizeof(double));
+    emit_orders(t);
+    return t;
+}
+
+void tape_destroy(struct tape *t)
+{
+    if (t == NULL)
+        return;
+    for (size_t i = 0; i < t->code_count; i++)
+        mem_free((void *)t->code[i].term);
+    mem_free(t->code);
+    mem_free(t->plan);
+    mem_free(t->sequence);
+    mem_free(t->rows);
+    mem_free(t->drive);
+    mem_free(t->phases);
+    mem_free(t);
+}
+
+double *tape_row_of(const struct tape *t, int node)
+{
+    return t->plan[node].row;
+}
+
+struct tape_drive *tape_drive(struct tape *t)
+{
+    return t->drive;
+}
+
+size_t tape_phases(const struct tape *t, struct tape_phase **phases)
+{
+    *phases = t->phases;
+    return t->phase_count;
+}
+
+static void run_orders(const struct tape *t, int orders)
+{
+    for (const struct tape_code *c = t->code, *end = c + t->at[orders]; c < end; c++)
+        c->run(c);
+}
+
+void tape_run(const struct tape *t)
+{
+    run_orders(t, t->order);
+}
+
+void tape_run_start(const struct tape *t)
+{
+    run_orders(t, 1);
+}
+
+size_t tape_operations(const struct tape *t)
+{
+    return t->operations;
+}

@@ -1,0 +1,363 @@
+/* See tape_kernel.h. Compiled once per instruction set. Sums run over several vectors at a time, so
+ * that additions do not wait for each other. */
+#include "common/solver/taylor/tape_kernel.h"
+#include "common/simd/elementary.h"
+
+#include "common/solver/taylor/lanes_vector.h"
+
+static inline __attribute__((always_inline)) void add_terms(const struct tape_code *c, int n)
+{
+    const struct tape_term *t = c->term;
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = n > 0 ? get(t[0].row, at + g) * get(t[0].by, at + g) : all(0);
+        for (int i = 1; i < n; i++)
+            EACH s[g] += get(t[i].row, at + g) * get(t[i].by, at + g);
+        EACH s[g] = s[g] * c->scale;
+        EACH put(c->to, at + g, s[g]);
+        if (c->to2 != NULL)
+            EACH put(c->to2, at + g, s[g] * c->scale2);
+    }
+}
+
+static void run_sum(const struct tape_code *c)
+{
+    add_terms(c, c->n);
+}
+
+static void run_sum_1(const struct tape_code *c)
+{
+    add_terms(c, 1);
+}
+
+static void run_sum_2(const struct tape_code *c)
+{
+    add_terms(c, 2);
+}
+
+static void run_sum_3(const struct tape_code *c)
+{
+    add_terms(c, 3);
+}
+
+static void run_sum_4(const struct tape_code *c)
+{
+    add_terms(c, 4);
+}
+
+static inline void add_products(const double *a, const double *b, int n, int at, vector *s)
+{
+    for (int j = 0; j < n; j++, a += LANES, b -= LANES)
+        EACH s[g] += get(a, at + g) * get(b, at + g);
+}
+
+static void run_product(const struct tape_code *c)
+{
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = all(0);
+        add_products(c->a, c->b, c->n, at, s);
+        EACH put(c->to, at + g, s[g] * c->scale);
+    }
+}
+
+static void run_square(const struct tape_code *c)
+{
+    int half = c->n / 2;
+    const double *middle = c->a + half * LANES;
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = all(0);
+        add_products(c->a, c->a + (c->n - 1) * LANES, half, at, s);
+        EACH s[g] += s[g];
+        if (c->n % 2 != 0)
+            EACH s[g] += get(middle, at + g) * get(middle, at + g);
+        EACH put(c->to, at + g, s[g]);
+    }
+}
+
+/* Order k of a product is x, order k + 1 is y without the terms with a[0] and b[0]: each row is
+ * loaded once for both. Adds those with a[1] to a[n]; `b` is its order k, whose product with a[0]
+ * is in x. */
+static inline __attribute__((always_inline)) void
+add_two_orders(const double *a, const double *b, int n, int at, vector *x, vector *y)
+{
+    vector last[FLIGHT];
+    EACH last[g] = get(b, at + g);
+    for (int j = 0; j < n; j++) {
+        a += LANES;
+        b -= LANES;
+        EACH
+        {
+            vector u = get(a, at + g);
+            y[g] += u * last[g];
+            last[g] = get(b, at + g);
+            x[g] += u * last[g];
+        }
+    }
+}
+
+static void product_pair(const struct tape_code *c)
+{
+    const double *b = c->b + c->n * LANES;
+    GROUPS
+    {
+        vector x[FLIGHT], y[FLIGHT];
+        EACH x[g] = get(c->a, at + g) * get(b, at + g);
+        EACH y[g] = all(0);
+        add_two_orders(c->a, b, c->n, at, x, y);
+        EACH put(c->to, at + g, x[g] * c->scale);
+        EACH put(c->to + LANES, at + g, y[g]);
+    }
+}
+
+static void square_pair(const struct tape_code *c)
+{
+    const double *b = c->a + c->n * LANES, *middle = c->a + c->n / 2 * LANES;
+    GROUPS
+    {
+        vector x[FLIGHT], y[FLIGHT];
+        EACH x[g] = get(c->a, at + g) * get(b, at + g);
+        EACH y[g] = get(middle, at + g) * get(middle + LANES, at + g);
+        add_two_orders(c->a, b, c->n / 2 - 1, at, x, y);
+        EACH put(c->to, at + g, x[g] + x[g] + get(middle, at + g) * get(middle, at + g));
+        EACH put(c->to + LANES, at + g, y[g] + y[g]);
+    }
+}
+
+static void product_rest(const struct tape_code *c)
+{
+    const double *a = c->a + c->n * LANES, *b = c->b + c->n * LANES;
+    for (int g = 0; g < VECTORS; g++)
+        put(c->to, g,
+            (get(c->to, g) + get(c->a, g) * get(b, g) + get(a, g) * get(c->b, g)) * c->scale);
+}
+
+static inline vector zero_or(vector value, vector above)
+{
+    return choose(above == 0, all(0), value);
+}
+
+static inline void divide_series(const struct tape_code *c, int zero_by_zero)
+{
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = all(0);
+        add_products(c->b + LANES, c->to - LANES, c->m, at, s);
+        EACH
+        {
+            vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];
+            vector value = above / get(c->b, at + g);
+            put(c->to, at + g, zero_by_zero ? zero_or(value, above) : value);
+        }
+    }
+}
+
+static void run_quotient(const struct tape_code *c)
+{
+    divide_series(c, 0);
+}
+
+static void run_over(const struct tape_code *c)
+{
+    divide_series(c, 1);
+}
+
+static void root_term(const struct tape_code *c)
+{
+    const double *first = c->to - c->n * LANES;
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = all(0);
+        add_products(first + LANES, c->to - LANES, c->n - 1, at, s);
+        EACH
+        {
+            vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];
+            put(c->to, at + g, zero_or(above / (2 * get(first, at + g)), above));
+        }
+    }
+}
+
+static void root_0(const struct tape_code *c)
+{
+    for (int g = 0; g < VECTORS; g++)
+        put(c->to, g, root(get(c->a, g)));
+}
+
+static void run_seed(const struct tape_code *c)
+{
+    c->function(LANES, c->a, c->to);
+}
+
+static void run_hidden(const struct tape_code *c)
+{
+    const double *first = c->a - c->n * LANES;
+    for (int g = 0; g < VECTORS; g++) {
+        bits none = (get(first, g) == 0) & (get(c->a, g) != 0);
+        put(c->to, g, choose(none, all(INFINITY), get(c->to, g)));
+    }
+}
+
+static void run_size(const struct tape_code *c)
+{
+    for (int g = 0; g < VECTORS; g++)
+        put(c->to, g, absolute(get(c->a, g)));
+}
+
+static void run_step(const struct tape_code *c)
+{
+    for (int g = 0; g < VECTORS; g++)
+        put(c->to, g, choose(get(c->a, g) >= 0, all(1), all(0)));
+}
+
+static void run_held(const struct tape_code *c)
+{
+    for (int g = 0; g < VECTORS; g++) {
+        vector a = c->a != NULL ? get(c->a, g) : all(0), b = c->b != NULL ? get(c->b, g) : all(0);
+        put(c->to, g, choose(get(c->to2, g) == 0, a, b));
+    }
+}
+
+static void turn_0(const struct tape_code *c)
+{
+    elementary_sin_cos(LANES, c->a, c->to, c->to2);
+}
+
+static void run_phase(const struct tape_code *c)
+{
+    const struct tape_phase *p = (const void *)c->b;
+    for (int g = 0; g < VECTORS; g++) {
+        put(c->to, g, get(c->to, g) * get(p->keep, g) + get(p->sine, g));
+        put(c->to2, g, get(c->to2, g) * get(p->keep, g) + get(p->cosine, g));
+    }
+}
+
+/* Of an argument that grows steadily. */
+static void turn_steadily(const struct tape_code *c)
+{
+    double *s = c->to + c->n * LANES, *o = c->to2 + c->n * LANES;
+    for (int g = 0; g < VECTORS; g++) {
+        vector d = get(c->b, g) * c->scale;
+        put(s, g, d * get(o - LANES, g));
+        put(o, g, -d * get(s - LANES, g));
+    }
+}
+
+static void run_turn(const struct tape_code *c)
+{
+    double *s = c->to + c->n * LANES, *o = c->to2 + c->n * LANES;
+    GROUPS
+    {
+        vector x[FLIGHT], y[FLIGHT];
+        EACH x[g] = y[g] = all(0);
+        for (int j = 0; j < c->m; j++)
+            EACH
+            {
+                vector d = get(c->b + j * LANES, at + g);
+                x[g] += d * get(o - (j + 1) * LANES, at + g);
+                y[g] += d * get(s - (j + 1) * LANES, at + g);
+            }
+        EACH put(s, at + g, x[g] * c->scale);
+        EACH put(o, at + g, y[g] * -c->scale);
+    }
+}
+
+/* Orders k = n and k + 1 of sin x and cos x from d = x': each row is loaded once for both. Of k + 1
+ * the terms with d[0] and d[k] are missing, and added at its turn. */
+static void turn_pair(const struct tape_code *c)
+{
+    int k = c->n;
+    double *s = c->to + k * LANES, *o = c->to2 + k * LANES;
+    for (int at = 0; at < VECTORS; at += FEW) {
+        vector x[FEW], y[FEW], x2[FEW], y2[FEW], e[FEW];
+        const double *d = c->b, *oj = o, *sj = s;
+        for (int g = 0; g < FEW; g++) {
+            x[g] = y[g] = x2[g] = y2[g] = all(0);
+            e[g] = get(d, at + g);
+        }
+        for (int j = 1; j < k; j++) {
+            d += LANES;
+            oj -= LANES;
+            sj -= LANES;
+            for (int g = 0; g < FEW; g++) {
+                vector cosine = get(oj, at + g), sine = get(sj, at + g);
+                x[g] += e[g] * cosine;
+                y[g] += e[g] * sine;
+                e[g] = get(d, at + g);
+                x2[g] += e[g] * cosine;
+                y2[g] += e[g] * sine;
+            }
+        }
+        for (int g = 0; g < FEW; g++) {
+            put(s, at + g, (x[g] + e[g] * get(c->to2, at + g)) * c->scale);
+            put(o, at + g, (y[g] + e[g] * get(c->to, at + g)) * -c->scale);
+            put(s + LANES, at + g, x2[g]);
+            put(o + LANES, at + g, y2[g]);
+        }
+    }
+}
+
+static void turn_rest(const struct tape_code *c)
+{
+    int k = c->n;
+    double *s = c->to + k * LANES, *o = c->to2 + k * LANES;
+    for (int g = 0; g < VECTORS; g++) {
+        vector d0 = get(c->b, g), last = get(c->b + (k - 1) * LANES, g);
+        vector x = get(s, g) + d0 * get(o - LANES, g) + last * get(c->to2, g);
+        vector y = get(o, g) + d0 * get(s - LANES, g) + last * get(c->to, g);
+        put(s, g, x * c->scale);
+        put(o, g, y * -c->scale);
+    }
+}
+
+/* A polynomial about another point, by Horner's rule again and again. */
+static void run_drive(const struct tape_code *c)
+{
+    const struct tape_drive *w = (const void *)c->b;
+    for (int g = 0; g < VECTORS; g++) {
+        vector from = get(w->from, g), to = get(w->to, g), t = get(c->a, g), coef[TAPE_W_TERMS];
+        vector x = ((t - from) - (to - t)) / (to - from), scale = 2 / (to - from), power = all(1);
+        for (int i = 0; i < c->n; i++)
+            coef[i] = get(w->coef[i], g);
+        for (int i = 0; i < c->n; i++) {
+            for (int j = c->n - 2; j >= i; j--)
+                coef[j] += x * coef[j + 1];
+            put(c->to + i * LANES, g, coef[i] * power);
+            power *= scale;
+        }
+    }
+}
+
+static void run_power(const struct tape_code *c)
+{
+    elementary_power(LANES, c->a, c->b, c->to);
+}
+
+ISA_DEFINE(tape_kernel) = {.sum = {run_sum, run_sum_1, run_sum_2, run_sum_3, run_sum_4},
+                           .convolve = run_product,
+                           .square = run_square,
+                           .product_pair = product_pair,
+                           .square_pair = square_pair,
+                           .product_rest = product_rest,
+                           .divide = run_quotient,
+                           .over = run_over,
+                           .root = root_term,
+                           .root_0 = root_0,
+                           .seed = run_seed,
+                           .power = run_power,
+                           .hidden = run_hidden,
+                           .size = run_size,
+                           .step = run_step,
+                           .held = run_held,
+                           .turn_0 = turn_0,
+                           .phase = run_phase,
+                           .turn_steadily = turn_steadily,
+                           .turn = run_turn,
+                           .turn_pair = turn_pair,
+                           .turn_rest = turn_rest,
+                           .drive = run_drive};

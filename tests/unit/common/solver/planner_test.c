@@ -1,0 +1,82 @@
+/* Which method the planner chooses for a job, and what it says about the faster ones. */
+#include "tests/unit/common/executor/rig.h"
+
+#include <stdio.h>
+
+#define MATHIEU "'w': 'cos(2*t)', 'z': {'t': 10}"
+#define FORCED  "'z': {'ddz': 'cos(t) - (a + q*cos(2*t))*z', 'start': [0, 0], 't': 10}"
+#define VALUE   "{'F': 'z(10)'}"
+
+static const struct choice {
+    const char *equation, *output;
+    int side;
+    double a_from;
+    const char *method, *reducer;
+    const char *why_no_tiles; /* part of the reason; NULL where they are chosen */
+} choices[] = {
+    {MATHIEU, VALUE, 300, 0, "tile interpolation", NULL, NULL},
+    {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, "would not save time"},
+    {MATHIEU ", 'solver': 'tile'", VALUE, 5, 0, "tile interpolation", NULL, NULL},
+    {MATHIEU ", 'solver': 'point'", VALUE, 300, 0, "polynomial propagator", NULL, "single points"},
+    {MATHIEU, VALUE, 5, 1e8, "phase function", NULL, "too many oscillations"},
+    {"'w': {'is': 'cos(2*t)', 'period': 'pi'}, 'z': {}", "['nu']", 300, 0, "polynomial propagator",
+     NULL, "nu counts"},
+    {MATHIEU, "{'m': 'max(abs(z))'}", 20, 0, "polynomial propagator", "turning points",
+     "no output"},
+    {MATHIEU, "{'m': 'mean(z^2)'}", 5, 0, "polynomial propagator", "Taylor", "no output"},
+    {"'y': {'ddy': '-sin(y)', 'start': [1, 0]}, 'z': {'ddz': '-(a + y + q*y^2)*z', 't': 5}",
+     "{'m': 'max(z)'}", 5, 0, "polynomial propagator", "power series", "no output"},
+    {FORCED, VALUE, 5, 0, "Taylor series", NULL, "too small"},
+    {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, "would not save time"},
+    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, "reductions of a forced"},
+    {"'z': {'ddz': '-a*sin(z) + q', 'start': [1, 0], 't': 10}", VALUE, 5, 0, "Taylor series", NULL,
+     "not linear"},
+};
+
+static void write_job(const struct choice *c, char *text, size_t size)
+{
+    snprintf(text, size,
+             "{%s, 'output': %s, 'grid': {'q': {'from': 0, 'to': 1, 'count': %d},"
+             " 'a': {'from': %.17g, 'to': %.17g, 'count': %d}}}",
+             c->equation, c->output, c->side, c->a_from, c->a_from + 4, c->side);
+    for (char *at = text; (at = strchr(at, '\'')) != NULL;)
+        *at = '"';
+}
+
+static const char *find_reason(const struct plan_summary *summary, const char *method)
+{
+    for (size_t i = 0; i < summary->rejected_count; i++)
+        if (strcmp(summary->rejected[i].method, method) == 0)
+            return summary->rejected[i].reason;
+    return NULL;
+}
+
+static void assert_contains(const char *job, const char *text, const char *part)
+{
+    if (part == NULL ? text != NULL : text == NULL || strstr(text, part) == NULL)
+        fail_msg("%s: expected \"%s\", got \"%s\"", job, part != NULL ? part : "",
+                 text != NULL ? text : "");
+}
+
+static void test_choices(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof choices / sizeof *choices; i++) {
+        char text[512];
+        struct rig r;
+        write_job(&choices[i], text, sizeof text);
+        rig_init(&r, text);
+        assert_contains(text, r.report.summary.method, choices[i].method);
+        assert_contains(text, r.report.summary.reducer, choices[i].reducer);
+        assert_contains(text, find_reason(&r.report.summary, "tile interpolation"),
+                        choices[i].why_no_tiles);
+        assert_true(r.report.point_ns > 0);
+        rig_fini(&r);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_choices)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
