@@ -133,37 +133,30 @@ static void spell_numbers(cJSON *item)
         spell_numbers(child);
 }
 
-/* Appends the string that begins at the quotation mark *at. Returns what follows the string. */
-static const char *append_string(const char *at, const char *end, struct buf *text)
-{
-    const char *from = at++;
-    while (*at != '"') {
-        size_t n = *at == '\\' ? 2 : json_utf8((const unsigned char *)at, (size_t)(end - at));
-        if (n > 0) {
-            at += n;
-            continue;
-        }
-        buf_add(text, from, (size_t)(at - from));
-        buf_str(text, "\xEF\xBF\xBD");
-        from = ++at;
-    }
-    buf_add(text, from, (size_t)(++at - from));
-    return at;
-}
-
-/* Scripts may match the spacing of the released programs, for which cJSON has no option. */
+/* Appends cJSON's compact text with a space after each colon and comma, and with valid UTF-8.
+ * Scripts may match this spacing of the released programs, for which cJSON has no option. */
 static void append_spaced(const char *compact, struct buf *text)
 {
-    const char *end = compact + strlen(compact);
-    for (const char *at = compact; at < end;) {
-        size_t n = strcspn(at, "\":,");
-        buf_add(text, at, n);
-        at += n;
-        if (*at == '"')
-            at = append_string(at, end, text);
-        else if (at < end)
-            buf_str(text, *at++ == ':' ? ": " : ", ");
+    size_t len = strlen(compact);
+    const unsigned char *at = (const unsigned char *)compact, *end = at + len;
+    unsigned char *out = buf_grow(text, 3 * len); /* an invalid byte becomes three */
+    bool in_string = false;
+    while (at < end) {
+        if (*at >= 0x80) {
+            size_t n = json_utf8(at, (size_t)(end - at));
+            out = n > 0 ? mempcpy(out, at, n) : mempcpy(out, "\xEF\xBF\xBD", 3);
+            at += n > 0 ? n : 1;
+            continue;
+        }
+        unsigned char c = *out++ = *at++;
+        if (c == '\\')
+            *out++ = *at++;
+        else if (c == '"')
+            in_string = !in_string;
+        else if (!in_string && (c == ':' || c == ','))
+            *out++ = ' ';
     }
+    text->len = (size_t)(out - text->data);
 }
 
 void message_print(cJSON *message, struct buf *text)
