@@ -24,7 +24,8 @@ static int find_command(int argc, char **argv, const struct command **command, i
 
 static int check_words(const struct command *command, const struct args *args, struct err *err)
 {
-    if (args->word_count < command->least_words)
+    /* --all stands in for the word that names a job */
+    if (args->word_count + args_has(args, "all") < command->least_words)
         err_set(err, ERR_USAGE, "%s needs %s", command->name, command->words);
     else if (args->word_count > command->most_words)
         err_set(err, ERR_USAGE, "\"%.100s\" is one word too many",

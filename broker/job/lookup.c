@@ -3,13 +3,11 @@
 #include "broker/job/lookup.h"
 
 #include "common/expr/expr.h"
+#include "common/protocol/name_prefix.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-#define DIGITS "0123456789"
 
 /* Returns the next older READY job of the owner (NULL: of anyone) before place *at, or NULL. */
 static struct catalogue_job *next_older(const struct catalogue *c, const char *owner, size_t *at)
@@ -33,32 +31,6 @@ static struct catalogue_job *find_newest(const struct catalogue *c, const char *
     return e;
 }
 
-/* Returns the length of the number at the start of the text: 10, 0.25, 1.2.3 or 1e-9. */
-static size_t number_length(const char *text)
-{
-    size_t n = strspn(text, DIGITS);
-    while (n > 0 && text[n] == '.' && isdigit((unsigned char)text[n + 1]))
-        n += 1 + strspn(text + n + 1, DIGITS);
-    if (n == 0 || (text[n] != 'e' && text[n] != 'E'))
-        return n;
-    size_t sign = text[n + 1] == '-' || text[n + 1] == '+';
-    size_t exponent = strspn(text + n + 1 + sign, DIGITS);
-    return exponent > 0 ? n + 1 + sign + exponent : n;
-}
-
-/* Whether the word is a prefix of the name that does not end inside a number. */
-static bool abbreviates(const char *word, const char *name)
-{
-    size_t length = strlen(word), at = 0;
-    if (strncmp(name, word, length) != 0)
-        return false;
-    while (at < length) {
-        size_t number = number_length(name + at);
-        at += number > 0 ? number : 1;
-    }
-    return at == length;
-}
-
 /* Sets *found to the newest job whose name the word abbreviates, or NULL. Returns -1 if the word
  * abbreviates different names. */
 static int find_abbreviated(const struct catalogue *c, const char *owner, const char *word,
@@ -67,7 +39,7 @@ static int find_abbreviated(const struct catalogue *c, const char *owner, const 
     size_t at = catalogue_count(c);
     *found = NULL;
     for (struct catalogue_job *e; (e = next_older(c, owner, &at));) {
-        if (!abbreviates(word, e->job->name))
+        if (!name_prefix_matches(word, e->job->name))
             continue;
         if (!*found) {
             *found = e;
@@ -195,7 +167,13 @@ struct catalogue_job *lookup_job(const struct catalogue *c, const struct lookup 
                                  struct err *err)
 {
     const char *word = lookup->word;
-    if (word[strspn(word, DIGITS)] == '\0') /* the empty word is number 0, which no job has */
+    if (word[strspn(word, "0123456789")] == '\0') /* the empty word is number 0, which no job has */
         return find_by_number(c, lookup, err);
     return strcmp(word, "last") == 0 ? find_last(c, lookup, err) : find_by_name(c, lookup, err);
+}
+
+bool lookup_is_name(const struct catalogue *c, const char *word)
+{
+    struct catalogue_job *e;
+    return find_abbreviated(c, NULL, word, &e, NULL) || e || catalogue_find_deleted(c, NULL, word);
 }

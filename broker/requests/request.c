@@ -104,6 +104,25 @@ static int op_status(struct request *r)
     return 0;
 }
 
+static int op_whoami(struct request *r)
+{
+    cJSON *o = cJSON_CreateObject();
+    char user[KEY_NAME_MAX + 1];
+    auth_name(r->s->auth, r->from->user, user);
+    message_put_string(o, "user", user);
+    reply_json(r->s, r->from, r->tag, o);
+    return 0;
+}
+
+static int op_name_in_use(struct request *r)
+{
+    cJSON *o = cJSON_CreateObject();
+    const char *name = message_get_string(r->args, "name", "");
+    message_put_bool(o, "in_use", lookup_is_name(r->s->catalogue, name));
+    reply_json(r->s, r->from, r->tag, o);
+    return 0;
+}
+
 /* Returns the most that a status takes of a message, but for texts full of quotation marks. */
 static size_t estimate_bytes(const struct catalogue_job *job)
 {
@@ -321,8 +340,10 @@ static const struct {
     int (*run)(struct request *r);
 } operations[] = {
     {"ping", op_ping},
+    {"whoami", op_whoami},
     {"submit", submit_run},
     {"status", op_status},
+    {"name_in_use", op_name_in_use},
     {"list", op_list},
     {"cancel", op_cancel},
     {"pause", op_pause},

@@ -1,191 +1,181 @@
-/* cancel, pause, resume, delete, priority: requests that change a job and answer with its status.
- */
-#include "client/connection/change.h"
-#include "client/connection/status.h"
-#include "client/connection/follow.h"
+/* cancel, pause, resume, delete, priority: commands that change each of the selected jobs. */
+#include "client/commands/batch.h"
 #include "client/commands/command.h"
-#include "common/json/json.h"
+#include "client/connection/call.h"
+#include "client/connection/change.h"
 #include "client/terminal/text.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-/* {"job": number} and, for priority, the new one. */
-static int make_request(const struct args *args, uint32_t job, bool priority, struct buf *out,
-                        struct err *err)
-{
-    long value = 0;
-    if (priority && integer_parse(args->words[1], -1000, 1000, "a priority", &value, err))
-        return -1;
-    buf_printf(out, priority ? "{\"job\":%u,\"priority\":%ld}" : "{\"job\":%u}", job, value);
-    return 0;
-}
-
-/* What the broker has answered. As JSON it is one document: the job's status, or where several were
- * named those of all, as `list` has them. */
-struct answers {
-    struct buf first, all;
-    size_t count;
+struct control {
+    const char *op;
+    bool (*in_all)(const struct job_status *job);                        /* see batch_choice */
+    void (*say)(const struct session *s, const struct job_status *job);  /* after the change */
+    bool (*confirm)(const struct session *s, const struct batch *batch); /* NULL: never asks */
+    const long *priority; /* NULL: every word selects jobs; else this is the last word */
 };
 
-static void add_answer(struct answers *a, const struct buf *json)
+static int change_job(struct connection *connection, const struct control *c, struct batch_job *job)
 {
-    if (a->count++ == 0)
-        buf_add(&a->first, json->data, json->len);
-    buf_printf(&a->all, "%s%.*s", a->count > 1 ? "," : "", (int)json->len,
-               (const char *)json->data);
-}
-
-static void finish_answers(const struct session *s, struct answers *a)
-{
-    struct buf list = {0};
-    buf_printf(&list, "{\"jobs\":[%s],\"left_off\":0}", buf_text(&a->all));
-    if (s->json && a->count > 0)
-        session_print_json(a->count == 1 ? &a->first : &list);
-    buf_fini(&list);
-    buf_fini(&a->first);
-    buf_fini(&a->all);
-}
-
-/* *view: of the job; then what has become of it. */
-static int request_change(struct connection *connection, const char *op, const struct args *args,
-                          struct job_status *view, struct answers *answers, struct err *err)
-{
-    struct buf text = {0}, json = {0};
-    int rc = make_request(args, view->id, strcmp(op, "priority") == 0, &text, err);
-    if (rc == 0)
-        rc = change_request(connection, op, buf_text(&text), &json, err);
-    if (rc == 0)
-        rc = status_parse(&json, view, err);
-    if (rc == 0)
-        add_answer(answers, &json);
-    buf_fini(&text);
-    buf_fini(&json);
-    return rc;
-}
-
-/* Finds the jobs that were named; *views is returned owned. Each word is looked up once: "last" may
- * be another job after a question. */
-static int find_named(const struct session *s, struct connection *connection, size_t words,
-                      struct job_status **views, struct err *err)
-{
-    struct buf json = {0};
-    int rc = 0;
-    *views = mem_alloc(words, sizeof **views);
-    for (size_t i = 0; i < words && rc == 0; i++) {
-        buf_clear(&json);
-        rc = follow_find_job_to_change(connection, s->args->words[i], &(*views)[i], &json, err);
+    struct buf request = {0}, answer = {0};
+    cJSON *args = call_args_for_job(job->view.id);
+    if (c->priority)
+        message_put_integer(args, "priority", *c->priority);
+    message_print(args, &request);
+    int rc = change_request(connection, c->op, buf_text(&request), &answer, &job->err);
+    if (rc == 0) {
+        job->err = (struct err){0}; /* the refusal of a repeated request is not a failure */
+        rc = batch_update(job, &answer, &job->err);
     }
-    buf_fini(&json);
+    buf_fini(&request);
+    buf_fini(&answer);
     return rc;
 }
 
-typedef void said_fn(const struct session *s, const struct job_status *view);
-typedef bool may_fn(const struct session *s, const struct job_status *views);
-
-/* The same request about each of the jobs that were named, if all are there and the user does not
- * object; `said` tells what has become of each. */
-static int control_jobs(struct session *s, const char *op, size_t words, may_fn *may, said_fn *said,
-                        struct err *err)
+static void change_jobs(const struct session *s, struct connection *connection,
+                        const struct control *c, struct batch *batch)
 {
+    for (size_t i = 0; i < batch->count; i++) {
+        struct batch_job *job = &batch->jobs[i];
+        if (change_job(connection, c, job) == 0) {
+            c->say(s, &job->view);
+        } else if (!connection_answered(connection)) {
+            batch_abandon(batch, job);
+            return;
+        }
+    }
+}
+
+/* Jobs are selected once, before any question: "last" may be another job afterwards. */
+static int control_jobs(struct session *s, const struct control *c, struct err *err)
+{
+    const struct batch_choice choice = {s->args->word_count - (c->priority != NULL), true,
+                                        c->in_all};
     struct connection *connection;
-    struct job_status *views;
-    struct answers answers = {0};
+    struct batch batch;
     if (session_link(s, &connection, err))
         return -1;
-    int rc = find_named(s, connection, words, &views, err);
-    if (rc == 0 && may && !may(s, views))
+    int rc = batch_select(s, connection, &choice, &batch, err);
+    if (rc == 0 && c->confirm && !c->confirm(s, &batch))
         rc = err_set(err, ERR_OTHER, "nothing was deleted");
-    for (size_t i = 0; i < words && rc == 0; i++) {
-        rc = request_change(connection, op, s->args, &views[i], &answers, err);
-        if (rc == 0)
-            said(s, &views[i]);
+    if (rc == 0) {
+        change_jobs(s, connection, c, &batch);
+        rc = batch_finish(s, &batch, err);
     }
+    batch_fini(&batch);
     connection_close(connection);
-    finish_answers(s, &answers);
-    free(views);
     return rc;
 }
 
-static void say_cancelled(const struct session *s, const struct job_status *view)
+static void say_cancelled(const struct session *s, const struct job_status *job)
 {
-    if (view->points_done > 0)
-        session_say(s, "%s is cancelled; what is done stays: hillsweep results %u --partial",
-                    STATUS_LABEL(view), view->id);
+    if (job->points_done > 0)
+        session_say(s, "%s is cancelled; for its results so far: hillsweep results %u --partial",
+                    STATUS_LABEL(job), job->id);
     else
-        session_say(s, "%s is cancelled", STATUS_LABEL(view));
+        session_say(s, "%s is cancelled", STATUS_LABEL(job));
 }
 
 int command_cancel(struct session *s, struct err *err)
 {
-    return control_jobs(s, "cancel", s->args->word_count, NULL, say_cancelled, err);
+    const struct control c = {.op = "cancel", .in_all = batch_is_unfinished, .say = say_cancelled};
+    return control_jobs(s, &c, err);
 }
 
-static void say_paused(const struct session *s, const struct job_status *view)
+static bool is_active(const struct job_status *job)
 {
-    session_say(s, "%s rests; to let it go on: hillsweep resume %u", STATUS_LABEL(view), view->id);
+    return job->state == JOB_QUEUED || job->state == JOB_RUNNING;
+}
+
+static void say_paused(const struct session *s, const struct job_status *job)
+{
+    session_say(s, "%s is paused; to continue it: hillsweep resume %u", STATUS_LABEL(job), job->id);
 }
 
 int command_pause(struct session *s, struct err *err)
 {
-    return control_jobs(s, "pause", s->args->word_count, NULL, say_paused, err);
+    const struct control c = {.op = "pause", .in_all = is_active, .say = say_paused};
+    return control_jobs(s, &c, err);
 }
 
-static void say_resumed(const struct session *s, const struct job_status *view)
+static bool is_paused(const struct job_status *job)
 {
-    session_say(s, "%s goes on; to follow it: hillsweep watch %u", STATUS_LABEL(view), view->id);
+    return job->state == JOB_PAUSED;
+}
+
+static void say_resumed(const struct session *s, const struct job_status *job)
+{
+    session_say(s, "%s is resumed; to follow it: hillsweep watch %u", STATUS_LABEL(job), job->id);
 }
 
 int command_resume(struct session *s, struct err *err)
 {
-    return control_jobs(s, "resume", s->args->word_count, NULL, say_resumed, err);
+    const struct control c = {.op = "resume", .in_all = is_paused, .say = say_resumed};
+    return control_jobs(s, &c, err);
 }
 
-static void say_priority(const struct session *s, const struct job_status *view)
+static void say_priority(const struct session *s, const struct job_status *job)
 {
-    session_say(s, "%s has the priority %d", STATUS_LABEL(view), view->priority);
+    session_say(s, "%s has priority %d", STATUS_LABEL(job), job->priority);
 }
 
 int command_priority(struct session *s, struct err *err)
 {
-    return control_jobs(s, "priority", 1, NULL, say_priority, err);
+    long priority;
+    const char *text = s->args->words[s->args->word_count - 1];
+    if (integer_parse(text, -1000, 1000, "a priority", &priority, err))
+        return -1;
+    const struct control c = {.op = "priority",
+                              .in_all = batch_is_unfinished,
+                              .say = say_priority,
+                              .priority = &priority};
+    return control_jobs(s, &c, err);
 }
 
-/* On a terminal the user is asked, once. Jobs that have not ended are refused anyway. */
-static bool may_delete(const struct session *s, const struct job_status *views)
+static bool confirm_one(const struct job_status *job)
 {
     char total[TEXT_MAX], done[TEXT_MAX];
-    const struct job_status *v = &views[0];
-    struct buf numbers = {0};
-    uint64_t points = 0;
-    if (args_has(s->args, "yes") || s->json || s->quiet || !isatty(STDIN_FILENO) ||
-        !isatty(STDERR_FILENO))
-        return true;
-    for (size_t i = 0; i < s->args->word_count; i++) {
-        if (!status_ended(&views[i]))
-            return true;
-        buf_printf(&numbers, "%s%u", i ? ", " : "", views[i].id);
-        points += views[i].points_done;
-    }
-    bool yes =
-        s->args->word_count == 1
-            ? terminal_confirm("delete %s%s%s, %s of %s points, and its results?", STATUS_LABEL(v),
-                               *v->name ? " " : "", v->name, count_format(v->points_done, done),
-                               count_format(v->points_total, total))
-            : terminal_confirm("delete the jobs %s with their results, %s points?",
-                               buf_text(&numbers), count_format(points, done));
-    buf_fini(&numbers);
-    return yes;
+    return terminal_confirm("delete %s%s%s, %s of %s points, and its results?", STATUS_LABEL(job),
+                            *job->name ? " " : "", job->name, count_format(job->points_done, done),
+                            count_format(job->points_total, total));
 }
 
-static void say_deleted(const struct session *s, const struct job_status *view)
+/* The question names the unfinished jobs too: they may end while the user reads it. */
+static bool confirm_several(const struct batch *batch)
 {
-    session_say(s, "%s is deleted, and its results", STATUS_LABEL(view));
+    char text[TEXT_MAX];
+    uint64_t points = 0;
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct job_status *job = &batch->jobs[i].view;
+        fprintf(stderr, "  %s%s%s: %s\n", STATUS_LABEL(job), *job->name ? "  " : "", job->name,
+                job_state_name(job->state));
+        points += job->points_done;
+    }
+    return terminal_confirm("delete these %zu jobs and their results, %s points?", batch->count,
+                            count_format(points, text));
+}
+
+/* On a terminal the user is asked once, unless the broker will refuse every job anyway. */
+static bool confirm_deletion(const struct session *s, const struct batch *batch)
+{
+    bool any_ended = false;
+    for (size_t i = 0; i < batch->count; i++)
+        any_ended = any_ended || status_ended(&batch->jobs[i].view);
+    if (!any_ended || args_has(s->args, "yes") || s->json || s->quiet || !isatty(STDIN_FILENO) ||
+        !isatty(STDERR_FILENO))
+        return true;
+    return batch->count == 1 ? confirm_one(&batch->jobs->view) : confirm_several(batch);
+}
+
+static void say_deleted(const struct session *s, const struct job_status *job)
+{
+    session_say(s, "%s is deleted with its results", STATUS_LABEL(job));
 }
 
 int command_delete(struct session *s, struct err *err)
 {
-    return control_jobs(s, "delete", s->args->word_count, may_delete, say_deleted, err);
+    const struct control c = {
+        .op = "delete", .in_all = status_ended, .say = say_deleted, .confirm = confirm_deletion};
+    return control_jobs(s, &c, err);
 }

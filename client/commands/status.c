@@ -1,4 +1,4 @@
-/* status, list, version: one request, one answer. */
+/* status and version: one request, one answer. */
 #include "client/connection/call.h"
 #include "client/connection/status.h"
 #include "client/connection/follow.h"
@@ -9,7 +9,6 @@
 #include "common/cli/wrap.h"
 #include "client/results/output_file.h"
 #include "client/terminal/direction.h"
-#include "client/terminal/table.h"
 #include "client/terminal/text.h"
 
 #include <stdio.h>
@@ -138,83 +137,6 @@ int command_status(struct session *s, struct err *err)
     buf_fini(&json);
     connection_close(connection);
     return rc;
-}
-
-static void add_row(struct table *table, const struct job_status *v)
-{
-    char id[16], done[16], total[TEXT_MAX], failed[TEXT_MAX];
-    char left[TEXT_MAX] = "", priority[16] = "";
-    char submitted[TEXT_MAX], size[TEXT_MAX];
-    double percent = v->points_total ? 100.0 * (double)v->points_done / (double)v->points_total : 0;
-    snprintf(id, sizeof id, "%u", v->id);
-    snprintf(done, sizeof done, "%d%%", (int)percent);
-    if (v->priority != 0)
-        snprintf(priority, sizeof priority, "%d", v->priority);
-    if (v->state == JOB_RUNNING && v->eta_s >= 0)
-        duration_format(v->eta_s, left);
-    const char *const cells[] = {id,
-                                 job_state_name(v->state),
-                                 done,
-                                 count_format(v->points_total, total),
-                                 count_format(v->points_failed, failed),
-                                 v->name,
-                                 left,
-                                 priority,
-                                 v->bytes > 0 ? bytes_format(v->bytes, size) : "",
-                                 time_format(v->submitted, submitted),
-                                 v->owner};
-    table_add(table, cells);
-}
-
-static void print_list(const struct job_status *views, size_t count)
-{
-    static const struct table_column COLUMNS[] = {
-        {"JOB", 0, TABLE_RIGHT},      {"STATE", 0, TABLE_LEFT},     {"DONE", 0, TABLE_RIGHT},
-        {"POINTS", 2, TABLE_RIGHT},   {"FAILED", 4, TABLE_RIGHT},   {"NAME", 0, TABLE_NAME},
-        {"LEFT", 1, TABLE_RIGHT},     {"PRIORITY", 5, TABLE_RIGHT}, {"SIZE", 7, TABLE_RIGHT},
-        {"SUBMITTED", 6, TABLE_LEFT}, {"OWNER", 3, TABLE_LEFT}};
-    struct table *table = table_create(COLUMNS, sizeof COLUMNS / sizeof *COLUMNS);
-    for (size_t i = 0; i < count; i++)
-        add_row(table, &views[i]);
-    table_print(table, stdout);
-    table_destroy(table);
-}
-
-/* For the shells' completion. */
-static void print_names(const struct job_status *views, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        printf("%u\n", views[i].id);
-        if (*views[i].name && !strpbrk(views[i].name, " \t\n\"'`$\\*?"))
-            puts(views[i].name);
-    }
-}
-
-int command_list(struct session *s, struct err *err)
-{
-    struct connection *connection;
-    cJSON *list;
-    size_t count;
-    if (session_link(s, &connection, err))
-        return -1;
-    int rc = lists_fetch_jobs(connection, &list, err);
-    connection_close(connection);
-    if (rc)
-        return -1;
-    if (s->json) {
-        session_answer(s, list);
-        return 0;
-    }
-    struct job_status *views = status_read_list(list, &count);
-    if (args_has(s->args, "names"))
-        print_names(views, count);
-    else
-        print_list(views, count);
-    if (count == 0)
-        session_say(s, "no jobs; queue one with: hillsweep submit JOB.json");
-    free(views);
-    cJSON_Delete(list);
-    return 0;
 }
 
 /* The client's version always; the broker's when it answers. */

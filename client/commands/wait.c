@@ -3,6 +3,7 @@
 
 #include "client/connection/status.h"
 #include "common/base/clock.h"
+#include "client/commands/batch.h"
 #include "client/commands/command.h"
 #include "client/connection/follow.h"
 #include "client/local/signals.h"
@@ -57,15 +58,15 @@ static int follow_watched(const struct follow *f, struct job_status *view, struc
     return rc;
 }
 
-int wait_for_job(struct session *s, struct connection *connection, uint32_t job, int64_t until_ms,
-                 const struct wait_show *show, struct err *err)
+/* Follows the job view->id to its end. *view and *json are its last status. */
+static int follow_to_end(struct session *s, struct connection *connection, int64_t until_ms,
+                         const struct wait_show *show, struct job_status *view, struct buf *json,
+                         struct err *err)
 {
     struct progress progress;
     struct live_picture watch = {0};
-    struct job_status view = {.id = job};
-    struct buf json = {0};
     struct follow f = {.connection = connection,
-                       .job = job,
+                       .job = view->id,
                        .progress = &progress,
                        .seen_arg = &watch,
                        .until_ms = until_ms,
@@ -77,13 +78,22 @@ int wait_for_job(struct session *s, struct connection *connection, uint32_t job,
         f.seen = live_seen;
         f.silent = live_silent;
     }
-    int rc = follow_watched(&f, &view, &json, err);
+    int rc = follow_watched(&f, view, json, err);
     progress_clear(&progress);
     if (show)
         live_close(&watch);
-    if (rc) {
-        add_hint(&view, show ? "watch" : "wait", err);
-    } else {
+    if (rc)
+        add_hint(view, show ? "watch" : "wait", err);
+    return rc;
+}
+
+int wait_for_job(struct session *s, struct connection *connection, uint32_t job, int64_t until_ms,
+                 const struct wait_show *show, struct err *err)
+{
+    struct job_status view = {.id = job};
+    struct buf json = {0};
+    int rc = follow_to_end(s, connection, until_ms, show, &view, &json, err);
+    if (rc == 0) {
         if (s->json)
             session_print_json(&json);
         say_end(s, &view);
@@ -93,22 +103,55 @@ int wait_for_job(struct session *s, struct connection *connection, uint32_t job,
     return rc;
 }
 
+/* Follows one job after the other. After the deadline each is still asked for once. */
+static void follow_batch(struct session *s, struct connection *connection, int64_t until_ms,
+                         struct batch *batch)
+{
+    struct buf json = {0};
+    for (size_t i = 0; i < batch->count; i++) {
+        struct batch_job *job = &batch->jobs[i];
+        buf_clear(&json);
+        int rc = follow_to_end(s, connection, until_ms, NULL, &job->view, &json, &job->err);
+        if (json.len > 0)
+            batch_update(job, &json, NULL); /* follow_job has read this text already */
+        if (rc == 0) {
+            say_end(s, &job->view);
+        } else if (job->err.code == ERR_INTERRUPTED || !connection_answered(connection)) {
+            batch_abandon(batch, job);
+            break;
+        }
+    }
+    buf_fini(&json);
+}
+
+/* Returns the exit code of the worst end among the jobs. */
+static int worst_exit_code(const struct batch *batch)
+{
+    static const int WORST_FIRST[] = {ERR_OTHER, ERR_CANCELLED, ERR_POINTS_FAILED};
+    for (size_t k = 0; k < sizeof WORST_FIRST / sizeof *WORST_FIRST; k++)
+        for (size_t i = 0; i < batch->count; i++)
+            if (status_exit_code(&batch->jobs[i].view) == WORST_FIRST[k])
+                return WORST_FIRST[k];
+    return 0;
+}
+
 int command_wait(struct session *s, struct err *err)
 {
+    const struct batch_choice choice = {s->args->word_count, false, batch_is_unfinished};
     struct connection *connection;
-    struct job_status view;
-    struct buf json = {0};
+    struct batch batch;
     int64_t ms = 0, start = clock_now_ms();
     const char *timeout = args_value(s->args, "timeout");
     if (timeout && duration_parse(timeout, &ms, err))
         return -1;
     if (session_link(s, &connection, err))
         return -1;
-    int rc = follow_find_job(connection, s->args->words[0], &view, &json, err);
-    if (rc == 0)
-        rc = wait_for_job(s, connection, view.id, timeout ? start + ms : CONNECTION_FOREVER, NULL,
-                          err);
-    buf_fini(&json);
+    int rc = batch_select(s, connection, &choice, &batch, err);
+    if (rc == 0) {
+        follow_batch(s, connection, timeout ? start + ms : CONNECTION_FOREVER, &batch);
+        rc = batch_finish(s, &batch, err) ? -1 : worst_exit_code(&batch);
+    }
+    batch_fini(&batch);
     connection_close(connection);
     return rc;
 }

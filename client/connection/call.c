@@ -3,6 +3,7 @@
 
 #include "common/protocol/wire.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,6 +47,16 @@ int call_broker(struct connection *connection, const char *op, cJSON *args, cJSO
         rc = call_parse_reply(&text, reply, err);
     buf_fini(&text);
     return rc;
+}
+
+int call_ask_user(struct connection *connection, char *name, size_t size, struct err *err)
+{
+    cJSON *reply;
+    if (call_broker(connection, "whoami", NULL, &reply, err))
+        return -1;
+    snprintf(name, size, "%s", message_get_string(reply, "user", ""));
+    cJSON_Delete(reply);
+    return 0;
 }
 
 int call_parse_reply(const struct buf *text, cJSON **reply, struct err *err)

@@ -18,6 +18,9 @@ int call_send(struct connection *connection, const char *op, cJSON *args, struct
 int call_broker(struct connection *connection, const char *op, cJSON *args, cJSON **reply,
                 struct err *err);
 
+/* Asks the broker for the name under which it knows this client. */
+int call_ask_user(struct connection *connection, char *name, size_t size, struct err *err);
+
 /* Parses the text of a reply. *reply is returned owned. ERR_OTHER if the text is not JSON. */
 int call_parse_reply(const struct buf *text, cJSON **reply, struct err *err);
 

@@ -1,0 +1,233 @@
+/* See batch.h. */
+#include "client/commands/batch.h"
+
+#include "client/connection/call.h"
+#include "client/connection/lists.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define DIGITS "0123456789"
+
+struct selection {
+    struct connection *connection;
+    const struct batch_choice *choice;
+    struct batch *batch;
+    size_t capacity;
+    cJSON *list; /* of all jobs; fetched when it is first needed */
+};
+
+/* --- selecting ------------------------------------------------------------------------------- */
+
+/* Copies the status, unless the batch has that job already. */
+static int add_job(struct selection *sel, const cJSON *status, struct err *err)
+{
+    struct batch *b = sel->batch;
+    struct job_status view;
+    if (status_read(status, &view, err))
+        return -1;
+    for (size_t i = 0; i < b->count; i++)
+        if (b->jobs[i].view.id == view.id)
+            return 0;
+    if (b->count == sel->capacity) {
+        sel->capacity = 2 * sel->capacity + 1;
+        b->jobs = mem_resize(b->jobs, sel->capacity, sizeof *b->jobs);
+    }
+    b->jobs[b->count++] = (struct batch_job){.view = view, .status = cJSON_Duplicate(status, true)};
+    return 0;
+}
+
+static int add_word(struct selection *sel, const char *word, struct err *err)
+{
+    cJSON *args = call_args_for_word(word), *status;
+    message_put_bool(args, "to_change", sel->choice->to_change);
+    if (call_broker(sel->connection, "status", args, &status, err))
+        return -1;
+    int rc = add_job(sel, status, err);
+    cJSON_Delete(status);
+    return rc;
+}
+
+static int fetch_list(struct selection *sel, struct err *err)
+{
+    return sel->list ? 0 : lists_fetch_jobs(sel->connection, &sel->list, err);
+}
+
+static int add_range(struct selection *sel, const char *word, struct err *err)
+{
+    char *dash;
+    long long first = strtoll(word, &dash, 10), last = strtoll(dash + 1, NULL, 10);
+    bool found = false;
+    if (fetch_list(sel, err))
+        return -1;
+    for (const cJSON *job = message_first(message_get(sel->list, "jobs")); job; job = job->next) {
+        int64_t id = message_get_integer(job, "id", 0);
+        if (id < first || id > last)
+            continue;
+        if (add_job(sel, job, err))
+            return -1;
+        found = true;
+    }
+    if (found)
+        return 0;
+    err_set(err, ERR_NO_SUCH_JOB, "no job has a number in the range %.40s", word);
+    return err_hint(err, first > last ? "write the lower number first"
+                                      : "hillsweep list shows the jobs");
+}
+
+/* A word such as 5-8 is a range only if it is no job's name or prefix, and no deleted job's name:
+ * a repeated `delete 1-100` of a job with that name must not delete a hundred others. */
+static int is_range(struct connection *connection, const char *word, bool *range, struct err *err)
+{
+    const char *dash = word + strspn(word, DIGITS);
+    *range = false;
+    if (dash == word || *dash != '-' || !dash[1] || dash[1 + strspn(dash + 1, DIGITS)])
+        return 0;
+    cJSON *args = cJSON_CreateObject(), *reply;
+    message_put_string(args, "name", word);
+    if (call_broker(connection, "name_in_use", args, &reply, err))
+        return err->code == ERR_VERSION ? 0 : -1; /* an older broker has only names */
+    *range = !message_get_bool(reply, "in_use", true);
+    cJSON_Delete(reply);
+    return 0;
+}
+
+static int add_all(struct selection *sel, struct err *err)
+{
+    char user[KEY_NAME_MAX + 1];
+    if (call_ask_user(sel->connection, user, sizeof user, err) || fetch_list(sel, err))
+        return -1;
+    for (const cJSON *job = message_first(message_get(sel->list, "jobs")); job; job = job->next) {
+        struct job_status view;
+        if (status_read(job, &view, err))
+            return -1;
+        if (strcmp(view.owner, user) == 0 && sel->choice->in_all(&view) && add_job(sel, job, err))
+            return -1;
+    }
+    return 0;
+}
+
+static int add_selected(struct selection *sel, const struct args *args, struct err *err)
+{
+    size_t words = sel->choice->words;
+    if (args_has(args, "all") && words > 0) {
+        err_set(err, ERR_USAGE, "--all cannot be combined with the job \"%.64s\"", args->words[0]);
+        return err_hint(err, "give either --all or the jobs");
+    }
+    if (words == 0)
+        return add_all(sel, err);
+    for (size_t i = 0; i < words; i++) {
+        const char *word = args->words[i];
+        bool range;
+        if (is_range(sel->connection, word, &range, err) ||
+            (range ? add_range(sel, word, err) : add_word(sel, word, err)))
+            return -1;
+        sel->batch->is_single = words == 1 && !range;
+    }
+    return 0;
+}
+
+bool batch_is_unfinished(const struct job_status *job)
+{
+    return !status_ended(job);
+}
+
+int batch_select(const struct session *s, struct connection *connection,
+                 const struct batch_choice *choice, struct batch *out, struct err *err)
+{
+    struct selection sel = {.connection = connection, .choice = choice, .batch = out};
+    *out = (struct batch){0};
+    int rc = add_selected(&sel, s->args, err);
+    cJSON_Delete(sel.list);
+    if (rc == 0 && out->count == 0)
+        session_say(s, "you have no job to which this command applies");
+    return rc;
+}
+
+void batch_fini(struct batch *batch)
+{
+    for (size_t i = 0; i < batch->count; i++)
+        cJSON_Delete(batch->jobs[i].status);
+    free(batch->jobs);
+}
+
+/* --- outcomes -------------------------------------------------------------------------------- */
+
+int batch_update(struct batch_job *job, const struct buf *status, struct err *err)
+{
+    cJSON *newer;
+    struct job_status view;
+    if (call_parse_reply(status, &newer, err))
+        return -1;
+    int rc = status_read(newer, &view, err);
+    if (rc == 0 && view.id == job->view.id) {
+        cJSON_Delete(job->status);
+        job->status = newer;
+        job->view = view;
+    } else {
+        cJSON_Delete(newer);
+    }
+    return rc;
+}
+
+void batch_abandon(struct batch *batch, const struct batch_job *job)
+{
+    for (size_t i = (size_t)(job - batch->jobs) + 1; i < batch->count; i++)
+        batch->jobs[i].err = job->err;
+}
+
+static cJSON *list_outcomes(const struct batch *batch)
+{
+    cJSON *list = cJSON_CreateObject(), *jobs = message_put_array(list, "jobs");
+    for (size_t i = 0; i < batch->count; i++) {
+        cJSON *status = cJSON_Duplicate(batch->jobs[i].status, true);
+        if (batch->jobs[i].err.code)
+            message_put(status, "error", message_error(&batch->jobs[i].err));
+        message_add(jobs, status);
+    }
+    message_put_integer(list, "left_off", 0);
+    return list;
+}
+
+/* Errors of the broker usually name the job; those of the connection do not. */
+static void report_error(const struct session *s, const struct batch_job *job)
+{
+    struct err err = job->err;
+    if (strncmp(err.text, "job ", 4) != 0)
+        err_prefix(&err, "%s", STATUS_LABEL(&job->view));
+    session_report(s, &err);
+}
+
+static int finish_single(const struct session *s, const struct batch_job *job, struct err *err)
+{
+    if (job->err.code) {
+        *err = job->err;
+        return -1;
+    }
+    if (s->json)
+        session_answer(s, cJSON_Duplicate(job->status, true));
+    return 0;
+}
+
+int batch_finish(const struct session *s, const struct batch *batch, struct err *err)
+{
+    const struct batch_job *first = NULL;
+    size_t failed = 0;
+    if (batch->is_single)
+        return finish_single(s, batch->jobs, err);
+    if (s->json)
+        session_answer(s, list_outcomes(batch));
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct batch_job *job = &batch->jobs[i];
+        if (!job->err.code)
+            continue;
+        if (failed++ == 0)
+            first = job;
+        if (!s->json)
+            report_error(s, job);
+    }
+    if (!first)
+        return 0;
+    return err_set(err, first->err.code, "the command failed for %zu of %zu jobs%s%s", failed,
+                   batch->count, s->json ? ", first: " : "", s->json ? first->err.text : "");
+}
