@@ -62,3 +62,8 @@ int result_count(const uint8_t *status, size_t count, const char *reason,
     copy_text(error->text + used, sizeof error->text - used, reason);
     return 0;
 }
+
+const char *hillsweep_plan_warning(const struct hillsweep_plan *plan)
+{
+    return plan->job->drive_warning;
+}

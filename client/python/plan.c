@@ -1,6 +1,8 @@
 /* See core.h: plans, which solve into the memory of arrays. */
 #include "client/python/core.h"
 
+#include <string.h>
+
 enum { OUTPUTS_MAX = 64, PARAMETERS_MAX = 8 };
 
 /* What solved points leave behind: why some of them failed, or None. */
@@ -219,6 +221,15 @@ static PyObject *plan_times(PyObject *self, void *unused)
     return copy_doubles(l->times, l->time_count);
 }
 
+static PyObject *plan_warning(PyObject *self, void *unused)
+{
+    const char *text = hillsweep_plan_warning(((struct plan *)self)->plan);
+    (void)unused;
+    if (!text)
+        Py_RETURN_NONE;
+    return PyUnicode_DecodeUTF8(text, (Py_ssize_t)strlen(text), "replace");
+}
+
 /* ---- solving ---- */
 
 static PyObject *plan_solve(PyObject *self, PyObject *args)
@@ -404,6 +415,7 @@ static PyGetSetDef plan_properties[] = {
     {"outputs", plan_outputs, NULL, NULL, NULL},
     {"values", plan_values, NULL, NULL, NULL},
     {"times", plan_times, NULL, NULL, NULL},
+    {"warning", plan_warning, NULL, NULL, NULL},
     {"series_times", plan_series_times, NULL, NULL, NULL},
     {NULL, NULL, NULL, NULL, NULL},
 };

@@ -12,7 +12,7 @@ import time
 import weakref
 from collections.abc import Iterator
 from concurrent.futures import Future, wait
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from io import BytesIO
 from pathlib import Path
 from types import TracebackType
@@ -27,7 +27,7 @@ from hillsweep._convert import to_integer
 from hillsweep._errors import type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
-from hillsweep._plan import PointsWarning
+from hillsweep._plan import PointsWarning, prepare
 
 _POLL_S = 0.2
 _STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
@@ -232,6 +232,9 @@ class Broker:
         self._check_open()
         source = read(job, keywords, options=("priority",))
         priority = _to_priority(source.options.get("priority", 0))
+        if '"file"' in source.text:
+            with suppress(_core.JobError):  # the submission reports faults
+                prepare(source)  # for its warning
         with self._connection() as core, source.explaining():
             number = core.submit(source.text, source.folder, priority)
         return self._follow(self._ask("status", number))

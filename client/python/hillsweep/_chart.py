@@ -24,6 +24,7 @@ from hillsweep._plan import (
     are_equal,
     follow,
     make_arrays,
+    prepare,
     to_threads,
     warn_of_failures,
 )
@@ -172,7 +173,10 @@ class Chart(Points):
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write a NetCDF file (a name that ends in .nc), or a folder like that of `hillsweep run`.
 
-        It takes the place of what `save` wrote there before, but not of the results of a run.
+        An existing NetCDF file is overwritten. In a folder, only files that `save` wrote and that
+        are unchanged are replaced. If any other file is in the way, or the folder holds the results
+        of a run, `FileExistsError` is raised and nothing is changed. The files of a chart saved by
+        version 0.2.0 are renamed to NAME.bak, with a warning.
 
         >>> import tempfile
         >>> import hillsweep as hs
@@ -229,7 +233,7 @@ def solve(
     if args:
         raise extra_arguments()
     source = read(job, keywords)
-    core = source.create()
+    core = prepare(source)
     if source.has_end_time and max(core.values) > 1:
         warn(
             "a single t gives a time series of only the first and the last time; pass "

@@ -74,6 +74,14 @@ def warn_of_failures(reason: str | None) -> None:
         warn(reason, PointsWarning)
 
 
+def prepare(source: Source) -> _core.Plan:
+    """Create the library's plan, and warn if the job's data file is ambiguous."""
+    core = source.create()
+    if core.warning:
+        warn(core.warning)
+    return core
+
+
 def make_arrays(
     core: _core.Plan, shape: tuple[int, ...]
 ) -> tuple[dict[str, NDArray[np.float64]], dict[str, NDArray[np.float32]]]:
@@ -159,7 +167,7 @@ class Plan:
 
     def __init__(self, source: Source) -> None:
         self._source = source
-        self._core = source.create()
+        self._core = prepare(source)
         self.parameters = tuple(name for name, _ in self._core.axes)
         self.outputs = self._core.outputs
 

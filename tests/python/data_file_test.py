@@ -1,0 +1,66 @@
+"""Data files in Python: the keyword `step`, and the warning about an ambiguous column."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import unittest
+import warnings
+from pathlib import Path
+from typing import Any
+
+import hillsweep as hs
+
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
+CHANNELS = "x-axis,1,2\nsecond,Volt,Volt\n0,1,11\n0.5,3,13\n1,2,12\n"
+AREA = 2.25  # below channel 1; channel 2 is higher by 10
+
+
+class DataFile(unittest.TestCase):
+    def job(self, contents: str, **keys: Any) -> dict[str, Any]:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "w.csv"
+        file.write_text(contents)
+        return {
+            "w": {"file": str(file), "interpolation": "linear", **keys},
+            "z": {"ddz": "w", "start": [0, 0], "t": 1},
+            "output": {"area": "dz(1)"},
+        }
+
+    def test_an_ambiguous_column_gives_one_warning(self) -> None:
+        job = self.job(CHANNELS, columns=["x-axis", 2])
+        for call in hs.solve, lambda job: hs.plan(job)():
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always")
+                self.assertAlmostEqual(call(job)["area"], AREA + 10)
+            self.assertEqual(
+                [(w.category, w.filename) for w in caught], [(hs.JobWarning, __file__)]
+            )
+            self.assertRegex(
+                str(caught[0].message), r"by name, .*column 3.*by position, .*column 2"
+            )
+
+    def test_a_submission_gives_it_too(self) -> None:
+        job = self.job(CHANNELS, columns=["x-axis", 2])
+        folder = Path(job["w"]["file"]).parent
+        endpoint = f"ipc://{folder}/socket"
+        options = ["--listen", endpoint, "--data", str(folder / "data"), "--log", "warn"]
+        command = [str(BIN / "hillsweep-broker"), *options, "--ready-fd", "1"]
+        process = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE))
+        self.addCleanup(process.terminate)
+        assert process.stdout is not None
+        self.assertEqual(process.stdout.readline(), b"ready\n")
+        with hs.connect(endpoint) as broker, self.assertWarnsRegex(hs.JobWarning, "ambiguous"):
+            broker.submit(job).cancel()
+
+    def test_a_stated_position_gives_none(self) -> None:
+        with warnings.catch_warnings(action="error"):
+            chart = hs.solve(self.job(CHANNELS), columns=["x-axis", {"position": 2}])
+        self.assertAlmostEqual(chart["area"], AREA)
+
+    def test_the_step_is_a_key_of_w(self) -> None:
+        self.assertAlmostEqual(hs.solve(self.job("1\n3\n2\n", step=0.5))["area"], AREA)
+
+
+if __name__ == "__main__":
+    unittest.main()
