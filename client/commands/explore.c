@@ -24,6 +24,8 @@ static const struct buf *choose_text(const struct job_file *file)
 static int write_job(struct output_file *out, const struct buf *job, struct err *err)
 {
     const unsigned char *at = job->data, *end = at + job->len, *next;
+    if (job->len >= 3 && memcmp(at, "\xEF\xBB\xBF", 3) == 0)
+        at += 3; /* JSON.parse rejects a byte order mark */
     for (; (next = memchr(at, '<', (size_t)(end - at))); at = next + 1)
         if (output_file_write(out, at, (size_t)(next - at), err) ||
             output_file_write(out, "\\u003c", 6, err))

@@ -201,6 +201,10 @@ static void ticks_symlog(const struct scale *range, size_t most, struct ticks *o
         snprintf(add(out, 0, false)->label, sizeof out->items[0].label, "0");
     ticks_decades(range, first, last, stride, false, true, out);
     ticks_decades(range, first, last, stride, false, false, out);
+    if (out->count < 2) { /* the range spans less than a decade or two */
+        out->count = 0;
+        ticks_linear(range->lo, range->hi, most, out);
+    }
 }
 
 void ticks_make(const struct scale *s, size_t most, struct ticks *out)

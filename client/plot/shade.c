@@ -123,6 +123,8 @@ void shade_choose(double *values, size_t n, const struct shade_wish *wish, struc
     double largest = fmax(fabs(out->low), fabs(out->high));
     if (s->kind == SCALE_SYMLOG)
         s->linear = power_below(fmin(l.quarter > 0 ? l.quarter : largest, largest / 10));
+    if (s->kind == SCALE_SYMLOG && out->criterion.kind == CRITERION_TRACE)
+        s->linear = 1; /* smaller values are stable and need no colours */
     out->map = choose_map(out, wish);
     bool centred =
         (out->map == COLOUR_BLUES_REDS || out->map == COLOUR_STABILITY) && s->kind != SCALE_LOG;

@@ -109,6 +109,7 @@ class Plot(unittest.TestCase):
             ({"colours": "virdis"}, ValueError, "did you mean viridis?"),
             ({"range": (2, 1)}, ValueError, "low < high"),
             ({"size": "85mm"}, ValueError, "85x64mm"),
+            ({"size": 5}, ValueError, "85x64mm"),
             ({"log": True, "linear": True}, ValueError, "exclude"),
         ):
             with self.subTest(words), self.assertRaises(kind) as caught:
@@ -130,6 +131,11 @@ class Plot(unittest.TestCase):
         self.assertTrue(
             pixels.has_clear_edges(render(self.chart.plot("mu", size="85x64mm", **labels)))
         )
+
+    def test_the_legend_is_visible_in_a_figure_without_layout(self):
+        figure, ax = plt.subplots()
+        extent = self.chart.plot(ax=ax).get_legend().get_window_extent()
+        self.assertTrue(all(figure.bbox.contains(*corner) for corner in extent.corners()))
 
     def test_points_without_a_usable_value_are_marked(self):
         values, error = np.ones((4, 2)), np.zeros((4, 2), np.float32)

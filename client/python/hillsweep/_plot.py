@@ -60,7 +60,7 @@ class _Options:
 
     @property
     def is_paper(self) -> bool:
-        return self.size is not None and self.size[-1:].isalpha()
+        return str(self.size).endswith(("mm", "cm", "in"))
 
 
 def _take_options(given: dict[str, Any], artist: type) -> _Options:
@@ -139,8 +139,11 @@ def _set_labels(ax: Axes, options: _Options, title: str, x: str, y: str) -> None
 
 
 def _draw_legend(ax: Axes, handles: list[Any]) -> None:
-    """Draw the legend below the label of the x axis, where it covers no data."""
+    """Draw the legend below the label of the x axis, if the figure's layout makes room for it."""
     figure: Any = ax.figure
+    if figure.figure.get_layout_engine() is None:
+        ax.legend(handles=handles, loc="upper left", fontsize="small")
+        return
     points = ax.xaxis.label.get_fontsize()
     below = ax.transAxes + ScaledTranslation(0, -3.2 * float(points) / 72, figure.dpi_scale_trans)
     room = ax.get_position(original=True).width * figure.bbox.width

@@ -59,6 +59,7 @@ static void ticks_are_round(void **state)
                         "0 −1 −10 −100 1 10 100 1000 10000");
     assert_string_equal(labels(SCALE_SYMLOG, -1e90, 1e80, 1, 10),
                         "0 −10¹⁹ −10³⁸ −10⁵⁷ −10⁷⁶ 10¹⁹ 10³⁸ 10⁵⁷ 10⁷⁶");
+    assert_string_equal(labels(SCALE_SYMLOG, 2, 5, 0.1, 4), "2 3 4 5");
     assert_string_equal(labels(SCALE_LINEAR, 7, -2, 0, 3), "0 5"); /* the other way round */
 }
 
