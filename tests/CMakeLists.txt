@@ -192,10 +192,12 @@ if(NOT UNDER_TSAN)
     set(SIM_SEEDS 10000)
     set(FIGURES_SEEDS 60)
     set(MODEL check)
+    set(SHARING_SEEDS 12 10)
     if(HILLSWEEP_SANITIZE)
         set(MODEL --tiles 2 --workers 100 --seconds 1)
         set(SIM_SEEDS 300)
         set(FIGURES_SEEDS 8)
+        set(SHARING_SEEDS 2 1)
     endif()
     add_test(NAME unit.sim COMMAND sim ${SIM_SEEDS})
     add_test(NAME unit.sim_figures COMMAND sim figures ${FIGURES_SEEDS})
@@ -204,7 +206,14 @@ if(NOT UNDER_TSAN)
     add_executable(model sim/model/main.c sim/model/model.c sim/model/house.c sim/model/farm.c)
     target_link_libraries(model PRIVATE broker_lib m)
     add_test(NAME unit.model COMMAND model ${MODEL})
-    set_tests_properties(unit.sim unit.sim_figures unit.model PROPERTIES TIMEOUT 240 LABELS unit)
+
+    # The same queue shared by several owners: urgent jobs, fair shares and ETAs.
+    add_executable(sharing sim/sharing/main.c sim/sharing/scenario.c sim/sharing/play.c
+                   sim/sharing/farm.c)
+    target_link_libraries(sharing PRIVATE queue m)
+    add_test(NAME unit.sharing COMMAND sharing ${SHARING_SEEDS})
+    set_tests_properties(unit.sim unit.sim_figures unit.model unit.sharing
+                         PROPERTIES TIMEOUT 240 LABELS unit)
 endif()
 if(NOT HILLSWEEP_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL GNU)
     add_test(NAME system.sim_mutants

@@ -13,13 +13,11 @@ enum {
 
 static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
 {
-    double started_ns = l->ended ? 0 : l->used_ns - l->results_ns;
+    double started_ns = l->used_ns - l->results_ns;
     double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
     reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
     share_charge(q, j, used_ns, reserved_ns - l->reserved_ns);
-    j->started_ns += started_ns - l->started_ns;
     l->reserved_ns = reserved_ns;
-    l->started_ns = started_ns;
 }
 
 static double limit_ns(const struct queue *q, const struct worker *w, const struct lease *l,

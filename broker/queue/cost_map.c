@@ -1,11 +1,13 @@
-/* See cost_map.h. The estimate is nearest-neighbour interpolation, so each measured cell counts for
- * the area of its Voronoi region. Samples are chosen by weighted farthest-point sampling: the next
- * one is the cell that is farthest from all leased cells, with distances stretched where the
- * estimated cost is high. Both rules treat the grid as a unit square.
+/* See cost_map.h. The estimate is nearest-neighbour interpolation on the unit square, so each
+ * measured cell counts for the area of its Voronoi region. A result costs constant time, except the
+ * first one of a cell, which takes one pass over the cells.
  *
- * A result costs constant time, except the first one of a cell, which takes one pass over the
- * cells. A sample that is lost with its worker is not replaced. An expensive region that lies
- * between all samples is unknown until the sweep reaches it; it is then sampled more densely. */
+ * Samples follow a two-dimensional Kronecker sequence. It covers the square evenly, and also each
+ * axis alone, which matters because cost often depends on one parameter. Further samples are spread
+ * over the rows that remain, so the resolution keeps pace as these shrink. The samples do not
+ * depend on measured costs: refining around expensive samples biases the total low wherever
+ * neighbouring tiles differ. An expensive region between all samples is unknown until the sweep
+ * reaches it. */
 #include "broker/queue/cost_map.h"
 
 #include "common/base/buf.h"
@@ -14,22 +16,24 @@
 
 enum {
     CELLS_MAX = 1024,
-    SIDE = 32,            /* cells along each axis, if both axes have that many tiles */
-    TILES_PER_SAMPLE = 4, /* at most one tile in four is a sample */
-    SAMPLES_MAX = 256,
+    SIDE = 32, /* cells along each axis, if both axes have that many tiles */
+    FIRST_SAMPLES_FEW = 16,
+    FIRST_SAMPLES_MAX = 256,
+    TILES_PER_SAMPLE = 8, /* after the first samples */
+    SEQUENCE_MAX = 4096,  /* terms, of which those that fall on no open tile are skipped */
 };
 
-#define FAR           4.0F  /* more than any squared distance in the unit square */
-#define SPACING       0.125 /* between samples where the cost is average */
-#define WORTH_JOB_NS  1e9   /* a cheaper job ends before anybody reads its ETA */
-#define REPLAN_FACTOR 2     /* a change of a cell's cost after which samples are chosen again */
+#define FAR          4.0F /* more than any squared distance in the unit square */
+#define WORTH_JOB_NS 1e9  /* a cheaper job ends before anybody reads its ETA */
+/* The steps of the sequence times 2^32: the fractional parts of the golden ratio and of sqrt(2). */
+#define ROW_STEP    0x9e3779b9U
+#define COLUMN_STEP 0x6a09e667U
 
 struct cell {
-    float mean_ns, planned_ns; /* of its results: now, and when samples were last requested */
-    uint32_t results, left;    /* left: tiles that are not done */
-    float measured_gap;        /* squared distance to `nearest` */
-    float leased_gap;          /* squared distance to the nearest cell with a leased tile */
-    uint32_t nearest;          /* the nearest cell with results */
+    float mean_ns;          /* of its results */
+    uint32_t results, left; /* left: tiles that wait for a worker */
+    uint32_t nearest;       /* the nearest measured cell, */
+    float gap;              /* and the squared distance to it */
 };
 
 struct cost_map {
@@ -37,9 +41,11 @@ struct cost_map {
     struct cost_map_spec spec;
     uint32_t row_blocks;
     uint32_t rows, columns; /* of cells */
-    uint32_t samples_left;
+    uint32_t samples, sequence_at;
+    uint32_t *returned; /* samples that came back unsolved: a stack */
+    size_t returned_count;
+    double results, results_ns; /* of all cells */
     bool measured;
-    bool may_need_sample;
     bool left_is_current;
     struct cost_left left;
     struct cell cells[];
@@ -68,15 +74,11 @@ static uint32_t count_blocks(uint32_t k, uint32_t cells, uint32_t blocks)
     return first_block(k + 1, cells, blocks) - first_block(k, cells, blocks);
 }
 
-static uint32_t middle_block(uint32_t k, uint32_t cells, uint32_t blocks)
+/* Returns one tile in eight; for a small job, up to one in four. */
+static uint32_t count_first_samples(uint32_t tiles)
 {
-    return first_block(k, cells, blocks) + count_blocks(k, cells, blocks) / 2;
-}
-
-static uint32_t middle_tile(const struct cost_map *m, uint32_t cell)
-{
-    return middle_block(cell / m->columns, m->rows, m->row_blocks) * m->spec.column_blocks +
-           middle_block(cell % m->columns, m->columns, m->spec.column_blocks);
+    return tiles / 8 < FIRST_SAMPLES_FEW ? smaller(tiles / 4, FIRST_SAMPLES_FEW)
+                                         : smaller(tiles / 8, FIRST_SAMPLES_MAX);
 }
 
 static double cell_ns(const struct cost_map *m, const struct cell *c)
@@ -84,8 +86,8 @@ static double cell_ns(const struct cost_map *m, const struct cell *c)
     return m->measured ? (double)m->cells[c->nearest].mean_ns : m->spec.prior_ns;
 }
 
-/* Updates each cell's distance to the nearest leased or measured cell for a new such cell. */
-static void update_gaps(struct cost_map *m, uint32_t source, bool measured)
+/* Assigns to a newly measured cell all cells for which it is the nearest one. */
+static void update_nearest(struct cost_map *m, uint32_t source)
 {
     const uint32_t source_row = source / m->columns, source_column = source % m->columns;
     const float height = 1 / (float)m->rows, width = 1 / (float)m->columns;
@@ -95,10 +97,8 @@ static void update_gaps(struct cost_map *m, uint32_t source, bool measured)
         for (uint32_t column = 0; column < m->columns; column++, c++) {
             float across = ((float)column - (float)source_column) * width;
             float gap = down * down + across * across;
-            if (gap < c->leased_gap)
-                c->leased_gap = gap;
-            if (measured && gap < c->measured_gap) {
-                c->measured_gap = gap;
+            if (gap < c->gap) {
+                c->gap = gap;
                 c->nearest = source;
             }
         }
@@ -116,45 +116,30 @@ struct cost_map *cost_map_create(const struct tile_table *tiles, const struct co
     m->row_blocks = row_blocks;
     m->rows = rows;
     m->columns = columns;
-    m->samples_left = smaller(tiles->count / TILES_PER_SAMPLE, SAMPLES_MAX);
     for (uint32_t i = 0; i < rows * columns; i++) {
         m->cells[i].left = count_blocks(i / columns, rows, row_blocks) *
                            count_blocks(i % columns, columns, spec->column_blocks);
-        m->cells[i].measured_gap = m->cells[i].leased_gap = FAR;
+        m->cells[i].gap = FAR;
     }
-    for (uint32_t tile = 0, n = tiles->in_state[TILE_DONE]; n > 0; tile++) {
-        if (tile_get(tiles, tile) == TILE_DONE) {
-            cost_map_note_done(m, tile, true);
-            n--;
-        }
-    }
+    for (uint32_t tile = 0; tiles->in_state[TILE_OPEN] < tiles->count && tile < tiles->count;
+         tile++)
+        if (!cost_map_is_waiting(tile_get(tiles, tile)))
+            cost_map_note_waiting(m, tile, false);
     return m;
 }
 
 void cost_map_destroy(struct cost_map *m)
 {
+    if (m)
+        free(m->returned);
     free(m);
-}
-
-void cost_map_note_leased(struct cost_map *m, uint32_t tile)
-{
-    uint32_t cell = find_cell(m, tile);
-    if (m->cells[cell].leased_gap == FAR) /* the first lease: the sweep begins in order */
-        m->may_need_sample = true;
-    if (m->cells[cell].leased_gap > 0)
-        update_gaps(m, cell, false);
 }
 
 static void set_cost(struct cost_map *m, uint32_t cell, float ns)
 {
-    struct cell *c = &m->cells[cell];
-    if (c->measured_gap > 0)
-        update_gaps(m, cell, true);
-    c->mean_ns = ns;
-    if (ns > REPLAN_FACTOR * c->planned_ns || REPLAN_FACTOR * ns < c->planned_ns) {
-        c->planned_ns = ns;
-        m->may_need_sample = true;
-    }
+    if (m->cells[cell].gap > 0)
+        update_nearest(m, cell);
+    m->cells[cell].mean_ns = ns;
     m->measured = true;
     m->left_is_current = false;
 }
@@ -165,6 +150,8 @@ void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns)
     struct cell *c = &m->cells[cell];
     float before_ns = c->results > 0 ? c->mean_ns : 0;
     c->results++;
+    m->results++;
+    m->results_ns += ns;
     set_cost(m, cell, before_ns + ((float)ns - before_ns) / (float)c->results);
 }
 
@@ -175,12 +162,16 @@ void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns)
         set_cost(m, cell, (float)ns);
 }
 
-void cost_map_note_done(struct cost_map *m, uint32_t tile, bool done)
+void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting)
 {
     struct cell *c = &m->cells[find_cell(m, tile)];
-    assert(!done || c->left > 0);
-    c->left = done ? c->left - 1 : c->left + 1;
+    assert(waiting || c->left > 0);
+    c->left = waiting ? c->left + 1 : c->left - 1;
     m->left_is_current = false;
+    if (waiting && tile >= m->tiles->cursor) {
+        m->returned = mem_resize(m->returned, m->returned_count + 1, sizeof *m->returned);
+        m->returned[m->returned_count++] = tile;
+    }
 }
 
 bool cost_map_is_measured(const struct cost_map *m)
@@ -209,39 +200,57 @@ struct cost_left cost_map_left(struct cost_map *m)
     return left;
 }
 
-/* The prior counts beside the measurements, because the first tiles may be the cheapest. */
-static bool is_worth_sampling(const struct cost_map *m, double mean_ns)
+/* Where writing is cheap the prior counts too, because the first tiles may be the cheapest. */
+static bool is_worth_sampling(const struct cost_map *m)
 {
-    if (m->spec.write_ns > 0 && (!m->measured || mean_ns < m->spec.write_ns))
-        return false;
-    double ns = m->spec.write_ns > 0 || mean_ns > m->spec.prior_ns ? mean_ns : m->spec.prior_ns;
-    return ns * m->tiles->count >= WORTH_JOB_NS;
+    double ns = m->results > 0 ? m->results_ns / m->results : 0;
+    if (m->spec.write_ns <= 0 && ns < m->spec.prior_ns)
+        ns = m->spec.prior_ns;
+    return ns >= m->spec.write_ns && ns * m->tiles->count >= WORTH_JOB_NS;
 }
 
-static bool find_sample(struct cost_map *m, uint32_t *tile)
+/* Returns term k of one coordinate of the sequence, scaled to [0, blocks). */
+static uint32_t sequence_block(uint32_t k, uint32_t step, uint32_t blocks)
 {
-    uint32_t tiles_left = m->tiles->count - m->tiles->in_state[TILE_DONE];
-    if (tiles_left == 0 || m->samples_left == 0)
+    uint32_t fraction = UINT32_MAX / 2 + k * step;
+    return (uint32_t)((uint64_t)fraction * blocks >> 32);
+}
+
+bool cost_map_wants_sample(const struct cost_map *m)
+{
+    if (m->returned_count > 0)
+        return true;
+    if (m->sequence_at == SEQUENCE_MAX || !is_worth_sampling(m))
         return false;
-    double mean_ns = cost_map_left(m).total_ns / tiles_left, best = SPACING * SPACING;
-    if (!is_worth_sampling(m, mean_ns))
-        return false;
-    bool found = false;
-    for (uint32_t i = 0; i < m->rows * m->columns; i++) {
-        double stretch = (1 + cell_ns(m, &m->cells[i]) / mean_ns) / 2;
-        double score = (double)m->cells[i].leased_gap * stretch * stretch;
-        if (score > best && tile_get(m->tiles, middle_tile(m, i)) == TILE_OPEN) {
-            best = score;
-            *tile = middle_tile(m, i);
-            found = true;
-        }
-    }
-    return found;
+    return m->samples < count_first_samples(m->tiles->count) + m->results / TILES_PER_SAMPLE;
+}
+
+bool cost_map_is_surveyed(const struct cost_map *m)
+{
+    return m->samples >= count_first_samples(m->tiles->count);
+}
+
+uint32_t cost_map_count_samples(const struct cost_map *m)
+{
+    return m->samples;
 }
 
 bool cost_map_take_sample(struct cost_map *m, uint32_t *tile)
 {
-    m->may_need_sample = m->may_need_sample && find_sample(m, tile);
-    m->samples_left -= m->may_need_sample;
-    return m->may_need_sample;
+    const uint32_t columns = m->spec.column_blocks, first_row = m->tiles->cursor / columns;
+    while (m->returned_count > 0) {
+        *tile = m->returned[--m->returned_count];
+        if (tile_get(m->tiles, *tile) == TILE_OPEN)
+            return true;
+    }
+    while (cost_map_wants_sample(m) && first_row < m->row_blocks) {
+        uint32_t k = m->sequence_at++;
+        *tile = (first_row + sequence_block(k, ROW_STEP, m->row_blocks - first_row)) * columns +
+                sequence_block(k, COLUMN_STEP, columns);
+        if (tile_get(m->tiles, *tile) == TILE_OPEN) {
+            m->samples++;
+            return true;
+        }
+    }
+    return false;
 }

@@ -22,24 +22,35 @@ struct cost_map_spec {
 struct cost_map *cost_map_create(const struct tile_table *tiles, const struct cost_map_spec *spec);
 void cost_map_destroy(struct cost_map *m);
 
-void cost_map_note_leased(struct cost_map *m, uint32_t tile);
+/* The processor time of a solved tile. */
 void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns);
 /* An estimate for a tile in progress. It stands for its cell until the cell's first result, because
  * the most expensive samples are the last to end. */
 void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns);
-/* The tile has entered or left the state TILE_DONE. */
-void cost_map_note_done(struct cost_map *m, uint32_t tile, bool done);
+
+/* Whether a tile in this state waits for a worker. */
+static inline bool cost_map_is_waiting(enum tile_state state)
+{
+    return state == TILE_OPEN || state == TILE_HELD || state == TILE_CUT;
+}
+/* The tile has begun or ceased to wait for a worker. */
+void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting);
 
 bool cost_map_is_measured(const struct cost_map *m);
 double cost_map_tile_ns(const struct cost_map *m, uint32_t tile);
 
-/* The estimated cost of the tiles that are not done. */
+/* The estimated cost of the tiles that wait for a worker. */
 struct cost_left {
     double total_ns, largest_ns;
 };
 struct cost_left cost_map_left(struct cost_map *m);
 
-/* Chooses an open tile to solve next, out of order. False: no sample is needed now. */
+/* Whether the next lease should be a sample. */
+bool cost_map_wants_sample(const struct cost_map *m);
+/* Whether the first samples, which go before all other tiles, have been taken. */
+bool cost_map_is_surveyed(const struct cost_map *m);
+uint32_t cost_map_count_samples(const struct cost_map *m); /* taken so far */
+/* Chooses an open tile as a sample, first those that came back unsolved. False: there is none. */
 bool cost_map_take_sample(struct cost_map *m, uint32_t *tile);
 
 #endif

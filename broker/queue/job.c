@@ -62,7 +62,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->points_failed = spec->points_failed;
     snprintf(j->reason, sizeof j->reason, "%s", spec->reason ? spec->reason : "");
     j->frontier = j->frontier_asked = spec->frontier;
-    j->rate_ms = q->now_ms;
+    j->added_ms = j->rate_ms = q->now_ms;
     tile_table_init(&j->tiles, &q->config, spec->row_blocks, spec->column_blocks);
     q->jobs = mem_resize(q->jobs, q->job_count + 1, sizeof *q->jobs);
     size_t at = q->job_count++;
@@ -133,10 +133,11 @@ void job_event(struct queue *q, struct job_entry *j, enum job_event event, const
 
 void job_tile_event(struct queue *q, struct job_entry *j, uint32_t tile, enum tile_event event)
 {
+    bool waited = cost_map_is_waiting(tile_get(&j->tiles, tile));
     tile_event(&j->tiles, j->column_blocks, tile, event);
     enum tile_state state = tile_get(&j->tiles, tile);
-    if (j->costs && (event == TILE_DURABLE || event == TILE_CORRUPT))
-        cost_map_note_done(j->costs, tile, event == TILE_DURABLE);
+    if (j->costs && cost_map_is_waiting(state) != waited)
+        cost_map_note_waiting(j->costs, tile, !waited);
     if ((state == TILE_OPEN || state == TILE_CUT) && job_is_live(j))
         ready_add_job(q, j);
     note_pieces(q, j);
@@ -148,23 +149,21 @@ void job_check_complete(struct queue *q, struct job_entry *j)
         job_event(q, j, JOB_EV_COMPLETE, "");
 }
 
-void job_note_leased(struct job_entry *j, uint32_t tile)
+void job_open_costs(struct job_entry *j)
 {
     enum {
         LARGE_BYTES = 64 << 10, /* storage writes such tiles together with their band */
         BYTE_NS = 5,            /* to write one of them alone, in short rows */
     };
-    if (!j->costs && !job_state_is_over(j->state)) {
-        uint64_t bytes = job_bytes_in(j, 0);
-        const struct cost_map_spec spec = {
-            .column_blocks = j->column_blocks,
-            .prior_ns = job_tile_ns(j, 0),
-            .write_ns = bytes >= LARGE_BYTES ? (double)bytes * BYTE_NS : 0,
-        };
-        j->costs = cost_map_create(&j->tiles, &spec);
-    }
-    if (j->costs)
-        cost_map_note_leased(j->costs, tile);
+    if (j->costs || job_state_is_over(j->state))
+        return;
+    uint64_t bytes = job_bytes_in(j, 0);
+    const struct cost_map_spec spec = {
+        .column_blocks = j->column_blocks,
+        .prior_ns = job_tile_ns(j, 0),
+        .write_ns = bytes >= LARGE_BYTES ? (double)bytes * BYTE_NS : 0,
+    };
+    j->costs = cost_map_create(&j->tiles, &spec);
 }
 
 bool job_awaits_frontier(const struct job_entry *j)

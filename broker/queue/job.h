@@ -34,11 +34,11 @@ struct job_entry {
     struct job_entry *verify_next, *verify_prev; /* of the jobs that have any */
     size_t ready_at; /* its place among the ready jobs, from 1; 0: it has none */
     bool has_pieces; /* counted in jobs_in_pieces: it is live, with a tile that is CUT */
+    int64_t added_ms;
     struct share *share;
     struct job_entry *share_next;
     struct service service;
     struct cost_map *costs; /* NULL before its first lease, and when it is over */
-    double started_ns;      /* processor time that its tiles in progress have had */
     double rate;            /* points a second */
     uint64_t rate_points;
     int64_t rate_ms;
@@ -69,8 +69,8 @@ void job_event(struct queue *q, struct job_entry *j, enum job_event event, const
 void job_tile_event(struct queue *q, struct job_entry *j, uint32_t tile, enum tile_event event);
 void job_check_complete(struct queue *q, struct job_entry *j);
 
-/* Notes in the cost map that a tile is leased. The first call creates the map. */
-void job_note_leased(struct job_entry *j, uint32_t tile);
+/* Creates the job's cost map, unless it exists or the job is over. */
+void job_open_costs(struct job_entry *j);
 
 /* Asks for a frontier further on to be made durable when the present one will soon be reached. */
 void job_ask_frontier(struct queue *q, struct job_entry *j);

@@ -107,7 +107,7 @@ struct lease *lease_add(struct queue *q, struct token token, struct worker *w, s
     l->point_bytes = j->point_bytes;
     l->priority = j->priority;
     l->out_ms = q->now_ms;
-    job_note_leased(j, first_tile);
+    job_open_costs(j);
     l->tile_ns = job_tile_ns(j, first_tile) * worker_slowness(w);
     restart_throughput(q);
     timer_set(q, w, q->now_ms + PROBE_QUIET_MS);

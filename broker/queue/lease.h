@@ -33,9 +33,9 @@ struct lease {
     uint32_t unsettled;              /* tiles in another state than SETTLED */
     uint64_t points, pending_points; /* of its tiles (or the piece); of those pending */
     /* Processor time (account.h). */
-    double tile_ns;                 /* estimated for a pending tile on this worker */
-    double used_ns, results_ns;     /* in all, and for the results that have arrived */
-    double reserved_ns, started_ns; /* its parts of the job's sums */
+    double tile_ns;             /* estimated for a pending tile on this worker */
+    double used_ns, results_ns; /* in all, and for the results that have arrived */
+    double reserved_ns;         /* its part of the job's reserved time */
     uint32_t results;
     int64_t out_ms;
     uint64_t points_done;

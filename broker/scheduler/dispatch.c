@@ -91,10 +91,11 @@ static bool is_bisecting(const struct worker *w)
  * tile is there, and do not count: otherwise the worker that holds them might never be given the
  * missing piece. Tiles of a lower priority than that asked for count for their memory only. */
 struct worker_load {
-    uint32_t leases; /* with something to solve */
-    uint32_t tiles;  /* to solve */
-    uint64_t points; /* to solve */
-    double work_ns;  /* to solve */
+    uint32_t leases;  /* with something to solve */
+    uint32_t tiles;   /* to solve */
+    uint32_t samples; /* to solve */
+    uint64_t points;  /* to solve */
+    double work_ns;   /* to solve */
     uint64_t bytes;
 };
 
@@ -108,6 +109,7 @@ static struct worker_load measure_load(const struct queue *q, const struct worke
         if (l->priority >= priority) {
             load.leases += l->pending > 0;
             load.tiles += l->pending;
+            load.samples += l->flags & WIRE_LEASE_SAMPLE ? l->pending : 0;
             load.points += l->pending_points;
             load.work_ns += l->pending * l->tile_ns;
         }
@@ -234,12 +236,22 @@ static void lease_run(struct queue *q, struct worker *w, const struct worker_loa
     lease_send(q, w, j, l);
 }
 
-/* Leases a sample, if the cost map asks for one. It may lie beyond the frontier: after a restart it
+/* A sample may cost far more than estimated, and says nothing about the next one. A worker holds
+ * few at first, and more as the samples so far make a surprise less likely. */
+static bool has_room_for_sample(const struct worker *w, const struct worker_load *load,
+                                const struct job_entry *j)
+{
+    enum { WAITING_MAX = 32, TAKEN_PER_WAITING = 4 };
+    uint32_t waiting = cost_map_count_samples(j->costs) / TAKEN_PER_WAITING;
+    return load->samples <= w->threads + (waiting < WAITING_MAX ? waiting : WAITING_MAX);
+}
+
+/* Leases a sample, if there is one. It may lie beyond the frontier: after a restart it
  * is not held back for its worker, and at worst is solved twice. */
 static bool lease_sample(struct queue *q, struct worker *w, struct job_entry *j)
 {
     uint32_t tile;
-    if (!j->costs || !cost_map_take_sample(j->costs, &tile))
+    if (!cost_map_take_sample(j->costs, &tile))
         return false;
     struct lease *l = lease_begin(q, w, j, tile, 1);
     l->flags = WIRE_LEASE_SAMPLE;
@@ -271,7 +283,13 @@ static bool give_run(struct queue *q, struct worker *w, struct job_entry *j)
     const struct worker_load load = measure_load(q, w, j->priority);
     if (is_full(q, w, &load, j, tile))
         return false;
-    if (!lease_sample(q, w, j))
+    bool sample = j->costs && cost_map_wants_sample(j->costs);
+    if (sample && !has_room_for_sample(w, &load, j)) {
+        if (!cost_map_is_surveyed(j->costs))
+            return false;
+        sample = false;
+    }
+    if (!sample || !lease_sample(q, w, j))
         lease_run(q, w, &load, j, tile);
     job_ask_frontier(q, j);
     return true;
@@ -302,7 +320,7 @@ static enum served serve_worker(struct queue *q, struct worker *w)
     struct job_entry *j = choose_job(q, w);
     if (!j)
         return w->hold_bytes == 0 ? SERVED_ENOUGH : SERVED_NOTHING;
-    recall_less_urgent(q, w, j->priority);
+    recall_for_job(q, w, j);
     struct piece *p = piece_find_open(q, j, w, &s);
     return (p ? give_piece(q, w, j, s, p) : give_run(q, w, j)) ? SERVED_MORE : SERVED_ENOUGH;
 }

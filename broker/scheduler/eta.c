@@ -1,9 +1,11 @@
-/* Estimates when a job will end, from the remaining cost of all jobs and the queue's throughput.
+/* Estimates when a job will end: the time until its last tile is leased, plus the time that its
+ * leases take to drain.
  *
- * The queue is treated as ideal processor sharing. Before a job with remaining cost R ends, the
- * workers solve all jobs of higher priority; up to R of each job in the same share, which makes W
- * for that share; and up to W of each other share of the same priority. The estimate assumes that
- * no job arrives, that the workers stay, and that every worker can solve every job. */
+ * For the first part the queue is treated as ideal processor sharing at the measured throughput.
+ * Before a job's remaining cost R is given out, the workers solve all jobs of higher priority; up
+ * to R of each job in the same share, which makes W for that share; and up to W of each other share
+ * of the same priority. The estimate assumes that no job arrives, that the workers stay, and that
+ * every worker can solve every job. */
 #include "broker/scheduler/internal.h"
 
 #include <math.h>
@@ -18,12 +20,12 @@ static double smaller(double a, double b)
     return a < b ? a : b;
 }
 
-/* Tiles in progress have had part of their time, but are never taken to be finished. */
+/* Returns the cost of the job's tiles that no worker has. */
 static double remaining_ns(const struct job_entry *j)
 {
-    uint32_t tiles = j->tiles.count - j->tiles.in_state[TILE_DONE];
-    double ns = j->costs ? cost_map_left(j->costs).total_ns : tiles * job_tile_ns(j, 0);
-    return ns - smaller(j->started_ns, 0.9 * ns);
+    if (j->costs)
+        return cost_map_left(j->costs).total_ns;
+    return (j->tiles.in_state[TILE_OPEN] + j->tiles.in_state[TILE_HELD]) * job_tile_ns(j, 0);
 }
 
 /* Returns the remaining cost of a share's live jobs, counting at most most_ns of each. */
@@ -47,16 +49,31 @@ static double work_until_end_ns(const struct queue *q, const struct job_entry *j
     return ns;
 }
 
+/* Returns how long the worker needs for its leases up to and including this one. */
+static double lease_end_s(const struct worker *w, const struct lease *lease)
+{
+    double work_ns = lease->reserved_ns, threads = worker_busy_threads(w);
+    for (const struct lease *l = w->first; l != lease; l = l->next)
+        work_ns += l->reserved_ns;
+    double tile_ns = smaller(lease->tile_ns, lease->reserved_ns); /* on one thread */
+    return fmax(work_ns / (threads > 0 ? threads : w->threads), tile_ns) * 1e-9;
+}
+
+/* The present leases stand for the last ones. */
+static double drain_s(const struct queue *q, const struct job_entry *j)
+{
+    double seconds = cost_map_left(j->costs).largest_ns * 1e-9;
+    for (const struct lease *l = j->leases; l; l = l->job_next)
+        if (l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY))
+            seconds = fmax(seconds, lease_end_s(worker_find(q, l->worker), l));
+    return seconds;
+}
+
 double eta_seconds(const struct queue *q, int64_t now_ms, const struct job_entry *j)
 {
     const struct meter *throughput = &q->throughput;
     if (j->state != JOB_RUNNING || !j->costs || !cost_map_is_measured(j->costs) ||
         throughput->ms < MEASURED_MS || now_ms - throughput->from_ms >= SILENT_MS)
         return NAN;
-    double seconds = work_until_end_ns(q, j) / meter_rate(throughput) * 1e-3;
-    /* A tile runs on one thread, however many are idle. One in progress is half done on average. */
-    double tile_s = cost_map_left(j->costs).largest_ns * 1e-9;
-    if (j->tiles.in_state[TILE_OPEN] == 0)
-        tile_s /= 2;
-    return seconds > tile_s ? seconds : tile_s;
+    return work_until_end_ns(q, j) / meter_rate(throughput) * 1e-3 + drain_s(q, j);
 }

@@ -19,8 +19,8 @@
 /* Gives work to some of the workers whose turn it is; false: nothing is left to do. */
 bool dispatch_some(struct queue *q);
 
-/* Recalls the worker's waiting tiles of a priority below this one. */
-void recall_less_urgent(struct queue *q, struct worker *w, int32_t priority);
+/* Recalls those of the worker's waiting tiles that should not be solved before this job's. */
+void recall_for_job(struct queue *q, struct worker *w, const struct job_entry *j);
 /* Recalls the worker's waiting tiles if they have turned out to be far more work than estimated. */
 void recall_excess(struct queue *q, struct worker *w);
 /* Finds workers that are kept from more urgent work by their tiles. */

@@ -1,7 +1,8 @@
 /* Takes leased tiles back from workers, by DROP. A worker solves its tiles in the order in which it
  * received them, so the first pending tiles, one per thread, are in progress and the others wait.
  *
- *   1. Waiting tiles are recalled when the worker is about to get a job of higher priority.
+ *   1. Waiting tiles are recalled when the worker is about to get a job of higher priority, or a
+ * job that was submitted after they were leased and whose owner has had less time than theirs.
  *   2. Waiting tiles are recalled when they turn out to be much more work than a lease should be.
  *   3. Tiles in progress are recalled, and their work is lost, only when they have kept every
  * thread from a lease of higher priority for PREEMPT_MS.
@@ -29,33 +30,38 @@ static void recall_tiles(struct queue *q, struct worker *w, struct lease *l, uin
     }
 }
 
-/* Recalls the worker's unsolved tiles of a priority below `below`, except its first `keep` tiles.
- * Adopted leases may hold solved tiles that no heartbeat has told of, and are left alone. */
-static void recall_waiting(struct queue *q, struct worker *w, int64_t below, uint32_t keep)
+/* Whether the lease's waiting tiles may be recalled for job j, or as excess if j is NULL. Adopted
+ * leases may hold solved tiles that no heartbeat reports. */
+static bool yields_to(const struct queue *q, const struct lease *l, const struct job_entry *j)
+{
+    if (l->adopted || l->flags & WIRE_LEASE_VERIFY)
+        return false;
+    if (j && l->priority != j->priority)
+        return l->priority < j->priority;
+    if (!j || l->out_ms >= j->added_ms)
+        return !j;
+    const struct job_entry *leased = job_find(q, l->job);
+    return leased->share != j->share && ready_job_before(j, leased);
+}
+
+/* Recalls the worker's unsolved tiles that yield to j, except its first `keep`. */
+static void recall_waiting(struct queue *q, struct worker *w, const struct job_entry *j,
+                           uint32_t keep)
 {
     struct lease *next;
     for (struct lease *l = w->first; l; l = next) {
         next = l->next;
         uint32_t solved = lease_count_solved(l), unsolved = l->pending - solved;
-        if (unsolved > keep && l->priority < below && !l->adopted &&
-            !(l->flags & WIRE_LEASE_VERIFY))
+        if (unsolved > keep && yields_to(q, l, j))
             recall_tiles(q, w, l, solved + keep);
         keep -= keep < unsolved ? keep : unsolved;
     }
 }
 
-static bool holds_lower(const struct worker *w, int32_t priority)
+void recall_for_job(struct queue *q, struct worker *w, const struct job_entry *j)
 {
-    for (const struct lease *l = w->first; l; l = l->next)
-        if (l->priority < priority && l->pending > 0)
-            return true;
-    return false;
-}
-
-void recall_less_urgent(struct queue *q, struct worker *w, int32_t priority)
-{
-    if (holds_lower(w, priority))
-        recall_waiting(q, w, priority, w->threads);
+    if (q->shares->next)
+        recall_waiting(q, w, j, w->threads);
 }
 
 void recall_excess(struct queue *q, struct worker *w)
@@ -64,7 +70,7 @@ void recall_excess(struct queue *q, struct worker *w)
     for (const struct lease *l = w->first; l; l = l->next)
         work_ns += l->reserved_ns;
     if (work_ns > EXCESS_LEASES * (double)q->config.lease_ms * 1e6 * w->threads)
-        recall_waiting(q, w, INT64_MAX, w->threads + 1U);
+        recall_waiting(q, w, NULL, w->threads + 1U);
 }
 
 /* Returns the worker's first lease of the highest priority that has something to solve, or NULL. */

@@ -4,6 +4,7 @@
  */
 #include "broker/scheduler/internal.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 enum {
@@ -63,12 +64,15 @@ static int by_age(const void *x, const void *y)
 static bool may_be_helped(const struct queue *q, const struct candidate *c,
                           const struct worker *helper, const struct job_entry *j, uint32_t tile)
 {
+    /* On an average worker. The map may have the cost from a slow machine, and the lease's estimate
+     * grows while its tile is late, so the smaller one counts. */
+    double slowness = worker_slowness(c->holder);
+    double tile_ns = fmin(job_tile_ns(j, tile), c->lease->tile_ns / slowness);
     int64_t out_ms = q->now_ms - c->lease->out_ms;
-    double expected_ms = wall_ms(c->holder, c->holder->tiles_in_hand * job_tile_ns(j, tile) *
-                                                worker_slowness(c->holder));
+    double expected_ms = wall_ms(c->holder, c->holder->tiles_in_hand * tile_ns * slowness);
     if (out_ms > 2 * q->config.lease_ms && (double)out_ms > 2 * expected_ms)
         return true;
-    double help_ms = wall_ms(helper, job_tile_ns(j, tile) * worker_slowness(helper));
+    double help_ms = wall_ms(helper, tile_ns * worker_slowness(helper));
     return help_ms > 0 && c->wait_ms > HELP_TIMES * help_ms + HELP_MS;
 }
 

@@ -56,6 +56,7 @@ uint32_t world_job(struct world *w, uint32_t row_blocks, uint32_t column_blocks,
     j->tiles = row_blocks * column_blocks;
     j->durable = mem_alloc(j->tiles, 1);
     j->spec = (struct queue_job){.id = (uint32_t)w->job_count,
+                                 .owner = w->owner,
                                  .priority = priority,
                                  .row_count = row_blocks * SIDE,
                                  .column_count = column_blocks * SIDE,
@@ -240,7 +241,7 @@ void world_solve(struct world *w, size_t i, size_t k)
     m.result.first = h.first;
     m.result.count = h.count ? h.count : POINTS;
     m.result.token = h.token;
-    m.result.solve_us = 1000;
+    m.result.solve_us = w->solve_us ? w->solve_us : 1000;
     m.result.data = (struct wire_span){data, m.result.count * POINT_BYTES};
     ww->held[k].solved = true;
     if (!ww->connected || ww->sent + m.result.data.len > ww->window)
