@@ -191,6 +191,20 @@ static int print_boundaries(const struct job *job, struct buf *out, struct err *
     return 0;
 }
 
+/* Appends the error object of PROTOCOL.md, section 5. The worker does not link cJSON. */
+static void print_error(const struct err *err, struct buf *out)
+{
+    struct json_out *o = json_object();
+    json_put_integer(o, "code", err->code);
+    json_put_string(o, "name", err_code_name(err->code));
+    json_put_string(o, "message", err->text);
+    json_put_string(o, "hint", err->hint);
+    json_put_integer(o, "line", err->line);
+    json_put_integer(o, "column", err->column);
+    json_put_string(o, "path", err->path);
+    json_print(o, true, out);
+}
+
 static int probe(const struct settings *s, struct err *err)
 {
     struct buf text = {0}, out = {0};
@@ -206,7 +220,7 @@ static int probe(const struct settings *s, struct err *err)
     if (rc == 0)
         rc = s->boundaries ? print_boundaries(job, &out, err) : print_probe(s, job, &out, err);
     if (rc) /* as the protocol has it, for the program that asked */
-        json_print(json_error(err), true, &out);
+        print_error(err, &out);
     fwrite(out.data, 1, out.len, stdout);
     if (fflush(stdout) && rc == 0)
         rc = err_errno(err, ERR_OTHER, "cannot write to standard output");

@@ -8,7 +8,8 @@
 #include <stdint.h>
 
 /* JSON, strictly as RFC 8259 has it. Numbers are read and written by number.h, so that every double
- * keeps its bits.
+ * keeps its bits. This module has no dependencies and serves the library and the page: job files
+ * and their canonical text. The broker and the commands use common/message for their messages.
  *
  * Reading gives a read-only tree. Each value knows its place in the text and its path, so that
  * every later complaint can name both. Pointers into the tree are borrowed until json_destroy. */
@@ -65,9 +66,7 @@ const double *json_numbers(const struct json *v);
 
 /* The member `key` of an object, or the fallback when it is missing, null or of another type. */
 const char *json_get_string(const struct json *object, const char *key, const char *fallback);
-double json_get_number(const struct json *object, const char *key, double fallback);
 int64_t json_get_integer(const struct json *object, const char *key, int64_t fallback);
-bool json_get_bool(const struct json *object, const char *key, bool fallback);
 
 /* Places count lines and characters from 1. json_place: of a value, or of an element if it has one;
  * json_place_key: of its key; json_place_char: of the byte `i` (from 0) of a decoded string. */
@@ -84,24 +83,17 @@ struct json_out;
 struct json_out *json_object(void); /* returns owned */
 struct json_out *json_array(void);
 struct json_out *json_copy(const struct json *v); /* returns owned */
-/* An error as every program tells it (PROTOCOL.md section 5): {"code", "name", "message", "hint",
- * "line", "column", "path"}. Returns owned. */
-struct json_out *json_error(const struct err *err);
-void json_out_destroy(struct json_out *out);
 
 void json_put_string(struct json_out *object, const char *key, const char *value); /* NULL: null */
 void json_put_number(struct json_out *object, const char *key, double value); /* not finite: null */
 void json_put_integer(struct json_out *object, const char *key, int64_t value);
 void json_put_bool(struct json_out *object, const char *key, bool value);
-void json_put_null(struct json_out *object, const char *key);
 void json_put_numbers(struct json_out *object, const char *key, const double *values, size_t count);
 struct json_out *json_put_object(struct json_out *object, const char *key); /* borrowed */
 struct json_out *json_put_array(struct json_out *object, const char *key);
-void json_put(struct json_out *object, const char *key, struct json_out *value); /* takes value */
 
 void json_add_string(struct json_out *array, const char *value);
 void json_add_number(struct json_out *array, double value);
-void json_add_integer(struct json_out *array, int64_t value);
 struct json_out *json_add_object(struct json_out *array);      /* borrowed */
 void json_add(struct json_out *array, struct json_out *value); /* takes value */
 

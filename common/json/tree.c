@@ -100,22 +100,10 @@ const char *json_get_string(const struct json *object, const char *key, const ch
     return s ? s : fallback;
 }
 
-double json_get_number(const struct json *object, const char *key, double fallback)
-{
-    const struct json *v = json_get(object, key);
-    return v && v->type == JSON_NUMBER ? v->number : fallback;
-}
-
 int64_t json_get_integer(const struct json *object, const char *key, int64_t fallback)
 {
     int64_t x;
     return json_integer(json_get(object, key), &x) ? fallback : x;
-}
-
-bool json_get_bool(const struct json *object, const char *key, bool fallback)
-{
-    const struct json *v = json_get(object, key);
-    return v && v->type == JSON_BOOL ? v->truth : fallback;
 }
 
 /* ---- places ---- */

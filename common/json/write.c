@@ -78,13 +78,11 @@ struct json_out *json_array(void)
     return make_item(OUT_ARRAY, NULL);
 }
 
-void json_out_destroy(struct json_out *out)
+static void destroy_item(struct json_out *out)
 {
-    if (!out)
-        return;
     for (struct json_out *child = out->first, *next; child; child = next) {
         next = child->next;
-        json_out_destroy(child);
+        destroy_item(child);
     }
     mem_free(out->key);
     mem_free(out->text);
@@ -98,6 +96,13 @@ static void append_item(struct json_out *parent, struct json_out *child)
     else
         parent->first = child;
     parent->last = child;
+}
+
+static void put_member(struct json_out *object, const char *key, struct json_out *value)
+{
+    assert(object->kind == OUT_OBJECT);
+    value->key = mem_strdup(key);
+    append_item(object, value);
 }
 
 struct json_out *json_copy(const struct json *v)
@@ -117,61 +122,49 @@ struct json_out *json_copy(const struct json *v)
             return make_numbers(json_numbers(v), v->count);
         struct json_out *out = json_type(v) == JSON_ARRAY ? json_array() : json_object();
         for (const struct json *m = json_first(v); m; m = json_next(m))
-            m->key ? json_put(out, m->key, json_copy(m)) : json_add(out, json_copy(m));
+            m->key ? put_member(out, m->key, json_copy(m)) : json_add(out, json_copy(m));
         return out;
     }
     }
     return make_item(OUT_TEXT, "null");
 }
 
-void json_put(struct json_out *object, const char *key, struct json_out *value)
-{
-    assert(object->kind == OUT_OBJECT);
-    value->key = mem_strdup(key);
-    append_item(object, value);
-}
-
 void json_put_string(struct json_out *object, const char *key, const char *value)
 {
-    json_put(object, key, make_string(value));
+    put_member(object, key, make_string(value));
 }
 
 void json_put_number(struct json_out *object, const char *key, double value)
 {
-    json_put(object, key, make_number(value));
+    put_member(object, key, make_number(value));
 }
 
 void json_put_integer(struct json_out *object, const char *key, int64_t value)
 {
-    json_put(object, key, make_integer(value));
+    put_member(object, key, make_integer(value));
 }
 
 void json_put_bool(struct json_out *object, const char *key, bool value)
 {
-    json_put(object, key, make_bool(value));
-}
-
-void json_put_null(struct json_out *object, const char *key)
-{
-    json_put(object, key, make_item(OUT_TEXT, "null"));
+    put_member(object, key, make_bool(value));
 }
 
 void json_put_numbers(struct json_out *object, const char *key, const double *values, size_t count)
 {
-    json_put(object, key, make_numbers(values, count));
+    put_member(object, key, make_numbers(values, count));
 }
 
 struct json_out *json_put_object(struct json_out *object, const char *key)
 {
     struct json_out *child = json_object();
-    json_put(object, key, child);
+    put_member(object, key, child);
     return child;
 }
 
 struct json_out *json_put_array(struct json_out *object, const char *key)
 {
     struct json_out *child = json_array();
-    json_put(object, key, child);
+    put_member(object, key, child);
     return child;
 }
 
@@ -189,11 +182,6 @@ void json_add_string(struct json_out *array, const char *value)
 void json_add_number(struct json_out *array, double value)
 {
     json_add(array, make_number(value));
-}
-
-void json_add_integer(struct json_out *array, int64_t value)
-{
-    json_add(array, make_integer(value));
 }
 
 struct json_out *json_add_object(struct json_out *array)
@@ -310,18 +298,5 @@ void json_print(struct json_out *out, bool pretty, struct buf *text)
     } else {
         print_compact(out, text);
     }
-    json_out_destroy(out);
-}
-
-struct json_out *json_error(const struct err *err)
-{
-    struct json_out *o = json_object();
-    json_put_integer(o, "code", err->code);
-    json_put_string(o, "name", err_code_name(err->code));
-    json_put_string(o, "message", err->text);
-    json_put_string(o, "hint", err->hint);
-    json_put_integer(o, "line", err->line);
-    json_put_integer(o, "column", err->column);
-    json_put_string(o, "path", err->path);
-    return o;
+    destroy_item(out);
 }

@@ -217,11 +217,9 @@ static void reads_a_tree(void **state)
     assert_string_equal(json_get_string(v, "n", "?"), "?");
     assert_null(json_get(v, "Name"));
     assert_null(json_get(NULL, "x"));
-    assert_true(json_get_bool(v, "t", false));
-    assert_false(json_get_bool(v, "f", true));
-    assert_true(json_get_bool(v, "n", true));
-    assert_true(json_get_number(v, "", 0) == 2.5);
-    assert_true(json_get_number(v, "name", 7) == 7);
+    assert_true(json_bool(json_get(v, "t")));
+    assert_false(json_bool(json_get(v, "f")));
+    assert_true(json_number(json_get(v, "")) == 2.5);
 
     const struct json *n = json_get(v, "n");
     assert_int_equal(json_length(n), 3);
@@ -353,12 +351,12 @@ static void writes(void **state)
     json_put_number(out, "nan", (double)NAN);
     json_put_integer(out, "n", INT64_MIN);
     json_put_bool(out, "yes", true);
-    json_put_null(out, "null");
+    json_put_string(out, "null", NULL);
     json_put_numbers(out, "list", (double[]){1, -0.5, (double)INFINITY}, 3);
     struct json_out *jobs = json_put_array(out, "jobs"), *job = json_add_object(jobs);
     json_put_integer(job, "id", 7);
     json_add_number(jobs, 2.5);
-    json_add_integer(jobs, 3);
+    json_add_number(jobs, 3);
     json_add_string(jobs, "s");
     json_put_object(out, "empty");
     struct buf text = {0};
@@ -377,7 +375,6 @@ static void writes(void **state)
     assert_non_null(strstr(pretty, "\n  \"jobs\": [{\"id\": 7}, 2.5, 3, \"s\"],\n"));
     assert_memory_equal(pretty, "{\n  \"text\": ", 12);
     assert_string_equal(strstr(pretty, "\n  \"empty"), "\n  \"empty\": {}\n}\n");
-    json_out_destroy(NULL);
     buf_fini(&text);
 }
 
@@ -418,7 +415,7 @@ static void every_double_survives(void **state)
     for (size_t i = 0; i < 100; i++) {
         char key[16];
         snprintf(key, sizeof key, "x%zu", i);
-        double y = json_get_number(v, key, 0);
+        double y = json_number(json_get(v, key));
         assert_memory_equal(&y, &x[i], 8);
     }
     json_destroy(v);
