@@ -12,7 +12,7 @@
 struct advice {
     struct {
         const char *kind; /* a stable word for programs: "linear", "knots", "overflow", ... */
-        char text[320];
+        char text[640];
     } items[ADVICE_MAX];
     size_t count;
 };
@@ -31,7 +31,8 @@ const char *advice_error_name(enum advice_error error); /* "method", ... */
 void advice_add(struct advice *list, const char *kind, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 void advice_of_job(const struct job *job, struct advice *list);
-/* The part of it that is said before a run, too: a list that was meant as from, to, count. */
+/* The part of the advice that a run also prints: an ambiguous data file, or a list that was
+ * probably meant as from, to, count. */
 void advice_of_lists(const struct job *job, struct advice *list);
 void advice_of_samples(const struct job *job, const struct probe_samples *samples,
                        struct advice *list);

@@ -21,7 +21,8 @@ static int hint_formats(const char *const *names, struct err *err)
         buf_printf(&endings, "%s.%s", i == 0 ? "" : names[i + 1] ? ", " : " or ", names[i]);
         buf_printf(&formats, "%s%s", i == 0 ? "" : "|", names[i]);
     }
-    err_hint(err, "end the file in %s, or say --format %s", buf_text(&endings), buf_text(&formats));
+    err_hint(err, "use a file name ending in %s, or add --format %s", buf_text(&endings),
+             buf_text(&formats));
     buf_fini(&endings);
     buf_fini(&formats);
     return -1;
@@ -34,7 +35,8 @@ int form_choose(const struct session *s, const char *const *names, const char **
     *path = file ? file : "-";
     bool piped = strcmp(*path, "-") == 0;
     if (name && s->json && piped && strcmp(name, "json") != 0)
-        return err_set(err, ERR_USAGE, "--json and --format %.40s exclude each other here", name);
+        return err_set(err, ERR_USAGE,
+                       "--json cannot be combined with --format %.40s on standard output", name);
     if (!name)
         name = !piped ? output_file_ending(*path) : s->json ? "json" : "txt";
     int i = find_name(names, name);
@@ -45,6 +47,6 @@ int form_choose(const struct session *s, const char *const *names, const char **
     if (name)
         err_set(err, ERR_USAGE, "curves cannot be written as \"%.40s\"", name);
     else
-        err_set(err, ERR_USAGE, "the name \"%.200s\" does not tell the format", *path);
+        err_set(err, ERR_USAGE, "cannot determine the format from the file name \"%.200s\"", *path);
     return hint_formats(names, err);
 }

@@ -87,8 +87,10 @@ int job_file_load(const char *path, struct job_file *out, struct err *err)
         rc = job_parse(buf_text(&out->text), out->text.len, folder, &out->job, err);
     free(folder);
     if (rc && is_table(path, buf_text(&out->text)))
-        err_hint(err, "a table is the drive of a job: \"w\": {\"file\": \"%.100s\"}",
-                 slash ? slash + 1 : path);
+        err_hint(
+            err,
+            "to use a data file as the drive, name it in a job file: \"w\": {\"file\": \"%.100s\"}",
+            slash ? slash + 1 : path);
     if (rc == 0)
         job_format(out->job, &out->canonical);
     else

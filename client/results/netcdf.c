@@ -47,8 +47,9 @@ static int library_open(struct library *lib, struct err *err)
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && !lib->handle; i++)
         lib->handle = dlopen(NAMES[i], RTLD_NOW | RTLD_LOCAL);
     if (!lib->handle) {
-        err_set(err, ERR_OTHER, "a .nc file needs the NetCDF library, which is not here");
-        return err_hint(err, "install it (Debian: netcdf-bin), or take .npy, .csv or .txt");
+        err_set(err, ERR_OTHER,
+                "writing a .nc file requires the NetCDF library, which is not installed");
+        return err_hint(err, "install it (Debian: netcdf-bin), or use .npy, .csv or .txt");
     }
     const char *missing = NULL;
 #define FIND(name)                                                                                 \
@@ -56,7 +57,8 @@ static int library_open(struct library *lib, struct err *err)
     missing = lib->name ? missing : #name;
     FUNCTIONS(FIND)
 #undef FIND
-    return missing ? err_set(err, ERR_OTHER, "the NetCDF library has no %s", missing) : 0;
+    return missing ? err_set(err, ERR_OTHER, "the NetCDF library lacks the function %s", missing)
+                   : 0;
 }
 
 /* --- what the library does on a full disk ----------------------------------------------------
@@ -71,9 +73,8 @@ static bool broken;
 
 static void on_crash(int signal)
 {
-    static const char words[] =
-        "hillsweep: cannot write the NetCDF file: its library broke off, as "
-        "it does when the disk is full\n";
+    static const char words[] = "hillsweep: cannot write the NetCDF file: the NetCDF library "
+                                "crashed, probably because the disk is full\n";
     (void)signal;
     if (write(STDERR_FILENO, words, sizeof words - 1) > 0)
         unlink(closing);
@@ -125,7 +126,7 @@ static int tell_outcome(const struct netcdf *f, struct err *err)
     broken = true;
     err_set(err, ERR_STORAGE, "cannot write the NetCDF file: %s",
             f->rc > 0 ? strerror(f->rc) : f->lib.nc_strerror(f->rc));
-    return f->rc == NC_EHDFERR ? err_hint(err, "is there room on the disk?") : -1;
+    return f->rc == NC_EHDFERR ? err_hint(err, "check that the disk has free space") : -1;
 }
 
 static void put_text(struct netcdf *f, int variable, const char *name, const char *value)

@@ -25,9 +25,10 @@ static int failed(struct output_file *s, struct err *err)
 {
     s->reader_gone = errno == EPIPE;
     if (s->reader_gone)
-        return err_set(err, ERR_INTERRUPTED, "the reader has gone");
+        return err_set(err, ERR_INTERRUPTED, "the output pipe was closed");
     err_errno(err, ERR_STORAGE, "cannot write %s", s->path);
-    return errno == ENOSPC || errno == EDQUOT ? err_hint(err, "make room and try again") : -1;
+    return errno == ENOSPC || errno == EDQUOT ? err_hint(err, "free some disk space and try again")
+                                              : -1;
 }
 
 static int open_temporary(struct output_file *s, struct err *err)
@@ -42,7 +43,7 @@ static int open_temporary(struct output_file *s, struct err *err)
     err_errno(err, ERR_STORAGE, "cannot create %s", s->path);
     if (slash) {
         char *folder = mem_strndup(s->path, (size_t)(slash - s->path));
-        err_hint(err, "make the folder first: mkdir -p %s", SHELL_WORD(folder));
+        err_hint(err, "create the folder first: mkdir -p %s", SHELL_WORD(folder));
         free(folder);
     }
     free(s->temporary);
@@ -61,7 +62,7 @@ int output_file_open(struct output_file *s, const char *path, struct err *err)
         s->path = mem_strdup("standard output");
         s->fd = STDOUT_FILENO;
     } else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
-        rc = err_set(err, ERR_USAGE, "%s is a folder", path);
+        rc = err_set(err, ERR_USAGE, "%s is a folder, not a file", path);
     } else if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
         s->direct = true;
         s->fd = open(path, O_WRONLY | O_CLOEXEC);

@@ -20,7 +20,7 @@ int place_find(const char *word, const char *const *names, size_t count, size_t 
         buf_printf(&list, "%s%s", i ? ", " : "", names[i]);
     err_set(err, ERR_USAGE, "the job has no parameter \"%.*s\"", length < 40 ? (int)length : 40,
             word);
-    err_hint(err, "it has %.200s; numbers of \"let\" are changed in the job",
+    err_hint(err, "available: %.200s; to change a constant of \"let\", edit the job",
              count > 0 ? buf_text(&list) : "none");
     buf_fini(&list);
     return -1;
@@ -39,7 +39,7 @@ int place_read(const struct args *args, const char *const *names, size_t count, 
         if (!isnan(at[i]))
             return err_set(err, ERR_USAGE, "%s is given twice", names[i]);
         if (!real_parse(text, strlen(text), &at[i])) {
-            err_set(err, ERR_USAGE, "%s wants a number, not \"%.60s\"", names[i], text);
+            err_set(err, ERR_USAGE, "%s must be a number, not \"%.60s\"", names[i], text);
             return err_hint(err, "for example %s=1.2", names[i]);
         }
     }

@@ -60,7 +60,7 @@ static int choose_field(struct points *p, const char *name, struct err *err)
         }
     }
     names[job->output_count] = NULL;
-    err_set(err, ERR_USAGE, "%s has no field \"%.40s\"", p->source->label, name);
+    err_set(err, ERR_USAGE, "%s has no output \"%.40s\"", p->source->label, name);
     const char *near = expr_nearest(name, names);
     return err_hint(err, "did you mean %s?", near ? near : names[0]);
 }
@@ -73,7 +73,7 @@ int points_choose(struct points *p, struct source *source, const struct args *ar
         if (strcmp(args->options[o].spec->name, "field") != 0)
             continue;
         if (p->count == JOB_OUTPUTS_MAX)
-            return err_set(err, ERR_USAGE, "more than %d fields", JOB_OUTPUTS_MAX);
+            return err_set(err, ERR_USAGE, "at most %d outputs can be selected", JOB_OUTPUTS_MAX);
         if (choose_field(p, args->options[o].value, err))
             return -1;
     }

@@ -19,19 +19,19 @@ int format_parse(const char *name, enum format *out, struct err *err)
             *out = (enum format)i;
             return 0;
         }
-    err_set(err, ERR_USAGE, "there is no format \"%.20s\"", name);
+    err_set(err, ERR_USAGE, "unknown format \"%.20s\"", name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near)
-                : err_hint(err, "npy, csv, txt, dat or nc");
+                : err_hint(err, "use npy, csv, txt, dat or nc");
 }
 
 int format_of_file(const char *file, enum format *out, struct err *err)
 {
     const char *ending = output_file_ending(file);
     if (!ending) {
-        err_set(err, ERR_USAGE, "the name \"%.200s\" does not tell the format", file);
-        return err_hint(
-            err, "end it in .npy, .csv, .txt, .dat or .nc, or say --format npy|csv|txt|dat|nc");
+        err_set(err, ERR_USAGE, "cannot determine the format from the file name \"%.200s\"", file);
+        return err_hint(err, "use a name ending in .npy, .csv, .txt, .dat or .nc, or add --format "
+                             "npy|csv|txt|dat|nc");
     }
     return format_parse(ending, out, err);
 }

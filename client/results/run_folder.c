@@ -64,7 +64,7 @@ static int cannot_create(const char *path, struct err *err)
 {
     bool closed = errno == EACCES || errno == EROFS || errno == EPERM;
     err_errno(err, ERR_STORAGE, "cannot create %s", path);
-    return closed ? err_hint(err, "name a folder where you may write with -o") : -1;
+    return closed ? err_hint(err, "choose a writable folder with -o") : -1;
 }
 
 /* mkdir -p */
@@ -136,7 +136,8 @@ static int check_strange(const struct run_folder *f, const struct job *job, stru
             taken = job->outputs[i].name;
     if (!taken)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "the folder %s has a %s.npy that is not of this job", f->path,
+    err_set(err, ERR_JOB_REFUSED,
+            "the folder %s already contains %s.npy, which does not belong to this job", f->path,
             taken);
     return err_hint(err, "name another folder with -o");
 }
@@ -172,7 +173,7 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
         if (err)
             err->line = err->column = 0;
         err_prefix(err, "%s/" FILE_NAME_JOB, f->path);
-        return err_hint(err, "it is not the job of a run: name another folder with -o");
+        return err_hint(err, "this file was not written by a run; choose another folder with -o");
     }
     if (!job_file_matches(job, there.job))
         rc = refuse_other(f, job->job, there.job->name, err);
@@ -219,8 +220,8 @@ static int lock_folder(struct run_folder *f, struct err *err)
     if (f->lock_fd < 0) {
         rc = cannot_create(file, err);
     } else if (flock(f->lock_fd, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK) {
-        rc = err_set(err, ERR_STORAGE, "another run is at work in %s", f->path);
-        err_hint(err, "wait for it, or name another folder with -o");
+        rc = err_set(err, ERR_STORAGE, "another run is using %s", f->path);
+        err_hint(err, "wait for it to finish, or name another folder with -o");
     }
     free(file);
     return rc;
@@ -318,9 +319,9 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
         return -1;
     }
     if (has_run_state(out->path) && access(out->data, W_OK)) {
-        err_errno(err, ERR_OTHER, "%s is checked and mended in place, but cannot be written",
+        err_errno(err, ERR_OTHER, "verify repairs %s in place, but it cannot be written",
                   out->path);
-        return err_hint(err, "as its owner, or in a copy that you may write: cp -r %s copy",
+        return err_hint(err, "run verify as its owner, or on a writable copy: cp -r %s copy",
                         out->path);
     }
     if (has_run_state(out->path))
@@ -328,7 +329,7 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
     run_folder_close(out);
     err_set(err, ERR_USAGE, "%s is not the folder of a run: it has no " DATA_NAME "/" DATABASE_NAME,
             out->path);
-    return err_hint(err, "a job of a broker is named by its number, its name or `last`");
+    return err_hint(err, "to verify a job on a broker, give its number, its name or `last`");
 }
 
 int run_folder_open(const char *path, struct job_file *job, struct run_folder *out, struct err *err)

@@ -187,7 +187,8 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
         err_prefix(err, "%s of %s", file, s->label);
     if (rc == 0 && (npy.kind != kind || npy.item_bytes != item_bytes ||
                     !has_shape(&npy, s->whole ? s->whole : s->job, values)))
-        rc = err_set(err, ERR_STORAGE, "%s of %s has another shape or type than its job", file,
+        rc = err_set(err, ERR_STORAGE,
+                     "%s of %s does not have the shape and type that its job specifies", file,
                      s->label);
     if (rc == 0) {
         *data_offset = npy.data_offset;
@@ -273,8 +274,8 @@ int source_open_folder(const char *folder, struct source *out, struct err *err)
     snprintf(out->label, sizeof out->label, "%.90s", folder);
     int rc = read_job(out, err);
     if (rc)
-        err_hint(err,
-                 "a folder of results has a job.json; a job of a broker is named by its number");
+        err_hint(err, "a folder of results must contain job.json; to read a job on a broker, give "
+                      "its number");
     if (rc == 0)
         rc = source_refresh(out, err);
     if (rc)
@@ -323,9 +324,10 @@ static int open_beside(const char *file, const char *folder, struct source *out,
     int rc = source_open_folder(folder, out, err);
     if (rc == 0 && !job_file_matches(&job, out->job)) {
         err_set(err, ERR_USAGE, "%s was changed after it was solved in %s", file, folder);
-        rc = err_hint(
-            err, "hillsweep run %s solves it as it is now; the old ones: hillsweep results %s/",
-            SHELL_WORD(file), SHELL_WORD(folder));
+        rc = err_hint(err,
+                      "to solve the changed job: hillsweep run %s; to read the old results: "
+                      "hillsweep results %s/",
+                      SHELL_WORD(file), SHELL_WORD(folder));
         source_close(out);
     }
     job_file_fini(&job);
@@ -344,14 +346,14 @@ void source_explain(const char *word, struct err *err)
     snprintf(why, sizeof why, "%s", err->text);
     if (err->code != ERR_NO_SUCH_JOB)
         snprintf(err->text, sizeof err->text, "%.60s %s, and %.400s", word,
-                 is_job ? "has no results beside it yet" : "is no folder of results", why);
+                 is_job ? "has not been run yet" : "is not a folder of results", why);
     if (is_job)
         err_hint(err, "hillsweep run %.200s", SHELL_WORD(word));
     else if (near)
         err_hint(err, "did you mean %.200s?", near);
     else if (err->code == ERR_UNREACHABLE)
-        err_hint(err, "a folder of results has a job.json; a job's results are fetched from its "
-                      "broker: --broker ENDPOINT");
+        err_hint(err, "a folder of results must contain job.json; to fetch results from a broker, "
+                      "add --broker ENDPOINT");
     free(near);
 }
 

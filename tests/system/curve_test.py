@@ -102,8 +102,8 @@ class Curve(House):
         job = self.write_job(JOB)
         blows_up = self.write_job(DUFFING, "duffing.json")
         for code, words, *args in (
-                (2, 'no parameter "p"', job, "p=1"), (2, "q wants a number", job, "q=much"),
-                (2, "q wants a number", job, "q"), (2, "q is given twice", job, "q=1", "q=2"),
+                (2, 'no parameter "p"', job, "p=1"), (2, "q must be a number", job, "q=much"),
+                (2, "q must be a number", job, "q"), (2, "q is given twice", job, "q=1", "q=2"),
                 (2, "the time -1 is before", job, "--t", "-1:5:7"),
                 (8, "the time 50 is outside", job, "--t", "0:50:2"),
                 (8, "too fast for this solver", job, "q=1e300"),

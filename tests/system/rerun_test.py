@@ -104,7 +104,7 @@ class Rerun(House):
 
     def test_a_closed_folder_says_what_to_do(self):
         refused = self.client("run", "job.json", "-o", "/sys/out", code=11, broker=False)  # root's, too
-        self.assertIn("name a folder where you may write with -o", refused.stderr)
+        self.assertIn("choose a writable folder with -o", refused.stderr)
 
 
 class Several(House):

@@ -319,7 +319,7 @@ class Results(House):
         refused(["results", "out", "-o", "no/x.nc"], "cannot create", 11)
         refused(["plot", "out", "-o", "x.jpg"], "there is no picture format \"jpg\"")
         refused(["plot", "out", "-o", "x"], "does not tell the picture's format")
-        refused(["plot", "out", "-f", "G"], "has no field \"G\"")
+        refused(["plot", "out", "-f", "G"], "has no output \"G\"")
         refused(["plot", "out", "--range", "2:1"], "LOW < HIGH")
         refused(["plot", "out", "--range", "1:x"], "LOW < HIGH")
         refused(["plot", "out", "--size", "100"], "WIDTHxHEIGHT")

@@ -192,7 +192,7 @@ class Words(House):
     def test_a_word_that_is_no_folder_is_explained(self):
         for command in ("results", "plot", "verify"):
             p = self.client("--connect-timeout", "50ms", command, "jbo", code=7)
-            self.assertIn("jbo is no folder of results", p.stderr)
+            self.assertIn("jbo is not a folder of results", p.stderr)
 
     def test_values_that_the_help_names_are_taken(self):
         """--log warn|info|debug: each of them, up to what comes after it on the command line."""
