@@ -1,6 +1,8 @@
 """Every keyword either takes effect or is refused, and ordinary Python objects are accepted."""
 
 import json
+import os
+import subprocess
 import tempfile
 import unittest
 import warnings
@@ -14,6 +16,7 @@ import pandas as pd
 import sympy
 import xarray
 
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
 JOB = {"w": "cos(2*t)", "q": [0.5, 1], "a": 2, "t": 10, "output": {"F": "z(10)"}, "threads": 1}
 TIMES = np.linspace(0, 10, 41)
 VALUES = np.cos(2 * TIMES)
@@ -65,6 +68,7 @@ class NothingIsDropped(Case):
 
     def test_a_parameter_may_have_the_name_of_an_option(self):
         self.assert_same(solve(w="cos(knots*t)", knots=2), solve())
+        self.assert_same(solve(w="cos(step*t)", step="2*k", k=1), solve())
 
     def test_the_order_of_definitions_does_not_matter(self):
         self.assert_same(solve(w="cos(k*t)", n=1, k="2*n"), solve())
@@ -111,11 +115,14 @@ class Objects(Case):
         self.assert_same(solve(w=1), solve(w="1"))
 
     def test_byte_order_marks(self):
-        text, file = "\ufeff" + json.dumps(solve().job), self.folder / "job.json"
+        text, file = "\ufeff" + json.dumps(solve(a=[2]).job), self.folder / "job.json"
         file.write_text(text, encoding="utf-8")
         for job in text, file:
-            self.assert_same(hs.solve(job), solve())
+            self.assert_same(hs.solve(job), solve(a=[2]))
             self.assert_same(hs.solve(job, a=3), solve(a=3))
+        command = [BIN / "hillsweep", "explore", file, "-o", "-"]
+        page = subprocess.run(command, capture_output=True, check=True).stdout
+        self.assertIn(b">" + text[1:].encode(), page)
         file.write_text(text, encoding="utf-16")
         with self.assertRaisesRegex(hs.JobError, "not UTF-8"):
             hs.solve(file)

@@ -181,13 +181,18 @@ class _Writer:
 
     # ---- parameters ----
 
+    def _find_used(self, given: dict[str, Any]) -> set[str]:
+        """The names that the job uses, directly or through the values of the given names."""
+        used = {*_find_names(self._assemble()), *self.let, *(() if "ddz" in self.z else _HILL)}
+        unread = dict(given)
+        while names := sorted(used & unread.keys()):
+            for name in names:
+                used.update(_find_names(to_values(name, unread.pop(name))))
+        return used
+
     def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
-        texts = [
-            to_json(name, x) for name, x in given.items() if name not in _W_KEYS and not is_array(x)
-        ]
-        used = {*_find_names(self._assemble()), *_find_names(texts), *self.let}
-        used |= set() if "ddz" in self.z else set(_HILL)
+        used = self._find_used(given)
         for name, value in given.items():
             if name not in used and name in _W_KEYS:
                 self.w = to_drive(self.w | {name: value})
