@@ -1,12 +1,13 @@
 """A seeded generator of jobs that combine all features, including singular and extreme values.
 
 A job begins as a minimal valid one, and each function in FEATURES then modifies it with its own
-probability. To cover a new feature, write such a function. Many jobs are invalid on purpose, but
-most should reach the solver.
+probability. To cover a new feature, write such a function; adding it last leaves the other choices
+of each seed unchanged. Many jobs are invalid on purpose, but most should reach the solver.
 """
 
 import math
 import random
+from pathlib import Path
 
 import numpy as np
 
@@ -72,6 +73,7 @@ FUNCTIONS = (  # Python drives of t and a number
     "np.sin(np.float64({c})/t)",
     "np.round(np.cos(t), 7)",
 )
+DATA_FILE = Path(__file__).resolve().parents[2] / "client/examples/measured.txt"  # t = 0 to 12
 FEATURES = []
 
 
@@ -377,6 +379,13 @@ def options(d):
     d.job |= d.choice(
         [{"solver": "point"}, {"solver": "tile"}, {"errors": False}, {"tiles": tiles}]
     )
+
+
+@feature(0.02)
+def data_file(d):
+    d.job["w"] = {"file": str(DATA_FILE), "interpolation": d.choice(["linear", "cspline", "akima"])}
+    if d.chance(0.3):
+        d.job["w"]["t"] = [d.first, d.last]
 
 
 def generate(seed):
