@@ -68,7 +68,7 @@ class Summary(unittest.TestCase):
             else:
                 project.append(f"add_python_suite({name} {name})")
         (folder / "CMakeLists.txt").write_text("\n".join(project))
-        subprocess.run(["cmake", "."], cwd=folder, check=True, capture_output=True)
+        subprocess.run(["cmake", "-G", "Ninja", "."], cwd=folder, check=True, stdout=subprocess.DEVNULL)
         ctest = subprocess.run(["ctest", "--output-junit", "junit.xml", "--test-output-size-passed", "0"],
                                cwd=folder, capture_output=True, text=True)
         self.assertRegex(ctest.stdout, r"all\.py \.+\*+Skipped")
