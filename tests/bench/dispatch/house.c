@@ -224,11 +224,11 @@ int house_submit(const struct house *h, unsigned q, unsigned a, unsigned times, 
     if (!file)
         return -1;
     fprintf(file,
-            "{\"name\": \"null\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 1e5]},"
-            " \"z\": {\"ddz\": \"-(a + q*cos(2*t))*z\", \"start\": [1, 0], \"t\": [0, 1e5]},"
+            "{\"name\": \"null\", \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 1e7]},"
+            " \"z\": {\"ddz\": \"-(a + q*cos(2*t))*z\", \"start\": [1, 0], \"t\": [0, 1e7]},"
             " \"grid\": {\"q\": {\"from\": 0, \"to\": 1, \"count\": %u},"
             " \"a\": {\"from\": 1, \"to\": 2, \"count\": %u}},"
-            " \"output\": {\"F\": \"z(1e5)\"}, \"errors\": false}\n",
+            " \"output\": {\"F\": \"z(1e7)\"}, \"errors\": false}\n",
             q, a);
     fclose(file);
     return house_submit_file(h, path, times, priority);
