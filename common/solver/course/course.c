@@ -223,16 +223,12 @@ static void find_pole(struct piece *p, const double *value, const struct range *
         p->unseen = own.area > 0.1 * outer->area ? INFINITY : own.area;
 }
 
-/* Makes a piece whose series has overflowed, without a value that is NaN, an infinite constant.
- * Returns whether it also has values in range, which halving can separate. */
+/* Makes a piece whose series has overflowed an infinite constant. Returns whether it also has
+ * values in range, which halving can separate. */
 static int settle_overflow(struct piece *p, const double *value)
 {
-    double size = 0, infinity = copysign(INFINITY, p->c[0]);
+    double infinity = copysign(INFINITY, p->c[0]);
     int has_finite = 0;
-    for (int k = 0; k < TERMS; k++)
-        size += fabs(p->c[k]);
-    if (isfinite(size) || isnan(p->c[0]))
-        return 0;
     for (int i = 0; i < TERMS; i++)
         has_finite |= fabs(value[i]) < OVERFLOW;
     *p = (struct piece){.from = p->from, .to = p->to, .c = {infinity}};
@@ -254,13 +250,14 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
         cancel_poll();
     if (halvings == POLE_LOOK)
         c->outer = find_range(&p, value);
-    int is_incomplete = settle_overflow(&p, value) || rest > allowed[0];
+    int has_overflowed = !isfinite(allowed[1]) && !isnan(p.c[0]); /* allowed[1] follows its size */
+    int is_incomplete = has_overflowed ? settle_overflow(&p, value) : rest > allowed[0];
     if (is_incomplete && halvings > 0 && --c->pieces_left > 0) {
         walk_pieces(c, lane, e, from, middle, halvings - 1, visit, arg);
         walk_pieces(c, lane, e, middle, to, halvings - 1, visit, arg);
         return;
     }
-    if (isinf(p.c[0])) {
+    if (has_overflowed) {
         visit(arg, &p);
         return;
     }

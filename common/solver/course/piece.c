@@ -5,7 +5,7 @@
 
 #define SMALLEST    0x1p-20 /* half an interval whose turns differ by roundings alone */
 #define STEPS       60
-#define LARGEST     0x1p960 /* sum of coefficients whose third derivative cannot overflow */
+#define SCALE       0x1p-64
 #define ROUNDINGS   0x1p-50 /* of the terms */
 #define NOISE_SHARE 0.01    /* of the error */
 
@@ -102,23 +102,34 @@ static int find_turns(const struct piece *p, const struct slopes *s, double from
     return find_turns(p, s, x, to, knot, count);
 }
 
+/* Returns whether their bounds are finite. */
+static int derive_slopes(const double *c, struct slopes *s)
+{
+    derive_series(c, TERMS, s->first);
+    s->bend = derive_series(s->first, TERMS - 1, s->second);
+    s->twist = derive_series(s->second, TERMS - 2, s->third);
+    return isfinite(s->bend + s->twist);
+}
+
+/* For coefficients whose derivatives overflow. Scaling by a power of two moves no turn. */
+static int derive_scaled_slopes(const struct piece *p, struct slopes *s)
+{
+    double c[TERMS];
+    for (int k = 0; k < TERMS; k++)
+        c[k] = SCALE * p->c[k];
+    s->noise *= SCALE;
+    return derive_slopes(c, s);
+}
+
 int piece_turns(const struct piece *p, struct knot *knot)
 {
     struct slopes s = {.noise = NOISE_SHARE * p->error};
-    double c[TERMS], size = 0;
-    for (int k = 0; k < TERMS; k++) {
-        s.noise += ROUNDINGS * fabs(p->c[k]);
-        size += fabs(p->c[k]);
-    }
-    double scale = size > LARGEST ? 0x1p-64 : 1; /* exact, and moves no turn */
     for (int k = 0; k < TERMS; k++)
-        c[k] = scale * p->c[k];
-    s.noise *= scale;
-    derive_series(c, TERMS, s.first);
-    s.bend = derive_series(s.first, TERMS - 1, s.second);
-    s.twist = derive_series(s.second, TERMS - 2, s.third);
+        s.noise += ROUNDINGS * fabs(p->c[k]);
+    /* Without finite bounds nothing would end the bisection early. */
+    int is_finite = derive_slopes(p->c, &s) || derive_scaled_slopes(p, &s);
     knot[0] = (struct knot){-1, evaluate(p, -1)};
-    int count = isfinite(size) ? find_turns(p, &s, -1, 1, knot, 1) : 1;
+    int count = is_finite ? find_turns(p, &s, -1, 1, knot, 1) : 1;
     knot[count] = (struct knot){1, evaluate(p, 1)};
     return count + 1;
 }
