@@ -282,6 +282,14 @@ static double count_memory(const struct check *c)
     return c->points * sizeof(double) * (c->job->series ? (double)c->job->times.count : 1);
 }
 
+static void print_memory(const struct check *c)
+{
+    char field[TEXT_MAX], worker[TEXT_MAX], thread[TEXT_MAX];
+    line("memory", "%s in numpy for one field; a worker needs about %s, plus %s a thread",
+         bytes_format(count_memory(c), field), bytes_format((double)c->probe.worker_bytes, worker),
+         bytes_format((double)c->probe.thread_bytes, thread));
+}
+
 static void print_plain(const struct session *s, const struct check *c)
 {
     char a[TEXT_MAX], b[TEXT_MAX];
@@ -299,8 +307,7 @@ static void print_plain(const struct session *s, const struct check *c)
     bool known = c->free_bytes >= 0;
     line("on disk", "%s%s%s%s", bytes_format(c->file_bytes, a), known ? " of " : "",
          known ? bytes_format(c->free_bytes, b) : "", known ? " free here" : "");
-    line("memory", "%s in numpy for one field; a worker needs less than 64 MB",
-         bytes_format(count_memory(c), a));
+    print_memory(c);
     print_time(c);
     print_fleet(&c->fleet);
     for (size_t i = 0; i < c->advice.count; i++)
@@ -344,6 +351,8 @@ static void print_json(const struct session *s, const struct check *c)
     message_put_number(out, "disk_bytes", c->file_bytes);
     message_put_number(out, "disk_free_bytes", c->free_bytes >= 0 ? c->free_bytes : (double)NAN);
     message_put_number(out, "memory_bytes", count_memory(c));
+    message_put_number(out, "worker_memory_bytes", (double)c->probe.worker_bytes);
+    message_put_number(out, "thread_memory_bytes", (double)c->probe.thread_bytes);
     message_put_number(out, "wire_bytes", (double)c->probe.wire_bytes);
     message_put_number(out, "wire_s", wire_s(c));
     message_put_bool(out, "probed", true);

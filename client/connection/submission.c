@@ -31,6 +31,8 @@ int submission_send(struct connection *connection, const struct job *job, uint64
 {
     struct buf document = {0}, request = {0};
     enum job_state state;
+    if (job_check_cost(job, err) != 0)
+        return -1;
     job_encode(job, &document);
     make_request(&document, key, priority, &request);
     int rc = connection_submit(connection, key, document.data, document.len, buf_text(&request),

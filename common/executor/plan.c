@@ -33,6 +33,8 @@ static int find_accepted_slice(const struct plan_request *r, struct slice **out,
 static int build_plan(void *arg, struct err *err)
 {
     struct plan_request *r = arg;
+    if (job_check_cost(r->job, err) != 0)
+        return -1;
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
     struct slice *slice;
     plan->job = r->job;
@@ -42,8 +44,8 @@ static int build_plan(void *arg, struct err *err)
     if (find_accepted_slice(r, &slice, err) != 0)
         return -1;
     if (r->report != NULL)
-        *r->report = (struct plan_report){slice_plan_summary(slice->grid),
-                                          slice_plan_point_cost_ns(slice->grid)};
+        *r->report = (struct plan_report){.summary = slice_plan_summary(slice->grid),
+                                          .point_ns = slice_plan_point_cost_ns(slice->grid)};
     if (plan->slices.count == 1)
         plan->shared = slice;
     else
@@ -60,6 +62,8 @@ int plan_create(const struct job *job, const struct drive_table *table, struct p
     if (arena_run(&arena, build_plan, &request, err) != 0)
         return -1;
     arena_release(&arena);
+    if (report != NULL)
+        report->peak_bytes = arena.peak_bytes;
     *out = request.result;
     return 0;
 }

@@ -18,7 +18,8 @@ struct plan {
 /* The planner's decision for a slice that it accepted. */
 struct plan_report {
     struct plan_summary summary;
-    double point_ns; /* expected on this machine */
+    double point_ns;   /* expected on this machine */
+    size_t peak_bytes; /* of memory, while the plan was made */
 };
 
 /* A job with several slices is accepted if one of a few, spread over the job, can be set up.

@@ -284,6 +284,17 @@ static struct probe_samples report_samples(const struct estimate *s)
     return out;
 }
 
+/* A worker holds the job's lists as a document, as a job and as a drive table, and results until
+ * the broker acknowledges them. */
+static uint64_t count_worker_bytes(const struct estimate *s)
+{
+    enum { PROGRAM_BYTES = 10 << 20, LIST_COPIES = 3, UNACKNOWLEDGED_BYTES = 16 << 20 };
+    uint64_t results = job_points(s->job) * job_point_bytes(s->job);
+    uint64_t lists = 2 * sizeof(double) * (s->job->table_count + s->job->knots);
+    return PROGRAM_BYTES + LIST_COPIES * lists + (s->plan->shared ? s->planned.peak_bytes : 0) +
+           (results < UNACKNOWLEDGED_BYTES ? results : UNACKNOWLEDGED_BYTES);
+}
+
 static struct probe_report report_estimate(const struct estimate *s, unsigned threads, double cores,
                                            double setup_ms)
 {
@@ -292,6 +303,8 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
     double cost = s->points > 0 ? s->point_ns : planned;
     size_t point_bytes = job_point_bytes(s->job);
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
+    struct job_tile tile = job_tile(s->job, 0);
+    size_t tile_points = (tile.row1 - tile.row0) * (tile.column1 - tile.column0);
     return (struct probe_report){
         .isa = isa_name(isa_default()),
         .plan = s->planned.summary,
@@ -304,6 +317,8 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
         .planned_ns = planned,
         .point_ns = cost,
         .seconds = setup_ms * 1e-3 + (double)points * cost * 1e-9 / fmin(threads, cores),
+        .worker_bytes = count_worker_bytes(s),
+        .thread_bytes = s->executor.arena.peak_bytes + tile_points * point_bytes,
         .samples = report_samples(s),
     };
 }

@@ -31,6 +31,8 @@ struct probe_report {
     double planned_ns;             /* a point, from the plan alone */
     double point_ns;               /* a point, as measured; planned_ns where no sample has ended */
     double seconds;                /* the whole grid on these threads */
+    uint64_t worker_bytes;         /* memory of a worker without its solver threads, */
+    uint64_t thread_bytes;         /* and of each of them */
     struct probe_samples samples;
 };
 

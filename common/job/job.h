@@ -159,6 +159,7 @@ struct job {
     double last_time;   /* the latest time that an output asks for (times[0] when none does) */
     size_t stop_count;  /* how many values at a time the outputs ask for */
     bool reduces;       /* one asks for what happens on the way: max(abs(z)), first(z > 1) */
+    double reduced_to;  /* the latest time that such a reduction covers */
     bool monodromy;     /* one asks for trace, mu, nu, stable, or for a time after that period */
     bool libm; /* one calls the C library, or takes lnabs: its last bits may be the machine's */
 
@@ -252,6 +253,12 @@ void job_cut_tiles(struct job *job);
  * only (never measured, so that every machine cuts the same tiles). For an estimate of a run's time
  * ask the solver. */
 double job_point_cost_ns(const struct job *job);
+
+#define JOB_STEPS_MAX 250000 /* the solver's ODE_STEPS: a point that needs more steps fails */
+
+/* Refuses a job whose points need more steps than that, by a lower bound from the job alone. It
+ * applies before a job is solved or submitted, not when one is read, so stored jobs still open. */
+int job_check_cost(const struct job *job, struct err *err);
 
 const char *job_interpolation_name(enum job_interpolation kind); /* "cspline" */
 

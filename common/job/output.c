@@ -91,6 +91,7 @@ static int check_reduction(struct job_reader *r, const struct json *v,
         job_refuse(r, v, "none of the times that count is within z.t");
         return err_hint(r->err, "z.t reaches from %s to %s", JOB_SHOW(first), JOB_SHOW(last));
     }
+    job->reduced_to = fmax(job->reduces ? job->reduced_to : first, fmin(what->to, last));
     job->reduces = true;
     job->last_time = fmax(job->last_time, fmin(what->to, last));
     job->stop_count++;

@@ -50,11 +50,10 @@
 #define SERIES_SHARE_NS 25e6 /* SHARE_NS, for these */
 #define SERIES_LONGER   2    /* for rule 1 a point takes that much longer than estimated */
 #define SERIES_LANES    32
-#define SERIES_FULL     128    /* points with which lanes are busy even where some take long, */
-#define SERIES_FEW      16     /* which so many tiles need not have */
-#define SERIES_STEPS    250000 /* ODE_STEPS: a point that needs more has failed */
-#define SERIES_AT_ONCE  4096   /* points */
-#define REDUCE_NS       1500   /* a step, for all that is seen on the way */
+#define SERIES_FULL     128  /* points with which lanes are busy even where some take long, */
+#define SERIES_FEW      16   /* which so many tiles need not have */
+#define SERIES_AT_ONCE  4096 /* points */
+#define REDUCE_NS       1500 /* a step, for all that is seen on the way */
 
 static double largest(const double *x, size_t n)
 {
@@ -145,7 +144,7 @@ static double find_general_omega(const struct job *job)
         if (job_names_use(job->names, job->ddz, name->name))
             most = fmax(most, name->text ? largest_in_text(name->text) : fabs(name->value));
     }
-    return fmin(sqrt(most), SERIES_STEPS * STEP_PHASE / solved_span(job));
+    return fmin(sqrt(most), JOB_STEPS_MAX * STEP_PHASE / solved_span(job));
 }
 
 /* The fastest oscillation of a job of q and a, |w| being taken as 1 unless a table says more:

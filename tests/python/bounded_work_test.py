@@ -52,6 +52,14 @@ class Refusals(Bounded):
         breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
         self.assert_refused("too many jumps and kinks", w={"is": "cos(t)", "breaks": breaks})
 
+    def test_reductions_beyond_the_step_limit(self):
+        limit = "steps for each point; the limit is 250000"
+        periodic = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 1e9}}
+        self.assert_refused(limit, **periodic, output={"F": "max(z)"})
+        self.assert_refused(limit, grid={"q": [0, 1], "a": [1e12, 2e12]}, output={"F": "mean(z)"})
+        early = hs.solve(JOB | periodic | {"output": {"F": "max(z, t < 10)", "G": "lnabs(1e9)"}})
+        self.assertTrue(np.isfinite(early["F"]).all())
+
     def test_a_pole_at_the_initial_time(self):
         pole = "pole at the initial time"
         self.assert_refused(pole, w="1/t")

@@ -1,0 +1,63 @@
+#!/usr/bin/python3
+"""The cap on the cost of a point, and the memory that `check` predicts for a worker."""
+
+import json
+import re
+import unittest
+from pathlib import Path
+
+from house import SLOW, House
+
+ONE_POINT = {"q": [1], "a": [2]}
+TOO_LONG = {
+    "w": {"is": "cos(2*t)", "period": "pi"},
+    "z": {"t": 1e9},
+    "grid": ONE_POINT,
+    "output": {"F": "max(z)"},
+}
+SMALL = {"w": "cos(2*t)", "z": {"t": 10}, "grid": ONE_POINT, "output": {"F": "z(10)"}}
+MANY_KNOTS = SMALL | {"w": {"is": "cos(2*t)", "interpolation": "linear", "knots": 300_000}}
+NONLINEAR_SERIES = {
+    "z": {"ddz": "-a*sin(z)", "start": [1, 0], "t": {"from": 0, "to": 10, "count": 4096}},
+    "grid": {"a": {"from": 1, "to": 2, "count": 64}},
+    "output": ["z"],
+}
+
+
+class Cost(House):
+    def predict_bytes(self, job):
+        answer = self.client("check", self.write_job(job), "--json", broker=False)
+        report = json.loads(answer.stdout)
+        return report["worker_memory_bytes"] + report["thread_memory_bytes"]
+
+    def measure_bytes(self, job):
+        worker = self.worker()
+        self.client("wait", self.submit(job))
+        status = Path(f"/proc/{worker.pid}/status").read_text()
+        self.kill(worker)
+        return 1024 * int(re.search(r"VmHWM:\s*(\d+)", status)[1])
+
+    def test_a_job_beyond_the_cap_is_refused(self):
+        self.broker()
+        job = self.write_job(TOO_LONG)
+        for command in ("check", "submit", "run"):
+            with self.subTest(command):
+                answer = self.client(command, job, code=8, broker=command != "run")
+                self.assertIn("the limit is 250000", answer.stderr)
+        self.assertFalse(Path(self.path("job")).exists())
+
+    def test_predicted_memory_follows_the_job(self):
+        self.broker()
+        small = self.predict_bytes(SMALL)
+        self.assertLess(small, 20e6)
+        for name, job in {"knots": MANY_KNOTS, "series": NONLINEAR_SERIES}.items():
+            with self.subTest(name):
+                predicted = self.predict_bytes(job)
+                self.assertTrue(2 * small < predicted < 100e6, predicted)
+                if SLOW == 1:  # sanitizers have memory of their own
+                    measured = self.measure_bytes(job)
+                    self.assertTrue(0.8 * measured < predicted < 3 * measured, (predicted, measured))
+
+
+if __name__ == "__main__":
+    unittest.main()
