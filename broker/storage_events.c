@@ -4,6 +4,7 @@
 #include "broker/requests/request.h"
 #include "broker/requests/verify.h"
 #include "broker/workers/documents.h"
+#include "broker/workers/failures.h"
 
 #include "common/base/log.h"
 
@@ -148,6 +149,9 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         break;
     case STORAGE_REOPENED:
         note_reopened(s, e);
+        break;
+    case STORAGE_POINT_FAILED:
+        failures_note(s, e->job, e->data_bytes, wire_str(e->err.text));
         break;
     case STORAGE_DELETED:
         note_deleted(s, e->job);

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "broker/results/expand.h"
+#include "common/leaf/decoder.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -220,6 +221,18 @@ static int retry_group(struct storage *s, void *arg, struct err *err)
 
 /* --- reporting ------------------------------------------------------------------------------- */
 
+/* Outputs of leaves are evaluated here, so no worker knows when one of them is not a number. */
+static void report_failure(struct storage *s, struct storage_job *j)
+{
+    uint64_t point;
+    const char *reason = j->decoder ? leaf_decoder_take_failure(j->decoder, &point) : NULL;
+    if (!reason)
+        return;
+    struct storage_event event = {.type = STORAGE_POINT_FAILED, .job = j->id, .data_bytes = point};
+    snprintf(event.err.text, sizeof event.err.text, "%s", reason);
+    mailbox_add_event(s, &event);
+}
+
 static void report_entry(struct storage *s, const struct entry *e)
 {
     struct storage_event event = {
@@ -238,6 +251,8 @@ static void report_entry(struct storage *s, const struct entry *e)
     if (e->job && !e->fits &&
         expand_result(&e->job->decoder, e->job->spec, e->result, &event.err) == 0)
         tile_fits(e->job->spec, e->result, &event.worker, &event.err);
+    if (e->job && e->fate == FATE_STORE && e->record.failed > 0)
+        report_failure(s, e->job);
     mailbox_add_event(s, &event);
     if (e->fate != FATE_STORE)
         return;

@@ -111,7 +111,8 @@ enum storage_event_type {
     STORAGE_FRONTIER,
     STORAGE_NOTED, /* frontier: the turn */
     STORAGE_FINISHED,
-    STORAGE_REOPENED, /* durable: reopened, which is NULL if the job was not over; or err */
+    STORAGE_REOPENED,     /* durable: reopened, which is NULL if the job was not over; or err */
+    STORAGE_POINT_FAILED, /* in the expansion of leaves: err.text; data_bytes is the point */
     STORAGE_DELETED,
     STORAGE_STALLED, /* err: the reason */
     STORAGE_RESUMED,

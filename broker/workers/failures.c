@@ -26,14 +26,14 @@ static void make_printable(char *text)
     }
 }
 
-void failures_receive(struct server *s, const struct wire_msg *msg)
+void failures_note(struct server *s, uint32_t id, uint64_t point, struct wire_span reason)
 {
-    struct catalogue_job *job = catalogue_get(s->catalogue, msg->point_fail.job);
-    struct point_failure failure = {.point = msg->point_fail.point};
+    struct catalogue_job *job = catalogue_get(s->catalogue, id);
+    struct point_failure failure = {.point = point};
     if (!job || job->stage != CATALOGUE_READY || failure.point >= job_points(job->job))
         return;
-    snprintf(failure.reason, sizeof failure.reason, "%.*s", (int)msg->point_fail.text.len,
-             (const char *)msg->point_fail.text.data);
+    snprintf(failure.reason, sizeof failure.reason, "%.*s", (int)reason.len,
+             (const char *)reason.data);
     make_printable(failure.reason);
     keep_first(s, job, &failure);
 }

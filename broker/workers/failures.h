@@ -5,8 +5,8 @@
 
 /* Keeps, for each job, why the failed point with the lowest index failed. */
 
-/* Takes a worker's POINT_FAIL. */
-void failures_receive(struct server *s, const struct wire_msg *msg);
+/* Takes a reason from a worker (POINT_FAIL) or from storage. */
+void failures_note(struct server *s, uint32_t id, uint64_t point, struct wire_span reason);
 
 /* Notes a point, by its index in the tile, that was given up because it ended or hung workers. */
 void failures_note_fatal(struct server *s, struct catalogue_job *job, uint32_t tile,

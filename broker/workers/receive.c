@@ -229,5 +229,5 @@ void receive_message(struct server *s, const struct route *from, const struct wi
     else if (msg->type == WIRE_PUT_TABLE)
         documents_put_table(s, worker, msg);
     else if (msg->type == WIRE_POINT_FAIL)
-        failures_receive(s, msg);
+        failures_note(s, msg->point_fail.job, msg->point_fail.point, msg->point_fail.text);
 }

@@ -55,6 +55,10 @@ static void print_status(const struct job_status *view)
     buf_printf(&line, "  %s", view->reason);
     if (*view->reason)
         wrap_line(stdout, buf_text(&line), 2);
+    buf_clear(&line);
+    buf_printf(&line, "  first failed point: %s", view->first_failure);
+    if (*view->first_failure)
+        wrap_line(stdout, buf_text(&line), 4);
     print_origin(view);
     if (*view->folder)
         printf("  %s\n", view->folder);

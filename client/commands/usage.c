@@ -1,8 +1,7 @@
 /* usage: how much of the broker's disk the jobs of each user take. */
-#include "client/connection/call.h"
 #include "client/commands/command.h"
+#include "client/connection/call.h"
 #include "client/connection/lists.h"
-#include "client/connection/status.h"
 #include "client/terminal/table.h"
 #include "client/terminal/text.h"
 #include "common/message/message.h"
@@ -12,100 +11,108 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct usage {
-    const char *owner; /* borrowed from the jobs */
+struct estimate {
+    const char *owner; /* borrowed from the list of jobs */
     unsigned jobs;
     double bytes;
 };
 
-static int by_size(const void *a, const void *b)
+static int compare_sizes(const void *a, const void *b)
 {
-    const struct usage *x = a, *y = b;
+    const struct estimate *x = a, *y = b;
     return (x->bytes < y->bytes) - (x->bytes > y->bytes);
 }
 
-/* Sums up the jobs of each owner, the largest first; returned owned, as many as there are jobs at
- * most. */
-static struct usage *add_up(const struct job_status *jobs, size_t count, size_t *owners)
+/* Adds up the result files of each owner's jobs, the largest owner first. */
+static void add_estimates(const cJSON *jobs, cJSON *owners)
 {
-    struct usage *all = mem_alloc(count + 1, sizeof *all);
-    *owners = 0;
-    for (size_t i = 0; i < count; i++) {
+    struct estimate *all = mem_alloc((size_t)cJSON_GetArraySize(jobs), sizeof *all);
+    size_t count = 0;
+    for (const cJSON *job = jobs ? jobs->child : NULL; job; job = job->next) {
+        const char *owner = message_get_string(job, "owner", "");
         size_t k = 0;
-        while (k < *owners && strcmp(all[k].owner, jobs[i].owner) != 0)
+        while (k < count && strcmp(all[k].owner, owner) != 0)
             k++;
-        *owners += k == *owners;
-        all[k].owner = jobs[i].owner;
+        count += k == count;
+        all[k].owner = owner;
         all[k].jobs++;
-        all[k].bytes += jobs[i].bytes;
+        all[k].bytes += message_get_number(job, "bytes", 0);
     }
-    qsort(all, *owners, sizeof *all, by_size);
-    return all;
+    qsort(all, count, sizeof *all, compare_sizes);
+    for (size_t i = 0; i < count; i++) {
+        cJSON *owner = message_add_object(owners);
+        message_put_string(owner, "owner", all[i].owner);
+        message_put_integer(owner, "jobs", all[i].jobs);
+        message_put_number(owner, "bytes", all[i].bytes);
+    }
+    free(all);
 }
 
-static void print_json(const struct session *s, const struct usage *all, size_t owners,
-                       double free_bytes)
+/* For brokers of 0.2.0 and earlier, which do not measure their disk. */
+static int estimate_usage(struct connection *connection, cJSON **usage, struct err *err)
 {
-    cJSON *out = cJSON_CreateObject(), *list = message_put_array(out, "owners");
-    for (size_t i = 0; i < owners; i++) {
-        cJSON *o = message_add_object(list);
-        message_put_string(o, "owner", all[i].owner);
-        message_put_integer(o, "jobs", all[i].jobs);
-        message_put_number(o, "bytes", all[i].bytes);
-    }
-    message_put_number(out, "disk_free_bytes", free_bytes);
-    session_answer(s, out);
+    cJSON *list = NULL;
+    if (lists_fetch_jobs(connection, &list, err))
+        return -1;
+    *usage = cJSON_CreateObject();
+    add_estimates(message_get(list, "jobs"), message_put_array(*usage, "owners"));
+    cJSON_Delete(list);
+    return 0;
 }
 
-static void print_table(const struct usage *all, size_t owners, double free_bytes)
+static int fetch_usage(struct connection *connection, cJSON **usage, struct err *err)
+{
+    cJSON *ping = NULL;
+    int rc = call_broker(connection, "ping", NULL, &ping, err);
+    if (rc == 0)
+        rc = call_broker(connection, "usage", NULL, usage, err);
+    if (rc != 0 && ping && err->code == ERR_VERSION)
+        rc = estimate_usage(connection, usage, err);
+    if (rc == 0)
+        message_put_number(*usage, "disk_free_bytes",
+                           message_get_number(ping, "disk_free_bytes", (double)NAN));
+    cJSON_Delete(ping);
+    return rc;
+}
+
+static void print_usage(const cJSON *usage)
 {
     static const struct table_column COLUMNS[] = {
         {"OWNER", 0, TABLE_LEFT}, {"JOBS", 0, TABLE_RIGHT}, {"SIZE", 0, TABLE_RIGHT}};
     struct table *table = table_create(COLUMNS, 3);
-    char jobs[16], size[TEXT_MAX];
-    for (size_t i = 0; i < owners; i++) {
-        snprintf(jobs, sizeof jobs, "%u", all[i].jobs);
+    const cJSON *owners = message_get(usage, "owners");
+    char jobs[24], size[TEXT_MAX];
+    for (const cJSON *o = owners ? owners->child : NULL; o; o = o->next) {
+        snprintf(jobs, sizeof jobs, "%lld", (long long)message_get_integer(o, "jobs", 0));
         table_add(table,
-                  (const char *const[]){all[i].owner, jobs, bytes_format(all[i].bytes, size)});
+                  (const char *const[]){message_get_string(o, "owner", ""), jobs,
+                                        bytes_format(message_get_number(o, "bytes", 0), size)});
     }
     table_print(table, stdout);
     table_destroy(table);
-    if (!isnan(free_bytes))
+    double total_bytes = message_get_number(usage, "total_bytes", -1);
+    double free_bytes = message_get_number(usage, "disk_free_bytes", -1);
+    if (total_bytes >= 0)
+        printf("%s in all, with the broker's database\n", bytes_format(total_bytes, size));
+    if (free_bytes >= 0)
         printf("%s free on the broker's disk\n", bytes_format(free_bytes, size));
-}
-
-static int fetch_usage(struct session *s, cJSON **jobs, double *free_bytes, struct err *err)
-{
-    struct connection *connection;
-    cJSON *root = NULL;
-    if (session_link(s, &connection, err))
-        return -1;
-    int rc = lists_fetch_jobs(connection, jobs, err);
-    if (rc == 0)
-        rc = call_broker(connection, "ping", NULL, &root, err);
-    *free_bytes = root ? message_get_number(root, "disk_free_bytes", (double)NAN) : 0;
-    cJSON_Delete(root);
-    connection_close(connection);
-    return rc;
 }
 
 int command_usage(struct session *s, struct err *err)
 {
-    cJSON *list = NULL;
-    struct job_status *jobs = NULL;
-    size_t count = 0, owners;
-    double free_bytes;
-    int rc = fetch_usage(s, &list, &free_bytes, err);
-    if (rc == 0) {
-        jobs = status_read_list(list, &count);
-        struct usage *all = add_up(jobs, count, &owners);
-        if (s->json)
-            print_json(s, all, owners, free_bytes);
-        else
-            print_table(all, owners, free_bytes);
-        free(all);
+    struct connection *connection;
+    cJSON *usage = NULL;
+    if (session_link(s, &connection, err))
+        return -1;
+    int rc = fetch_usage(connection, &usage, err);
+    connection_close(connection);
+    if (rc != 0)
+        return -1;
+    if (s->json) {
+        session_answer(s, usage);
+    } else {
+        print_usage(usage);
+        cJSON_Delete(usage);
     }
-    free(jobs);
-    cJSON_Delete(list);
-    return rc;
+    return 0;
 }

@@ -29,6 +29,8 @@ static void say_end(const struct session *s, const struct job_status *view)
         session_say(s, "%s has %s%s%s", STATUS_LABEL(view),
                     view->state == JOB_CANCELLED ? "been cancelled" : "failed",
                     *view->reason ? ": " : "", view->reason);
+    if (view->state == JOB_DONE && *view->first_failure)
+        session_say(s, "  the first: %s", view->first_failure);
 }
 
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)

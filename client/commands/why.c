@@ -79,7 +79,8 @@ static void judge_ended(const struct facts *f)
     if (v->state == JOB_DONE)
         advise(find(f, "done", "it is done"), "hillsweep results %u -o FILE.npy", v->id);
     else if (v->state == JOB_CANCELLED)
-        find(f, "cancelled", "it was cancelled; what was done by then stays");
+        advise(find(f, "cancelled", "it was cancelled; what was done by then stays"),
+               "hillsweep resume %u", v->id);
     else
         find(f, "failed", "it has failed: %s",
              *v->reason ? v->reason : "the broker gave no reason");
@@ -241,6 +242,8 @@ int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct 
         judge_ended(&f);
     else
         judge_live(&f);
+    if (*out->view.first_failure)
+        find(&f, "failed_points", "its first failed point: %s", out->view.first_failure);
     return 0;
 }
 

@@ -29,6 +29,7 @@ struct job_status {
     char submitted[32], kept_until[32]; /* as JSON has times; "" when not known */
     double bytes;                       /* of its result files; 0: not known */
     char reason[512];
+    char first_failure[512]; /* why its first failed point failed; "" when not known */
     char folder[512];
 };
 

@@ -5,6 +5,7 @@
 #include "common/base/buf.h"
 #include "common/outputs/fields.h"
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,6 +32,9 @@ struct leaf_decoder {
     struct strip strip;
     double q[STRIP];
     uint16_t at[STRIP];
+    uint64_t failed_point; /* the lowest so far; UINT64_MAX: none */
+    char failure[256];
+    bool failure_is_new;
     /* the tile at hand */
     struct reader *reader;
     struct floquet *floquet; /* NULL: nothing is derived */
@@ -122,6 +126,7 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
 {
     struct leaf_decoder *e = mem_alloc(1, sizeof *e);
     e->spec = *spec;
+    e->failed_point = UINT64_MAX;
     copy_arrays(e);
     if (starts_compile(spec->start, spec->outputs.parameter, spec->outputs.names, e->start, err) ==
         0)
@@ -425,6 +430,40 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
     return 0;
 }
 
+/* Returns the first output that has a NaN at a place of the target, or else the last output. */
+static const struct output *find_nan_output(const struct leaf_decoder *e, size_t place)
+{
+    const struct outputs *o = &e->reader->outputs;
+    for (size_t k = 0; k + 1 < o->count; k++)
+        for (size_t i = 0, n = o->output[k].all; i < n; i++)
+            if (isnan(e->to.fields[k][place * n + i]))
+                return &o->output[k];
+    return &o->output[o->count - 1];
+}
+
+/* The reason of fields.h will not do: its point may not be the lowest, or an exception may have
+ * replaced it. */
+static void note_failure(struct leaf_decoder *e)
+{
+    const struct leaf_block *t = &e->tile;
+    const uint8_t *failed = NULL;
+    for (size_t q = 0; !failed && q < t->q1 - t->q0; q++)
+        failed = memchr(e->to.status + q * e->stride, POINT_FAILED, t->a1 - t->a0);
+    if (!failed)
+        return;
+    size_t place = (size_t)(failed - e->to.status);
+    size_t q = t->q0 + place / e->stride, a = t->a0 + place % e->stride;
+    if ((uint64_t)q * e->spec.a_count + a >= e->failed_point)
+        return;
+    const struct outputs *o = &e->reader->outputs;
+    e->failed_point = (uint64_t)q * e->spec.a_count + a;
+    e->failure_is_new = true;
+    snprintf(e->failure, sizeof e->failure,
+             "output %.64s is not a number at %.32s = %.17g, %.32s = %.17g",
+             find_nan_output(e, place)->name, o->parameter[1], e->axis_q[q], o->parameter[0],
+             e->axis_a[a]);
+}
+
 int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const void *data,
                      size_t len, const struct leaf_decoder_target *to, struct err *err)
 {
@@ -435,7 +474,17 @@ int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const 
     for (size_t q = 0; q < at->q1 - at->q0; q++)
         memset(to->status + q * to->stride, POINT_OPEN, at->a1 - at->a0);
     int rc = run(e, &in, err);
+    if (rc == 0 && *fields_reason(e->reader->fields))
+        note_failure(e);
     floquet_destroy(e->floquet);
     e->floquet = NULL;
     return rc;
+}
+
+const char *leaf_decoder_take_failure(struct leaf_decoder *e, uint64_t *point)
+{
+    bool is_new = e->failure_is_new;
+    e->failure_is_new = false;
+    *point = e->failed_point;
+    return is_new ? e->failure : NULL;
 }

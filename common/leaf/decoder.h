@@ -41,4 +41,9 @@ struct leaf_decoder_target {
 int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const void *data,
                      size_t len, const struct leaf_decoder_target *to, struct err *err);
 
+/* If an output evaluated to NaN in the tiles expanded so far, returns why the lowest failed point
+ * of those tiles failed, with its index in the grid; but each reason only once. Otherwise NULL.
+ * Borrowed until the next expansion. */
+const char *leaf_decoder_take_failure(struct leaf_decoder *e, uint64_t *point);
+
 #endif

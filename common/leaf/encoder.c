@@ -1,6 +1,7 @@
 /* See encoder.h. */
 #include "common/leaf/encoder.h"
 
+#include "common/outputs/point_status.h"
 #include <string.h>
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "numbers travel as they lie in memory");
@@ -65,6 +66,7 @@ void leaf_encoder_begin(struct leaf_encoder *out, const struct outputs *o, bool 
     out->leaves = 0;
     out->len = 0;
     out->alone = false;
+    out->first_failed = SIZE_MAX;
     if (out->room < LEAVES_HEAD_BYTES)
         return;
     uint32_t magic = LEAVES_MAGIC;
@@ -133,6 +135,9 @@ void leaf_encoder_end(struct leaf_encoder *out, const uint32_t *point, size_t co
             put(out, &errors[k][point[i] * n], n * sizeof(float));
     for (size_t i = 0; i < count; i++)
         put8(out, status[point[i]]);
+    for (size_t i = count; i-- > 0;)
+        if (status[point[i]] == POINT_FAILED)
+            out->first_failed = point[i];
     if (out->len == 0)
         return;
     uint16_t leaves = (uint16_t)out->leaves;

@@ -61,6 +61,7 @@ struct leaf_encoder {
     unsigned char *data; /* borrowed, [room] */
     size_t room, len;    /* len 0: it did not fit, or cannot be said in leaves */
     size_t leaves;
+    size_t first_failed; /* place in the tile of the first exception that failed; SIZE_MAX: none */
     bool suffice; /* the caller's wish: where leaves say it, points need not be solved as well */
     bool alone;   /* not all of them were */
 };

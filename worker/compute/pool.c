@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "worker/compute/explain.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "common/host/load.h"
@@ -157,6 +158,8 @@ static void solve_piece(struct running *s)
     if (t->failed)
         return;
     int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
+    guard_note_progress();
+    explain_first_failure(t);
     tile_result_code(t->result, cpu / 1000 < UINT32_MAX ? (uint32_t)(cpu / 1000) : UINT32_MAX);
     atomic_store_explicit(&t->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
 }

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 #include "common/problem/tile_result.h"
+#include "common/results/point_failure.h"
 #include "worker/compute/job_solver.h"
 #include <stdatomic.h>
 #include <stdint.h>
@@ -20,7 +21,9 @@ struct task {
     struct buf table;          /* ADOPT: the job's table; owned */
     uint64_t id;               /* SOLVE: the piece, see leases.h */
     uint32_t tile, first, count;
-    struct tile_result *result; /* SOLVE: the answer, coded unless failed; owned */
+    struct tile_result *result;     /* SOLVE: the answer, coded unless failed; owned */
+    _Atomic uint64_t *first_failed; /* SOLVE: the job's, see explain.h; borrowed like the solver */
+    struct point_failure failure;   /* SOLVE: of a failed point before it; else no reason */
 
     atomic_bool cancel;                   /* set by pool_cancel */
     _Atomic uint64_t points_done, cpu_ns; /* so far; read by anybody */

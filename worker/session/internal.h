@@ -65,6 +65,7 @@ void send_sharing(struct session *s);
 void send_get(struct session *s, enum wire_type type, uint32_t job, uint32_t offset);
 void send_table(struct session *s, uint32_t job, const struct buf *table);
 void send_job_fail(struct session *s, uint32_t job, enum err_code code, const char *text);
+void send_point_fail(struct session *s, uint32_t job, const struct point_failure *failure);
 void send_bye(struct session *s);
 
 /* Until when short answers are kept back; INT64_MAX: they are not. */

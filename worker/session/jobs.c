@@ -40,6 +40,9 @@ struct entry {
     unsigned lent;
     bool retired;  /* not to be found; freed when nothing is lent */
     bool is_retry; /* an earlier solver of the job was discarded */
+    _Atomic uint64_t first_failed;
+    struct point_failure failure; /* no reason: none is known */
+    bool failure_sent;
     uint64_t used;
     struct err err;
 };
@@ -126,6 +129,7 @@ static struct entry *add_entry(struct jobs *s, uint32_t job)
     }
     struct entry *e = s->entries[s->count++] = mem_alloc(1, sizeof *e);
     e->job = job;
+    atomic_init(&e->first_failed, UINT64_MAX);
     return e;
 }
 
@@ -285,6 +289,21 @@ void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *f
         set_state(e, ENTRY_READY);
 }
 
+_Atomic uint64_t *jobs_first_failed(struct jobs *s, const struct job_solver *solver)
+{
+    return &find_lent(s, solver)->first_failed;
+}
+
+void jobs_note_failure(struct jobs *s, const struct job_solver *solver,
+                       const struct point_failure *failure)
+{
+    struct entry *e = find_lent(s, solver);
+    if (e->failure.reason[0] && e->failure.point <= failure->point)
+        return;
+    e->failure = *failure;
+    e->failure_sent = false;
+}
+
 bool jobs_discard(struct jobs *s, struct job_solver *solver)
 {
     struct entry *old = find_lent(s, solver);
@@ -310,6 +329,7 @@ void jobs_ask_at_once(struct jobs *s)
     for (size_t i = 0; i < s->count; i++) {
         struct entry *e = s->entries[i];
         e->document.ask_ms = e->table.ask_ms = e->put_ms = 0;
+        e->failure_sent = false;
     }
 }
 
@@ -354,6 +374,10 @@ static bool next_action(struct entry *e, int64_t now_ms, struct jobs_action *out
     *out = (struct jobs_action){.job = e->job, .solver = e->solver};
     if (e->report) {
         report_state(e, out);
+    } else if (e->failure.reason[0] && !e->failure_sent) {
+        out->type = JOBS_EXPLAIN;
+        out->failure = &e->failure;
+        e->failure_sent = true;
     } else if (document_deadline(e) <= now_ms) {
         out->type = JOBS_ASK_DOCUMENT;
         out->offset = (uint32_t)e->document.bytes.len;

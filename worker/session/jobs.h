@@ -3,7 +3,9 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
+#include "common/results/point_failure.h"
 #include "worker/compute/job_solver.h"
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -54,6 +56,13 @@ void jobs_built(struct jobs *s, struct job_solver *solver,
                 const struct err *failure); /* NULL: built */
 void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *failure);
 
+/* The lowest index of a failed point that solver threads have met in the job of a lent solver;
+ * UINT64_MAX at first. Borrowed like the solver. */
+_Atomic uint64_t *jobs_first_failed(struct jobs *s, const struct job_solver *solver);
+/* Keeps the failure, unless one of an earlier point is known, and has it sent (JOBS_EXPLAIN). */
+void jobs_note_failure(struct jobs *s, const struct job_solver *solver,
+                       const struct point_failure *failure);
+
 /* Discards a lent solver whose task was stopped; the job's next lease starts afresh. False: the
  * solver had been discarded already. */
 bool jobs_discard(struct jobs *s, struct job_solver *solver);
@@ -72,15 +81,17 @@ enum jobs_action_type {
     JOBS_ADOPT,  /* job_solver_adopt of table (to be taken) on a solver thread, then jobs_adopted */
     JOBS_READY,  /* leases of the job may be solved with `solver` */
     JOBS_FAILED, /* send JOB_FAIL and forget the leases */
-    JOBS_GONE,   /* the broker has no such job: forget the leases */
+    JOBS_EXPLAIN, /* send POINT_FAIL */
+    JOBS_GONE,    /* the broker has no such job: forget the leases */
 };
 
 struct jobs_action {
     enum jobs_action_type type;
     uint32_t job, offset;
     struct job_solver *solver;
-    struct buf table; /* ADOPT: owned by the receiver */
-    struct err err;   /* FAILED */
+    struct buf table;                    /* ADOPT: owned by the receiver */
+    struct err err;                      /* FAILED */
+    const struct point_failure *failure; /* EXPLAIN: borrowed until the next call */
 };
 
 /* The next thing to do; false when nothing is due. */

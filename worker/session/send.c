@@ -236,6 +236,15 @@ void send_job_fail(struct session *s, uint32_t job, enum err_code code, const ch
     send_message(s, &msg);
 }
 
+void send_point_fail(struct session *s, uint32_t job, const struct point_failure *failure)
+{
+    struct wire_msg msg = {
+        .type = WIRE_POINT_FAIL,
+        .point_fail = {job, failure->point, wire_str(failure->reason)},
+    };
+    send_message(s, &msg);
+}
+
 void send_get(struct session *s, enum wire_type type, uint32_t job, uint32_t offset)
 {
     struct wire_msg msg = {.type = type, .get = {job, offset}};

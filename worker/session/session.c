@@ -329,6 +329,8 @@ static void collect_tasks(struct session *s)
             leases_put(s->leases, task->id, task->result, (uint32_t)cpu_us);
             task->result = NULL;
         }
+        if (task->failure.reason[0])
+            jobs_note_failure(s->jobs, task->solver, &task->failure);
         jobs_return(s->jobs, task->solver);
         task_destroy(task);
     }
@@ -375,6 +377,9 @@ static void perform_action(struct session *s, struct jobs_action *a)
     case JOBS_FAILED:
         fail_job(s, a->job, &a->err);
         break;
+    case JOBS_EXPLAIN:
+        send_point_fail(s, a->job, a->failure);
+        break;
     case JOBS_GONE:
         leases_forget_job(s->leases, a->job);
         break;
@@ -406,6 +411,7 @@ static void feed_pool(struct session *s)
         task->tile = pick.tile;
         task->first = pick.first;
         task->count = pick.count;
+        task->first_failed = jobs_first_failed(s->jobs, solver);
         const struct job *job = job_solver_job(solver);
         task->result = tile_result_create(job, pick.count);
         if (pick.leaves)

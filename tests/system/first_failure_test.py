@@ -1,0 +1,54 @@
+#!/usr/bin/python3
+"""A queued job says why its first point failed, in the words of `run`."""
+
+import glob
+import os
+import unittest
+
+from house import House, said_by
+
+# Solutions blow up for large b z(0)^2. The first such point is in the last tile of the first band.
+JOB = {
+    "z": {"ddz": "b*z^3", "start": ["c", 0], "t": 3},
+    "grid": {"c": {"from": 0.65, "to": 2, "count": 8}, "b": {"from": -1, "to": 1, "count": 21}},
+    "output": {"x": "z(3)"},
+    "tiles": [2, 3],
+}
+
+
+class FirstFailure(House):
+    def test_every_command_tells_it_also_after_a_restart(self):
+        broker = self.broker()
+        workers = [self.worker(), self.worker()]
+        path = self.write_job(JOB)
+        said = self.client("run", path, "-j", "1", broker=False, code=3).stderr
+        reason = said.split("the first: ")[1].splitlines()[0]
+        self.assertRegex(reason, "cannot be continued .* c = 0.65")
+        self.assertIn(reason, self.client("submit", path, "--wait", code=3).stderr)
+
+        for process in (*workers, broker):
+            self.kill(process)
+        self.broker()
+        self.assertEqual(self.status()["first_failure"], reason)
+        for command in (("status",), ("why",), ("wait", "1"), ("results", "1", "-o", "x.npy")):
+            with self.subTest(command[0]):
+                p = self.client(*command, code=None)
+                self.assertIn(reason, p.stdout + p.stderr)
+        self.client("delete", "1")
+        self.assertEqual(glob.glob(os.path.join(self.data, "copies/1.*")), [])
+
+    def test_an_output_that_is_not_a_number_in_a_tile_of_polynomials(self):
+        broker = self.broker()
+        self.worker()
+        grid = {"q": {"from": 0, "to": 4, "count": 201}, "a": {"from": 0, "to": 4, "count": 300}}
+        outputs = {"F": "z(3)", "G": "log(z(3) + 1)", "H": "dz(3)"}
+        job = self.submit({"w": "cos(2*t)", "z": {"t": 3}, "grid": grid, "output": outputs})
+        said = self.client("run", "job.json", "-j", "1", broker=False, code=3).stderr
+        self.client("wait", job, code=3)
+        self.assertIn("leaves=1", said_by(broker))
+        self.assertRegex(self.status()["first_failure"], "^output G is not a number at q = ")
+        self.assertIn(f"the first: {self.status()['first_failure']}\n", said)
+
+
+if __name__ == "__main__":
+    unittest.main()

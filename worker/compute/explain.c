@@ -1,0 +1,52 @@
+/* See explain.h. */
+#include "worker/compute/explain.h"
+
+#include "common/base/arena.h"
+#include "common/leaf/encoder.h"
+#include "common/outputs/point_status.h"
+#include "common/executor/failure.h"
+#include <string.h>
+
+/* Returns the index in the task's piece of its first failed point, or SIZE_MAX. */
+static size_t find_failed(struct task *task)
+{
+    const struct leaf_encoder *leaves = tile_result_leaves(task->result);
+    if (leaves && leaves->alone) /* the statuses were not all written */
+        return leaves->first_failed;
+    const uint8_t *status = tile_result_status(task->result);
+    const uint8_t *failed = memchr(status, POINT_FAILED, task->count);
+    return failed ? (size_t)(failed - status) : SIZE_MAX;
+}
+
+static bool lower_to(_Atomic uint64_t *lowest, uint64_t value)
+{
+    uint64_t seen = atomic_load(lowest);
+    while (value < seen)
+        if (atomic_compare_exchange_weak(lowest, &seen, value))
+            return true;
+    return false;
+}
+
+static int solve_again(void *arg, struct err *err)
+{
+    struct task *task = arg;
+    (void)err;
+    failure_explain(job_solver_job(task->solver), task->failure.point, task->failure.reason,
+                    sizeof task->failure.reason);
+    return 0;
+}
+
+void explain_first_failure(struct task *task)
+{
+    size_t index = find_failed(task);
+    if (index == SIZE_MAX)
+        return;
+    task->failure.point =
+        point_failure_locate(job_solver_job(task->solver), task->tile, task->first + index);
+    if (!lower_to(task->first_failed, task->failure.point))
+        return;
+    struct arena arena = {0};
+    if (arena_run(&arena, solve_again, task, NULL) != 0)
+        task->failure.reason[0] = '\0';
+    arena_fini(&arena);
+}
