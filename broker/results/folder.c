@@ -2,6 +2,7 @@
 #include "broker/results/internal.h"
 
 #include "common/base/buf.h"
+#include "common/base/log.h"
 #include "common/base/npy.h"
 #include "common/results/loaders.h"
 
@@ -481,6 +482,12 @@ static int give_final_name(struct result_folder *f, unsigned slot, struct err *e
     char from[PATH_MAX], to[PATH_MAX];
     format_slot_path(f, slot, FOLDER_PARTIAL, from);
     format_slot_path(f, slot, FOLDER_FINAL, to);
+    if (access(from, F_OK) == 0 && access(to, F_OK) == 0) { /* the user's, made since the start */
+        char backup[PATH_MAX];
+        if (disk_back_up(to, to, backup) != 0)
+            return disk_fail(err, "rename", to);
+        log_warnx("a file was in the way of the results, and was kept as %s", backup);
+    }
     if (f->disk->rename(from, to) == 0)
         return 0;
     if (errno == ENOENT && access(to, F_OK) == 0)

@@ -2,6 +2,7 @@
 #include "client/commands/command.h"
 #include "client/local/child.h"
 #include "client/page/template.h"
+#include "client/results/default_file.h"
 #include "client/results/job_file.h"
 #include "client/results/output_file.h"
 #include "client/results/run_folder.h"
@@ -21,38 +22,34 @@ static const struct buf *choose_text(const struct job_file *file)
 }
 
 /* In a page "</script>" would end the job, whatever string it stands in. */
-static int write_job(struct output_file *out, const struct buf *job, struct err *err)
+static void add_job(struct buf *out, const struct buf *job)
 {
     const unsigned char *at = job->data, *end = at + job->len, *next;
-    if (job->len >= 3 && memcmp(at, "\xEF\xBB\xBF", 3) == 0)
-        at += 3; /* JSON.parse rejects a byte order mark */
-    for (; (next = memchr(at, '<', (size_t)(end - at))); at = next + 1)
-        if (output_file_write(out, at, (size_t)(next - at), err) ||
-            output_file_write(out, "\\u003c", 6, err))
-            return -1;
-    return output_file_write(out, at, (size_t)(end - at), err);
+    for (; (next = memchr(at, '<', (size_t)(end - at))); at = next + 1) {
+        buf_add(out, at, (size_t)(next - at));
+        buf_str(out, "\\u003c");
+    }
+    buf_add(out, at, (size_t)(end - at));
 }
 
-static int write_page(const char *path, const struct buf *job, struct err *err)
+static int write_page(const struct session *s, const char *path, const struct buf *job,
+                      struct err *err)
 {
-    struct output_file out;
+    struct buf out = {0};
     const char *page;
     size_t len;
     if (template_get(&page, &len, err))
         return -1;
     const char *place = memmem(page, len, PAGE_JOB, strlen(PAGE_JOB));
     const char *rest = place + strlen(PAGE_JOB);
-    int rc = output_file_open(&out, path, err);
-    if (rc == 0)
-        rc = output_file_write(&out, page, (size_t)(place - page), err);
-    if (rc == 0)
-        rc = write_job(&out, job, err);
-    if (rc == 0)
-        rc = output_file_write(&out, rest, len - (size_t)(rest - page), err);
-    if (rc == 0)
-        rc = output_file_commit(&out, err);
-    output_file_abort(&out);
-    return rc && out.reader_gone ? 0 : rc;
+    buf_add(&out, page, (size_t)(place - page));
+    add_job(&out, job);
+    buf_add(&out, rest, len - (size_t)(rest - page));
+    default_file_seal(&out);
+    int rc = args_has(s->args, "output") ? output_file_save(path, &out, err)
+                                         : default_file_save(s, path, &out, err);
+    buf_fini(&out);
+    return rc;
 }
 
 /* Beside the job, or in the current folder where nobody may write there. */
@@ -126,7 +123,7 @@ int command_explore(struct session *s, struct err *err)
         return -1;
     int rc = check_parameters(file.job, err) || plan_check(file.job, err) ? -1 : 0;
     if (rc == 0)
-        rc = write_page(path, choose_text(&file), err);
+        rc = write_page(s, path, choose_text(&file), err);
     job_file_fini(&file);
     if (rc == 0)
         report_page(s, path, open_page(s, path));

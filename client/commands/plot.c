@@ -421,9 +421,11 @@ static int plot_fields(struct plot *p, struct err *err)
     }
     if (canvas_finish(p->canvas, err))
         return -1;
-    if (args_has(p->session->args, "output")
-            ? output_file_save(p->file, &p->picture, err)
-            : default_file_save(p->session, p->file, &p->picture, err))
+    bool is_named = args_has(p->session->args, "output");
+    if (!is_named || p->kind == CANVAS_PNG)
+        default_file_seal(&p->picture);
+    if (is_named ? output_file_save(p->file, &p->picture, err)
+                 : default_file_save(p->session, p->file, &p->picture, err))
         return -1;
     say_what(p);
     return 0;

@@ -42,7 +42,7 @@ static void format_seal(bool png, uint32_t checksum, struct buf *out)
     buf_fini(&chunk);
 }
 
-static void add_seal(struct buf *data)
+void default_file_seal(struct buf *data)
 {
     unsigned char end[PNG_END_BYTES];
     bool png = is_png(data);
@@ -84,17 +84,16 @@ static int keep_foreign(const struct session *session, const char *path, struct 
     struct stat st;
     if (lstat(path, &st) != 0 || is_ours(path))
         return 0;
-    if (folder_path_back_up(path, path, backup) != 0)
+    if (disk_back_up(path, path, backup) != 0)
         return disk_fail(err, "rename", path);
     session_say(session, "the existing %s may be yours, and was kept as %s", path, backup);
     return 0;
 }
 
-int default_file_save(const struct session *session, const char *path, struct buf *data,
+int default_file_save(const struct session *session, const char *path, const struct buf *data,
                       struct err *err)
 {
     struct output_file file;
-    add_seal(data);
     if (output_file_open(&file, path, err))
         return -1;
     bool failed =

@@ -3,7 +3,6 @@
 
 #include "common/base/disk.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -43,16 +42,4 @@ bool folder_path_read(const char *folder, const char *name, size_t limit, struct
         len == 0 || disk_get(&disk_system, fd, buf_grow(out, len), len, 0) == (ssize_t)len;
     close(fd);
     return complete;
-}
-
-int folder_path_back_up(const char *from, const char *path, char backup[PATH_MAX])
-{
-    struct stat st;
-    int len = snprintf(backup, PATH_MAX, "%s.bak", path);
-    for (unsigned number = 2; len < PATH_MAX && lstat(backup, &st) == 0; number++)
-        len = snprintf(backup, PATH_MAX, "%s.bak%u", path, number);
-    if (len < PATH_MAX)
-        return rename(from, backup);
-    errno = ENAMETOOLONG;
-    return -1;
 }

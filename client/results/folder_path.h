@@ -26,8 +26,4 @@ bool folder_path_is_file(const char *folder, const char *name, struct stat *st);
  * they could be read. */
 bool folder_path_read(const char *folder, const char *name, size_t limit, struct buf *out);
 
-/* Renames the file `from` to the first free one of PATH.bak, PATH.bak2, ..., which is written to
- * `backup`. 0, or -1 with errno. */
-int folder_path_back_up(const char *from, const char *path, char backup[PATH_MAX]);
-
 #endif

@@ -70,7 +70,7 @@ static int move_file(const char *from, const char *to, const char *name, struct 
     char backup[PATH_MAX];
     folder_path_join(from, name, from_path);
     folder_path_join(to, name, to_path);
-    if (folder_path_exists(to, name) && folder_path_back_up(to_path, to_path, backup) != 0)
+    if (folder_path_exists(to, name) && disk_back_up(to_path, to_path, backup) != 0)
         return disk_fail(err, "rename", to_path);
     return rename(from_path, to_path) == 0 ? 0 : disk_fail(err, "move", from_path);
 }
@@ -162,7 +162,7 @@ static int discard_stash(const char *folder, struct buf *renamed, struct err *er
         char to[PATH_MAX];
         char backup[PATH_MAX];
         folder_path_join(stash, name, from);
-        if (folder_path_back_up(from, folder_path_join(folder, name, to), backup) != 0)
+        if (disk_back_up(from, folder_path_join(folder, name, to), backup) != 0)
             rc = disk_fail(err, "move", from);
         else if (renamed)
             buf_printf(renamed, "%s%s", renamed->len ? ", " : "", backup + strlen(folder) + 1);

@@ -166,6 +166,18 @@ int disk_write_file(const struct disk *disk, const char *path, const void *data,
     return disk_sync_folder(disk, disk_folder_of(path, folder), err);
 }
 
+int disk_back_up(const char *from, const char *path, char backup[])
+{
+    struct stat st;
+    int len = snprintf(backup, PATH_MAX, "%s.bak", path);
+    for (unsigned number = 2; len < PATH_MAX && lstat(backup, &st) == 0; number++)
+        len = snprintf(backup, PATH_MAX, "%s.bak%u", path, number);
+    if (len < PATH_MAX)
+        return rename(from, backup);
+    errno = ENAMETOOLONG;
+    return -1;
+}
+
 static int make_level(const struct disk *disk, const char *path, bool *made, struct err *err)
 {
     char folder[PATH_MAX];

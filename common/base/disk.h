@@ -50,6 +50,10 @@ enum disk_file { DISK_SHARED, DISK_PRIVATE, DISK_PRIVATE_NEW };
 int disk_write_file(const struct disk *disk, const char *path, const void *data, size_t len,
                     enum disk_file kind, struct err *err);
 
+/* Renames the file `from` to the first free one of PATH.bak, PATH.bak2, ..., which is written to
+ * backup[PATH_MAX]. 0, or -1 with errno. */
+int disk_back_up(const char *from, const char *path, char backup[]);
+
 /* Makes the names in a folder durable. */
 int disk_sync_folder(const struct disk *disk, const char *path, struct err *err);
 

@@ -174,6 +174,15 @@ class OldResults(Folder):
         self.assertEqual(self.files(), before)
         self.assert_no_stash()
 
+    def test_a_file_saved_during_an_unfinished_run_is_renamed(self):
+        run = self.start_without_worker(job("G"))
+        run.send_signal(signal.SIGINT)
+        run.wait(HANGS_S)
+        (self.out / "G.npy").write_text("mine")
+        self.solve(job("G"))
+        self.assertEqual(self.files()["G.npy.bak"], b"mine")
+        self.assertEqual(np.load(self.out / "G.npy").shape, (3, 3))
+
     def test_a_crash_while_they_are_moved_is_undone(self):
         self.solve(job())
         before = self.files()
@@ -271,6 +280,13 @@ class DefaultNames(Folder):
             self.assertEqual(zlib.crc32(image[at + 4 : end]), int.from_bytes(image[end : end + 4]))
             at = end + 4
         self.assertEqual(image[-8:-4], b"IEND")
+
+    def test_explore_keeps_a_page_of_the_user(self):
+        file = self.write_job(job())
+        said = self.client("explore", file, "-o", "-", code=None, broker=False).stderr
+        if "without the page" in said:
+            self.skipTest("built without the page")
+        self.check_default_name("job.html", "explore", file, "--no-open")
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@ import errno
 import functools
 import json
 import os
-import warnings
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -15,12 +14,17 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _folder, _manifest
+from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
 
 _COMMENT_PREFIXES = ("//", "_", "#")
+_SIGNS_OF_A_RUN = (
+    "tiles.crc",
+    *(f"{_manifest.STATE}/{name}" for name in ("hillsweep.db", "stashing", "stashed")),
+)
 _OTHER_FILES = (".csv", ".tsv", ".txt", ".dat", ".npy", ".npz", ".mat", ".json", ".h5", ".xlsx")
 _PICTURES = (".png", ".pdf", ".svg", ".jpg")
 
@@ -67,7 +71,7 @@ def _save_folder(chart: Chart, path: str) -> None:
         raise FileNotFoundError('the name of the folder is empty; "." is the current folder')
     if os.path.lexists(folder) and not folder.is_dir():
         raise FileExistsError(f"{folder} exists and is not a folder; save under another name")
-    if (folder / "tiles.crc").exists() or (folder / _manifest.STATE / "run.lock").exists():
+    if any((folder / name).exists() for name in _SIGNS_OF_A_RUN):
         raise FileExistsError(f"{folder} holds results of `hillsweep run`; save to another folder")
     arrays: dict[str, NDArray[Any]] = {**chart, "status": chart.status, **chart.axes}
     arrays |= {f"{name}.error": error for name, error in chart.error.items()}
@@ -79,7 +83,7 @@ def _save_folder(chart: Chart, path: str) -> None:
     writers[JOB_FILE] = lambda f: f.write(json.dumps(chart.job, indent=2).encode())
     if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
         message = f"files in {folder} that may have been changed were kept as {', '.join(backups)}"
-        warnings.warn(message, stacklevel=4)
+        warn(message, UserWarning)
 
 
 def _list_unrecorded_chart(folder: Path) -> list[str]:
