@@ -60,6 +60,18 @@ class Refusals(Bounded):
         early = hs.solve(JOB | periodic | {"output": {"F": "max(z, t < 10)", "G": "lnabs(1e9)"}})
         self.assertTrue(np.isfinite(early["F"]).all())
 
+    def test_counting_zeros_between_neighbouring_times(self):
+        self.assert_refused(
+            "turn too often",
+            w={"is": "cos(t)", "period": "find"},
+            z={"t": [-0.68, 10]},
+            grid={"q": [1e300], "a": [1]},
+            output={"F": "nu"},
+        )
+
+    def test_a_divisor_whose_series_overflows(self):
+        self.assert_refused("w.is", w="t/(5e-324*t)")
+
     def test_a_pole_at_the_initial_time(self):
         pole = "pole at the initial time"
         self.assert_refused(pole, w="1/t")

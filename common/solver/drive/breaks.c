@@ -120,7 +120,10 @@ static void find_zeros(struct zeros *z, double from, double to)
     double value = value_of(z->value, x), slope = value_of(z->slope, x);
     if (z->count == GAUSS_MAX || fabs(value) > r * (fabs(slope) + 0.5 * z->bend * r) || r < LEAST)
         return;
+    if (slope == 0 && z->bend * r == 0) /* it has underflowed to a constant */
+        return;
     if (fabs(slope) <= z->bend * r) {
+        cancel_poll();
         find_zeros(z, from, x);
         find_zeros(z, x, to);
         return;
@@ -134,7 +137,8 @@ static struct zeros zeros_of(const struct series *value, const struct series *sl
 {
     struct series bend = slope_of(slope);
     struct zeros z = {.value = value, .slope = slope, .bend = bound_of(&bend)};
-    find_zeros(&z, -1 - SPILL, 1 + SPILL);
+    if (isfinite(z.bend)) /* otherwise no interval could be excluded */
+        find_zeros(&z, -1 - SPILL, 1 + SPILL);
     return z;
 }
 

@@ -1,6 +1,7 @@
 /* See cycle.h. */
 #include "common/solver/drive/cycle.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include <float.h>
 #include <math.h>
@@ -65,6 +66,7 @@ int cycle_measure(struct cycle *c, const struct drive *d)
 static int may_have_two(const struct drive *d, double a, double q, double t0, double t1)
 {
     double damping, unused, h = t1 - t0;
+    cancel_poll();
     drive_bounds(&d->damping, t0, t1, 0, &damping, &unused);
     return !(h * h * drive_stiffness(d, a, q, t0, t1) * exp(h * damping) < 3.9);
 }
@@ -75,8 +77,10 @@ double *cycle_nodes(const struct cycle *c, const struct drive *d, double a, doub
     *count = 0;
     while (t < c->to && *count < CYCLE_NODES_MAX) {
         double end = fmin(t + step, c->to);
-        while (end > t && may_have_two(d, a, q, t, end))
-            end = t + (end - t) / 2;
+        while (end > t && may_have_two(d, a, q, t, end)) {
+            double middle = t + (end - t) / 2;
+            end = middle < end ? middle : t; /* between neighbouring doubles it may round up */
+        }
         if (!(end > t))
             *count = CYCLE_NODES_MAX - 1;
         node[(*count)++] = end;

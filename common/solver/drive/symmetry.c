@@ -1,6 +1,7 @@
 /* See symmetry.h. The phase of a harmonic of w leaves a few candidates, and each is tried. */
 #include "common/solver/drive/symmetry.h"
 
+#include "common/base/arena.h"
 #include <math.h>
 
 #define POINTS    16
@@ -39,6 +40,7 @@ static double unevenness(const struct stretch *x, const struct curve *c, double 
     for (size_t k = 0; k < c->count; k++) {
         if (!clip(x, &c->segments[k], &t0, &t1))
             continue;
+        cancel_poll();
         for (int i = POINTS; i-- > 0;) {
             double t = t0 + x->gauss.x[i] * (t1 - t0), mirror = 2 * centre - t;
             while (mirror < x->from)

@@ -11,6 +11,7 @@
  * That sees what happens at 16 places of a step. Equations with switches or marks, which could be
  * passed between these, are left to explicit steps, and so are reductions, which want a series. */
 #include "common/simd/elementary.h"
+#include "common/base/arena.h"
 #include "common/solver/taylor/internal.h"
 
 #include "common/base/buf.h"
@@ -438,8 +439,10 @@ void stiff_advance(struct ode_work *w, uint32_t lanes)
     if (w->stiff == NULL)
         w->stiff = create_stiff(w->phase_count);
     for (size_t k = 0; k < LANES; k++)
-        if (lanes >> k & 1 && w->ending[k] == ENDING_SMOOTH) /* phases.c may have changed it */
+        if (lanes >> k & 1 && w->ending[k] == ENDING_SMOOTH) { /* phases.c may have changed it */
+            cancel_poll();
             advance_point(w, k);
+        }
 }
 
 void stiff_destroy(struct stiff *s)

@@ -1,6 +1,7 @@
 /* See turns.h: what all points share. */
 #include "common/solver/hill/extrema/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/drive/powers.h"
 #include <stdlib.h>
@@ -112,6 +113,7 @@ static double *find_times(const struct turns *t, const struct outputs *o, size_t
     for (size_t k = 0; k < w->count; k++) {
         const struct segment *s = &w->segments[k];
         double step = (s->t1 - s->t0) / LOOKS, before = curve_eval(w, k, s->t0);
+        cancel_poll();
         for (int i = 1; i <= LOOKS; i++) {
             double at = s->t0 + step * i, now = curve_eval(w, k, at), next = now - before;
             if (next * rise < 0)
