@@ -243,7 +243,7 @@ class Brokers(unittest.TestCase):
     def test_failed_points_warn(self) -> None:
         self.start_worker()
         job = self.connect().submit(ddz="-z*sqrt(a - t)", a=[15, 5], t=10, output="z(10)")
-        with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed"):
+        with self.assertWarnsRegex(hs.PointsWarning, "1 of 2 points failed: ."):
             job.result(60)
 
     def test_a_forked_child_reconnects(self) -> None:
