@@ -247,23 +247,44 @@ static int read_values(const struct record *x)
     return 0;
 }
 
-/* Prepares a record that has only the step of the request. A first line with a single integer is a
- * header if it counts the rest, unless it could be one of a column of integers. */
+/* Skips a count on a line of its own above the values, and the step on the line before or after
+ * it. A count alone must not be able to pass for the first of a column of integers. */
+static void skip_count(struct record *x)
+{
+    const struct table_reader *r = x->reader;
+    const struct record_survey *all = &x->survey;
+    struct record_survey rest;
+    if (all->lines < 2 || all->width != 1)
+        return;
+    double first = all->sequence.first;
+    double count = (double)all->values - 2;
+    double step = r->request->step;
+    if (first == count + 1 && (all->fractional || all->widest > 1)) {
+        x->header.lines = all->first_line;
+        x->header.count = all->values - 1;
+    } else if (first == count || first == step) {
+        record_survey_take(r->source, all->first_line, &rest);
+        if (rest.width != 1 || rest.sequence.first != (first == count ? step : count))
+            return;
+        x->header.lines = rest.first_line;
+        x->header.count = all->values - 2;
+    } else {
+        return;
+    }
+    record_survey_take(r->source, x->header.lines, &x->survey);
+}
+
+/* Prepares a record that has only the step of the request. */
 static void survey_plain(struct record *x)
 {
     struct table_reader *r = x->reader;
     record_survey_take(r->source, 0, &x->survey);
-    const struct record_survey *s = &x->survey;
-    struct steps stated = head_find_steps(&r->sample, s->first_line > 0 ? s->first_line - 1 : 0);
+    size_t first_line = x->survey.first_line;
+    struct steps stated = head_find_steps(&r->sample, first_line > 0 ? first_line - 1 : 0);
     x->header = (struct record_header){.format = RECORD_PLAIN, .steps = stated, .scale = {1, 1}};
     if (!stated.known)
         x->header.steps.step = r->request->step;
-    if (s->lines > 1 && s->width == 1 && s->columns[0].first == (double)(s->values - 1) &&
-        (s->fractional || s->widest > 1)) {
-        x->header.lines = s->first_line;
-        x->header.count = s->values - 1;
-        record_survey_take(r->source, x->header.lines, &x->survey);
-    }
+    skip_count(x);
 }
 
 /* Tries a file as a table, and discards the result of a failure. */

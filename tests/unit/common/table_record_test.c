@@ -67,6 +67,8 @@ static const struct example accepted[] = {
     {" 7 0.01\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {ONE, "step 0.01", {.step = 0.01}},
     {"acceleration\n7\n" ONE "end\n", "step 0.01", {.step = 0.01}},
+    {"7\n0.01\n" ONE, "step 0.01", {.step = 0.01}},
+    {"0.01\n7\n" THREE, "step 0.01", {.step = 0.01}},
     {"0,25\n-0,5\n1\n0,75\n-2\n-1,25\n0,5\n", "step 0.01", {.step = 0.01}},
     {"[0.25, -0.5, 1, 0.75, -2, -1.25, 0.5]", "7 values per line", {.step = 0.01}},
     {"# dt = 0.01\n" THREE, "3 values per line", {.step = 0.01}},
