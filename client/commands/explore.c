@@ -6,7 +6,7 @@
 #include "client/results/job_file.h"
 #include "client/results/output_file.h"
 #include "client/results/run_folder.h"
-#include "common/json/json.h"
+#include "common/message/message.h"
 #include "common/executor/plan.h"
 
 #include <stdio.h>
@@ -89,9 +89,9 @@ static void report_page(const struct session *s, const char *path, bool opened)
     session_say(s, opened ? "%s: opened in your browser" : "%s: open it in any browser", path);
     if (!s->json)
         return;
-    struct json_out *out = json_object();
-    json_put_string(out, "page", path);
-    session_print(out);
+    cJSON *out = cJSON_CreateObject();
+    message_put_string(out, "page", path);
+    session_answer(s, out);
 }
 
 /* The page needs an axis; a number of "let" may become one. */

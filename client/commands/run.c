@@ -84,7 +84,7 @@ static int find_or_submit(struct run *run, struct connection *connection, struct
         }
     }
     if (submission_send(connection, run->job.job, submission_key(&run->job.canonical), 0,
-                        &run->view, &run->status, err))
+                        &run->view.id, &run->status, err))
         return -1;
     return status_parse(&run->status, &run->view, err);
 }

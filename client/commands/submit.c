@@ -17,8 +17,8 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
     const char *text = args_value(s->args, "priority");
     if (text && integer_parse(text, -1000, 1000, "a priority", &priority, err))
         return -1;
-    int rc =
-        submission_send(connection, job->job, random_u64() | 1, (int)priority, &view, &json, err);
+    int rc = submission_send(connection, job->job, random_u64() | 1, (int)priority, &view.id, &json,
+                             err);
     if (rc == 0)
         rc = status_parse(&json, &view, err);
     bool watch = args_has(s->args, "watch");

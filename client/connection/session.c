@@ -82,14 +82,6 @@ void session_print_json(const struct buf *json)
         putchar('\n');
 }
 
-void session_print(struct json_out *answer)
-{
-    struct buf text = {0};
-    json_print(answer, false, &text);
-    session_print_json(&text);
-    buf_fini(&text);
-}
-
 void session_answer(const struct session *s, cJSON *answer)
 {
     struct buf text = {0};

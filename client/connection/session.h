@@ -40,7 +40,6 @@ void session_put_job(const struct session *s, cJSON *answer);
 
 /* Data: JSON text and a newline on standard output. */
 void session_print_json(const struct buf *json);
-void session_print(struct json_out *answer); /* the same of an object, which it takes */
 /* Prints the answer of --json, after session_put_job. Takes it. */
 void session_answer(const struct session *s, cJSON *answer);
 

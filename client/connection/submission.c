@@ -27,7 +27,7 @@ static void make_request(const struct buf *document, uint64_t key, int priority,
 }
 
 int submission_send(struct connection *connection, const struct job *job, uint64_t key,
-                    int priority, struct job_status *status, struct buf *json, struct err *err)
+                    int priority, uint32_t *id, struct buf *json, struct err *err)
 {
     struct buf document = {0}, request = {0};
     enum job_state state;
@@ -38,7 +38,7 @@ int submission_send(struct connection *connection, const struct job *job, uint64
     int rc = connection_submit(connection, key, document.data, document.len, buf_text(&request),
                                json, err);
     if (rc == 0)
-        rc = shared_json_read_job(json, &status->id, &state, err);
+        rc = shared_json_read_job(json, id, &state, err);
     else if (err)
         err->line = err->column = 0; /* places in the document, which the user never sees */
     buf_fini(&document);

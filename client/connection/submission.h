@@ -2,13 +2,13 @@
 #define CLIENT_CONNECTION_SUBMISSION_H
 
 #include "client/connection/connection.h"
-#include "client/connection/status.h"
+#include "common/job/job.h"
 
-/* Sends a job to the broker; *json gets its status as text, status->id its number. The key makes a
+/* Sends a job to the broker; *json gets its status as text, *id its number. The key makes a
  * repetition harmless: the same key is answered with the same job, also after the broker has been
  * started again. */
 int submission_send(struct connection *connection, const struct job *job, uint64_t key,
-                    int priority, struct job_status *status, struct buf *json, struct err *err);
+                    int priority, uint32_t *id, struct buf *json, struct err *err);
 
 /* A key that depends on the job's canonical text alone, for a folder that holds one job. */
 uint64_t submission_key(const struct buf *canonical);

@@ -157,16 +157,14 @@ void hillsweep_broker_close(struct hillsweep_broker *broker)
 static void submit_job(void *arg)
 {
     struct call *c = arg;
-    struct job_status status = {0};
     struct job *job;
     c->rc = problem_read(c->first, c->length, c->second, &job, &c->err);
     if (c->rc != 0)
         return;
     c->rc = connect_broker(c->broker, &c->err);
     if (c->rc == 0)
-        c->rc = submission_send(c->broker->connection, job, random_u64() | 1, c->priority, &status,
+        c->rc = submission_send(c->broker->connection, job, random_u64() | 1, c->priority, &c->job,
                                 &c->broker->answer, &c->err);
-    c->job = status.id;
     job_destroy(job);
 }
 
