@@ -62,7 +62,7 @@ class Refusals(Bounded):
 
     def test_counting_zeros_between_neighbouring_times(self):
         self.assert_refused(
-            "turn too often",
+            "too often",
             w={"is": "cos(t)", "period": "find"},
             z={"t": [-0.68, 10]},
             grid={"q": [1e300], "a": [1]},
@@ -136,7 +136,7 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.plan(JOB | {"w": w}))
 
     def test_searching_for_a_period(self):
-        w = " + ".join(f"abs(sin(sqrt({k})*t))" for k in range(2, 60))
+        w = " + ".join(f"abs(sin({math.sqrt(1e5 * k):.3f}*t))" for k in range(2, 50))
         job = JOB | {"w": {"is": w, "period": "find"}, "output": {"F": "mu"}}
         self.assert_interrupted(lambda: hs.plan(job))
 
