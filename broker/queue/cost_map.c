@@ -19,11 +19,13 @@ enum {
     SIDE = 32, /* cells along each axis, if both axes have that many tiles */
     FIRST_SAMPLES_FEW = 16,
     FIRST_SAMPLES_MAX = 256,
+    PRIOR_SAMPLES = 32,
     TILES_PER_SAMPLE = 8, /* after the first samples */
     SEQUENCE_MAX = 4096,  /* terms, of which those that fall on no open tile are skipped */
 };
 
 #define FAR          4.0F /* more than any squared distance in the unit square */
+#define LEASE_NS     5e4  /* cheaper tiles are not worth a lease each */
 #define WORTH_JOB_NS 1e9  /* a cheaper job ends before anybody reads its ETA */
 /* The steps of the sequence times 2^32: the fractional parts of the golden ratio and of sqrt(2). */
 #define ROW_STEP    0x9e3779b9U
@@ -59,8 +61,7 @@ static uint32_t smaller(uint32_t a, uint32_t b)
 static uint32_t find_cell(const struct cost_map *m, uint32_t tile)
 {
     uint32_t row = tile / m->spec.column_blocks, column = tile % m->spec.column_blocks;
-    return (uint32_t)((uint64_t)row * m->rows / m->row_blocks * m->columns +
-                      (uint64_t)column * m->columns / m->spec.column_blocks);
+    return row * m->rows / m->row_blocks * m->columns + column * m->columns / m->spec.column_blocks;
 }
 
 /* Returns the first of `blocks` tile rows (or columns) that belongs to cell row k of `cells`. */
@@ -108,6 +109,7 @@ static void update_nearest(struct cost_map *m, uint32_t source)
 struct cost_map *cost_map_create(const struct tile_table *tiles, const struct cost_map_spec *spec)
 {
     uint32_t row_blocks = tiles->count / spec->column_blocks;
+    assert(row_blocks <= UINT32_MAX / CELLS_MAX && spec->column_blocks <= UINT32_MAX / CELLS_MAX);
     uint32_t rows = smaller(row_blocks, CELLS_MAX / smaller(spec->column_blocks, SIDE));
     uint32_t columns = smaller(spec->column_blocks, CELLS_MAX / rows);
     struct cost_map *m = mem_alloc(1, sizeof *m + (size_t)rows * columns * sizeof *m->cells);
@@ -200,13 +202,14 @@ struct cost_left cost_map_left(struct cost_map *m)
     return left;
 }
 
-/* Where writing is cheap the prior counts too, because the first tiles may be the cheapest. */
+/* Where writing is cheap, the prior counts for the first few samples, because the first tiles
+ * may be the cheapest. */
 static bool is_worth_sampling(const struct cost_map *m)
 {
     double ns = m->results > 0 ? m->results_ns / m->results : 0;
-    if (m->spec.write_ns <= 0 && ns < m->spec.prior_ns)
+    if (m->spec.write_ns <= 0 && m->samples < PRIOR_SAMPLES && ns < m->spec.prior_ns)
         ns = m->spec.prior_ns;
-    return ns >= m->spec.write_ns && ns * m->tiles->count >= WORTH_JOB_NS;
+    return ns >= m->spec.write_ns + LEASE_NS && ns * m->tiles->count >= WORTH_JOB_NS;
 }
 
 /* Returns term k of one coordinate of the sequence, scaled to [0, blocks). */

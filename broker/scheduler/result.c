@@ -128,7 +128,8 @@ enum queue_complete scheduler_result_complete(struct queue *q, int64_t now_ms, u
         window_enter_storage(q, w, data_bytes);
     else
         window_settle(q, w, data_bytes);
-    recall_excess(q, w);
+    if (l->reserved_ns > (double)q->config.lease_ms * 1e6) /* else the next heartbeat will do */
+        recall_excess(q, w);
     ready_add_worker(q, w);
     return where;
 }
