@@ -69,6 +69,13 @@ class Refusals(Bounded):
             output={"F": "nu"},
         )
 
+    def test_a_coefficient_whose_square_overflows(self):
+        self.assert_refused(
+            "coefficients are too large",
+            z={"t": 3, "damping": "1e308"},
+            output={"F": "z(1e-310)"},
+        )
+
     def test_a_divisor_whose_series_overflows(self):
         self.assert_refused("w.is", w="t/(5e-324*t)")
 

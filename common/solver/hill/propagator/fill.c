@@ -292,6 +292,8 @@ static int cross_part(struct filler *s, double t0, double t1, int n)
         struct curve_bounds b = bounds_over(d, t, end);
         struct majorant m = majorant(s->parts, s->frame, &b, t, end - t);
         double reach = sqrt(m.base + m.reach), steps = ceil(reach / STEP_REACH), rest;
+        if (!isfinite(steps))
+            return -1; /* the bounds of the coefficients have overflowed */
         steps = steps < 1 ? 1 : steps;
         m = majorant(s->parts, s->frame, &b, t, (end - t) / steps);
         s->terms = fmax(s->terms, 1 + m.base / 2 * (1 + m.base / 12 * (1 + m.base / 30)));
@@ -522,7 +524,8 @@ static int fill_part(struct filler *s, size_t k, struct err *err)
     struct polynomials matrix = {.terms = s->chebyshev, .unit = {1, 1, 1, 1}};
     int n = degree(s, &m, 0.25 * f->target, &rest);
     if (cross_part(s, part->t0, part->t1, n) != 0)
-        return err_set(err, ERR_OTHER, "no step is possible near t = %.9g", part->t0);
+        return err_set(err, ERR_JOB_REFUSED, "the coefficients are too large near t = %.9g",
+                       part->t0);
     const struct series *whole = s->stack[0].series;
     for (int e = 0; e < 4; e++)
         expand_entry(whole, e / 2, e % 2, n, f->a_radius / f->a_scale, s->chebyshev[e]);
