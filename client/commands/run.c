@@ -5,6 +5,7 @@
 #include "client/commands/command.h"
 #include "client/advice/drive.h"
 #include "client/local/processes.h"
+#include "client/connection/change.h"
 #include "client/connection/follow.h"
 #include "client/results/job_file.h"
 #include "client/terminal/shell_word.h"
@@ -71,13 +72,24 @@ static int read_options(struct run *run, struct err *err)
     return run->limit ? check_limit(run->limit, err) : 0;
 }
 
+/* A job may have failed for lack of memory, so a new run tries its remaining points again. If it
+ * cannot be resumed, it is reported as failed with its reason. */
+static int retry_failed(struct run *run, struct connection *connection, struct err *err)
+{
+    if (run->view.state != JOB_FAILED)
+        return 0;
+    if (change_request(connection, "resume", "{\"job\":1}", &run->status, err) == 0)
+        return status_parse(&run->status, &run->view, err);
+    return err->code == ERR_STORAGE ? 0 : -1;
+}
+
 /* The folder's job if its broker knows it already, else the job is submitted. */
 static int find_or_submit(struct run *run, struct connection *connection, struct err *err)
 {
     struct err unknown;
     if (run->folder.state == RUN_FOLDER_BEGUN) {
         if (follow_find_job(connection, "1", &run->view, &run->status, &unknown) == 0)
-            return 0;
+            return retry_failed(run, connection, err);
         if (unknown.code != ERR_NO_SUCH_JOB) {
             *err = unknown;
             return -1;
@@ -292,7 +304,10 @@ static int report_end(const struct run *run, struct err *err)
                             "%s has been moved or unmounted: bring it back, or name it with -o, "
                             "and the same command carries on",
                             run->folder.path);
-        return err_hint(err, "to start again, remove the results in %s", run->folder.path);
+        return err_hint(err,
+                        "the same command tries the remaining points again; to start afresh, "
+                        "remove the results in %s",
+                        run->folder.path);
     }
     say_files(run);
     if (run->view.points_failed) {

@@ -3,11 +3,14 @@
 right bytes, and no worker needs a restart."""
 
 import json
+import os
 import pathlib
 import resource
+import shutil
+import signal
 import unittest
 
-from house import ROOT, SLOW, House, program, read_folder, said_by, until
+from house import HANGS_S, ROOT, SLOW, House, program, read_folder, said_by, until
 
 DRIVEN = pathlib.Path(ROOT, "client/examples/driven.json").read_text()
 ONE_POINT = {"q": [1], "a": [2]}
@@ -112,6 +115,24 @@ class Runaway(House):
                 if submitted.returncode == 0:
                     status = json.loads(self.client("wait", submitted.stdout.strip(), "--json", code=None).stdout)
                     self.assertTrue(status["state"] == "done" or status["reason"], status)
+
+    @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
+    def test_run_continues_a_job_that_ran_out_of_memory(self):
+        grid = {"f": {"from": 0.05, "to": 0.3, "count": 6000}}
+        z = {"ddz": "-0.2*dz - sin(z) + f*cos(t)", "start": [0.1, 0], "t": 100}
+        job = self.write_job({"name": "grow-solve", "z": z, "grid": grid, "output": {"x": "z(100)"}})
+        arguments = "run", job, "--full", "-j", "1"
+        begun = self.start(program("hillsweep"), *arguments, "--limit", "0.1%")
+        until(lambda: os.path.exists(self.path("job/w.npy")), "the job has begun")
+        begun.send_signal(signal.SIGINT)
+        self.assertEqual(begun.wait(HANGS_S), 130)
+
+        os.symlink(program("faulty_worker"), self.path("hillsweep-worker"))  # run looks beside itself
+        failed = self.start(shutil.copy(program("hillsweep"), self.folder), *arguments, preexec_fn=limit_address_space)
+        self.assertEqual(failed.wait(HANGS_S), 1)
+        self.assertIn("the job has failed: out of memory", said_by(failed))
+        self.client(*arguments, broker=False)
+        self.assertIn("x.npy", read_folder(self.path("job")))
 
 
 if __name__ == "__main__":
