@@ -63,6 +63,9 @@ static void put_why_workers(cJSON *o, const struct queue_why *why)
     message_put_integer(w, "here", why->workers_here);
     message_put_integer(w, "elsewhere", why->workers_elsewhere);
     message_put_integer(w, "resting", why->workers_resting);
+    message_put_integer(w, "paused", why->workers_paused);
+    message_put_string(w, "rest_reason", why->rest_reason);
+    message_put_integer(w, "queued", why->workers_queued);
     message_put_integer(w, "idle", why->workers_idle);
     message_put_integer(w, "banned", why->workers_banned);
     message_put_string(w, "ban_reason", why->ban_reason);
@@ -97,5 +100,7 @@ cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
     message_put_integer(o, "job_before", why.job_before);
     message_put_integer(o, "priority_before", why.priority_before);
     message_put_integer(o, "jobs_beside", why.jobs_beside);
+    message_put_integer(o, "own_jobs_beside", why.own_jobs_beside);
+    message_put_integer(o, "owners_beside", why.owners_beside);
     return o;
 }

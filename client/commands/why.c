@@ -94,12 +94,28 @@ static void judge_storage(const struct facts *f)
                "it goes on by itself within seconds once the broker's disk has room again");
 }
 
+/* A broker of 0.2 does not say why its workers rest. */
+static void judge_resting(const struct facts *f)
+{
+    char text[TEXT_MAX];
+    long long paused = worker_fact(f, "paused"), resting = worker_fact(f, "resting") - paused;
+    const char *reason = message_get_string(f->workers, "rest_reason", "");
+    if (paused > 0)
+        advise(find(f, "resting", "%s %s paused by an admin", workers(paused, text),
+                    paused == 1 ? "is" : "are"),
+               "hillsweep workers resume all");
+    if (resting > 0)
+        advise(find(f, "resting", "%s accept%s no work%s%s", workers(resting, text),
+                    resting == 1 ? "s" : "", *reason ? ": " : "", reason),
+               "hillsweep workers");
+}
+
 /* What keeps workers away. */
 static void judge_workers(const struct facts *f)
 {
     char text[TEXT_MAX];
     long long banned = worker_fact(f, "banned"), silent = worker_fact(f, "silent");
-    long long resting = worker_fact(f, "resting"), sharing = worker_fact(f, "sharing");
+    long long sharing = worker_fact(f, "sharing");
     if (worker_fact(f, "connected") == 0)
         advise(find(f, "no_workers", "no worker is connected"), "hillsweep-worker --broker %s",
                f->endpoint);
@@ -111,14 +127,28 @@ static void judge_workers(const struct facts *f)
         find(f, "silent",
              "the connection of %s is in doubt; what it holds goes out again within 4 s",
              workers(silent, text));
-    if (resting > 0)
-        advise(find(f, "resting",
-                    "%s ask%s for no work: paused, or its results wait for the network or the disk",
-                    workers(resting, text), resting == 1 ? "s" : ""),
-               "hillsweep workers");
+    judge_resting(f);
     if (sharing > 0)
         find(f, "others", "%s share%s with others: %s", workers(sharing, text),
              sharing == 1 ? "s" : "", message_get_string(f->workers, "sharing_reason", ""));
+}
+
+/* Processor time is divided between owners first, then between an owner's jobs. */
+static void judge_share(const struct facts *f, long long beside)
+{
+    long long owners = (long long)message_get_integer(f->all, "owners_beside", 0);
+    long long own = (long long)message_get_integer(f->all, "own_jobs_beside", beside);
+    const struct job_status *v = &f->why->view;
+    char with_owners[64] = "", with_jobs[64] = "";
+    if (owners > 0)
+        snprintf(with_owners, sizeof with_owners, "%lld other user%s%s", owners, plural(owners),
+                 own > 0 ? " and " : "");
+    if (own > 0)
+        snprintf(with_jobs, sizeof with_jobs, "%lld other job%s%s", own, plural(own),
+                 owners > 0 ? " of its owner" : "");
+    advise(find(f, "shared", "its share of the workers at its priority is 1/%lld, beside %s%s",
+                (owners + 1) * (own + 1), with_owners, with_jobs),
+           "hillsweep priority %u %d", v->id, v->priority + 1);
 }
 
 /* What other jobs take. */
@@ -136,9 +166,13 @@ static void judge_others(const struct facts *f)
                     before > 1 ? ", among others," : "", above, v->priority),
                "hillsweep priority %u %lld", v->id, above < 1000 ? above + 1 : 1000);
     if (beside > 0)
-        advise(find(f, "shared", "the workers are shared with %lld job%s of the same priority",
-                    beside, plural(beside)),
-               "hillsweep priority %u %d", v->id, v->priority + 1);
+        judge_share(f, beside);
+    long long here = worker_fact(f, "here"), queued = worker_fact(f, "queued");
+    long long busy = queued + (tile_fact(f, "open") > 0 ? worker_fact(f, "elsewhere") : 0);
+    char text[TEXT_MAX];
+    if (before == 0 && beside == 0 && here == queued && busy > 0)
+        find(f, "busy", "%s %s finishing tiles of other jobs first", workers(busy, text),
+             busy == 1 ? "is" : "are");
 }
 
 static void judge_restart(const struct facts *f)

@@ -7,7 +7,7 @@
 /* Why a job does not run, or not faster: sentences from the facts that a broker knows (PROTOCOL,
  * section 5, `why`). Pure. */
 
-#define WHY_MAX 12
+#define WHY_MAX 16
 
 struct why_finding {
     const char *kind; /* a stable word for programs: "no_workers", "solver", ... */

@@ -44,6 +44,10 @@ static void each_cause_has_its_word(void **state)
         {"silent", "running", "\"connected\":1,\"silent\":1", OPEN, "", ""},
         {"others", "running", HERE ",\"sharing\":1,\"sharing_reason\":\"2 others\"", OPEN, "", ""},
         {"resting", "running", "\"connected\":1,\"resting\":1", OPEN, "", "workers"},
+        {"resting", "running", "\"connected\":1,\"resting\":1,\"paused\":1", OPEN, "",
+         "hillsweep workers resume"},
+        {"busy", "running", "\"connected\":1,\"here\":1,\"queued\":1", OPEN, "", ""},
+        {"busy", "queued", "\"connected\":1,\"elsewhere\":1", OPEN, "", ""},
         {"priority", "queued", "\"connected\":1,\"elsewhere\":1", OPEN,
          "\"jobs_before\":2,\"job_before\":3,\"priority_before\":9", "hillsweep priority 7 10"},
         {"shared", "running", HERE, OPEN, "\"jobs_beside\":1", "hillsweep priority 7 1"},
@@ -70,6 +74,20 @@ static void each_cause_has_its_word(void **state)
         assert_non_null(strstr(why.findings[0].advice, cases[i].advice));
         assert_true(*why.findings[0].text && !strchr(why.findings[0].text, '\n'));
     }
+}
+
+static void the_reason_is_named(void **state)
+{
+    struct why why;
+    (void)state;
+    judge("queued", "\"connected\":3,\"resting\":3,\"paused\":1,\"rest_reason\":\"on battery\"",
+          OPEN, "", &why);
+    assert_string_equal(why.findings[0].text, "1 worker is paused by an admin");
+    assert_string_equal(why.findings[1].text, "2 workers accept no work: on battery");
+    judge("running", HERE, OPEN, "\"jobs_beside\":32,\"owners_beside\":1,\"own_jobs_beside\":2",
+          &why);
+    assert_string_equal(why.findings[0].text, "its share of the workers at its priority is 1/6, "
+                                              "beside 1 other user and 2 other jobs of its owner");
 }
 
 static void all_causes_at_once_fit(void **state)
@@ -100,6 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_cause_has_its_word),
+        cmocka_unit_test(the_reason_is_named),
         cmocka_unit_test(all_causes_at_once_fit),
         cmocka_unit_test(what_is_no_answer_is_refused),
     };
