@@ -56,7 +56,7 @@ const char *advice_error_name(enum advice_error error)
         [ERROR_UNKNOWN] = "unknown",
         [ERROR_METHOD] = "method",
         [ERROR_INTERPOLATION] = "interpolation",
-        [ERROR_ROUNDING] = "rounding",
+        [ERROR_ROUNDING] = "round-off",
     };
     return NAMES[error];
 }
@@ -132,7 +132,7 @@ static void advise_on_jump(const struct job *job, struct advice *list)
         !is_break(job, job->table_t[at], job->table_t[at + 1]))
         advice_add(list, "jump",
                    "w jumps by %.3g between t = %.6g and %.6g: %s overshoots there; list the time "
-                   "in w.breaks, or take \"steffen\"",
+                   "in w.breaks, or use \"steffen\"",
                    largest, job->table_t[at], job->table_t[at + 1],
                    job_interpolation_name(job->interpolation));
 }
@@ -142,7 +142,7 @@ static void advise_on_interpolation(const struct job *job, struct advice *list)
     if (job->w_is && job->interpolation == JOB_LINEAR)
         advice_add(list, "linear",
                    "linear interpolation on %zu knots: its error falls only as 1/knots^2; "
-                   "\"interpolation\": \"exact\" has none and costs no more",
+                   "\"interpolation\": \"exact\" has no interpolation error and is as fast",
                    job->knots);
     else if (!job->w_is && job->interpolation == JOB_LINEAR)
         advice_add(list, "linear",
@@ -207,8 +207,8 @@ static void advise_on_list(const char *key, const struct job_values *v, bool has
     }
     number_format(count, number[2]);
     advice_add(list, "range",
-               "%s has the values %s alone; %s values from %s to %s are written "
-               "{\"from\": %s, \"to\": %s, \"count\": %s}",
+               "%s has only the values %s; for %s values from %s to %s, write {\"from\": %s, "
+               "\"to\": %s, \"count\": %s}",
                key, buf_text(&has), number[2], number[0], number[1], number[0], number[1],
                number[2]);
     buf_fini(&has);
@@ -240,10 +240,10 @@ static void advise_on_axes(const struct job *job, struct advice *list)
     for (size_t i = 0; i < job->axis_count; i++) {
         const struct job_axis *axis = &job->axis[i];
         if (repeats(&axis->values))
-            advice_add(list, "repeated", "grid.%s has a value twice: its points are solved twice",
-                       axis->name);
+            advice_add(list, "repeated",
+                       "grid.%s has a duplicate value, whose points are solved twice", axis->name);
         if (!job_uses_axis(job, i))
-            advice_add(list, "unused", "nothing uses grid.%s: all its values have the same results",
+            advice_add(list, "unused", "grid.%s is unused: all its values give the same results",
                        axis->name);
     }
 }
@@ -257,10 +257,11 @@ static void advise_on_name(const char *name, struct advice *list)
         const char *const *names, *what;
     } ours[] = {{constants, "the constant"},
                 {expr_function_names(), "the function"},
-                {outputs.variables + QUANTITIES_GRID, "what outputs know by this name"}};
+                {outputs.variables + QUANTITIES_GRID, "the built-in output quantity"}};
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (name_in(name, ours[i].names))
-            advice_add(list, "name", "\"%s\" is a name of the job, not %s", name, ours[i].what);
+            advice_add(list, "name", "\"%s\" is defined by the job and hides %s", name,
+                       ours[i].what);
 }
 
 static void advise_on_names(const struct job *job, struct advice *list)
@@ -278,14 +279,13 @@ void advice_of_job(const struct job *job, struct advice *list)
     advise_on_outputs(job, list);
     bool may_be_forced = job->ddz && (!job->form || job->form->is_forced);
     if (!may_be_forced && strcmp(job->z_start[0], "0") == 0 && strcmp(job->z_start[1], "0") == 0)
-        advice_add(list, "trivial", "z.start is [0, 0]: z stays 0 for ever");
+        advice_add(list, "trivial", "z.start is [0, 0]: the solution is identically 0");
     advise_on_axes(job, list);
     advise_on_names(job, list);
     if (!job->errors)
-        advice_add(list, "no_errors",
-                   "\"errors\": false: nothing will say how far each number can be trusted");
+        advice_add(list, "no_errors", "\"errors\": false: no error bounds or estimates are stored");
     if (job->tolerance < TIGHTEST)
-        advice_add(list, "tolerance", "a tolerance below %.0e is finer than doubles can hold",
+        advice_add(list, "tolerance", "a tolerance below %.0e is beyond double precision",
                    TIGHTEST);
 }
 
@@ -300,19 +300,19 @@ static void advise_on_knots(const struct job *job, const struct probe_samples *s
     double needed = advice_knots(job->interpolation, oscillations, job->tolerance);
     if (s->w_turns > 0 && (double)job->knots < needed)
         advice_add(list, "knots",
-                   "%zu knots are %.3g for each oscillation of w: for this tolerance %s wants "
-                   "about %.0f; \"interpolation\": \"exact\" wants none",
+                   "%zu knots give %.3g per oscillation of w, but at this tolerance %s needs about "
+                   "%.0f knots; \"interpolation\": \"exact\" needs none",
                    job->knots, (double)job->knots / oscillations,
                    job_interpolation_name(job->interpolation), needed);
     else if (s->worst_error > 1 && isnan(s->exact_stated))
         advice_add(list, "knots",
-                   "the %s interpolation on %zu knots is coarser than the tolerance; "
+                   "the %s interpolation on %zu knots has an error above the tolerance; "
                    "\"interpolation\": \"exact\" has no such error",
                    job_interpolation_name(job->interpolation), job->knots);
     if (s->worst_error > 1 && s->exact_stated < s->worst_stated / 2)
         advice_add(list, "interpolation",
-                   "%s interpolation on %zu knots limits %s to %.1e; with \"interpolation\": "
-                   "\"exact\" it is %.1e",
+                   "%s interpolation on %zu knots limits the accuracy of %s to %.1e; with "
+                   "\"interpolation\": \"exact\" it is %.1e",
                    job_interpolation_name(job->interpolation), job->knots, s->worst_field,
                    s->worst_stated, s->exact_stated);
 }
@@ -323,11 +323,12 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
     advise_on_knots(job, s, list);
     if (s->worst_error > 1 && !(s->exact_stated < s->worst_stated / 2))
         advice_add(list, "error",
-                   "the stated error of some samples is %.3g times the tolerance: mostly by %s",
+                   "the stated error of some samples is %.3g times the tolerance, mainly due to %s",
                    s->worst_error,
-                   2 * s->limited > s->points ? "rounding"
-                   : is_interpolated(job)     ? "the interpolation of w"
-                                          : "what the expression makes of the errors of z and z'");
+                   2 * s->limited > s->points ? "round-off"
+                   : is_interpolated(job)
+                       ? "the interpolation of w"
+                       : "the sensitivity of the output to the errors of z and z'");
     if (s->failed)
         advice_add(list, "failed", "%s of %lld sample points failed: %s",
                    count_format((uint64_t)s->failed, text), (long long)s->points, s->failed_reason);
@@ -337,6 +338,7 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
                    count_format((uint64_t)s->overflow, text), (long long)s->points);
     if (s->limited)
         advice_add(list, "limited",
-                   "at %s of %lld sample points rounding, not the tolerance, decides the error",
+                   "at %s of %lld sample points the accuracy is limited by round-off, not by the "
+                   "tolerance",
                    count_format((uint64_t)s->limited, text), (long long)s->points);
 }

@@ -6,10 +6,10 @@
 #include <math.h>
 
 static const char *const CURVES[] = {
-    [JOB_LINEAR] = "straight lines",
+    [JOB_LINEAR] = "piecewise linear",
     [JOB_CSPLINE] = "a cubic spline",
     [JOB_AKIMA] = "Akima's spline",
-    [JOB_STEFFEN] = "Steffen's cubics",
+    [JOB_STEFFEN] = "Steffen's monotone spline",
     [JOB_PERIODIC] = "a periodic cubic spline",
     [JOB_PIECEWISE] = "a piecewise polynomial",
 };
@@ -53,10 +53,10 @@ void drive_say(const struct session *s, const struct job *job)
     if (job->drive_file)
         session_say(s, "drive: %s", job->drive_file);
     double coarse = job->interpolation == JOB_PIECEWISE ? 0 : measure_coarseness(job);
-    session_say(s, "drive: between its %s rows w is %s, %s", count_format(job->table_count, rows),
+    session_say(s, "drive: between its %s rows, w is %s, %s", count_format(job->table_count, rows),
                 CURVES[job->interpolation],
-                job->table_error ? "with the error that the table states" : "taken as the truth");
+                job->table_error ? "with the error stated in the table" : "treated as exact");
     if (coarse > 0)
-        session_say(s, "drive: through every other row %s would be up to %.2g off",
+        session_say(s, "drive: dropping every second sample changes %s by up to %.2g",
                     job->ddz ? "w" : "a + q w", coarse);
 }

@@ -143,18 +143,19 @@ static void advise_on_cost(struct check *c)
     char text[TEXT_MAX], more[TEXT_MAX];
     if (wire_s(c) > c->seconds && wire_s(c) > SHORT_RUN_S)
         advice_add(&c->advice, "at_home",
-                   "faster at home: sending the results over 1 GbE takes %s, solving them here %s",
+                   "a local run is faster: sending the results over 1 GbE takes %s, computing them "
+                   "here %s",
                    duration_format(wire_s(c), text), duration_format(c->seconds, more));
     if (c->seconds > LONG_RUN_S)
         advice_add(&c->advice, "long",
-                   "a broker with more workers shortens this: hillsweep submit");
+                   "for a shorter run time, use a broker with more workers: hillsweep submit");
     long others = lround(c->others);
     if (others > 0)
         advice_add(&c->advice, "busy",
-                   "%ld other program%s the processor: run shares it, --full competes", others,
-                   others == 1 ? " wants" : "s want");
+                   "%ld other program%s the processor; use run --full for normal priority", others,
+                   others == 1 ? " is using" : "s are using");
     if (c->free_bytes >= 0 && c->file_bytes > c->free_bytes)
-        advice_add(&c->advice, "disk", "the disk here has only %s free",
+        advice_add(&c->advice, "disk", "the local disk has only %s free",
                    bytes_format(c->free_bytes, text));
 }
 
@@ -187,7 +188,7 @@ static void print_fleet(const struct fleet *f)
     else if (f->share <= 0)
         line("workers", "%lld at %s, all paused", (long long)f->workers, f->broker);
     else
-        line("workers", "about %s on %lld worker%s, %lld thread%s, at %s; slowest: the %s",
+        line("workers", "about %s on %lld worker%s, %lld thread%s, at %s; bottleneck: the %s",
              duration_format(f->seconds, text), (long long)f->workers, f->workers == 1 ? "" : "s",
              (long long)f->threads, f->threads == 1 ? "" : "s", f->broker, f->binds);
 }
@@ -195,13 +196,13 @@ static void print_fleet(const struct fleet *f)
 static void print_error(const struct check *c)
 {
     static const char *const LED[] = {
-        [ERROR_METHOD] = "the method",
+        [ERROR_METHOD] = "truncation",
         [ERROR_INTERPOLATION] = "the interpolation of w",
-        [ERROR_ROUNDING] = "rounding",
+        [ERROR_ROUNDING] = "round-off",
     };
     if (c->error == ERROR_UNKNOWN)
         return;
-    line("error", "mostly of %s, at worst %.3g times the tolerance (%lld samples)", LED[c->error],
+    line("error", "mainly due to %s, up to %.3g times the tolerance (%lld samples)", LED[c->error],
          c->probe.samples.worst_error, (long long)c->probe.samples.points);
 }
 
@@ -212,7 +213,7 @@ static void print_fields(const struct job *job)
     for (size_t i = 0; i < job->output_count; i++)
         buf_printf(&names, "%s%s", i ? " " : "", job->outputs[i].name);
     number_format(job->tolerance, number);
-    line("fields", "%s%s, tolerance %s", buf_text(&names),
+    line("outputs", "%s%s, tolerance %s", buf_text(&names),
          job->errors ? ", each with its error" : "", number);
     buf_fini(&names);
 }
@@ -225,10 +226,10 @@ static void print_time(const struct check *c)
     size_t unit = 0;
     for (; cost >= 999.5 && unit < 3; unit++)
         cost /= 1000;
-    line("time", "about %s here on %lld thread%s (%.3g %s a point, %s)",
+    line("time", "about %s here on %lld thread%s (%.3g %s per point, %s)",
          duration_format(c->seconds, a), (long long)c->probe.threads,
          c->probe.threads == 1 ? "" : "s", cost, units[unit], c->probe.isa);
-    line("slowest", "the %s (over 1 GbE the results take %s)", c->binds,
+    line("bottleneck", "the %s (over 1 GbE the results take %s)", c->binds,
          duration_format(wire_s(c), b));
 }
 
@@ -255,9 +256,9 @@ static void print_equation(const struct job *job)
 {
     if (job->ddz)
         line("equation", "%s",
-             !job->form             ? "z'' is integrated for every point"
-             : job->form->is_forced ? "z'' is linear in z, with a force: as fast as Hill's equation"
-                                    : "z'' is linear in z: Hill's equation");
+             !job->form             ? "general: integrated separately at each point"
+             : job->form->is_forced ? "linear in z, with a forcing term: as fast as Hill's equation"
+                                    : "linear in z: Hill's equation");
 }
 
 /* The planner's choice, and why it took no faster method. */
@@ -285,7 +286,7 @@ static double count_memory(const struct check *c)
 static void print_memory(const struct check *c)
 {
     char field[TEXT_MAX], worker[TEXT_MAX], thread[TEXT_MAX];
-    line("memory", "%s in numpy for one field; a worker needs about %s, plus %s a thread",
+    line("memory", "%s in NumPy for one output; a worker needs about %s, plus %s per thread",
          bytes_format(count_memory(c), field), bytes_format((double)c->probe.worker_bytes, worker),
          bytes_format((double)c->probe.thread_bytes, thread));
 }

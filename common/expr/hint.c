@@ -103,8 +103,8 @@ static const struct {
 static const struct {
     const char *character, *write;
 } lookalikes[] = {
-    {"\xe2\x88\x92", "an ordinary minus, -"},
-    {"\xe2\x80\x93", "an ordinary minus, -"},
+    {"\xe2\x88\x92", "an ASCII minus sign, -"},
+    {"\xe2\x80\x93", "an ASCII minus sign, -"},
     {"\xc3\x97", "* for a product"},
     {"\xc2\xb7", "* for a product"},
     {"\xe2\x8b\x85", "* for a product"},
@@ -117,12 +117,12 @@ static const struct {
     {"%", "mod(x, y) for a remainder"},
     {"<", "step(x), which is 1 for x >= 0"},
     {">", "step(x), which is 1 for x >= 0"},
-    {"=", "what stands to the right of the = alone"},
-    {"''", "what stands to the right of z'' = or y'' ="},
+    {"=", "only the right-hand side of the equation"},
+    {"''", "only the right-hand side of z'' = or y'' ="},
     {"'", "dz for z', dy for y'"},
     {"|", "abs(...)"},
-    {"[", "round brackets, ( )"},
-    {"{", "round brackets, ( )"},
+    {"[", "parentheses, ( )"},
+    {"{", "parentheses, ( )"},
 };
 
 static int least(int a, int b, int c)
@@ -235,7 +235,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     struct buf text = {0};
     const char **names = all_names(scope);
     size_t own = count_own(scope);
-    buf_str(&text, functions ? "functions are" : "names are");
+    buf_str(&text, functions ? "functions are" : "names in scope:");
     for (size_t i = functions ? own - scope->solution_count : 0; names[i]; i++) {
         if (!functions && i == own + 2)
             break;
@@ -245,7 +245,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     if (functions && scope->functions)
         buf_str(&text, " mean first last count");
     if (!functions && !expr_is_taken(word))
-        buf_printf(&text, "; your own: \"let\": {\"%s\": 1}", word);
+        buf_printf(&text, "; to define it: \"let\": {\"%s\": 1}", word);
     err_hint(err, "%s", buf_text(&text));
     mem_free(names);
     buf_fini(&text);
@@ -257,7 +257,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     char word[WORD_MAX];
     snprintf(word, sizeof word, "%.*s", (int)(len < WORD_MAX ? len : WORD_MAX), name);
     if (bracket == '=') {
-        err_hint(err, "write what stands to the right of the = alone");
+        err_hint(err, "write only the right-hand side of the equation");
         return;
     }
     if (strcmp(word, "dt") == 0) {
@@ -287,9 +287,9 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     else if (!meant)
         list_names(err, scope, word, bracket == '(' || bracket == '[');
     else if (bracket == '[')
-        err_hint(err, "did you mean %s(...), with round brackets?", meant);
+        err_hint(err, "did you mean %s(...), with parentheses?", meant);
     else if (dot)
-        err_hint(err, "did you mean %s? Names have no prefix here", meant);
+        err_hint(err, "did you mean %s? Omit the module prefix", meant);
     else
         err_hint(err, "did you mean %s?", meant);
 }

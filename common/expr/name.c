@@ -40,7 +40,8 @@ static bool is_times(struct expr_parser *p, struct expr_word w)
 
 int parse_not_constant(struct expr_parser *p, struct expr_word w)
 {
-    parse_fail(p, w.at, "%s must be a constant, and \"%.*s\" is none", p->constant, EXPR_SHOW(w));
+    parse_fail(p, w.at, "%s must be a constant, but \"%.*s\" is not constant", p->constant,
+               EXPR_SHOW(w));
     if (p->scope->time_count > 0)
         return err_hint(p->err, "write a number, or t[k] for one of the job's times");
     return err_hint(p->err, "write a number");
@@ -49,16 +50,16 @@ int parse_not_constant(struct expr_parser *p, struct expr_word w)
 static int unknown(struct expr_parser *p, struct expr_word w, char next)
 {
     if (next == '(' || next == '[')
-        parse_fail(p, w.at, "there is no function \"%.*s\"", EXPR_SHOW(w));
+        parse_fail(p, w.at, "unknown function \"%.*s\"", EXPR_SHOW(w));
     else
-        parse_fail(p, w.at, "there is no \"%.*s\" here", EXPR_SHOW(w));
+        parse_fail(p, w.at, "unknown name \"%.*s\"", EXPR_SHOW(w));
     expr_hint_name(p->err, p->scope, w.at, w.len, next);
     return -1;
 }
 
 static int needs_time(struct expr_parser *p, struct expr_word w)
 {
-    parse_fail(p, w.at, "\"%.*s\" is a function of time and needs one", EXPR_SHOW(w));
+    parse_fail(p, w.at, "\"%.*s\" is a function of time and needs a time argument", EXPR_SHOW(w));
     if (p->scope->time_count > 0)
         return err_hint(p->err, "write %.*s(t[%zu])", EXPR_SHOW(w), p->scope->time_count - 1);
     return err_hint(p->err, "write %.*s(1.5)", EXPR_SHOW(w));
@@ -154,8 +155,8 @@ static int parse_plain(struct expr_parser *p, struct expr_word w, struct expr_op
         if (parse_series(p, s->solution_count + p->in_drive, out))
             return 0;
         parse_fail(p, w.at, "\"t\" is the list of times here");
-        return err_hint(p->err, "write t[k] for one of them, k from 0%s",
-                        p->scope->functions ? "; z alone, without (t), is all of z(t)" : "");
+        return err_hint(p->err, "write t[k] for a single time, with k counted from 0%s",
+                        p->scope->functions ? "; for a time series, write z instead of z(t)" : "");
     }
     if (find_constant(w, &value)) {
         *out = expr_build_constant(value);
@@ -195,8 +196,7 @@ static int wrong_count(struct expr_parser *p, struct expr_word w, int wanted, in
                wanted == 1 ? "" : "s", given);
     for (const char *at = w.at + w.len; given > wanted && at + 2 < p->at; at++)
         if (is_digit(at[0]) && at[1] == ',' && is_digit(at[2]))
-            return err_hint(p->err, "a number has a decimal point, not a comma: %c.%c", at[0],
-                            at[2]);
+            return err_hint(p->err, "use a decimal point, not a comma: %c.%c", at[0], at[2]);
     return -1;
 }
 
@@ -246,15 +246,16 @@ static int not_a_function(struct expr_parser *p, struct expr_word w, const char 
         return err_hint(p->err, "write t[k]");
     if (takes_t(p))
         return err_hint(p->err, "write %.*s, which is %.*s(t)", EXPR_SHOW(w), EXPR_SHOW(w));
-    return err_hint(p->err, "a product is written %.*s*(...)", EXPR_SHOW(w));
+    return err_hint(p->err, "for a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
 /* z(3), where z is what it is all the time. */
 static int takes_no_time(struct expr_parser *p, struct expr_word w)
 {
-    parse_fail(p, w.at, "within \"%s\" all times count, \"%.*s\" takes none", p->reduction,
-               EXPR_SHOW(w));
-    return err_hint(p->err, "write %.*s; a number such as %.*s(1) can stand beside %s(...)",
+    parse_fail(p, w.at, "\"%s\" runs over all times, so \"%.*s\" takes no time argument inside it",
+               p->reduction, EXPR_SHOW(w));
+    return err_hint(p->err,
+                    "write %.*s; a single value such as %.*s(1) can be used outside %s(...)",
                     EXPR_SHOW(w), EXPR_SHOW(w), p->reduction);
 }
 
@@ -264,7 +265,7 @@ static int parse_call(struct expr_parser *p, struct expr_word w, struct expr_ope
     size_t index;
     double value;
     if (find_own(p, w))
-        return not_a_function(p, w, "a name of the job");
+        return not_a_function(p, w, "a parameter of the job");
     if (parse_is_reduction(p, w))
         return parse_reduction(p, w, out);
     if (find(w, s->solutions, s->solution_count, &index))
@@ -288,10 +289,10 @@ static int bad_index(struct expr_parser *p, const char *at, double k)
     char text[NUMBER_TEXT];
     number_format(k, text);
     if (count == 0)
-        return parse_fail(p, at, "there is no t[%s], the list of times is empty", text);
+        return parse_fail(p, at, "t[%s] does not exist: the list of times is empty", text);
     if (k != floor(k)) {
-        parse_fail(p, at, "t[%s] is between two times, an index is an integer", text);
-        return err_hint(p->err, "t[k] is the time of number k, counted from 0");
+        parse_fail(p, at, "the index of t[%s] is not an integer", text);
+        return err_hint(p->err, "t[k] is element k of the list of times, counted from 0");
     }
     if (k < 0) {
         parse_fail(p, at, "t[%s] is before the first time, t[0]", text);
@@ -302,7 +303,7 @@ static int bad_index(struct expr_parser *p, const char *at, double k)
     if (count > 3)
         return -1;
     return err_hint(p->err,
-                    "201 times are written \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+                    "for 201 times, write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
 }
 
 static int parse_index(struct expr_parser *p, struct expr_word w, struct expr_operand *out)
@@ -331,17 +332,17 @@ static int parse_bracket(struct expr_parser *p, struct expr_word w, struct expr_
         return parse_index(p, w, out);
     if (same(w, "t")) {
         parse_fail(p, w.at, "t[k] is not available here");
-        return err_hint(p->err, "it stands for a time in the outputs only");
+        return err_hint(p->err, "use t[k] only in outputs");
     }
     if (find(w, s->solutions, s->solution_count, &index)) {
-        parse_fail(p, w.at, "\"%.*s\" takes a time in round brackets", EXPR_SHOW(w));
+        parse_fail(p, w.at, "\"%.*s\" takes a time in parentheses", EXPR_SHOW(w));
         return err_hint(p->err, "write %.*s(t[k])", EXPR_SHOW(w));
     }
     if (find(w, s->variables, s->variable_count, &index) || find_constant(w, &value))
-        return parse_fail(p, w.at, "\"%.*s\" is a single number and has no index", EXPR_SHOW(w));
+        return parse_fail(p, w.at, "\"%.*s\" is a scalar and cannot be indexed", EXPR_SHOW(w));
     if (!expr_op_find(w.at, w.len))
         return unknown(p, w, '[');
-    parse_fail(p, w.at, "the argument of \"%.*s\" goes in round brackets", EXPR_SHOW(w));
+    parse_fail(p, w.at, "the argument of \"%.*s\" must be in parentheses", EXPR_SHOW(w));
     return err_hint(p->err, "write %.*s(...)", EXPR_SHOW(w));
 }
 

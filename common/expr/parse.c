@@ -93,38 +93,38 @@ static int unexpected(struct expr_parser *p)
     char shown[8];
     char c = parse_peek(p);
     if (c == ')' || c == ']')
-        return parse_fail(p, p->at, "this \"%c\" closes nothing", c);
+        return parse_fail(p, p->at, "unmatched \"%c\"", c);
     if (is_letter(c) || is_digit(c) || c == '.' || c == '(') {
         const char *before = p->at;
         while (before > p->text && before[-1] == ' ')
             before--;
         if (strncmp(p->at, "if", 2) == 0 && !is_letter(p->at[2]) && !is_digit(p->at[2])) {
-            parse_fail(p, p->at, "\"if\" has no meaning here");
+            parse_fail(p, p->at, "\"if\" is not supported");
             return err_hint(p->err, "write step(x), which is 1 for x >= 0, else 0");
         }
         bool is_unit = is_letter(c) && before > p->text && is_digit(before[-1]);
         parse_fail(p, p->at, "an operator is missing before \"%c\"", c);
-        return err_hint(p->err, "a product is written with *, as in 2*x%s",
-                        is_unit ? "; write no units" : "");
+        return err_hint(p->err, "write a product with *, as in 2*x%s",
+                        is_unit ? "; omit units" : "");
     }
     if (c == ',' && p->at > p->text && is_digit(p->at[-1]) && is_digit(p->at[1])) {
-        parse_fail(p, p->at, "this is a decimal comma");
-        return err_hint(p->err, "a number has a decimal point: %c.%c", p->at[-1], p->at[1]);
+        parse_fail(p, p->at, "a decimal comma is not allowed");
+        return err_hint(p->err, "use a decimal point: %c.%c", p->at[-1], p->at[1]);
     }
     if (c == ',') {
-        parse_fail(p, p->at, "a \",\" separates the arguments of a function, there is none here");
-        return err_hint(p->err, "a decimal point is written \".\"");
+        parse_fail(p, p->at, "unexpected \",\" outside the arguments of a function");
+        return err_hint(p->err, "use \".\" as the decimal point");
     }
-    parse_fail(p, p->at, "\"%s\" has no meaning here", show_character(p->at, shown));
+    parse_fail(p, p->at, "unexpected character \"%s\"", show_character(p->at, shown));
     expr_hint_character(p->err, p->at);
     return -1;
 }
 
 static int too_deep(struct expr_parser *p, const char *at)
 {
-    parse_fail(p, at, "the expression is nested too deeply, at most %d levels are allowed",
+    parse_fail(p, at, "the expression is nested too deeply; the limit is %d levels",
                EXPR_DEPTH_MAX);
-    return err_hint(p->err, "take it apart, or remove brackets that are not needed");
+    return err_hint(p->err, "simplify the expression, or remove redundant parentheses");
 }
 
 /* ---- bookkeeping ---- */
@@ -134,8 +134,7 @@ int parse_count_node(struct expr_parser *p, const char *at)
     if (++p->nodes <= EXPR_NODES_MAX)
         return 0;
     return parse_fail(p, at,
-                      "the expression is too long, at most %d numbers, names and operators are "
-                      "allowed",
+                      "the expression is too long; the limit is %d numbers, names and operators",
                       EXPR_NODES_MAX);
 }
 
@@ -151,7 +150,7 @@ int parse_built(struct expr_parser *p, const char *at, enum expr_build how,
                           EXPR_REGISTERS);
     case EXPR_NOT_FINITE:
         number_format(out->constant.value, value);
-        return parse_fail(p, at, "this part is constant and not a finite number, but %s", value);
+        return parse_fail(p, at, "this constant subexpression is not finite: it is %s", value);
     }
     return 0;
 }
@@ -194,7 +193,7 @@ static int parse_number(struct expr_parser *p, struct expr_operand *out)
     p->at += w.len;
     if (!isfinite(value)) {
         parse_fail(p, w.at, "%.*s is too large for a double", EXPR_SHOW(w));
-        return err_hint(p->err, "the largest is about 1.8e308");
+        return err_hint(p->err, "the largest double is about 1.8e308");
     }
     *out = expr_build_constant(value);
     return parse_count_node(p, w.at);
@@ -285,8 +284,7 @@ int expr_parse(const char *text, const struct expr_scope *scope, struct expr_bui
     size_t len = strlen(text);
     if (len > EXPR_TEXT_MAX)
         return parse_fail(&p, text + EXPR_TEXT_MAX,
-                          "the expression has %zu characters, at most %d are allowed", len,
-                          EXPR_TEXT_MAX);
+                          "the expression has %zu characters; the limit is %d", len, EXPR_TEXT_MAX);
     if (parse_peek(&p) == '\0')
         return parse_fail(&p, text, "the expression is empty");
     if (parse_expression(&p, 0, result))

@@ -61,7 +61,7 @@ static enum relation take_relation(struct expr_parser *p)
 
 static int wrong_times(struct expr_parser *p, const char *at)
 {
-    parse_fail(p, at, "here stands which times count, as a comparison of t with numbers");
+    parse_fail(p, at, "expected a time window: a comparison of t with numbers");
     return err_hint(p->err, "write t > 300, or 10 < t < 20");
 }
 
@@ -108,7 +108,7 @@ static int parse_times(struct expr_parser *p, const char *open, struct expr_redu
 static int wrong_relation(struct expr_parser *p, struct expr_word w, enum relation relation)
 {
     if (relation != NO_RELATION) {
-        parse_fail(p, w.at, "\"%.*s\" is of a function of time, not of a condition", EXPR_SHOW(w));
+        parse_fail(p, w.at, "\"%.*s\" takes a function of time, not a condition", EXPR_SHOW(w));
         return err_hint(p->err, "write %.*s(abs(z)), or count(z > 1)", EXPR_SHOW(w));
     }
     parse_fail(p, w.at, "\"%.*s\" needs a condition", EXPR_SHOW(w));
@@ -157,8 +157,8 @@ int parse_reduction(struct expr_parser *p, struct expr_word w, struct expr_opera
     struct expr_operand x;
     find_kind(w, &r.kind);
     if (p->reduction) {
-        parse_fail(p, w.at, "\"%.*s\" cannot stand within \"%s\"", EXPR_SHOW(w), p->reduction);
-        return err_hint(p->err, "side by side they can, as in max(z) - mean(z)");
+        parse_fail(p, w.at, "\"%.*s\" cannot be nested in \"%s\"", EXPR_SHOW(w), p->reduction);
+        return err_hint(p->err, "combine reductions without nesting, as in max(z) - mean(z)");
     }
     if (p->constant)
         return parse_not_constant(p, w);

@@ -29,10 +29,9 @@ int job_read_drive_expr(struct job_reader *r, const struct json *v, char **text)
     expr_destroy(e);
     if (!uses_y || job_has_y(r->job))
         return 0;
-    job_refuse(r, v, "this uses y, but the job has no y");
-    return err_hint(r->err,
-                    "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}, or write "
-                    "an expression of t alone");
+    job_refuse(r, v, "the expression uses y, but the job has no y");
+    return err_hint(r->err, "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}, or use "
+                            "an expression in t only");
 }
 
 /* ---- w ---- */
@@ -156,7 +155,7 @@ static int check_source(struct job_reader *r, const struct json *w)
     int found = job_find_one(r, w, names);
     if (found != 0)
         return found > 0 ? 0 : -1;
-    job_refuse_missing(r, w, "is", "nothing says what w is");
+    job_refuse_missing(r, w, "is", "w is not defined");
     return err_hint(r->err, "add \"is\": \"cos(2*t)\", a \"table\" or a \"file\"");
 }
 
@@ -172,9 +171,9 @@ static int check_table_span(struct job_reader *r, const struct json *w)
     }
     if (job->w_from >= first && job->w_to <= last)
         return 0;
-    job_refuse_at(r, t, job->w_from < first ? 0 : 1, "the table reaches from %s to %s only",
+    job_refuse_at(r, t, job->w_from < first ? 0 : 1, "the table covers only t = %s to %s",
                   JOB_SHOW(first), JOB_SHOW(last));
-    return err_hint(r->err, "leave w.t out, or write [%s, %s]", JOB_SHOW(first), JOB_SHOW(last));
+    return err_hint(r->err, "omit w.t, or write [%s, %s]", JOB_SHOW(first), JOB_SHOW(last));
 }
 
 static bool has_knots(enum job_interpolation kind)
@@ -219,26 +218,27 @@ static int check_table(struct job_reader *r, const struct json *w)
     if (!kind)
         job->interpolation = JOB_CSPLINE;
     if (!has_knots(job->interpolation)) {
-        job_refuse(r, kind, "a table is known at its times only, so that \"%s\" is not possible",
+        job_refuse(r, kind, "\"%s\" cannot be used with a table, which must be interpolated",
                    job_interpolation_name(job->interpolation));
-        return err_hint(r->err, "take \"cspline\", \"steffen\" or another interpolation");
+        return err_hint(r->err, "use \"cspline\", \"steffen\" or another interpolation");
     }
     if (knots) {
-        job_refuse_key(r, knots, "the times of the table are the knots");
-        return err_hint(r->err, "leave \"knots\" out");
+        job_refuse_key(r, knots, "\"knots\" does not apply to a table, whose times are the knots");
+        return err_hint(r->err, "remove \"knots\"");
     }
     size_t n = job->table_count, fewest = fewest_knots(job->interpolation);
     if (n < fewest || n < 2) {
-        job_refuse(r, source, "the table has %zu rows, %s needs %zu", n,
+        job_refuse(r, source, "the table has too few rows (%zu); %s needs at least %zu", n,
                    job_interpolation_name(job->interpolation), fewest);
-        return err_hint(r->err, "give more rows%s", n > 1 ? ", or take \"linear\"" : "");
+        return err_hint(r->err, "add rows%s", n > 1 ? ", or use \"linear\"" : "");
     }
     double first = job->table_w[0], last = job->table_w[n - 1];
     if (job->interpolation == JOB_PERIODIC && first != last) {
-        job_refuse(r, source,
-                   "w is %s at the beginning and %s at the end, periodic needs equal ends",
-                   JOB_SHOW(first), JOB_SHOW(last));
-        return err_hint(r->err, "write %s for both, or take \"cspline\"", JOB_SHOW(first));
+        job_refuse(
+            r, source,
+            "w is %s at the start and %s at the end, but a periodic spline needs equal end values",
+            JOB_SHOW(first), JOB_SHOW(last));
+        return err_hint(r->err, "write %s for both, or use \"cspline\"", JOB_SHOW(first));
     }
     if (job->interpolation == JOB_PIECEWISE && check_pieces(r, source))
         return -1;
@@ -262,23 +262,23 @@ static int check_expression(struct job_reader *r, const struct json *w)
     }
     if (!has_knots(job->interpolation) && knots) {
         job_refuse_key(r, knots, "\"%s\" has no knots", kind);
-        return err_hint(r->err, "leave \"knots\" out, or add \"interpolation\": \"cspline\"");
+        return err_hint(r->err, "remove \"knots\", or add \"interpolation\": \"cspline\"");
     }
     if (has_knots(job->interpolation) && !knots) {
-        job_refuse_missing(r, w, "knots", "%s needs to know how many knots", kind);
-        return err_hint(r->err, "add \"knots\": 2401, or take \"exact\"");
+        job_refuse_missing(r, w, "knots", "%s interpolation requires \"knots\"", kind);
+        return err_hint(r->err, "add \"knots\": 2401, or use \"exact\"");
     }
     if (job->interpolation == JOB_COUPLED && !job->y_f) {
         job_refuse(r, json_get(w, "interpolation"),
                    "\"coupled\" integrates y along with z, but the job has no y%s",
                    job_has_y(job) ? " with an f" : "");
-        return err_hint(r->err, "leave it out: w is known exactly at all times");
+        return err_hint(r->err, "remove \"interpolation\": w is evaluated exactly");
     }
     size_t fewest = fewest_knots(job->interpolation);
     if (job->knots < fewest) {
-        job_refuse(r, knots, "%zu knots cannot carry %s, which needs %zu", job->knots, kind,
-                   fewest);
-        return err_hint(r->err, "write \"knots\": 2401, or take \"exact\"");
+        job_refuse(r, knots, "%zu knots are too few for %s, which needs at least %zu", job->knots,
+                   kind, fewest);
+        return err_hint(r->err, "write \"knots\": 2401, or use \"exact\"");
     }
     return 0;
 }
@@ -297,16 +297,16 @@ static int check_period(struct job_reader *r, const struct json *w)
     if (!period || job->finds_period)
         return 0;
     if (job->interpolation == JOB_COUPLED) {
-        job_refuse_key(r, period, "\"coupled\" integrates y along with z and repeats nothing");
-        return err_hint(r->err, "leave \"period\" out, or take \"interpolation\": \"exact\"");
+        job_refuse_key(r, period, "\"coupled\" integrates y along with z and cannot use a period");
+        return err_hint(r->err, "remove \"period\", or use \"interpolation\": \"exact\"");
     }
     if (job_spans_period(job, job->w_from))
         return 0;
     job_refuse(r, period, "the period %s is longer than w.t, [%s, %s]", JOB_SHOW(job->period),
                JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     return err_hint(r->err,
-                    job->w_is ? "let w.t reach %s"
-                              : "let the table reach %s: its last row is the first one again",
+                    job->w_is ? "extend w.t to %s"
+                              : "extend the table to %s; its last row must repeat the first value",
                     JOB_SHOW(job->w_from + job->period));
 }
 
@@ -317,9 +317,9 @@ static int check_breaks(struct job_reader *r, const struct json *w)
         double t = job->breaks[i];
         if (t >= job->w_from && t <= job->w_to)
             continue;
-        job_refuse_at(r, json_get(w, "breaks"), i, "the break at %s is outside of w.t, [%s, %s]",
+        job_refuse_at(r, json_get(w, "breaks"), i, "the break at %s is outside w.t, [%s, %s]",
                       JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
-        return err_hint(r->err, "leave it out");
+        return err_hint(r->err, "remove the break");
     }
     return 0;
 }
@@ -340,7 +340,7 @@ static int check_y_covers(struct job_reader *r, const struct json *w)
         job_refuse_at(
             r, y_t, early ? 0 : 1, "y is solved from %s to %s, but w is needed from %s to %s",
             JOB_SHOW(job->y_from), JOB_SHOW(job->y_to), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
-    return err_hint(r->err, "let y.t cover w.t: write [%s, %s]",
+    return err_hint(r->err, "y.t must cover w.t: write [%s, %s]",
                     JOB_SHOW(early ? job->w_from : job->y_from),
                     JOB_SHOW(job->y_to < job->w_to ? job->w_to : job->y_to));
 }

@@ -51,7 +51,7 @@ static int load_table(const char *folder, const struct table_request *request, s
     FILE *file = open_file(folder, request->name);
     if (!file) {
         err_errno(err, ERR_JOB_REFUSED, "%.100s cannot be read", request->name);
-        return errno == ENOENT ? err_hint(err, "the name is relative to the folder of the job")
+        return errno == ENOENT ? err_hint(err, "the path is relative to the folder of the job file")
                                : -1;
     }
     struct arena_cleanup cleanup;
@@ -148,7 +148,7 @@ int job_file_read(struct job_reader *r, const struct json *v)
     struct table_request request = {
         .name = json_string(v), .step = r->step, .from = 1, .rows_max = JOB_LISTED_MAX / 2};
     if (!r->folder) {
-        job_refuse(r, v, "only the client reads files, a job under way carries its table");
+        job_refuse(r, v, "only the client reads files; a submitted job must contain its table");
         return err_hint(r->err, "submit the job with hillsweep submit or hillsweep run");
     }
     if (r->job->table_t)

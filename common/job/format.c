@@ -277,7 +277,7 @@ void job_encode(const struct job *job, struct buf *out)
 
 static int refuse_document(struct err *err, const char *text)
 {
-    err_set(err, ERR_JOB_REFUSED, "the job's document is damaged: %s", text);
+    err_set(err, ERR_JOB_REFUSED, "the job document is damaged: %s", text);
     return err_hint(err, "submit the job again");
 }
 

@@ -41,14 +41,14 @@ static int check_axis_name(struct job_reader *r, const struct json *v)
     if (job_check_name(r, v))
         return -1;
     if (job_names_find(r->job->names, name)) {
-        job_refuse_key(r, v, "\"%s\" is there twice, in let and in grid", name);
-        return err_hint(r->err, "keep one of the two");
+        job_refuse_key(r, v, "\"%s\" is defined twice, in let and in grid", name);
+        return err_hint(r->err, "remove one of the two");
     }
     for (size_t i = 0; i < r->job->axis_count; i++)
         if (strcasecmp(r->job->axis[i].name, name) == 0) {
-            job_refuse_key(r, v, "\"%s\" and \"%s\" differ in capital letters alone",
-                           r->job->axis[i].name, name);
-            return err_hint(r->err, "take another name, such as \"%s0\"", name);
+            job_refuse_key(r, v, "\"%s\" and \"%s\" differ only in case", r->job->axis[i].name,
+                           name);
+            return err_hint(r->err, "choose another name, such as \"%s0\"", name);
         }
     return 0;
 }
@@ -92,7 +92,8 @@ static bool hint_equation(struct job_reader *r, const struct json *root)
         if (!names[k])
             return false;
     }
-    err_hint(r->err, "with names of your own z needs the equation: \"ddz\": \"-(%s + %s*w)*z\"",
+    err_hint(r->err,
+             "axes other than q and a require an equation in z: \"ddz\": \"-(%s + %s*w)*z\"",
              names[1], names[0]);
     return true;
 }
@@ -114,8 +115,8 @@ static int check_hill(struct job_reader *r, const struct json *root)
         if (hint_equation(r, root))
             return -1;
         return err_hint(r->err,
-                        "add \"%s\": {\"from\": 0, \"to\": 4, \"count\": 100}, or give it a "
-                        "number: \"let\": {\"%s\": 1}",
+                        "add \"%s\": {\"from\": 0, \"to\": 4, \"count\": 100}, or make it a "
+                        "constant: \"let\": {\"%s\": 1}",
                         name, name);
     }
     return 0;
@@ -153,9 +154,8 @@ int job_find_axes(struct job_reader *r, const struct json *root)
         if (job_is_remark(v))
             continue;
         if (axes++ == JOB_AXES_MAX) {
-            job_refuse_key(r, v, "this is one axis too many, at most %d are possible",
-                           JOB_AXES_MAX);
-            return err_hint(r->err, "give some of them a number, in let");
+            job_refuse_key(r, v, "too many axes; the limit is %d", JOB_AXES_MAX);
+            return err_hint(r->err, "make some of them constants in let");
         }
         if (is_fixed(r, json_key(v)))
             continue;
@@ -205,7 +205,7 @@ static int refuse_points(struct job_reader *r, const struct json *v, const char 
     for (size_t i = 0, n = 0; i < job->axis_count; i++)
         n += (size_t)snprintf(counts + n, sizeof counts - n, "%s%zu", i ? " x " : "",
                               job->axis[i].values.count);
-    job_refuse(r, v, "%s %s are too many, at most %lld are possible", counts, what, most);
+    job_refuse(r, v, "%s %s are too many; the limit is %lld", counts, what, most);
     return -1;
 }
 
@@ -222,11 +222,11 @@ int job_read_grid(struct job_reader *r, const struct json *v)
     }
     if (points > JOB_POINTS_MAX) {
         refuse_points(r, v, "points", JOB_POINTS_MAX);
-        return err_hint(r->err, "take fewer values, or several jobs");
+        return err_hint(r->err, "use fewer values, or split the job");
     }
     if (rows > JOB_ROWS_MAX) {
-        refuse_points(r, v, "points without those of the last axis", JOB_ROWS_MAX);
-        return err_hint(r->err, "let the longest axis be the last one");
+        refuse_points(r, v, "rows (points on all axes but the last)", JOB_ROWS_MAX);
+        return err_hint(r->err, "put the longest axis last");
     }
     return 0;
 }

@@ -172,19 +172,18 @@ static int refuse_unknown(struct job_reader *r, const struct json *v, const stru
     job_refuse_key(r, v, "unknown key \"%.64s\"", json_key(v));
     for (size_t i = 0; !*level->path && i < sizeof places / sizeof *places; i++)
         if (strcmp(json_key(v), places[i].key) == 0)
-            return err_hint(r->err, "it belongs to %s: \"%s\": {\"%s\": ...}", places[i].object,
+            return err_hint(r->err, "move it into %s: \"%s\": {\"%s\": ...}", places[i].object,
                             places[i].object, places[i].key);
     const char *meant = meant_key(level, json_key(v));
     if (meant)
         return err_hint(r->err, "did you mean \"%s\"?", meant);
     if (!*level->path && (JOB_VALUES & (1u << json_type(v))) && json_type(v) != JSON_NUMBER)
-        return err_hint(r->err, "an axis stands in the grid: \"grid\": {\"%.32s\": ...}",
-                        json_key(v));
+        return err_hint(r->err, "put an axis in the grid: \"grid\": {\"%.32s\": ...}", json_key(v));
     char list[200] = "";
     for (size_t i = 0, n = 0; i < level->count && n < sizeof list; i++)
         n +=
             (size_t)snprintf(list + n, sizeof list - n, "%s %s", i ? "," : "", level->keys[i].name);
-    return err_hint(r->err, "the keys here are%s", list);
+    return err_hint(r->err, "valid keys:%s", list);
 }
 
 static int refuse_type(struct job_reader *r, const struct json *v, const struct job_key *key)
@@ -195,7 +194,7 @@ static int refuse_type(struct job_reader *r, const struct json *v, const struct 
         if (key->types & (1u << type))
             n += (size_t)snprintf(wanted + n, sizeof wanted - n, "%s%s", n ? " or " : "",
                                   json_type_name((enum json_type)type));
-    job_refuse(r, v, "\"%s\" is %s, it has to be %s", key->name, json_type_name(json_type(v)),
+    job_refuse(r, v, "\"%s\" is %s, but must be %s", key->name, json_type_name(json_type(v)),
                wanted);
     return err_hint(r->err, "write %s", key->example);
 }
@@ -251,7 +250,7 @@ int job_find_one(struct job_reader *r, const struct json *object, const char *co
         const struct json *v = json_get(object, *names);
         if (v && given) {
             job_refuse_key(r, v, "%s has both \"%s\" and \"%s\"", json_key(object), given, *names);
-            return err_hint(r->err, "keep one of them");
+            return err_hint(r->err, "remove one of them");
         }
         given = v ? *names : given;
     }
@@ -266,7 +265,7 @@ int job_pick(struct job_reader *r, const struct json *v, const char *const *name
     for (int i = 0; names[i]; i++)
         if (strcmp(names[i], word) == 0)
             return i;
-    job_refuse(r, v, "\"%.64s\" is not known here", word);
+    job_refuse(r, v, "unknown value \"%.64s\"", word);
     const char *meant = expr_nearest(word, names);
     if (meant)
         return err_hint(r->err, "did you mean \"%s\"?", meant);

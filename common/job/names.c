@@ -79,13 +79,13 @@ int job_check_name(struct job_reader *r, const struct json *v)
 {
     const char *name = json_key(v);
     if (expr_is_taken(name)) {
-        job_refuse_key(r, v, "\"%s\" has a meaning already", name);
-        return err_hint(r->err, "take another name, such as \"%s0\"", name);
+        job_refuse_key(r, v, "\"%s\" is a reserved name", name);
+        return err_hint(r->err, "choose another name, such as \"%s0\"", name);
     }
     if (job_is_name(name))
         return 0;
-    job_refuse_key(r, v, "\"%.64s\" cannot be a name", name);
-    return err_hint(r->err, "begin with a letter, then letters, digits and _, %d at most",
+    job_refuse_key(r, v, "\"%.64s\" is not a valid name", name);
+    return err_hint(r->err, "use a letter followed by letters, digits or _, at most %d characters",
                     JOB_FIELD_MAX);
 }
 
@@ -135,9 +135,9 @@ static int check_circles(struct job_reader *r, const struct json *let)
     for (size_t i = 0; i < r->job->names.count; i++)
         if (!follow_name(r->job->names, i, state)) {
             const char *name = r->job->names.list[i].name;
-            job_refuse(r, json_get(let, name), "what \"%s\" stands for needs \"%s\" itself", name,
-                       name);
-            return err_hint(r->err, "give one of the names in this circle a number");
+            job_refuse(r, json_get(let, name),
+                       "the definition of \"%s\" is circular: it depends on \"%s\"", name, name);
+            return err_hint(r->err, "define one of the names in the cycle as a number");
         }
     return 0;
 }
@@ -146,7 +146,7 @@ static int read_name_text(struct job_reader *r, const struct json *v, struct exp
 {
     char number[NUMBER_TEXT];
     if (json_type(v) != JSON_NUMBER && json_type(v) != JSON_STRING) {
-        job_refuse(r, v, "\"%s\" is %s, it has to be a number or an expression", json_key(v),
+        job_refuse(r, v, "\"%s\" is %s, but must be a number or an expression", json_key(v),
                    json_type_name(json_type(v)));
         return err_hint(r->err, "write \"%s\": 0.1, or \"%s\": \"2*pi/T\"", json_key(v),
                         json_key(v));
@@ -155,8 +155,8 @@ static int read_name_text(struct job_reader *r, const struct json *v, struct exp
         number_format(json_number(v), number);
     const char *text = json_string(v) ? json_string(v) : number;
     if (text[strspn(text, " \t\r\n")] == '\0') {
-        job_refuse(r, v, "nothing says what \"%s\" stands for", json_key(v));
-        return err_hint(r->err, "write a number or an expression, or leave it out");
+        job_refuse(r, v, "the definition of \"%s\" is empty", json_key(v));
+        return err_hint(r->err, "write a number or an expression, or remove the name");
     }
     *out = (struct expr_name){.name = mem_strdup(json_key(v)), .text = mem_strdup(text)};
     return 0;
@@ -165,8 +165,8 @@ static int read_name_text(struct job_reader *r, const struct json *v, struct exp
 int job_read_let(struct job_reader *r, const struct json *v)
 {
     if (json_length(v) > JOB_NAMES_OWN_MAX) {
-        job_refuse(r, v, "%zu names, at most %d are possible", json_length(v), JOB_NAMES_OWN_MAX);
-        return err_hint(r->err, "write some of the expressions where they are needed");
+        job_refuse(r, v, "let has %zu names; the limit is %d", json_length(v), JOB_NAMES_OWN_MAX);
+        return err_hint(r->err, "write some of the expressions directly where they are used");
     }
     struct expr_name *list = mem_alloc(json_length(v), sizeof *list);
     r->job->names.list = list;

@@ -51,15 +51,15 @@ static int take_varying(struct job_reader *r, const struct json *v, size_t axis,
     struct err at;
     if (!r->varies) {
         mem_free(text);
-        job_refuse(r, v, "this may not depend on the axis \"%s\"", name);
+        job_refuse(r, v, "this value must not depend on the axis \"%s\"", name);
         return err_hint(r->err, "write a number, or an expression like \"2*pi\"");
     }
     keep_text(r->job, json_path(v, JSON_SELF, at.path, sizeof at.path), text);
     if (isfinite(value))
         return 0;
-    job_refuse(r, v, "this is %s where \"%s\" has its last value, %s", JOB_SHOW(value), name,
+    job_refuse(r, v, "the expression is %s at the last value of \"%s\", %s", JOB_SHOW(value), name,
                JOB_SHOW(r->last[axis]));
-    return err_hint(r->err, "let the axis end where this is a number");
+    return err_hint(r->err, "restrict the axis to values at which the expression is finite");
 }
 
 int job_read_number(struct job_reader *r, const struct json *v, double *out)
@@ -72,7 +72,7 @@ int job_read_number(struct job_reader *r, const struct json *v, double *out)
         return 0;
     if (job_read_expr(r, v, &scope, &text, &e)) {
         bool names = r->err && strncmp(r->err->hint, "names", 5) == 0;
-        return names ? err_hint(r->err, "a number is needed, or an expression like \"2*pi\"") : -1;
+        return names ? err_hint(r->err, "write a number, or an expression like \"2*pi\"") : -1;
     }
     size_t axis = job_note_axes(r->job, e, 0, expr_uses);
     *out = expr_eval(e, r->last);
@@ -91,18 +91,17 @@ int job_read_integer(struct job_reader *r, const struct json *v, int64_t least, 
     if (job_read_number(r, v, &x))
         return -1;
     if (x < (double)least) {
-        job_refuse(r, v, "%s is %s, it has to be at least %lld", key, JOB_SHOW(x),
-                   (long long)least);
-        return err_hint(r->err, "write a whole number from %lld to %lld", (long long)least,
+        job_refuse(r, v, "%s is %s, but must be at least %lld", key, JOB_SHOW(x), (long long)least);
+        return err_hint(r->err, "write an integer from %lld to %lld", (long long)least,
                         (long long)most);
     }
     if (x > (double)most) {
-        job_refuse(r, v, "%s is %s, at most %lld are possible", key, JOB_SHOW(x), (long long)most);
-        return err_hint(r->err, "write a whole number from %lld to %lld", (long long)least,
+        job_refuse(r, v, "%s is %s; the limit is %lld", key, JOB_SHOW(x), (long long)most);
+        return err_hint(r->err, "write an integer from %lld to %lld", (long long)least,
                         (long long)most);
     }
     if (x != floor(x)) {
-        job_refuse(r, v, "%s is %s, it has to be a whole number", key, JOB_SHOW(x));
+        job_refuse(r, v, "%s is %s, but must be an integer", key, JOB_SHOW(x));
         return err_hint(r->err, "write %.0f", x);
     }
     *out = (int64_t)x;

@@ -33,8 +33,8 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
         same = strcasecmp(name, job->outputs[i].name) == 0 ? job->outputs[i].name : same;
     if (!same || job_has_hill_axes(job))
         return 0;
-    job_refuse_key(r, v, "\"%s\" and \"%s\" differ in capital letters alone", same, name);
-    return err_hint(r->err, "take another name, such as \"%s_out\"", name);
+    job_refuse_key(r, v, "\"%s\" and \"%s\" differ only in case", same, name);
+    return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
 }
 
 static int check_field_name(struct job_reader *r, const struct json *v)
@@ -42,19 +42,19 @@ static int check_field_name(struct job_reader *r, const struct json *v)
     const char *name = field_name(v);
     for (size_t i = 0; !json_key(v) && i < r->job->output_count; i++)
         if (strcmp(name, r->job->outputs[i].name) == 0) {
-            job_refuse(r, v, "\"%s\" is there twice", name);
-            return err_hint(r->err, "keep one of the two");
+            job_refuse(r, v, "duplicate output \"%s\"", name);
+            return err_hint(r->err, "remove one of the two");
         }
     if (is_taken(r->job, name)) {
-        job_refuse_key(r, v, "a field may not be called \"%s\", which is taken", name);
-        return err_hint(r->err, "take another name, such as \"%s_out\"", name);
+        job_refuse_key(r, v, "the name \"%s\" is reserved and cannot be used for an output", name);
+        return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
     }
     if (job_is_name(name))
         return check_capitals(r, v, name);
-    job_refuse_key(r, v, "\"%.64s\" is not a name for a field", name);
+    job_refuse_key(r, v, "\"%.64s\" is not a valid output name", name);
     if (!json_key(v))
-        return err_hint(r->err, "give it one: {\"F\": \"%.100s\"}", name);
-    return err_hint(r->err, "begin with a letter, then letters, digits and _, %d at most",
+        return err_hint(r->err, "name the output: {\"F\": \"%.100s\"}", name);
+    return err_hint(r->err, "use a letter followed by letters, digits or _, at most %d characters",
                     JOB_FIELD_MAX);
 }
 
@@ -83,13 +83,14 @@ static int check_reduction(struct job_reader *r, const struct json *v,
     struct job *job = r->job;
     double first = job->times.values[0], last = job->times.values[job->times.count - 1];
     if (!(first < last)) {
-        job_refuse(r, v, "what happens on the way needs a way: z.t has but one time");
-        return err_hint(r->err, "let z.t say from when to when: \"t\": [%s, %s]", JOB_SHOW(first),
-                        JOB_SHOW(first + 10));
+        job_refuse(r, v, "a reduction needs a time span, but z.t has only one time");
+        return err_hint(r->err, "give z.t a first and a last time: \"t\": [%s, %s]",
+                        JOB_SHOW(first), JOB_SHOW(first + 10));
     }
     if (!(fmax(what->from, first) < fmin(what->to, last))) {
-        job_refuse(r, v, "none of the times that count is within z.t");
-        return err_hint(r->err, "z.t reaches from %s to %s", JOB_SHOW(first), JOB_SHOW(last));
+        job_refuse(r, v, "the time window lies outside z.t");
+        return err_hint(r->err, "choose a window that overlaps z.t, from %s to %s", JOB_SHOW(first),
+                        JOB_SHOW(last));
     }
     job->reduced_to = fmax(job->reduces ? job->reduced_to : first, fmin(what->to, last));
     job->reduces = true;
@@ -104,16 +105,15 @@ static int check_series(struct job_reader *r, const struct json *v)
     struct job *job = r->job;
     job->series |= UINT64_C(1) << job->output_count;
     if (job->times.count < 2) {
-        job_refuse(r, v, "a series needs times, z.t has but one");
-        return err_hint(r->err, "let z.t have more, or name the time: z(%s)",
+        job_refuse(r, v, "a time series needs at least two times, but z.t has only one");
+        return err_hint(r->err, "add times to z.t, or state the time: z(%s)",
                         JOB_SHOW(job->times.values[0]));
     }
     job->time_axes = job_times_axes(job);
     if (job_times_count(job) > JOB_TIMES_TABLE_MAX) {
-        job_refuse(r, v, "z.t depends on axes, and has %zu times for all of their values",
+        job_refuse(r, v, "z.t depends on axes and has %zu times in total over their values",
                    job_times_count(job));
-        return err_hint(r->err, "at most %u are possible: let it have fewer times",
-                        JOB_TIMES_TABLE_MAX);
+        return err_hint(r->err, "the limit is %u; use fewer times", JOB_TIMES_TABLE_MAX);
     }
     return 0;
 }
@@ -124,9 +124,9 @@ static int check_values(struct job_reader *r, const struct json *v)
     size_t values = job_point_values(r->job);
     if (values <= JOB_VALUES_MAX)
         return 0;
-    job_refuse(r, v, "all outputs together have %zu numbers a point, at most %u are possible",
-               values, JOB_VALUES_MAX);
-    return err_hint(r->err, "let z.t have fewer times, or solve them in several jobs");
+    job_refuse(r, v, "the outputs have %zu values per point in total; the limit is %u", values,
+               JOB_VALUES_MAX);
+    return err_hint(r->err, "use fewer times in z.t, or split the outputs among several jobs");
 }
 
 /* Whether z is known at that time. */
@@ -137,12 +137,13 @@ static int check_time(struct job_reader *r, const struct json *v, const char *na
     if (t < first) {
         job_refuse(r, v, "%s(%s) is before the first time of z, %s", name, JOB_SHOW(t),
                    JOB_SHOW(first));
-        return err_hint(r->err, "take a time from %s to %s", JOB_SHOW(first), JOB_SHOW(job->w_to));
+        return err_hint(r->err, "use a time from %s to %s", JOB_SHOW(first), JOB_SHOW(job->w_to));
     }
     if (job->period > 0 && !((t - first) / job->period <= JOB_PERIODS_MAX)) {
         job_refuse(r, v, "%s(%s) is more than %g periods after the first time of z", name,
                    JOB_SHOW(t), JOB_PERIODS_MAX);
-        return err_hint(r->err, "take an earlier time; trace, mu and nu say what follows");
+        return err_hint(r->err,
+                        "use an earlier time; trace, mu and nu describe the long-term behaviour");
     }
     if (job->period == 0 && !(t <= job->w_to)) {
         const char *times = job->w_t_left_out ? "z.t" : "w.t"; /* which says how far z is known */
@@ -151,9 +152,9 @@ static int check_time(struct job_reader *r, const struct json *v, const char *na
         /* An integer just past the end is a time that a half-open range left out, not an index. */
         double step = (job->w_to - first) / fmax(1, (double)job->times.count - 1);
         if (t == floor(t) && t < (double)job->times.count && t > job->w_to + 1.5 * step)
-            return err_hint(r->err, "did you mean %s(t[%s])? Else take a time up to %s", name,
+            return err_hint(r->err, "did you mean %s(t[%s])? Otherwise use a time up to %s", name,
                             JOB_SHOW(t), JOB_SHOW(job->w_to));
-        return err_hint(r->err, "take a time from %s to %s, or let %s reach %s", JOB_SHOW(first),
+        return err_hint(r->err, "use a time from %s to %s, or extend %s to %s", JOB_SHOW(first),
                         JOB_SHOW(job->w_to), times, JOB_SHOW(t));
     }
     return 0;
@@ -167,7 +168,7 @@ static int check_solution(struct job_reader *r, const struct json *v, const char
     bool is_each = t == EXPR_EACH_TIME;
     if (job->ddz && !job->form && of->vector != VECTOR_START) {
         job_refuse(r, v, "%s is a fundamental solution, which requires a linear equation", name);
-        return err_hint(r->err, "take z and dz; z.start says which solution that is");
+        return err_hint(r->err, "use z and dz, with the initial conditions in z.start");
     }
     t = is_each ? job->times.values[job->times.count - 1] : t;
     job->libm |= of->is_log;
@@ -208,7 +209,7 @@ static int read_field(struct job_reader *r, const struct json *v)
     if (check_field_name(r, v))
         return -1;
     if (json_type(v) != JSON_STRING && json_type(v) != JSON_NUMBER) {
-        job_refuse(r, v, "\"%s\" is %s, it has to be an expression", json_key(v),
+        job_refuse(r, v, "\"%s\" is %s, but must be an expression", json_key(v),
                    json_type_name(json_type(v)));
         return err_hint(r->err, "write \"%s\": \"1 + z(t[%zu])\"", json_key(v),
                         job->times.count - 1);
@@ -223,9 +224,8 @@ static int read_field(struct job_reader *r, const struct json *v)
             return err_hint(r->err, "write ddz linear in z and dz, such as -(a + q*w)*z; for a "
                                     "nonlinear equation, store z(T) or max(abs(z)) instead");
         }
-        job_refuse(r, v, QUANTITIES_OF_PERIOD_TEXT " belong to a period of w, which has none");
-        return err_hint(r->err, "add the time after which w repeats itself to w: "
-                                "\"period\": \"pi\"");
+        job_refuse(r, v, QUANTITIES_OF_PERIOD_TEXT " require a period, but w has none");
+        return err_hint(r->err, "state the period in w: \"period\": \"pi\"");
     }
     snprintf(out->name, sizeof out->name, "%s", field_name(v));
     int rc = expr_is_series(e) ? check_series(r, v) : 0;
@@ -242,7 +242,7 @@ static int read_field(struct job_reader *r, const struct json *v)
 
 static int refuse_no_output(struct job_reader *r, const struct json *v)
 {
-    job_refuse(r, v, "there is no output");
+    job_refuse(r, v, "the job has no output");
     return err_hint(r->err, "write \"output\": {\"F\": \"z(t[%zu])\"}", r->job->times.count - 1);
 }
 
@@ -254,8 +254,9 @@ int job_read_output(struct job_reader *r, const struct json *v)
     uint32_t outer = job->outer;
     job->last_time = job->times.values[0];
     if (json_length(v) > JOB_OUTPUTS_MAX) {
-        job_refuse(r, v, "%zu outputs, at most %d are possible", json_length(v), JOB_OUTPUTS_MAX);
-        return err_hint(r->err, "make several jobs of it");
+        job_refuse(r, v, "the job has %zu outputs; the limit is %d", json_length(v),
+                   JOB_OUTPUTS_MAX);
+        return err_hint(r->err, "split the outputs among several jobs");
     }
     job->outputs = mem_alloc(json_length(v), sizeof *job->outputs);
     for (const struct json *field = json_first(v); field; field = json_next(field))

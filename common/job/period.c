@@ -48,8 +48,8 @@ int job_settle_period(struct job_reader *r, const struct json *root)
     const struct json *in_w = w ? json_get(w, "period") : NULL,
                       *in_z = z ? json_get(z, "period") : NULL, *given = in_w ? in_w : in_z;
     if (in_w && in_z) {
-        job_refuse_key(r, in_z, "w has a period already");
-        return err_hint(r->err, "keep one of the two");
+        job_refuse_key(r, in_z, "the period is given twice, in w and in z");
+        return err_hint(r->err, "remove one of the two");
     }
     if (given && json_string(given) && strcmp(json_string(given), "find") == 0) {
         job->finds_period = true;
@@ -71,6 +71,6 @@ int job_read_period(struct job_reader *r, const struct json *v)
         return -1;
     if (r->job->period > 0)
         return 0;
-    job_refuse(r, v, "a period of %s is not possible", JOB_SHOW(r->job->period));
-    return err_hint(r->err, "write the time after which w repeats itself, \"period\": \"pi\"");
+    job_refuse(r, v, "the period is %s, but must be positive", JOB_SHOW(r->job->period));
+    return err_hint(r->err, "state the period of w, such as \"period\": \"pi\"");
 }

@@ -165,12 +165,12 @@ static int check_log(struct job_reader *r, const struct json *v, const struct jo
     if (x->from == 0 || x->to == 0 || (x->from < 0) != (x->to < 0)) {
         job_refuse(r, scale, "a logarithmic scale cannot go from %s to %s", JOB_SHOW(x->from),
                    JOB_SHOW(x->to));
-        return err_hint(r->err, "let both ends be positive, or take \"scale\": \"linear\"");
+        return err_hint(r->err, "use nonzero ends of the same sign, or \"scale\": \"linear\"");
     }
     if (!(ratio <= LOG_SPAN_MAX && ratio >= 1 / LOG_SPAN_MAX)) {
         job_refuse(r, scale, "a logarithmic scale from %s to %s is too wide", JOB_SHOW(x->from),
                    JOB_SHOW(x->to));
-        return err_hint(r->err, "at most 280 powers of ten are possible");
+        return err_hint(r->err, "narrow the range to at most 280 powers of ten");
     }
     return 0;
 }
@@ -183,14 +183,14 @@ static int read_range(struct job_reader *r, const struct json *v, struct job_val
     if (!json_get(v, "to")) {
         if (out->count > 1) {
             job_refuse_missing(r, v, "to", "\"to\" is missing");
-            return err_hint(r->err, "add the last value, \"to\": 10, or take \"count\": 1");
+            return err_hint(r->err, "add the last value, \"to\": 10, or use \"count\": 1");
         }
         out->to = out->from;
     }
     if (!isfinite(out->to - out->from)) {
-        job_refuse(r, json_get(v, "to"), "from %s to %s is more than a double can hold",
+        job_refuse(r, json_get(v, "to"), "the range from %s to %s overflows a double",
                    JOB_SHOW(out->from), JOB_SHOW(out->to));
-        return err_hint(r->err, "take ends that are nearer to each other");
+        return err_hint(r->err, "narrow the range");
     }
     return out->log ? check_log(r, v, out) : 0;
 }
@@ -207,7 +207,7 @@ static int read_placeholder(struct job_reader *r, const struct json *v, double *
     if (json_length(v) != 1 || json_type(data) != JSON_ARRAY || json_length(data) != 2 ||
         json_integer(json_at(data, 0), &offset) || json_integer(json_at(data, 1), &n) || n < 1 ||
         offset != (int64_t)r->data_used || n > (int64_t)(r->data_count - r->data_used))
-        return job_refuse(r, v, "this does not describe data of the document");
+        return job_refuse(r, v, "invalid reference to the data of the job document");
     double *x = mem_alloc((size_t)n, sizeof *x);
     memcpy(x, r->data + offset, (size_t)n * sizeof *x);
     r->data_used += (size_t)n;
@@ -230,7 +230,7 @@ static int read_elements(struct job_reader *r, const struct json *list, double *
     for (const struct json *v = numbers ? NULL : json_first(list); v; v = json_next(v)) {
         cancel_poll();
         if (json_type(v) != JSON_NUMBER && json_type(v) != JSON_STRING) {
-            job_refuse(r, v, "this is %s, a number is needed", json_type_name(json_type(v)));
+            job_refuse(r, v, "expected a number, not %s", json_type_name(json_type(v)));
             return err_hint(r->err, "write numbers only: [0, 0.5, 1]");
         }
         if (job_read_number(r, v, out++))
@@ -244,7 +244,7 @@ static int read_any_list(struct job_reader *r, const struct json *v, double **va
     if (is_placeholder(r, v))
         return read_placeholder(r, v, values, count);
     if (json_type(v) == JSON_OBJECT) {
-        job_refuse(r, v, "this is an object, a list of numbers is needed");
+        job_refuse(r, v, "expected a list of numbers, not an object");
         return err_hint(r->err, "write [0, 0.5, 1]");
     }
     *count = json_length(v);
@@ -258,8 +258,9 @@ int job_read_list(struct job_reader *r, const struct json *v, double **values, s
         return -1;
     r->listed += *count;
     if (r->listed > JOB_LISTED_MAX) {
-        job_refuse(r, v, "all lists of a job together may have at most %d numbers", JOB_LISTED_MAX);
-        return err_hint(r->err, "thin the list out, or write from/to/count");
+        job_refuse(r, v, "the lists of the job exceed the limit of %d numbers in total",
+                   JOB_LISTED_MAX);
+        return err_hint(r->err, "shorten the list, or write from/to/count");
     }
     return 0;
 }
@@ -267,7 +268,7 @@ int job_read_list(struct job_reader *r, const struct json *v, double **values, s
 int job_read_pair(struct job_reader *r, const struct json *v, double out[2])
 {
     if (json_length(v) != 2) {
-        job_refuse(r, v, "%s has %zu numbers, two are needed", json_key(v), json_length(v));
+        job_refuse(r, v, "%s has %zu numbers, but must have two", json_key(v), json_length(v));
         return err_hint(r->err, "write \"%s\": [0, 1], with your numbers%s", json_key(v),
                         json_length(v) > 2 ? " and decimal points" : "");
     }
@@ -280,15 +281,15 @@ int job_read_span(struct job_reader *r, const struct json *v, double *from, doub
     if (json_type(v) == JSON_ARRAY ? job_read_pair(r, v, pair) : job_read_number(r, v, &pair[1]))
         return -1;
     if (!(pair[0] < pair[1])) {
-        job_refuse_at(r, v, 1, "the span ends at %s, not after its beginning %s", JOB_SHOW(pair[1]),
-                      JOB_SHOW(pair[0]));
+        job_refuse_at(r, v, 1, "the span ends at %s, which is not after its start, %s",
+                      JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
         return pair[0] == pair[1]
-                   ? err_hint(r->err, "let the second number be the larger one")
+                   ? err_hint(r->err, "make the second number larger than the first")
                    : err_hint(r->err, "write [%s, %s]", JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
     }
     if (!isfinite(pair[1] - pair[0])) {
-        job_refuse_at(r, v, 1, "the span is more than a double can hold");
-        return err_hint(r->err, "take ends that are nearer to each other");
+        job_refuse_at(r, v, 1, "the length of the span overflows a double");
+        return err_hint(r->err, "narrow the range");
     }
     *from = pair[0];
     *to = pair[1];
@@ -303,8 +304,8 @@ int job_read_values(struct job_reader *r, const struct json *v, size_t most, str
     if (job_read_list(r, v, &out->values, &out->count))
         return -1;
     if (out->count > most) {
-        job_refuse(r, v, "the list has %zu values, at most %zu are possible", out->count, most);
-        return err_hint(r->err, "thin it out");
+        job_refuse(r, v, "the list has %zu values; the limit is %zu", out->count, most);
+        return err_hint(r->err, "shorten the list");
     }
     out->listed = true;
     if (out->count == 0) {
@@ -318,10 +319,10 @@ int job_check_increasing(struct job_reader *r, const struct json *v, const doubl
 {
     for (size_t i = 1; i < n; i++)
         if (!(x[i] > x[i - 1])) {
-            job_refuse_at(r, v, i, "%s comes after %s, but the values have to increase",
+            job_refuse_at(r, v, i, "%s comes after %s, but the values must increase",
                           JOB_SHOW(x[i]), JOB_SHOW(x[i - 1]));
             return err_hint(r->err,
-                            x[i] == x[i - 1] ? "leave out what is there twice" : "sort the list");
+                            x[i] == x[i - 1] ? "remove the duplicate value" : "sort the list");
         }
     return 0;
 }

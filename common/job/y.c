@@ -56,8 +56,8 @@ static int check_name(struct job_reader *r, const struct json *v)
         where = "let";
     if (!where)
         return job_check_name(r, v);
-    job_refuse_key(r, v, "\"%s\" is there twice, in %s and in system", name, where);
-    return err_hint(r->err, "take another name for one of the two");
+    job_refuse_key(r, v, "\"%s\" is defined twice, in %s and in system", name, where);
+    return err_hint(r->err, "rename one of the two");
 }
 
 static int read_system(struct job_reader *r, const struct json *v)
@@ -72,7 +72,7 @@ static int read_system(struct job_reader *r, const struct json *v)
         count++;
     }
     if (count == 0 || count > JOB_VARIABLES_MAX) {
-        job_refuse(r, v, "a system has 1 to %d variables, not %zu", JOB_VARIABLES_MAX, count);
+        job_refuse(r, v, "a system must have 1 to %d variables, not %zu", JOB_VARIABLES_MAX, count);
         return err_hint(r->err, "write \"system\": {\"phi\": \"p\", \"p\": \"-sin(phi)\"}");
     }
     for (const struct json *m = json_first(v); m; m = json_next(m))
@@ -81,7 +81,7 @@ static int read_system(struct job_reader *r, const struct json *v)
     for (size_t i = 0; i < count; i++) {
         const struct json *m = json_get(v, job->y_names[i]);
         if (json_type(m) != JSON_STRING && json_type(m) != JSON_NUMBER) {
-            job_refuse(r, m, "\"%s\" is %s, it has to be an expression, the derivative",
+            job_refuse(r, m, "\"%s\" is %s, but must be an expression for the derivative",
                        json_key(m), json_type_name(json_type(m)));
             return err_hint(r->err, "write \"%s\": \"-%s\"", json_key(m), json_key(m));
         }
@@ -104,7 +104,7 @@ static int refuse_variable(struct job_reader *r, const struct json *v)
     job_refuse_key(r, v, "the system has no variable \"%.64s\"", json_key(v));
     const char *meant = expr_nearest(json_key(v), names);
     return meant ? err_hint(r->err, "did you mean \"%s\"?", meant)
-                 : err_hint(r->err, "add it to \"system\", or leave it out here");
+                 : err_hint(r->err, "add it to \"system\", or remove it here");
 }
 
 /* By name: {"phi": 1, "p": 0}. */
@@ -122,11 +122,11 @@ static int read_named_start(struct job_reader *r, const struct json *v)
         const char *name = job->y_names[i];
         const struct json *m = json_get(v, name);
         if (!m) {
-            job_refuse_missing(r, v, name, "nothing says where \"%s\" starts", name);
+            job_refuse_missing(r, v, name, "the initial condition of \"%s\" is missing", name);
             return err_hint(r->err, "add \"%s\": 0", name);
         }
         if (json_type(m) != JSON_STRING && json_type(m) != JSON_NUMBER) {
-            job_refuse(r, m, "\"%s\" is %s, it has to be a number", name,
+            job_refuse(r, m, "\"%s\" is %s, but must be a number", name,
                        json_type_name(json_type(m)));
             return err_hint(r->err, "write \"%s\": 0", name);
         }
@@ -142,10 +142,10 @@ static int read_start(struct job_reader *r, const struct json *v)
     if (is_named == (json_get(json_parent(v), "system") != NULL))
         return is_named ? read_named_start(r, v) : job_read_pair(r, v, r->job->y_start);
     if (is_named) {
-        job_refuse(r, v, "y starts by two numbers, y and y'");
+        job_refuse(r, v, "the initial conditions must be two numbers, y and y'");
         return err_hint(r->err, "write \"start\": [1, 0]");
     }
-    job_refuse(r, v, "a system starts by names");
+    job_refuse(r, v, "the initial conditions of a system must be given by name");
     return err_hint(r->err, "write \"start\": {\"%s\": 1, ...}", r->job->y_names[0]);
 }
 
@@ -166,7 +166,8 @@ static int check_equation(struct job_reader *r, const struct json *y)
     if (found != 0)
         return found > 0 ? 0 : -1;
     job_refuse_missing(r, y, "f", "\"f\" is missing");
-    return err_hint(r->err, "add %s, or y'' as a whole: \"ddy\": \"-sin(y)\"", keys[0].example);
+    return err_hint(r->err, "add %s, or an expression for y'': \"ddy\": \"-sin(y)\"",
+                    keys[0].example);
 }
 
 int job_read_y(struct job_reader *r, const struct json *v)
@@ -178,7 +179,7 @@ int job_read_y(struct job_reader *r, const struct json *v)
         return 0;
     if (!job_find_span(r, json_parent(v), &job->y_from, &job->y_to) && !job->finds_period) {
         job_refuse_missing(r, v, "t", "\"t\" is missing");
-        return err_hint(r->err, "add \"t\": [0, 20], the times for which y is needed");
+        return err_hint(r->err, "add \"t\": [0, 20], the time span of y");
     }
     job->y_from = job->y_from > 0 ? 0 : job->y_from;
     job->y_t_left_out = true;

@@ -10,14 +10,15 @@ static int read_z_start(struct job_reader *r, const struct json *v)
 {
     const struct expr_scope scope = job_scope(r, NULL, 0);
     if (json_length(v) != 2) {
-        job_refuse(r, v, "start has %zu value%s, z and dz at the first time are needed",
+        job_refuse(r, v,
+                   "start has %zu value%s, but must have two: the initial conditions z and dz",
                    json_length(v), json_length(v) == 1 ? "" : "s");
         return err_hint(r->err, "write \"start\": [1, 0]");
     }
     for (size_t i = 0; i < 2; i++) {
         const struct json *e = json_at(v, i);
         if (json_type(e) != JSON_NUMBER && json_type(e) != JSON_STRING) {
-            job_refuse(r, e, "this is %s, a number or an expression is needed",
+            job_refuse(r, e, "expected a number or an expression, not %s",
                        json_type_name(json_type(e)));
             return err_hint(r->err, "write \"start\": [\"1/sqrt(2*sqrt(a))\", 0]");
         }
@@ -46,7 +47,8 @@ static int check_first_period(struct job_reader *r, const struct json *v)
     char text[200];
     if (job_spans_period(job, t))
         return 0;
-    snprintf(text, sizeof text, "a period from the first time, %s, is not within w.t, [%s, %s]",
+    snprintf(text, sizeof text,
+             "the period that starts at the first time, %s, is not within w.t, [%s, %s]",
              JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     refuse_time(r, v, 0, text);
     return err_hint(r->err, "begin at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
@@ -67,7 +69,7 @@ static int check_times_in_w(struct job_reader *r, const struct json *v)
         snprintf(text, sizeof text, "the time %s is %s w.t, [%s, %s]", JOB_SHOW(t[at]),
                  early ? "before" : "after", JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
         refuse_time(r, v, at, text);
-        return err_hint(r->err, "%s at %s, or let w.t %s %s", early ? "begin" : "end",
+        return err_hint(r->err, "%s at %s, or make w.t %s %s", early ? "begin" : "end",
                         JOB_SHOW(early ? job->w_from : job->w_to), early ? "begin at" : "reach",
                         JOB_SHOW(t[at]));
     }
@@ -135,7 +137,7 @@ static int read_z_t(struct job_reader *r, const struct json *v)
             snprintf(text, sizeof text, "%zu times from %s to %s do not increase", x->count,
                      JOB_SHOW(x->from), JOB_SHOW(x->to));
             refuse_time(r, v, x->count - 1, text);
-            return err_hint(r->err, "let \"to\" be later than \"from\", or take \"count\": 1");
+            return err_hint(r->err, "make \"to\" greater than \"from\", or use \"count\": 1");
         }
     if (r->job->finds_period || !(r->job->w_is || r->job->table_t))
         return 0;
@@ -167,10 +169,10 @@ static int refuse_form(struct job_reader *r, const struct json *z)
         const struct json *v = json_get(z, names[i]);
         if (!v)
             continue;
-        job_refuse_key(r, v, "\"%s\" is part of Hill's form, which ddz takes the place of",
+        job_refuse_key(r, v, "\"%s\" belongs to Hill's form and cannot be combined with ddz",
                        names[i]);
-        return err_hint(r->err, "write it into ddz, as in \"-0.1*dz - (t + a + q*w)*z\", or leave "
-                                "ddz out");
+        return err_hint(r->err,
+                        "write it into ddz, as in \"-0.1*dz - (t + a + q*w)*z\", or remove ddz");
     }
     return 0;
 }
@@ -198,15 +200,14 @@ static int check_general(struct job_reader *r, const struct json *root)
     expr_destroy(e);
     if (uses_y) {
         job_refuse(r, json_get(json_get(root, "z"), "ddz"),
-                   "this uses y, but is not linear in z with a and q as factors");
-        return err_hint(r->err, "let w be what you need of y, and write w");
+                   "ddz may use y only if it is linear in z, with a and q as factors");
+        return err_hint(r->err, "define w as the required function of y, and use w in ddz");
     }
     if (!period)
         return 0;
     job_refuse_key(r, period,
-                   "a period is of use to a ddz that is linear in z, with a and q as "
-                   "factors");
-    return err_hint(r->err, "leave \"period\" out and let w.t cover all times of z");
+                   "a period requires a ddz that is linear in z, with a and q as factors");
+    return err_hint(r->err, "remove \"period\", and make w.t cover all times of z");
 }
 
 static int check_ddz(struct job_reader *r, const struct json *v, const struct expr *e, size_t names)
@@ -265,7 +266,7 @@ static int make_w(struct job_reader *r, const struct json *z)
         return err_hint(r->err, "add \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
     }
     if (job->times.count < 2 && !job_has_period(job)) {
-        job_refuse(r, json_get(z, "t"), "nothing says up to when z is wanted");
+        job_refuse(r, json_get(z, "t"), "the final time of z is not given");
         return err_hint(r->err, "write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
     }
     job->w_is = mem_strdup("0");

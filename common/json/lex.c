@@ -13,35 +13,35 @@
 static const struct slip {
     const char *text, *says, *hint;
 } slips[] = {
-    {"NaN", "NaN is not a number in JSON", "every number has to be finite"},
-    {"nan", "nan is not a number in JSON", "every number has to be finite"},
-    {"Infinity", "an infinity is not a number in JSON", "every number has to be finite"},
-    {"inf", "an infinity is not a number in JSON", "every number has to be finite"},
-    {"-Infinity", "an infinity is not a number in JSON", "every number has to be finite"},
-    {"-inf", "an infinity is not a number in JSON", "every number has to be finite"},
-    {"-NaN", "NaN is not a number in JSON", "every number has to be finite"},
-    {"-nan", "NaN is not a number in JSON", "every number has to be finite"},
+    {"NaN", "NaN is not a number in JSON", "every number must be finite"},
+    {"nan", "nan is not a number in JSON", "every number must be finite"},
+    {"Infinity", "an infinity is not a number in JSON", "every number must be finite"},
+    {"inf", "an infinity is not a number in JSON", "every number must be finite"},
+    {"-Infinity", "an infinity is not a number in JSON", "every number must be finite"},
+    {"-inf", "an infinity is not a number in JSON", "every number must be finite"},
+    {"-NaN", "NaN is not a number in JSON", "every number must be finite"},
+    {"-nan", "NaN is not a number in JSON", "every number must be finite"},
     {"True", "True is not JSON", "write true"},
     {"False", "False is not JSON", "write false"},
-    {"None", "None is not JSON", "write null, or leave the key out"},
+    {"None", "None is not JSON", "write null, or omit the key"},
     {"'", "a string needs double quotes", "write \"...\" instead of '...'"},
-    {"//", "JSON has no comments", "take it out, or make it a key, \"//\": \"...\""},
-    {"/*", "JSON has no comments", "take it out, or make it a key, \"//\": \"...\""},
-    {"#", "JSON has no comments", "take it out, or make it a key, \"//\": \"...\""},
-    {"+", "a number may not begin with +", "leave the + away"},
-    {".", "a number may not begin with a point", "write a 0 before the point"},
-    {"-.", "a number may not begin with a point", "write a 0 before the point"},
+    {"//", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"/*", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"#", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"+", "a number must not begin with +", "remove the +"},
+    {".", "a number must not begin with a point", "write a 0 before the point"},
+    {"-.", "a number must not begin with a point", "write a 0 before the point"},
     {"\u03C0", "an expression needs double quotes", "write \"pi\", or \"2*pi\""},
-    {"```", "this is the fence of a code block", "take its lines out"},
-    {"\u2212", "this is a typographic minus", "write an ordinary minus, -"},
-    {"\u2013", "this is a dash", "write an ordinary minus, -"},
-    {"\u201C", "these are typographic quotes", "write \""},
-    {"\u201D", "these are typographic quotes", "write \""},
-    {"\u201E", "these are typographic quotes", "write \""},
-    {"\u00AB", "these are typographic quotes", "write \""},
-    {"\u2018", "these are typographic quotes", "write \""},
-    {"\u2019", "these are typographic quotes", "write \""},
-    {"\u00A0", "this is a no-break space", "write an ordinary one"},
+    {"```", "unexpected Markdown code fence", "remove the lines that begin with ```"},
+    {"\u2212", "unexpected typographic minus sign", "write an ASCII minus sign, -"},
+    {"\u2013", "unexpected dash", "write an ASCII minus sign, -"},
+    {"\u201C", "unexpected typographic quotes", "write \""},
+    {"\u201D", "unexpected typographic quotes", "write \""},
+    {"\u201E", "unexpected typographic quotes", "write \""},
+    {"\u00AB", "unexpected typographic quotes", "write \""},
+    {"\u2018", "unexpected typographic quotes", "write \""},
+    {"\u2019", "unexpected typographic quotes", "write \""},
+    {"\u00A0", "unexpected no-break space", "write an ordinary space"},
 };
 
 /* ---- complaints ---- */
@@ -196,19 +196,18 @@ static int scan_escape(struct json_reader *s)
         return 0;
     }
     if (c != 'u')
-        return json_scan_fail(s, s->at, "write \\\\ for a backslash",
-                              "this is not an escape of JSON");
+        return json_scan_fail(s, s->at, "write \\\\ for a backslash", "invalid escape sequence");
     int unit = hex4(s, s->at);
     if (unit < 0)
         return json_scan_fail(s, s->at, NULL, "\\u needs four hexadecimal digits");
     if (unit == 0)
         return json_scan_fail(s, s->at, NULL, "\\u0000 is not accepted in a string");
     if (unit >= 0xDC00 && unit <= 0xDFFF)
-        return json_scan_fail(s, s->at, NULL, "half of a surrogate pair");
+        return json_scan_fail(s, s->at, NULL, "incomplete surrogate pair");
     if (unit >= 0xD800 && unit <= 0xDBFF) {
         int second = hex4(s, s->at + 6);
         if (second < 0xDC00 || second > 0xDFFF)
-            return json_scan_fail(s, s->at, NULL, "half of a surrogate pair");
+            return json_scan_fail(s, s->at, NULL, "incomplete surrogate pair");
         s->at += 6;
     }
     s->at += 6;
@@ -220,15 +219,15 @@ int json_scan_string(struct json_reader *s)
     size_t start = s->at++;
     for (;;) {
         if (s->at >= s->len)
-            return json_scan_fail(s, start, "close it with \"", "this string does not end");
+            return json_scan_fail(s, start, "close it with \"", "unterminated string");
         unsigned char c = (unsigned char)s->text[s->at];
         size_t n = json_utf8((const unsigned char *)s->text + s->at, s->len - s->at);
         if (n == 0)
             return json_scan_fail(s, s->at, "save the file as UTF-8", "byte 0x%02X is not UTF-8",
                                   c);
         if (c == '\n' || c == '\r')
-            return json_scan_fail(s, start, "close it with \", or write \\n for a line end",
-                                  "this string does not end on its line");
+            return json_scan_fail(s, start, "close it with \", or write \\n for a line break",
+                                  "unterminated string at the end of the line");
         if (c < 0x20)
             return json_scan_fail(s, s->at, "write it as \\u00.. or \\t",
                                   "control character 0x%02X in a string", c);
@@ -295,14 +294,14 @@ int json_scan_number(struct json_reader *s, double *value)
         return json_scan_unexpected(s, "a digit", NULL);
     }
     if (s->text[at] == '0' && digit_at(s, at + 1))
-        return json_scan_fail(s, start, "leave the leading zeros away",
-                              "a number may not begin with 0%c", s->text[at + 1]);
+        return json_scan_fail(s, start, "remove the leading zeros",
+                              "a number must not begin with 0%c", s->text[at + 1]);
     while (digit_at(s, at))
         at++;
     if (at < s->len && s->text[at] == '.') {
         if (!digit_at(s, ++at))
             return json_scan_fail(s, start, "write a digit after the point",
-                                  "a number may not end in a point");
+                                  "a number must not end in a point");
         while (digit_at(s, at))
             at++;
     }
@@ -318,11 +317,11 @@ int json_scan_number(struct json_reader *s, double *value)
     }
     if (at - start > JSON_NUMBER_CHARS)
         return json_scan_fail(s, start, "17 digits are enough for any double",
-                              "this number has %zu characters, at most %d are accepted", at - start,
+                              "this number has %zu characters; the limit is %d", at - start,
                               JSON_NUMBER_CHARS);
     bool minus = s->text[start] == '-';
     if (number_parse(s->text + start + minus, at - start - minus, 0, value) != at - start - minus)
-        return json_scan_fail(s, start, NULL, "this is not a number");
+        return json_scan_fail(s, start, NULL, "invalid number");
     if (!isfinite(*value))
         return json_scan_fail(s, start, "the largest double is 1.8e308",
                               "the number %.*s is out of range", (int)(at - start),

@@ -69,7 +69,7 @@ static int scan_element(struct json_reader *s, size_t a)
     int c = json_scan_peek(s);
     bool number = c == '-' || (c >= '0' && c <= '9');
     if (!number && node(s, a)->separate)
-        return json_scan_unexpected(s, "a number, as all before it in this list,", NULL);
+        return json_scan_unexpected(s, "a number, like the preceding elements,", NULL);
     if (!number && node(s, a)->listed) {
         node(s, a)->listed = false;
         d->number_count = node(s, a)->numbers;
@@ -106,7 +106,7 @@ static int scan_elements(struct json_reader *s, size_t a)
         s->at++;
         json_scan_blanks(s);
         if (json_scan_peek(s) == ']')
-            return json_scan_fail(s, s->at, "take the last comma out", "a comma before ]");
+            return json_scan_fail(s, s->at, "remove the last comma", "trailing comma before ]");
         f->index++;
         if (!node(s, a)->separate)
             node(s, previous)->next = (uint32_t)(s->d->node_count - previous);
@@ -134,7 +134,7 @@ static int scan_member(struct json_reader *s, size_t object)
     const char *key;
     if (json_scan_peek(s) >= '0' && json_scan_peek(s) <= '9')
         return json_scan_unexpected(s, "a key in double quotes",
-                                    "a number has a decimal point, not a comma: 1.5");
+                                    "use a decimal point, not a comma: 1.5");
     if (json_scan_peek(s) != '"')
         return json_scan_unexpected(s, "a key in double quotes", "write \"key\": value");
     if (read_string(s, &key))
@@ -171,7 +171,7 @@ static int scan_object(struct json_reader *s, size_t *index)
         s->at++;
         json_scan_blanks(s);
         if (json_scan_peek(s) == '}')
-            return json_scan_fail(s, s->at, "take the last comma out", "a comma before }");
+            return json_scan_fail(s, s->at, "remove the last comma", "trailing comma before }");
         node(s, previous)->next = (uint32_t)(s->d->node_count - previous);
     }
     s->at++;
@@ -226,7 +226,8 @@ int json_scan(struct json_document *document, const struct json_limits *limits, 
                             .len = document->text.len};
     size_t root;
     if (json_scan_starts(&s, "\xEF\xBB\xBF"))
-        return json_scan_fail(&s, 0, "save the file as UTF-8 without one", "a byte-order mark");
+        return json_scan_fail(&s, 0, "save the file as UTF-8 without a byte-order mark",
+                              "unexpected byte-order mark");
     if (json_scan_starts(&s, "\xFF\xFE") || json_scan_starts(&s, "\xFE\xFF"))
         return json_scan_fail(&s, 0, "save the file as UTF-8", "this text is UTF-16");
     json_scan_blanks(&s);
@@ -236,6 +237,7 @@ int json_scan(struct json_document *document, const struct json_limits *limits, 
         return -1;
     json_scan_blanks(&s);
     if (s.at < s.len)
-        return json_scan_unexpected(&s, "the end of the text", "one document is one value");
+        return json_scan_unexpected(&s, "the end of the text",
+                                    "remove the text after the first JSON value");
     return 0;
 }

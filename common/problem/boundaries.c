@@ -22,12 +22,11 @@ static int check_job(const struct job *job, struct err *err)
 {
     if (job->ddz && !job->form)
         return refuse_job(
-            err, "z.ddz", "write the equation with z.u, z.v and w instead of z.ddz",
-            "only Hill's equation, z'' + [u + a v + q w] z = 0, has edges of stability");
+            err, "z.ddz", "write ddz linear in z and dz, such as -(a + q*w)*z",
+            "stability boundaries require Hill's equation, z'' + [u + a v + q w] z = 0");
     if (!job_has_period(job))
-        return refuse_job(err, "w.period",
-                          "say after which time w repeats itself: \"period\": \"pi\" for cos(2*t)",
-                          "edges of stability are those of a w with a period");
+        return refuse_job(err, "w.period", "state the period of w: \"period\": \"pi\" for cos(2*t)",
+                          "stability boundaries require a periodic drive");
     return 0;
 }
 
@@ -187,9 +186,10 @@ static int trace_drive(struct boundaries *e, const struct problem *p, const stru
         high = fmax(high, a->axis[i]);
     }
     if (a->of && !is_monotone(a, low, high)) {
-        err_set(err, ERR_JOB_REFUSED, "what the equation takes of %s turns between %.6g and %.6g",
+        err_set(err, ERR_JOB_REFUSED,
+                "the coefficient that depends on %s is not monotonic between %.6g and %.6g",
                 a->name, low, high);
-        return err_hint(err, "let the axis begin or end there, as k at 0 for k^2");
+        return err_hint(err, "start or end the axis at the turning point, such as k = 0 for k^2");
     }
     if (boundary_trace(&wanted, &boundary, err) != 0)
         return -1;
@@ -248,8 +248,8 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
     if (check_job(job, err))
         return -1;
     if (y < 0)
-        return refuse_job(err, "grid", "let an axis be a factor of z, as a or k^2",
-                          "edges of stability are values of an axis that moves the frequency");
+        return refuse_job(err, "grid", "use an axis as a coefficient of z, such as a or k^2",
+                          "stability boundaries require an axis that shifts the natural frequency");
     *out = (struct boundaries){.axis = {x < 0 ? "" : job->axis[x].name, job->axis[y].name},
                                .x = x < 0 ? &nothing : job->axis[x].values.values,
                                .x_count = x < 0 ? 1 : job->axis[x].values.count};

@@ -175,7 +175,7 @@ class Keywords(unittest.TestCase):
         chart = hs.solve(**job)
         cases: list[tuple[Callable[[], object], type[Exception], str]] = [
             (lambda: hs.solve(**without_a), hs.JobError, "add a=np.linspace(0, 4, 100), or"),
-            (lambda: hs.solve(**{**job, "w": "cos(om*t)"}), hs.JobError, "your own: om=1"),
+            (lambda: hs.solve(**{**job, "w": "cos(om*t)"}), hs.JobError, "to define it: om=1"),
             (
                 lambda: hs.solve(**{**job, "w": {"is": "t", "interpolation": "cspline"}}),
                 hs.JobError,

@@ -215,7 +215,7 @@ class Terminals(House):
         self.client("submit", self.write_job(driven(w__period="pi")), "--wait", code=None)
         for command, left in (("status", 2), ("why", 2)):
             piped = self.client(command).stdout.splitlines()
-            reason = [line for line in piped if "does not repeat itself" in line][0]
+            reason = [line for line in piped if "does not have this period" in line][0]
             self.assertTrue(reason.endswith('"2*pi/3"'), reason)
             t = self.run_in("16", command, columns=60, lines=40)
             self.assertEqual(t.finish(), 0)

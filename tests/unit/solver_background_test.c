@@ -59,11 +59,11 @@ static void what_has_none_says_why(void **state)
     static const struct {
         const char *ddy, *w, *text;
     } cases[] = {
-        {NULL, "1", "nothing changes in time"},
-        {NULL, "cos(t) + cos(sqrt(2)*t)", "nothing repeats itself up to t = "},
-        {"-y - 0.01*dy", "y", "nothing repeats itself up to t = "},
+        {NULL, "1", "no period found: the coefficients are constant"},
+        {NULL, "cos(t) + cos(sqrt(2)*t)", "no period found up to t = "},
+        {"-y - 0.01*dy", "y", "no period found up to t = "},
         {"y^2", "y", "the background has no solution beyond t = 2.97447743, where y ="},
-        {"sin(y - 1)", "y", "y is at rest, and does not oscillate about it"},
+        {"sin(y - 1)", "y", "no period found: y is at an equilibrium without small oscillations"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

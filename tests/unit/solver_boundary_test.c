@@ -391,13 +391,13 @@ static void test_refused(void **state)
     check_refused(&t, "negative on average (-0.1)");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.damping = "1000";
-    check_refused(&t, "e^-1571 in a period");
+    check_refused(&t, "e^-1571 per period");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0.5 + cos(2*t)";
-    check_refused(&t, "v changes its sign, from -0.");
+    check_refused(&t, "v changes sign, from -0.");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0";
-    check_refused(&t, "v is 0 throughout");
+    check_refused(&t, "v is identically 0");
     t = mathieu(0, 1, 100000, 0, 50);
     check_refused(&t, "more than 5 curves");
     t = mathieu(0, 1, 2, 0, 1e12);

@@ -595,7 +595,7 @@ static void test_adopt_force(void **state)
         job_create(&two);
         unsigned char *table = job_encode_drive(&two, &len);
         assert_int_equal(job_adopt_drive(&one, table, len, &err), i < 2 ? 0 : -1);
-        assert_true(i < 2 || strstr(err.text, "the force"));
+        assert_true(i < 2 || strstr(err.text, "the forcing term"));
         free(table);
         job_fini(&one);
         job_fini(&two);

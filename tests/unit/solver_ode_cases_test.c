@@ -253,7 +253,7 @@ static void test_no_end(void **state)
     struct block all = {0, 1, 0, 1};
     assert_int_equal(solver_block(s, &all, field, NULL, &status, NULL, NULL), 0);
     assert_int_equal(status, POINT_FAILED);
-    assert_non_null(strstr(solver_reason(s), "to and fro"));
+    assert_non_null(strstr(solver_reason(s), "chattering"));
     solver_destroy(s);
     job_fini(&j);
 }

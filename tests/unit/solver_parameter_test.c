@@ -82,7 +82,7 @@ static void check_gap(enum sweep_method method, double period)
     assert_int_equal(solver_points(s, 2, q, k, &field, NULL, status, NULL, NULL), 0);
     assert_true(status[0] == POINT_FAILED && status[1] != POINT_FAILED);
     assert_string_equal(solver_reason(s),
-                        "z.ddz: its factor of z is no finite number at q = 0.5, k = 0");
+                        "z.ddz: the coefficient of z is not finite at q = 0.5, k = 0");
     solver_destroy(s);
     job_fini(&own);
     job_fini(&plain);
@@ -135,7 +135,7 @@ static void test_ddz(void **state)
     own.spec.ddz = "-a*z";
     struct slice_plan *none;
     assert_int_equal(slice_plan_create(&own.spec, NULL, &none, &err), -1);
-    assert_non_null(strstr(err.text, "there is no \"a\" here"));
+    assert_non_null(strstr(err.text, "unknown name \"a\""));
     job_fini(&own);
     job_fini(&plain);
 }

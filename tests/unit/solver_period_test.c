@@ -1,4 +1,4 @@
-/* Periods: what is refused because it does not repeat itself, and times far beyond w.t.
+/* Periods: what is refused because it does not have the stated period, and times far beyond w.t.
  * FLOQUET_SHOW=1 prints what was reached. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,17 +20,18 @@ static const struct {
     {"cos(2*t)", NULL, 12, M_PI, 0, SWEEP_EXACT, NULL},
     {"cos(2*t)", NULL, M_PI, M_PI, 0, SWEEP_EXACT, NULL},
     {"cos(2*t)", NULL, 12, 2 * M_PI, 0, SWEEP_EXACT, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_EXACT, "w does not repeat itself: it is"},
-    {"cos(2*t)", NULL, 12, 3.1415926535, 0, SWEEP_EXACT, "apart"},
-    {"cos(2*t)", NULL, 3, 3, 0, SWEEP_EXACT, "w does not repeat itself: it is 1 at t = 0 and 0.96"},
+    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_EXACT, "w does not have this period: it is"},
+    {"cos(2*t)", NULL, 12, 3.1415926535, 0, SWEEP_EXACT, "(difference "},
+    {"cos(2*t)", NULL, 3, 3, 0, SWEEP_EXACT,
+     "w does not have this period: it is 1 at t = 0 and 0.96"},
     {"cos(2*t)", NULL, 12, M_PI, 0, SWEEP_CSPLINE, NULL},
-    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_CSPLINE, "w does not repeat itself"},
+    {"cos(2*t)", NULL, 12, 3.14, 0, SWEEP_CSPLINE, "w does not have this period"},
     {"mod(t, 1)", NULL, 4, 1, 0, SWEEP_EXACT, NULL},
     {"mod(t, 1)", NULL, 1, 1, 0, SWEEP_EXACT, NULL},
     {"step(0.01 - mod(t, 1))", NULL, 1, 1, 0, SWEEP_EXACT, NULL},
-    {"t", NULL, 1, 1, 0, SWEEP_EXACT, "and 1 a period later, 1 apart"},
+    {"t", NULL, 1, 1, 0, SWEEP_EXACT, "and 1 a period later (difference 1)"},
     {"t", NULL, 1, 1, 1, SWEEP_EXACT, NULL},
-    {"cos(2*t)", "cos(t)", 12, M_PI, 0, SWEEP_EXACT, "z.u does not repeat itself"},
+    {"cos(2*t)", "cos(t)", 12, M_PI, 0, SWEEP_EXACT, "z.u does not have this period"},
     {"cos(2*t)", "cos(t)", 12, 2 * M_PI, 0, SWEEP_EXACT, NULL},
 };
 

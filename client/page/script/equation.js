@@ -17,7 +17,7 @@ export function numberAt(text, at) {
 /** The name that a refusal calls unknown, or "".
  * @param {import("./solver.js").Refusal | null} why */
 function unknownName(why) {
-  const [, name = ""] = why && /(?:there is no|unknown name) "([\p{L}\d_]+)"/u.exec(why.message) || [];
+  const [, name = ""] = why && /unknown name "([\p{L}\d_]+)"/u.exec(why.message) || [];
   return name;
 }
 

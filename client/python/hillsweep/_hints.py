@@ -10,7 +10,7 @@ from typing import Any
 from hillsweep._core import JobError
 from hillsweep._errors import JobTypeError, job_error, warn
 
-_UNKNOWN_NAME = re.compile(r'there is no "(\w+)" here')
+_UNKNOWN_NAME = re.compile(r'unknown name "(\w+)"')
 _AS_NAMES = ((r'"let": \{"(\w+)": ([^{},]+)\}', r"\1=\2"),)
 _AS_KEYWORDS = (  # not within w or y, which are dictionaries in a call, too
     *_AS_NAMES,

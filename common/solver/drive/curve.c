@@ -112,7 +112,7 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     if (curve_is_stalled(c)) {
         err_set(err, ERR_JOB_REFUSED, "it cannot be resolved near t = %.9g with %d segments", t,
                 CURVE_SEGMENTS_MAX);
-        return err_hint(err, "if it is singular there, leave that time out of w.t and z.t");
+        return err_hint(err, "if it is singular there, exclude that time from w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
             "it has too many %s: the limit of %d segments is reached at t = %.6g",

@@ -44,8 +44,8 @@ static int refuse_pole(const struct curve *c, struct err *err)
         const struct segment *s = &c->segments[k];
         double h = s->t1 - s->t0;
         if (h <= MOMENT * fabs(s->t0) && s->bound * h > POLE * whole)
-            return err_set(err, ERR_JOB_REFUSED,
-                           "it grows without bound at t = %.9g, and so does its integral", s->t0);
+            return err_set(err, ERR_JOB_REFUSED, "it has a non-integrable singularity at t = %.9g",
+                           s->t0);
     }
     return 0;
 }
@@ -103,7 +103,7 @@ static int integrate_y(struct builder *b, struct err *err)
     if (spec->f == NULL && spec->y_count == 0)
         return 0;
     if (spec->y_from > spec->w_from || spec->y_to < spec->w_to) {
-        err_set(err, ERR_JOB_REFUSED, "w.t reaches beyond y.t");
+        err_set(err, ERR_JOB_REFUSED, "w.t extends beyond y.t");
         return at_path(err, "w.t");
     }
     if (spec->y_count > 0)
@@ -222,7 +222,7 @@ static int measure_interpolation(struct drive *d, struct function *f, struct err
         mean = sum / (double)stretches;
         s->error = (double)(float)((s->error + mean) * (1 + 0x1p-23));
         if (!isfinite(s->error))
-            return err_set(err, ERR_JOB_REFUSED, "the interpolation is off by %.3g near t = %.9g",
+            return err_set(err, ERR_JOB_REFUSED, "the interpolation error is %.3g near t = %.9g",
                            mean, s->t0);
     }
     return 0;
@@ -299,7 +299,7 @@ static int check_spec(const struct sweep_spec *spec, struct err *err)
 {
     if (spec->times[0] < spec->w_from || spec->times[0] > spec->w_to ||
         !(spec->w_from < spec->w_to)) {
-        err_set(err, ERR_JOB_REFUSED, "times reach beyond w.t");
+        err_set(err, ERR_JOB_REFUSED, "the times extend beyond w.t");
         return at_path(err, "z.t");
     }
     if (has_knots(spec) && spec->knots < 2) {

@@ -267,8 +267,8 @@ static int read_news(struct drive *d, const unsigned char *table, size_t len, st
 
 static int take_news(struct drive *d, struct news *news, struct err *err)
 {
-    static const char *const names[CURVES] = {"w",         "z.u",       "z.v",      "z.damping",
-                                              "the force", "the force", "the force"};
+    static const char *const names[CURVES] = {
+        "w", "z.u", "z.v", "z.damping", "the forcing term", "the forcing term", "the forcing term"};
     struct curve *own[CURVES];
     int curves = list_curves(d, own);
     for (int c = 0; c < curves; c++)

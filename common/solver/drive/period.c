@@ -83,7 +83,8 @@ static int compare(const struct comparison *c, size_t at, double t, size_t at_la
     if (fabs(x - y) <= allowed)
         return 0;
     err_set(c->err, ERR_JOB_REFUSED,
-            "%s does not repeat itself: it is %.9g at t = %.9g and %.9g a period later, %.2g apart",
+            "%s does not have this period: it is %.9g at t = %.9g and %.9g a period later "
+            "(difference %.2g)",
             c->name, x, t, y, fabs(x - y));
     if (c->err != NULL)
         snprintf(c->err->path, sizeof c->err->path, "w.period");
@@ -97,8 +98,7 @@ static int compare_segment(const struct comparison *c, size_t k, double end)
     for (int i = 0; from < to && i < POINTS; i++) {
         double t = from + (to - from) * (i + 0.5) / POINTS, later = t + c->spec->period;
         if (compare(c, k, t, curve_find(c->curve, later, k), later) != 0)
-            return err_hint(c->err,
-                            "write the period of w, u, v and damping with every digit: \"2*pi/3\"");
+            return err_hint(c->err, "write the exact period of w, u, v and damping: \"2*pi/3\"");
     }
     return 0;
 }
@@ -158,10 +158,10 @@ static int compare_curve(struct comparison *c)
     if (is_break(c->spec, d->t0) || is_break(c->spec, d->t1) || begins_again(c) ||
         compare(c, curve_find(curve, d->t0, 0), d->t0, last_segment(curve, d->t1), d->t1) == 0)
         return 0;
-    return err_hint(c->err,
-                    "correct the period, or let it be \"find\"; if w jumps at %.9g, list that in "
-                    "w.breaks",
-                    d->t1);
+    return err_hint(
+        c->err,
+        "correct the period, or set it to \"find\"; if w jumps at %.9g, list that time in w.breaks",
+        d->t1);
 }
 
 int period_check(const struct drive *d, const struct sweep_spec *spec, struct err *err)
@@ -171,9 +171,9 @@ int period_check(const struct drive *d, const struct sweep_spec *spec, struct er
         {.curve = &d->u, .name = "z.u", .text = spec->u},
         {.curve = &d->v, .name = "z.v", .text = spec->v},
         {.curve = &d->damping, .name = "z.damping", .text = spec->damping},
-        {.curve = &d->force[0], .name = "the force", .text = spec->force[0]},
-        {.curve = &d->force[1], .name = "the force", .text = spec->force[1]},
-        {.curve = &d->force[2], .name = "the force", .text = spec->force[2]}};
+        {.curve = &d->force[0], .name = "the forcing term", .text = spec->force[0]},
+        {.curve = &d->force[1], .name = "the forcing term", .text = spec->force[1]},
+        {.curve = &d->force[2], .name = "the forcing term", .text = spec->force[2]}};
     for (size_t i = 0; spec->period > 0 && i < sizeof all / sizeof *all; i++) {
         all[i].drive = d;
         all[i].spec = spec;

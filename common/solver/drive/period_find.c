@@ -312,12 +312,13 @@ static double search_periods(struct search *s, const double *gain, size_t count)
 static int refuse_none(const struct search *s, struct err *err)
 {
     char text[300];
-    size_t n = (size_t)snprintf(text, sizeof text, "nothing repeats itself up to t = %.6g", s->to);
+    size_t n = (size_t)snprintf(text, sizeof text, "no period found up to t = %.6g", s->to);
     if (s->best < 1)
-        snprintf(text + n, sizeof text - n, ": after %.6g %s is still off by %.2g of its range",
+        snprintf(text + n, sizeof text - n,
+                 ": at the closest return, after %.6g, %s differs by %.2g of its range",
                  s->best_time, s->x.names[s->best_variable], s->best);
-    refuse_search(err, s->is_still ? "nothing changes in time" : text);
-    return err_hint(err, "write a period, or let z.t begin where all has settled");
+    refuse_search(err, s->is_still ? "no period found: the coefficients are constant" : text);
+    return err_hint(err, "state the period, or start z.t after the transient has decayed");
 }
 
 static int find_period(struct search *s, double *period, struct err *err)
@@ -396,8 +397,8 @@ static int find_linear(const struct search *s, double *period, struct err *err)
     mem_free(texts);
     if (rc == 0)
         return 0;
-    refuse_search(err, "y is at rest, and does not oscillate about it");
-    return err_hint(err, "start it elsewhere, or write a period");
+    refuse_search(err, "no period found: y is at an equilibrium without small oscillations");
+    return err_hint(err, "change the initial conditions of y, or state the period");
 }
 
 int period_find(const struct sweep_spec *spec, double *period, struct err *err)

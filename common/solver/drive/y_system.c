@@ -343,13 +343,14 @@ static int refuse_end(const struct run *r, struct err *err)
         n += (size_t)snprintf(state + n, sizeof state - n, "%s%.32s = %.4g", k > 0 ? ", " : "",
                               r->names[k], r->now[k]);
     if (y_switches_jump(&r->switches)) {
-        err_set(err, ERR_JOB_REFUSED, "a jump of its own equation holds it at t = %.9g, where %s",
+        err_set(err, ERR_JOB_REFUSED,
+                "the background sticks at a discontinuity of its equation at t = %.9g, where %s",
                 r->t, state);
-        return err_hint(err, "write something smooth for the jump: \"tanh(x/1e-3)\"");
+        return err_hint(err, "smooth the discontinuity, such as with \"tanh(x/1e-3)\"");
     }
     err_set(err, ERR_JOB_REFUSED, "the background has no solution beyond t = %.9g, where %s", r->t,
             state);
-    return err_hint(err, "let w.t and z.t end before, or start elsewhere");
+    return err_hint(err, "end w.t and z.t earlier, or change the initial conditions");
 }
 
 /* Finds the end of the next step, and solves it. */

@@ -150,7 +150,7 @@ static void fail_undefined_points(struct hill_workspace *w)
         if (!parameter_is_gap(&w->ivp->a_parameter, w->a[i]) &&
             !parameter_is_gap(&w->ivp->q_parameter, w->q[i]))
             continue;
-        snprintf(w->fault[i], sizeof w->fault[i], "z.ddz: its factor of z is no finite number");
+        snprintf(w->fault[i], sizeof w->fault[i], "z.ddz: the coefficient of z is not finite");
         for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
             strip->value[j * STRIP + i] = strip->error[j * STRIP + i] = (double)NAN;
     }

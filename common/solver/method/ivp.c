@@ -110,7 +110,8 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->drive->a_error = p->a_parameter.error;
     cycle_init(&p->cycle, spec);
     if (p->outputs.has_monodromy && p->not_hill != NULL)
-        return refuse_period(err, "only Hill's form with a drive of its own is solved by periods");
+        return refuse_period(
+            err, "Floquet outputs require Hill's form with a drive that is not coupled");
     if (number_outputs(p, &outputs, err) != 0)
         return -1;
     if (p->outputs.record_count > 0)

@@ -41,7 +41,7 @@ static int take_axis(struct parameter *p, struct err *err)
         rounding[i] = is_gap ? 0 : rounding[i];
     }
     if (!isfinite(p->other))
-        rc = err_set(err, ERR_JOB_REFUSED, "its factor of z is no finite number at %s = %.9g",
+        rc = err_set(err, ERR_JOB_REFUSED, "the coefficient of z is not finite at %s = %.9g",
                      p->name, p->axis[0]);
     fill_gaps(p, p->taken, p->count);
     for (size_t i = 0; rc == 0 && i < p->count; i++)

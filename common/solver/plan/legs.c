@@ -163,12 +163,11 @@ static int set_up(const struct reducer_problem *problem, void **shared, struct e
         l->time = find_nodes(spec, drive, to, &l->count);
     if (l->time == NULL) {
         err_set(err, ERR_JOB_REFUSED,
-                "outputs between the times of z.t, such as max(z), are not known beside this "
-                "background: %s",
-                to > drive->t1 ? "they look beyond w.t" : "z turns too often");
+                "reductions such as max(z) cannot be computed with this background: %s",
+                to > drive->t1 ? "they extend beyond w.t" : "z has too many oscillations");
         destroy_legs(l);
         return err_hint(err, to > drive->t1 ? "make w.t as long as z.t, without a period"
-                                            : "make z.t shorter, or the parameters smaller");
+                                            : "shorten z.t, or reduce the parameters");
     }
     if (create_nodes(problem, l, err) != 0) {
         destroy_legs(l);

@@ -147,7 +147,8 @@ static int compile_all(struct ode *o, const struct ode_spec *spec, struct err *e
 static int find_vectors(struct ode *o, struct err *err)
 {
     if (o->ddz != NULL && (o->outputs->uses[VECTOR_ONE] || o->outputs->uses[VECTOR_TWO])) {
-        err_set(err, ERR_JOB_REFUSED, "z1 and z2 belong to Hill's equation, not to z.ddz");
+        err_set(err, ERR_JOB_REFUSED,
+                "the fundamental solutions z1 and z2 require Hill's equation");
         if (err != NULL)
             snprintf(err->path, sizeof err->path, "output");
         return -1;

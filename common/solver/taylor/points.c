@@ -370,7 +370,7 @@ void points_arrive(struct ode_work *w, size_t k)
     if (!l->has_ended && !points_overflow(w, k) && w->ending[k] == ENDING_STOP)
         pass_stop(w, k);
     if (!l->has_ended && w->steps[k] >= ODE_STEPS)
-        points_fail(w, k, "too many steps (stiff, or fast): given up at");
+        points_fail(w, k, "too many steps (stiff or rapidly oscillating): stopped at");
     if (!l->has_ended && l->record < w->o->record_count) {
         find_next(w, k);
         return;

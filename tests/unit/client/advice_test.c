@@ -74,7 +74,7 @@ static void lists_may_be_ranges(void **state)
     } cases[] = {
         {"[0, 4, 100]", "[1]", "\"from\": 0, \"to\": 4, \"count\": 100"},
         {"[0, 4, 0.1]", "[1]", "\"from\": 0, \"to\": 4, \"count\": 41"},
-        {"[0, 4]", "[-2, 7]", "the values 0 and 4 alone"},
+        {"[0, 4]", "[-2, 7]", "only the values 0 and 4;"},
         {"[0, 4]", "[1]", NULL},
         {"[0, 4]", "[1, 2, 3]", NULL},
         {"[1, 10, 100]", "[3, 4, 5]", NULL},

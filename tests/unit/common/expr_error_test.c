@@ -26,23 +26,23 @@ static void assert_error(const char *text, int column, const char *sentence, con
 static void test_unknown_names(void **state)
 {
     (void)state;
-    assert_error("zz + 1", 1, "there is no \"zz\" here", "did you mean z?");
-    assert_error("1 + foo", 5, "there is no \"foo\" here",
-                 "names are a q z dz pi e; your own: \"let\": {\"foo\": 1}");
-    assert_error("a + sni(q)", 5, "there is no function \"sni\"", "did you mean sin?");
-    assert_error("a*Pi", 3, "there is no \"Pi\" here", "did you mean pi?");
-    assert_error("ln(a)", 1, "there is no function \"ln\"", "did you mean log?");
-    assert_error("arctan2(a, q)", 1, "there is no function \"arctan2\"", "did you mean atan2?");
-    assert_error("np.sin(a)", 1, "there is no function \"np.sin\"",
-                 "did you mean sin? Names have no prefix here");
-    assert_error("2*math.pi", 3, "there is no \"math.pi\" here",
-                 "did you mean pi? Names have no prefix here");
-    assert_error("Sin[a]", 1, "there is no function \"Sin\"",
-                 "did you mean sin(...), with round brackets?");
-    assert_error("ArcTan[a]", 1, "there is no function \"ArcTan\"",
-                 "did you mean atan(...), with round brackets?");
-    assert_error("sin[a]", 1, "the argument of \"sin\" goes in round brackets", "write sin(...)");
-    check_error(&bare, "z(1)", 1, "there is no function \"z\"",
+    assert_error("zz + 1", 1, "unknown name \"zz\"", "did you mean z?");
+    assert_error("1 + foo", 5, "unknown name \"foo\"",
+                 "names in scope: a q z dz pi e; to define it: \"let\": {\"foo\": 1}");
+    assert_error("a + sni(q)", 5, "unknown function \"sni\"", "did you mean sin?");
+    assert_error("a*Pi", 3, "unknown name \"Pi\"", "did you mean pi?");
+    assert_error("ln(a)", 1, "unknown function \"ln\"", "did you mean log?");
+    assert_error("arctan2(a, q)", 1, "unknown function \"arctan2\"", "did you mean atan2?");
+    assert_error("np.sin(a)", 1, "unknown function \"np.sin\"",
+                 "did you mean sin? Omit the module prefix");
+    assert_error("2*math.pi", 3, "unknown name \"math.pi\"",
+                 "did you mean pi? Omit the module prefix");
+    assert_error("Sin[a]", 1, "unknown function \"Sin\"",
+                 "did you mean sin(...), with parentheses?");
+    assert_error("ArcTan[a]", 1, "unknown function \"ArcTan\"",
+                 "did you mean atan(...), with parentheses?");
+    assert_error("sin[a]", 1, "the argument of \"sin\" must be in parentheses", "write sin(...)");
+    check_error(&bare, "z(1)", 1, "unknown function \"z\"",
                 "functions are sqrt pow abs sign step floor ceil round min max mod hypot cbrt exp "
                 "exp2 expm1 log log2 log10 log1p sin cos tan asin acos atan atan2 sinh cosh tanh "
                 "sech asinh acosh atanh erf erfc");
@@ -51,17 +51,17 @@ static void test_unknown_names(void **state)
 static void test_wrong_use_of_names(void **state)
 {
     (void)state;
-    assert_error("1 + z", 5, "\"z\" is a function of time and needs one", "write z(t[200])");
-    assert_error("a(3)", 1, "\"a\" is a variable, not a function", "a product is written a*(...)");
-    assert_error("pi(3)", 1, "\"pi\" is a number, not a function", "a product is written pi*(...)");
+    assert_error("1 + z", 5, "\"z\" is a function of time and needs a time argument",
+                 "write z(t[200])");
+    assert_error("a(3)", 1, "\"a\" is a variable, not a function", "for a product, write a*(...)");
+    assert_error("pi(3)", 1, "\"pi\" is a number, not a function", "for a product, write pi*(...)");
     assert_error("1+sin", 3, "\"sin\" is a function and needs an argument", "write sin(...)");
-    assert_error("z[157]", 1, "\"z\" takes a time in round brackets", "write z(t[k])");
-    assert_error("a[1]", 1, "\"a\" is a single number and has no index", "");
+    assert_error("z[157]", 1, "\"z\" takes a time in parentheses", "write z(t[k])");
+    assert_error("a[1]", 1, "\"a\" is a scalar and cannot be indexed", "");
     assert_error("t*a", 1, "\"t\" is the list of times here",
-                 "write t[k] for one of them, k from 0");
+                 "write t[k] for a single time, with k counted from 0");
     assert_error("t(3)", 1, "\"t\" is the list of times, not a function", "write t[k]");
-    check_error(&bare, "a + t[3]", 5, "t[k] is not available here",
-                "it stands for a time in the outputs only");
+    check_error(&bare, "a + t[3]", 5, "t[k] is not available here", "use t[k] only in outputs");
 }
 
 static void test_wrong_number_of_arguments(void **state)
@@ -79,16 +79,17 @@ static void test_times(void **state)
 {
     (void)state;
     const char *number = "write a number, or t[k] for one of the job's times";
-    assert_error("z(a)", 3, "a time must be a constant, and \"a\" is none", number);
-    assert_error("z(t[2]*a)", 8, "a time must be a constant, and \"a\" is none", number);
-    assert_error("z(1 + z(2))", 7, "a time must be a constant, and \"z\" is none", number);
-    assert_error("z(t[q])", 5, "the index of a time must be a constant, and \"q\" is none", number);
+    assert_error("z(a)", 3, "a time must be a constant, but \"a\" is not constant", number);
+    assert_error("z(t[2]*a)", 8, "a time must be a constant, but \"a\" is not constant", number);
+    assert_error("z(1 + z(2))", 7, "a time must be a constant, but \"z\" is not constant", number);
+    assert_error("z(t[q])", 5, "the index of a time must be a constant, but \"q\" is not constant",
+                 number);
     assert_error("1 + z(t[201])", 7, "t[201] is past the last time, t[200] (there are 201)", "");
     assert_error("z(t[1e300])", 3, "t[1e+300] is past the last time, t[200] (there are 201)", "");
     assert_error("z(t[-1])", 3, "t[-1] is before the first time, t[0]", "the last time is t[200]");
-    assert_error("z(t[1.5])", 3, "t[1.5] is between two times, an index is an integer",
-                 "t[k] is the time of number k, counted from 0");
-    assert_error("z(1/0)", 4, "this part is constant and not a finite number, but inf", "");
+    assert_error("z(t[1.5])", 3, "the index of t[1.5] is not an integer",
+                 "t[k] is element k of the list of times, counted from 0");
+    assert_error("z(1/0)", 4, "this constant subexpression is not finite: it is inf", "");
     assert_error("z(t[1)", 6, "this \")\" does not close the \"[\" of column 4", "");
     /* A time over, variables count again. */
     expr_destroy(compile("z(1) + a*z(t[t[20]]) + q", &scope));
@@ -97,8 +98,8 @@ static void test_times(void **state)
 static void test_syntax(void **state)
 {
     (void)state;
-    const char *product = "a product is written with *, as in 2*x";
-    const char *unit = "a product is written with *, as in 2*x; write no units";
+    const char *product = "write a product with *, as in 2*x";
+    const char *unit = "write a product with *, as in 2*x; omit units";
     assert_error("", 1, "the expression is empty", "");
     assert_error(" \t ", 1, "the expression is empty", "");
     assert_error("a +", 4, "a value is missing at the end", "");
@@ -107,7 +108,7 @@ static void test_syntax(void **state)
     assert_error("max(a,)", 7, "a value is missing before \")\"", "");
     assert_error("1 + sin(a", 8, "this \"(\" is never closed", "add a \")\"");
     assert_error("((a)", 1, "this \"(\" is never closed", "add a \")\"");
-    assert_error("a + q)", 6, "this \")\" closes nothing", "");
+    assert_error("a + q)", 6, "unmatched \")\"", "");
     assert_error("(a]", 3, "this \"]\" does not close the \"(\" of column 1", "");
     assert_error("a q", 3, "an operator is missing before \"q\"", product);
     assert_error("2a", 2, "an operator is missing before \"a\"", unit);
@@ -116,29 +117,30 @@ static void test_syntax(void **state)
     assert_error("0x10", 2, "an operator is missing before \"x\"", unit);
     assert_error("1.2.3", 4, "an operator is missing before \".\"", product);
     assert_error("(a)(q)", 4, "an operator is missing before \"(\"", product);
-    assert_error("1,5", 2, "this is a decimal comma", "a number has a decimal point: 1.5");
+    assert_error("1,5", 2, "a decimal comma is not allowed", "use a decimal point: 1.5");
     assert_error("cos(0,5*a)", 1, "\"cos\" takes 1 argument, not 2",
-                 "a number has a decimal point, not a comma: 0.5");
-    assert_error("1, 5", 2, "a \",\" separates the arguments of a function, there is none here",
-                 "a decimal point is written \".\"");
-    assert_error("a @ q", 3, "\"@\" has no meaning here", "");
-    assert_error("a % q", 3, "\"%\" has no meaning here", "write mod(x, y) for a remainder");
-    assert_error("a \xe2\x88\x92 1", 3, "\"\xe2\x88\x92\" has no meaning here",
-                 "write an ordinary minus, -");
+                 "use a decimal point, not a comma: 0.5");
+    assert_error("1, 5", 2, "unexpected \",\" outside the arguments of a function",
+                 "use \".\" as the decimal point");
+    assert_error("a @ q", 3, "unexpected character \"@\"", "");
+    assert_error("a % q", 3, "unexpected character \"%\"", "write mod(x, y) for a remainder");
+    assert_error("a \xe2\x88\x92 1", 3, "unexpected character \"\xe2\x88\x92\"",
+                 "write an ASCII minus sign, -");
     assert_error("2*\xcf\x80", 3, "a value is missing before \"\xcf\x80\"", "write pi");
-    assert_error("a\xff", 2, "\"\\xff\" has no meaning here", "");
-    assert_error("a\001", 2, "\"\\x01\" has no meaning here", "");
-    assert_error("a\xe2", 2, "\"\\xe2\" has no meaning here", "");
+    assert_error("a\xff", 2, "unexpected character \"\\xff\"", "");
+    assert_error("a\001", 2, "unexpected character \"\\x01\"", "");
+    assert_error("a\xe2", 2, "unexpected character \"\\xe2\"", "");
 }
 
 static void test_not_finite(void **state)
 {
     (void)state;
-    assert_error("a + 1e999", 5, "1e999 is too large for a double", "the largest is about 1.8e308");
-    assert_error("a + 1/0", 6, "this part is constant and not a finite number, but inf", "");
-    assert_error("a*log(0)", 3, "this part is constant and not a finite number, but -inf", "");
-    assert_error("sqrt(-1)", 1, "this part is constant and not a finite number, but nan", "");
-    assert_error("10^308*10", 7, "this part is constant and not a finite number, but inf", "");
+    assert_error("a + 1e999", 5, "1e999 is too large for a double",
+                 "the largest double is about 1.8e308");
+    assert_error("a + 1/0", 6, "this constant subexpression is not finite: it is inf", "");
+    assert_error("a*log(0)", 3, "this constant subexpression is not finite: it is -inf", "");
+    assert_error("sqrt(-1)", 1, "this constant subexpression is not finite: it is nan", "");
+    assert_error("10^308*10", 7, "this constant subexpression is not finite: it is inf", "");
 }
 
 /* ---- limits ---- */
@@ -170,8 +172,8 @@ static void assert_limit(const char *open, const char *close, size_t allowed, in
 static void test_depth(void **state)
 {
     (void)state;
-    const char *deep = "the expression is nested too deeply, at most 64 levels are allowed";
-    const char *hint = "take it apart, or remove brackets that are not needed";
+    const char *deep = "the expression is nested too deeply; the limit is 64 levels";
+    const char *hint = "simplify the expression, or remove redundant parentheses";
     assert_limit("(", ")", 64, 65, deep, hint);
     assert_limit("-", "", 64, 65, deep, hint);
     assert_limit("sin(", ")", 64, 4 * 65, deep, hint);
@@ -190,13 +192,12 @@ static void test_length(void **state)
 {
     (void)state;
     assert_limit("a+", "", 255, 513,
-                 "the expression is too long, at most 512 numbers, names and operators are allowed",
-                 "");
+                 "the expression is too long; the limit is 512 numbers, names and operators", "");
     char *text = repeat(" ", 4095, "a", "");
     expr_destroy(compile(text, &scope));
     free(text);
     text = repeat(" ", 4096, "a", "");
-    assert_error(text, 4097, "the expression has 4097 characters, at most 4096 are allowed", "");
+    assert_error(text, 4097, "the expression has 4097 characters; the limit is 4096", "");
     free(text);
     static const char *const openings[] = {"(", "-", "sin(", "a^", "1+(", "z(", "t[", "2**"};
     for (size_t i = 0; i < sizeof openings / sizeof openings[0]; i++) {

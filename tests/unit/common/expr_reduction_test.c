@@ -64,18 +64,17 @@ static void test_refusals(void **state)
         int column;
         const char *says, *hint;
     } cases[] = {
-        {"max(max(z) - z)", 5, "\"max\" cannot stand within \"max\"",
-         "side by side they can, as in max(z) - mean(z)"},
+        {"max(max(z) - z)", 5, "\"max\" cannot be nested in \"max\"",
+         "combine reductions without nesting, as in max(z) - mean(z)"},
         {"first(z)", 1, "\"first\" needs a condition", "write first(z > 1)"},
-        {"mean(z > 1)", 1, "\"mean\" is of a function of time, not of a condition",
+        {"mean(z > 1)", 1, "\"mean\" takes a function of time, not a condition",
          "write mean(abs(z)), or count(z > 1)"},
-        {"count(z = 0, z > 1)", 14,
-         "here stands which times count, as a comparison of t with numbers",
+        {"count(z = 0, z > 1)", 14, "expected a time window: a comparison of t with numbers",
          "write t > 300, or 10 < t < 20"},
-        {"max(z*z(3))", 7, "within \"max\" all times count, \"z\" takes none",
-         "write z; a number such as z(1) can stand beside max(...)"},
+        {"max(z*z(3))", 7, "\"max\" runs over all times, so \"z\" takes no time argument inside it",
+         "write z; a single value such as z(1) can be used outside max(...)"},
         {"max(z", 4, "this \"(\" is never closed", "add a \")\""},
-        {"z(max(z))", 3, "a time must be a constant, and \"max\" is none",
+        {"z(max(z))", 3, "a time must be a constant, but \"max\" is not constant",
          "write a number, or t[k] for one of the job's times"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

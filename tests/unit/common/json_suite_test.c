@@ -18,9 +18,9 @@ static const struct json_limits limits = {.bytes = 1 << 20, .values = 1 << 16, .
 static const struct {
     const char *name, *reason;
 } stricter[] = {
-    {"y_number_double_close_to_zero.json", "at most 40"},
-    {"y_object_duplicated_key.json", "twice"},
-    {"y_object_duplicated_key_and_value.json", "twice"},
+    {"y_number_double_close_to_zero.json", "the limit is 40"},
+    {"y_object_duplicated_key.json", "duplicate key"},
+    {"y_object_duplicated_key_and_value.json", "duplicate key"},
     {"y_object_escaped_null_in_key.json", "\\u0000"},
     {"y_string_null_escape.json", "\\u0000"},
 };

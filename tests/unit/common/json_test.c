@@ -40,12 +40,12 @@ static const struct wrong wrongs[] = {
     {"[", 0, 1, 2, "[0]", "the text ends where a value", NULL},
     {"[1", 0, 1, 3, "[0]", "the text ends where a comma or ]", NULL},
     {"[1,", 0, 1, 4, "[1]", "the text ends", NULL},
-    {"[1,]", 0, 1, 4, "[0]", "a comma before ]", "take the last comma out"},
+    {"[1,]", 0, 1, 4, "[0]", "trailing comma before ]", "remove the last comma"},
     {"[1,,2]", 0, 1, 4, "[1]", "a value is expected here, not ','", NULL},
     {"[,1]", 0, 1, 2, "[0]", "a value is expected here, not ','", NULL},
     {"[1 2]", 0, 1, 4, "[0]", "a comma or ] is expected here, not '2'", "comma missing"},
     {"[1}", 0, 1, 3, "[0]", "not '}'", NULL},
-    {"{\"a\":1,}", 0, 1, 8, "a", "a comma before }", NULL},
+    {"{\"a\":1,}", 0, 1, 8, "a", "trailing comma before }", NULL},
     {"{\"a\":1 \"b\":2}", 0, 1, 8, "a", "a comma or } is expected", NULL},
     {"{\"a\" 1}", 0, 1, 6, "a", "a colon", NULL},
     {"{\"a\":}", 0, 1, 6, "a", "a value is expected here, not '}'", NULL},
@@ -66,16 +66,16 @@ static const struct wrong wrongs[] = {
     {"[True]", 0, 1, 2, "[0]", "True is not JSON", "write true"},
     {"[None]", 0, 1, 2, "[0]", "None is not JSON", "write null"},
     {"[nul]", 0, 1, 2, "[0]", "a value is expected here, not 'n'", NULL},
-    {"[1] // x", 0, 1, 5, "", "no comments", "take it out"},
+    {"[1] // x", 0, 1, 5, "", "no comments", "remove the comment"},
     {"/* x */ 1", 0, 1, 1, "", "no comments", NULL},
     {"# x\n1", 0, 1, 1, "", "no comments", NULL},
-    {"[+1]", 0, 1, 2, "[0]", "may not begin with +", "leave the + away"},
-    {"[.5]", 0, 1, 2, "[0]", "may not begin with a point", "0 before the point"},
-    {"[-.5]", 0, 1, 2, "[0]", "may not begin with a point", NULL},
-    {"[1.]", 0, 1, 2, "[0]", "may not end in a point", NULL},
-    {"[1.e3]", 0, 1, 2, "[0]", "may not end in a point", NULL},
-    {"[01]", 0, 1, 2, "[0]", "may not begin with 01", "leading zeros"},
-    {"[-01]", 0, 1, 2, "[0]", "may not begin with 01", NULL},
+    {"[+1]", 0, 1, 2, "[0]", "must not begin with +", "remove the +"},
+    {"[.5]", 0, 1, 2, "[0]", "must not begin with a point", "0 before the point"},
+    {"[-.5]", 0, 1, 2, "[0]", "must not begin with a point", NULL},
+    {"[1.]", 0, 1, 2, "[0]", "must not end in a point", NULL},
+    {"[1.e3]", 0, 1, 2, "[0]", "must not end in a point", NULL},
+    {"[01]", 0, 1, 2, "[0]", "must not begin with 01", "leading zeros"},
+    {"[-01]", 0, 1, 2, "[0]", "must not begin with 01", NULL},
     {"[1e]", 0, 1, 2, "[0]", "the exponent of this number has no digits", NULL},
     {"[1e+]", 0, 1, 2, "[0]", "the exponent", NULL},
     {"[-]", 0, 1, 3, "[0]", "a digit is expected here, not ']'", NULL},
@@ -84,19 +84,19 @@ static const struct wrong wrongs[] = {
     {"[1e999]", 0, 1, 2, "[0]", "the number 1e999 is out of range", "1.8e308"},
     {"[-1e999]", 0, 1, 2, "[0]", "the number -1e999 is out of range", NULL},
     {"[0,12345678901234567890123456789012345678901]", 0, 1, 4, "[1]", "41 characters", "17 digits"},
-    {"\"a", 0, 1, 1, "", "this string does not end", "close it"},
-    {"\"a\\", 0, 1, 3, "", "not an escape", NULL},
-    {"[\"a\nb\"]", 0, 1, 2, "[0]", "does not end on its line", "\\n"},
+    {"\"a", 0, 1, 1, "", "unterminated string", "close it"},
+    {"\"a\\", 0, 1, 3, "", "invalid escape", NULL},
+    {"[\"a\nb\"]", 0, 1, 2, "[0]", "at the end of the line", "\\n"},
     {"[\"a\tb\"]", 0, 1, 4, "[0]", "control character 0x09", NULL},
     {"[\"a\x01\"]", 0, 1, 4, "[0]", "control character 0x01", NULL},
-    {"[\"\\q\"]", 0, 1, 3, "[0]", "not an escape", "backslash"},
+    {"[\"\\q\"]", 0, 1, 3, "[0]", "invalid escape", "backslash"},
     {"[\"\\u12G4\"]", 0, 1, 3, "[0]", "four hexadecimal digits", NULL},
     {"[\"\\u12", 0, 1, 3, "[0]", "four hexadecimal digits", NULL},
     {"[\"a\\u0000b\"]", 0, 1, 4, "[0]", "\\u0000 is not accepted", NULL},
-    {"[\"\\uD800\"]", 0, 1, 3, "[0]", "half of a surrogate pair", NULL},
-    {"[\"\\uDC00\"]", 0, 1, 3, "[0]", "half of a surrogate pair", NULL},
-    {"[\"\\uD800\\u0041\"]", 0, 1, 3, "[0]", "half of a surrogate pair", NULL},
-    {"[\"\\uD800\\uD800\"]", 0, 1, 3, "[0]", "half of a surrogate pair", NULL},
+    {"[\"\\uD800\"]", 0, 1, 3, "[0]", "incomplete surrogate pair", NULL},
+    {"[\"\\uDC00\"]", 0, 1, 3, "[0]", "incomplete surrogate pair", NULL},
+    {"[\"\\uD800\\u0041\"]", 0, 1, 3, "[0]", "incomplete surrogate pair", NULL},
+    {"[\"\\uD800\\uD800\"]", 0, 1, 3, "[0]", "incomplete surrogate pair", NULL},
     {"[\"\xFF\"]", 0, 1, 3, "[0]", "0xFF is not UTF-8", "UTF-8"},
     {"[\"\xC0\xAF\"]", 0, 1, 3, "[0]", "0xC0 is not UTF-8", NULL},
     {"[\"\xE0\x80\x80\"]", 0, 1, 3, "[0]", "0xE0 is not UTF-8", NULL},
@@ -104,16 +104,16 @@ static const struct wrong wrongs[] = {
     {"[\"\xF4\x90\x80\x80\"]", 0, 1, 3, "[0]", "0xF4 is not UTF-8", NULL},
     {"[\"\xE2\x82", 0, 1, 3, "[0]", "0xE2 is not UTF-8", NULL},
     {"[\xFF]", 0, 1, 2, "[0]", "0xFF is not UTF-8", NULL},
-    {"\xEF\xBB\xBF{}", 0, 1, 1, "", "byte-order mark", "without one"},
+    {"\xEF\xBB\xBF{}", 0, 1, 1, "", "byte-order mark", "without a byte-order mark"},
     {"\xFF\xFE{\0}\0", 6, 1, 1, "", "UTF-16", NULL},
     {"[1\0]", 4, 1, 3, "[0]", "control character 0x00", NULL},
     {"\0", 1, 1, 1, "", "control character 0x00", NULL},
     {"{}\0", 3, 1, 3, "", "control character 0x00", NULL},
     {"[\"a\0b\"]", 7, 1, 4, "[0]", "control character 0x00", NULL},
     {"[\x0C]", 0, 1, 2, "[0]", "control character 0x0C", NULL},
-    {"{\"a\":1,\n \"b\":2,\n \"a\":3}", 0, 3, 2, "a", "\"a\" is there twice", "one of the two"},
-    {"{\"x\":{\"a\":1,\"\\u0061\":2}}", 0, 1, 13, "x.a", "\"a\" is there twice", NULL},
-    {"{\"\":1,\"\":2}", 0, 1, 7, "", "is there twice", NULL},
+    {"{\"a\":1,\n \"b\":2,\n \"a\":3}", 0, 3, 2, "a", "duplicate key \"a\"", "one of the two"},
+    {"{\"x\":{\"a\":1,\"\\u0061\":2}}", 0, 1, 13, "x.a", "duplicate key \"a\"", NULL},
+    {"{\"\":1,\"\":2}", 0, 1, 7, "", "duplicate key", NULL},
     {"[\"\xC3\xA4\", \"\xE2\x82\xAC\", x]", 0, 1, 12, "[2]", "not 'x'", NULL},
 };
 
@@ -193,7 +193,7 @@ static void limits_hold(void **state)
     assert_int_equal(json_parse("[1,2]               ", 20, &small, &v, &err), 0);
     json_destroy(v);
     assert_int_equal(json_parse("[1,2]                ", 21, &small, &v, &err), -1);
-    assert_non_null(strstr(err.text, "21 bytes, at most 20"));
+    assert_non_null(strstr(err.text, "21 bytes; the limit is 20"));
     assert_int_equal(json_parse("[[],[],[]]", 10, &small, &v, &err), -1);
     assert_non_null(strstr(err.text, "more than 3 values"));
     assert_int_equal(json_parse("[1,2,3]", 7, &(struct json_limits){20, 9, 2}, &v, &err), -1);
@@ -304,7 +304,7 @@ static void long_lists_cost_no_nodes(void **state)
     text.len -= 1000;
     buf_str(&text, ", \"x\"]}");
     assert_int_equal(json_parse((char *)text.data, text.len, &limits, &v, &err), -1);
-    assert_non_null(strstr(err.text, "a number, as all before it in this list"));
+    assert_non_null(strstr(err.text, "a number, like the preceding elements"));
     assert_memory_equal(err.path, "list[8", 6);
     assert_true(err.line > 8000);
     buf_fini(&text);

@@ -72,8 +72,8 @@ static void what_cjson_would_accept_is_refused(void **state)
     static const struct {
         const char *text, *says;
     } cases[] = {
-        {"{\"job\": 1, \"job\": 2}", "twice"},
-        {"{\"job\": 01}", "may not begin with 0"},
+        {"{\"job\": 1, \"job\": 2}", "duplicate key"},
+        {"{\"job\": 01}", "must not begin with 0"},
         {"{\"job\": 1e999}", "out of range"},
         {"{\"job\": \"a\\u0000b\"}", "\\u0000"},
         {"{\"job\": \"\xFF\"}", "not UTF-8"},

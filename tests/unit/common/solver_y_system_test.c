@@ -137,7 +137,8 @@ static void ends_are_told(void **state)
         {{"", 2, {"y", "dy"}, {"dy", "-sqrt(y)"}, {1, 0}},
          "the background has no solution beyond t = 1.493668"},
         {{"", 2, {"y", "dy"}, {"dy", "-y - 0.3*sign(dy)"}, {1, 0}},
-         "a jump of its own equation holds it at t = 6.28318531, where y = -0.2, dy ="},
+         "the background sticks at a discontinuity of its equation at t = 6.28318531, where y = "
+         "-0.2, dy ="},
         {{"", 1, {"x"}, {"log(t - 1)"}, {1}},
          "the background has no solution beyond t = 0, where x = 1"},
     };

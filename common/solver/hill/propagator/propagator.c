@@ -87,11 +87,11 @@ static int refuse_cut(const struct drive *d, struct err *err)
         if (d->w.segments[k].bound > worst->bound)
             worst = &d->w.segments[k];
     err_set(err, ERR_JOB_REFUSED,
-            "the solution oscillates or grows too fast for this solver (more than %d parts): |w| "
-            "reaches %.3g near t = %.6g",
+            "the solution oscillates or grows too fast for this solver (more than %d "
+            "subintervals): |w| reaches %.3g near t = %.6g",
             PARTS_MAX, worst->bound, worst->t0);
     return err_hint(err,
-                    "make grid.a, grid.q or z.t smaller, or keep w.t away from where w is large");
+                    "reduce grid.a, grid.q or z.t, or exclude the times where w is large from w.t");
 }
 
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,

@@ -61,10 +61,9 @@ struct boundary_curve *tracer_curve(struct tracer *t, enum boundary_kind kind, i
     size_t values = (b->count + 1) * b->q_count;
     if (values > BOUNDARY_VALUES_MAX || values * shoot_parts(t->shoot) > WORK_MAX) {
         err_set(t->err, ERR_JOB_REFUSED,
-                "there are more than %zu curves in this range of a, which is too much for %zu "
-                "values of q",
+                "there are more than %zu curves in this range of a, too many for %zu values of q",
                 b->count, b->q_count);
-        err_hint(t->err, "make grid.a smaller, or give fewer values of q");
+        err_hint(t->err, "narrow grid.a, or use fewer values of q");
         return NULL;
     }
     if (b->count == b->cap) {

@@ -62,15 +62,15 @@ static int check_v(const struct boundary_spec *spec, struct boundary_traits *out
     out->v_is_negative = s.high <= nothing;
     if (s.low < -nothing && s.high > nothing) {
         err_set(err, ERR_JOB_REFUSED,
-                "v changes its sign, from %.4g at t = %.6g to %.4g at t = %.6g: the edges of "
-                "stability are then not eigenvalues that can be counted",
+                "v changes sign, from %.4g at t = %.6g to %.4g at t = %.6g: the stability "
+                "boundaries cannot be enumerated as eigenvalues",
                 s.low, s.low_at, s.high, s.high_at);
-        return refuse(err, "z.v", "boundaries need a v of one sign");
+        return refuse(err, "z.v", "use a v of constant sign");
     }
     if (s.low < 0 || s.high > 0)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "v is 0 throughout: a has no influence");
-    return refuse(err, "z.v", "boundaries are curves a(q)");
+    err_set(err, ERR_JOB_REFUSED, "v is identically 0, so the equation does not depend on a");
+    return refuse(err, "z.v", "use a nonzero v: stability boundaries are curves a(q)");
 }
 
 static int check_damping(const struct boundary_spec *spec, struct boundary_traits *out,
@@ -82,17 +82,18 @@ static int check_damping(const struct boundary_spec *spec, struct boundary_trait
     out->loss_error = s.error + LOSS_ERROR * s.size;
     out->loss = fabs(s.integral) <= out->loss_error ? 0 : s.integral;
     if (out->loss > LOSS_MAX) {
-        err_set(err, ERR_JOB_REFUSED, "the damping makes solutions smaller by e^-%.4g in a period",
+        err_set(err, ERR_JOB_REFUSED,
+                "the damping is too strong: solutions decay by a factor of e^-%.4g per period",
                 out->loss / 2);
-        return refuse(err, "z.damping", "boundaries need e^-300 or more");
+        return refuse(err, "z.damping", "reduce the damping; the limit is e^-300 per period");
     }
     if (out->loss >= 0)
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "the damping is negative on average (%.4g): something grows at every (q, a), there is "
-            "no edge of stability",
+            "the damping is negative on average (%.4g): every (q, a) is unstable, so there are no "
+            "stability boundaries",
             out->loss / spec->period);
-    return refuse(err, "z.damping", "give a damping that is not negative on average");
+    return refuse(err, "z.damping", "use a damping whose mean is not negative");
 }
 
 int boundary_check(const struct boundary_spec *spec, struct boundary_traits *out, struct err *err)
