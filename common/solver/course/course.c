@@ -165,8 +165,8 @@ static double find_error(const struct course *c, double grad[FUNCTION_COUNT][TER
 }
 
 /* Returns how much the series lacks, and in allowed[] how much it may, and may without an error. */
-static double fit_series(struct course *c, size_t lane, const struct expr *e, struct piece *p,
-                         double *value, double allowed[2])
+static inline double fit_series(struct course *c, size_t lane, const struct expr *e,
+                                struct piece *p, double *value, double allowed[2])
 {
     double rounding[TERMS], grad[FUNCTION_COUNT][TERMS];
     double *grads[] = {grad[0], grad[1], grad[2], NULL, NULL, grad[FUNCTION_W]};
