@@ -76,6 +76,14 @@ class Refusals(Bounded):
             output={"F": "z(1e-310)"},
         )
 
+    def test_a_period_search_from_a_huge_time(self):
+        self.assert_refused(
+            "initial time is too large",
+            w={"is": "cos(t)", "period": "find"},
+            z={"t": [1e20, 2e20]},
+            output={"F": "mu"},
+        )
+
     def test_a_divisor_whose_series_overflows(self):
         self.assert_refused("w.is", w="t/(5e-324*t)")
 

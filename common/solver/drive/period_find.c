@@ -125,6 +125,10 @@ static int integrate_background(struct search *s, double span, size_t segments, 
     if (y_system_draft(&s->x, &system, err) != 0)
         return -1;
     const struct curve *c = &s->x.curves[0];
+    if (c->count == 0) { /* from + span has rounded to from */
+        refuse_search(err, "the initial time is too large to search for a period");
+        return err_hint(err, "set the period, or let z.t begin nearer to 0");
+    }
     s->to = c->segments[c->count - 1].t1;
     return 0;
 }
