@@ -285,7 +285,9 @@ int job_read_span(struct job_reader *r, const struct json *v, double *from, doub
                       JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
         return pair[0] == pair[1]
                    ? err_hint(r->err, "make the second number larger than the first")
-                   : err_hint(r->err, "write [%s, %s]", JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
+                   : err_hint(r->err,
+                              "write [%s, %s], or substitute -t for t to integrate backward",
+                              JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
     }
     if (!isfinite(pair[1] - pair[0])) {
         job_refuse_at(r, v, 1, "the length of the span overflows a double");

@@ -207,7 +207,8 @@ static int check_general(struct job_reader *r, const struct json *root)
         return 0;
     job_refuse_key(r, period,
                    "a period requires a ddz that is linear in z, with a and q as factors");
-    return err_hint(r->err, "remove \"period\", and make w.t cover all times of z");
+    return err_hint(r->err, "for mu, trace, nu or stable, linearise the equation; otherwise remove "
+                            "\"period\" and make w.t cover z.t");
 }
 
 static int check_ddz(struct job_reader *r, const struct json *v, const struct expr *e, size_t names)

@@ -285,7 +285,7 @@ static int search_curve(struct search *s, const struct curve *c, struct err *err
         cancel_poll();
         if (search_segment(s, c, k) == 0)
             continue;
-        err_set(err, ERR_JOB_REFUSED, "it has more than %d jumps or poles near t = %.9g",
+        err_set(err, ERR_JOB_REFUSED, "the function has more than %d jumps or poles near t = %.9g",
                 CURVE_SEGMENTS_MAX, s->at->t0);
         return err_hint(err, "check the arguments of mod, floor, tan and the like, or exclude that "
                              "time from w.t and z.t");

@@ -110,12 +110,13 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     size_t first = SEARCH_FIRST(0, stop_count, i, !(stops[i] > from));
     size_t passed = SEARCH_FIRST(first, stop_count, i, !(stops[i] > t)) - first;
     if (curve_is_stalled(c)) {
-        err_set(err, ERR_JOB_REFUSED, "it cannot be resolved near t = %.9g with %d segments", t,
+        err_set(err, ERR_JOB_REFUSED,
+                "the function cannot be resolved near t = %.9g with %d segments", t,
                 CURVE_SEGMENTS_MAX);
         return err_hint(err, "if it is singular there, exclude that time from w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
-            "it has too many %s: the limit of %d segments is reached at t = %.6g",
+            "the function has too many %s: the limit of %d segments is reached at t = %.6g",
             passed > c->count / 2 ? "jumps and kinks" : "oscillations", CURVE_SEGMENTS_MAX, t);
     return err_hint(err, "shorten z.t, or set w.period if the drive is periodic");
 }

@@ -44,8 +44,8 @@ static int refuse_pole(const struct curve *c, struct err *err)
         const struct segment *s = &c->segments[k];
         double h = s->t1 - s->t0;
         if (h <= MOMENT * fabs(s->t0) && s->bound * h > POLE * whole)
-            return err_set(err, ERR_JOB_REFUSED, "it has a non-integrable singularity at t = %.9g",
-                           s->t0);
+            return err_set(err, ERR_JOB_REFUSED,
+                           "the function has a non-integrable singularity at t = %.9g", s->t0);
     }
     return 0;
 }

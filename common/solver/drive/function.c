@@ -48,7 +48,7 @@ static int eval_batch(struct function *f, size_t n, const double *t, double *val
     expr_eval_grad(f->expr, n, in, value, grad, noise);
     for (size_t i = 0; i < n; i++) {
         if (!isfinite(value[i]))
-            return err_set(err, ERR_JOB_REFUSED, "its value at t = %.9g is not finite", t[i]);
+            return err_set(err, ERR_JOB_REFUSED, "the function is not finite at t = %.9g", t[i]);
         /* Times are rounded by 0.3 units in the last place. */
         noise[i] += fabs(dt_w[i] * t[i]) * 0.3 * DBL_EPSILON;
         error[i] = 0;

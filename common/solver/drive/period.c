@@ -158,10 +158,10 @@ static int compare_curve(struct comparison *c)
     if (is_break(c->spec, d->t0) || is_break(c->spec, d->t1) || begins_again(c) ||
         compare(c, curve_find(curve, d->t0, 0), d->t0, last_segment(curve, d->t1), d->t1) == 0)
         return 0;
-    return err_hint(
-        c->err,
-        "correct the period, or set it to \"find\"; if w jumps at %.9g, list that time in w.breaks",
-        d->t1);
+    return err_hint(c->err,
+                    "write the exact period, such as \"pi\", or \"find\"; if w jumps at %.9g, add "
+                    "it to w.breaks",
+                    d->t1);
 }
 
 int period_check(const struct drive *d, const struct sweep_spec *spec, struct err *err)
