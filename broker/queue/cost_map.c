@@ -1,9 +1,10 @@
 /* See cost_map.h. The estimate is nearest-neighbour interpolation on the unit square, so each
  * measured cell counts for the area of its Voronoi region. A result costs constant time, except the
- * first one of a cell, which takes one pass over the cells.
+ * first one of a cell, which takes one pass over the cells. Cost often depends mostly on one axis,
+ * so distances along the other may count less; leave-one-out cross-validation decides.
  *
  * Samples follow a two-dimensional Kronecker sequence. It covers the square evenly, and also each
- * axis alone, which matters because cost often depends on one parameter. Further samples are spread
+ * axis alone, for the same reason. Further samples are spread
  * over the rows that remain, so the resolution keeps pace as these shrink. The samples do not
  * depend on measured costs: refining around expensive samples biases the total low wherever
  * neighbouring tiles differ. An expensive region between all samples is unknown until the sweep
@@ -12,6 +13,7 @@
 
 #include "common/base/buf.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 enum {
@@ -20,6 +22,8 @@ enum {
     FIRST_SAMPLES_FEW = 16,
     FIRST_SAMPLES_MAX = 256,
     PRIOR_SAMPLES = 32,
+    FIT_ALWAYS = 16,      /* the metric is chosen after each of so many measured cells, */
+    FIT_MAX = 128,        /* and then after each doubling up to this many */
     TILES_PER_SAMPLE = 8, /* after the first samples */
     SEQUENCE_MAX = 4096,  /* terms, of which those that fall on no open tile are skipped */
 };
@@ -38,6 +42,13 @@ struct cell {
     float gap;              /* and the squared distance to it */
 };
 
+/* The weights of row and column distances. */
+struct metric {
+    float rows, columns;
+};
+
+static const struct metric metrics[] = {{1, 1}, {1, 0.05F}, {0.05F, 1}};
+
 struct cost_map {
     const struct tile_table *tiles;
     struct cost_map_spec spec;
@@ -47,7 +58,8 @@ struct cost_map {
     uint32_t *returned; /* samples that came back unsolved: a stack */
     size_t returned_count;
     double results, results_ns; /* of all cells */
-    bool measured;
+    uint32_t measured;          /* cells */
+    struct metric metric;
     bool left_is_current;
     struct cost_left left;
     struct cell cells[];
@@ -84,14 +96,15 @@ static uint32_t count_first_samples(uint32_t tiles)
 
 static double cell_ns(const struct cost_map *m, const struct cell *c)
 {
-    return m->measured ? (double)m->cells[c->nearest].mean_ns : m->spec.prior_ns;
+    return m->measured > 0 ? (double)m->cells[c->nearest].mean_ns : m->spec.prior_ns;
 }
 
 /* Assigns to a newly measured cell all cells for which it is the nearest one. */
 static void update_nearest(struct cost_map *m, uint32_t source)
 {
     const uint32_t source_row = source / m->columns, source_column = source % m->columns;
-    const float height = 1 / (float)m->rows, width = 1 / (float)m->columns;
+    const float height = m->metric.rows / (float)m->rows;
+    const float width = m->metric.columns / (float)m->columns;
     struct cell *c = m->cells;
     for (uint32_t row = 0; row < m->rows; row++) {
         float down = ((float)row - (float)source_row) * height;
@@ -116,6 +129,7 @@ struct cost_map *cost_map_create(const struct tile_table *tiles, const struct co
     m->tiles = tiles;
     m->spec = *spec;
     m->row_blocks = row_blocks;
+    m->metric = metrics[0];
     m->rows = rows;
     m->columns = columns;
     for (uint32_t i = 0; i < rows * columns; i++) {
@@ -137,13 +151,66 @@ void cost_map_destroy(struct cost_map *m)
     free(m);
 }
 
+/* A measured cell, for cross-validation. */
+struct site {
+    uint32_t cell;
+    float y, x, log_ns;
+};
+
+/* Returns the error of predicting each site's log cost from the nearest other site. */
+static float cross_validate(const struct site *sites, uint32_t count, struct metric metric)
+{
+    float error = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        float least = FAR, predicted = 0;
+        for (uint32_t k = 0; k < count; k++) {
+            float down = (sites[k].y - sites[i].y) * metric.rows;
+            float across = (sites[k].x - sites[i].x) * metric.columns;
+            if (k != i && down * down + across * across < least) {
+                least = down * down + across * across;
+                predicted = sites[k].log_ns;
+            }
+        }
+        error += fabsf(predicted - sites[i].log_ns);
+    }
+    return error;
+}
+
+static void choose_metric(struct cost_map *m)
+{
+    struct site sites[FIT_MAX];
+    uint32_t count = 0;
+    assert(m->measured <= FIT_MAX);
+    for (uint32_t i = 0; i < m->rows * m->columns; i++) {
+        uint32_t row = i / m->columns, column = i % m->columns;
+        if (m->cells[i].gap <= 0)
+            sites[count++] =
+                (struct site){i, (float)row / (float)m->rows, (float)column / (float)m->columns,
+                              logf(m->cells[i].mean_ns)};
+        m->cells[i].gap = FAR;
+    }
+    float least = INFINITY;
+    for (size_t k = 0; k < sizeof metrics / sizeof *metrics; k++) {
+        float error = cross_validate(sites, count, metrics[k]);
+        if (error < least) {
+            least = error;
+            m->metric = metrics[k];
+        }
+    }
+    for (uint32_t i = 0; i < count; i++)
+        update_nearest(m, sites[i].cell);
+}
+
 static void set_cost(struct cost_map *m, uint32_t cell, float ns)
 {
-    if (m->cells[cell].gap > 0)
-        update_nearest(m, cell);
     m->cells[cell].mean_ns = ns;
-    m->measured = true;
     m->left_is_current = false;
+    if (m->cells[cell].gap <= 0)
+        return;
+    update_nearest(m, cell);
+    uint32_t n = ++m->measured;
+    if (m->samples > 0 && (n <= FIT_ALWAYS || (n <= FIT_MAX && (n & (n - 1)) == 0)))
+        choose_metric(m);
 }
 
 void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns)
@@ -178,7 +245,7 @@ void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting)
 
 bool cost_map_is_measured(const struct cost_map *m)
 {
-    return m->measured;
+    return m->measured > 0;
 }
 
 double cost_map_tile_ns(const struct cost_map *m, uint32_t tile)

@@ -91,6 +91,22 @@ static void the_first_samples_find_the_total(void **state)
     grid_fini(&g);
 }
 
+/* Eight samples in six rows; the cost triples from row to row. */
+static void a_cost_that_depends_on_one_axis_is_spread_along_the_other(void **state)
+{
+    (void)state;
+    struct grid g;
+    grid_init(&g, 6, 11, 1e8, 0);
+    for (uint32_t tile, n = 0; n < 8 && cost_map_take_sample(g.map, &tile); n++) {
+        uint32_t row = tile / g.columns;
+        lease_tile(&g, tile);
+        cost_map_note_cost(g.map, tile, 1e7 * pow(3, row));
+    }
+    for (uint32_t tile = 5 * g.columns; tile < g.tiles.count; tile++)
+        assert_true(cost_map_tile_ns(g.map, tile) > 2e9);
+    grid_fini(&g);
+}
+
 static void a_result_replaces_the_estimate_from_progress(void **state)
 {
     (void)state;
@@ -128,6 +144,7 @@ int main(void)
         cmocka_unit_test(every_tile_is_in_one_cell),
         cmocka_unit_test(a_recovered_job_counts_only_what_is_left),
         cmocka_unit_test(the_first_samples_find_the_total),
+        cmocka_unit_test(a_cost_that_depends_on_one_axis_is_spread_along_the_other),
         cmocka_unit_test(a_result_replaces_the_estimate_from_progress),
         cmocka_unit_test(short_jobs_and_jobs_limited_by_the_disk_stay_in_order),
     };
