@@ -2,7 +2,7 @@
  * received them, so the first pending tiles, one per thread, are in progress and the others wait.
  *
  *   1. Waiting tiles are recalled when the worker is about to get a job of higher priority, or a
- * job that was submitted after they were leased and whose owner has had less time than theirs.
+ * job of an owner who has had clearly less time than theirs.
  *   2. Waiting tiles are recalled when they turn out to be much more work than a lease should be.
  *   3. Tiles in progress are recalled, and their work is lost, only when they have kept every
  * thread from a lease of higher priority for PREEMPT_MS.
@@ -14,6 +14,8 @@ enum {
     PREEMPT_MS = 1000,
     EXCESS_LEASES = 4, /* a worker normally holds up to two or three leases' worth */
 };
+
+#define LEAD_LEASES 0.25 /* by which an owner may be ahead */
 
 /* Recalls the lease's pending tiles except the first `keep`. */
 static void recall_tiles(struct queue *q, struct worker *w, struct lease *l, uint32_t keep)
@@ -32,16 +34,20 @@ static void recall_tiles(struct queue *q, struct worker *w, struct lease *l, uin
 
 /* Whether the lease's waiting tiles may be recalled for job j, or as excess if j is NULL. Adopted
  * leases may hold solved tiles that no heartbeat reports. */
-static bool yields_to(const struct queue *q, const struct lease *l, const struct job_entry *j)
+static bool yields_to(const struct queue *q, const struct worker *w, const struct lease *l,
+                      const struct job_entry *j)
 {
     if (l->adopted || l->flags & WIRE_LEASE_VERIFY)
         return false;
-    if (j && l->priority != j->priority)
+    if (!j)
+        return true;
+    if (l->priority != j->priority)
         return l->priority < j->priority;
-    if (!j || l->out_ms >= j->added_ms)
-        return !j;
-    const struct job_entry *leased = job_find(q, l->job);
-    return leased->share != j->share && ready_job_before(j, leased);
+    /* The lease's reserved time does not count, or a recall could make it the next in turn again.
+     */
+    const struct service *leased = &job_find(q, l->job)->share->service, *next = &j->share->service;
+    double lead_ns = leased->used_ns - (next->used_ns + next->reserved_ns);
+    return lead_ns > LEAD_LEASES * (double)q->config.lease_ms * 1e6 * w->threads;
 }
 
 /* Recalls the worker's unsolved tiles that yield to j, except its first `keep`. */
@@ -52,7 +58,7 @@ static void recall_waiting(struct queue *q, struct worker *w, const struct job_e
     for (struct lease *l = w->first; l; l = next) {
         next = l->next;
         uint32_t solved = lease_count_solved(l), unsolved = l->pending - solved;
-        if (unsolved > keep && yields_to(q, l, j))
+        if (unsolved > keep && yields_to(q, w, l, j))
             recall_tiles(q, w, l, solved + keep);
         keep -= keep < unsolved ? keep : unsolved;
     }
