@@ -25,6 +25,8 @@ static const struct buf *choose_text(const struct job_file *file)
 static void add_job(struct buf *out, const struct buf *job)
 {
     const unsigned char *at = job->data, *end = at + job->len, *next;
+    if (job->len >= 3 && memcmp(at, "\xEF\xBB\xBF", 3) == 0)
+        at += 3; /* JSON.parse rejects a byte order mark */
     for (; (next = memchr(at, '<', (size_t)(end - at))); at = next + 1) {
         buf_add(out, at, (size_t)(next - at));
         buf_str(out, "\\u003c");
