@@ -97,6 +97,9 @@ struct worker_load {
     uint64_t points;  /* to solve */
     double work_ns;   /* to solve */
     uint64_t bytes;
+    /* A lease of higher priority has not started, perhaps because its job is being prepared.
+     * Further tiles would then overtake it, and must leave it a thread. */
+    bool urgent_waits;
 };
 
 static struct worker_load measure_load(const struct queue *q, const struct worker *w,
@@ -113,6 +116,7 @@ static struct worker_load measure_load(const struct queue *q, const struct worke
             load.points += l->pending_points;
             load.work_ns += l->pending * l->tile_ns;
         }
+        load.urgent_waits |= l->priority > priority && l->pending > 0 && l->used_ns <= 0;
         to_solve += l->pending_points * l->point_bytes;
         if (l->count && l->pending == 0)
             load.bytes -= (uint64_t)l->count * l->point_bytes;
@@ -151,6 +155,8 @@ static bool is_full(const struct queue *q, const struct worker *w, const struct 
         return true;
     if (load->tiles < w->threads)
         return false;
+    if (load->urgent_waits)
+        return true;
     /* towards the end of a job: no more of it in hand than a fair share of what is left for all */
     uint64_t left = (uint64_t)j->tiles.in_state[TILE_OPEN] * job_points_in(j, tile);
     if (load->points * q->workers_up > left && points_of_job(w, j) * q->workers_up > left)
@@ -206,6 +212,8 @@ static struct run_bounds bound_run(const struct queue *q, const struct worker *w
     /* towards the end all workers are to finish together */
     uint32_t share = j->tiles.in_state[TILE_OPEN] / (2 * larger((uint32_t)q->workers_up, 1));
     uint32_t idle = w->threads > load->tiles ? w->threads - load->tiles : 0;
+    if (load->urgent_waits)
+        return (struct run_bounds){.least = 1, .most = 1};
     return (struct run_bounds){.least = larger(larger(worth, turn), idle),
                                .most = larger(most < share ? most : share, worth)};
 }

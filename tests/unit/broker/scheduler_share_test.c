@@ -99,23 +99,15 @@ static void an_urgent_tile_takes_one_thread_from_tiles_that_do_not_end(void **st
     world_store(w, 0);
     world_advance(w, 900);
     assert_int_equal(count_unsolved(w, urgent), 1);
-    size_t ahead = 0;
-    while (w->workers[0].held[ahead].job == job)
-        ahead++;
-    struct held_tile first = {0}, last = {0};
-    for (size_t k = 0; k < ahead; k++) {
-        last = w->workers[0].held[k].solved ? last : w->workers[0].held[k];
-        first = first.job ? first : last;
-    }
-    assert_int_not_equal(first.tile, last.tile);
+    assert_int_equal(count_unsolved(w, job), THREADS);
     assert_int_equal(ask_why(w, urgent).workers_queued, 1);
     world_advance(w, 700);
     assert_int_equal(ask_why(w, urgent).workers_queued, 0);
-    bool keeps_first = false;
-    for (size_t k = 0; k < w->workers[0].held_count; k++)
-        keeps_first |= w->workers[0].held[k].tile == first.tile &&
-                       token_equal(w->workers[0].held[k].token, first.token);
-    assert_true(keeps_first);
+    /* No other tile may take that thread while the worker prepares the urgent job. */
+    assert_int_equal(count_unsolved(w, job), THREADS - 1);
+    world_work_off(w);
+    world_assert_whole(w, job);
+    world_assert_whole(w, urgent);
 }
 
 static void owners_share_before_their_jobs(void **state)
