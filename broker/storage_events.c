@@ -24,6 +24,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     q.column_blocks = j->column_blocks;
     q.point_bytes = (uint32_t)job_point_bytes(j);
     q.point_cost_ns = job_point_cost_ns(j);
+    q.bits_vary = j->solver == JOB_GSL;
     if (recovered) {
         q.recovered = true;
         q.state = (enum job_state)recovered->state;

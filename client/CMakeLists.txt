@@ -8,7 +8,7 @@ if(Python_Development.Module_FOUND)
     add_subdirectory(python)
 endif()
 add_library(client_lib STATIC ${CLIENT_SOURCES})
-target_link_libraries(client_lib PUBLIC library problem common_net common_message page m PRIVATE PkgConfig::CAIRO)
+target_link_libraries(client_lib PUBLIC library reference common_net common_message page m PRIVATE PkgConfig::CAIRO)
 # NetCDF is loaded when it is first needed (netcdf.h): its header is enough.
 target_include_directories(client_lib PRIVATE ${NETCDF_INCLUDE_DIRS})
 

@@ -57,5 +57,24 @@ add_subdirectory(solver)
 
 # A job in the solver's terms, for all who solve one.
 file(GLOB PROBLEM_SOURCES CONFIGURE_DEPENDS executor/*.c problem/*.c)
+set(PROBE_SOURCES executor/failure.c executor/probe.c)
+list(FILTER PROBLEM_SOURCES EXCLUDE REGEX "/executor/(failure|probe)\\.c$")
 add_library(problem STATIC ${PROBLEM_SOURCES})
 target_link_libraries(problem PUBLIC common solver)
+
+# The reference method, and what must be able to run it; for programs only. A program with the property
+# PREFERS_STATIC_GSL links GSL's archives where they exist.
+if(HILLSWEEP_PROGRAMS)
+    file(GLOB REFERENCE_SOURCES CONFIGURE_DEPENDS reference/*.c)
+    add_library(reference STATIC ${REFERENCE_SOURCES} ${PROBE_SOURCES})
+    target_link_libraries(reference PUBLIC problem Threads::Threads)
+    target_include_directories(reference SYSTEM PRIVATE ${GSL_INCLUDE_DIRS})
+    find_library(GSL_ARCHIVE libgsl.a HINTS ${GSL_LIBRARY_DIRS})
+    find_library(GSL_CBLAS_ARCHIVE libgslcblas.a HINTS ${GSL_LIBRARY_DIRS})
+    set(is_static 0)
+    if(GSL_ARCHIVE AND GSL_CBLAS_ARCHIVE)
+        set(is_static $<BOOL:$<TARGET_PROPERTY:PREFERS_STATIC_GSL>>)
+    endif()
+    target_link_libraries(reference INTERFACE
+        $<${is_static}:${GSL_ARCHIVE}> $<${is_static}:${GSL_CBLAS_ARCHIVE}> $<$<NOT:${is_static}>:PkgConfig::GSL> m)
+endif()

@@ -1,6 +1,5 @@
 # One program per tests/unit/*_test.c, linked with every library of the house.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
-pkg_check_modules(GSL REQUIRED IMPORTED_TARGET gsl)
 
 include(suites.cmake)
 

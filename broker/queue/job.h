@@ -16,6 +16,7 @@ struct job_entry {
     uint32_t row_count, column_count, row_blocks, column_blocks;
     uint32_t point_bytes;
     double point_cost_ns; /* as estimated from the job */
+    bool bits_vary;       /* see struct queue_job */
     struct tile_table tiles;
     uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */

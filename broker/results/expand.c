@@ -28,7 +28,7 @@ bool expand_is_possible(const struct job *job)
 {
     bool has_lots = job->series && job->times.count > OUTPUTS_LOT;
     return job_is_plain(job) && !has_lots && !job->finds_period && !job_is_general(job) &&
-           job->solver != JOB_POINT && job_rows(job) <= AXIS_MAX && job_columns(job) <= AXIS_MAX;
+           job_may_interpolate(job) && job_rows(job) <= AXIS_MAX && job_columns(job) <= AXIS_MAX;
 }
 
 /* Returns the values of an axis, which the broker's jobs keep in short form. Owned. */

@@ -26,7 +26,7 @@ void scheduler_verify_draw(struct queue *q, struct job_entry *j, uint32_t tile)
     uint32_t one_in = q->config.verify_one_in, author = tile_author(&j->tiles, tile);
     bool drawn =
         one_in > 0 && author > 0 && mix_bits(q->salt ^ (uint64_t)j->id << 32 ^ tile) % one_in == 0;
-    if (j->state == JOB_FAILED || j->state == JOB_CANCELLED || may_kill(j, tile))
+    if (j->state == JOB_FAILED || j->state == JOB_CANCELLED || j->bits_vary || may_kill(j, tile))
         return;
     if (drawn || host_quarantine_ms(q, author) > 0)
         verify_list_add(q, j, tile);

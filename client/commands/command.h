@@ -35,6 +35,7 @@ command_fn command_boundaries;
 command_fn command_cancel;
 command_fn command_check;
 command_fn command_completion;
+command_fn command_crosscheck;
 command_fn command_curve;
 command_fn command_delete;
 command_fn command_explore;

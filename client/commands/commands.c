@@ -134,6 +134,12 @@ static const struct option_spec BOUNDARIES[] = {
     {NULL, 0, NULL, NULL},
 };
 
+static const struct option_spec CROSSCHECK[] = {
+    {"points", 0, "N", "the number of random points (default 50)"},
+    {"seed", 0, "N", "selects other random points (default 0)"},
+    {NULL, 0, NULL, NULL},
+};
+
 static const struct option_spec CURVE[] = {
     {"output", 'o', "FILE",
      "z.csv, .nc, .json, .txt, .png, .svg or .pdf (default -, standard output)"},
@@ -318,6 +324,14 @@ static const struct command COMMANDS[] = {
      "rewritten at once. Damaged tiles, and only those, are solved again in place. Exit code 0 "
      "means that the results are intact now, 11 that data are lost.\n",
      VERIFY, 1, 1, command_verify},
+    {"crosscheck", "JOB|DIR|JOB.json", "compare results with an independent solver",
+     "  hillsweep crosscheck out/                 the folder of a run\n"
+     "  hillsweep crosscheck last --points 200\n",
+     "Solves random points, and those with the largest errors, again with the GNU Scientific "
+     "Library. For each output it prints the largest difference beside the stated error. Exit "
+     "code 0 means agreement, 12 disagreement, and 13 that nothing could be checked. Numbers that "
+     "could not be checked are listed and never count as agreement.\n",
+     CROSSCHECK, 1, 1, command_crosscheck},
     {"workers", "[pause|resume|limit WORKER [P%]]", "list, pause, resume or limit workers",
      "  hillsweep workers\n"
      "  hillsweep workers pause lab-pc            returns its work within a second\n"

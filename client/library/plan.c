@@ -63,7 +63,7 @@ static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct e
     p->times = reading->times;
     fill_layout(p);
     p->executors = calloc(1, sizeof *p->executors);
-    return p->executors ? plan_create(p->job, NULL, NULL, &p->core, err) : arena_no_memory(err);
+    return p->executors ? plan_create(p->job, NULL, &p->core, err) : arena_no_memory(err);
 }
 
 int hillsweep_plan_create(const char *job, size_t length, const char *folder,

@@ -19,7 +19,7 @@ endif()
 # --- the solver -----------------------------------------------------------------------------------
 
 # The library and what it is made of. What else programs share needs a system. In the library alone.c stands
-# in for threads and the host; probe.c reads clocks.
+# in for threads and the host.
 file(GLOB sources CONFIGURE_DEPENDS module/*.c)
 foreach(name plot/colour plot/criterion plot/label plot/scale plot/shade library/alone)
     list(APPEND sources ${CMAKE_SOURCE_DIR}/client/${name}.c)
@@ -30,7 +30,7 @@ foreach(target library problem solver leaf common)
     get_target_property(folder ${target} SOURCE_DIR)
     foreach(file ${files})
         cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${folder})
-        if(file MATCHES "${pure}" AND file MATCHES "\\.c$" AND NOT file MATCHES "/(crew|entry|probe)\\.c$")
+        if(file MATCHES "${pure}" AND file MATCHES "\\.c$" AND NOT file MATCHES "/(crew|entry)\\.c$")
             list(APPEND sources ${file})
         endif()
     endforeach()

@@ -6,6 +6,7 @@
 #include "client/results/replacement.h"
 #include "common/outputs/point_status.h"
 #include "common/executor/plan.h"
+#include "common/reference/method.h"
 #include "common/results/file_names.h"
 #include "common/results/folder_size.h"
 #include "common/base/npy.h"
@@ -378,6 +379,14 @@ static bool needs_old_space(const struct inventory *old, const struct job *job)
     return missing + STATE_BYTES > 0 && missing + STATE_BYTES <= reclaimed;
 }
 
+static int check_plan(const struct job *job, struct err *err)
+{
+    struct plan *plan;
+    int rc = plan_create(job, &(struct plan_options){.reference = &reference_method}, &plan, err);
+    plan_destroy(plan);
+    return rc;
+}
+
 static int set_aside(struct run_folder *f, const struct inventory *old, const struct job *job,
                      struct err *err)
 {
@@ -385,7 +394,7 @@ static int set_aside(struct run_folder *f, const struct inventory *old, const st
     if (inventory_find_conflict(old, job, conflict))
         return refuse_foreign(f, conflict, err);
     bool delete_now = needs_old_space(old, job);
-    if ((delete_now && plan_check(job, err)) || replacement_begin(old, err))
+    if ((delete_now && check_plan(job, err)) || replacement_begin(old, err))
         return -1;
     f->replacing = !delete_now;
     if (delete_now)

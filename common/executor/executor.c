@@ -84,7 +84,7 @@ static struct cached_slice *create_cached(const struct plan *plan, const double 
     if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->at, point))
         c->slice = plan->shared;
     else
-        slice_create(plan->job, c->at, NULL, &c->slice, &c->refusal);
+        slice_create(plan->job, c->at, plan->reference, NULL, &c->slice, &c->refusal);
     return c;
 }
 

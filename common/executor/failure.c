@@ -1,6 +1,7 @@
 #include "common/executor/failure.h"
 
 #include "common/executor/executor.h"
+#include "common/reference/method.h"
 #include <stdio.h>
 
 void failure_explain(const struct job *job, uint64_t point, char *text, size_t size)
@@ -12,7 +13,8 @@ void failure_explain(const struct job *job, uint64_t point, char *text, size_t s
     size_t row = (size_t)(point / job_columns(job)), column = (size_t)(point % job_columns(job));
     const struct job_tile one = {row, row + 1, column, column + 1};
     text[0] = '\0';
-    if (plan_create(job, NULL, NULL, &plan, &err) != 0) {
+    if (plan_create(job, &(struct plan_options){.reference = &reference_method}, &plan, &err) !=
+        0) {
         snprintf(text, size, "%s", err.text);
         return;
     }

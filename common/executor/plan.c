@@ -1,13 +1,13 @@
 #include "common/executor/plan.h"
 
 #include "common/base/arena.h"
+#include <stdio.h>
 
 enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
 
 struct plan_request {
     const struct job *job;
-    const struct drive_table *table;
-    struct plan_report *report;
+    struct plan_options options;
     struct plan *result;
 };
 
@@ -16,7 +16,7 @@ static int create_slice(const struct plan_request *r, size_t number, struct slic
 {
     double at[JOB_AXES_MAX];
     slices_values(&r->result->slices, number, at);
-    return slice_create(r->job, at, r->table, out, err);
+    return slice_create(r->job, at, r->result->reference, r->options.table, out, err);
 }
 
 /* If every trial is refused, the error is that of the first slice. */
@@ -30,22 +30,34 @@ static int find_accepted_slice(const struct plan_request *r, struct slice **out,
     return rc;
 }
 
+static int check_solver(const struct plan_request *r, struct err *err)
+{
+    if (r->job->solver != JOB_GSL || r->options.reference != NULL)
+        return 0;
+    err_set(err, ERR_JOB_REFUSED, "the solver \"gsl\" is not part of the library or the page");
+    if (err != NULL)
+        snprintf(err->path, sizeof err->path, "solver");
+    return err_hint(err, "remove \"solver\", or solve the job with hillsweep run or on a broker");
+}
+
 static int build_plan(void *arg, struct err *err)
 {
     struct plan_request *r = arg;
-    if (job_check_cost(r->job, err) != 0)
+    if (check_solver(r, err) != 0 || job_check_cost(r->job, err) != 0)
         return -1;
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
     struct slice *slice;
     plan->job = r->job;
+    plan->reference = r->job->solver == JOB_GSL ? r->options.reference : NULL;
     slices_init(&plan->slices, r->job);
     for (size_t i = 0; i < r->job->axis_count; i++)
         plan->has_outer_axes |= plan->slices.outer[i];
     if (find_accepted_slice(r, &slice, err) != 0)
         return -1;
-    if (r->report != NULL)
-        *r->report = (struct plan_report){.summary = slice_plan_summary(slice->grid),
-                                          .point_ns = slice_plan_point_cost_ns(slice->grid)};
+    if (r->options.report != NULL)
+        *r->options.report =
+            (struct plan_report){.summary = slice_plan_summary(slice->grid),
+                                 .point_ns = slice_plan_point_cost_ns(slice->grid)};
     if (plan->slices.count == 1)
         plan->shared = slice;
     else
@@ -53,17 +65,19 @@ static int build_plan(void *arg, struct err *err)
     return 0;
 }
 
-int plan_create(const struct job *job, const struct drive_table *table, struct plan_report *report,
-                struct plan **out, struct err *err)
+int plan_create(const struct job *job, const struct plan_options *options, struct plan **out,
+                struct err *err)
 {
-    struct plan_request request = {job, table, report, NULL};
+    struct plan_request request = {.job = job};
     struct arena arena = {0};
     *out = NULL;
+    if (options != NULL)
+        request.options = *options;
     if (arena_run(&arena, build_plan, &request, err) != 0)
         return -1;
     arena_release(&arena);
-    if (report != NULL)
-        report->peak_bytes = arena.peak_bytes;
+    if (request.options.report != NULL)
+        request.options.report->peak_bytes = arena.peak_bytes;
     *out = request.result;
     return 0;
 }
@@ -79,7 +93,7 @@ void plan_destroy(struct plan *plan)
 int plan_check(const struct job *job, struct err *err)
 {
     struct plan *plan;
-    int rc = plan_create(job, NULL, NULL, &plan, err);
+    int rc = plan_create(job, NULL, &plan, err);
     plan_destroy(plan);
     return rc;
 }

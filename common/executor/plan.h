@@ -9,7 +9,8 @@
  * they need them. Transparent and read-only. */
 
 struct plan {
-    const struct job *job; /* borrowed */
+    const struct job *job;          /* borrowed */
+    const struct method *reference; /* if the job asks for it, else NULL */
     struct slices slices;
     bool has_outer_axes;  /* even one with a single value: scattered points may have others */
     struct slice *shared; /* NULL if the job has several slices */
@@ -22,14 +23,21 @@ struct plan_report {
     size_t peak_bytes; /* of memory, while the plan was made */
 };
 
+/* Every member may be NULL. */
+struct plan_options {
+    const struct method *reference;  /* for "solver": "gsl", which is refused without it */
+    const struct drive_table *table; /* as in slice_plan_create; needs a job of one slice */
+    struct plan_report *report;      /* is filled in */
+};
+
 /* A job with several slices is accepted if one of a few, spread over the job, can be set up.
- * `table` is as in slice_plan_create and needs a job of one slice. `report` may be NULL. Errors
- * include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out is returned owned. */
-int plan_create(const struct job *job, const struct drive_table *table, struct plan_report *report,
-                struct plan **out, struct err *err);
+ * `options` may be NULL. Errors include ERR_NO_MEMORY and ERR_CANCELLED (common/base/arena.h). *out
+ * is returned owned. */
+int plan_create(const struct job *job, const struct plan_options *options, struct plan **out,
+                struct err *err);
 void plan_destroy(struct plan *plan);
 
-/* Returns whether plan_create would accept the job. */
+/* Returns whether plan_create would accept the job without options. */
 int plan_check(const struct job *job, struct err *err);
 
 #endif

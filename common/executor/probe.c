@@ -14,6 +14,7 @@
 #include "common/leaf/encoder.h"
 #include "common/executor/executor.h"
 #include "common/problem/tile_result.h"
+#include "common/reference/method.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -243,7 +244,7 @@ static void compare_with_exact(struct estimate *s)
     twin.knots = 0;
     twin.solver = JOB_POINT;
     if (!spec || !spec->w || spec->interpolation == SWEEP_EXACT ||
-        plan_create(&twin, NULL, NULL, &exact, NULL))
+        plan_create(&twin, NULL, &exact, NULL))
         return;
     s->w_turns = turning_points(exact->shared->grid);
     if (s->worst.error >= 0)
@@ -330,7 +331,8 @@ int probe_run(const struct job *job, unsigned threads, double cores, struct prob
         .error = -1, .stated = (double)NAN, .exact_stated = (double)NAN};
     struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
     int64_t start = clock_now_ns();
-    if (plan_create(job, NULL, &s.planned, &s.plan, err) != 0)
+    if (plan_create(job, &(struct plan_options){&reference_method, NULL, &s.planned}, &s.plan,
+                    err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     double setup_ms = (double)(clock_now_ns() - start) * 1e-6;

@@ -19,13 +19,15 @@ struct range_plan {
 };
 
 int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
-                 const struct drive_table *table, struct slice **out, struct err *err)
+                 const struct method *reference, const struct drive_table *table,
+                 struct slice **out, struct err *err)
 {
     struct slice *s = mem_alloc(1, sizeof *s);
     *out = NULL;
     memcpy(s->at, at, sizeof s->at);
-    if (problem_init(&s->problem, job, s->at, err) != 0 ||
-        slice_plan_create(&s->problem.spec, table, &s->grid, err) != 0) {
+    int rc = problem_init(&s->problem, job, s->at, err);
+    s->problem.spec.reference = reference;
+    if (rc != 0 || slice_plan_create(&s->problem.spec, table, &s->grid, err) != 0) {
         slice_destroy(s);
         return -1;
     }

@@ -19,9 +19,11 @@ struct slice {
     _Atomic(struct range_plan *) ranges;
 };
 
-/* Borrows the job. `table` is as in slice_plan_create. *out is returned owned. */
+/* Borrows the job. `reference` is that of struct sweep_spec, `table` that of slice_plan_create.
+ * *out is returned owned. */
 int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
-                 const struct drive_table *table, struct slice **out, struct err *err);
+                 const struct method *reference, const struct drive_table *table,
+                 struct slice **out, struct err *err);
 void slice_destroy(struct slice *s);
 
 /* Writes the range number of `count` points with the parameter values (q, a). `room` holds 2 count

@@ -105,6 +105,11 @@ bool job_is_general(const struct job *job)
     return (job->ddz && !job->form) || job->interpolation == JOB_COUPLED;
 }
 
+bool job_may_interpolate(const struct job *job)
+{
+    return job->solver == JOB_AUTO || job->solver == JOB_TILE;
+}
+
 bool job_is_plain(const struct job *job)
 {
     const struct job_slot *slot = job->slot;

@@ -67,6 +67,7 @@ enum job_method {
     JOB_AUTO,
     JOB_POINT,
     JOB_TILE,
+    JOB_GSL, /* the reference method: it states no errors, and its bits depend on the machine */
 };
 
 /* The values of an axis, or times: from/to/count or a list. Linear: exactly numpy.linspace, j*step
@@ -235,6 +236,8 @@ bool job_uses_axis(const struct job *job, size_t axis);     /* whether points of
 bool job_has_hill_axes(const struct job *job);
 /* Whether points share nothing but the equation: ddz without Hill's form, or y integrated along. */
 bool job_is_general(const struct job *job);
+/* Whether its `solver` allows polynomials to stand for tiles. */
+bool job_may_interpolate(const struct job *job);
 bool job_has_y(const struct job *job);
 bool job_has_period(const struct job *job); /* also one that is to be found */
 /* Whether a sweep's q and a are the job's two axes, so that polynomials can stand for its tiles. */

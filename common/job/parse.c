@@ -49,7 +49,7 @@ static int read_tolerance(struct job_reader *r, const struct json *v)
 }
 
 const char *const job_method_names[] = {
-    [JOB_AUTO] = "auto", [JOB_POINT] = "point", [JOB_TILE] = "tile", NULL};
+    [JOB_AUTO] = "auto", [JOB_POINT] = "point", [JOB_TILE] = "tile", [JOB_GSL] = "gsl", NULL};
 
 static int read_solver(struct job_reader *r, const struct json *v)
 {
@@ -57,6 +57,7 @@ static int read_solver(struct job_reader *r, const struct json *v)
     if (picked < 0)
         return -1;
     r->job->solver = (enum job_method)picked;
+    r->job->errors = r->job->solver != JOB_GSL;
     if (!job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
     job_refuse(r, v, "%s is solved point by point", r->job->ddz ? "z.ddz" : "a coupled drive");
@@ -66,7 +67,10 @@ static int read_solver(struct job_reader *r, const struct json *v)
 static int read_errors(struct job_reader *r, const struct json *v)
 {
     r->job->errors = json_bool(v);
-    return 0;
+    if (!r->job->errors || r->job->solver != JOB_GSL)
+        return 0;
+    job_refuse(r, v, "the solver \"gsl\" does not estimate errors");
+    return err_hint(r->err, "remove \"errors\", or remove \"solver\" and use hillsweep crosscheck");
 }
 
 static int read_blocks(struct job_reader *r, const struct json *v, const char *what, size_t count,

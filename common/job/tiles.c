@@ -25,23 +25,25 @@
 #include <math.h>
 #include <string.h>
 
-#define TILE_NS      250e6
-#define SHARE_NS     5e6
-#define SHARE_TILES  64
-#define SLICE_NS     1.5e6 /* a sweep of its own */
-#define WHOLE_ROWS   256   /* of a tile that is solved as a whole, and as many columns */
-#define BAND_BYTES   (8u << 20)
-#define ROWS_LEAST   32  /* what a band is not made flatter than for that */
-#define LANES        64  /* columns of a tile that are not cut before its rows are */
-#define STEP_PHASE   1.5 /* radians of the fastest oscillation that a step of the solver covers */
-#define STEP_NS      8   /* a step of one point on a slow core */
-#define OMEGA_MOST   300 /* beyond that the solver does not follow each oscillation */
-#define POINT_NS     30  /* what a point costs whatever its length */
-#define STOP_NS      15  /* a value of the solution at an output time */
-#define MONODROMY_NS 100 /* four entries, their powers and exponents, beyond one solution */
-#define OUTPUT_NS    10  /* an output, and per character of its expression 2 more */
-#define ERRORS_SHARE 1.5 /* the error fields' part */
-#define COST_MAX_NS  1e12
+#define TILE_NS       250e6
+#define SHARE_NS      5e6
+#define SHARE_TILES   64
+#define SLICE_NS      1.5e6 /* a sweep of its own */
+#define WHOLE_ROWS    256   /* of a tile that is solved as a whole, and as many columns */
+#define BAND_BYTES    (8u << 20)
+#define ROWS_LEAST    32  /* what a band is not made flatter than for that */
+#define LANES         64  /* columns of a tile that are not cut before its rows are */
+#define STEP_PHASE    1.5 /* radians of the fastest oscillation that a step of the solver covers */
+#define STEP_NS       8   /* a step of one point on a slow core */
+#define OMEGA_MOST    300 /* beyond that the solver does not follow each oscillation */
+#define POINT_NS      30  /* what a point costs whatever its length */
+#define STOP_NS       15  /* a value of the solution at an output time */
+#define MONODROMY_NS  100 /* four entries, their powers and exponents, beyond one solution */
+#define OUTPUT_NS     10  /* an output, and per character of its expression 2 more */
+#define ERRORS_SHARE  1.5 /* the error fields' part */
+#define GSL_POINT_NS  1e6
+#define GSL_RADIAN_NS 1e4
+#define COST_MAX_NS   1e12
 
 /* What is integrated point by point takes as long as its solution has it, which nobody knows
  * beforehand: mostly a quarter to four times the estimate. */
@@ -179,6 +181,9 @@ double job_point_cost_ns(const struct job *job)
         ns += (double)job_output_values(job, i) * OUTPUT_NS +
               2 * (double)strlen(job->outputs[i].text);
     ns *= job->errors ? ERRORS_SHARE : 1;
+    if (job->solver == JOB_GSL) /* it follows every oscillation, over all periods */
+        ns += GSL_POINT_NS +
+              GSL_RADIAN_NS * (job->last_time - job_first_value(&job->times)) * (1 + omega);
     return ns < COST_MAX_NS ? ns : COST_MAX_NS; /* also for what overflowed */
 }
 
@@ -258,7 +263,7 @@ static void cut_plain(struct job *job)
         size_t width = longest(job_columns(job), job->column_blocks);
         bool small = (double)(height * width) <= most;
         bool shared = (double)job_tile_count(job) + 1 > wanted;
-        bool whole = job->solver != JOB_POINT && !job_is_general(job) && height <= whole_rows &&
+        bool whole = job_may_interpolate(job) && !job_is_general(job) && height <= whole_rows &&
                      width <= WHOLE_ROWS * WHOLE_ROWS / whole_rows;
         if ((height == 1 && width == 1) || (small && (shared || whole)) ||
             !cut_more(job, height > 1 && (height >= width || width <= LANES), shared))

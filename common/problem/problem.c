@@ -9,8 +9,10 @@ static const enum sweep_interpolation interpolations[] = {
     [JOB_COUPLED] = SWEEP_COUPLED, [JOB_PIECEWISE] = SWEEP_PIECEWISE,
 };
 
-static const enum sweep_method methods[] = {
-    [JOB_AUTO] = SWEEP_AUTO, [JOB_POINT] = SWEEP_POINT, [JOB_TILE] = SWEEP_TILE};
+static const enum sweep_method methods[] = {[JOB_AUTO] = SWEEP_AUTO,
+                                            [JOB_POINT] = SWEEP_POINT,
+                                            [JOB_TILE] = SWEEP_TILE,
+                                            [JOB_GSL] = SWEEP_POINT};
 
 /* A document begins with two lengths, the first below 2^24; a text has no zero byte. */
 static bool is_document(const void *text, size_t len)
@@ -106,6 +108,7 @@ static void take_job(struct problem *p, const struct job *job, const struct job 
         .w_from = numbers->w_from,
         .w_to = numbers->w_to,
         .period = numbers->period,
+        .period_defines_w = !job->period_in_z && !job->finds_period,
         .finds_period = job->finds_period,
         .interpolation = interpolations[job->interpolation],
         .knots = job->knots,
@@ -143,6 +146,9 @@ int problem_init(struct problem *p, const struct job *job, const double *at, str
     spec->q_label = take_slot(p, job, &job->slot[0], &spec->q, &spec->q_count);
     spec->a_label = take_slot(p, job, &job->slot[1], &spec->a, &spec->a_count);
     cut_sweep(job, spec);
+    p->as_written = *spec;
+    p->as_written.names.count -= job->form ? job->form->names.count - job->names.count : 0;
+    spec->as_written = &p->as_written;
     if (job->form)
         take_form(job->form, spec);
     return 0;

@@ -15,6 +15,7 @@ int problem_read(const void *text, size_t len, const char *folder, struct job **
 /* A sweep of the solver for a job; borrows from it, and from itself. */
 struct problem {
     struct sweep_spec spec;
+    struct sweep_spec as_written; /* spec before the equation was brought into Hill's form */
     struct job *numbers; /* the job at these values, where its numbers depend on them; else NULL */
     struct output_text outputs[JOB_OUTPUTS_MAX];
     struct expr_name names[JOB_AXES_MAX + JOB_NAMES_OWN_MAX + 1];

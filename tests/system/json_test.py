@@ -177,6 +177,7 @@ class Json(House):
             self.seen.add("explore")
         else:
             self.assertEqual(self.ask("explore", path, broker=False)["page"], path.replace(".json", ".html"))
+        self.ask("crosscheck", "1", "--points", "3")
         if "verify" in self.commands():
             self.ask("verify", "1")
 

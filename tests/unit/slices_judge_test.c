@@ -128,7 +128,7 @@ static void test_errors_are_covered(void **state)
         draw_job(&seed, &d);
         if (job_parse(d.text, strlen(d.text), NULL, &job, &err) != 0)
             fail_msg("%s: %s", err.path, err.text);
-        assert_int_equal(plan_create(job, NULL, NULL, &plan, &err), 0);
+        assert_int_equal(plan_create(job, NULL, &plan, &err), 0);
         executor_init(&e, plan);
         const struct arrays out = {{value}, {stated}, status};
         const struct job_tile all = {0, POINTS / SIDE, 0, SIDE};

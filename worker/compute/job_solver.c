@@ -2,6 +2,7 @@
 #include "worker/compute/job_solver.h"
 
 #include "common/executor/executor.h"
+#include "common/reference/method.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,7 +80,8 @@ static int make_table(void *arg, struct err *err)
 static int make_plan(struct job_solver *s, const struct drive_table *table, struct err *err)
 {
     struct plan *plan;
-    if (plan_create(s->job, table, NULL, &plan, err) != 0)
+    if (plan_create(s->job, &(struct plan_options){&reference_method, table, NULL}, &plan, err) !=
+        0)
         return -1;
     for (unsigned i = 0; i < s->threads; i++) {
         executor_fini(&s->executors[i]);

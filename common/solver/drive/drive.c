@@ -333,7 +333,7 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
              build_curve(&b, &d->u, spec->u, "z.u", err) ||
              build_curve(&b, &d->v, spec->v, "z.v", err) ||
              build_curve(&b, &d->damping, spec->damping, "z.damping", err) ||
-             build_forces(&b, err) || period_check(d, spec, err);
+             build_forces(&b, err) || (!spec->trusts_period && period_check(d, spec, err));
     y_solution_fini(&b.solution);
     breaks_fini(&b.breaks);
     if (rc != 0) {

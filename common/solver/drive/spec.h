@@ -48,8 +48,10 @@ struct sweep_spec {
 
     const char *w; /* expression of t, y, dy; NULL when there is a table */
     double w_from, w_to;
-    double period;    /* of w, u, v, damping; 0: none. w.t has one from times[0] on */
-    int finds_period; /* it and w.t are to be found (period_find.h) */
+    double period;         /* of w, u, v, damping; 0: none. w.t has one from times[0] on */
+    bool period_defines_w; /* it is w.period: beyond it, w is its first period repeated */
+    bool trusts_period;    /* the drive is not checked for it */
+    int finds_period;      /* it and w.t are to be found (period_find.h) */
     enum sweep_interpolation interpolation;
     size_t knots; /* equidistant over [w_from, w_to]; ignored for SWEEP_EXACT and tables */
     const double *table_t, *table_w;
@@ -77,6 +79,10 @@ struct sweep_spec {
     double tolerance;
 
     enum sweep_method method;
+    /* A method from outside the solver that replaces the planner's choice, or NULL; and for it the
+     * problem before its equation was brought into Hill's form. It outlives the plan. */
+    const struct method *reference;
+    const struct sweep_spec *as_written;
     uint32_t q_blocks, a_blocks; /* tiles: block k of n values is [floor(n k / blocks), ..); 0: 1 */
 };
 

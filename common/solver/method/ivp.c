@@ -95,6 +95,23 @@ static void measure_bounds(struct ivp *p)
                              fabs(expr_eval(p->start[1], origin)) / ivp_omega(p, a, q));
 }
 
+/* The reference method needs a true period only for the outputs that are defined by one. */
+static bool relies_on_period(const struct ivp *p, const struct sweep_spec *spec)
+{
+    bool relies = spec->reference == NULL;
+    for (size_t k = 0; spec->period > 0 && k < p->outputs.count; k++)
+        for (size_t i = 0; i < DERIVED_LATE; i++)
+            relies |= expr_uses(p->outputs.output[k].expr, QUANTITIES_GRID + i) != 0;
+    return relies;
+}
+
+static int create_drive(struct ivp *p, const struct sweep_spec *spec, struct err *err)
+{
+    struct sweep_spec own = *spec;
+    own.trusts_period = !relies_on_period(p, spec);
+    return drive_create(&own, &p->drive, err);
+}
+
 int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
 {
     const struct outputs_spec outputs = cycle_outputs(spec);
@@ -104,7 +121,7 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->not_hill = spec_not_hill(spec);
     if (init_grid(p, spec, err) != 0 ||
         starts_compile(spec->z_start, outputs.parameter, spec->names, p->start, err) != 0 ||
-        outputs_init(&p->outputs, &outputs, err) != 0 || drive_create(spec, &p->drive, err) != 0)
+        outputs_init(&p->outputs, &outputs, err) != 0 || create_drive(p, spec, err) != 0)
         return -1;
     p->drive->q_error = p->q_parameter.error;
     p->drive->a_error = p->a_parameter.error;

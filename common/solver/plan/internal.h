@@ -21,14 +21,16 @@ struct slice_plan {
 
 /* One thread's workspace for a chunk. */
 struct chunk_workspace {
-    void *method;
+    void *method; /* NULL while there is no workspace */
     struct fields *fields;
     struct reducers reducers;
 };
 
 struct solver {
     const struct slice_plan *plan;
+    enum isa isa;
     struct chunk_workspace *chunks;
+    char reason[320];
     uint8_t *chunk_status; /* of the chunks after the first */
     size_t status_capacity;
 };

@@ -40,14 +40,15 @@ static bool is_better(const struct estimate *e, const struct estimate *best, con
     return total_cost_ns(e, ivp) < e->method->margin * total_cost_ns(best, ivp);
 }
 
-struct method_choice planner_choose(const struct ivp *ivp)
+struct method_choice planner_choose(const struct ivp *ivp, const struct method *reference)
 {
-    struct method_choice choice = {0};
+    const struct method *const *candidates = reference != NULL ? &reference : methods;
+    struct method_choice choice = {.count = reference != NULL ? 1 : PLANNER_METHODS};
     const struct estimate *best = NULL;
-    for (size_t i = 0; i < PLANNER_METHODS; i++) {
+    for (size_t i = 0; i < choice.count; i++) {
         struct estimate *e = &choice.estimate[i];
-        *e = methods[i]->estimate(ivp, best);
-        e->method = methods[i];
+        *e = candidates[i]->estimate(ivp, best);
+        e->method = candidates[i];
         if (is_better(e, best, ivp)) {
             best = e;
             choice.chosen = i;
@@ -126,7 +127,7 @@ size_t planner_formulations(const struct sweep_spec *spec,
                             struct sweep_spec out[PLANNER_FORMULATIONS])
 {
     out[0] = *spec;
-    if (!has_general_form(spec))
+    if (spec->reference != NULL || !has_general_form(spec))
         return 1;
     const char *reason = why_general_first(spec);
     out[reason != NULL ? 1 : 0] = *spec;
@@ -139,5 +140,7 @@ size_t planner_formulations(const struct sweep_spec *spec,
  * cost grows with the square of the number of times. */
 size_t planner_time_chunks(const struct sweep_spec *spec)
 {
-    return spec_not_hill(spec) != NULL ? 1 : (spec->time_count + OUTPUTS_LOT - 1) / OUTPUTS_LOT;
+    if (spec->reference != NULL || spec_not_hill(spec) != NULL)
+        return 1;
+    return (spec->time_count + OUTPUTS_LOT - 1) / OUTPUTS_LOT;
 }

@@ -10,10 +10,11 @@
 
 struct method_choice {
     struct estimate estimate[PLANNER_METHODS]; /* of every method, chosen or not */
-    size_t chosen;
+    size_t count, chosen;
 };
 
-struct method_choice planner_choose(const struct ivp *ivp);
+/* `reference` is that of struct sweep_spec. */
+struct method_choice planner_choose(const struct ivp *ivp, const struct method *reference);
 
 /* Sets up the reducers for a method that does not compute reductions itself. *chain must be zero,
  * and needs reducer_chain_fini even after a failure. */

@@ -35,7 +35,7 @@ static int read_table(struct table_reader *r, size_t chunk_count, struct drive_t
 static int set_up_method(struct time_chunk *c, const struct sweep_spec *spec,
                          const struct drive_table *adopted, struct err *err)
 {
-    c->choice = planner_choose(&c->ivp);
+    c->choice = planner_choose(&c->ivp, spec->reference);
     const struct estimate *estimate = &c->choice.estimate[c->choice.chosen];
     const struct reducer_problem problem = {.ivp = &c->ivp, .spec = spec, .adopted = adopted};
     c->method = estimate->method;
@@ -183,7 +183,7 @@ struct plan_summary slice_plan_summary(const struct slice_plan *plan)
     struct plan_summary summary = {.method = c->method->name,
                                    .reducer =
                                        c->reducers.count > 0 ? c->reducers.reducer[0]->name : NULL};
-    for (size_t i = c->choice.chosen + 1; i < PLANNER_METHODS; i++) {
+    for (size_t i = c->choice.chosen + 1; i < c->choice.count; i++) {
         const struct estimate *e = &c->choice.estimate[i];
         summary.rejected[summary.rejected_count].method = e->method->name;
         summary.rejected[summary.rejected_count++].reason =

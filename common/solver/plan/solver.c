@@ -3,32 +3,48 @@
 #include "common/solver/plan/solver.h"
 
 #include "common/solver/plan/internal.h"
+#include <stdio.h>
+
+/* A workspace takes about a megabyte. Those of later chunks exist only while they are used. */
+enum { WORKSPACES_KEPT = 4 };
 
 struct solver *solver_create(const struct slice_plan *plan, enum isa isa)
 {
     struct solver *s = mem_alloc(1, sizeof *s);
     s->plan = plan;
+    s->isa = isa;
     s->chunks = mem_alloc(plan->chunk_count, sizeof *s->chunks);
-    for (size_t i = 0; i < plan->chunk_count; i++) {
-        const struct time_chunk *c = &plan->chunks[i];
-        s->chunks[i] = (struct chunk_workspace){
-            .method = c->method->workspace_create(c->shared, isa),
-            .fields = fields_create(&c->ivp.outputs, isa),
-            .reducers = {.chain = &c->reducers, .isa = isa},
-        };
-    }
     return s;
+}
+
+static void open_workspace(struct solver *s, size_t chunk)
+{
+    const struct time_chunk *c = &s->plan->chunks[chunk];
+    if (s->chunks[chunk].method == NULL)
+        s->chunks[chunk] = (struct chunk_workspace){
+            .method = c->method->workspace_create(c->shared, s->isa),
+            .fields = fields_create(&c->ivp.outputs, s->isa),
+            .reducers = {.chain = &c->reducers, .isa = s->isa},
+        };
+}
+
+static void close_workspace(struct solver *s, size_t chunk)
+{
+    struct chunk_workspace *w = &s->chunks[chunk];
+    if (w->method == NULL)
+        return;
+    s->plan->chunks[chunk].method->workspace_destroy(w->method);
+    fields_destroy(w->fields);
+    reducers_fini(&w->reducers);
+    w->method = NULL;
 }
 
 void solver_destroy(struct solver *s)
 {
     if (s == NULL)
         return;
-    for (size_t i = 0; i < s->plan->chunk_count; i++) {
-        s->plan->chunks[i].method->workspace_destroy(s->chunks[i].method);
-        fields_destroy(s->chunks[i].fields);
-        reducers_fini(&s->chunks[i].reducers);
-    }
+    for (size_t i = 0; i < s->plan->chunk_count; i++)
+        close_workspace(s, i);
     mem_free(s->chunks);
     mem_free(s->chunk_status);
     mem_free(s);
@@ -38,10 +54,16 @@ static int solve_chunk(struct solver *s, size_t chunk, const struct batch *batch
                        struct results results, struct progress progress)
 {
     struct chunk_workspace *w = &s->chunks[chunk];
+    open_workspace(s, chunk);
     results.fields = w->fields;
     results.reducers = w->reducers.chain->count > 0 ? &w->reducers : NULL;
     fields_begin(w->fields);
-    return s->plan->chunks[chunk].method->solve(w->method, batch, &results, &progress);
+    int rc = s->plan->chunks[chunk].method->solve(w->method, batch, &results, &progress);
+    if (s->reason[0] == '\0' && fields_reason(w->fields)[0] != '\0')
+        snprintf(s->reason, sizeof s->reason, "%s", fields_reason(w->fields));
+    if (chunk >= WORKSPACES_KEPT)
+        close_workspace(s, chunk);
+    return rc;
 }
 
 /* Reports the mean progress of all chunks. */
@@ -74,6 +96,7 @@ static int solve_batch(struct solver *s, const struct batch *batch, struct resul
     struct chunk_progress mean = {caller, batch->count, 0, s->plan->chunk_count};
     const struct progress progress = {caller.yield != NULL ? report_mean : NULL, &mean, 0};
     uint8_t *status = results.target.status;
+    s->reason[0] = '\0';
     if (mean.chunk_count == 1)
         return solve_chunk(s, 0, batch, results, caller);
     if (batch->count > s->status_capacity) {
@@ -122,8 +145,5 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 
 const char *solver_reason(const struct solver *s)
 {
-    const char *reason = "";
-    for (size_t i = 0; i < s->plan->chunk_count && reason[0] == '\0'; i++)
-        reason = fields_reason(s->chunks[i].fields);
-    return reason;
+    return s->reason;
 }

@@ -263,6 +263,22 @@ static void test_what_is_the_same_elsewhere_is_well(void **state)
     assert_int_equal(world_info(w, job).tiles_recomputed_after_ack, 0);
 }
 
+static void test_bits_that_vary_are_not_compared(void **state)
+{
+    struct world *w = *state;
+    w->verify_one_in = 1;
+    w->bits_vary = true;
+    world_restart(w);
+    uint32_t job = world_job(w, 1, 1, 0);
+    world_hello(w, 0);
+    world_store(w, 0);
+    world_solve(w, 0, 0);
+    world_store(w, 9);
+    assert_int_equal(world_info(w, job).state, JOB_DONE);
+    world_hello(w, 1);
+    assert_int_equal(w->workers[1].held_count, 0);
+}
+
 static void beat_on(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 100) {
@@ -572,6 +588,7 @@ int main(void)
         SCENARIO(test_a_machine_that_fails_its_self_test_is_refused),
         SCENARIO(test_a_machine_that_fails_the_self_test_is_set_aside),
         SCENARIO(test_what_is_the_same_elsewhere_is_well),
+        SCENARIO(test_bits_that_vary_are_not_compared),
         SCENARIO(test_who_compares_a_tile_does_not_hold_it),
         SCENARIO(test_a_third_machine_sets_the_second_aside),
         SCENARIO(test_a_third_machine_sets_the_first_aside_and_its_tile_is_computed_anew),

@@ -63,7 +63,8 @@ uint32_t world_job(struct world *w, uint32_t row_blocks, uint32_t column_blocks,
                                  .row_blocks = row_blocks,
                                  .column_blocks = column_blocks,
                                  .point_bytes = POINT_BYTES,
-                                 .point_cost_ns = 1e4};
+                                 .point_cost_ns = 1e4,
+                                 .bits_vary = w->bits_vary};
     scheduler_job_add(w->q, w->now_ms, &j->spec);
     world_act(w);
     return j->spec.id;

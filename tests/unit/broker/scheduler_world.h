@@ -55,6 +55,7 @@ struct world {
     uint32_t verify_one_in; /* of the queue's configuration, from the next start; 0: its default */
     bool one_worker;        /* the same */
     const char *owner;      /* of the jobs that are added from now on */
+    bool bits_vary;         /* of the next jobs */
     uint32_t solve_us;      /* that results report from now on; 0: 1000 */
     unsigned alarms, differs, distrusted, refused;
     unsigned forgotten;       /* tiles whose pieces are not needed */

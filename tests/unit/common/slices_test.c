@@ -29,7 +29,7 @@ static struct solved solved_create(const char *text)
     struct err err;
     char message[1024];
     if (job_parse(text, strlen(text), NULL, &s.job, &err) != 0 ||
-        plan_create(s.job, NULL, NULL, &s.plan, &err) != 0)
+        plan_create(s.job, NULL, &s.plan, &err) != 0)
         fail_msg("%s", err_format(&err, message, sizeof message));
     executor_init(&s.executor, s.plan);
     s.field = calloc(job_points(s.job), sizeof *s.field);

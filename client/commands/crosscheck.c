@@ -1,0 +1,182 @@
+/* crosscheck: solves a sample of stored results again with GSL, and reports whether they agree. */
+#include "client/commands/command.h"
+
+#include "client/crosscheck/comparison.h"
+#include "common/base/number.h"
+#include <limits.h>
+#include <math.h>
+
+enum { POINTS_DEFAULT = 50, POINTS_MAX = 10000 };
+
+enum verdict { VERDICT_AGREES, VERDICT_DISAGREES, VERDICT_UNCHECKED };
+
+static const struct {
+    const char *name;
+    int exit_code;
+} verdicts[] = {[VERDICT_AGREES] = {"agrees", 0},
+                [VERDICT_DISAGREES] = {"disagrees", 12},
+                [VERDICT_UNCHECKED] = {"unchecked", 13}};
+
+static const struct {
+    const char *key, *text;
+} reasons[UNCHECKED_REASONS] = {
+    [UNCHECKED_UNSOLVED] = {"unsolved", "the stored point is unsolved or has failed"},
+    [UNCHECKED_NO_ERRORS] = {"no_errors", "the results have no error estimates"},
+    [UNCHECKED_INFINITE] = {"infinite", "the value or its error is infinite, as in chaos"},
+    [UNCHECKED_GSL_FAILED] = {"gsl_failed", "GSL could not solve the point"},
+    [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
+                                  "GSL has fewer than six digits, as at a sensitive point"},
+};
+
+struct report {
+    const struct job *job;
+    const struct selection *sample;
+    struct comparison comparison;
+};
+
+static enum verdict judge_output(const struct output_comparison *o)
+{
+    if (o->disagreeing > 0)
+        return VERDICT_DISAGREES;
+    return o->agreeing > 0 ? VERDICT_AGREES : VERDICT_UNCHECKED;
+}
+
+static enum verdict judge_all(const struct report *r)
+{
+    enum verdict all = VERDICT_UNCHECKED;
+    for (size_t k = 0; k < r->job->output_count && all != VERDICT_DISAGREES; k++)
+        if (judge_output(&r->comparison.output[k]) != VERDICT_UNCHECKED)
+            all = judge_output(&r->comparison.output[k]);
+    return all;
+}
+
+static double find_coordinate(const struct job *job, uint64_t point, size_t axis)
+{
+    size_t place[JOB_AXES_MAX];
+    job_row_place(job, (size_t)(point / job_columns(job)), place);
+    place[job->axis_count - 1] = (size_t)(point % job_columns(job));
+    return job->axis[axis].values.values[place[axis]];
+}
+
+static void print_disagreement(const struct job *job, size_t k, const struct output_comparison *o)
+{
+    const struct compared_number *n = &o->largest;
+    char text[NUMBER_TEXT];
+    printf("%s disagrees in %zu of %zu numbers. It is %.17g, but GSL gives %.17g",
+           job->outputs[k].name, o->disagreeing, o->disagreeing + o->agreeing, n->stored,
+           n->reference);
+    for (size_t i = 0; i < job->axis_count; i++) {
+        number_format(find_coordinate(job, n->point, i), text);
+        printf("%s %s = %s", i == 0 ? " at" : ",", job->axis[i].name, text);
+    }
+    if (job_output_values(job, k) > 1)
+        printf("%s t[%zu]", job->axis_count == 0 ? " at" : ",", n->time);
+    printf(".\n");
+}
+
+static void print_table(const struct report *r)
+{
+    printf("%-16s %8s %11s %13s %12s  %s\n", "OUTPUT", "CHECKED", "DIFFERENCE", "STATED ERROR",
+           "GSL'S ERROR", "VERDICT");
+    for (size_t k = 0; k < r->job->output_count; k++) {
+        const struct output_comparison *o = &r->comparison.output[k];
+        printf("%-16s %8zu ", r->job->outputs[k].name, o->agreeing + o->disagreeing);
+        if (judge_output(o) == VERDICT_UNCHECKED)
+            printf("%11s %13s %12s", "-", "-", "-");
+        else
+            printf("%11.1e %13.1e %12.1e", o->largest.difference, o->largest.stated,
+                   o->largest.uncertainty);
+        printf("  %s\n", verdicts[judge_output(o)].name);
+    }
+}
+
+static void print_plain(const struct session *s, const struct report *r)
+{
+    session_say(s, "points compared with GSL: %zu at random, and %zu with the largest errors",
+                r->sample->count - r->sample->by_error, r->sample->by_error);
+    print_table(r);
+    for (size_t k = 0; k < r->job->output_count; k++) {
+        const struct output_comparison *o = &r->comparison.output[k];
+        for (size_t i = 0; i < UNCHECKED_REASONS; i++)
+            if (o->unchecked[i] > 0)
+                printf("Not checked: %zu number%s of %s, because %s.\n", o->unchecked[i],
+                       o->unchecked[i] == 1 ? "" : "s", r->job->outputs[k].name, reasons[i].text);
+        if (o->disagreeing > 0)
+            print_disagreement(r->job, k, o);
+    }
+    if (r->comparison.gsl_failure[0] != '\0')
+        printf("GSL's first failure: %s\n", r->comparison.gsl_failure);
+}
+
+static void put_largest(cJSON *out, const struct job *job, size_t k,
+                        const struct compared_number *n)
+{
+    cJSON *point = message_put_object(out, "point");
+    for (size_t i = 0; i < job->axis_count; i++)
+        message_put_number(point, job->axis[i].name, find_coordinate(job, n->point, i));
+    if (job_output_values(job, k) > 1)
+        message_put_integer(out, "time_index", (int64_t)n->time);
+    message_put_number(out, "stored", n->stored);
+    message_put_number(out, "reference", n->reference);
+    message_put_number(out, "difference", n->difference);
+    message_put_number(out, "stated_error", n->stated);
+    message_put_number(out, "reference_error", n->uncertainty);
+}
+
+static void print_json(const struct session *s, const struct report *r)
+{
+    cJSON *answer = cJSON_CreateObject();
+    message_put_string(answer, "verdict", verdicts[judge_all(r)].name);
+    message_put_integer(answer, "points", (int64_t)r->sample->count);
+    message_put_string(answer, "gsl_failure", r->comparison.gsl_failure);
+    cJSON *outputs = message_put_array(answer, "outputs");
+    for (size_t k = 0; k < r->job->output_count; k++) {
+        const struct output_comparison *o = &r->comparison.output[k];
+        cJSON *out = message_add_object(outputs);
+        message_put_string(out, "name", r->job->outputs[k].name);
+        message_put_string(out, "verdict", verdicts[judge_output(o)].name);
+        message_put_integer(out, "agreeing", (int64_t)o->agreeing);
+        message_put_integer(out, "disagreeing", (int64_t)o->disagreeing);
+        cJSON *unchecked = message_put_object(out, "unchecked");
+        for (size_t i = 0; i < UNCHECKED_REASONS; i++)
+            message_put_integer(unchecked, reasons[i].key, (int64_t)o->unchecked[i]);
+        if (judge_output(o) != VERDICT_UNCHECKED)
+            put_largest(message_put_object(out, "largest"), r->job, k, &o->largest);
+    }
+    session_answer(s, answer);
+}
+
+static int check_source(const struct session *s, struct source *source, long count, long seed,
+                        struct err *err)
+{
+    struct points all;
+    struct selection sample = {0};
+    struct report r = {.job = source->job, .sample = &sample};
+    int rc = -1;
+    if (points_choose(&all, source, s->args, SIZE_MAX, err) == 0 &&
+        points_open(&all, NULL, err) == 0 &&
+        selection_read(&sample, &all, (size_t)count, (uint64_t)seed, err) == 0 &&
+        comparison_run(&r.comparison, source->job, &sample, err) == 0) {
+        (s->json ? print_json : print_plain)(s, &r);
+        rc = verdicts[judge_all(&r)].exit_code;
+    } else if (err->code == ERR_NO_MEMORY) {
+        err->code = ERR_OTHER; /* here its number means disagreement */
+    }
+    selection_fini(&sample);
+    return rc;
+}
+
+int command_crosscheck(struct session *s, struct err *err)
+{
+    struct source source;
+    struct connection *connection;
+    long count = POINTS_DEFAULT, seed = 0;
+    if (args_integer(s->args, "points", 1, POINTS_MAX, &count, err) != 0 ||
+        args_integer(s->args, "seed", 0, LONG_MAX, &seed, err) != 0 ||
+        source_open(s, s->args->words[0], &source, &connection, err) != 0)
+        return -1;
+    int rc = check_source(s, &source, count, seed, err);
+    source_close(&source);
+    connection_close(connection);
+    return rc;
+}

@@ -1,0 +1,208 @@
+#include "client/crosscheck/comparison.h"
+
+#include "common/executor/executor.h"
+#include "common/reference/method.h"
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { COARSE, FINE, THIRD, RUNS };
+static const double tolerances[RUNS] = {[COARSE] = 1e-11, [FINE] = 1e-12, [THIRD] = 1e-10};
+
+#define FLOOR_FACTOR 10   /* times the resolution of the coarse run */
+#define USEFUL       1e-6 /* of an output's size: the largest uncertainty that confirms a number */
+
+/* The job as the reference method solves it at one tolerance. */
+struct reference_run {
+    struct job job; /* borrows all that it points to */
+    struct plan *plan;
+    struct executor executor;
+    struct arrays result; /* of one point */
+};
+
+struct checker {
+    const struct job *job;
+    const struct selection *sample;
+    struct comparison *comparison;
+    struct reference_run run[RUNS];
+    double typical[JOB_OUTPUTS_MAX]; /* magnitude of each output */
+    size_t index;                    /* of the current point in the sample */
+    size_t runs_solved;              /* for that point */
+};
+
+static int open_run(struct reference_run *r, const struct job *job, double tolerance,
+                    struct err *err)
+{
+    const struct plan_options options = {.reference = &reference_method};
+    r->job = *job;
+    r->job.solver = JOB_GSL;
+    r->job.errors = false;
+    r->job.tolerance = tolerance;
+    arrays_init(&r->result, job, 1, true);
+    int rc = plan_create(&r->job, &options, &r->plan, err);
+    executor_init(&r->executor, r->plan);
+    return rc;
+}
+
+static void close_run(struct reference_run *r)
+{
+    executor_fini(&r->executor);
+    plan_destroy(r->plan);
+    arrays_fini(&r->result);
+}
+
+/* Solves the current point by the first `count` runs. */
+static int solve_runs(struct checker *c, size_t count, struct err *err)
+{
+    uint64_t point = c->sample->point[c->index], columns = job_columns(c->job);
+    size_t row = (size_t)(point / columns), column = (size_t)(point % columns);
+    const struct job_tile one = {row, row + 1, column, column + 1};
+    char *failure = c->comparison->gsl_failure;
+    for (; c->runs_solved < count; c->runs_solved++) {
+        struct reference_run *r = &c->run[c->runs_solved];
+        if (executor_block(&r->executor, &one, &r->result, NULL, &(struct progress){0}, err) != 0)
+            return -1;
+        if (failure[0] == '\0')
+            snprintf(failure, sizeof c->comparison->gsl_failure, "%s", r->executor.reason);
+    }
+    return 0;
+}
+
+static int compare_doubles(const void *left, const void *right)
+{
+    double x = *(const double *)left, y = *(const double *)right;
+    return (x > y) - (x < y);
+}
+
+/* The median of the magnitudes that are neither zero nor infinite; 1 if there are none. */
+static double find_typical_size(const double *values, size_t count)
+{
+    double *sizes = mem_alloc(count + 1, sizeof *sizes);
+    size_t n = 0;
+    for (size_t i = 0; i < count; i++)
+        if (isfinite(values[i]) && values[i] != 0)
+            sizes[n++] = fabs(values[i]);
+    qsort(sizes, n, sizeof *sizes, compare_doubles);
+    double median = n > 0 ? sizes[n / 2] : 1;
+    mem_free(sizes);
+    return median;
+}
+
+/* NaN with the error 0 means that there is no such time. Two of these are equal, and one is
+ * infinitely far from any number. */
+static double find_distance(double x, double y)
+{
+    if (isnan(x) || isnan(y))
+        return isnan(x) && isnan(y) ? 0 : (double)INFINITY;
+    return x == y ? 0 : fabs(x - y);
+}
+
+/* Value j of output k. The uncertainty is NaN if a run has failed. */
+static struct compared_number compare_number(const struct checker *c, size_t k, size_t j)
+{
+    const struct arrays *stored = &c->sample->stored;
+    size_t at = c->index * job_output_values(c->job, k) + j;
+    struct compared_number n = {.point = c->sample->point[c->index],
+                                .time = j,
+                                .stored = stored->value[k][at],
+                                .reference = c->run[FINE].result.value[k][j],
+                                .stated = (double)stored->error[k][at]};
+    double spread = 0;
+    bool has_failed = false;
+    for (size_t i = 0; i < c->runs_solved; i++) {
+        spread = fmax(spread, find_distance(c->run[i].result.value[k][j], n.reference));
+        has_failed |= isnan(c->run[i].result.error[k][j]) != 0;
+    }
+    n.difference = find_distance(n.stored, n.reference);
+    n.uncertainty = has_failed
+                        ? (double)NAN
+                        : 2 * spread + FLOOR_FACTOR * (double)c->run[COARSE].result.error[k][j];
+    return n;
+}
+
+static bool disagrees(const struct compared_number *n)
+{
+    return n->difference > n->stated + n->uncertainty;
+}
+
+static void count_number(struct output_comparison *o, const struct compared_number *n,
+                         double typical)
+{
+    if (isnan(n->uncertainty)) {
+        o->unchecked[UNCHECKED_GSL_FAILED]++;
+    } else if (disagrees(n)) {
+        if (o->disagreeing++ == 0 || n->difference > o->largest.difference)
+            o->largest = *n;
+    } else if (!(n->uncertainty <= USEFUL * (typical + (isnan(n->stored) ? 0 : fabs(n->stored))))) {
+        o->unchecked[UNCHECKED_GSL_INACCURATE]++;
+    } else if ((o->agreeing++ == 0 || n->difference > o->largest.difference) &&
+               o->disagreeing == 0) {
+        o->largest = *n;
+    }
+}
+
+/* Returns UNCHECKED_REASONS if the stored number can be checked. */
+static enum unchecked_reason judge_stored(const struct checker *c, size_t k, size_t j)
+{
+    const struct arrays *stored = &c->sample->stored;
+    size_t at = c->index * job_output_values(c->job, k) + j;
+    if (!c->job->errors)
+        return UNCHECKED_NO_ERRORS;
+    if (isnan(stored->error[k][at]))
+        return UNCHECKED_UNSOLVED;
+    if (isinf(stored->error[k][at]) || isinf(stored->value[k][at]))
+        return UNCHECKED_INFINITE;
+    return UNCHECKED_REASONS;
+}
+
+static int check_number(struct checker *c, size_t k, size_t j, struct err *err)
+{
+    struct output_comparison *o = &c->comparison->output[k];
+    enum unchecked_reason reason = judge_stored(c, k, j);
+    if (reason != UNCHECKED_REASONS) {
+        o->unchecked[reason]++;
+        return 0;
+    }
+    if (solve_runs(c, FINE + 1, err) != 0)
+        return -1;
+    struct compared_number n = compare_number(c, k, j);
+    if (disagrees(&n)) { /* two runs may be close by chance */
+        if (solve_runs(c, RUNS, err) != 0)
+            return -1;
+        n = compare_number(c, k, j);
+    }
+    count_number(o, &n, c->typical[k]);
+    return 0;
+}
+
+static int check_point(struct checker *c, struct err *err)
+{
+    c->runs_solved = 0;
+    for (size_t k = 0; k < c->job->output_count; k++)
+        for (size_t j = 0; j < job_output_values(c->job, k); j++)
+            if (check_number(c, k, j, err) != 0)
+                return -1;
+    return 0;
+}
+
+int comparison_run(struct comparison *comparison, const struct job *job,
+                   const struct selection *sample, struct err *err)
+{
+    struct checker *c = mem_alloc(1, sizeof *c);
+    int rc = 0;
+    *comparison = (struct comparison){0};
+    c->job = job;
+    c->sample = sample;
+    c->comparison = comparison;
+    for (size_t k = 0; k < job->output_count; k++)
+        c->typical[k] =
+            find_typical_size(sample->stored.value[k], sample->count * job_output_values(job, k));
+    for (size_t i = 0; rc == 0 && i < RUNS; i++)
+        rc = open_run(&c->run[i], job, tolerances[i], err);
+    for (; rc == 0 && c->index < sample->count; c->index++)
+        rc = check_point(c, err);
+    for (size_t i = 0; i < RUNS; i++)
+        close_run(&c->run[i]);
+    mem_free(c);
+    return rc;
+}

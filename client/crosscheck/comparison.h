@@ -1,0 +1,43 @@
+#ifndef CLIENT_CROSSCHECK_COMPARISON_H
+#define CLIENT_CROSSCHECK_COMPARISON_H
+
+#include "client/crosscheck/selection.h"
+
+/* Compares stored numbers with those of the reference method (common/reference).
+ *
+ * The reference solves every point at two tolerances. Its uncertainty is twice their difference
+ * plus a floor for rounding. A number disagrees if it differs from the reference by more than its
+ * stated error plus that uncertainty, also when a third tolerance is taken into account. It agrees
+ * if it does not and the reference has about six digits. Any other number is not checked. */
+
+enum unchecked_reason {
+    UNCHECKED_UNSOLVED,  /* the stored point is open or has failed */
+    UNCHECKED_NO_ERRORS, /* the job stores none */
+    UNCHECKED_INFINITE,  /* the stored value or its error */
+    UNCHECKED_GSL_FAILED,
+    UNCHECKED_GSL_INACCURATE,
+    UNCHECKED_REASONS
+};
+
+struct compared_number {
+    uint64_t point;
+    size_t time; /* index within a series */
+    double stored, reference;
+    double difference, stated, uncertainty;
+};
+
+struct output_comparison {
+    size_t agreeing, disagreeing, unchecked[UNCHECKED_REASONS]; /* numbers */
+    /* The largest difference: among the disagreeing numbers if there are any, else the agreeing. */
+    struct compared_number largest;
+};
+
+struct comparison {
+    struct output_comparison output[JOB_OUTPUTS_MAX];
+    char gsl_failure[400]; /* the reason for the first point that GSL did not solve, or "" */
+};
+
+int comparison_run(struct comparison *c, const struct job *job, const struct selection *sample,
+                   struct err *err);
+
+#endif

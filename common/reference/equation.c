@@ -1,0 +1,110 @@
+#include "common/reference/equation.h"
+
+struct compiler {
+    struct expr_scope scope;
+    struct err *err;
+    int rc;
+};
+
+static struct expr *compile(struct compiler *c, const char *text)
+{
+    struct expr *e = NULL;
+    if (c->rc == 0 && text != NULL)
+        c->rc = expr_compile(text, &c->scope, &e, c->err);
+    return e;
+}
+
+static void compile_hill_form(struct reference_equation *e, struct compiler *c)
+{
+    const struct sweep_spec *s = e->spec;
+    e->a = compile(c, "a");
+    e->q = compile(c, "q");
+    e->u = compile(c, s->u != NULL ? s->u : "0");
+    e->v = compile(c, s->v != NULL ? s->v : "1");
+    e->damping = compile(c, s->damping != NULL ? s->damping : "0");
+}
+
+/* Other than through w. */
+static bool depends_on_time(const struct reference_equation *e)
+{
+    const struct expr *const terms[] = {e->ddz, e->a, e->q, e->u, e->v, e->damping};
+    bool depends = false;
+    for (size_t i = 0; i < sizeof terms / sizeof(struct expr *); i++) {
+        depends |= terms[i] != NULL && expr_uses(terms[i], INPUT_T);
+        for (size_t k = 0; terms[i] != NULL && k < e->y_count; k++)
+            depends |= expr_uses(terms[i], INPUT_Y + k) != 0;
+    }
+    return depends;
+}
+
+int reference_equation_init(struct reference_equation *e, const struct sweep_spec *spec,
+                            struct err *err)
+{
+    const struct sweep_spec *s = spec->as_written;
+    const char *names[INPUTS_MAX] = {"t", "z", "dz", "w", s->a_label.name, s->q_label.name,
+                                     "y", "dy"};
+    *e = (struct reference_equation){.spec = s,
+                                     .is_linear = spec->ddz == NULL,
+                                     .is_forced = spec_is_forced(spec),
+                                     .period = spec->period,
+                                     .repeats_drive = spec->period > 0 &&
+                                                      (s->period_defines_w || s->table_count > 0),
+                                     .y_count = s->f != NULL ? 2 : s->y_count};
+    for (size_t i = 0; i < s->y_count; i++)
+        names[INPUT_Y + i] = s->y_names[i];
+    struct compiler c = {
+        .scope = {.variables = names, .variable_count = INPUT_Y + e->y_count, .names = s->names},
+        .err = err};
+    for (size_t i = 0; i < s->y_count; i++)
+        e->y_rate[i] = compile(&c, s->y_rates[i]);
+    e->f = compile(&c, s->f);
+    e->w = compile(&c, s->w);
+    e->ddz = compile(&c, s->ddz);
+    if (s->ddz == NULL)
+        compile_hill_form(e, &c);
+    e->is_periodic = e->repeats_drive && e->is_linear && !e->is_forced && !depends_on_time(e);
+    return c.rc;
+}
+
+void reference_equation_fini(struct reference_equation *e)
+{
+    struct expr *const all[] = {e->f, e->w, e->ddz, e->a, e->q, e->u, e->v, e->damping};
+    for (size_t i = 0; i < sizeof all / sizeof(struct expr *); i++)
+        expr_destroy(all[i]);
+    for (size_t i = 0; i < Y_VARIABLES_MAX; i++)
+        expr_destroy(e->y_rate[i]);
+}
+
+void reference_equation_background(const struct reference_equation *e, const double *input,
+                                   double *rate)
+{
+    if (e->f != NULL) {
+        rate[0] = input[INPUT_Y + 1];
+        rate[1] = -expr_eval(e->f, input) * input[INPUT_Y];
+        return;
+    }
+    for (size_t i = 0; i < e->y_count; i++)
+        rate[i] = expr_eval(e->y_rate[i], input);
+}
+
+static double evaluate_ddz(const struct reference_equation *e, double *input, double z, double dz)
+{
+    input[INPUT_Z] = z;
+    input[INPUT_DZ] = dz;
+    return expr_eval(e->ddz, input);
+}
+
+/* The coefficients of a linear ddz are difference quotients. With so large an increment the forcing
+ * term cannot cost them any digits. */
+struct linear_terms reference_equation_terms(const struct reference_equation *e, double *input)
+{
+    const double increment = 0x1p200;
+    if (e->ddz == NULL) {
+        double c = expr_eval(e->u, input) + expr_eval(e->a, input) * expr_eval(e->v, input) +
+                   expr_eval(e->q, input) * input[INPUT_W];
+        return (struct linear_terms){0, -c, -expr_eval(e->damping, input)};
+    }
+    double force = evaluate_ddz(e, input, 0, 0);
+    return (struct linear_terms){force, (evaluate_ddz(e, input, increment, 0) - force) / increment,
+                                 (evaluate_ddz(e, input, 0, increment) - force) / increment};
+}

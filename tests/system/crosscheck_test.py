@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+"""crosscheck, and whole jobs that GSL solves."""
+
+import json
+import math
+import unittest
+from pathlib import Path
+
+import numpy as np
+from house import House
+
+EXAMPLES = Path(__file__).parents[2] / "client/examples"
+
+
+def axis(first, last, count):
+    return {"from": first, "to": last, "count": count}
+
+
+MATHIEU = {
+    "w": "cos(2*t)",
+    "z": {"t": 5},
+    "grid": {"q": axis(0, 1, 12), "a": axis(1, 3, 10)},
+    "output": {"F": "z(5)", "top": "max(abs(z))"},
+}
+
+
+class Crosscheck(House):
+    def solve(self, job, code=0):
+        self.write_job(job)
+        self.client("run", "job.json", "-o", "out", "--full", "--force", broker=False, code=code)
+
+    def check(self, *more, code=0, what="out", broker=False):
+        answer = self.client("crosscheck", what, "--json", *more, code=code, broker=broker)
+        return json.loads(answer.stdout)
+
+    def test_every_example_agrees(self):
+        """On coarser grids, at fewer points."""
+        for path in sorted(EXAMPLES.glob("*.json")):
+            with self.subTest(path.name):
+                job = json.loads(path.read_text())
+                for values in job["grid"].values():
+                    values["count"] = 7
+                if "file" in job.get("w", ""):
+                    job["w"]["file"] = str(EXAMPLES / job["w"]["file"])
+                self.solve(job)
+                verdicts = {o["verdict"] for o in self.check("--points", "5")["outputs"]}
+                self.assertEqual(verdicts, {"agrees"})
+
+    def test_shifted_values_disagree(self):
+        self.solve(MATHIEU)
+        self.assertEqual(self.check()["verdict"], "agrees")
+        values = np.load(self.path("out/F.npy"), mmap_mode="r+")
+        values += 1e-5
+        values.flush()
+        shifted, other = self.check(code=12)["outputs"]
+        self.assertEqual((shifted["agreeing"], other["verdict"]), (0, "agrees"))
+        self.assertAlmostEqual(shifted["largest"]["difference"], 1e-5, delta=1e-8)
+
+    def test_it_names_the_one_wrong_point_by_its_large_error(self):
+        self.solve(MATHIEU)
+        for name, change in (("F.npy", 1e-2), ("F.error.npy", 1e-4)):
+            array = np.load(self.path(f"out/{name}"), mmap_mode="r+")
+            array[11, 0] += change
+            array.flush()
+        text = self.client("crosscheck", "out", "--points", "1", code=12, broker=False).stdout
+        self.assertRegex(text, r"F disagrees in 1 of 2 numbers.* at q = 1, a = 1\.")
+
+    def test_a_period_of_z_does_not_repeat_the_forcing_term(self):
+        """Results that treat sin(t) as if it had the period pi, as release 0.2.0 did."""
+        z = {"ddz": "-(2 + 0.5*cos(2*t))*z + sin(t)", "start": [1, 0], "t": 100}
+        self.solve({"z": z, "output": {"x": "z(100)"}})
+        self.assertAlmostEqual(self.check()["outputs"][0]["largest"]["reference"], -1.90708635065)
+        stored = json.loads(Path(self.path("out/job.json")).read_text())
+        stored["z"]["period"] = math.pi
+        Path(self.path("out/job.json")).write_text(json.dumps(stored))
+        values = np.load(self.path("out/x.npy"), mmap_mode="r+")
+        values[...] = 0.2581053526087015
+        values.flush()
+        largest = self.check(code=12)["outputs"][0]["largest"]
+        self.assertAlmostEqual(largest["reference"], -1.90708635065)
+
+    def test_chaos_and_missing_errors_are_no_agreement(self):
+        chaos = {"ddz": "-0.5*dz - sin(z) + f*cos(2*t/3)", "start": [0, 0], "t": 600}
+        self.solve({"z": chaos, "grid": {"f": [1.2]}, "output": {"x": "z(600)"}})
+        self.assertEqual(self.check(code=13)["outputs"][0]["unchecked"]["infinite"], 1)
+        self.solve({**MATHIEU, "errors": False})
+        text = self.client("crosscheck", "out", code=13, broker=False).stdout
+        self.assertIn("Not checked: 50 numbers of F", text)
+
+    def test_jobs_of_a_broker(self):
+        self.broker()
+        self.worker("--full")
+        by_gsl = self.submit({**MATHIEU, "solver": "gsl", "tiles": [4, 2]})
+        self.client("wait", by_gsl)
+        own = self.submit(MATHIEU)
+        self.client("wait", own)
+        self.assertEqual(self.check(what=own, broker=True)["id"], int(own))
+        self.assertNotIn("F.error.npy", self.results(by_gsl))
+        for job in (by_gsl, own):
+            self.client("results", job, "-f", "top", "-o", self.path(f"{job}.npy"))
+        tops = [np.load(self.path(f"{job}.npy")) for job in (by_gsl, own)]
+        np.testing.assert_allclose(*tops, rtol=1e-8)
+
+    def test_what_refuses_gsl(self):
+        self.write_job({**MATHIEU, "solver": "gsl"})
+        self.assertRegex(self.client("check", "job.json", broker=False).stdout, r"method +GSL")
+        for command in (["curve", "job.json"], ["explore", "job.json", "--no-open"]):
+            said = self.client(*command, broker=False, code=8).stderr
+            self.assertIn("not part of the library or the page", said)
+        self.write_job({**MATHIEU, "solver": "gsl", "errors": True})
+        said = self.client("check", "job.json", broker=False, code=8).stderr
+        self.assertIn("does not estimate errors", said)
+
+
+if __name__ == "__main__":
+    unittest.main()

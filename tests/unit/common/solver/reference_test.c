@@ -1,0 +1,140 @@
+/* The reference method against closed forms, one for each thing that it does in its own way. */
+#include "tests/unit/common/executor/rig.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#define HARMONIC       "'z': {'ddz': '-4*z', 'start': [1, 0], 't': 10}"
+#define CONSTANT(c, d) "'z': {'ddz': '-" #d "*dz - " #c "*z', 'period': 2}"
+
+static double solve(const char *equation, const char *output, uint8_t *status, char reason[400])
+{
+    char text[1024];
+    struct rig r;
+    struct err err;
+    double value;
+    snprintf(text, sizeof text, "{%s, 'output': {'x': '%s'}, 'solver': 'gsl', 'tolerance': 1e-11}",
+             equation, output);
+    for (char *at = text; (at = strchr(at, '\'')) != NULL;)
+        *at = '"';
+    rig_init(&r, text);
+    assert_false(r.job->errors);
+    assert_string_equal(r.report.summary.method, "GSL");
+    const struct arrays out = {{&value}, {NULL}, status};
+    assert_int_equal(executor_block(&r.executor, &(struct job_tile){0, 1, 0, 1}, &out, NULL,
+                                    &(struct progress){0}, &err),
+                     0);
+    memcpy(reason, r.executor.reason, sizeof r.executor.reason);
+    rig_fini(&r);
+    return value;
+}
+
+struct known {
+    const char *equation, *output;
+    double exact;
+};
+
+static void check_all(const struct known *known, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        char reason[400];
+        uint8_t status;
+        double exact = known[i].exact;
+        double value = solve(known[i].equation, known[i].output, &status, reason);
+        bool is_right =
+            isnan(exact) ? isnan(value) : fabs(value - exact) <= 1e-9 * (1 + fabs(exact));
+        if (status != POINT_DONE || !is_right)
+            fail_msg("%s, %s: %.17g instead of %.17g %s", known[i].equation, known[i].output, value,
+                     exact, reason);
+    }
+}
+
+static void test_values(void **state)
+{
+    const double slow = 2 / (1e6 + sqrt(1e12 - 4)), fast = 1 / slow;
+    const struct known known[] = {
+        {HARMONIC, "z(10)", cos(20)},
+        {HARMONIC, "dz2(3)", cos(6)},
+        {"'z': {'ddz': '1e4*z', 't': 50}", "lnabs(50)", 5000 - M_LN2},
+        {"'z': {'ddz': '-200*dz - 1e4*z', 't': 50}", "lnabs(50)", log(5001) - 5000},
+        {"'z': {'ddz': 'step(t - 1) - z', 'start': [0, 0], 't': 3}", "z(3)", 1 - cos(2)},
+        {"'z': {'ddz': '1e9 - z', 'start': [0, 0], 't': 3}", "z1(3)", cos(3)},
+        {"'z': {'ddz': '2*z^3', 'start': [1, -1], 't': 3}", "z(3)", 0.25},
+        {"'z': {'ddz': '-1e6*dz - z', 't': 1e5}", "z(1e5)",
+         exp(-slow * 1e5) * fast / (fast - slow)},
+        {"'y': {'f': '1', 't': [0, 9], 'start': [0, 1]},"
+         " 'z': {'ddz': 'y', 'start': [0, 0], 't': [1, 3]}",
+         "dz(3)", cos(1) - cos(3)},
+        {"'w': {'table': {'t': [0, 1, 3], 'w': [0, 2, 0]}, 'interpolation': 'linear'},"
+         " 'z': {'ddz': 'w - z^2*0', 'start': [0, 0], 't': 3}",
+         "dz(3)", 3},
+    };
+    (void)state;
+    check_all(known, sizeof known / sizeof *known);
+}
+
+/* w.period repeats w, but z.period says nothing about a forcing term. */
+static void test_periods(void **state)
+{
+    const struct known known[] = {
+        {CONSTANT(9, 0), "trace", 2 * cos(6)},
+        {CONSTANT(9, 0), "nu", 6 / M_PI},
+        {CONSTANT(9, 0), "stable", 1},
+        {CONSTANT(9, 0.2), "mu", -0.1},
+        {CONSTANT(-1e6, 0), "mu", 1000},
+        {CONSTANT(-1, 0), "stable", -1},
+        {"'w': {'is': '4 + 0*t', 'period': 1}, 'z': {'ddz': '-w*z'}", "z(1000.25)", cos(2000.5)},
+        {"'w': {'is': 't', 'period': 1, 'breaks': [1]},"
+         " 'z': {'ddz': 'w', 'start': [0, 0], 't': [0, 1]}",
+         "dz(5.5)", 2.625},
+        {"'z': {'ddz': 'sin(t)', 'start': [0, 0], 't': 10, 'period': '2*pi'}", "dz(10)",
+         1 - cos(10)},
+    };
+    (void)state;
+    check_all(known, sizeof known / sizeof *known);
+}
+
+static void test_reductions(void **state)
+{
+    const double graze = acos(0.999999) / 2;
+    const struct known known[] = {
+        {HARMONIC, "max(dz)", 2},
+        {HARMONIC, "min(z + dz, 1 < t < 5)", -sqrt(5)},
+        {HARMONIC, "max(z, 0.1 < t < 1)", cos(0.2)},
+        {HARMONIC, "mean(z^2)", 0.5 + sin(40) / 80},
+        {HARMONIC, "mean(cos(300*t), t > 1)", (sin(3000) - sin(300)) / 2700},
+        {HARMONIC, "first(z < 0)", M_PI / 4},
+        {HARMONIC, "last(z < 0)", 11 * M_PI / 4},
+        {HARMONIC, "count(z = 0)", 6},
+        {HARMONIC, "count(z > 0)", 4},
+        {HARMONIC, "count(z < -0.999999)", 3},
+        {HARMONIC, "first(z < -0.999999)", M_PI / 2 - graze},
+        {HARMONIC, "first(z > 2)", NAN},
+    };
+    (void)state;
+    check_all(known, sizeof known / sizeof *known);
+}
+
+static void test_failures_have_reasons(void **state)
+{
+    static const char *const equations[] = {
+        "'z': {'ddz': '2*z^3', 'start': [1, 1], 't': 3}",           /* a pole at t = 1 */
+        "'z': {'ddz': '-z - sign(dz)', 'start': [2.5, 0], 't': 9}", /* it sticks */
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
+        char reason[400];
+        uint8_t status;
+        assert_true(isnan(solve(equations[i], i == 0 ? "z(3)" : "z(9)", &status, reason)));
+        assert_int_equal(status, POINT_FAILED);
+        assert_non_null(strstr(reason, i == 0 ? "t = 1" : "t = 3.14"));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_values), cmocka_unit_test(test_periods),
+        cmocka_unit_test(test_reductions), cmocka_unit_test(test_failures_have_reasons)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
