@@ -13,22 +13,25 @@ static int read_name(struct job_reader *r, const struct json *v)
     const unsigned char *name = (const unsigned char *)json_string(v);
     size_t n = json_length(v);
     if (n > JOB_NAME_MAX) {
-        job_refuse(r, v, "the name has %zu bytes, at most %d are possible", n, JOB_NAME_MAX);
+        job_refuse(r, v, "the name has %zu bytes; the limit is %d", n, JOB_NAME_MAX);
         return err_hint(r->err, "shorten it");
     }
     for (size_t i = 0; i < n; i++)
         if (name[i] < 0x20 || name[i] == 0x7F || (name[i] == 0xC2 && name[i + 1] < 0xA0)) {
-            job_refuse(r, v, "there is a control character in the name");
-            return err_hint(r->err, "take it out");
+            job_refuse(r, v, "the name contains a control character");
+            return err_hint(r->err, "remove that character");
         }
     if (n > 0 &&
         (strspn(json_string(v), "0123456789") == n || strcmp(json_string(v), "last") == 0)) {
-        job_refuse(r, v, "\"%s\" cannot be a name, as it means a job by its number", name);
+        job_refuse(r, v,
+                   "\"%s\" cannot be a job name, because commands read it as a job number or as "
+                   "the last job",
+                   name);
         return err_hint(r->err, "put a letter before it: \"job %s\"", name);
     }
     if (name[0] == '-' || name[0] == ' ' || (n > 0 && name[n - 1] == ' ')) {
-        job_refuse(r, v, "a name may not begin with - or a blank, nor end in a blank");
-        return err_hint(r->err, "take it out");
+        job_refuse(r, v, "a name must not begin with - or a space, or end with a space");
+        return err_hint(r->err, "remove that character");
     }
     snprintf(r->job->name, sizeof r->job->name, "%s", json_string(v));
     return 0;
@@ -40,8 +43,8 @@ static int read_tolerance(struct job_reader *r, const struct json *v)
     if (job_read_number(r, v, &x))
         return -1;
     if (!(x >= JOB_TOLERANCE_MIN && x <= JOB_TOLERANCE_MAX)) {
-        job_refuse(r, v, "a tolerance of %s is not possible", JOB_SHOW(x));
-        return err_hint(r->err, "take one from %s to %s; 1e-9 is the default",
+        job_refuse(r, v, "the tolerance %s is out of range", JOB_SHOW(x));
+        return err_hint(r->err, "use a value from %s to %s; 1e-9 is the default",
                         JOB_SHOW(JOB_TOLERANCE_MIN), JOB_SHOW(JOB_TOLERANCE_MAX));
     }
     r->job->tolerance = x;
@@ -61,7 +64,7 @@ static int read_solver(struct job_reader *r, const struct json *v)
     if (!job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
     job_refuse(r, v, "%s is solved point by point", r->job->ddz ? "z.ddz" : "a coupled drive");
-    return err_hint(r->err, "leave \"solver\" out");
+    return err_hint(r->err, "remove \"solver\"");
 }
 
 static int read_errors(struct job_reader *r, const struct json *v)
@@ -84,9 +87,8 @@ static int read_blocks(struct job_reader *r, const struct json *v, const char *w
         *blocks = (uint32_t)x;
         return 0;
     }
-    job_refuse(r, v, "%s blocks of %zu %s are not possible", JOB_SHOW(x), count, what);
-    return err_hint(r->err, "take a whole number from %zu to %zu, or leave \"tiles\" out", fewest,
-                    count);
+    job_refuse(r, v, "cannot make %s blocks of %zu %s", JOB_SHOW(x), count, what);
+    return err_hint(r->err, "use an integer from %zu to %zu, or remove \"tiles\"", fewest, count);
 }
 
 static int read_tiles(struct job_reader *r, const struct json *v)
@@ -95,8 +97,8 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     if (r->fixed.count > 0)
         return 0; /* these were for all axes */
     if (json_length(v) != 2) {
-        job_refuse(r, v, "two numbers are needed, the blocks of rows and of columns");
-        return err_hint(r->err, "write \"tiles\": [8, 8], or leave it out");
+        job_refuse(r, v, "expected two numbers: the counts of row blocks and column blocks");
+        return err_hint(r->err, "write \"tiles\": [8, 8], or remove \"tiles\"");
     }
     if (read_blocks(r, json_at(v, 0), "rows", job_rows(job), JOB_TILE_ROWS_MAX, &job->row_blocks) ||
         read_blocks(r, json_at(v, 1), "columns", job_columns(job), JOB_TILE_COLUMNS_MAX,
@@ -105,24 +107,23 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     job->names_tiles = true;
     uint64_t tiles = (uint64_t)job->row_blocks * job->column_blocks;
     if (tiles > JOB_TILES_MAX) {
-        job_refuse(r, v, "%llu tiles, at most %u are possible", (unsigned long long)tiles,
+        job_refuse(r, v, "the job has %llu tiles; the limit is %u", (unsigned long long)tiles,
                    JOB_TILES_MAX);
-        return err_hint(r->err, "leave \"tiles\" out");
+        return err_hint(r->err, "remove \"tiles\"");
     }
     if (job_largest_tile(job) > JOB_TILE_POINTS_MAX) {
-        job_refuse(r, v, "tiles of %zu points, at most %u are possible", job_largest_tile(job),
+        job_refuse(r, v, "a tile has %zu points; the limit is %u", job_largest_tile(job),
                    JOB_TILE_POINTS_MAX);
-        return err_hint(r->err, "take more blocks, or leave \"tiles\" out");
+        return err_hint(r->err, "use more blocks, or remove \"tiles\"");
     }
     if (job_largest_tile(job) * job_point_bytes(job) > JOB_TILE_BYTES) {
         job_refuse(r, v, "tiles of %zu points have results of more than %u MiB each",
                    job_largest_tile(job), JOB_TILE_BYTES >> 20);
         if (job_points(job) * job_point_bytes(job) > (uint64_t)JOB_TILES_MAX * JOB_TILE_BYTES)
-            return err_hint(r->err,
-                            "no tiles are enough for %.1f TB: let the job have fewer "
-                            "points, or fewer times and outputs",
-                            (double)job_points(job) * (double)job_point_bytes(job) / 1e12);
-        return err_hint(r->err, "take more blocks, or leave \"tiles\" out");
+            return err_hint(
+                r->err, "%.1f TB of results exceed the limit; use fewer points, times or outputs",
+                (double)job_points(job) * (double)job_point_bytes(job) / 1e12);
+        return err_hint(r->err, "use more blocks, or remove \"tiles\"");
     }
     return 0;
 }
@@ -163,7 +164,7 @@ static int check_size(struct job_reader *r, const struct json *root)
     buf_fini(&document);
     if (bytes <= JOB_JSON_MAX)
         return 0;
-    job_refuse(r, root, "the job has %zu bytes without its lists, at most %u are possible", bytes,
+    job_refuse(r, root, "the job has %zu bytes without its lists; the limit is %u", bytes,
                JOB_JSON_MAX);
     return err_hint(r->err, "shorten the expressions, or spread the outputs over several jobs");
 }
@@ -171,7 +172,7 @@ static int check_size(struct job_reader *r, const struct json *root)
 static int read_all(struct job_reader *r, const struct json *root)
 {
     if (json_type(root) != JSON_OBJECT) {
-        job_refuse(r, root, "a job is an object, not %s", json_type_name(json_type(root)));
+        job_refuse(r, root, "a job must be an object, not %s", json_type_name(json_type(root)));
         return err_hint(r->err, "write {\"w\": ..., \"z\": ..., \"grid\": ..., \"output\": ...}");
     }
     if (job_judge_keys(r, root, &job_level) || job_take_keys(r, root, &head_level) ||

@@ -13,7 +13,7 @@ static const struct wrong wrongs[] = {
     /* not JSON */
     {base, "~", "", "the text is empty", ""},
     {base, "~hello", "", "a value is expected here, not 'h'", "double quotes"},
-    {base, "~[1, 2]", "", "a job is an object, not a list", "\"grid\""},
+    {base, "~[1, 2]", "", "a job must be an object, not a list", "\"grid\""},
     {"\"count\": 100}", "\"count\": 100, ~}", "grid.q.count", "trailing comma before }",
      "last comma"},
     {"201}},\n  \"grid\"", "201}}\n  ~\"grid\"", "z", "a comma or } is expected here",
@@ -45,12 +45,12 @@ static const struct wrong wrongs[] = {
     {", \"start\": [1, 0]}", "}", "y.start", "\"start\" is missing", "add \"start\": [1, 0]"},
     {"\"name\": \"driven mode\"", "\"name\": ~7", "name",
      "\"name\" is a number, but must be a string", "write \"name\": \"driven mode\""},
-    {"\"driven mode\"", "~\"12\"", "name", "\"12\" cannot be a name", "\"job 12\""},
-    {"\"driven mode\"", "~\"last\"", "name", "\"last\" cannot be a name", "letter"},
-    {"\"driven mode\"", "~\"a\\u001bb\"", "name", "control character", "take it out"},
-    {"\"driven mode\"", "~\"-x\"", "name", "may not begin with -", "take it out"},
+    {"\"driven mode\"", "~\"12\"", "name", "\"12\" cannot be a job name", "\"job 12\""},
+    {"\"driven mode\"", "~\"last\"", "name", "\"last\" cannot be a job name", "letter"},
+    {"\"driven mode\"", "~\"a\\u001bb\"", "name", "control character", "remove that character"},
+    {"\"driven mode\"", "~\"-x\"", "name", "must not begin with -", "remove that character"},
     {"\"driven mode\"", "~\"1234567890123456789012345678901234567890123456789012345678901234x\"",
-     "name", "65 bytes, at most 64", "shorten"},
+     "name", "65 bytes; the limit is 64", "shorten"},
 
     /* periods */
     {"\"z\": {", "\"z\": {\"period\": ~\"find\", ", "z.period",
@@ -293,7 +293,7 @@ static const struct wrong wrongs[] = {
      "{\"q\": {\"from\": 0, \"to\": 9, \"count\": 300000}, \"a\": {\"from\": 0, \"to\": 9, "
      "\"count\": "
      "300000}}, \"output\": [\"z\"], \"tiles\": ~[1000, 1000]}",
-     "tiles", "more than 4 MiB each", "no tiles are enough for 4423.8 TB"},
+     "tiles", "more than 4 MiB each", "4423.8 TB of results exceed the limit"},
     {"\"F\"", "~\"status\"", "output.status", "\"status\" is reserved", "status_out"},
     {"\"F\"", "~\"q\"", "output.q", "\"q\" is reserved", "another name"},
     {"\"F\"", "~\"1st\"", "output.1st", "\"1st\" is not a valid output name",
@@ -319,15 +319,15 @@ static const struct wrong wrongs[] = {
     {"\"1 + z(t[157])\"", "~\"stable*z(1)\"", "output.F", "require a period", "state the period"},
 
     /* the rest */
-    {"1e-9", "~0", "tolerance", "a tolerance of 0 is not possible", "1e-9 is the default"},
-    {"1e-9", "~1", "tolerance", "a tolerance of 1 is not possible", "0.1"},
-    {"1e-9", "~-1e-9", "tolerance", "is not possible", "default"},
-    {"1e-9", "~1e-15", "tolerance", "is not possible", "default"},
+    {"1e-9", "~0", "tolerance", "the tolerance 0 is out of range", "1e-9 is the default"},
+    {"1e-9", "~1", "tolerance", "the tolerance 1 is out of range", "0.1"},
+    {"1e-9", "~-1e-9", "tolerance", "is out of range", "default"},
+    {"1e-9", "~1e-15", "tolerance", "is out of range", "default"},
     {"1e-9", "1e-9, \"solver\": ~\"fast\"", "solver", "unknown value",
      "\"auto\", \"point\", \"tile\""},
     {"1e-9", "1e-9, \"errors\": ~1", "errors", "\"errors\" is a number, but must be true or false",
      "\"errors\": true"},
-    {"1e-9", "1e-9, \"tiles\": ~[1]", "tiles", "two numbers are needed", "[8, 8]"},
+    {"1e-9", "1e-9, \"tiles\": ~[1]", "tiles", "expected two numbers", "[8, 8]"},
     {"1e-9", "1e-9, \"tiles\": [~0, 1]", "tiles[0]", "0 blocks of 100 rows", "from 1 to 100"},
     {"1e-9", "1e-9, \"tiles\": [1, ~101]", "tiles[1]", "101 blocks of 100 columns",
      "from 1 to 100"},
@@ -410,7 +410,7 @@ static void long_expressions_are_refused(void **state)
     }
     text = change(base, "\"F\": \"1 + z(t[157])\"", buf_text(&deep), NULL, NULL);
     assert_int_equal(job_parse(text, strlen(text), NULL, &job, &err), -1);
-    assert_non_null(strstr(err.text, "without its lists, at most 65536"));
+    assert_non_null(strstr(err.text, "without its lists; the limit is 65536"));
     free(text);
 
     buf_clear(&deep);

@@ -158,7 +158,7 @@ static void tiles_can_be_given(void **state)
         if (i < 3)
             assert_memory_equal(err.path, "tiles[", 6);
         else
-            assert_non_null(strstr(err.text, "tiles of 350000 points, at most 262144"));
+            assert_non_null(strstr(err.text, "a tile has 350000 points; the limit is 262144"));
     }
 
     /* Two outputs with their errors: 512 x 512 points of 25 bytes are more than a lease carries. */
