@@ -63,7 +63,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     j->points_failed = spec->points_failed;
     snprintf(j->reason, sizeof j->reason, "%s", spec->reason ? spec->reason : "");
     j->frontier = j->frontier_asked = spec->frontier;
-    j->added_ms = j->rate_ms = q->now_ms;
+    j->rate_ms = q->now_ms;
     tile_table_init(&j->tiles, &q->config, spec->row_blocks, spec->column_blocks);
     q->jobs = mem_resize(q->jobs, q->job_count + 1, sizeof *q->jobs);
     size_t at = q->job_count++;

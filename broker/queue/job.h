@@ -35,7 +35,6 @@ struct job_entry {
     struct job_entry *verify_next, *verify_prev; /* of the jobs that have any */
     size_t ready_at; /* its place among the ready jobs, from 1; 0: it has none */
     bool has_pieces; /* counted in jobs_in_pieces: it is live, with a tile that is CUT */
-    int64_t added_ms;
     struct share *share;
     struct job_entry *share_next;
     struct service service;
