@@ -22,7 +22,7 @@ static const struct {
 } reasons[UNCHECKED_REASONS] = {
     [UNCHECKED_UNSOLVED] = {"unsolved", "the stored point is unsolved or has failed"},
     [UNCHECKED_NO_ERRORS] = {"no_errors", "the results have no error estimates"},
-    [UNCHECKED_INFINITE] = {"infinite", "the value or its error is infinite, as in chaos"},
+    [UNCHECKED_INFINITE] = {"infinite", "the stated error is infinite (overflow or chaos)"},
     [UNCHECKED_GSL_FAILED] = {"gsl_failed", "GSL could not solve the point"},
     [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
                                   "GSL has fewer than six digits, as at a sensitive point"},

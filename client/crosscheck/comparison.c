@@ -150,7 +150,7 @@ static enum unchecked_reason judge_stored(const struct checker *c, size_t k, siz
         return UNCHECKED_NO_ERRORS;
     if (isnan(stored->error[k][at]))
         return UNCHECKED_UNSOLVED;
-    if (isinf(stored->error[k][at]) || isinf(stored->value[k][at]))
+    if (isinf(stored->error[k][at]))
         return UNCHECKED_INFINITE;
     return UNCHECKED_REASONS;
 }

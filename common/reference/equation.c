@@ -37,6 +37,16 @@ static bool depends_on_time(const struct reference_equation *e)
     return depends;
 }
 
+static void collect_switches(struct reference_equation *e)
+{
+    const struct expr *const terms[] = {e->f, e->ddz, e->u, e->v, e->damping};
+    reference_switches_add(&e->switches, e->w, true);
+    for (size_t i = 0; i < sizeof terms / sizeof(struct expr *); i++)
+        reference_switches_add(&e->switches, terms[i], false);
+    for (size_t i = 0; i < Y_VARIABLES_MAX; i++)
+        reference_switches_add(&e->switches, e->y_rate[i], false);
+}
+
 int reference_equation_init(struct reference_equation *e, const struct sweep_spec *spec,
                             struct err *err)
 {
@@ -62,6 +72,7 @@ int reference_equation_init(struct reference_equation *e, const struct sweep_spe
     e->ddz = compile(&c, s->ddz);
     if (s->ddz == NULL)
         compile_hill_form(e, &c);
+    collect_switches(e);
     e->is_periodic = e->repeats_drive && e->is_linear && !e->is_forced && !depends_on_time(e);
     return c.rc;
 }
@@ -73,6 +84,7 @@ void reference_equation_fini(struct reference_equation *e)
         expr_destroy(all[i]);
     for (size_t i = 0; i < Y_VARIABLES_MAX; i++)
         expr_destroy(e->y_rate[i]);
+    reference_switches_fini(&e->switches);
 }
 
 void reference_equation_background(const struct reference_equation *e, const double *input,

@@ -1,6 +1,7 @@
 #ifndef COMMON_REFERENCE_EQUATION_H
 #define COMMON_REFERENCE_EQUATION_H
 
+#include "common/reference/switches.h"
 #include "common/solver/drive/spec.h"
 
 /* The compiled expressions of a job's equation, as it was written. Transparent and immutable. */
@@ -22,6 +23,7 @@ struct reference_equation {
     struct expr *w;                           /* NULL: a table, or no drive */
     struct expr *ddz;                         /* NULL: Hill's form, with the following */
     struct expr *a, *q, *u, *v, *damping;
+    struct reference_switches switches;
 };
 
 /* Borrows spec->as_written, and reads the period and the structure from spec. *e needs

@@ -115,6 +115,17 @@ static double find_breakpoint(const struct pass *pass)
     return next;
 }
 
+/* Ends the current interval early if the next step would pass a switch. */
+static void stop_at_switch(struct reference_point *p)
+{
+    struct reference_state *state = &p->stepper.state;
+    double margin = 4 * DBL_EPSILON * fmax(fabs(state->t), p->stepper.step_max);
+    double end = fmin(state->t + fmin(p->stepper.step, p->stepper.step_max), state->to - margin);
+    state->to = fmin(state->to, reference_switches_find(&p->problem->equation.switches, p->a, p->q,
+                                                        state->shift,
+                                                        fmax(state->t, state->from + margin), end));
+}
+
 /* Returns false if the integration fails or is stopped. */
 static bool advance(struct pass *pass, double t)
 {
@@ -126,9 +137,11 @@ static bool advance(struct pass *pass, double t)
         s->state.from = s->state.t;
         s->state.to = fmin(t - pass->skipped * period, find_breakpoint(pass));
         reference_stepper_restart(s);
-        while (s->state.t < s->state.to)
+        while (s->state.t < s->state.to) {
+            stop_at_switch(pass->point);
             if (!take_step(pass))
                 return false;
+        }
     }
     return true;
 }

@@ -6,16 +6,18 @@
 #include <string.h>
 
 enum {
-    STIFFNESS_INTERVAL = 64,  /* steps between two tests for stiffness */
+    STIFFNESS_INTERVAL = 64,  /* steps between two tests for stiffness or a stall */
     PROGRESS_INTERVAL = 4096, /* steps between two projections of their total number */
+    SETTLED_STEPS = 16384,    /* after which the average step size is taken to be typical */
     RESCALE_EXPONENT = 100,   /* a linear solution stays within 2 to the plus or minus this */
 };
 
 #define AMPLITUDE_FLOOR 1e-3 /* of a component's amplitude: the absolute part of its tolerance */
 #define STIFF_DECAY     3 /* decay rate times step size at which rk8pd nears its stability limit */
-#define STIFF_LOOSENING 100 /* msbdf does not reach the tolerances of rk8pd */
-#define STEPS_PER_DIGIT 30  /* at least, over the whole span, so that pulses are seen */
-#define HOPELESS        100 /* times the step limit: a projection beyond it ends the point */
+#define STIFF_LOOSENING 100  /* msbdf does not reach the tolerances of rk8pd */
+#define STEPS_PER_DIGIT 30   /* at least, over the whole span, so that pulses are seen */
+#define STALL           0.01 /* of the longest step: less progress between two tests is a stall */
+#define HOPELESS        100  /* times the step limit: a projection beyond it ends the point */
 
 static int evaluate_rate(double t, const double y[], double rate[], void *arg)
 {
@@ -68,7 +70,9 @@ void reference_stepper_open(struct reference_stepper *s, const struct reference_
         .tolerance = tolerance,
         .step_max = (end - state->t) / (STEPS_PER_DIGIT * -log10(tolerance)),
         .end = end,
+        .start = state->t,
         .checkpoint = state->t,
+        .stall_checkpoint = state->t,
         .callbacks = {evaluate_rate, evaluate_jacobian, system->dimension, s}};
     s->step = s->step_max / 64;
 }
@@ -107,6 +111,7 @@ static bool create_driver(struct reference_stepper *s)
         int v = find_linear_solution(system, i);
         bool is_homogeneous = v >= 0 && (v != VECTOR_START || !system->equation->is_forced);
         scale[i] = fmax(is_homogeneous ? 0 : AMPLITUDE_FLOOR * s->amplitude[i], 1e-250);
+        scale[i] = fmax(scale[i], s->stall_scale[i]);
     }
     s->driver = gsl_odeiv2_driver_alloc_scaled_new(
         &s->callbacks, s->is_stiff ? gsl_odeiv2_step_msbdf : gsl_odeiv2_step_rk8pd, s->step,
@@ -128,7 +133,7 @@ static void rescale_solution(struct reference_stepper *s, int v)
     s->state.exponent[v] += exponent;
     for (size_t k = 0; k < 2; k++) {
         y[k] = ldexp(y[k], -exponent);
-        s->amplitude[i + k] = 0;
+        s->amplitude[i + k] = s->stall_scale[i + k] = 0;
     }
     drop_driver(s);
 }
@@ -160,11 +165,44 @@ static void detect_stiffness(struct reference_stepper *s)
         drop_driver(s);
 }
 
+/* A component that is still zero, with a rate whose terms cancel, is rounding noise that no step
+ * resolves. The rates at later times, and at the end of the interval, show how large it is about to
+ * become. */
+static void detect_stall(struct reference_stepper *s)
+{
+    struct reference_state ahead = s->state;
+    bool is_stalled = s->state.t - s->stall_checkpoint < STALL * s->step_max;
+    double scale[COMPONENTS_MAX] = {0}, rate[COMPONENTS_MAX];
+    s->stall_checkpoint = s->state.t;
+    ahead.to = s->end;
+    for (int k = 0; is_stalled && k <= 16; k++) {
+        double t = k > 0 ? ahead.t + k * s->step_max : fmin(s->state.to, ahead.t + s->step_max);
+        reference_system_rate(s->system, &ahead, t, ahead.y, rate);
+        for (size_t i = 0; i < s->system->dimension; i++)
+            if (isfinite(rate[i]))
+                scale[i] = fmax(scale[i], STALL * s->step_max * fabs(rate[i]));
+    }
+    for (int v = 0; v < VECTOR_COUNT; v++) { /* z follows z' */
+        size_t z = s->system->solution[v];
+        if (z != NO_COMPONENT)
+            scale[z] = fmax(scale[z], STALL * s->step_max * scale[z + 1]);
+    }
+    for (size_t i = 0; i < s->system->dimension; i++) {
+        if (scale[i] != s->stall_scale[i])
+            drop_driver(s);
+        s->stall_scale[i] = scale[i];
+    }
+}
+
+/* By the recent progress, which may be slow for a while, or by the average of a longer run. */
 static bool is_hopeless(struct reference_stepper *s)
 {
-    double progress = s->state.t - s->checkpoint;
+    double remaining = (s->end - s->state.t) / REFERENCE_STEPS_MAX;
+    double recent_step = (s->state.t - s->checkpoint) / PROGRESS_INTERVAL;
+    double average_step = (s->state.t - s->start) / (double)s->steps;
     s->checkpoint = s->state.t;
-    return (s->end - s->state.t) * PROGRESS_INTERVAL > progress * HOPELESS * REFERENCE_STEPS_MAX;
+    return remaining > HOPELESS * recent_step ||
+           (s->steps >= SETTLED_STEPS && remaining > 2 * fmax(average_step, recent_step));
 }
 
 /* No step across a jump meets a relative tolerance of a component that is zero. An Euler step of a
@@ -193,6 +231,8 @@ const char *reference_stepper_step(struct reference_stepper *s)
         return "GSL needs too many steps (sliding along a jump, a singularity, or a long span)";
     if (!s->is_stiff && s->steps % STIFFNESS_INTERVAL == 0)
         detect_stiffness(s);
+    if (s->steps % STIFFNESS_INTERVAL == 0)
+        detect_stall(s);
     update_scales(s);
     if (s->driver == NULL && !create_driver(s))
         return "GSL is out of memory";

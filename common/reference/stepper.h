@@ -14,11 +14,13 @@ struct reference_stepper {
     struct reference_state state;
     struct reference_state history[2]; /* at the starts of the last two steps, the older first */
     const struct reference_state *evaluated; /* whose interval the right-hand side uses */
-    double tolerance, step, step_max, end;
+    double tolerance, step, step_max, start, end;
     bool is_stiff;
     size_t steps;
-    double checkpoint;                /* the time at the last check of progress */
-    double amplitude[COMPONENTS_MAX]; /* the largest magnitudes so far, within a factor of 4 */
+    double checkpoint;                  /* the time at the last check of progress */
+    double amplitude[COMPONENTS_MAX];   /* the largest magnitudes so far, within a factor of 4 */
+    double stall_checkpoint;            /* the time at the last test for a stall */
+    double stall_scale[COMPONENTS_MAX]; /* of the absolute tolerance during a stall, otherwise 0 */
     gsl_odeiv2_system callbacks;
     gsl_odeiv2_driver *driver;
     gsl_odeiv2_step *interpolator;

@@ -73,6 +73,35 @@ static void test_values(void **state)
     check_all(known, sizeof known / sizeof *known);
 }
 
+static void test_narrow_pulses(void **state)
+{
+    const struct known known[] = {
+        {"'z': {'ddz': '1000*step(t - 5.1)*step(5.101 - t)', 'start': [1, 0], 't': 10}", "dz(10)",
+         1},
+        {"'z': {'ddz': '1e4*exp(-((t - 5.123)/1e-4)^2)', 'start': [1, 0], 't': 10}", "dz(10)",
+         sqrt(M_PI)},
+        {"'w': '1e3*sech((t - 6)/1e-3)', 'z': {'ddz': 'w', 'start': [1, 0], 't': 10}", "dz(10)",
+         M_PI},
+        {"'z': {'ddz': 'step(sin(t) - cos(0.001))', 'start': [1, 0], 't': 10}", "dz(10)", 0.004},
+    };
+    (void)state;
+    check_all(known, sizeof known / sizeof *known);
+}
+
+/* z' starts at zero, and the terms of its rate cancel. */
+static void test_cancellation_at_the_start(void **state)
+{
+    const struct known known[] = {
+        {"'z': {'ddz': 'cos(t) - z', 'start': [1, 0], 't': 10}", "z(10)", cos(10) + 5 * sin(10)},
+        {"'z': {'ddz': '1 - cos(t) - z', 'start': [0, 0], 't': 10}", "z(10)",
+         1 - cos(10) - 5 * sin(10)},
+        {"'z': {'ddz': 'cos(t - 1e4) - z', 'start': [1, 0], 't': [1e4, 10010]}", "z(10010)",
+         cos(10) + 5 * sin(10)},
+    };
+    (void)state;
+    check_all(known, sizeof known / sizeof *known);
+}
+
 /* w.period repeats w, but z.period says nothing about a forcing term. */
 static void test_periods(void **state)
 {
@@ -133,8 +162,11 @@ static void test_failures_have_reasons(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_values), cmocka_unit_test(test_periods),
-        cmocka_unit_test(test_reductions), cmocka_unit_test(test_failures_have_reasons)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_values),
+                                       cmocka_unit_test(test_narrow_pulses),
+                                       cmocka_unit_test(test_cancellation_at_the_start),
+                                       cmocka_unit_test(test_periods),
+                                       cmocka_unit_test(test_reductions),
+                                       cmocka_unit_test(test_failures_have_reasons)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
