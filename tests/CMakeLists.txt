@@ -19,7 +19,7 @@ if(HILLSWEEP_SANITIZE)
 endif()
 
 # What fontconfig keeps until the end of the process is not our leak.
-set(LEAKS "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp:print_suppressions=0")
+set(LEAKS "LSAN_OPTIONS=suppressions='${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp':print_suppressions=0")
 
 set(CORPUS ${CMAKE_CURRENT_BINARY_DIR}/corpus)
 add_custom_command(OUTPUT ${CORPUS}.made
