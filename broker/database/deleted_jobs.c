@@ -2,6 +2,7 @@
 #include "broker/database/deleted_jobs.h"
 
 #include "common/base/buf.h"
+#include "common/protocol/name_prefix.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,14 @@ uint32_t deleted_jobs_find(const struct deleted_jobs *d, const char *owner, cons
             return e->id;
     }
     return 0;
+}
+
+bool deleted_jobs_have_prefix(const struct deleted_jobs *d, const char *word)
+{
+    for (size_t i = 0; i < count_entries(d); i++)
+        if (name_prefix_matches(word, d->ring[i].name))
+            return true;
+    return false;
 }
 
 void deleted_jobs_fini(struct deleted_jobs *d)

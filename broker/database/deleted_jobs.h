@@ -1,6 +1,7 @@
 #ifndef BROKER_DATABASE_DELETED_JOBS_H
 #define BROKER_DATABASE_DELETED_JOBS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,6 +21,9 @@ void deleted_jobs_add(struct deleted_jobs *d, uint32_t id, const char *owner, co
 /* Returns the number of the job with this owner and name that was deleted last, or 0. An owner or
  * name of NULL stands for any. */
 uint32_t deleted_jobs_find(const struct deleted_jobs *d, const char *owner, const char *name);
+
+/* Whether the word is a deleted job's name or a prefix of it (name_prefix.h). */
+bool deleted_jobs_have_prefix(const struct deleted_jobs *d, const char *word);
 
 void deleted_jobs_fini(struct deleted_jobs *d); /* leaves it empty */
 

@@ -172,8 +172,9 @@ struct catalogue_job *lookup_job(const struct catalogue *c, const struct lookup 
     return strcmp(word, "last") == 0 ? find_last(c, lookup, err) : find_by_name(c, lookup, err);
 }
 
-bool lookup_is_name(const struct catalogue *c, const char *word)
+bool lookup_is_name(struct catalogue *c, const char *word)
 {
     struct catalogue_job *e;
-    return find_abbreviated(c, NULL, word, &e, NULL) || e || catalogue_find_deleted(c, NULL, word);
+    return find_abbreviated(c, NULL, word, &e, NULL) || e ||
+           deleted_jobs_have_prefix(catalogue_deleted(c), word);
 }

@@ -16,7 +16,7 @@ struct lookup {
 struct catalogue_job *lookup_job(const struct catalogue *c, const struct lookup *lookup,
                                  struct err *err);
 
-/* Whether the word is any job's name or a prefix of it, or the name of a deleted job. */
-bool lookup_is_name(const struct catalogue *c, const char *word);
+/* Whether the word is or begins the name of any job, present or deleted. */
+bool lookup_is_name(struct catalogue *c, const char *word);
 
 #endif

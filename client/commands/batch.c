@@ -4,6 +4,8 @@
 #include "client/connection/call.h"
 #include "client/connection/lists.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +17,11 @@ struct selection {
     struct batch *batch;
     size_t capacity;
     cJSON *list; /* of all jobs; fetched when it is first needed */
+};
+
+struct range {
+    const char *word;
+    long long first, last;
 };
 
 /* --- selecting ------------------------------------------------------------------------------- */
@@ -37,11 +44,17 @@ static int add_job(struct selection *sel, const cJSON *status, struct err *err)
     return 0;
 }
 
+static int fetch_status(struct selection *sel, const char *word, cJSON **status, struct err *err)
+{
+    cJSON *args = call_args_for_word(word);
+    message_put_bool(args, "to_change", sel->choice->to_change);
+    return call_broker(sel->connection, "status", args, status, err);
+}
+
 static int add_word(struct selection *sel, const char *word, struct err *err)
 {
-    cJSON *args = call_args_for_word(word), *status;
-    message_put_bool(args, "to_change", sel->choice->to_change);
-    if (call_broker(sel->connection, "status", args, &status, err))
+    cJSON *status;
+    if (fetch_status(sel, word, &status, err))
         return -1;
     int rc = add_job(sel, status, err);
     cJSON_Delete(status);
@@ -53,16 +66,29 @@ static int fetch_list(struct selection *sel, struct err *err)
     return sel->list ? 0 : lists_fetch_jobs(sel->connection, &sel->list, err);
 }
 
-static int add_range(struct selection *sel, const char *word, struct err *err)
+/* Returns whether the word has the form 5-8. */
+static bool parse_range(const char *word, struct range *out)
 {
-    char *dash;
-    long long first = strtoll(word, &dash, 10), last = strtoll(dash + 1, NULL, 10);
+    const char *dash = word + strspn(word, DIGITS);
+    if (dash == word || *dash != '-' || !dash[1] || dash[1 + strspn(dash + 1, DIGITS)])
+        return false;
+    *out = (struct range){word, strtoll(word, NULL, 10), strtoll(dash + 1, NULL, 10)};
+    return true;
+}
+
+static bool is_in_range(const struct range *range, const cJSON *job)
+{
+    int64_t id = message_get_integer(job, "id", 0);
+    return id >= range->first && id <= range->last;
+}
+
+static int add_range(struct selection *sel, const struct range *range, struct err *err)
+{
     bool found = false;
     if (fetch_list(sel, err))
         return -1;
     for (const cJSON *job = message_first(message_get(sel->list, "jobs")); job; job = job->next) {
-        int64_t id = message_get_integer(job, "id", 0);
-        if (id < first || id > last)
+        if (!is_in_range(range, job))
             continue;
         if (add_job(sel, job, err))
             return -1;
@@ -70,26 +96,78 @@ static int add_range(struct selection *sel, const char *word, struct err *err)
     }
     if (found)
         return 0;
-    err_set(err, ERR_NO_SUCH_JOB, "no job has a number in the range %.40s", word);
-    return err_hint(err, first > last ? "write the lower number first"
-                                      : "hillsweep list shows the jobs");
+    err_set(err, ERR_NO_SUCH_JOB, "no job has a number in the range %.40s", range->word);
+    return err_hint(err, range->first > range->last ? "write the lower number first"
+                                                    : "hillsweep list shows the jobs");
 }
 
-/* A word such as 5-8 is a range only if it is no job's name or prefix, and no deleted job's name:
- * a repeated `delete 1-100` of a job with that name must not delete a hundred others. */
-static int is_range(struct connection *connection, const char *word, bool *range, struct err *err)
+/* Asks whether the word is or begins the name of a job, present or deleted. */
+static int ask_is_name(struct connection *connection, const char *word, bool *is_name,
+                       struct err *err)
 {
-    const char *dash = word + strspn(word, DIGITS);
-    *range = false;
-    if (dash == word || *dash != '-' || !dash[1] || dash[1 + strspn(dash + 1, DIGITS)])
-        return 0;
     cJSON *args = cJSON_CreateObject(), *reply;
     message_put_string(args, "name", word);
     if (call_broker(connection, "name_in_use", args, &reply, err))
-        return err->code == ERR_VERSION ? 0 : -1; /* an older broker has only names */
-    *range = !message_get_bool(reply, "in_use", true);
+        return -1;
+    *is_name = message_get_bool(reply, "in_use", true);
     cJSON_Delete(reply);
     return 0;
+}
+
+/* Refuses a word whose range contains a job other than the one that it selects as a name (NULL:
+ * none), unless it is the full name of one of the user's own jobs. */
+static int check_unambiguous(struct selection *sel, const struct range *range, const cJSON *named,
+                             struct err *err)
+{
+    char user[KEY_NAME_MAX + 1];
+    if (call_ask_user(sel->connection, user, sizeof user, err) || fetch_list(sel, err))
+        return -1;
+    if (named && strcmp(message_get_string(named, "name", ""), range->word) == 0 &&
+        strcmp(message_get_string(named, "owner", ""), user) == 0)
+        return 0;
+    int64_t id = named ? message_get_integer(named, "id", 0) : 0;
+    const cJSON *job = message_first(message_get(sel->list, "jobs"));
+    while (job && (!is_in_range(range, job) || message_get_integer(job, "id", 0) == id))
+        job = job->next;
+    if (!job)
+        return 0;
+    char which[32] = "a present or deleted job";
+    if (named)
+        snprintf(which, sizeof which, "job %" PRId64, id);
+    err_set(err, ERR_NO_SUCH_JOB,
+            "\"%.40s\" is ambiguous: it is a range of numbers, and it matches the name of %s",
+            range->word, which);
+    return err_hint(err, "give the job's number, or write the range as 0%.40s", range->word);
+}
+
+/* Adds the job whose name matches a word that has the form of a range. */
+static int add_name_like_range(struct selection *sel, const struct range *range, struct err *err)
+{
+    cJSON *named;
+    if (fetch_status(sel, range->word, &named, err)) {
+        struct err ambiguity;
+        if (err->code == ERR_NO_SUCH_JOB && check_unambiguous(sel, range, NULL, &ambiguity))
+            *err = ambiguity;
+        return -1;
+    }
+    int rc = sel->choice->to_change ? check_unambiguous(sel, range, named, err) : 0;
+    if (rc == 0)
+        rc = add_job(sel, named, err);
+    cJSON_Delete(named);
+    return rc;
+}
+
+static int add_argument(struct selection *sel, const char *word, bool *is_range, struct err *err)
+{
+    struct range range;
+    bool is_name;
+    *is_range = false;
+    if (!parse_range(word, &range))
+        return add_word(sel, word, err);
+    if (ask_is_name(sel->connection, word, &is_name, err)) /* an older broker has only names */
+        return err->code == ERR_VERSION ? add_word(sel, word, err) : -1;
+    *is_range = !is_name;
+    return is_name ? add_name_like_range(sel, &range, err) : add_range(sel, &range, err);
 }
 
 static int add_all(struct selection *sel, struct err *err)
@@ -117,12 +195,10 @@ static int add_selected(struct selection *sel, const struct args *args, struct e
     if (words == 0)
         return add_all(sel, err);
     for (size_t i = 0; i < words; i++) {
-        const char *word = args->words[i];
-        bool range;
-        if (is_range(sel->connection, word, &range, err) ||
-            (range ? add_range(sel, word, err) : add_word(sel, word, err)))
+        bool is_range;
+        if (add_argument(sel, args->words[i], &is_range, err))
             return -1;
-        sel->batch->is_single = words == 1 && !range;
+        sel->batch->is_single = words == 1 && !is_range;
     }
     return 0;
 }

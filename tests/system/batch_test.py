@@ -46,6 +46,27 @@ class Batch(Users):
         answer = self.answer("ann", "priority", "0-99999999999999999999999", "-7")
         self.assertEqual([(job["id"], job["priority"]) for job in answer["jobs"]], [(1, -7), (3, -7)])
 
+    def test_a_word_that_is_both_a_range_and_a_prefix_changes_nothing(self):
+        for name in ("a", "b", "c", "d", "2-4 GHz", "20-40 GHz", "7-9 GHz"):
+            self.queue("ann", name)
+        self.ask("ann", "cancel", "--all")
+        self.assertIn("matches the name of job 5", self.ask("ann", "delete", "2-4", code=5).stderr)
+        self.assertEqual(self.answer("ann", "wait", "2-4", code=None)["id"], 5)
+        self.assertEqual(self.answer("ann", "delete", "20-40")["id"], 6)  # the range is empty
+        self.assertEqual(self.answer("ann", "delete", "7-9")["id"], 7)  # both readings agree
+        self.ask("ann", "delete", "2-4 G")
+        self.assertIn("write the range as 02-4", self.ask("ann", "delete", "2-4", code=5).stderr)
+        self.assertEqual(list(self.states()), [1, 2, 3, 4])
+        self.ask("ann", "delete", "02-4")
+        self.assertEqual(list(self.states()), [1])
+
+    def test_the_name_of_another_users_job_does_not_capture_a_range(self):
+        for user, name in (("ann", "a"), ("root", "b"), ("bob", "1-2")):
+            self.queue(user, name)
+        for user in ("ann", "root"):
+            self.assertIn("is ambiguous", self.ask(user, "pause", "1-2", code=5).stderr)
+        self.assertEqual(set(self.states().values()), {"queued"})
+
     def test_all_means_own_jobs_to_which_the_command_applies(self):
         for user in ("root", "bob", "root", "root"):
             self.queue(user, "scan")
