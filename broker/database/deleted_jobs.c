@@ -29,12 +29,14 @@ void deleted_jobs_add(struct deleted_jobs *d, uint32_t id, const char *owner, co
 
 uint32_t deleted_jobs_find(const struct deleted_jobs *d, const char *owner, const char *name)
 {
-    for (size_t age = 1; age <= count_entries(d); age++) {
-        const struct deleted_job *e = &d->ring[(d->added - age) % DELETED_JOBS_MAX];
-        if ((!name || strcmp(e->name, name) == 0) && (!owner || strcmp(e->owner, owner) == 0))
-            return e->id;
+    uint32_t highest = 0;
+    for (size_t i = 0; i < count_entries(d); i++) {
+        const struct deleted_job *e = &d->ring[i];
+        if (e->id > highest && (!name || strcmp(e->name, name) == 0) &&
+            (!owner || strcmp(e->owner, owner) == 0))
+            highest = e->id;
     }
-    return 0;
+    return highest;
 }
 
 bool deleted_jobs_have_prefix(const struct deleted_jobs *d, const char *word)

@@ -18,8 +18,8 @@ struct deleted_jobs { /* all zero: empty */
 /* Copies the texts. Beyond DELETED_JOBS_MAX the oldest entry is forgotten. */
 void deleted_jobs_add(struct deleted_jobs *d, uint32_t id, const char *owner, const char *name);
 
-/* Returns the number of the job with this owner and name that was deleted last, or 0. An owner or
- * name of NULL stands for any. */
+/* Returns the highest number of a deleted job with this owner and name, or 0. An owner or name of
+ * NULL stands for any. */
 uint32_t deleted_jobs_find(const struct deleted_jobs *d, const char *owner, const char *name);
 
 /* Whether the word is a deleted job's name or a prefix of it (name_prefix.h). */

@@ -151,13 +151,14 @@ static struct catalogue_job *find_by_name(const struct catalogue *c, const struc
     const char *const owners[] = {l->user, NULL};
     for (size_t i = 0; i < sizeof owners / sizeof *owners; i++) {
         struct catalogue_job *e = find_newest(c, owners[i], l->word);
-        if (e)
-            return e;
         uint32_t deleted = catalogue_find_deleted(c, owners[i], l->word);
+        /* A repeated `delete scan` must not move on to the next older job of another user. */
+        if (e && (i == 0 || !l->to_change || e->id > deleted))
+            return e;
         if (deleted) {
             err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\": job %u had that name and was deleted",
                     l->word, deleted);
-            return suggest_similar(c, l, err);
+            return e ? suggest(e, l, err) : suggest_similar(c, l, err);
         }
     }
     return find_by_prefix(c, l, err);

@@ -46,6 +46,18 @@ class Lookup(Users):
         self.assertEqual(list(self.states()), [1, 2])
         self.assertEqual(self.queue("ann", "scan"), self.answer("ann", "status", "scan")["id"])
 
+    def test_a_repeated_deletion_does_not_reach_the_next_user_with_that_name(self):
+        for user in ("ann", "ann", "bob"):
+            self.ask(user, "cancel", str(self.queue(user, "twin")))
+        self.assertEqual(self.answer("root", "delete", "twin")["id"], 3)
+        self.assertIn('did you mean 2 "twin" of ann?', self.ask("root", "delete", "twin", code=5).stderr)
+        self.ask("root", "delete", "1")
+        self.ask("root", "delete", "twin", code=5)
+        self.assertEqual(self.answer("root", "status", "twin")["id"], 2)
+        self.assertEqual(self.answer("ann", "delete", "twin")["id"], 2)
+        newer = self.queue("bob", "twin")
+        self.assertEqual(self.answer("root", "cancel", "twin")["id"], newer)
+
     def test_a_deletion_cut_off_by_a_crash_leaves_its_name_too(self):
         for name in ("scan-fine", "scan"):
             self.ask("ann", "cancel", str(self.queue("ann", name)))
