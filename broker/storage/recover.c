@@ -279,12 +279,14 @@ static int recover_job(struct storage *s, const struct recovered_job *job, struc
                        struct err *err)
 {
     struct err why = {0};
+    /* A database that missed the job's cancellation or failure may lack its last tiles, too. */
+    bool may_lack_rows = j->from_backup || (j->record_changed && j->record.state != JOB_DONE);
     if ((j->from_backup || j->record_changed) && write_row(s, job, j, err) != 0)
         return -1;
     if (j->tiles_changed && !j->over) {
         err_set(&why, ERR_STORAGE, "another version of the broker cut it into other tiles");
         fail_job(j, &why);
-    } else if (!j->tiles_changed && (!j->over || j->from_backup) &&
+    } else if (!j->tiles_changed && (!j->over || may_lack_rows) &&
                recover_files(s, job, j, &why) != 0) {
         if (!j->folder.lost) {
             *err = why;
@@ -314,6 +316,25 @@ void recover_describe(const struct storage_job *j, struct recovered_job *job)
     memcpy(job->tile_done, j->durable, tiles);
 }
 
+static int mark_tile_done(void *arg, const struct database_tile *row)
+{
+    struct recovered_job *job = arg;
+    if (row->tile < job_tile_count(job->job))
+        job->tile_done[row->tile] = 1;
+    return 0;
+}
+
+/* Finds the durable tiles of a job that was cancelled or has failed. The rows suffice to report its
+ * progress; its files are checked when it is resumed (reopen.c). */
+static int read_ended_tiles(struct storage *s, const struct storage_job *j,
+                            struct recovered_job *job, struct err *err)
+{
+    if (!j->over || j->record.state == JOB_DONE || j->tiles_changed)
+        return 0;
+    job->tile_done = mem_alloc(job_tile_count(j->spec), 1);
+    return database_read_tiles(s->database, j->id, UINT64_MAX >> 1, mark_tile_done, job, err);
+}
+
 static int compare_numbers(const void *x, const void *y)
 {
     const struct recovered_job *a = x, *b = y;
@@ -335,6 +356,8 @@ int recover_jobs(struct storage *s, struct err *err)
         if (recover_job(s, &s->recovered[i], j, err) != 0)
             return -1;
         recover_describe(j, &s->recovered[i]);
+        if (read_ended_tiles(s, j, &s->recovered[i], err) != 0)
+            return -1;
         s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
     }
     return s->rebuilt || s->skipped_count > 0 ? 0 : pending_sweep(s, err);

@@ -59,7 +59,7 @@ struct recovered_job {
 
     /* The caller may take these (and set NULL here); else they are freed by storage_close. */
     struct job *job;
-    uint8_t *tile_done; /* one byte a tile, 1: durable; NULL when the job is over */
+    uint8_t *tile_done; /* one byte a tile, 1: durable; NULL when done, or tiled differently */
     void *table;        /* drive table, NULL: none yet */
     size_t table_bytes;
     struct point_failure *failure; /* NULL: none is known */

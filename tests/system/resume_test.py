@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """resume continues a cancelled job from what is stored."""
 
+import glob
 import json
 import os
 import unittest
@@ -48,6 +49,21 @@ class Resume(House):
         self.assertEqual(arrays(self.results(self.job)), arrays(read_folder(self.path("undisturbed"))))
         self.client("verify", self.job)
         return said_by(self.the_broker).count(" arrived worker=")
+
+    def test_a_cancelled_job_keeps_its_progress_across_restarts(self):
+        self.cancel_halfway()
+        self.client("verify", self.job)  # waits for the tiles that were being stored
+        before = self.status()
+        for rebuild in (False, True):
+            self.kill(self.the_broker)
+            if rebuild:
+                for path in glob.glob(os.path.join(self.data, "hillsweep.db*")):
+                    os.remove(path)
+            self.the_broker = self.broker()
+            after = self.status()
+            for key in ("state", "points_done", "rows_done", "tiles_done"):
+                self.assertEqual(after[key], before[key], key)
+            self.assertIn(f": {before['tiles_done']} tile", self.client("verify", self.job).stdout)
 
     def test_it_solves_what_is_missing_with_the_same_bytes(self):
         cancelled = self.cancel_halfway()

@@ -96,7 +96,7 @@ static void test_cancelled_keeps_what_is_durable(void **state)
     rig_open(r);
     assert_int_equal(storage_recovered(r->storage, 0)->state, JOB_CANCELLED);
     assert_string_equal(storage_recovered(r->storage, 0)->reason, "enough");
-    assert_null(storage_recovered(r->storage, 0)->tile_done);
+    assert_memory_equal(storage_recovered(r->storage, 0)->tile_done, done, job_tile_count(job));
     check_planes(job, folder, ".partial.npy", &c, done);
     free(done);
     job_destroy(job);
