@@ -87,7 +87,7 @@ class Brokers(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         self.endpoint = f"tcp://127.0.0.1:{free_port()}"
-        for role, name in (("admin", "me"), ("worker", "lab")):
+        for role, name in (("admin", "me"), ("client", "ann"), ("worker", "lab")):
             self.run_program("hillsweep", "keys", "new", role, name, "--keys", "keys").wait(60)
         self.broker = self.start_broker()
 
@@ -288,6 +288,20 @@ class Brokers(unittest.TestCase):
                 broker.submit(DRIVEN, priority=wrong)
         parameter = broker.submit(ddz="-priority*z", priority=2, t=1, output="z(1)")
         self.assertEqual((parameter.id, parameter.priority), (2, 0))
+
+    def test_a_prefix_does_not_change_the_job_of_another_user(self) -> None:
+        with hs.connect(self.endpoint, keys=self.folder / "keys/ann.key") as ann:
+            ann.submit(DRIVEN)
+            ann.job("driv").set_priority(2)
+        broker = self.connect()
+        job = broker.job("driv")
+        self.assertEqual(job.owner, "ann")
+        with self.assertRaisesRegex(LookupError, "another user's job"):
+            job.cancel()
+        with self.assertRaisesRegex(LookupError, "another user's job"):
+            job.set_priority(5)
+        self.assertEqual((broker.job(1).status["state"], broker.job(1).priority), ("queued", 2))
+        self.assertTrue(broker.job("driven mode").cancel())
 
     def test_refusals(self) -> None:
         broker = self.connect()

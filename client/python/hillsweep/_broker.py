@@ -57,6 +57,7 @@ class Job(Future[Any]):
         self._chart: Chart | None = None
         self._download: _Download | None = None
         self._lock = threading.RLock()
+        self._refusal: str | None = None  # why the word that found the job does not permit changes
         self.status = status
         self.id: int = status["id"]
 
@@ -70,12 +71,18 @@ class Job(Future[Any]):
         return self.status["points_done"], self.status["points_total"]
 
     @property
+    def owner(self) -> str:
+        """The name of the user who submitted the job."""
+        return str(self.status["owner"])
+
+    @property
     def priority(self) -> int:
         """From -1000 to 1000; jobs of higher priority run first."""
         return int(self.status["priority"])
 
     def set_priority(self, priority: int) -> None:
         """Change the priority on the broker."""
+        self._check_changeable()
         self._update(self._broker._ask("priority", self.id, priority=_to_priority(priority)))
 
     def running(self) -> bool:
@@ -111,6 +118,7 @@ class Job(Future[Any]):
     def cancel(self) -> bool:
         """Cancel the job on the broker, even if it is running. False if it has already ended."""
         if not self.done():
+            self._check_changeable()
             try:
                 self._update(self._broker._ask("cancel", self.id))
             except ValueError:  # it may have ended since the last poll
@@ -118,6 +126,10 @@ class Job(Future[Any]):
                 if not self.done():
                     raise
         return self.cancelled()
+
+    def _check_changeable(self) -> None:
+        if self._refusal is not None:
+            raise LookupError(self._refusal)
 
     def _warn_of_failures(self) -> None:
         if failed := self.status.get("points_failed"):
@@ -240,10 +252,20 @@ class Broker:
         return self._follow(self._ask("status", number))
 
     def job(self, name: int | str) -> Job:
-        """Find a job that was submitted before, by its number, its name, or "last"."""
+        """Find a job that was submitted before, by its number, its name, or "last".
+
+        If only a prefix of its name selects another user's job, that job can be read, but `cancel`
+        and `set_priority` raise LookupError.
+        """
         self._check_open()
         key = name if isinstance(name, str) else to_integer("job", name, -(2**63), 2**63)
-        return self._follow(self._ask("status", key))
+        try:
+            return self._follow(self._ask("status", key, to_change=True))
+        except LookupError as e:
+            refusal = str(e)
+        job = self._follow(self._ask("status", key))
+        job._refusal = refusal
+        return job
 
     def _check_open(self) -> None:
         if self._closed:
