@@ -7,6 +7,7 @@
 #include "common/protocol/name_prefix.h"
 
 #include <fnmatch.h>
+#include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,8 @@ static size_t apply_filter(const struct filter *f, cJSON *list)
 {
     cJSON *jobs = message_get(list, "jobs");
     size_t removed = 0;
+    /* Names are UTF-8. Without that locale, which is then 0, a ? in a pattern matches one byte. */
+    locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0), previous = uselocale(utf8);
     for (cJSON *job = message_first(jobs), *next; job; job = next) {
         next = job->next;
         if (passes(f, job))
@@ -70,6 +73,9 @@ static size_t apply_filter(const struct filter *f, cJSON *list)
         cJSON_Delete(cJSON_DetachItemViaPointer(jobs, job));
         removed++;
     }
+    uselocale(previous);
+    if (utf8)
+        freelocale(utf8);
     return removed;
 }
 

@@ -67,6 +67,13 @@ class Batch(Users):
             self.assertIn("is ambiguous", self.ask(user, "pause", "1-2", code=5).stderr)
         self.assertEqual(set(self.states().values()), {"queued"})
 
+    def test_a_question_mark_matches_a_character(self):
+        for name in ("größe1", "grxe1"):
+            self.queue("ann", name)
+        for pattern, ids in (("gr??e1", [1]), ("gr[öx]*", [1, 2]), ("gr???e1", [])):
+            jobs = self.answer("ann", "list", "--name", pattern)["jobs"]
+            self.assertEqual([job["id"] for job in jobs], ids)
+
     def test_all_means_own_jobs_to_which_the_command_applies(self):
         for user in ("root", "bob", "root", "root"):
             self.queue(user, "scan")
