@@ -288,9 +288,11 @@ static void print_why(const struct why *why)
     char done[TEXT_MAX], total[TEXT_MAX], rate[TEXT_MAX];
     const struct job_status *v = &why->view;
     struct buf line = {0};
-    buf_printf(&line, "%s%s%s is %s, %s of %s points", STATUS_LABEL(v), *v->name ? " " : "",
-               v->name, job_state_name(v->state), count_format(v->points_done, done),
-               count_format(v->points_total, total));
+    buf_str(&line, STATUS_LABEL(v));
+    if (*v->name)
+        buf_printf(&line, " \"%s\"", v->name);
+    buf_printf(&line, " is %s, %s of %s points", job_state_name(v->state),
+               count_format(v->points_done, done), count_format(v->points_total, total));
     if (v->state == JOB_RUNNING && v->rate > 0)
         buf_printf(&line, ", %s", rate_format(v->rate, rate));
     wrap_line(stdout, buf_text(&line), 4);

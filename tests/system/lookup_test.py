@@ -22,6 +22,7 @@ class Lookup(Users):
         for command in ("results", "wait", "why"):
             said = self.ask("root", command, "last")
             self.assertIn("job 2 of bob", said.stdout + said.stderr)
+        self.assertIn('job 2 of bob "scan" is done', self.ask("root", "why", "last").stdout)
 
     def test_a_prefix_does_not_change_the_job_of_another_user(self):
         job = self.queue("bob", "scan")
