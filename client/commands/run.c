@@ -243,6 +243,16 @@ static void say_reason(const struct run *run)
     source_close(&from);
 }
 
+static void say_failed(const struct run *run, uint64_t points)
+{
+    char count[TEXT_MAX];
+    if (points == 0)
+        return;
+    session_say(run->session, "%s points failed: they are nan, and 2 in %s/status.npy",
+                count_format(points, count), run->folder.path);
+    say_reason(run);
+}
+
 /* Counts the points with a value of which nothing is known; of a series the last one counts. */
 static uint64_t count_unknown(struct source *from, size_t output)
 {
@@ -290,7 +300,6 @@ static void say_unknown(const struct run *run)
 /* Says how it ended; the exit code. */
 static int report_end(const struct run *run, struct err *err)
 {
-    char failed[TEXT_MAX];
     if (run->session->json) { /* the status says how it ended, as that of wait does */
         session_print_json(&run->status);
         return status_exit_code(&run->view);
@@ -310,11 +319,7 @@ static int report_end(const struct run *run, struct err *err)
                         run->folder.path);
     }
     say_files(run);
-    if (run->view.points_failed) {
-        session_say(run->session, "%s points failed: they are nan, and 2 in %s/status.npy",
-                    count_format(run->view.points_failed, failed), run->folder.path);
-        say_reason(run);
-    }
+    say_failed(run, run->view.points_failed);
     say_unknown(run);
     return status_exit_code(&run->view);
 }
@@ -348,6 +353,7 @@ static int already_done(const struct run *run)
         print_done(run);
     session_say(run->session, "%s is done already: %s/%s.npy", run->folder.path, run->folder.path,
                 run->job.job->outputs[0].name);
+    say_failed(run, run->folder.points_failed);
     return run->folder.points_failed ? ERR_POINTS_FAILED : 0;
 }
 
