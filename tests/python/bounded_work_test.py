@@ -156,12 +156,12 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.plan(job))
 
     def test_a_point_a_curve_and_threads(self):
-        ddz = "-a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 15))
+        ddz = "-a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 7))
         job = {"z": {"ddz": ddz, "start": [1, 0], "t": 1000}, "output": {"F": "z(1000)"}}
         plan = hs.plan(job | {"grid": {"a": [1]}})
         before = plan(a=1.0)["F"]
-        self.assert_interrupted(lambda: plan(a=1e6))
         self.assert_interrupted(lambda: plan.curve(a=1e6, t=[0, 1000]))
+        self.assert_interrupted(lambda: plan(a=1e6))
         self.assert_interrupted(lambda: plan(a=np.full(5000, 1e6), threads=3))
         self.assertEqual(plan(a=1.0)["F"], before)
 

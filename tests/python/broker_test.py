@@ -261,6 +261,15 @@ class Brokers(unittest.TestCase):
         said = "job 1 was pending at a fork; use broker.job(1) in the child queued"
         self.assertEqual(self.run_script(script).splitlines(), [said, "callback", "0 True"])
 
+    def test_running_follows_the_state(self) -> None:
+        job = self.connect().submit(**ENDLESS)
+        self.assertFalse(job.running())
+        self.start_worker()
+        self.wait_until(lambda: job.status["state"] == "running")
+        self.assertTrue(job.running())
+        self.assertTrue(job.cancel())
+        self.assertFalse(job.running())
+
     def test_partial_results(self) -> None:
         slow = {**ENDLESS, "t": 200, "output": {"F": "z(200)"}, "q": np.linspace(0, 0.1, 2000)}
         job = self.connect().submit(**slow, tiles=[2000, 8])

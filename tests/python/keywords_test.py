@@ -118,8 +118,9 @@ class Objects(Case):
         text, file = "\ufeff" + json.dumps(solve(a=[2]).job), self.folder / "job.json"
         file.write_text(text, encoding="utf-8")
         for job in text, file:
-            self.assert_same(hs.solve(job), solve(a=[2]))
-            self.assert_same(hs.solve(job, a=3), solve(a=3))
+            with self.subTest(job):
+                self.assert_same(hs.solve(job), solve(a=[2]))
+                self.assert_same(hs.solve(job, a=3), solve(a=3))
         command = [BIN / "hillsweep", "explore", file, "-o", "-"]
         page = subprocess.run(command, capture_output=True, check=True).stdout
         self.assertIn(b">" + text[1:].encode(), page)

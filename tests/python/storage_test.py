@@ -167,9 +167,10 @@ class Load(Folder):
             hs.solve({"z": {"ddz": "-comment*z", "t": 1}, "grid": {"comment": [1, 2]}}, output="z"),
         ]
         for chart, name in itertools.product(charts, ("out", "out.nc")):
-            chart.save(self.root / name)
-            loaded = hs.load(self.root / name)
-            self.assertEqual((list(loaded), list(loaded.axes)), (list(chart), list(chart.axes)))
+            with self.subTest(name, axes=list(chart.axes)):
+                chart.save(self.root / name)
+                loaded = hs.load(self.root / name)
+                self.assertEqual((list(loaded), list(loaded.axes)), (list(chart), list(chart.axes)))
 
     def test_a_file_with_selected_outputs(self) -> None:
         times = {"from": 0, "to": "a", "count": 3}

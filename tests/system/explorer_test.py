@@ -8,6 +8,7 @@ import gzip
 import os
 import shutil
 import unittest
+from pathlib import Path
 
 import numpy as np
 import pixels
@@ -122,18 +123,32 @@ class Drawing(Page):
         self.assertEqual(self.browser.run("return hillsweep.job()")["let"], {"A": 2})
 
     def test_on_a_phone(self):
-        """The tapped point's value is on the chart, no label is cut, and the file name is odd."""
+        """The tapped point's value is on the chart, and no label is cut."""
         job = {**pixels.mathieu(), "output": {"a_rather_long_name": "-1e4*z(3)"}}
         self.explore(job, 360, 640)
-        shutil.copy(self.path("job.html"), self.path("100%.html"))
-        self.browser.open(f"file://{self.path('100%.html')}", 360, 640)
-        self.solved()
-        self.assertEqual(self.text("name"), "100%")
         self.record_texts()
         self.browser.drag(self.place(0.7, 0.75))
         self.wait_for("['a_rather_long_name = ', 'at q'].every(s => texts.some(t => t.text.startsWith(s)))")
         for text in self.browser.run("return texts"):
             self.assertTrue(0 <= text["left"] <= text["right"] <= 1, text)
+
+    def test_a_percent_sign_in_the_file_name(self):
+        self.explore(pixels.mathieu(), *SMALL)
+        shutil.copy(self.path("job.html"), self.path("100%.html"))
+        self.browser.open(f"file://{self.path('100%.html')}", *SMALL)
+        self.solved()
+        self.assertEqual(self.text("name"), "100%")
+
+    def test_a_policy_that_forbids_webassembly_is_reported(self):
+        """A second policy restricts the page as that of a host page restricts its frame."""
+        self.explore(pixels.mathieu(), *SMALL)
+        tag = '<meta http-equiv="Content-Security-Policy"'
+        policy = f"""{tag} content="script-src 'unsafe-inline' blob:">"""
+        page = Path(self.path("job.html")).read_text()
+        Path(self.path("strict.html")).write_text(page.replace(tag, policy + tag, 1))
+        self.browser.open(f"file://{self.path('strict.html')}", *SMALL)
+        self.browser.run("await hillsweep.ready.catch(() => {})")
+        self.assertRegex(self.text("busy"), "The solver cannot start: .*WebAssembly")
 
     @on_request
     def test_slow_chaos_is_busy_and_marked(self):

@@ -51,8 +51,9 @@ class Folder(House):
 
     def assert_refused(self, text, code, words):
         before = self.files()
-        self.assertIn(words, self.solve(text, code))
+        message = self.solve(text, code)
         self.assertEqual(self.files(), before)
+        self.assertIn(words, message)
 
     def assert_no_stash(self):
         state = {path.name for path in (self.out / ".hillsweep").iterdir()}
