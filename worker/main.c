@@ -115,7 +115,7 @@ static const struct option_spec OPTIONS[] = {
     {"lifeline", 0, "FD", "leave when this pipe ends"},
     {"log", 0, "warn|info|debug", "how much it says on standard error (default info)"},
     {"probe", 0, NULL, "read a job on standard input, print what it would cost here"},
-    {"boundaries", 0, NULL, "read a job on standard input, print its edges of stability"},
+    {"boundaries", 0, NULL, "read a job on standard input, print its stability boundaries"},
     {"help", 'h', NULL, "this help"},
     {"version", 'V', NULL, "the version"},
     {"man", 0, NULL, NULL},

@@ -141,16 +141,16 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
         high = fmax(high, y->values[i]);
     }
     if (e->count == 0)
-        session_say(r->session, "no edge of stability has its %s between %.6g and %.6g", e->axis[1],
+        session_say(r->session, "no stability boundary has %s between %.6g and %.6g", e->axis[1],
                     low, high);
     else if (e->damping > 0)
         session_say(r->session,
-                    "%zu curves: lower_m and upper_m are the edges of what damping leaves of gap m",
+                    "%zu curves: lower_m and upper_m bound the damped instability tongue m",
                     e->count);
     else if (isnan(e->even_about))
         session_say(r->session,
-                    "%zu curves: w is even about no time, so lower_m and upper_m are the edges of "
-                    "gap m",
+                    "%zu curves: w has no time-reversal symmetry, so lower_m and upper_m bound "
+                    "instability tongue m",
                     e->count);
     else
         session_say(r->session, "%zu curves: a_m even, b_m odd about t = %.6g", e->count,

@@ -43,7 +43,7 @@ static int check_side(const char *name, double side, double unit, struct err *er
 {
     if (side >= SIDE_LEAST && side <= SIDE_MOST)
         return 0;
-    err_set(err, ERR_USAGE, "the %s in --size is %.6g, and has to be from %.3g to %.4g", name,
+    err_set(err, ERR_USAGE, "the %s in --size is %.6g, but must be from %.3g to %.4g", name,
             side / unit, SIDE_LEAST / unit, SIDE_MOST / unit);
     return err_hint(err, "--dpi gives a picture more pixels");
 }

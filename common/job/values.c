@@ -268,7 +268,7 @@ int job_read_list(struct job_reader *r, const struct json *v, double **values, s
 int job_read_pair(struct job_reader *r, const struct json *v, double out[2])
 {
     if (json_length(v) != 2) {
-        job_refuse(r, v, "%s has %zu numbers, but must have two", json_key(v), json_length(v));
+        job_refuse(r, v, "%s must have two numbers, but has %zu", json_key(v), json_length(v));
         return err_hint(r->err, "write \"%s\": [0, 1], with your numbers%s", json_key(v),
                         json_length(v) > 2 ? " and decimal points" : "");
     }

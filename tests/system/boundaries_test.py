@@ -182,7 +182,7 @@ class Boundaries(House):
         self.refused(hill(v="cos(2*t)"), "z.v", "changes sign")
         job["z"]["ddz"] = "-a*dz - q*w*sin(z)"
         self.refused(job, "z.ddz", "Hill")
-        self.assertIn("no edge", self.client("boundaries", self.write_job(hill(a=(-9, -8),
+        self.assertIn("no stability boundary", self.client("boundaries", self.write_job(hill(a=(-9, -8),
                                              q=(0, 1, 3))), broker=False).stderr)
 
 

@@ -84,7 +84,7 @@ static const struct wrong wrongs[] = {
      "write \"system\""},
 
     /* y */
-    {"\"t\": [0, 20]", "\"t\": ~[0]", "y.t", "t has 1 numbers, but must have two", "\"t\": [0, 1]"},
+    {"\"t\": [0, 20]", "\"t\": ~[0]", "y.t", "t must have two numbers, but has 1", "\"t\": [0, 1]"},
     {"\"t\": [0, 20]", "\"t\": [20, ~0]", "y.t[1]", "ends at 0, which is not after its start, 20",
      "write [0, 20]"},
     {"\"t\": [0, 20]", "\"t\": [3, ~3]", "y.t[1]", "ends at 3", "larger"},
