@@ -207,3 +207,11 @@ enum cell_kind cell_kind(const struct cell *c)
         return CELL_ERROR;
     return moment_read(c, &moment) ? CELL_MOMENT : CELL_TEXT;
 }
+
+bool cells_are_empty(const struct line *line)
+{
+    for (size_t i = 0; i < line->len; i++)
+        if (!strchr("\",;", line->at[i]))
+            return false;
+    return line->len > 0;
+}

@@ -225,7 +225,8 @@ static bool has_label(const struct cell *c, const char *const *labels, const cha
     for (; *labels; labels++) {
         const char *want = *labels, *at = c->at, *stop = c->at + c->len;
         while (at < stop && *want) {
-            if (*at != ' ' && *at != '_' && *at != '-' && tolower((unsigned char)*at) != *want++)
+            if (*at != ' ' && *at != '_' && *at != '-' &&
+                tolower((unsigned char)*at) != (unsigned char)*want++)
                 break;
             at++;
         }
@@ -242,6 +243,21 @@ static bool read_either(const struct cell *c, double *value)
     return numeral_read(c, '.', value) || numeral_read(c, ',', value);
 }
 
+/* Whether the text after a number continues it as a formula: "/ 200", "x 10^-3", "pi". */
+static bool continues_formula(const char *at, const char *stop)
+{
+    bool has_operator = false;
+    for (; at < stop && *at != '\0' && strchr(" \t*/^x×·", *at); at++) {
+        if (at + 1 < stop && at[0] == '/' && strchr("/*", at[1]))
+            return false; /* a comment */
+        has_operator |= *at != ' ' && *at != '\t';
+    }
+    struct cell rest = {at, (size_t)(stop - at)};
+    const char *end;
+    return has_label(&rest, (const char *const[]){"pi", "π", NULL}, &end) ||
+           (has_operator && at < stop && isdigit((unsigned char)*at));
+}
+
 /* The number that a label's cell i names: in the cell, as in "dt = 0.5 s", to its right, or below.
  */
 static bool read_labelled(const struct cells *cells, size_t i, const char *end,
@@ -255,7 +271,8 @@ static bool read_labelled(const struct cells *cells, size_t i, const char *end,
         struct cell number = {end, 0};
         while (end + number.len < stop && !strchr(" \t;", end[number.len]))
             number.len++;
-        return number.len > 0 && read_either(&number, value);
+        return number.len > 0 && !continues_formula(end + number.len, stop) &&
+               read_either(&number, value);
     }
     return (i + 1 < cells->count && read_either(&cells->all[i + 1], value)) ||
            (i < below->count && read_either(&below->all[i], value));

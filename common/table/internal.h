@@ -84,6 +84,8 @@ void cells_cut_head(const struct line *line, enum separator separator, struct ce
 
 /* Whether a comment begins at p, which is before `end`. */
 bool cells_start_comment(const char *p, const char *end);
+/* Whether the line has only quotes and separators, which is how CSV marks a missing sample. */
+bool cells_are_empty(const struct line *line);
 
 /* A number counts with a point and with a comma for its decimal mark. */
 enum cell_kind cell_kind(const struct cell *c);

@@ -108,6 +108,10 @@ static void survey_text(const struct line *line, struct progress *p, char decima
 {
     struct tokens tokens = tokens_open(line, decimal);
     struct token token;
+    if (p->text_line == 0 && cells_are_empty(line)) {
+        p->text_line = line->number;
+        snprintf(p->text, sizeof p->text, "%.*s", (int)line->len, line->at);
+    }
     while (p->text_line == 0 && tokens_next(&tokens, &token))
         if (!token.is_number) {
             p->text_line = line->number;

@@ -162,7 +162,8 @@ static int take_other(struct reading *x, const struct line *line, const struct c
     const struct cell *t = l->t < cells->count ? &cells->all[l->t] : &none;
     const struct cell *w = l->w < cells->count ? &cells->all[l->w] : &none;
     enum cell_kind kt = cell_kind(t), kw = cell_kind(w);
-    if (l->t == COLUMN_NONE && (kw == CELL_MISSING || (kw == CELL_EMPTY && has_others(cells, l)))) {
+    if (l->t == COLUMN_NONE &&
+        (kw == CELL_MISSING || (kw == CELL_EMPTY && (x->taken > 0 || has_others(cells, l))))) {
         x->missing++;
         postpone_refusal(x, line, w, MISSING_W);
         return 0;
@@ -225,7 +226,7 @@ static int take_line(struct reading *x, const struct line *line, struct cells *c
     const struct layout *l = &x->reader->layout;
     double t = 0, w = 0;
     cells_cut(line, l->separator, cells);
-    if (cells->count == 0) {
+    if (cells->count == 0 && !(l->t == COLUMN_NONE && cells_are_empty(line))) {
         size_t blanks = 0;
         while (blanks < line->len && strchr(" \t", line->at[blanks]))
             blanks++;

@@ -66,6 +66,9 @@ static const struct example accepted[] = {
     {"7 0.01\n0.25 -0.5\n1 0.75\n-2 -1.25\n0.5\n", "2 values per line", {0}},
     {" 7 0.01\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {ONE, "step 0.01", {.step = 0.01}},
+    {ONE "\"\"\n", "step 0.01", {.step = 0.01}},
+    {"# dt = 1 × 10^-2\n" ONE, "step 0.01", {.step = 0.01}},
+    {"# dt = 0.01 // 7 samples\n" ONE, "7 rows", {0}},
     {"acceleration\n7\n" ONE "end\n", "step 0.01", {.step = 0.01}},
     {"7\n0.01\n" ONE, "step 0.01", {.step = 0.01}},
     {"0.01\n7\n" THREE, "step 0.01", {.step = 0.01}},
@@ -96,6 +99,10 @@ static const struct example accepted[] = {
 };
 
 static const struct example refused[] = {
+    {"# dt = 1 / 100\n" ONE, "t is missing", {0}},
+    {"# dt = 2 pi\n" ONE, "t is missing", {0}},
+    {"w\n0.1\n0.7\n\"\"\n0.9\n0.2\n", "w:4:", {.step = 0.01}},
+    {"x,y\n1,0.1\n2,0.7\n,\n4,0.9\n", "w:4: w is missing", {.step = 0.01, .columns = {NULL, "y"}}},
     {PEER "NPTS= 9, DT= .01\n" THREE, "w:4: the header of this PEER record announces 9", {0}},
     {PEER "NPTS= 3, DT= .01\n" THREE, "announces 3 values, but 7 follow", {0}},
     {PEER "NPTS= 7, DT= .01\n" THREE, "remove \"columns\"", {.columns = {"1", "2"}}},
