@@ -14,6 +14,8 @@ target_include_directories(client_lib PRIVATE ${NETCDF_INCLUDE_DIRS})
 
 add_executable(hillsweep main.c)
 target_link_libraries(hillsweep PRIVATE client_lib)
+# Loading GSL as a shared library would slow down every command.
+set_target_properties(hillsweep PROPERTIES PREFERS_STATIC_GSL TRUE)
 
 # Manual pages and completions, each made by the program that it is about.
 set(SHARE ${CMAKE_BINARY_DIR}/share)
