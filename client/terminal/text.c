@@ -124,7 +124,12 @@ static bool is_character(const char *text)
 /* Returns the bytes of the UTF-8 character that starts here; 0 if it is malformed or overlong. */
 static size_t measure_character(const unsigned char *c)
 {
-    size_t bytes = *c < 0x80 ? 1 : *c < 0xc2 ? 0 : *c < 0xe0 ? 2 : *c < 0xf0 ? 3 : *c < 0xf5 ? 4 : 0;
+    size_t bytes = *c < 0x80   ? 1
+                   : *c < 0xc2 ? 0
+                   : *c < 0xe0 ? 2
+                   : *c < 0xf0 ? 3
+                   : *c < 0xf5 ? 4
+                               : 0;
     for (size_t i = 1; i < bytes; i++)
         if ((c[i] & 0xc0) != 0x80)
             return 0;

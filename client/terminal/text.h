@@ -25,7 +25,8 @@ char *count_format(uint64_t count, char out[TEXT_MAX]);   /* "1,234,567" */
 char *rate_format(double per_second, char out[TEXT_MAX]); /* "1.25 M/s" */
 char *bytes_format(double bytes, char out[TEXT_MAX]);     /* "13.1 MB", powers of 1000 */
 
-/* Replaces each control character (C0, DEL, C1) and each byte that is not UTF-8 by '?', in place. */
+/* Replaces each control character (C0, DEL, C1) and each byte that is not UTF-8 by '?', in place.
+ */
 void text_replace_controls(char *text);
 
 /* Columns of a terminal that a text of UTF-8 takes: one for each character that is no mark of
