@@ -39,8 +39,10 @@ endforeach()
 
 set(page ${SHARE}/man/man5/hillsweep-job.5)
 set(job_manual ${CMAKE_CURRENT_SOURCE_DIR}/job_manual.awk)
+set(job_chapters job.md second-order.md expressions.md data-files.md)
+list(TRANSFORM job_chapters PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/docs/)
 add_custom_command(OUTPUT ${page}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${SHARE}/man/man5
-    COMMAND awk -v version=${PROJECT_VERSION} -f ${job_manual} ${CMAKE_CURRENT_SOURCE_DIR}/JOB.md > ${page}
-    DEPENDS JOB.md job_manual.awk VERBATIM)
+    COMMAND awk -v version=${PROJECT_VERSION} -f ${job_manual} ${job_chapters} > ${page}
+    DEPENDS ${job_chapters} job_manual.awk VERBATIM)
 add_custom_target(papers ALL DEPENDS ${PAPERS} ${page})

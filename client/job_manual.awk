@@ -1,8 +1,8 @@
-# Makes the manual page hillsweep-job(5) of JOB.md:
+# Makes the manual page hillsweep-job(5) from the chapters of the manual that describe jobs:
 #
-#   awk -v version=0.1.0 -f job_manual.awk JOB.md > hillsweep-job.5
+#   awk -v version=0.1.0 -f job_manual.awk docs/job.md docs/second-order.md > hillsweep-job.5
 #
-# Knows what that page uses: headings, paragraphs, code, tables; `code`, *emphasis*, [links](to).
+# Knows what those chapters use: headings, paragraphs, code, tables; `code`, *emphasis*, [links](to).
 # A row of a table becomes an entry: its first cell, those between in brackets, the last one as text.
 
 function escaped(text) {
@@ -75,7 +75,7 @@ function row(    cell, n, i, between) {
 
 BEGIN {
     print ".TH HILLSWEEP\\-JOB 5 \"\" \"hillsweep " version "\" \"File Formats\""
-    print ".SH NAME\nhillsweep\\-job \\- what a job of hillsweep says\n.SH DESCRIPTION"
+    print ".SH NAME\nhillsweep\\-job \\- the format of hillsweep's job files"
 }
 
 /^```/ {
@@ -89,8 +89,8 @@ fenced { code($0); next }
 { end_code() }
 /^\|/ { row(); next }
 { in_table = 0 }
-/^# / { next }
-/^## / { print ".SH " inline(substr($0, 4)); next }
+/^# / { print ".SH " inline(substr($0, 3)); next }
+/^## / { print ".SS " inline(substr($0, 4)); next }
 /^$/ { print ".PP"; next }
 { print inline($0) }
 

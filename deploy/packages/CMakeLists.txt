@@ -51,8 +51,8 @@ add_custom_target(packed ALL DEPENDS ${PACKED} ${page}.gz)
 
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/examples
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hillsweep COMPONENT hillsweep
-        FILES_MATCHING PATTERN "*.json" PATTERN "*.txt")
-install(FILES ${CMAKE_SOURCE_DIR}/client/RESULTS.md
+        FILES_MATCHING PATTERN "*.json" PATTERN "*.txt" PATTERN "*.md" PATTERN "*.png")
+install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/docs
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hillsweep COMPONENT hillsweep)
 install(FILES ${CMAKE_SOURCE_DIR}/client/schema.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/hillsweep COMPONENT hillsweep)

@@ -42,7 +42,7 @@ SLOW: dict[str, Any] = {  # some seconds
 
 
 def page_examples() -> list[str]:
-    page = (ROOT / "client/python/README.md").read_text()
+    page = (ROOT / "client/docs/python.md").read_text()
     return re.findall(r"^```python\n(.*?)^```", page, re.S | re.M)
 
 

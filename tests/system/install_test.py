@@ -37,7 +37,7 @@ class Installed(House):
             for path in (f"bash-completion/completions/{name}", f"zsh/site-functions/_{name}",
                          f"fish/vendor_completions.d/{name}.fish"):
                 self.assertTrue(os.path.getsize(f"{self.prefix}/share/{path}"), path)
-        self.assertTrue(os.path.getsize(f"{self.prefix}/share/doc/hillsweep/RESULTS.md"))
+        self.assertTrue(os.path.getsize(f"{self.prefix}/share/doc/hillsweep/docs/results.md"))
 
     @unittest.skipUnless(shutil.which("man"), "man is not here")
     def test_manual_pages(self):

@@ -119,14 +119,16 @@ class Shells(House):
                 self.assertIn(option, text.replace("\n", " "), program)
 
     def test_the_manual_of_jobs(self):
-        """hillsweep-job(5) has all names of the page that it is made from."""
+        """hillsweep-job(5) has all names of the chapters that it is made from."""
         page = self.file("man/man5", "hillsweep-job.5")
-        p = subprocess.run(["groff", "-Kutf8", "-man", "-ww", "-Tutf8", "-P-c", "-P-u", "-P-b", page],
+        p = subprocess.run(["groff", "-Kutf8", "-man", "-rHY=0", "-ww", "-Tutf8", "-P-c", "-P-u", "-P-b", page],
                            capture_output=True, encoding="utf-8")  # as man(1) reads the page
         self.assertEqual((p.returncode, p.stderr), (0, ""))
-        with open(os.path.join(ROOT, "client/JOB.md"), encoding="utf-8") as f:
-            said = re.findall(r"`([^`|]+)`", re.sub(r"```.*?```", "", f.read(), flags=re.S))
-        text = " ".join(re.sub(r"-\n\s*", "", p.stdout).split())
+        said = []
+        for chapter in ("job", "second-order", "expressions", "data-files"):
+            with open(f"{ROOT}/client/docs/{chapter}.md", encoding="utf-8") as f:
+                said += re.findall(r"`([^`|]+)`", re.sub(r"```.*?```", "", f.read(), flags=re.S))
+        text = " ".join(p.stdout.split())
         self.assertGreater(len(said), 100)
         for words in said:
             self.assertIn(words, text)

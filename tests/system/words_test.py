@@ -20,6 +20,10 @@ COMMAND = re.compile(r"(?<![\w/.-])(?<!-[unt] )(hillsweep(?:-broker|-worker)?)(?
 # The README's SciPy loop and its replacement compute the same array.
 AGREEMENT = "np.testing.assert_allclose(values, F, rtol=1e-4, atol=1e-4)"
 
+# Reference chapters whose later blocks are fragments, or need a broker or a compiler. test_jobs, package_test and
+# library_test run them.
+FRAGMENTARY = [f"client/docs/{name}.md" for name in ("second-order", "commands", "python", "library")]
+
 
 def pages():
     """{path: text} of the documentation."""
@@ -53,11 +57,13 @@ class Pages(House):
         for path in glob.glob(ROOT + "/client/examples/*.*"):
             shutil.copy(path, self.folder)
         os.symlink(ROOT + "/client", self.path("client"))
+        with open(self.path("scope.csv"), "w") as f:
+            f.write("Time,CH1,CH2\n" + "".join(f"{t},1,{t % 3}.5\n" for t in range(13)))
         texts, env = pages(), self.env
         self.client("run", "driven.json", "--full", broker=False)  # reference pages begin with its results
         for page in sorted(texts):
             self.env = dict(env)
-            whole = page == "README.md" or page.startswith("client/docs/")
+            whole = page == "README.md" or page.startswith("client/docs/") and page not in FRAGMENTARY
             blocks = examples(texts[page])[:None if whole else 1]
             for language, text in blocks:
                 with self.subTest(page, text=text):
@@ -134,10 +140,8 @@ class Pages(House):
     def test_jobs(self):
         """Each example of the job format replaces keys of the first one."""
         whole, *parts = [json.loads(t if t.startswith("{") else "{" + t + "}")
-                         for language, t in examples(pages()["client/JOB.md"]) if language == "json"]
+                         for language, t in examples(pages()["client/docs/second-order.md"]) if language == "json"]
         self.assertGreater(len(parts), 5)
-        with open(self.path("scope.csv"), "w") as f:
-            f.write("Time,CH1,CH2\n" + "".join(f"{t},1,{t % 3}.5\n" for t in range(13)))
         for part in [{}] + parts:
             with self.subTest(part):
                 self.client("check", self.write_job({**whole, **part}), broker=False)

@@ -12,7 +12,7 @@ function axesOf({ grid = {}, equations }) {
   return names;
 }
 
-/** @param {any} values of an axis: client/JOB.md */
+/** @param {any} values of an axis: client/docs/job.md */
 const spanOf = values => Array.isArray(values)
   ? { min: Math.min(...values), max: Math.max(...values), first: values[0], count: values.length }
   : { min: values.from, max: values.to, first: values.from, count: values.count };
@@ -37,7 +37,7 @@ function withTwoAxes(job) {
   return { ...job, ...(job.let || others.length) && { let: all }, grid: Object.fromEntries(axes) };
 }
 
-/** The job without short forms, and with at most two axes: client/JOB.md says what they stand for.
+/** The job without short forms, and with at most two axes: client/docs/job.md says what they stand for.
  * @param {Job} job @returns {Job} */
 export function spellOut(job) {
   const { w, output, equations } = job;

@@ -160,7 +160,7 @@ interface Strip {
   took: number;
 }
 
-/** A job as JSON: client/JOB.md. */
+/** A job as JSON: client/docs/job.md. */
 type Job = Record<string, any>;
 
 /** What a picture is to show. */
