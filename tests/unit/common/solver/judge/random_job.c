@@ -347,6 +347,36 @@ static void events_family(struct draft *d)
     measure_reductions(d);
 }
 
+/* Jumps that move with p, and stops. Derivatives of extrema are refused with jumps and resets, and
+ * so are conditions on a variable that is reset. */
+static void derivatives_family(struct draft *d)
+{
+    static const char *const kinks[] = {"-0.5*K*sign(X - 0.3*C*p)", "-K*step(X - 0.3*K)*X",
+                                        "C*sign(sin(K*p*t + C))",   "C*step(t - K*p)",
+                                        "C*abs(X - 0.2*C*p)",       "-0.2*K*V*abs(V)"};
+    enum { LINEAR, NONLINEAR, OSCILLATORS, STOP, KINKS, WALL, KINDS };
+    const size_t kind = choose(d, KINDS);
+    if (kind == WALL)
+        add_wall(d);
+    else if (kind >= OSCILLATORS)
+        draw_oscillators(d, 2, 0, kind == KINKS ? ANY(d, kinks) : "0");
+    else
+        (kind == LINEAR ? draw_linear : draw_nonlinear)(d, 0);
+    if (kind == STOP) {
+        d->job->event_count = 1;
+        EXPAND(d, d->job->event[0].condition, "(t - 3)*Y^2 - 3*K*p", 0);
+    }
+    d->job->has_derivatives = true;
+    measure_all_series(d);
+    measure(d, MEASURE_MEAN, "X^2 + p*Y", "");
+    measure(d, kind == STOP ? MEASURE_END : MEASURE_VALUE, "X", "");
+    if (kind < STOP)
+        measure(d, choose(d, 2) ? MEASURE_MAX : MEASURE_MIN, "X + 0.1*p*Y", "");
+    measure(d, choose(d, 2) ? MEASURE_FIRST : MEASURE_LAST, "", "xa - 0.5*C*p");
+    measure(d, MEASURE_AT_FIRST, "Y", "xa - 0.5*C");
+    measure(d, MEASURE_SECTION, "p*Y", "xa - 0.3*cos(K*t)");
+}
+
 static const struct {
     const char *name;
     void (*draw)(struct draft *d);
@@ -359,7 +389,8 @@ static const struct {
                 {"expressions", expressions_family},
                 {"chaos", chaos_family},
                 {"events", events_family},
-                {"extremes", extremes_family}};
+                {"extremes", extremes_family},
+                {"derivatives", derivatives_family}};
 
 const char *random_family_name(size_t family)
 {

@@ -52,7 +52,6 @@ struct random_quantity {
     char node[96], condition[96]; /* the condition holds where it is positive */
     size_t first_time;            /* the window begins at this one of the times */
     char outer[64];               /* a formula of Q, the quantity, and p; or "" */
-    bool is_derivative;           /* by p */
 };
 
 struct random_job {
@@ -65,6 +64,7 @@ struct random_job {
     double tolerance;
     double longest_step; /* with which the reference sees every feature */
     bool is_linear;
+    bool has_derivatives; /* every output is the derivative of its quantity by p */
 };
 
 /* Returns NULL after the last family. */

@@ -83,7 +83,7 @@ static void format_measure(const struct random_job *job, const struct random_qua
 static void format_output(const struct random_job *job, size_t k, struct buf *json)
 {
     const struct random_quantity *q = &job->quantity[k];
-    const char *outer = q->is_derivative ? "diff(Q, p)" : q->outer[0] != '\0' ? q->outer : "Q";
+    const char *outer = job->has_derivatives ? "diff(Q, p)" : q->outer[0] != '\0' ? q->outer : "Q";
     buf_printf(json, "%s\"o%zu\": \"", k > 0 ? ",\n  " : "", k);
     for (const char *c = outer; *c != '\0'; c++) {
         if (*c == 'Q')

@@ -1,8 +1,9 @@
 /* Solves random jobs with `equations` through the public API, and compares every number with an
  * independent reference. A stated error must cover the true one, and no point may fail.
  *
- * The reference is computed twice. A number is not judged if the two differ by more than a quarter
- * of its stated error. See tests/README.md for the variables that select longer runs. */
+ * Where the reference disagrees, it is computed again with other steps. The number is not judged
+ * if the two references differ by enough to explain that. See tests/README.md for the variables
+ * that select longer runs. */
 #include "client/library/hillsweep.h"
 #include "tests/unit/common/solver/judge/trajectory.h"
 
@@ -15,11 +16,13 @@
 
 #include <cmocka.h>
 
-#define DECADES 20 /* of the histogram of stated over true errors */
+#define WELL_CONDITIONED 1e-6 /* a value's relative true error */
+#define DECADES          20   /* of the histogram of stated over true errors */
 
 struct tally {
-    size_t jobs, points, limited, failed;
+    size_t jobs, points, limited, failed, without_reference;
     size_t numbers, infinite, unjudged, uncovered, uncovered_strict, tight;
+    size_t needless; /* infinite errors of well-conditioned values */
     size_t ratio[DECADES];
     double worst; /* the largest true error over the stated one */
 };
@@ -53,28 +56,67 @@ static bool solve_job(const char *json, struct solved *s)
     return result == 0;
 }
 
+struct comparison {
+    double value, error;
+    long double truth[2], resolution;
+};
+
 /* Returns whether the number is acceptable. */
-static bool judge_number(struct tally *t, double value, double error, const long double truth[2],
-                         double tolerance)
+static bool judge_number(struct tally *t, struct comparison c, double tolerance)
 {
-    const double doubt = (double)(fabsl(truth[0] - truth[1]) + 8 * LDBL_EPSILON * fabsl(truth[1]));
-    const double miss = (double)fabsl(value - truth[1]);
+    const long double truth = c.truth[0], rounding = 8 * LDBL_EPSILON * fabsl(truth);
+    const double doubt = (double)(fabsl(truth - c.truth[1]) + rounding + c.resolution);
+    const double miss = (double)fabsl(c.value - truth);
+    const bool is_absent = isnan(c.value) && isnan(truth) && isnan(c.truth[1]);
     t->numbers++;
-    t->infinite += isinf(error) != 0;
-    const bool is_absent = isnan(value) && isnan(truth[0]) && isnan(truth[1]);
+    t->infinite += isinf(c.error) != 0;
+    t->needless += isinf(c.error) && miss <= WELL_CONDITIONED * (double)fabsl(truth);
     t->tight += is_absent;
-    if (isinf(error) || is_absent)
+    if (isinf(c.error) || is_absent)
         return true;
-    if (!isnan(truth[0]) != !isnan(truth[1]) || (4 * doubt > error && miss <= 20 * doubt + error)) {
-        t->unjudged += miss != 0;
+    if (!isnan(truth) != !isnan(c.truth[1]) || (isnan(truth) && c.resolution > 0) ||
+        (4 * doubt > c.error && miss > c.error && miss <= 20 * doubt + c.error)) {
+        t->unjudged++;
         return true;
     }
-    if (miss > 0 && error > 0) {
-        t->ratio[(int)fmin(fmax(log10(error / miss), 0), DECADES - 1)]++;
-        t->worst = fmax(t->worst, miss / error);
+    if (miss > 0 && c.error > 0) {
+        t->ratio[(int)fmin(fmax(log10(c.error / miss), 0), DECADES - 1)]++;
+        t->worst = fmax(t->worst, 4 * doubt > c.error ? 0 : miss / c.error);
     }
-    t->tight += error <= 1000 * miss || error <= tolerance * (double)fabsl(truth[1]);
-    return miss <= error + doubt;
+    t->tight += c.error <= 1000 * miss || c.error <= tolerance * (double)fabsl(truth);
+    return miss <= c.error + doubt;
+}
+
+/* Returns the number of uncovered numbers, and prints the first `shown` of them. */
+static size_t judge_numbers(struct tally *t, const struct random_job *job, const struct solved *s,
+                            size_t point, const struct reference_outputs reference[2], size_t shown)
+{
+    size_t uncovered = 0;
+    for (size_t k = 0; k < job->quantity_count; k++) {
+        const size_t length = random_quantity_length(&job->quantity[k]);
+        for (size_t i = 0; i < length; i++) {
+            const struct comparison c = {s->value[k][point * length + i],
+                                         s->error[k][point * length + i],
+                                         {reference[0].value[k][i], reference[1].value[k][i]},
+                                         reference[0].resolution[k][i]};
+            if (!judge_number(t, c, job->tolerance) && uncovered++ < shown)
+                print_message("o%zu[%zu][%zu] is %.17g +- %.3g, not %.20Lg\n", k, point, i, c.value,
+                              c.error, c.truth[0]);
+        }
+    }
+    return uncovered;
+}
+
+/* The second reference is a copy of the first unless that disagrees with the solver. */
+static bool find_references(const struct random_job *job, const struct solved *s, size_t point,
+                            struct reference_outputs reference[2])
+{
+    struct tally trial = {0};
+    if (!reference_outputs_compute(job, job->p[point], 0, &reference[0]))
+        return false;
+    reference[1] = reference[0];
+    return judge_numbers(&trial, job, s, point, reference, 0) == 0 ||
+           reference_outputs_compute(job, job->p[point], 1, &reference[1]);
 }
 
 /* Returns whether the point is acceptable. */
@@ -82,10 +124,10 @@ static bool judge_point(struct tally *t, const struct random_job *job, const str
                         size_t point)
 {
     struct reference_outputs reference[2];
-    size_t uncovered = 0;
-    if (!reference_outputs_compute(job, job->p[point], 0, &reference[0]) ||
-        !reference_outputs_compute(job, job->p[point], 1, &reference[1]))
+    if (!find_references(job, s, point, reference)) {
+        t->without_reference++;
         return true;
+    }
     t->points++;
     t->limited += s->status[point] == HILLSWEEP_POINT_LIMITED;
     if (s->status[point] == HILLSWEEP_POINT_FAILED) {
@@ -93,17 +135,7 @@ static bool judge_point(struct tally *t, const struct random_job *job, const str
         t->failed++;
         return false;
     }
-    for (size_t k = 0; k < job->quantity_count; k++) {
-        const size_t length = random_quantity_length(&job->quantity[k]);
-        for (size_t i = 0; i < length; i++) {
-            const long double truth[] = {reference[0].value[k][i], reference[1].value[k][i]};
-            const double value = s->value[k][point * length + i];
-            const double error = s->error[k][point * length + i];
-            if (!judge_number(t, value, error, truth, job->tolerance) && uncovered++ < 3)
-                print_message("o%zu[%zu][%zu] is %.17g +- %.3g, not %.20Lg\n", k, point, i, value,
-                              error, truth[1]);
-        }
-    }
+    const size_t uncovered = judge_numbers(t, job, s, point, reference, 3);
     t->uncovered += uncovered;
     t->uncovered_strict += job->is_linear || job->state_count <= 2 ? uncovered : 0;
     return uncovered == 0;
@@ -154,11 +186,13 @@ static void report(const char *family, const struct tally *t)
     while (2 * (below += t->ratio[median]) < compared)
         median++;
     const double numbers = (double)t->numbers;
-    print_message("%-12s %zu points: %zu failed, %zu limited; %zu numbers: %zu uncovered, %.2f%% "
-                  "infinite, %.2f%% not judged, %.1f%% tight; median stated/true below 1e%zu, "
+    print_message("%-12s %zu points: %zu failed, %zu limited; %zu more without a reference\n",
+                  family, t->points, t->failed, t->limited, t->without_reference);
+    print_message("%-12s %zu numbers: %zu uncovered, %.2f%% infinite (%.2f%% with 6 right digits), "
+                  "%.2f%% not judged, %.1f%% tight; median stated/true below 1e%zu, "
                   "largest true/stated %.2g\n",
-                  family, t->points, t->failed, t->limited, t->numbers, t->uncovered,
-                  100 * (double)t->infinite / numbers, 100 * (double)t->unjudged / numbers,
+                  family, t->numbers, t->uncovered, 100 * (double)t->infinite / numbers,
+                  100 * (double)t->needless / numbers, 100 * (double)t->unjudged / numbers,
                   100 * (double)t->tight / numbers, median + 1, t->worst);
 }
 
@@ -174,6 +208,10 @@ static void judge_family(void **state)
     assert_int_equal(t.uncovered_strict, 0);
     assert_true(t.uncovered <= t.numbers / 10000);
     assert_true(t.numbers > 2 * (t.infinite + t.unjudged));
+    assert_true(t.numbers < 2 * t.tight);
+    if (strcmp(random_family_name(family), "chaos") != 0) /* there, values agree by chance */
+        assert_true(t.needless <= t.numbers / 100);
+    assert_true(t.without_reference <= t.points / 100 + 1);
 }
 
 int main(void)

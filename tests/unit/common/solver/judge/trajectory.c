@@ -14,6 +14,7 @@ enum {
 
 #define LOCAL_TOLERANCE 1e-16L /* for the second best column */
 #define TIME_TOLERANCE  1e-18L
+#define TIME_ROUNDING   0x1p-64L
 
 struct state {
     long double x[VARIABLES];
@@ -43,28 +44,35 @@ static long double value_of(const struct solution *s, const struct formula *f,
 
 /* ---- one step ---- */
 
+static long double rate_of(const struct solution *s, size_t i, const struct state *y)
+{
+    return s->rhs[i] != NULL ? value_of(s, s->rhs[i], y) : i == s->time;
+}
+
 static void find_rates(const struct solution *s, const struct state *y, struct state *rate)
 {
     for (size_t i = 0; i < s->variables; i++)
-        rate->x[i] = s->rhs[i] != NULL ? value_of(s, s->rhs[i], y) : i == s->time;
+        rate->x[i] = rate_of(s, i, y);
 }
 
-/* The increment over h, in `parts` substeps. */
+/* The increment over h, in an even number of substeps. */
 static void apply_midpoint_rule(const struct solution *s, const struct state *first_rate,
                                 long double h, int parts, struct state *change)
 {
-    struct state before = {0}, y = s->now, rate;
-    for (size_t i = 0; i < s->variables; i++)
-        change->x[i] = h / parts * first_rate->x[i];
+    const long double substep = h / parts;
+    struct state odd, y = s->now; /* `change` holds the increments after even substeps */
+    for (size_t i = 0; i < s->variables; i++) {
+        odd.x[i] = substep * first_rate->x[i];
+        change->x[i] = 0;
+    }
     for (int n = 1; n < parts; n++) {
+        const struct state *middle = n % 2 == 1 ? &odd : change;
+        struct state *next = n % 2 == 1 ? change : &odd;
+        for (size_t i = 0; i <= s->time; i++) /* no rate depends on an integral */
+            y.x[i] = s->now.x[i] + middle->x[i];
         for (size_t i = 0; i < s->variables; i++)
-            y.x[i] = s->now.x[i] + change->x[i];
-        find_rates(s, &y, &rate);
-        for (size_t i = 0; i < s->variables; i++) {
-            const long double next = before.x[i] + 2 * h / parts * rate.x[i];
-            before.x[i] = change->x[i];
-            change->x[i] = next;
-        }
+            if (i != s->time + 1)
+                next->x[i] += 2 * substep * rate_of(s, i, &y);
     }
 }
 
@@ -72,6 +80,8 @@ static void apply_midpoint_rule(const struct solution *s, const struct state *fi
 static bool advance(const struct solution *s, long double h, struct state *y)
 {
     struct state rate, table[COLUMNS];
+    /* No step is more accurate than the times at which it evaluates the right-hand side. */
+    const long double tolerance = LOCAL_TOLERANCE + 4 * TIME_ROUNDING * fabsl(s->now.x[s->time]);
     bool is_accurate = true;
     find_rates(s, &s->now, &rate);
     for (int k = 0; k < COLUMNS; k++) {
@@ -85,7 +95,7 @@ static bool advance(const struct solution *s, long double h, struct state *y)
     *y = s->now;
     for (size_t i = 0; i < s->variables; i++) {
         const long double size = fabsl(y->x[i]) + fabsl(table[0].x[i]) + (i > s->time);
-        is_accurate &= fabsl(table[0].x[i] - table[1].x[i]) <= LOCAL_TOLERANCE * size;
+        is_accurate &= fabsl(table[0].x[i] - table[1].x[i]) <= tolerance * size;
         y->x[i] += i == s->time ? h : table[0].x[i];
     }
     return is_accurate;
@@ -119,7 +129,8 @@ typedef long double place_function(const struct solution *s, const struct formul
 static struct place find_root(const struct solution *s, place_function *function,
                               const struct formula *f, struct place a, struct place b)
 {
-    const long double tolerance = function == slope_of ? 1e-11L : TIME_TOLERANCE;
+    const long double tolerance =
+        function == slope_of ? 1e-11L : TIME_TOLERANCE + TIME_ROUNDING * fabsl(b.y.x[s->time]);
     long double at_a = function(s, f, &a.y), at_b = function(s, f, &b.y);
     const bool is_b_positive = at_b > 0;
     for (int i = 0, last = 0; i < 100 && fabsl(b.h - a.h) > tolerance; i++) {
@@ -307,6 +318,18 @@ static size_t cut_step(const struct solution *s, struct place *end)
     return event;
 }
 
+/* A reset may make the stop condition true. The trajectory then ends with the state after the
+ * reset, which the quantities see. */
+static bool stop_after_reset(struct solution *s)
+{
+    if (s->job->event_count < 2 || !(value_of(s, s->when[1], &s->now) > 0))
+        return false;
+    begin_step(s);
+    for (size_t k = 0; k < s->job->quantity_count; k++)
+        measure_step(s, k, &(struct place){0, s->now});
+    return true;
+}
+
 static bool integrate(struct solution *s, long double longest)
 {
     long double length = longest;
@@ -333,8 +356,8 @@ static bool integrate(struct solution *s, long double longest)
         if (event < RANDOM_EVENTS) {
             s->now.x[s->job->event[event].state] = value_of(s, s->reset[event], &s->now);
             s->firings++;
-            if (s->job->event_count > 1 && value_of(s, s->when[1], &s->now) > 0)
-                break; /* the reset has made the stop condition true */
+            if (stop_after_reset(s))
+                break;
         }
         if (s->now.x[s->time] == s->job->time[s->reached + 1]) {
             s->reached++;
@@ -377,22 +400,30 @@ static bool solve(const struct random_job *job, long double p, int variant,
     return is_solved;
 }
 
-bool reference_outputs_compute(const struct random_job *job, double p, int variant,
-                               struct reference_outputs *out)
+/* Central differences of order 6. */
+static bool differentiate(const struct random_job *job, double p, int variant,
+                          struct reference_outputs *out)
 {
-    /* Central differences of order 4. */
-    static const int offset[] = {-2, -1, 1, 2}, weight[] = {1, -8, 8, -1};
-    const long double spacing = variant == 0 ? 0x1p-15L : 0x1p-16L;
-    if (!job->quantity[0].is_derivative)
-        return solve(job, p, variant, out);
-    *out = (struct reference_outputs){0};
-    for (size_t j = 0; j < 4; j++) {
+    static const int offset[] = {-3, -2, -1, 1, 2, 3}, weight[] = {-1, 9, -45, 45, -9, 1};
+    const long double spacing = variant == 0 ? 0x1p-12L : 0x1p-13L;
+    for (size_t j = 0; j < sizeof offset / sizeof *offset; j++) {
         struct reference_outputs near;
         if (!solve(job, p + offset[j] * spacing, variant, &near))
             return false;
         for (size_t k = 0; k < job->quantity_count; k++)
-            for (size_t i = 0; i < RANDOM_TIMES; i++)
-                out->value[k][i] += weight[j] * near.value[k][i] / (12 * spacing);
+            for (size_t i = 0; i < RANDOM_TIMES; i++) {
+                const long double x = near.value[k][i];
+                long double *sum = &out->value[k][i], *resolution = &out->resolution[k][i];
+                *resolution = fmaxl(*resolution, 0x1p-61L * (1 + fabsl(x)) / spacing);
+                *sum += weight[j] * x / (60 * spacing);
+            }
     }
     return true;
+}
+
+bool reference_outputs_compute(const struct random_job *job, double p, int variant,
+                               struct reference_outputs *out)
+{
+    *out = (struct reference_outputs){0};
+    return job->has_derivatives ? differentiate(job, p, variant, out) : solve(job, p, variant, out);
 }

@@ -9,6 +9,9 @@
 
 struct reference_outputs {
     long double value[RANDOM_QUANTITIES][RANDOM_TIMES]; /* NaN where a value does not exist */
+    /* The rounding error of a derivative, which is a difference quotient. If it is positive and the
+     * derivative is NaN, the quantity exists on a part of the stencil only. */
+    long double resolution[RANDOM_QUANTITIES][RANDOM_TIMES];
 };
 
 /* Two solutions with different `variant`, 0 or 1, have independent errors. Returns false if the
