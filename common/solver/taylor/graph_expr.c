@@ -197,7 +197,8 @@ static int make_sin(struct graph *g, int x, int y)
 
 static int make_cos(struct graph *g, int x, int y)
 {
-    return g->node[make_sin(g, x, y)].slope;
+    int sine = make_sin(g, x, y); /* may move g->node */
+    return g->node[sine].slope;
 }
 
 static int make_tan(struct graph *g, int x, int y)
@@ -220,7 +221,8 @@ static int make_sinh(struct graph *g, int x, int y)
 
 static int make_cosh(struct graph *g, int x, int y)
 {
-    return g->node[make_sinh(g, x, y)].slope;
+    int sine = make_sinh(g, x, y); /* may move g->node */
+    return g->node[sine].slope;
 }
 
 static int make_tanh(struct graph *g, int x, int y)
