@@ -7,7 +7,13 @@ target_include_directories(own_math INTERFACE simd/include)
 file(GLOB COMMON_SOURCES CONFIGURE_DEPENDS
      base/*.c cli/*.c expr/*.c host/*.c job/*.c json/*.c model/*.c numeric/*.c protocol/*.c results/*.c
      simd/*.c table/*.c)
-add_library(common STATIC ${COMMON_SOURCES} outputs/quantities.c)
+if(NOT HILLSWEEP_PROGRAMS)
+    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/(cli/[^/]*|base/disk\\.c|base/log\\.c)$")
+endif()
+if(NOT LINUX)
+    list(FILTER COMMON_SOURCES EXCLUDE REGEX "/common/host/[^/]*$")
+endif()
+add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES} outputs/quantities.c)
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
 # The values do not change.
 set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c simd/elementary.c simd/exponential.c simd/scalar.c simd/trig.c PROPERTIES
@@ -33,7 +39,7 @@ function(isa_variants archive)
     endif()
     set(avx2_flags -mavx2 -mno-fma)
     set(avx2_bytes 32)
-    set(avx512_flags -mavx512f -mavx512dq)
+    set(avx512_flags -mavx512f -mavx512dq ${HILLSWEEP_AVX512_FLAGS})
     set(avx512_bytes 64)
     foreach(isa avx2 avx512)
         string(TOUPPER ISA_${isa} constant)

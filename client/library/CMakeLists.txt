@@ -1,6 +1,6 @@
 # libhillsweep: hillsweep.h and what is behind it. alone.c is for machines without threads.
 file(GLOB LIBRARY_SOURCES CONFIGURE_DEPENDS *.c)
-list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|no_broker|zmq)\\.c$")
+list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|zmq)\\.c$")
 add_library(library STATIC ${LIBRARY_SOURCES})
 target_link_libraries(library PUBLIC problem Threads::Threads PRIVATE own_math)
 # Thread-local variables in a shared library need it.
@@ -8,53 +8,62 @@ set_source_files_properties(entry.c PROPERTIES COMPILE_OPTIONS -fPIC)
 set_source_files_properties(${PROJECT_SOURCE_DIR}/common/base/arena.c TARGET_DIRECTORY common
                             PROPERTIES COMPILE_OPTIONS -fPIC)
 
-# The way to a broker is that of the command line. It needs ZeroMQ's header, and its library only where
-# it is used (zmq.c), so that it stands apart: the command line has both anyway.
-find_path(ZMQ_HEADER zmq.h)
-add_library(library_broker STATIC)
-target_link_libraries(library_broker PUBLIC library)
-if(ZMQ_HEADER)
-    set(CLIENT ${PROJECT_SOURCE_DIR}/client)
-    set(NET ${PROJECT_SOURCE_DIR}/common/net)
-    target_sources(library_broker PRIVATE broker.c zmq.c
-        ${CLIENT}/connection/change.c ${CLIENT}/connection/connection.c ${CLIENT}/connection/download.c
-        ${CLIENT}/connection/shared_json.c ${CLIENT}/connection/submission.c ${CLIENT}/terminal/config.c
-        ${NET}/connector.c ${NET}/endpoint.c ${NET}/io_threads.c ${NET}/key.c ${NET}/options.c)
-    target_include_directories(library_broker PRIVATE ${ZMQ_HEADER})
-else()
-    target_sources(library_broker PRIVATE no_broker.c)
+# The way to a broker is that of the command line. It stands apart because it loads ZeroMQ when it is first
+# used (zmq.c), whereas the command line links it.
+set(CLIENT ${PROJECT_SOURCE_DIR}/client)
+set(NET ${PROJECT_SOURCE_DIR}/common/net)
+add_library(library_broker STATIC broker.c zmq.c
+    ${CLIENT}/connection/change.c ${CLIENT}/connection/connection.c ${CLIENT}/connection/download.c
+    ${CLIENT}/connection/shared_json.c ${CLIENT}/connection/submission.c ${CLIENT}/terminal/config.c
+    ${NET}/connector.c ${NET}/endpoint.c ${NET}/io_threads.c ${NET}/key.c ${NET}/options.c)
+target_include_directories(library_broker PRIVATE include)
+target_link_libraries(library_broker PUBLIC library ${CMAKE_DL_LIBS})
+
+if(LINUX)
+    # What is installed is one object of all that the library needs. Nothing but hillsweep_* can be seen
+    # from outside, and by ASan its flag: a program with two has its variables registered twice.
+    set(OBJECT ${CMAKE_CURRENT_BINARY_DIR}/hillsweep.o)
+    set(JOIN ${CMAKE_C_COMPILER} -r -nostdlib -Wl,--whole-archive)
+    set(ARCHIVES $<TARGET_FILE:problem> $<TARGET_FILE:solver> $<TARGET_FILE:leaf> $<TARGET_FILE:common>)
+    add_custom_command(OUTPUT ${OBJECT}
+        COMMAND ${JOIN} -o ${OBJECT} $<TARGET_FILE:library>
+                $<TARGET_FILE:library_broker> -Wl,--no-whole-archive ${ARCHIVES}
+        COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=hillsweep_*
+                --keep-global-symbol=___asan_globals_registered ${OBJECT}
+        DEPENDS library library_broker problem solver leaf common VERBATIM)
+    set_source_files_properties(${OBJECT} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
+    add_library(hillsweep_shared SHARED ${OBJECT})
+    add_library(hillsweep_static STATIC ${OBJECT})
+    target_link_libraries(hillsweep_shared PRIVATE m Threads::Threads ${CMAKE_DL_LIBS})
+    target_link_libraries(hillsweep_static INTERFACE m Threads::Threads ${CMAKE_DL_LIBS})
+    set(LIBRARIES hillsweep_shared hillsweep_static)
+else() # a static library could not hide its internal symbols
+    add_library(hillsweep_shared SHARED $<TARGET_OBJECTS:library> $<TARGET_OBJECTS:library_broker>)
+    target_link_libraries(hillsweep_shared PRIVATE problem Threads::Threads)
+    set(LIBRARIES hillsweep_shared)
 endif()
-
-# What is installed is one object of all that the library needs. Nothing but hillsweep_* can be seen
-# from outside, and by ASan its flag: a program with two has its variables registered twice.
-set(OBJECT ${CMAKE_CURRENT_BINARY_DIR}/hillsweep.o)
-set(JOIN ${CMAKE_C_COMPILER} -r -nostdlib -Wl,--whole-archive)
-set(ARCHIVES $<TARGET_FILE:problem> $<TARGET_FILE:solver> $<TARGET_FILE:leaf> $<TARGET_FILE:common>)
-add_custom_command(OUTPUT ${OBJECT}
-    COMMAND ${JOIN} -o ${OBJECT} $<TARGET_FILE:library>
-            $<TARGET_FILE:library_broker> -Wl,--no-whole-archive ${ARCHIVES}
-    COMMAND ${CMAKE_OBJCOPY} --wildcard --keep-global-symbol=hillsweep_*
-            --keep-global-symbol=___asan_globals_registered ${OBJECT}
-    DEPENDS library library_broker problem solver leaf common VERBATIM)
-set_source_files_properties(${OBJECT} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
+if(WIN32) # a DLL exports what a list names
+    file(READ hillsweep.h header)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS hillsweep.h)
+    string(REGEX MATCHALL "\nHILLSWEEP_API[^(;]*" exports "${header}")
+    list(TRANSFORM exports REPLACE "^.*[ *\n]" "")
+    list(JOIN exports "\n" exports)
+    file(CONFIGURE OUTPUT hillsweep.def CONTENT "EXPORTS\n${exports}\n")
+    target_sources(hillsweep_shared PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/hillsweep.def)
+endif()
 configure_file(hillsweep.h ${CMAKE_CURRENT_BINARY_DIR}/include/hillsweep.h COPYONLY)
-
-add_library(hillsweep_shared SHARED ${OBJECT})
-add_library(hillsweep_static STATIC ${OBJECT})
-foreach(target hillsweep_shared hillsweep_static)
+foreach(target ${LIBRARIES})
     set_target_properties(${target} PROPERTIES OUTPUT_NAME hillsweep LINKER_LANGUAGE C
                           VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR})
     target_include_directories(${target} INTERFACE
         $<BUILD_INTERFACE:${CMAKE_CURRENT_BINARY_DIR}/include> $<INSTALL_INTERFACE:include>)
 endforeach()
-target_link_libraries(hillsweep_shared PRIVATE m Threads::Threads ${CMAKE_DL_LIBS})
-target_link_libraries(hillsweep_static INTERFACE m Threads::Threads ${CMAKE_DL_LIBS})
 
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 set(PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/hillsweep)
 set_target_properties(hillsweep_shared PROPERTIES EXPORT_NAME hillsweep)
-install(TARGETS hillsweep_shared hillsweep_static EXPORT hillsweep COMPONENT libhillsweep-dev)
+install(TARGETS ${LIBRARIES} EXPORT hillsweep COMPONENT libhillsweep-dev)
 install(FILES hillsweep.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT libhillsweep-dev)
 install(EXPORT hillsweep NAMESPACE hillsweep:: DESTINATION ${PACKAGE} COMPONENT libhillsweep-dev
         FILE hillsweepTargets.cmake)

@@ -2,7 +2,7 @@
 
 #include "client/library/entry.h"
 #include "common/base/clock.h"
-#include "common/host/quota.h"
+#include "common/system/system.h"
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -121,5 +121,5 @@ void crew_run(unsigned threads, void (*work)(void *arg, unsigned thread), void *
 
 unsigned crew_cores(void)
 {
-    return quota_threads(true);
+    return system_count_cores();
 }

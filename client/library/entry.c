@@ -2,7 +2,6 @@
 #include "client/library/entry.h"
 
 #include "common/base/clock.h"
-#include "common/base/number.h"
 
 /* Between two calls of the host's callbacks. Python's takes the interpreter lock, which another
  * thread may hold for 5 ms. */
@@ -27,12 +26,12 @@ static void leave_host(struct entry *outermost)
 {
     fegetenv(&outermost->host_mode);
     fesetenv(FE_DFL_ENV);
-    outermost->host_locale = uselocale(number_locale());
+    system_locale_enter(&outermost->host_locale);
 }
 
 static void return_to_host(const struct entry *outermost)
 {
-    uselocale(outermost->host_locale);
+    system_locale_leave(&outermost->host_locale);
     fesetenv(&outermost->host_mode);
 }
 

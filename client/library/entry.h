@@ -3,8 +3,8 @@
 
 #include "client/library/hillsweep.h"
 #include "common/base/arena.h"
+#include "common/system/system.h"
 #include <fenv.h>
-#include <locale.h>
 #include <stdint.h>
 
 /* The boundary between the host program and the library, on one thread. Between entry_begin and
@@ -21,7 +21,7 @@ struct entry {
     int64_t next_interrupt_ns;
     bool is_interrupted;
     fenv_t host_mode;
-    locale_t host_locale;
+    struct system_locale host_locale;
 };
 
 /* While the thread works, must_stop(arg) and the host's interrupt callback are called every few

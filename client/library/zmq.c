@@ -2,69 +2,60 @@
  * has nothing but the solver. */
 #include "client/library/zmq.h"
 
-#include "common/base/err.h"
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/system/system.h"
 #include <dlfcn.h>
 #include <stdatomic.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <zmq.h>
+#include <stdlib.h>
 
-#define FUNCTIONS(X)                                                                               \
-    X(int, zmq_bind, (void *s, const char *at), (s, at))                                           \
-    X(int, zmq_close, (void *s), (s))                                                              \
-    X(int, zmq_connect, (void *s, const char *to), (s, to))                                        \
-    X(void *, zmq_ctx_new, (void), ())                                                             \
-    X(int, zmq_ctx_term, (void *c), (c))                                                           \
-    X(int, zmq_curve_keypair, (char *open, char *secret), (open, secret))                          \
-    X(int, zmq_curve_public, (char *open, const char *secret), (open, secret))                     \
-    X(int, zmq_disconnect, (void *s, const char *from), (s, from))                                 \
-    X(int, zmq_errno, (void), ())                                                                  \
-    X(int, zmq_getsockopt, (void *s, int option, void *value, size_t *size),                       \
-      (s, option, value, size))                                                                    \
-    X(int, zmq_msg_close, (zmq_msg_t * m), (m))                                                    \
-    X(void *, zmq_msg_data, (zmq_msg_t * m), (m))                                                  \
-    X(int, zmq_msg_init, (zmq_msg_t * m), (m))                                                     \
-    X(int, zmq_msg_more, (const zmq_msg_t *m), (m))                                                \
-    X(int, zmq_msg_recv, (zmq_msg_t * m, void *s, int flags), (m, s, flags))                       \
-    X(size_t, zmq_msg_size, (const zmq_msg_t *m), (m))                                             \
-    X(int, zmq_poll, (zmq_pollitem_t * items, int count, long ms), (items, count, ms))             \
-    X(int, zmq_send, (void *s, const void *data, size_t size, int flags), (s, data, size, flags))  \
-    X(int, zmq_setsockopt, (void *s, int option, const void *value, size_t size),                  \
-      (s, option, value, size))                                                                    \
-    X(void *, zmq_socket, (void *c, int type), (c, type))                                          \
-    X(int, zmq_socket_monitor, (void *s, const char *at, int events), (s, at, events))             \
-    X(const char *, zmq_strerror, (int number), (number))                                          \
-    X(int, zmq_unbind, (void *s, const char *from), (s, from))                                     \
-    X(uint8_t *, zmq_z85_decode, (uint8_t * out, const char *text), (out, text))
+static _Atomic(const struct zmq_functions *) chosen;
 
-#define POINTER(type, name, parameters, arguments) type(*name) parameters;
-static struct {
-    FUNCTIONS(POINTER)
-} loaded;
-static atomic_bool is_loaded;
-
-#define FUNCTION(type, name, parameters, arguments)                                                \
+#define FORWARD(type, name, parameters, arguments)                                                 \
     type name parameters                                                                           \
     {                                                                                              \
-        return loaded.name arguments;                                                              \
+        return atomic_load(&chosen)->name arguments;                                               \
     }
-FUNCTIONS(FUNCTION)
+ZMQ_FUNCTIONS(FORWARD)
 
-/* Threads that come at the same time load the same. */
+static bool choose_functions(const struct zmq_functions *functions)
+{
+    const struct zmq_functions *none = NULL;
+    return atomic_compare_exchange_strong(&chosen, &none, functions);
+}
+
+static bool find_functions(void *library, struct zmq_functions *functions)
+{
+    bool is_complete = true;
+#define FIND(type, name, parameters, arguments)                                                    \
+    *(void **)(void *)&functions->name = dlsym(library, #name);                                    \
+    is_complete &= functions->name != NULL;
+    ZMQ_FUNCTIONS(FIND)
+    return is_complete;
+}
+
 int zmq_load(const char *path, struct err *err)
 {
-    if (atomic_load(&is_loaded))
+    struct zmq_functions found;
+    if (atomic_load(&chosen))
         return 0;
-    void *library = dlopen(path ? path : "libzmq.so.5", RTLD_NOW | RTLD_LOCAL);
+    void *library = dlopen(path ? path : SYSTEM_ZMQ_LIBRARY, RTLD_NOW | RTLD_LOCAL);
     if (!library) {
         err_set(err, ERR_OTHER, "a broker is reached by ZeroMQ, which is not here: %s", dlerror());
-        return err_hint(err, "apt install libzmq5");
+        return err_hint(err, "install " SYSTEM_ZMQ_LIBRARY " (on Debian: apt install libzmq5)");
     }
-#define LOAD(type, name, parameters, arguments)                                                    \
-    *(void **)(void *)&loaded.name = dlsym(library, #name);
-    FUNCTIONS(LOAD)
-    if (!loaded.zmq_z85_decode)
+    if (!find_functions(library, &found))
         return err_set(err, ERR_OTHER, "ZeroMQ is here without its keys, or too old");
-    atomic_store(&is_loaded, true);
+    struct zmq_functions *kept = malloc(sizeof *kept);
+    if (!kept)
+        return arena_no_memory(err);
+    *kept = found;
+    if (!choose_functions(kept))
+        mem_free(kept); /* another thread was first */
     return 0;
+}
+
+void zmq_use(const struct zmq_functions *functions)
+{
+    choose_functions(functions);
 }

@@ -1,6 +1,6 @@
 # The page of `hillsweep explore`: solver, style and scripts in one file, page.html, which is linked into
-# the client. The solver in it is WebAssembly, made by clang whatever compiles the rest. Where that cannot be,
-# the client is built without the page, and `explore` says so.
+# the client and copied into the Python package. The solver in it is WebAssembly, made by clang whatever compiles
+# the rest. Where that cannot be, both are built without the page, and `explore` says so.
 option(HILLSWEEP_PAGE "Build the page of hillsweep explore, where there is a compiler for it" ON)
 
 set(try ${CMAKE_CURRENT_BINARY_DIR}/try)
@@ -11,7 +11,7 @@ execute_process(COMMAND ${WASM_LINK} -msimd128 ${try}.c -lm -o ${try}.wasm RESUL
 
 add_library(page STATIC template.c)
 target_link_libraries(page PUBLIC house)
-if(failed OR NOT HILLSWEEP_PAGE)
+if(failed OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
     message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc or libclang-rt-dev-wasm32 is missing")
     return()
 endif()
@@ -89,5 +89,8 @@ set(template ${CMAKE_CURRENT_BINARY_DIR}/page.html)
 add_custom_command(OUTPUT ${template}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${scripts}
     DEPENDS join page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${scripts} VERBATIM)
+add_custom_target(page_file DEPENDS ${template})
+set_target_properties(page_file PROPERTIES FILE ${template})
+add_dependencies(page page_file)
 set_source_files_properties(template.c PROPERTIES OBJECT_DEPENDS ${template})
 target_compile_definitions(page PRIVATE PAGE_TEMPLATE="${template}")

@@ -4,17 +4,26 @@ set(ABI abi3)
 if(Python_SOABI MATCHES "^cpython-[0-9]+t")
     set(ABI ${Python_SOABI})
 endif()
-add_library(python_core MODULE broker.c core.c figure.c plan.c)
+if(WIN32 AND TARGET Python::SABIModule)
+    set(PYTHON Python::SABIModule) # python3.dll, which every version has
+else()
+    set(PYTHON Python::Module)
+endif()
+add_library(python_core MODULE broker.c core.c figure.c page.c plan.c pyzmq.c)
 # Chart.plot shares the parts of `hillsweep plot` that do not draw.
 add_library(python_plot STATIC ../plot/axis.c ../plot/colour.c ../plot/contour.c ../plot/criterion.c
             ../plot/label.c ../plot/scale.c ../plot/shade.c)
 set_target_properties(python_plot PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_link_libraries(python_plot PRIVATE common)
-target_link_libraries(python_core PRIVATE Python::Module hillsweep_static python_plot)
-target_link_options(python_core PRIVATE LINKER:--exclude-libs,libpython_plot.a:libcommon.a)
-target_include_directories(python_core PRIVATE ${PROJECT_SOURCE_DIR})
-target_compile_options(python_core PRIVATE -Wall -Wextra)
-set_target_properties(python_core PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX .${ABI}.so
+target_link_libraries(python_core PRIVATE ${PYTHON} library_broker python_plot)
+if(HILLSWEEP_PROGRAMS) # else the archives hide their symbols themselves
+    target_link_options(python_core PRIVATE LINKER:--exclude-libs,ALL)
+endif()
+set(SUFFIX .${ABI}.so)
+if(WIN32)
+    set(SUFFIX .pyd)
+endif()
+set_target_properties(python_core PROPERTIES PREFIX "" OUTPUT_NAME _core SUFFIX ${SUFFIX}
                       C_VISIBILITY_PRESET hidden)
 
 # Where a wheel has it, or Debian's package: below any other prefix no Python would find it.
@@ -25,6 +34,14 @@ endif()
 install(TARGETS python_core LIBRARY DESTINATION ${FOLDER} COMPONENT python3-hillsweep EXCLUDE_FROM_ALL)
 install(DIRECTORY hillsweep/ DESTINATION ${FOLDER} COMPONENT python3-hillsweep
         EXCLUDE_FROM_ALL PATTERN __pycache__ EXCLUDE)
+if(TARGET page_file)
+    get_target_property(PAGE page_file FILE)
+    add_dependencies(python_core page_file)
+    install(FILES ${PAGE} DESTINATION ${FOLDER} COMPONENT python3-hillsweep EXCLUDE_FROM_ALL)
+endif()
+if(SKBUILD)
+    return()
+endif()
 
 # The same without installing it: PYTHONPATH=build/release/python
 set(PACKAGE ${CMAKE_BINARY_DIR}/python/hillsweep)
@@ -36,3 +53,6 @@ foreach(name ${PYTHON_FILES})
     file(MAKE_DIRECTORY ${folder})
     file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/hillsweep/${name} ${PACKAGE}/${name} SYMBOLIC)
 endforeach()
+if(TARGET page_file)
+    file(CREATE_LINK ${PAGE} ${PACKAGE}/page.html SYMBOLIC)
+endif()

@@ -1,6 +1,8 @@
 /* See core.h: connections to brokers. */
 #include "client/python/core.h"
 
+#include <stdbool.h>
+
 struct broker {
     PyObject_HEAD
     struct hillsweep_broker *broker;
@@ -8,18 +10,20 @@ struct broker {
 
 static PyObject *broker_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
 {
-    const char *endpoint, *keys, *zmq;
+    const char *endpoint, *keys;
     struct hillsweep_broker *broker;
     struct hillsweep_error error;
     int rc;
     (void)kwargs;
-    if (!PyArg_ParseTuple(args, "zzz", &endpoint, &keys, &zmq))
+    if (!PyArg_ParseTuple(args, "zz", &endpoint, &keys))
         return NULL;
     Py_BEGIN_ALLOW_THREADS
-    rc = hillsweep_broker_open(endpoint, keys, zmq, &broker, &error);
+    rc = hillsweep_broker_open(endpoint, keys, NULL, &broker, &error);
     Py_END_ALLOW_THREADS
-    if (rc != 0)
+    if (rc != 0 || PyErr_Occurred()) {
+        hillsweep_broker_close(broker);
         return raise_error(&error);
+    }
     allocfunc allocate = (allocfunc)PyType_GetSlot(type, Py_tp_alloc);
     struct broker *self = (struct broker *)allocate(type, 0);
     if (self)
@@ -37,6 +41,16 @@ static void broker_dealloc(PyObject *self)
     Py_DECREF(type);
 }
 
+/* An exception such as KeyboardInterrupt may have ended a call to pyzmq halfway (pyzmq.c). The next
+ * request then starts with a new connection. */
+static bool has_succeeded(struct hillsweep_broker *broker, int rc)
+{
+    if (!PyErr_Occurred())
+        return rc == 0;
+    hillsweep_broker_disconnect(broker);
+    return false;
+}
+
 static PyObject *broker_submit(PyObject *self, PyObject *args)
 {
     struct hillsweep_broker *broker = ((struct broker *)self)->broker;
@@ -51,7 +65,7 @@ static PyObject *broker_submit(PyObject *self, PyObject *args)
     rc = hillsweep_broker_submit_priority(broker, job, (size_t)length, folder, priority, &id,
                                           &error);
     Py_END_ALLOW_THREADS
-    return rc == 0 ? PyLong_FromUnsignedLong(id) : raise_error(&error);
+    return has_succeeded(broker, rc) ? PyLong_FromUnsignedLong(id) : raise_error(&error);
 }
 
 static PyObject *broker_ask(PyObject *self, PyObject *args)
@@ -65,7 +79,7 @@ static PyObject *broker_ask(PyObject *self, PyObject *args)
     Py_BEGIN_ALLOW_THREADS
     rc = hillsweep_broker_ask(broker, request, object, &answer, &error);
     Py_END_ALLOW_THREADS
-    return rc == 0 ? PyUnicode_FromString(answer) : raise_error(&error);
+    return has_succeeded(broker, rc) ? PyUnicode_FromString(answer) : raise_error(&error);
 }
 
 static PyObject *broker_read(PyObject *self, PyObject *args)
@@ -84,7 +98,7 @@ static PyObject *broker_read(PyObject *self, PyObject *args)
     rc = hillsweep_broker_read(broker, job, file, offset, (size_t)view.len, view.buf, &got, &error);
     Py_END_ALLOW_THREADS
     PyBuffer_Release(&view);
-    return rc == 0 ? PyLong_FromSize_t(got) : raise_error(&error);
+    return has_succeeded(broker, rc) ? PyLong_FromSize_t(got) : raise_error(&error);
 }
 
 static PyObject *broker_disconnect(PyObject *self, PyObject *unused)

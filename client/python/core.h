@@ -11,12 +11,14 @@
 #define PY_SSIZE_T_CLEAN
 #include <Python.h>
 
-#include <hillsweep.h>
+#include "client/library/hillsweep.h"
 
 /* Returns NULL. A callback that raised has said more than the library knows. */
 PyObject *raise_error(const struct hillsweep_error *e);
 
+PyMODINIT_FUNC PyInit__core(void);
+
 extern PyType_Spec plan_spec, broker_spec;
-extern PyMethodDef figure_methods[];
+extern PyMethodDef figure_methods[], page_methods[], pyzmq_methods[];
 
 #endif

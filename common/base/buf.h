@@ -31,6 +31,7 @@ char *mem_strndup(const char *s, size_t n);
 void mem_free(void *p); /* also takes blocks of malloc */
 
 /* An arena must see every block go. tests/system/layers finds code that calls libc's free. */
+#undef free
 #define free(p) mem_free(p)
 
 #endif

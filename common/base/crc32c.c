@@ -6,6 +6,7 @@
  * the CRC times x^(8 n). */
 #include "common/base/crc32c.h"
 
+#include "common/simd/isa.h"
 #include <pthread.h>
 #include <string.h>
 
@@ -95,8 +96,8 @@ static uint64_t word(const unsigned char *p)
 }
 
 /* Three stretches of `len` bytes. */
-__attribute__((target("sse4.2"))) static uint64_t three(uint64_t c, int stretch, size_t len,
-                                                        const unsigned char *p)
+__attribute__((target("sse4.2,crc32"))) static uint64_t three(uint64_t c, int stretch, size_t len,
+                                                              const unsigned char *p)
 {
     uint64_t second = 0, third = 0;
     for (const unsigned char *end = p + len; p < end; p += 8) {
@@ -107,8 +108,8 @@ __attribute__((target("sse4.2"))) static uint64_t three(uint64_t c, int stretch,
     return shifted(stretch, shifted(stretch, c) ^ second) ^ third;
 }
 
-__attribute__((target("sse4.2"))) static uint32_t hardware(uint32_t crc, const unsigned char *p,
-                                                           size_t n)
+__attribute__((target("sse4.2,crc32"))) static uint32_t hardware(uint32_t crc,
+                                                                 const unsigned char *p, size_t n)
 {
     uint64_t c = crc;
     if (n >= 3 * SHORT) {
@@ -129,7 +130,7 @@ __attribute__((target("sse4.2"))) static uint32_t hardware(uint32_t crc, const u
 uint32_t crc32c(uint32_t crc, const void *data, size_t len)
 {
 #if defined(__x86_64__)
-    if (__builtin_cpu_supports("sse4.2"))
+    if (isa_has_crc32c())
         return ~hardware(~crc, data, len);
 #endif
     return ~portable(~crc, data, len);

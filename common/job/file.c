@@ -1,6 +1,7 @@
 /* See internal.h: w.file, which the table reader makes a table of. */
 #include "common/job/internal.h"
 #include "common/base/arena.h"
+#include "common/system/system.h"
 #include "common/table/table.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@ static FILE *open_file(const char *folder, const char *name)
 {
     struct buf path = {0};
     struct stat st;
-    if (name[0] != '/')
+    if (!system_is_absolute(name))
         buf_printf(&path, "%s/", folder[0] ? folder : ".");
     buf_str(&path, name);
     int fd = open(buf_text(&path), O_RDONLY | O_CLOEXEC | O_NONBLOCK);

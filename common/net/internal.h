@@ -16,7 +16,6 @@ bool options_set_backlog(void *socket);                      /* of the broker */
 bool options_set_heartbeat(void *socket);                    /* of its peers */
 bool options_set_broker_key(void *socket, const struct key *key);
 bool options_set_peer_key(void *socket, const struct key *key, size_t pin);
-bool options_set_own_user(void *socket);
 
 /* Closes a socket that could not be made as it should be; -1. */
 int options_refuse(void *socket, struct err *err);

@@ -2,17 +2,14 @@
  * what is read. */
 #include "common/net/key.h"
 
-#include "common/base/buf.h"
-#include "common/base/disk.h"
 #include "common/net/endpoint.h"
-#include <assert.h>
+#include "common/system/system.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <zmq.h>
@@ -70,15 +67,6 @@ bool key_is_z85(const char *text)
     bool fits = zmq_z85_decode(raw, text) != NULL; /* five characters may exceed 32 bits */
     explicit_bzero(raw, sizeof raw);
     return fits;
-}
-
-/* A public key is typed as a word of a command line: none begins as an option does. */
-void key_make(struct key *key)
-{
-    do {
-        int rc = zmq_curve_keypair(key->public, key->secret);
-        assert(rc == 0); /* a libzmq without CURVE is refused when the program is built */
-    } while (key->public[0] == '-');
 }
 
 void key_wipe(struct key *key)
@@ -166,21 +154,12 @@ static int check_secrecy(int fd, const char *path, struct err *err)
         return err_set(err, ERR_NOT_AUTHORISED, "%s is not a file", path);
     if (geteuid() != 0 && st.st_uid != geteuid() && st.st_uid != 0)
         return err_set(err, ERR_NOT_AUTHORISED, "%s belongs to another user", path);
-    if ((st.st_mode & 077) == 0)
+    if (!SYSTEM_HAS_FILE_MODES || (st.st_mode & 077) == 0)
         return 0;
     err_set(err, ERR_NOT_AUTHORISED,
             "%s may be used by others (mode %04o): a secret key must be 0600", path,
             (unsigned)st.st_mode & 07777);
     return err_hint(err, "chmod 600 %.180s; if others may have seen it, make a new one", path);
-}
-
-/* A process that knows a secret leaves no core file and is traced by nobody but root. (Leak
- * checkers trace their own process.) */
-static void hide_memory(void)
-{
-#ifndef SANITIZED
-    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-#endif
 }
 
 int key_read(const char *path, struct key *key, struct err *err)
@@ -205,27 +184,7 @@ int key_read(const char *path, struct key *key, struct err *err)
     if (rc)
         key_wipe(key);
     else
-        hide_memory();
-    return rc;
-}
-
-/* --- writing --------------------------------------------------------------------------------- */
-
-int key_write(const char *path, const struct key *key, bool fresh, struct err *err)
-{
-    struct buf text = {0};
-    buf_printf(&text, "# a secret key of hillsweep: keep it 0600\nrole = %s\n",
-               role_name(key->role));
-    if (*key->name)
-        buf_printf(&text, "name = %s\n", key->name);
-    buf_printf(&text, "public = %s\nsecret = %s\n", key->public, key->secret);
-    for (size_t i = 0; i < KEY_PINS; i++)
-        if (*key->pins[i])
-            buf_printf(&text, "broker = %s\n", key->pins[i]);
-    int rc = disk_write_file(&disk_system, path, text.data, text.len,
-                             fresh ? DISK_PRIVATE_NEW : DISK_PRIVATE, err);
-    explicit_bzero(text.data, text.len);
-    buf_fini(&text);
+        system_hide_memory(); /* the process now knows a secret */
     return rc;
 }
 

@@ -4,7 +4,6 @@
 #include "common/protocol/wire.h"
 #include "common/net/endpoint.h"
 #include <string.h>
-#include <unistd.h>
 #include <zmq.h>
 
 enum {
@@ -101,15 +100,6 @@ bool options_set_peer_key(void *s, const struct key *key, size_t pin)
     return set_pair(s, key) &&
            zmq_setsockopt(s, ZMQ_CURVE_SERVERKEY, key->pins[pin], KEY_CHARS + 1) == 0 &&
            options_keep(s, ZMQ_MECHANISM, ZMQ_CURVE) && options_keep(s, ZMQ_CURVE_SERVER, 0);
-}
-
-/* The kernel knows who is at the other end of a file's socket. Libzmq would rather have a ZAP
- * handler ask for that; should it drop the option, the broker does not start. */
-bool options_set_own_user(void *s)
-{
-    uid_t allowed[2] = {geteuid(), 0};
-    return zmq_setsockopt(s, ZMQ_IPC_FILTER_UID, &allowed[0], sizeof allowed[0]) == 0 &&
-           zmq_setsockopt(s, ZMQ_IPC_FILTER_UID, &allowed[1], sizeof allowed[1]) == 0;
 }
 
 /* Closes what could not be made as it should be. */

@@ -4,6 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#ifdef __x86_64__
+#include <cpuid.h>
+#endif
+
 const char *isa_name(enum isa isa)
 {
     static const char *const names[ISA_COUNT] = {
@@ -11,16 +15,49 @@ const char *isa_name(enum isa isa)
     return names[isa];
 }
 
+/* Bits beside 1 << isa. */
+enum { HAS_CRC32C = 1 << ISA_COUNT };
+
+/* Asks the processor itself: __builtin_cpu_supports needs a run-time library that not every
+ * toolchain has. */
+static unsigned detect_features(void)
+{
+    unsigned features = 1 << ISA_PORTABLE;
+#ifdef __x86_64__
+    enum { SAVES_YMM = 0x06, SAVES_ZMM = 0xe6 }; /* in XCR0: the system preserves these registers */
+    unsigned a = 0, b = 0, c = 0, d = 0, saved;
+    __get_cpuid(1, &a, &b, &c, &d);
+    features |= c & bit_SSE4_2 ? HAS_CRC32C : 0;
+    if (!(c & bit_OSXSAVE) || !(c & bit_AVX) || !__get_cpuid_count(7, 0, &a, &b, &c, &d))
+        return features;
+    __asm__ volatile("xgetbv" : "=a"(saved), "=d"(d) : "c"(0));
+    if ((saved & SAVES_YMM) == SAVES_YMM && (b & bit_AVX2))
+        features |= 1 << ISA_AVX2;
+    if ((saved & SAVES_ZMM) == SAVES_ZMM && (b & bit_AVX512F) && (b & bit_AVX512DQ))
+        features |= 1 << ISA_AVX512;
+#endif
+    return features;
+}
+
+static unsigned get_features(void)
+{
+    static atomic_uint known; /* threads that race here all store the same value */
+    unsigned features = atomic_load_explicit(&known, memory_order_relaxed);
+    if (features == 0) {
+        features = detect_features();
+        atomic_store_explicit(&known, features, memory_order_relaxed);
+    }
+    return features;
+}
+
 bool isa_is_supported(enum isa isa)
 {
-#ifdef __x86_64__
-    __builtin_cpu_init();
-    if (isa == ISA_AVX512)
-        return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq");
-    if (isa == ISA_AVX2)
-        return __builtin_cpu_supports("avx2");
-#endif
-    return isa == ISA_PORTABLE;
+    return get_features() >> isa & 1;
+}
+
+bool isa_has_crc32c(void)
+{
+    return get_features() & HAS_CRC32C;
 }
 
 static enum isa choose_isa(const char *requested)

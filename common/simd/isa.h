@@ -19,6 +19,9 @@ const char *isa_name(enum isa isa);
 /* Returns whether both this build and this processor support the instruction set. */
 bool isa_is_supported(enum isa isa);
 
+/* Returns whether the processor has the CRC instruction of SSE4.2. */
+bool isa_has_crc32c(void);
+
 /* Returns the instruction set that HILLSWEEP_ISA names if it is supported, else the widest
  * supported one. The variable is read once. */
 enum isa isa_default(void);

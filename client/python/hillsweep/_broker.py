@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
 import logging
 import math
 import os
+import sys
 import threading
 import time
 import weakref
@@ -14,14 +14,13 @@ from collections.abc import Iterator
 from concurrent.futures import Future, wait
 from contextlib import contextmanager, suppress
 from io import BytesIO
-from pathlib import Path
 from types import TracebackType
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core
+from hillsweep import _core, _zmq
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_path, to_text
 from hillsweep._errors import warn
@@ -411,20 +410,12 @@ def _reset_after_fork() -> None:
         broker._reset()
 
 
-os.register_at_fork(after_in_child=_reset_after_fork)
+if sys.platform != "win32":
+    os.register_at_fork(after_in_child=_reset_after_fork)
 
 
 def _to_priority(value: object) -> int:
     return to_integer("priority", value, -_PRIORITY_MAX, _PRIORITY_MAX)
-
-
-def _find_zmq() -> str | None:
-    """The ZeroMQ library that pyzmq bundles, if any; None selects the system's."""
-    spec = importlib.util.find_spec("zmq")
-    if spec is None or spec.origin is None:
-        return None
-    libraries = sorted((Path(spec.origin).parents[1] / "pyzmq.libs").glob("libzmq*"))
-    return str(libraries[0]) if libraries else None
 
 
 def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = None) -> Broker:
@@ -451,4 +442,5 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
     if endpoint is not None:
         to_text("endpoint", endpoint, 'text such as "tcp://host:7117"')
     path = None if keys is None else to_path("keys", keys)
-    return Broker(_core.Broker(endpoint, path, _find_zmq()))
+    _zmq.load()
+    return Broker(_core.Broker(endpoint, path))

@@ -86,11 +86,20 @@ class Plan:
 class Broker:
     """One thread at a time."""
 
-    def __new__(cls, endpoint: str | None, keys: str | None, zmq: str | None) -> Broker: ...
+    def __new__(cls, endpoint: str | None, keys: str | None) -> Broker: ...
     def disconnect(self) -> None: ...
     def submit(self, job: str, folder: str | None, priority: int, /) -> int: ...
     def ask(self, request: str, object: str, /) -> str: ...
     def read(self, job: int, file: str, offset: int, out: NDArray[Any] | bytearray, /) -> int: ...
+
+def load_zmq(path: str | None, /) -> bool:
+    """Load ZeroMQ's library, the system's for None. Return whether ZeroMQ is available."""
+
+def use_pyzmq(call: Callable[..., tuple[int, int, bytes]], /) -> None:
+    """Implement ZeroMQ with `_zmq.Backend.call`, unless it is available already."""
+
+def format_canonical(job: str, folder: str, /) -> str:
+    """Check a job and return its canonical text, in which data files are replaced by tables."""
 
 _Colour = tuple[float, float, float]
 _Pair = tuple[float, float]

@@ -49,6 +49,9 @@ def replace_files(
         doubtful = set(unrecorded(folder))
     for name in writers:
         _check_name(folder, name, deleted | doubtful)
+    if os.name == "nt":
+        for name in deleted | doubtful:
+            _check_not_in_use(folder / name)
 
     sync = bool(deleted)  # new files must be on the disk before old ones are deleted
     staging = folder / _manifest.STATE / "saving"
@@ -84,6 +87,17 @@ def _check_name(folder: Path, name: str, replaceable: Collection[str]) -> None:
             f"{file} would be overwritten, but hillsweep did not write it or it has been changed; "
             "move that file away, or save to another folder"
         )
+
+
+def _check_not_in_use(file: Path) -> None:
+    """Raise if Windows would refuse to delete the file. It then refuses to rename it, too."""
+    try:
+        file.replace(file)
+    except PermissionError:
+        raise PermissionError(
+            f"{file} is in use, perhaps by a chart that was loaded from it; "
+            "delete that chart, or save to another folder"
+        ) from None
 
 
 def _stage(file: Path, write: Writer, sync: bool) -> Entry:

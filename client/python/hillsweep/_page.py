@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 import html
 import json
 import os
 import subprocess
 from pathlib import Path
 from typing import Any
+
+from hillsweep import _core
+from hillsweep._storage import list_axes
+
+_TEMPLATE = Path(_core.__file__).with_name("page.html")
 
 
 class Page:
@@ -25,11 +31,40 @@ class Page:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the page, to be opened in any browser, mailed, or put beside a paper."""
-        Path(path).write_text(self.text, encoding="utf-8")
+        Path(path).write_text(self.text, encoding="utf-8", newline="\n")
 
 
 def make_page(job: dict[str, Any]) -> Page:
     """The page of a job, as `hillsweep explore` writes it."""
+    if not _TEMPLATE.is_file():
+        return _ask_command(job)
+    text = json.dumps(job)
+    try:
+        canonical = _core.format_canonical(text, ".")
+    except _core.JobError as e:
+        raise RuntimeError(f"the page cannot solve this job: {e}") from None
+    if not _has_parameter(job):
+        raise RuntimeError(
+            "the page needs a parameter to vary, but the job has none; "
+            "add an axis, or draw the single solution with plot"
+        )
+    if '"file"' in text:  # else formulas are best shown as their author wrote them
+        text = canonical
+    text = text.replace("<", "\\u003c")  # "</script>" would end the job, even inside a string
+    return Page(_TEMPLATE.read_text(encoding="utf-8").replace("@JOB@", text, 1))
+
+
+def _has_parameter(job: dict[str, Any]) -> bool:
+    """Whether the job has an axis, or a number in "let" that the page can make one."""
+    for value in job.get("let", {}).values():
+        with contextlib.suppress(TypeError, ValueError):
+            float(value)
+            return True
+    return bool(list_axes(job))
+
+
+def _ask_command(job: dict[str, Any]) -> Page:
+    """Get the page from the hillsweep command, for a package that was built without it."""
     command = ["hillsweep", "explore", "-", "-o", "-"]
     try:
         done = subprocess.run(
@@ -37,7 +72,8 @@ def make_page(job: dict[str, Any]) -> Page:
         )
     except FileNotFoundError:
         raise FileNotFoundError(
-            "the hillsweep command is not in PATH; explore requires it"
+            "this package was built without the page; install a wheel, or build it again on Linux "
+            "after installing clang, lld, wasi-libc and libclang-rt-dev-wasm32"
         ) from None
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip())

@@ -27,6 +27,7 @@ _SIGNS_OF_A_RUN = (
     *(f"{_manifest.STATE}/{name}" for name in ("hillsweep.db", "stashing", "stashed")),
 )
 _OTHER_FILES = (".csv", ".tsv", ".txt", ".dat", ".npy", ".npz", ".mat", ".json", ".h5", ".xlsx")
+_READ_BYTES_MAX = 1 << 26
 _PICTURES = (".png", ".pdf", ".svg", ".jpg")
 
 
@@ -126,7 +127,10 @@ def _read_job(folder: Path) -> dict[str, Any]:
 
 
 def _map_array(folder: Path, name: str) -> NDArray[Any]:
-    array: NDArray[Any] = np.load(folder / name, mmap_mode="r")
+    """Open a read-only array. Windows cannot replace a mapped file, so small ones are read."""
+    is_read = os.name == "nt" and (folder / name).stat().st_size <= _READ_BYTES_MAX
+    array: NDArray[Any] = np.load(folder / name, mmap_mode=None if is_read else "r")
+    array.flags.writeable = False
     return array
 
 
@@ -135,7 +139,7 @@ def _list_outputs(job: dict[str, Any]) -> list[str]:
     return [name for name in job["output"] if not name.startswith(_COMMENT_PREFIXES)]
 
 
-def _list_axes(job: dict[str, Any]) -> list[str]:
+def list_axes(job: dict[str, Any]) -> list[str]:
     """List the names of a job's axes in the order of the arrays: as written, but q before a."""
     names = [
         name
@@ -155,7 +159,7 @@ def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) 
     error = {}
     if job.get("errors", True):
         error = {name: read_array(f"{name}.error.npy") for name in values}
-    axes = {name: np.array(read_array(f"{name}.npy")) for name in _list_axes(job)}
+    axes = {name: np.array(read_array(f"{name}.npy")) for name in list_axes(job)}
     has_series = any(x.ndim > len(axes) for x in values.values())
     times = np.array(read_array("t.npy")) if has_series else None
     return Contents(values, error, read_array("status.npy"), axes, job, times)

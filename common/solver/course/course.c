@@ -17,7 +17,7 @@
 #define POLE_LOOK  20  /* halvings left when a function's range is noted: what bounds it has hold */
 #define PIECES     512 /* of a function on a stretch: one that needs more is not followed */
 #define CUTS       64
-#define OVERFLOW   0x1p1018 /* below it the series through TERMS values is finite */
+#define VALUE_MAX  0x1p1018 /* below it the series through TERMS values is finite */
 
 enum { POLL_PIECES = 64 };
 
@@ -230,7 +230,7 @@ static int settle_overflow(struct piece *p, const double *value)
     double infinity = copysign(INFINITY, p->c[0]);
     int has_finite = 0;
     for (int i = 0; i < TERMS; i++)
-        has_finite |= fabs(value[i]) < OVERFLOW;
+        has_finite |= fabs(value[i]) < VALUE_MAX;
     *p = (struct piece){.from = p->from, .to = p->to, .c = {infinity}};
     return has_finite;
 }

@@ -1,0 +1,59 @@
+/* See core.h: prepares a job for the page of Chart.explore. */
+#include "client/python/core.h"
+
+#include "client/library/entry.h"
+#include "client/library/internal.h"
+#include "common/base/buf.h"
+#include "common/job/job.h"
+
+struct formatting {
+    const struct job *job;
+    struct buf text;
+};
+
+static int format_job(void *arg, struct err *err)
+{
+    struct formatting *f = arg;
+    (void)err;
+    job_format(f->job, &f->text);
+    return 0;
+}
+
+/* Returns the canonical text, which holds the tables of data files instead of their names. */
+static PyObject *make_canonical(const struct job *job)
+{
+    struct formatting f = {.job = job};
+    struct arena arena = {0};
+    struct entry entry;
+    entry_begin(&entry, NULL, NULL);
+    int rc = arena_run(&arena, format_job, &f, NULL);
+    entry_end(&entry);
+    if (rc != 0)
+        return PyErr_NoMemory();
+    PyObject *text = PyUnicode_FromStringAndSize((const char *)f.text.data, (Py_ssize_t)f.text.len);
+    arena_fini(&arena);
+    return text;
+}
+
+static PyObject *format_canonical(PyObject *module, PyObject *args)
+{
+    const char *job, *folder;
+    Py_ssize_t length;
+    struct hillsweep_plan *plan;
+    struct hillsweep_error error;
+    (void)module;
+    if (!PyArg_ParseTuple(args, "s#s", &job, &length, &folder))
+        return NULL;
+    PyThreadState *state = PyEval_SaveThread();
+    int rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
+    PyEval_RestoreThread(state);
+    PyObject *text = rc == 0 ? make_canonical(plan->job) : raise_error(&error);
+    hillsweep_plan_destroy(plan);
+    return text;
+}
+
+/* _core.pyi documents it. */
+PyMethodDef page_methods[] = {
+    {"format_canonical", format_canonical, METH_VARARGS, NULL},
+    {NULL, NULL, 0, NULL},
+};

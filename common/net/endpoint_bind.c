@@ -1,0 +1,119 @@
+/* See endpoint.h: the broker's socket, which the library does not need. */
+#include "common/net/internal.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+#include <zmq.h>
+
+enum { REBIND_TRIES = 500 }; /* libzmq's own thread closes the old listener in a moment */
+
+/* The kernel knows who is at the other end of a file's socket. Libzmq would rather have a ZAP
+ * handler ask for that; should it drop the option, the broker does not start. */
+static bool admit_own_user(void *s)
+{
+    uid_t allowed[2] = {geteuid(), 0};
+    return zmq_setsockopt(s, ZMQ_IPC_FILTER_UID, &allowed[0], sizeof allowed[0]) == 0 &&
+           zmq_setsockopt(s, ZMQ_IPC_FILTER_UID, &allowed[1], sizeof allowed[1]) == 0;
+}
+
+/* libzmq unlinks and takes over an ipc path that another process serves; a plain connect finds out.
+ */
+static bool ipc_is_served(const char *path)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    strncpy(address.sun_path, path, sizeof address.sun_path - 1);
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    bool served = connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
+    close(fd);
+    return served;
+}
+
+int endpoint_bind(void *zmq_ctx, const char *endpoint, const struct key *key, void **socket,
+                  struct err *err)
+{
+    enum endpoint_kind kind;
+    if (endpoint_kind(endpoint, &kind, err))
+        return -1;
+    if (kind == ENDPOINT_IPC && ipc_is_served(endpoint + 6))
+        return err_set(err, ERR_OTHER, "%s is in use by another broker", endpoint);
+    void *s = zmq_socket(zmq_ctx, ZMQ_ROUTER);
+    int mandatory = 1; /* cannot be read back */
+    if (!s || !options_set_limits(s, endpoint) || !options_set_keepalive(s) ||
+        !options_set_backlog(s) || (key && !options_set_broker_key(s, key)) ||
+        (!key && !options_keep(s, ZMQ_MECHANISM, ZMQ_NULL)) ||
+        (kind == ENDPOINT_IPC && !admit_own_user(s)) ||
+        zmq_setsockopt(s, ZMQ_ROUTER_MANDATORY, &mandatory, sizeof mandatory))
+        return options_refuse(s, err);
+    int rc = zmq_bind(s, endpoint);
+    if (rc && zmq_errno() == ENODEV && options_set_ipv6(s, true)) /* an interface without IPv4? */
+        rc = zmq_bind(s, endpoint);
+    if (rc) {
+        err_set(err, ERR_OTHER, "cannot listen on %s: %s", endpoint, zmq_strerror(zmq_errno()));
+        if (zmq_errno() == EADDRINUSE)
+            err_hint(err, "is a broker there already? hillsweep --broker %.150s status", endpoint);
+        if (zmq_errno() == ENODEV)
+            err_hint(err, "an address or an interface of this machine, not the name of a host");
+        zmq_close(s);
+        return -1;
+    }
+    *socket = s;
+    return 0;
+}
+
+int endpoint_rebind(void *socket, const struct key *key, struct err *err)
+{
+    char endpoint[256];
+    size_t len = sizeof endpoint;
+    if (zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, endpoint, &len) || zmq_unbind(socket, endpoint) ||
+        !options_set_broker_key(socket, key))
+        return err_set(err, ERR_OTHER, "cannot change the key: %s", zmq_strerror(zmq_errno()));
+    int rc = zmq_bind(socket, endpoint);
+    for (int i = 0; rc && zmq_errno() == EADDRINUSE && i < REBIND_TRIES; i++) {
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        rc = zmq_bind(socket, endpoint);
+    }
+    if (rc)
+        return err_set(err, ERR_OTHER, "cannot listen on %s again: %s", endpoint,
+                       zmq_strerror(zmq_errno()));
+    return 0;
+}
+
+/* --- the self-test --------------------------------------------------------------------------- */
+
+/* Where this machine reaches what it listens on. */
+static void own_address(void *socket, char *out, size_t size)
+{
+    char bound[256];
+    size_t len = sizeof bound;
+    zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, bound, &len);
+    const char *port = strrchr(bound, ':');
+    if (strncmp(bound, "tcp://0.0.0.0:", 14) == 0 || strncmp(bound, "tcp://[::]:", 11) == 0)
+        snprintf(out, size, "tcp://127.0.0.1%s", port);
+    else
+        snprintf(out, size, "%s", bound);
+}
+
+int endpoint_self_test(void *zmq_ctx, void *socket, const struct key *key, struct err *err)
+{
+    char endpoint[300];
+    struct key stranger = {.role = ROLE_CLIENT, .name = "stranger"};
+    own_address(socket, endpoint, sizeof endpoint);
+    key_make(&stranger);
+    memcpy(stranger.pins[0], key->public, sizeof key->public);
+    enum connector_view with = connector_try(zmq_ctx, endpoint, &stranger);
+    enum connector_view without = connector_try(zmq_ctx, endpoint, NULL);
+    key_wipe(&stranger);
+    if (with == CONNECTOR_REFUSED && without == CONNECTOR_KEYLESS)
+        return 0;
+    if (with == CONNECTOR_IN || without == CONNECTOR_IN)
+        return err_set(err, ERR_OTHER, "this libzmq lets %s in: the broker does not start",
+                       with == CONNECTOR_IN ? "an unknown key" : "a peer without a key");
+    err_set(err, ERR_OTHER, "cannot prove at %s that strangers are refused", endpoint);
+    return err_hint(err, "is a firewall in between on this very machine?");
+}

@@ -1,0 +1,42 @@
+# Python::Module for another system, from the headers of this machine's Python (HILLSWEEP_PYTHON_HEADERS). The
+# stable ABI is the same everywhere but for the few facts in pyconfig.h.
+set(folder ${CMAKE_BINARY_DIR}/python-headers)
+if(NOT EXISTS ${HILLSWEEP_PYTHON_HEADERS}/Python.h)
+    message(FATAL_ERROR "Python's headers are missing: apt install python3-dev")
+endif()
+file(COPY ${HILLSWEEP_PYTHON_HEADERS}/ DESTINATION ${folder} PATTERN pyconfig.h EXCLUDE)
+configure_file(${CMAKE_CURRENT_LIST_DIR}/pyconfig.h ${folder}/pyconfig.h COPYONLY)
+add_library(Python::Module INTERFACE IMPORTED)
+target_include_directories(Python::Module INTERFACE ${folder})
+
+if(APPLE)
+    target_link_options(Python::Module INTERFACE LINKER:-undefined,dynamic_lookup)
+elseif(WIN32) # an import library for python3.dll, with every name that the public headers declare
+    set(exports "LIBRARY python3.dll\nEXPORTS\n")
+    file(GLOB headers ${folder}/*.h)
+    foreach(header ${headers})
+        file(READ ${header} text)
+        string(REGEX REPLACE "_Py_NO_RETURN|[][;]" " " text "${text}")
+        string(REGEX MATCHALL "PyAPI_(FUNC|DATA)\\([^)]*\\)[ \n*]*_?Py[A-Za-z0-9_]+" declarations "${text}")
+        list(TRANSFORM declarations REPLACE ".*\\)[ \n*]*" "")
+        list(APPEND names ${declarations})
+    endforeach()
+    # Before 3.13, macros rename the functions that take formats.
+    list(APPEND names _PyArg_ParseTuple_SizeT _PyArg_ParseTupleAndKeywords_SizeT _Py_BuildValue_SizeT
+         _Py_VaBuildValue_SizeT _PyObject_CallFunction_SizeT _PyObject_CallMethod_SizeT)
+    list(REMOVE_DUPLICATES names)
+    list(JOIN names "\n" names)
+    file(WRITE ${folder}/python3.def "${exports}${names}\n")
+    execute_process(COMMAND ${CMAKE_DLLTOOL} -m i386:x86-64 -d ${folder}/python3.def -l ${folder}/python3.lib
+                    COMMAND_ERROR_IS_FATAL ANY)
+    target_link_libraries(Python::Module INTERFACE ${folder}/python3.lib)
+endif()
+
+if(WIN32) # MinGW-w64's runtime and threads are linked statically, and their licences ask for these notices
+    cmake_path(GET HILLSWEEP_ZIG PARENT_PATH zig)
+    file(READ ${zig}/lib/libc/mingw/COPYING runtime)
+    file(READ ${zig}/lib/libc/include/any-windows-any/pthread.h threads)
+    string(REGEX REPLACE "\n#ifndef.*" "" threads "${threads}")
+    file(WRITE ${folder}/NOTICES.txt "${runtime}\n${threads}")
+    install(FILES ${folder}/NOTICES.txt DESTINATION hillsweep COMPONENT python3-hillsweep)
+endif()

@@ -1,0 +1,39 @@
+"""Checks the installed package against tests/truth, as tests/unit/solver_truth_test.c checks the
+worker: every stated error covers the true one, and the error of z is within the tolerance."""
+
+import itertools
+import json
+import platform
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+
+TABLES = sorted((Path(__file__).resolve().parents[1] / "truth").glob("*.txt"))
+MARK = "# job: "
+
+
+def check_table(file, tolerance, method):
+    lines = file.read_text(encoding="utf-8").splitlines()
+    job = next(json.loads(line.removeprefix(MARK)) for line in lines if line.startswith(MARK))
+    rows, columns, _, _, *truths, omega, kappa = np.loadtxt(lines, unpack=True)
+    at = rows.astype(int), columns.astype(int)
+    chart = hs.solve(job | {"tolerance": tolerance, "solver": method})
+    case = f"{file.name} at {tolerance} by {method}"
+    errors = [abs(chart[name][at] - truth) for name, truth in zip(chart, truths, strict=True)]
+    for name, error in zip(chart, errors, strict=True):
+        assert (error <= chart.error[name][at]).all(), f"{case}: the error of {name} is understated"
+    allowed = tolerance * (1 + np.hypot(truths[0], truths[1] / omega)) + 16 * 2.0**-53 * kappa
+    assert (errors[0] <= allowed).all(), f"{case}: the tolerance is exceeded"
+    return len(rows)
+
+
+points = 0
+for table, tolerance, method in itertools.product(
+    TABLES, (1e-6, 1e-9, 1e-12), ("point", "auto", "tile")
+):
+    if not (method == "tile" and table.name.startswith("fast")):
+        points += check_table(table, tolerance, method)
+assert points > 0
+system = " ".join(platform.libc_ver()).strip() or platform.system()
+print(f"{len(TABLES)} tables, {points} points, on {system}")

@@ -1,0 +1,257 @@
+"""The steps by which tests/platforms tests a wheel on this Linux machine.
+
+Each wheel is built and inspected. The Windows wheel then runs under Wine, and the Linux wheels on
+glibc 2.28, that for aarch64 under qemu. The macOS wheel cannot be run.
+"""
+
+import contextlib
+import functools
+import json
+import os
+import re
+import subprocess
+import traceback
+import zipfile
+from pathlib import Path
+from typing import NamedTuple
+
+from foreign import linux_programs
+
+ROOT = Path(__file__).resolve().parents[2]
+HERE = ROOT / "tests/foreign"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache"), "hillsweep")
+RELEASE = ROOT / "build/release"
+TIMEOUT_S = 3600
+
+
+class Target(NamedTuple):
+    name: str
+    tag: str
+    module: str
+    format: str  # as llvm-readobj names it
+    libraries: str  # a pattern for those that the module may link
+    library: str  # the file of libhillsweep, where it is built in another way than on Linux
+
+
+GLIBC = r"lib(c|m|dl|pthread)\.so\.\d|ld-linux-.*"
+TARGETS = {
+    "windows": Target(
+        "windows-x86_64",
+        "win_amd64",
+        "_core.pyd",
+        "COFF-x86-64",
+        r"(?i)(python3|kernel32|ws2_32|bcrypt|api-ms-win-crt-.*)\.dll",
+        "bin/libhillsweep.dll",
+    ),
+    "macos": Target(
+        "macos-arm64",
+        "macosx_11_0_arm64",
+        "_core.abi3.so",
+        "Mach-O arm64",
+        r"/usr/lib/libSystem\.B\.dylib|@rpath/(_core\.abi3\.so|libhillsweep\..*)",  # or itself
+        "client/library/libhillsweep.dylib",
+    ),
+    "linux-x86_64": Target(
+        "linux-x86_64", "manylinux_2_28_x86_64", "_core.abi3.so", "elf64-x86-64", GLIBC, ""
+    ),
+    "linux-aarch64": Target(
+        "linux-aarch64", "manylinux_2_28_aarch64", "_core.abi3.so", "elf64-littleaarch64", GLIBC, ""
+    ),
+}
+
+
+class Trial:
+    """What the steps for one wheel share."""
+
+    def __init__(self, name, folder, log, cleanup):
+        self.target = TARGETS[name]
+        self.folder = Path(folder)
+        self.site = self.folder / "site é"
+        self.log = log
+        self.cleanup = cleanup
+
+    def run(self, *command, env=None, check=True):
+        """Return the standard output of a command, and log all that it prints."""
+        print("$", *command, file=self.log, flush=True)
+        done = subprocess.run(  # under Wine, Python cannot write to an inherited file, but to pipes
+            command,
+            cwd=ROOT,
+            env={**os.environ, **(env or {})},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+            timeout=TIMEOUT_S,
+        )
+        print(done.stderr, done.stdout, sep="", file=self.log, flush=True)
+        if check:
+            done.check_returncode()
+        return done.stdout
+
+    @functools.cached_property
+    def wine(self):
+        """Wine's environment. Its server runs until the end of the step."""
+        return self.cleanup.enter_context(start_wine())
+
+    @property
+    def wheel(self):
+        (file,) = self.folder.glob("*.whl")
+        return file
+
+    def run_python(self, *arguments, env=None, check=True):
+        """Run the target's Python, which sees the installed wheel."""
+        home = CACHE / self.target.name
+        env = {"PYTHONPATH": str(self.site), "OPENBLAS_NUM_THREADS": "1", **(env or {})}
+        if self.target.name == "windows-x86_64":
+            env |= self.wine | {"PYTHONPATH": f"Z:{self.site}"}
+            return self.run("wine", home / "python.exe", *arguments, env=env, check=check)
+        (system,) = home.glob("*-conda-linux-gnu/sysroot")
+        (loader,) = system.glob("lib64/ld-linux-*")
+        command = [loader, "--library-path", f"{system}/lib64:{system}/usr/lib64:{home}/lib"]
+        if self.target.name == "linux-aarch64":
+            command = ["qemu-aarch64", "-cpu", "cortex-a72", *command]
+        env["PYTHONHOME"] = str(home)
+        return self.run(*command, home / "bin/python3.12", *arguments, env=env, check=check)
+
+
+@contextlib.contextmanager
+def start_wine():
+    """Yield Wine's environment, and end the server of its prefix afterwards."""
+    env = {
+        "WINEPREFIX": str(CACHE / "wine"),
+        "WINEDEBUG": "-all",
+        "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml=",  # Microsoft's C library; no add-ons
+        "LC_ALL": "C.UTF-8",
+        "PYTHONIOENCODING": "utf-8",
+    }
+
+    def control(*command):  # what stays in the background must not inherit our pipes
+        null = subprocess.DEVNULL
+        subprocess.run(command, env=os.environ | env, stdout=null, stderr=null, check=False)
+
+    Path(env["WINEPREFIX"]).mkdir(exist_ok=True)
+    control("wineserver", "--persistent")
+    try:
+        control("wine", "wineboot")
+        yield env
+    finally:
+        control("wineserver", "--kill")
+        control("wineserver", "--wait")
+
+
+def build(trial):
+    trial.run("deploy/install-deps", "--foreign")
+    trial.run("deploy/packages/wheel", "--target", trial.target.name, trial.folder)
+    if trial.target.library:
+        folder = ROOT / "build/wheel" / trial.target.name
+        trial.run(CACHE / "wheel/bin/cmake", "--build", folder, "--target", "hillsweep_shared")
+    return trial.wheel.name
+
+
+def list_exports(trial, file):
+    if trial.target.format.startswith("COFF"):
+        return set(re.findall(r"Name: (\w+)", trial.run("llvm-readobj", "--coff-exports", file)))
+    if trial.target.format.startswith("Mach-O"):
+        text = trial.run("llvm-objdump", "--macho", "--exports-trie", file)
+        names = set(re.findall(r"^0x\w+ +_(\w+)", text, re.MULTILINE))
+        return names - {"_mh_dylib_header", "__dso_handle"}
+    text = trial.run("llvm-nm", "--dynamic", "--defined-only", "--just-symbol-name", file)
+    return set(text.split()) - {"_init", "_fini"}
+
+
+def inspect_binary(trial, file, exports, tolerated=frozenset()):
+    text = trial.run("llvm-readobj", "--needed-libs", file)
+    assert f"Format: {trial.target.format}\n" in text, text
+    libraries = text.partition("NeededLibraries [")[2].partition("]")[0].split()
+    foreign = [name for name in libraries if not re.fullmatch(trial.target.libraries, name)]
+    assert libraries and not foreign, f"{file.name} links {foreign}"
+    found = list_exports(trial, file) - tolerated
+    assert found == exports, f"the exports of {file.name} differ by {found ^ exports}"
+
+
+def inspect(trial):
+    """Check the tags, and install the wheel as pip would on its platform."""
+    tag = f"cp311-abi3-{trial.target.tag}"
+    assert trial.wheel.name.endswith(f"-{tag}.whl"), trial.wheel.name
+    with zipfile.ZipFile(trial.wheel) as archive:
+        (name,) = (name for name in archive.namelist() if name.endswith("/WHEEL"))
+        assert re.findall(r"Tag: (\S+)", archive.read(name).decode()) == [tag]
+    options = ["--platform", trial.target.tag, "--python-version", "3.12", "--only-binary", ":all:"]
+    pip = CACHE / "wheel/bin/pip"
+    trial.run(pip, "install", "--no-deps", *options, "--target", trial.site, trial.wheel)
+    package = trial.site / "hillsweep"
+    assert "@JOB@" in (package / "page.html").read_text()
+    header = (ROOT / "client/library/hillsweep.h").read_text()
+    api = set(re.findall(r"^HILLSWEEP_API[^(;]*\b(hillsweep_\w+)\(", header, re.MULTILINE))
+    inspect_binary(trial, package / trial.target.module, {"PyInit__core"}, tolerated=api)
+    if trial.target.library:
+        inspect_binary(trial, ROOT / "build/wheel" / trial.target.name / trial.target.library, api)
+    if trial.target.format.startswith("Mach-O"):
+        text = trial.run("llvm-objdump", "--macho", "--private-headers", package / "_core.abi3.so")
+        assert re.search(r"minos 11\.0\b", text) and "LC_CODE_SIGNATURE" in text
+        # The linker lets any undefined symbol pass, but only Python's can be found at run time.
+        text = trial.run("llvm-nm", "-m", "-u", package / "_core.abi3.so")
+        late = re.findall(r"(\S+) \(dynamically looked up\)", text)
+        assert late and all(re.match("__?Py", name) for name in late), late
+    return "tags, exports and linked libraries"
+
+
+def build_reference(trial):
+    """Build this machine's programs and Python module."""
+    if not (RELEASE / "build.ninja").exists():
+        trial.run("cmake", "--preset", "release")
+    targets = ["hillsweep", "hillsweep-broker", "hillsweep-worker", "python_core"]
+    trial.run("cmake", "--build", RELEASE, "--target", *targets)
+
+
+def compare_examples(trial):
+    build_reference(trial)
+    command = [HERE / "digests.py", *(["--coarse"] if "aarch64" in trial.target.name else [])]
+    env = {"PYTHONPATH": str(RELEASE / "python")}
+    wanted = json.loads(trial.run("/usr/bin/python3", *command, env=env))
+    found = json.loads(trial.run_python(*command))
+    different = [name for name in wanted if found.get(name) != wanted[name]]
+    assert wanted and not different, f"other bytes than on this machine: {different}"
+    return f"{len(wanted)} jobs have the bytes of the gcc build"
+
+
+def check_truth(trial):
+    return trial.run_python(HERE / "truth_tables.py").strip()
+
+
+def run_suites(trial):
+    """Run every file of tests/python, each in a process of its own."""
+    build_reference(trial)
+    passed, skipped, failed = 0, 0, []
+    with linux_programs.serve() as env:
+        env |= {"HILLSWEEP_BIN": f"Z:{RELEASE}/bin", "MPLBACKEND": "agg"}
+        env["SHARED_TMPDIR"] = f"Z:{trial.folder}"
+        for file in sorted((ROOT / "tests/python").rglob("*_test.py")):
+            text = trial.run_python(HERE / "wine_unittest.py", f"Z:{file}", env=env, check=False)
+            counts = re.search(r"^passed (\d+), skipped (\d+), failed (\d+)", text, re.MULTILINE)
+            if not counts or int(counts[3]):
+                failed.append(file.name)
+            if counts:
+                passed, skipped = passed + int(counts[1]), skipped + int(counts[2])
+    assert not failed, f"failed: {' '.join(failed)}"
+    return f"{passed} cases passed, {skipped} need Linux"
+
+
+BUILD = [("build", build), ("inspect", inspect)]
+RUN = [("truth tables", check_truth), ("same bytes", compare_examples)]
+STEPS = {
+    "windows": [*BUILD, *RUN, ("package tests", run_suites)],
+    "macos": BUILD,
+    "linux-x86_64": BUILD + RUN,
+    "linux-aarch64": BUILD + RUN,
+}
+
+
+def run_step(step, name, folder, log_path):
+    """Return whether a step passed, and its summary."""
+    with open(log_path, "w") as log, contextlib.ExitStack() as cleanup:
+        try:
+            return True, step(Trial(name, folder, log, cleanup))
+        except (AssertionError, OSError, ValueError, subprocess.SubprocessError) as e:
+            traceback.print_exc(file=log)
+            return False, str(e).partition("\n")[0][:200]
