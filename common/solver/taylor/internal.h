@@ -138,6 +138,8 @@ struct lane {
     double worst; /* stated error of the method over what is allowed, so far */
     double share; /* of the tolerance, for a step's error */
     int is_limited, has_ended;
+    bool is_lost;    /* the linearisation has failed */
+    bool has_result; /* the last attempt gave finite errors */
 };
 
 /* A point that was solved for the first time: its error over what is allowed. */
@@ -163,6 +165,7 @@ struct ode_work {
     uint32_t special;            /* lanes whose step wants more than arithmetic, */
     uint32_t stopped;            /* those whose last step did not end smoothly, */
     uint32_t early;              /* and those whose f became another one a moment ago */
+    uint32_t uncertain;          /* lanes whose error may be too large to be linearised */
     const struct ode *o;
     enum isa isa;
     const struct taylor *taylor;
@@ -184,6 +187,13 @@ int y_start_find(struct ode *o, const struct ode_spec *spec, struct err *err);
 
 /* An error of z up to `z` and of z' up to `dz`, of unknown signs, joins those of the method. */
 void ode_work_add_error(struct taylor_errors *e, size_t k, double z, double dz);
+
+/* The error of z (row 0) or z' on lane k after so many steps. */
+double ode_work_total_error(const struct taylor_errors *e, size_t k, int row, double steps);
+
+/* Makes the errors of those of the lanes infinite on which the linearisation fails (remainder.c).
+ * It overwrites order 0 of the tape, so it is called before the tape runs. */
+void remainder_check(struct ode_work *w, uint32_t lanes);
 
 /* Whether f is a finite number where lane k stands. */
 int ode_work_is_defined(const struct ode_work *w, size_t k);

@@ -65,7 +65,7 @@ void ode_work_add_error(struct taylor_errors *e, size_t k, double z, double dz)
     e->method[2][k] = e->method[2][k] * (1 + 1 / ratio) + own[1] * (1 + ratio);
 }
 
-static double total_error(const struct taylor_errors *e, size_t k, int row, double steps)
+double ode_work_total_error(const struct taylor_errors *e, size_t k, int row, double steps)
 {
     return sqrt(e->method[2 * row][k]) +
            sqrt(steps * (e->rounding[2 * row][k] + e->drive[2 * row][k]));
@@ -83,9 +83,10 @@ static int find_source(struct ode_work *w, int c)
     if (!e->component[c].is_driven)
         return 0;
     for (size_t k = 0; k < LANES; k++)
-        w->source[k] = times_slope(e->by_w[c], k, w->w_error[k]) +
-                       times_slope(e->by_y[c], k, total_error(&w->errors[0], k, 0, w->steps[k])) +
-                       times_slope(e->by_dy[c], k, total_error(&w->errors[0], k, 1, w->steps[k]));
+        w->source[k] =
+            times_slope(e->by_w[c], k, w->w_error[k]) +
+            times_slope(e->by_y[c], k, ode_work_total_error(&w->errors[0], k, 0, w->steps[k])) +
+            times_slope(e->by_dy[c], k, ode_work_total_error(&w->errors[0], k, 1, w->steps[k]));
     return 1;
 }
 
@@ -125,9 +126,10 @@ static void settle_steps(struct ode_work *w)
         w->trusted[k] = 1;
     for (uint32_t left = w->stopped; left != 0; left &= left - 1)
         w->trusted[first_lane(left)] = 0;
-    for (int c = 0; c < w->equation.count; c++)
-        w->taylor->settle(&w->equation.component[c], &w->errors[c], w->equation.order, w->h,
-                          w->trusted, find_source(w, c) ? w->source : NULL);
+    for (int c = 0; c < w->equation.count; c++) /* a nonlinear z is the last component */
+        w->uncertain =
+            w->taylor->settle(&w->equation.component[c], &w->errors[c], w->equation.order, w->h,
+                              w->trusted, find_source(w, c) ? w->source : NULL);
     for (uint32_t left = w->special; left != 0; left &= left - 1) { /* those of the last round */
         size_t k = first_lane(left);
         if (w->ending[k] == ENDING_SHORT)
@@ -387,6 +389,8 @@ static void round_of(struct ode_work *w)
         switches_set(w);
     if (w->phase_count > 0)
         phases_find(w);
+    if (w->uncertain != 0 && !w->equation.is_linear)
+        remainder_check(w, w->uncertain);
     if (stiff != 0)
         stiff_advance(w, stiff);
     tape_run(w->equation.tape);

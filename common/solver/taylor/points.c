@@ -12,6 +12,8 @@
 #define TERM_LEAST  0x1p-56 /* of the size: there is nothing below */
 #define Y_SHARE     1e-4    /* a y that is carried along is more exact than what it drives */
 #define DOUBTFUL    1e-2    /* of the size: an error that does not grow as one that is small */
+#define SIZE_LEAST  1e-135  /* the squared errors of a smaller state may underflow, ... */
+#define ERROR_LEAST 1e-145  /* ... and this error covers them */
 #define CAREFUL     1.5     /* times what the last terms tell of a rest */
 
 /* ---- departures ---- */
@@ -210,6 +212,7 @@ double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k,
     if (!w->equation.is_linear && !(sqrt(e->largest[k]) <= DOUBTFUL * size)) {
         counts = fmax(counts, 1e3 * allowed);
         stated = INFINITY;
+        l->is_lost = true;
     }
     if (!(counts <= l->worst * allowed))
         l->worst = allowed > 0 ? counts / allowed : INFINITY;
@@ -228,8 +231,16 @@ static void read_probe(struct ode_work *w, size_t index, size_t k, const struct 
         .rounding = sqrt(steps * e->rounding[2 * row][k]) + last_rounding(w, k, r, row),
         .drive = sqrt(steps * e->drive[2 * row][k])};
     double stated = points_judge(w, e, k, row, r->state, &error);
-    for (size_t j = o->probe[index].first; j != NO_QUANTITY; j = o->quantity[j].next)
-        put_quantity(w, j, k, r->state[row] / unit, stated / unit);
+    double size = fabs(r->state[0]) + fabs(r->state[1]);
+    bool underflows = size < SIZE_LEAST && (size > 0 || e->size[k] > DBL_MIN);
+    stated = underflows && stated < ERROR_LEAST ? ERROR_LEAST : stated;
+    for (size_t j = o->probe[index].first; j != NO_QUANTITY; j = o->quantity[j].next) {
+        bool is_lost = underflows && o->quantity[j].kind == QUANTITY_LOG;
+        put_quantity(w, j, k, is_lost ? NAN : r->state[row] / unit, stated / unit);
+        if (is_lost)
+            snprintf(w->batch->fault[w->lane[k].point], FAULT_BYTES,
+                     "z is too small for lnabs (below %g)", SIZE_LEAST);
+    }
 }
 
 static void read_component(struct ode_work *w, size_t k, const struct sample *r)
@@ -298,6 +309,12 @@ static void fill_rest(struct ode_work *w, size_t k, int overflow)
 void points_fail(struct ode_work *w, size_t k, const char *what)
 {
     const struct taylor_rows *r = &w->equation.component[w->o->first];
+    if (w->lane[k].has_result && w->steps[k] >= ODE_STEPS) { /* the earlier attempt stands */
+        w->batch->limited[w->lane[k].point] = 1;
+        w->lane[k].has_ended = 1;
+        w->h[k] = 0;
+        return;
+    }
     fill_rest(w, k, 0);
     snprintf(w->batch->fault[w->lane[k].point], FAULT_BYTES, "%s t = %.9g (z = %.6g, dz = %.6g)",
              what, w->equation.t[k] * w->o->unit, r->z[k], r->dz[k] / w->o->unit);
@@ -322,15 +339,17 @@ static int judge_point(struct ode_work *w, size_t k)
     if (l->tries == 0 && w->first_count < FIRSTS)
         w->first[w->first_count++] = (struct first_try){
             l->worst, l->share, {w->batch->seen[0][l->point], w->batch->seen[1][l->point]}};
-    if (!(l->worst <= 1) && l->tries < TRIES && l->share > SHARE_LEAST) {
-        l->tries++;
-        l->share = fmax(l->share * fmax(0.3 / l->worst, 1e-4), SHARE_LEAST);
-        take_off(w, k);
-        return 1;
-    }
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
+    if (!(l->worst <= 1) && l->tries < TRIES && l->share > SHARE_LEAST) {
+        l->tries++;
+        l->share = fmax(l->share * fmax(0.3 / l->worst, 1e-4), SHARE_LEAST);
+        bool has_result = !l->is_lost;
+        take_off(w, k);
+        l->has_result = has_result;
+        return 1;
+    }
     return 0;
 }
 

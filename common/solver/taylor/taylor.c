@@ -13,6 +13,7 @@
 #define NOTHING    0x1p-1000
 #define UNKNOWN    -1e9  /* logarithm of a step */
 #define TOO_LARGE  1e150 /* the squares of errors are kept */
+#define LINEAR_MAX 1e-5  /* of the range of z: a smaller error obeys the linearised equation */
 #define FASTEST    5.0   /* radians in a step: where Magnus's series holds */
 
 #define FOUR(k) 1.0 / (k), 1.0 / ((k) + 1), 1.0 / ((k) + 2), 1.0 / ((k) + 3)
@@ -238,7 +239,7 @@ static inline void add_errors(const struct taylor_rows *c, struct taylor_errors 
     vector dz = get(c->dz, g), f = get(c->dz + LANES, g);
     struct ellipse m = add_box(load_ellipse(e->method, g), d->z, d->dz, d->rate);
     store_ellipse(e->method, g, m);
-    put(e->largest, g, larger(get(e->largest, g), m.zz));
+    put(e->largest, g, larger(get(e->largest, g), m.zz + get(e->rounding[0], g)));
     vector noise = c->noise != NULL ? get(c->noise, g) : all(0);
     noise =
         4 * absolute(f) + choose(noise < 0x1p1000, noise, all(0)); /* infinite at singularities */
@@ -250,9 +251,18 @@ static inline void add_errors(const struct taylor_rows *c, struct taylor_errors 
     put(e->noise, g, noise);
 }
 
-static void settle_errors(const struct taylor_rows *c, struct taylor_errors *e, int order,
-                          const double *h, const double *trusted, const double *source)
+/* The range of z is its size, or what its speed covers in one radian if that is less. */
+static inline uint32_t find_large_errors(const struct taylor_errors *e, int g)
 {
+    vector square = get(e->method[0], g) + 64 * (get(e->rounding[0], g) + get(e->drive[0], g));
+    vector size = LINEAR_MAX * get(e->size, g), speed = LINEAR_MAX * get(e->speed, g);
+    return find_lanes((square > size * size) | (square * get(e->stiffness, g) > speed * speed));
+}
+
+static uint32_t settle_errors(const struct taylor_rows *c, struct taylor_errors *e, int order,
+                              const double *h, const double *trusted, const double *source)
+{
+    uint32_t large = 0;
     struct doubt doubt[VECTORS];
     for (int g = 0; g < VECTORS; g++)
         doubt[g] = find_local(c, e, order, get(h, g), get(trusted, g), g);
@@ -263,6 +273,9 @@ static void settle_errors(const struct taylor_rows *c, struct taylor_errors *e, 
         store_ellipse(e->drive, g, add_square(load_ellipse(e->drive, g), all(0), sum));
         put(e->source, g, get(source, g));
     }
+    for (int g = 0; g < VECTORS; g++)
+        large |= find_large_errors(e, g) << (g * WIDTH);
+    return large;
 }
 
 /* ---- the way on ---- */

@@ -37,7 +37,7 @@ struct taylor_errors {
     tape_row lost[2];       /* and what sums have rounded away */
     tape_row noise, source; /* of f, where the step began */
     tape_row method[3], rounding[3], drive[3];
-    tape_row largest;   /* of method's zz so far */
+    tape_row largest;   /* square of the error of z so far */
     tape_row size;      /* largest |z| or |z'| h so far, */
     tape_row speed;     /* and |z'| */
     tape_row share;     /* of the speed, that the last terms of a step may have */
@@ -53,9 +53,10 @@ struct taylor {
      * near to the time `next`. */
     uint32_t (*limit)(const double *t, const double *next, const double *least, double *h);
     /* The errors of the last steps, of length h, are seen. trusted: 1, or 0 where the defect says
-     * nothing of them. source: bound of an error of f itself, or NULL. */
-    void (*settle)(const struct taylor_rows *c, struct taylor_errors *e, int order, const double *h,
-                   const double *trusted, const double *source);
+     * nothing of them. source: bound of an error of f itself, or NULL. Returns the lanes whose
+     * error may be too large for the linearised equation. */
+    uint32_t (*settle)(const struct taylor_rows *c, struct taylor_errors *e, int order,
+                       const double *h, const double *trusted, const double *source);
     /* z, z' and their errors a time h later, in place. */
     void (*move)(const struct taylor_rows *c, struct taylor_errors *e, int order, const double *h);
     /* The same for lane k alone, into state[2] (z, z') and `to`, whose other lanes mean nothing. */
