@@ -20,6 +20,11 @@
 #define REFLECTS       3.0  /* radians in an atom, from which on what is smooth there fades */
 #define SHIFTED        0.6  /* a phase shifts by the integral of the error of K over 2 psi */
 
+/* Derivatives that are extrapolated to the ends of a stretch amplify what its polynomials lack, and
+ * enter the amplitude there. These factors cover the burst equation (Agocs and Barnett). */
+#define END_GAIN  1e5 /* of the tail of r, times the cube of the radians */
+#define BEND_GAIN 16.0
+
 /* ---- phase and amplitude ---- */
 
 /* One vector of lanes on its way through a stretch. m = |K|, r = G - m. */
@@ -151,7 +156,8 @@ static inline void iterate(const struct phase_tables *t, const struct phase_bloc
     w->failed |= ~w->done;
     /* What the Gauss points do not resolve of r is in its second derivative. */
     vector seen = all(0.1 * 256 * 256) / (stretch * stretch);
-    w->method += unit * tail_of(t, w->r) * smaller(all(1), seen);
+    vector at_ends = END_GAIN / (stretch * stretch * stretch);
+    w->method += unit * tail_of(t, w->r) * (smaller(all(1), seen) + at_ends);
 }
 
 /* psi = sqrt(G) at the Gauss points, and its integral in two doubles. */
@@ -206,7 +212,7 @@ static inline void weigh_integral(const struct phase_tables *t, const struct pha
     reflected += smaller(off, faded * sharp) * OF(h) * inverse;
     /* The integral of T, which has K'', is off by what K' is off at the ends: |K'| / (8 psi^3). */
     vector bend = (OF(bend[0]) + size * OF(bend[1])) * inverse * inverse * inverse;
-    w->method += born * (tail / least + relative) + smaller(born, reflected) + 2 * bend;
+    w->method += born * (tail / least + relative) + smaller(born, reflected) + BEND_GAIN * bend;
 }
 
 /* z and z' from zeta, which has no damping. */

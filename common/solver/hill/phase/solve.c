@@ -3,6 +3,7 @@
 #include "common/solver/hill/phase/internal.h"
 
 #include <float.h>
+#include <limits.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,9 +97,9 @@ static void put(struct strip *strip, size_t j, size_t at, double value, double e
         strip->exponent[j * STRIP + at] = exponent;
         strip->has_exponents |= exponent != 0;
     } else if (kind == QUANTITY_LOG) {
-        *e = error / fabs(value);
-        *v = log(fabs(value)) + exponent * M_LN2;
-        *e += 2 * DBL_EPSILON * fabs(*v);
+        *v = value;
+        *e = error;
+        strip_log(v, e, (int)fmax(INT_MIN, fmin(INT_MAX, exponent)));
     } else {
         *v = power == 0 ? value : ldexp(value, power);
         *e = power == 0 ? error : ldexp(error, power);
