@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/drive/curve.h"
+#include "common/solver/drive/peak.h"
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
@@ -44,7 +45,8 @@ void y_switches_init(struct y_switches *s, struct expr *const *rates, size_t cou
     for (size_t i = 0; i < count; i++)
         steps += expr_step_count(rates[i]);
     s->list = mem_alloc(steps + 1, sizeof *s->list);
-    s->count = 0;
+    s->features = mem_alloc(steps + 1, sizeof *s->features);
+    s->count = s->feature_count = 0;
     for (size_t i = 0; i < count; i++)
         for (size_t k = 0; k < expr_step_count(rates[i]); k++) {
             struct expr_switch *w = &s->list[s->count].at;
@@ -56,6 +58,8 @@ void y_switches_init(struct y_switches *s, struct expr *const *rates, size_t cou
             s->list[s->count].jumps = is_jump(expr_step(rates[i], k).name);
             if (varies && w->kind == EXPR_SWITCH_BREAK)
                 s->count++;
+            else if (varies)
+                s->features[s->feature_count++] = w->argument;
             else
                 expr_destroy(w->argument);
         }
@@ -65,7 +69,10 @@ void y_switches_fini(struct y_switches *s)
 {
     for (size_t i = 0; i < s->count; i++)
         expr_destroy(s->list[i].at.argument);
+    for (size_t i = 0; i < s->feature_count; i++)
+        expr_destroy(s->features[i]);
     mem_free(s->list);
+    mem_free(s->features);
 }
 
 void y_switches_start(struct y_switches *s, const double *in)
@@ -136,6 +143,18 @@ double y_switches_cross(struct y_switches *s, const struct gauss *g, const doubl
         *off = s->list[i].off;
     }
     return first;
+}
+
+bool y_switches_hide_peak(const struct y_switches *s, const struct gauss *g,
+                          const double *const *in)
+{
+    double argument[PEAK_NODES];
+    for (size_t i = 0; i < s->feature_count; i++) {
+        expr_eval_batch(s->features[i], PEAK_NODES, in, argument);
+        if (peak_is_hidden(0, 1, g->x, argument))
+            return true;
+    }
+    return false;
 }
 
 int y_switches_jump(const struct y_switches *s)

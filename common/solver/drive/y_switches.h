@@ -11,6 +11,8 @@
 struct y_switches {
     struct y_switch *list;
     size_t count;
+    struct expr **features; /* arguments of exp, tanh and the like that depend on the state */
+    size_t feature_count;
 };
 
 void y_switches_init(struct y_switches *s, struct expr *const *rates, size_t count);
@@ -24,6 +26,10 @@ void y_switches_start(struct y_switches *s, const double *in);
  * in[]: t and the variables at the points of the step. */
 double y_switches_cross(struct y_switches *s, const struct gauss *g, const double *const *in,
                         double *off);
+
+/* Whether a rate may have a peak between the points of the step (peak.h). */
+bool y_switches_hide_peak(const struct y_switches *s, const struct gauss *g,
+                          const double *const *in);
 
 /* Whether one that was found within the step makes a rate jump. */
 int y_switches_jump(const struct y_switches *s);

@@ -321,6 +321,10 @@ static enum trial try_step(struct run *r, struct piece *p, double stop, double *
         *end = r->t + SHORTER * h;
         return MOVED;
     }
+    if (!is_tiny && y_switches_hide_peak(&r->switches, r->system->gauss, in)) {
+        *end = r->t + SHORTER * h;
+        return MOVED;
+    }
     measure_noise(r, p);
     if (r->purpose == CHECK)
         push_rates(r, p);
