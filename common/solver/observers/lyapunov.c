@@ -1,29 +1,44 @@
 /* The largest Lyapunov exponent over a window: the slope of the chord of g(t), the logarithm of the
- * growth of a tangent vector. g is recorded at the first step end in each of BLOCKS equal blocks.
+ * growth of a tangent vector. The error compares g with its means over BLOCKS equal blocks, and has
+ * three parts:
  *
- * The error is statistical, by the method of overlapping batch means. The departure of g from its
- * chord is modelled as a random walk plus a bounded fluctuation, which dominates on regular
- * attractors and in short runs. Over m of n blocks, its mean square increment is then
+ * - g fluctuates within bounds, which dominates on regular attractors. The block means hardly do,
+ * so this part is the difference between the slopes of the two chords.
+ * - On a chaotic attractor the block means depart from their chord as a random walk. Over m of n
+ *   blocks, the mean square increment of that departure is
  *
- *     V(m) = bounded + diffusion m (1 - m / n),
+ *       V(m) = noise + diffusion m (1 - m / n),
  *
- * and the variance of the chord's rise is bounded + diffusion n. The two terms are fitted to V at
- * short lags and at lags of about a sixth of the window. A drift of the block means, as during a
- * transient, raises the latter. */
+ *   and the variance of the chord's rise is noise + diffusion n. The two terms are fitted to V at
+ *   short lags and at lags of about a sixth of the window (overlapping batch means). A drift, as
+ *   during a transient, raises the latter.
+ * - A perturbation may grow as a power of t, as on an invariant torus. The exponent is then 0, and
+ *   the slope is a bias. The curvature of the block means limits that power. */
 #include "common/base/extremes.h"
+#include "common/simd/scalar.h"
 #include "common/solver/observers/window.h"
 
 #define BLOCKS     64
-#define BLOCKS_MIN 4 /* with fewer, the error is infinite */
+#define BLOCKS_MIN 5 /* with fewer, the error is infinite */
 /* Standard errors in the stated error: Student's t for 99.5% at about 7 degrees of freedom. */
 #define COVERAGE_FACTOR 4.2
+#define SAFETY_FACTOR   1.2 /* of the two parts that are not random */
+#define POWER_MAX       3   /* faster growth or decay counts as exponential */
 /* The tangent vector is integrated with few digits. */
 #define RELATIVE_ERROR_MIN 1e-5
 
+struct sample {
+    double time, growth;
+};
+
+/* Times are elapsed since the initial time, and so are positive. */
 struct lyapunov_lane {
+    struct sample first, last;
+    double block_start, block_end, integral; /* of g over the open block */
+    size_t blocks;
+    bool has_started;
     struct window window;
-    size_t count;
-    double time[BLOCKS + 2], growth[BLOCKS + 2];
+    struct sample mean[BLOCKS];
 };
 
 static void plan_lyapunov(struct observer_plan *plan, const struct observable *what, void *setup)
@@ -32,49 +47,89 @@ static void plan_lyapunov(struct observer_plan *plan, const struct observable *w
     plan->needs_growth = true;
 }
 
-/* Records g at a time, and waits for the next block. */
-static void record_growth(struct observer *ob, size_t lane, double time, double growth)
+static double find_elapsed(const struct observer *ob, size_t lane, double time)
+{
+    return fabs(time - ob->owner->lane[lane].initial.value);
+}
+
+static void open_block(struct observer *ob, size_t lane)
 {
     struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
-    const double begin = l->window.begin.value, span = l->window.end.value - begin;
-    if (l->count == BLOCKS + 2 || (l->count > 0 && l->time[l->count - 1] == time))
-        l->count--;
-    l->time[l->count] = time;
-    l->growth[l->count++] = growth;
-    const double next = floor((time - begin) / span * BLOCKS) + 1;
-    if (!observer_precedes(ob, lane, time, l->window.end.value))
-        observer_complete(ob, lane);
-    else
-        observer_wait(ob, lane, next < BLOCKS ? begin + span * next / BLOCKS : l->window.end.value);
+    const double begin = find_elapsed(ob, lane, l->window.begin.value);
+    const double end = find_elapsed(ob, lane, l->window.end.value), length = (end - begin) / BLOCKS;
+    const double next = find_greater(floor((l->last.time - begin) / length), (double)l->blocks) + 1;
+    l->block_start = l->last.time;
+    l->block_end = next < BLOCKS ? begin + length * next : end;
+    l->integral = 0;
+}
+
+static void close_block(struct lyapunov_lane *l)
+{
+    const double length = l->last.time - l->block_start;
+    if (length > 0 && l->blocks < BLOCKS)
+        l->mean[l->blocks++] = (struct sample){l->block_start + length / 2, l->integral / length};
+    l->block_start = l->last.time;
+}
+
+static void begin_record(struct observer *ob, size_t lane, struct sample first)
+{
+    struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
+    l->first = l->last = first;
+    l->has_started = true;
+    open_block(ob, lane);
 }
 
 static bool start_lyapunov(struct observer *ob, size_t lane)
 {
     struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
-    l->count = 0;
+    l->has_started = false;
+    l->blocks = 0;
     if (!window_start(&l->window, ob, lane))
         return false;
     if (l->window.begin.value == ob->owner->lane[lane].initial.value)
-        record_growth(ob, lane, l->window.begin.value, 0);
+        begin_record(ob, lane, (struct sample){0, 0});
     return true;
+}
+
+/* The lane stays due, so that it sees every step until the end of its window. */
+static void add_step(struct observer *ob, const struct dense_step *step, size_t lane)
+{
+    struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
+    const struct sample now = {find_elapsed(ob, lane, step->end[lane]), step->log_growth[lane]};
+    const bool is_last = !observer_precedes(ob, lane, step->end[lane], l->window.end.value);
+    if (!l->has_started) /* a window within one step is extended to the initial time */
+        begin_record(ob, lane, is_last ? (struct sample){0, 0} : now);
+    l->integral += (now.time - l->last.time) * (now.growth + l->last.growth) / 2;
+    l->last = now;
+    if (is_last) {
+        observer_complete(ob, lane);
+    } else if (now.time >= l->block_end) {
+        close_block(l);
+        open_block(ob, lane);
+    }
 }
 
 static void step_lyapunov(struct observer *ob, const struct dense_step *step, uint32_t lanes)
 {
-    while (lanes != 0) {
-        const size_t lane = take_lane(&lanes);
-        const struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
-        if (l->count == 0 && !observer_precedes(ob, lane, step->end[lane], l->window.end.value))
-            record_growth(ob, lane, ob->owner->lane[lane].initial.value, 0); /* within one step */
-        record_growth(ob, lane, step->end[lane], step->log_growth[lane]);
-    }
+    while (lanes != 0)
+        add_step(ob, step, take_lane(&lanes));
 }
 
-static void note_stop(struct observer *ob, const struct dense_step *step, size_t lane, size_t event)
+/* ---- the error ---- */
+
+static double find_slope(struct sample a, struct sample b)
 {
-    const struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
-    if (ob->owner->plan->model->event[event].stops && l->count > 0)
-        record_growth(ob, lane, step->end[lane], step->log_growth[lane]);
+    return (b.growth - a.growth) / (b.time - a.time);
+}
+
+/* Stores the departures of samples 0 to n from their chord, and returns their mean. */
+static double find_departures(const struct sample *s, size_t n, double *departure)
+{
+    const double slope = find_slope(s[0], s[n]);
+    double sum = 0;
+    for (size_t i = 0; i <= n; i++)
+        sum += departure[i] = s[i].growth - s[0].growth - slope * (s[i].time - s[0].time);
+    return sum / (double)(n + 1);
 }
 
 /* V and m (1 - m / n), averaged over some lags m. */
@@ -96,31 +151,56 @@ static struct variogram average_lags(const double *departure, size_t blocks, siz
     return v;
 }
 
+/* The part of the slope of the block means that a power of t could explain. `curvature` is their
+ * mean departure, and `noise` its error. */
+static double find_power_law_bias(const struct sample *mean, size_t n, double curvature,
+                                  double noise)
+{
+    struct sample logarithm[BLOCKS];
+    double departure[BLOCKS];
+    logarithm[0] = (struct sample){mean[0].time, scalar_log(mean[0].time)};
+    logarithm[n] = (struct sample){mean[n].time, scalar_log(mean[n].time)};
+    const double rate = find_slope(logarithm[0], logarithm[n]);
+    const double power = find_slope(mean[0], mean[n]) / rate;
+    if (!(fabs(power) < POWER_MAX))
+        return 0;
+    for (size_t i = 1; i < n; i++)
+        logarithm[i] = (struct sample){mean[i].time, scalar_log(mean[i].time)};
+    const double limit =
+        ((power < 0 ? -curvature : curvature) + noise) / find_departures(logarithm, n, departure);
+    return rate * find_greater(find_lesser(limit, fabs(power)), 0);
+}
+
 static struct uncertain estimate_exponent(const struct lyapunov_lane *l)
 {
-    const size_t blocks = l->count - 1, shortest = 1 + blocks / 48;
-    const double span = fabs(l->time[blocks] - l->time[0]);
-    const double exponent = (l->growth[blocks] - l->growth[0]) / span;
-    if (blocks < BLOCKS_MIN)
+    const double exponent = find_slope(l->first, l->last);
+    if (l->blocks < BLOCKS_MIN)
         return (struct uncertain){exponent, INFINITY};
-    double departure[BLOCKS + 2];
-    for (size_t i = 0; i <= blocks; i++)
-        departure[i] = l->growth[i] - l->growth[0] - exponent * fabs(l->time[i] - l->time[0]);
-    const struct variogram near = average_lags(departure, blocks, 1, shortest);
-    const struct variogram far = average_lags(departure, blocks, 2 + blocks / 12, 2 + blocks / 5);
+    const size_t n = l->blocks - 1;
+    double departure[BLOCKS];
+    const double curvature = find_departures(l->mean, n, departure);
+    const struct variogram near = average_lags(departure, n, 1, 1 + n / 48);
+    const struct variogram far = average_lags(departure, n, 2 + n / 12, 2 + n / 5);
     const double diffusion =
         find_greater(far.mean_square - near.mean_square, 0) / (far.lag - near.lag);
-    const double variance = near.mean_square + diffusion * ((double)blocks - near.lag);
-    const double widening = 1 + 8.0 / (double)blocks - 8.0 / BLOCKS; /* for few blocks */
-    return (struct uncertain){exponent, COVERAGE_FACTOR * widening * sqrt(variance) / span +
+    const double variance = near.mean_square + diffusion * ((double)n - near.lag);
+    const double widening = 1 + 8.0 / (double)l->blocks - 8.0 / BLOCKS; /* for few blocks */
+    const double random =
+        COVERAGE_FACTOR * widening * sqrt(variance) / (l->mean[n].time - l->mean[0].time);
+    const double bias =
+        SAFETY_FACTOR * find_power_law_bias(l->mean, n, curvature, 2 * sqrt(near.mean_square));
+    const double fluctuation = SAFETY_FACTOR * fabs(exponent - find_slope(l->mean[0], l->mean[n]));
+    return (struct uncertain){exponent, fluctuation + sqrt(random * random + bias * bias) +
                                             RELATIVE_ERROR_MIN * fabs(exponent)};
 }
 
 static void finish_lyapunov(struct observer *ob, size_t lane, enum trajectory_end end)
 {
-    const struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
+    struct lyapunov_lane *l = (struct lyapunov_lane *)ob->workspace + lane;
+    if (l->has_started)
+        close_block(l);
     const bool is_known =
-        l->count > 1 && (observer_is_complete(ob, lane) || end == TRAJECTORY_STOPPED);
+        l->blocks > 0 && (observer_is_complete(ob, lane) || end == TRAJECTORY_STOPPED);
     observer_store(ob, lane, is_known ? estimate_exponent(l) : missing_value(end));
 }
 
@@ -129,5 +209,4 @@ const struct observer_kind lyapunov_observer = {.workspace_bytes = OBSERVER_LANE
                                                 .plan = plan_lyapunov,
                                                 .start = start_lyapunov,
                                                 .step = step_lyapunov,
-                                                .event = note_stop,
                                                 .finish = finish_lyapunov};

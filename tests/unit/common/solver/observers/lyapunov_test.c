@@ -1,4 +1,5 @@
 /* The statistical error of `lyapunov` against the long-run exponent, over many initial conditions.
+ * The scatter is the root mean square deviation from that exponent.
  * LYAPUNOV_POINTS sets their number, and prints the coverage. */
 #include "client/library/hillsweep.h"
 #include "common/base/buf.h"
@@ -10,8 +11,7 @@
 #include <cmocka.h>
 
 /* `system` has the initial conditions as functions of s, which varies from 0 to 1. */
-static void check_coverage(const char *system, const char *output, double truth,
-                           double scatters_max)
+static void check_coverage(const char *system, const char *output, double truth)
 {
     const char *wanted = getenv("LYAPUNOV_POINTS");
     const size_t count = wanted != NULL ? strtoul(wanted, NULL, 10) : 64;
@@ -37,7 +37,7 @@ static void check_coverage(const char *system, const char *output, double truth,
         print_message("%zu of %zu missed; mean error %.3g, scatter %.3g\n", missed, count, stated,
                       scatter);
     assert_true(missed <= count / 100 + 1);
-    assert_true(stated <= scatters_max * scatter);
+    assert_true(stated <= 5 * scatter);
     hillsweep_plan_destroy(plan);
     buf_fini(&job);
     mem_free(value);
@@ -51,7 +51,7 @@ static void the_lorenz_attractor(void **state)
     check_coverage("\"equations\": [\"x' = 10*(y - x)\", \"y' = x*(28 - z) - y\","
                    " \"z' = x*y - 8/3*z\"], \"start\": {\"x\": \"1 + s\", \"y\": 1, \"z\": 20},"
                    " \"t\": 450",
-                   "lyapunov(t > 50)", 0.9056, 5);
+                   "lyapunov(t > 50)", 0.9056);
 }
 
 static void a_chaotic_pendulum(void **state)
@@ -59,7 +59,7 @@ static void a_chaotic_pendulum(void **state)
     (void)state;
     check_coverage("\"equations\": \"x'' = -x'/2 - sin(x) + 1.2*sin(2*t/3)\","
                    " \"start\": {\"x\": \"0.2 + s\", \"x'\": 0}, \"t\": 3200",
-                   "lyapunov(t > 200)", 0.1308, 5);
+                   "lyapunov(t > 200)", 0.1308);
 }
 
 /* The logarithm of the growth stays bounded. The end time varies, so that the phase does. */
@@ -68,7 +68,7 @@ static void a_limit_cycle(void **state)
     (void)state;
     check_coverage("\"equations\": \"x'' = (1 - x^2)*x' - x\","
                    " \"start\": {\"x\": \"0.1 + 3*s\", \"x'\": 0}, \"t\": \"500 + 50*s\"",
-                   "lyapunov(t > 50)", 0, 6);
+                   "lyapunov(t > 50)", 0);
 }
 
 /* Neighbouring orbits separate linearly in time, so the estimate tends to 0 only as ln(t)/t. */
@@ -77,7 +77,25 @@ static void a_conservative_oscillator(void **state)
     (void)state;
     check_coverage("\"equations\": \"x'' = -x^3\", \"start\": {\"x\": \"1 + s\", \"x'\": 0},"
                    " \"t\": 500",
-                   "lyapunov", 0, 5);
+                   "lyapunov", 0);
+}
+
+/* All points have the same phase at the ends of the window, and so the same deviation. */
+static void an_orbit_that_is_locked_to_its_drive(void **state)
+{
+    (void)state;
+    check_coverage("\"equations\": \"x'' = (1 - x^2)*x'/2 - x + cos(1.05*t)/2\","
+                   " \"start\": {\"x\": \"1 + s\", \"x'\": \"s\"}, \"t\": 800",
+                   "lyapunov(t > 200)", -0.10277);
+}
+
+/* Only a slight curvature distinguishes linear from exponential growth in a late window. */
+static void a_torus_after_a_transient(void **state)
+{
+    (void)state;
+    check_coverage("\"equations\": [\"x'' = -x - 2*x*y\", \"y'' = -y - x^2 + y^2\"], \"t\": 1000,"
+                   " \"start\": {\"x\": 0, \"x'\": \"0.2 + s/10\", \"y\": 0.1, \"y'\": 0}",
+                   "lyapunov(t > 300)", 0);
 }
 
 int main(void)
@@ -87,6 +105,8 @@ int main(void)
         cmocka_unit_test(a_chaotic_pendulum),
         cmocka_unit_test(a_limit_cycle),
         cmocka_unit_test(a_conservative_oscillator),
+        cmocka_unit_test(an_orbit_that_is_locked_to_its_drive),
+        cmocka_unit_test(a_torus_after_a_transient),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
