@@ -16,20 +16,22 @@
 static const struct option_spec OPTIONS[] = {
     {"listen", 0, "ENDPOINT",
      "tcp://host:port (host *: all addresses) or ipc://path (default tcp://127.0.0.1:7117)"},
-    {"data", 0, "DIR", "state and results (default $XDG_STATE_HOME/hillsweep)"},
-    {"keys", 0, "DIR", "let in who has a key: a folder made by `hillsweep keys new`"},
-    {"insecure", 0, NULL, "allow an address beyond this machine, without keys"},
-    {"quota", 0, "HOURS", "refuse jobs estimated at more processor hours (default 100000)"},
-    {"keep", 0, "TIME", "delete jobs that ended longer ago, with their results: 30d, 12h"},
+    {"data", 0, "DIR", "the folder for jobs and results (default $XDG_STATE_HOME/hillsweep)"},
+    {"keys", 0, "DIR", "admit only the keys in this folder, created by `hillsweep keys new`"},
+    {"insecure", 0, NULL, "accept connections from other machines without keys"},
+    {"quota", 0, "HOURS",
+     "refuse jobs that would take more processor hours than this (default 100000)"},
+    {"keep", 0, "TIME", "delete jobs and their results this long after they have ended: 30d, 12h"},
     {"leaves", 0, "auto|all|none",
-     "which charts come as polynomials (default auto: where that is less work)"},
-    {"log", 0, "warn|info|debug", "how much it says on standard error (default info)"},
-    {"results", 0, "DIR", "a private broker's: the results of its one job lie in DIR"},
-    {"guest", 0, NULL, "stand behind what others do on this machine (nice)"},
-    {"lifeline", 0, "FD", "leave when this pipe ends"},
-    {"ready-fd", 0, "FD", "write a line here when the endpoint is bound"},
-    {"help", 'h', NULL, "this help"},
-    {"version", 'V', NULL, "the version"},
+     "which results workers may send as polynomials (default auto: where that is cheaper)"},
+    {"log", 0, "warn|info|debug", "the level of the log on standard error (default info)"},
+    {"results", 0, "DIR",
+     "serve a single job and store its results in DIR (used by `hillsweep run`)"},
+    {"guest", 0, NULL, "run at low priority (nice)"},
+    {"lifeline", 0, "FD", "exit when this pipe is closed"},
+    {"ready-fd", 0, "FD", "write a line to this descriptor once the broker is listening"},
+    {"help", 'h', NULL, "show this help"},
+    {"version", 'V', NULL, "show the version"},
     {"man", 0, NULL, NULL},
     {"completion", 0, "bash|zsh|fish", NULL},
     {NULL, 0, NULL, NULL},
@@ -41,15 +43,16 @@ static const struct manual MANUAL = {
     .usage = "[OPTIONS]",
     .examples = "  hillsweep-broker                                 on tcp://127.0.0.1:7117\n"
                 "  hillsweep-broker --data /srv/sweeps              keep jobs and results there\n"
-                "  hillsweep-broker --listen ipc:///run/hs/broker   a file instead of a port\n"
-                "  hillsweep-broker --listen tcp://0.0.0.0:7117 --keys /etc/hillsweep/keys   the "
-                "whole network, by key\n",
+                "  hillsweep-broker --listen ipc:///run/hs/broker   on a Unix socket\n"
+                "  hillsweep-broker --listen tcp://0.0.0.0:7117 --keys /etc/hillsweep/keys   on "
+                "the network, with keys\n",
     .about =
-        "The broker holds the grids as a durable queue of tiles and writes the results.\n"
+        "The broker keeps a durable queue of jobs and stores their results.\n"
         "Workers (hillsweep-worker) and clients (hillsweep) connect to it. Stop it with Ctrl-C\n"
-        "or SIGTERM at any time: started again it carries on where it was.\n",
+        "or SIGTERM at any time: the jobs resume when it is restarted.\n",
     .options = OPTIONS,
-    .more = "As root DATA is /var/lib/hillsweep. The results of job 7 lie in DATA/jobs/7.\n",
+    .more = "For root, the default data folder is /var/lib/hillsweep. The results of job 7 are in "
+            "its subfolder jobs/7.\n",
 };
 
 /* Without HOME the folder would be another one wherever the broker is started. */
@@ -66,7 +69,8 @@ static int default_data(char *path, size_t size, struct err *err)
     else if (access(below, F_OK) == 0)
         snprintf(path, size, "%s", below);
     else {
-        err_set(err, ERR_USAGE, "HOME is not set, so there is no place for jobs and results");
+        err_set(err, ERR_USAGE,
+                "HOME is not set, so there is no default folder for jobs and results");
         return err_hint(err, "name a folder for them: --data DIR");
     }
     return 0;
@@ -77,7 +81,7 @@ static int make_absolute(const char *path, char *out, size_t size, struct err *e
 {
     char here[2048] = "";
     if (path[0] != '/' && !getcwd(here, sizeof here))
-        return err_errno(err, ERR_STORAGE, "cannot tell the current folder");
+        return err_errno(err, ERR_STORAGE, "cannot determine the current folder");
     if (snprintf(out, size, "%s%s%s", here, here[0] ? "/" : "", path) >= (int)size)
         return err_set(err, ERR_STORAGE, "the path %s is too long", path);
     return 0;
@@ -87,7 +91,8 @@ static int parse_quota(const char *text, double *hours, struct err *err)
 {
     size_t len = strlen(text), used = number_parse(text, len, 1, hours);
     if (used == 0 || used != len || !(*hours > 0))
-        return err_set(err, ERR_USAGE, "--quota takes processor hours above 0, not \"%s\"", text);
+        return err_set(err, ERR_USAGE,
+                       "--quota must be a positive number of processor hours, not \"%s\"", text);
     return 0;
 }
 

@@ -286,7 +286,7 @@ static void on_lifeline(uv_poll_t *handle, int status, int events)
     uv_fileno((uv_handle_t *)handle, &fd);
     ssize_t n = status < 0 ? 0 : read(fd, &byte, 1);
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
-        stop_loop(s, "the lifeline has ended");
+        stop_loop(s, "the pipe of --lifeline was closed");
 }
 
 static void open_handles(struct server *s)
@@ -324,7 +324,7 @@ static int open_server(struct server *s, struct err *err)
         return -1;
     unsigned room = limits_raise(PEERS);
     if (room < PEERS)
-        log_info("open files are limited: no more than %u connections", room);
+        log_info("the limit on open files allows only %u connections", room);
     struct storage_config storage_config = {.data = s->config->data,
                                             .results = s->config->results,
                                             .wake = wakeup_send,

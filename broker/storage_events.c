@@ -132,7 +132,7 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         scheduler_tile_damaged(s->queue, s->now_ms, e->job, e->tile, e->points_failed);
         break;
     case STORAGE_MENDED:
-        log_warnx("damaged on disk and mended job=%u file=\"%s\"", e->job, e->err.text);
+        log_warnx("damaged on disk and repaired job=%u file=\"%s\"", e->job, e->err.text);
         break;
     case STORAGE_CHECKED:
     case STORAGE_VERIFIED:

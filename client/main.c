@@ -28,8 +28,7 @@ static int check_words(const struct command *command, const struct args *args, s
     if (args->word_count + args_has(args, "all") < command->least_words)
         err_set(err, ERR_USAGE, "%s needs %s", command->name, command->words);
     else if (args->word_count > command->most_words)
-        err_set(err, ERR_USAGE, "\"%.100s\" is one word too many",
-                args->words[command->most_words]);
+        err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args->words[command->most_words]);
     else
         return 0;
     return err_hint(err, "hillsweep %s --help shows examples", command->name);

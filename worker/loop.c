@@ -232,7 +232,7 @@ static void on_idle_exit(uv_timer_t *handle)
     struct loop *l = handle->data;
     systemd_notify("STOPPING=1");
     l->leaving = true;
-    begin_leaving(l, LEAVE_MS, "no work within the time of --idle-exit");
+    begin_leaving(l, LEAVE_MS, "idle for longer than --idle-exit");
     run_turn(l);
 }
 
@@ -374,7 +374,7 @@ static int run_session(struct loop *l, struct err *err)
         return -1;
     l->start_ms = now_ms(l);
     log_times();
-    systemd_notify("READY=1\nSTATUS=lends %u threads to %s", l->config->threads,
+    systemd_notify("READY=1\nSTATUS=solving on %u threads for %s", l->config->threads,
                    l->config->endpoint);
     run_turn(l);
     uv_run(&l->uv, UV_RUN_DEFAULT);
@@ -400,9 +400,9 @@ static void enter_sandbox(const struct loop_config *config)
     if (!config->sandbox)
         return;
     if (sandbox_enter(&why) == SANDBOX_ON)
-        log_debug("in its sandbox: no programs, no writing, no listening");
+        log_debug("sandbox enabled: cannot run programs, write files or listen on sockets");
     else
-        log_warnx("works without its sandbox: %s", why.text);
+        log_warnx("running without a sandbox: %s", why.text);
 }
 
 int loop_run(const struct loop_config *config, struct err *err)
@@ -423,7 +423,7 @@ int loop_run(const struct loop_config *config, struct err *err)
     connector_close(l.connector, LINGER_MS);
     zmq_ctx_term(zmq);
     if (!ended) {
-        log_debug("a solver thread did not yield in %d ms", JOIN_MS);
+        log_debug("a solver thread did not stop within %d ms", JOIN_MS);
         _exit(rc ? (int)err->code : 0);
     }
     return rc;

@@ -41,8 +41,9 @@ static int parse_limit(const char *text, double *share, struct err *err)
     size_t len = strlen(text), n = number_parse(text, len, 1, &percent);
     if (n == 0 || (text[n] != '\0' && strcmp(text + n, "%") != 0) ||
         !(percent >= 0.1 && percent <= 100)) {
-        err_set(err, ERR_USAGE, "--limit takes a share of each core's time, not \"%s\"", text);
-        return err_hint(err, "from 0.1%% to 100%%, for example --limit 5%%");
+        err_set(err, ERR_USAGE, "--limit must be a percentage of each core's time, not \"%s\"",
+                text);
+        return err_hint(err, "use 0.1%% to 100%%, for example --limit 5%%");
     }
     *share = percent / 100;
     return 0;
@@ -94,30 +95,30 @@ static int read_settings(const struct args *args, struct settings *s, struct err
         return -1;
     if (!s->full || !(yield_policy_needs_activity(&s->rules) || s->rules.used[RULE_CORE]))
         return 0;
-    err_set(err, ERR_USAGE, "--full and --yield exclude each other");
-    return err_hint(err, "a machine that others need too is not the worker's alone");
+    err_set(err, ERR_USAGE, "--full and --yield cannot be combined");
+    return err_hint(err, "use --full on a dedicated machine, and --yield on a shared one");
 }
 
 static const struct option_spec OPTIONS[] = {
     {"broker", 0, "ENDPOINT", "tcp://host:port or ipc://path (default $HILLSWEEP_BROKER)"},
     {"keys", 0, "FILE|DIR", "this worker's key (default $HILLSWEEP_KEYS, /etc/hillsweep/keys)"},
     {"threads", 0, "N", "solver threads (default: all cores; one less on a desktop)"},
-    {"limit", 0, "P%", "at most this share of each thread's time (default 100%)"},
-    {"name", 0, "NAME", "what `hillsweep workers` shows (default: the host's name)"},
+    {"limit", 0, "P%", "use at most this share of each core (default 100%)"},
+    {"name", 0, "NAME", "the name shown by `hillsweep workers` (default: the host name)"},
     {"yield", 0, "RULES",
-     "rest on owner=60s, load=50%, cpu=50%, memory=10%, battery, core=1%; a list with "
-     "commas (default memory=10%,battery,core)"},
-    {"full", 0, NULL, "this machine is the worker's alone: all cores, normal priority"},
+     "when to give way to other programs: all, none, or a list of owner=60s, load=50%, cpu=50%, "
+     "memory=10%, battery, core=1% (default memory=10%,battery,core)"},
+    {"full", 0, NULL, "use all cores at normal priority, as on a dedicated machine"},
     {"idle-exit", 0, "TIME", "exit with code 0 after this long without work: 30s, 10min, 2h"},
     {"stall-limit", 0, "TIME",
      "fail a job after this much processor time without progress (default 60s)"},
-    {"no-sandbox", 0, NULL, "may go on doing what a worker never does (for debuggers)"},
-    {"lifeline", 0, "FD", "leave when this pipe ends"},
-    {"log", 0, "warn|info|debug", "how much it says on standard error (default info)"},
-    {"probe", 0, NULL, "read a job on standard input, print what it would cost here"},
-    {"boundaries", 0, NULL, "read a job on standard input, print its stability boundaries"},
-    {"help", 'h', NULL, "this help"},
-    {"version", 'V', NULL, "the version"},
+    {"no-sandbox", 0, NULL, "disable the system call filter (for debuggers)"},
+    {"lifeline", 0, "FD", "exit when this pipe is closed"},
+    {"log", 0, "warn|info|debug", "the level of the log on standard error (default info)"},
+    {"probe", 0, NULL, "read a job from standard input and estimate its cost on this machine"},
+    {"boundaries", 0, NULL, "read a job from standard input and print its stability boundaries"},
+    {"help", 'h', NULL, "show this help"},
+    {"version", 'V', NULL, "show the version"},
     {"man", 0, NULL, NULL},
     {"completion", 0, "bash|zsh|fish", NULL},
     {NULL, 0, NULL, NULL},
@@ -125,19 +126,19 @@ static const struct option_spec OPTIONS[] = {
 
 static const struct manual MANUAL = {
     .program = "hillsweep-worker",
-    .summary = "lends this machine's spare time to a broker of sweeps",
+    .summary = "solves a broker's jobs with this machine's idle processor time",
     .usage = "--broker ENDPOINT [OPTIONS]",
     .examples =
-        "  hillsweep-worker --broker tcp://office:7117              lend this machine's cores\n"
-        "  hillsweep-worker --broker tcp://office:7117 --limit 5%   a twentieth of them\n"
-        "  hillsweep-worker --probe < job.json                      what would it cost here?\n",
+        "  hillsweep-worker --broker tcp://office:7117              use all idle processor time\n"
+        "  hillsweep-worker --broker tcp://office:7117 --limit 5%   use at most 5% of each core\n"
+        "  hillsweep-worker --probe < job.json                      estimate the cost of a job\n",
     .about =
-        "A worker solves tiles of the broker's jobs, only while nobody else wants the processor,\n"
-        "and keeps each answer until the broker has it on disk. It waits for a broker and for\n"
+        "A worker solves the broker's jobs while no other program needs the processor,\n"
+        "and keeps each result until the broker has it on disk. It waits for a broker and for\n"
         "work indefinitely, unless --idle-exit is given.\n"
-        "It also rests while memory is short or the machine runs on its battery; --yield has more\n"
-        "such rules (all, none). `hillsweep workers` shows why a worker rests.\n"
-        "Stop it with Ctrl-C or SIGTERM at any time: what it has begun is given back.\n",
+        "It also pauses while memory is short or the machine is on battery power; --yield sets\n"
+        "these rules. `hillsweep workers` shows why a worker is not solving.\n"
+        "Stop it with Ctrl-C or SIGTERM at any time: unfinished work returns to the queue.\n",
     .options = OPTIONS,
 };
 
@@ -151,7 +152,7 @@ static int parse(int argc, char **argv, struct settings *s, struct err *err)
     if (about)
         return about;
     if (args.word_count > 0)
-        return err_set(err, ERR_USAGE, "\"%.100s\" is one word too many", args.words[0]);
+        return err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args.words[0]);
     return read_settings(&args, s, err);
 }
 
@@ -235,7 +236,7 @@ static int work(const struct settings *s, struct err *err)
     char host[64] = "";
     gethostname(host, sizeof host - 1);
     if (!s->broker || !*s->broker) {
-        err_set(err, ERR_USAGE, "no broker is given");
+        err_set(err, ERR_USAGE, "--broker is missing");
         return err_hint(err, "for example --broker tcp://127.0.0.1:7117");
     }
     if (!s->full)

@@ -82,7 +82,7 @@ int statement_fail(struct database *d, struct err *err)
     case SQLITE_LOCKED:
         return err_set(err, ERR_STORAGE, "another program has the database %s open", d->path);
     case SQLITE_READONLY:
-        return err_set(err, ERR_STORAGE, "the database %s may not be written", d->path);
+        return err_set(err, ERR_STORAGE, "the database %s is not writable", d->path);
     default:
         return err_set(err, ERR_STORAGE, "%s: %s (%d)", d->path, sqlite3_errmsg(d->db), code);
     }

@@ -145,7 +145,7 @@ static size_t check_plane(const struct wire_msg *m, const struct assembly_shape 
     bool as_leaves = coding == WIRE_LEAVES;
     size_t claimed = m->result.plane_bytes, expected = count_raw_bytes(shape);
     if (coding > WIRE_LEAVES) {
-        err_set(err, ERR_OTHER, "coding %u is not known", coding);
+        err_set(err, ERR_OTHER, "unknown coding %u", coding);
     } else if (as_leaves != (plane == WIRE_LEAVES_PLANE(shape->job->output_count)) ||
                (!as_leaves && !tile_has_plane(shape->job, plane))) {
         err_set(err, ERR_OTHER, "plane %u does not exist in this job", plane);
@@ -183,7 +183,7 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
         offset % element || len % element)
         return err_set(err, ERR_OTHER, "a part of %zu bytes at %zu of %zu", len, offset, expected);
     if (m->result.data_crc != m->result.crc)
-        return err_set(err, ERR_OTHER, "checksum of a part is wrong");
+        return err_set(err, ERR_OTHER, "checksum mismatch in a part of a result");
     return 0;
 }
 
@@ -380,7 +380,7 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
                        count_planes(shape));
     for (uint32_t i = 0; i < in->planes; i++) {
         if (in->codings[i] > WIRE_SAME)
-            return err_set(err, ERR_OTHER, "coding %u is not known", in->codings[i]);
+            return err_set(err, ERR_OTHER, "unknown coding %u", in->codings[i]);
         need += count_plane_bytes(shape, get_plane(shape, i), in->codings[i]);
     }
     if (need != in->data.len)

@@ -45,7 +45,7 @@ static int find_abbreviated(const struct catalogue *c, const char *owner, const 
             *found = e;
         } else if (strcmp((*found)->job->name, e->job->name) != 0) {
             err_set(err, ERR_NO_SUCH_JOB,
-                    "\"%s\" begins the names of several jobs (%u \"%s\", %u \"%s\")", word, e->id,
+                    "\"%s\" is a prefix of several job names (%u \"%s\", %u \"%s\")", word, e->id,
                     e->job->name, (*found)->id, (*found)->job->name);
             return err_hint(err, "give the job's number");
         }

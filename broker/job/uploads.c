@@ -102,7 +102,7 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
         return err_set(err, ERR_OTHER, "an upload of %u bytes that began with %u", total,
                        set->total);
     if (!set && !(set = make_set(u, user, key, total, now_ms)))
-        return err_set(err, ERR_OTHER, "too many documents are on their way at once");
+        return err_set(err, ERR_OTHER, "too many uploads are in progress");
     set->touched_ms = now_ms;
     unsigned char *part = &set->parts[offset / WIRE_PART_MAX];
     if (!*part) {

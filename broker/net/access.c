@@ -15,17 +15,19 @@ static int check_listen(const struct server_config *config, enum endpoint_kind *
     if (endpoint_kind(config->listen, kind, err))
         return -1;
     if (config->keys && config->insecure)
-        return err_set(err, ERR_USAGE, "--keys and --insecure exclude each other");
+        return err_set(err, ERR_USAGE, "--keys and --insecure cannot be combined");
     if (config->keys && *kind == ENDPOINT_IPC) {
-        err_set(err, ERR_USAGE, "%s takes no keys: the kernel tells who connects to a file",
+        err_set(err, ERR_USAGE,
+                "%s cannot use keys: the kernel identifies the users of a Unix socket",
                 config->listen);
-        return err_hint(err, "leave --keys away, or listen on tcp://host:port");
+        return err_hint(err, "remove --keys, or listen on tcp://host:port");
     }
     if (*kind == ENDPOINT_NETWORK && !config->keys && !config->insecure) {
-        err_set(err, ERR_USAGE, "%s would let anyone on the network submit, solve and read",
+        err_set(err, ERR_USAGE, "%s would let anyone on the network submit jobs and read results",
                 config->listen);
-        return err_hint(err, "give --keys DIR (hillsweep keys new makes it), or spell out "
-                             "--insecure on a network that you trust");
+        return err_hint(
+            err,
+            "add --keys DIR (created by hillsweep keys new), or --insecure on a trusted network");
     }
     return 0;
 }
@@ -54,7 +56,7 @@ int access_open(struct server *s, struct err *err)
         auth_set_trial(s->auth, false);
     }
     if (rc == 0 && mine)
-        log_info("strangers are refused, as tried just now public_key=%s", key.public);
+        log_info("verified that unknown keys are refused public_key=%s", key.public);
     key_wipe(&key);
     return rc;
 }
@@ -69,9 +71,9 @@ void access_limit_connections(struct server *s)
     s->holding = hold;
     limits_hold_back(s->socket, hold);
     if (hold)
-        log_warnx("too many connections: new ones wait until some have left");
+        log_warnx("too many connections: new ones wait until others are closed");
     else
-        log_info("new connections are let in again");
+        log_info("accepting new connections again");
 }
 
 void access_follow_key(struct server *s)
@@ -83,7 +85,8 @@ void access_follow_key(struct server *s)
         if (endpoint_rebind(s->socket, &key, &err))
             log_warnx("%s", err.text); /* no peer can connect until a restart */
         else
-            log_info("the broker has another key: all connect anew public_key=%s", key.public);
+            log_info("the broker's key has changed: all peers must reconnect public_key=%s",
+                     key.public);
         s->key_turn = turn;
     }
     key_wipe(&key);
@@ -127,7 +130,7 @@ bool access_check(struct server *s, const struct route *from, const struct wire_
     char name[KEY_NAME_MAX + 1];
     struct err err;
     auth_name(s->auth, from->user, name);
-    err_set(&err, ERR_NOT_AUTHORISED, "the key \"%s\" is a %s's and may not %s", name,
+    err_set(&err, ERR_NOT_AUTHORISED, "the key \"%s\" has the role %s and may not %s", name,
             roles & ROLE_WORKER ? "worker" : "client", works ? "solve" : "submit or read");
     if (asks)
         reply_error(s, from, msg->tag, &err);

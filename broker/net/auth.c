@@ -120,14 +120,14 @@ static bool follow_rights(struct auth *a)
     if (!has_changed(a->folder, "allowed", &a->allowed_stamp))
         return false;
     if (key_folder_read(a->folder, &k, &err))
-        log_warnx("nobody is let in: %s", err.text);
+        log_warnx("refusing all connections: %s", err.text);
     else if (k.broken > 0)
-        log_warnx("%s/allowed:%d: a line is not understood and lets nobody in count=%zu", a->folder,
-                  k.first_broken, k.broken);
+        log_warnx("%s/allowed:%d: ignoring an invalid line count=%zu", a->folder, k.first_broken,
+                  k.broken);
     pthread_mutex_lock(&a->lock);
     bool changed = set_rights(a, &k);
     pthread_mutex_unlock(&a->lock);
-    log_info("keys read again allowed=%zu changed=%s", k.count, changed ? "yes" : "no");
+    log_info("keys reloaded allowed=%zu changed=%s", k.count, changed ? "yes" : "no");
     key_folder_fini(&k);
     return changed;
 }
@@ -139,7 +139,7 @@ static bool follow_key(struct auth *a)
     if (!has_changed(a->folder, "broker.key", &a->key_stamp))
         return false;
     if (key_folder_broker(a->folder, &key, &err)) {
-        log_warnx("the key in use stays: %s", err.text);
+        log_warnx("keeping the current key: %s", err.text);
         return false;
     }
     pthread_mutex_lock(&a->lock);
@@ -282,9 +282,9 @@ static int read_first(struct auth *a, struct err *err)
         return -1;
     int rc = 0;
     if (k.broken > 0) {
-        rc = err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: this line is not understood",
-                     a->folder, k.first_broken);
-        err_hint(err, "a line is: ROLE NAME PUBLIC-KEY SINCE");
+        rc = err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", a->folder,
+                     k.first_broken);
+        err_hint(err, "write each line as ROLE NAME PUBLIC-KEY SINCE");
     }
     set_rights(a, &k);
     key_folder_fini(&k);
@@ -304,7 +304,8 @@ int auth_open(void *zmq_ctx, const char *folder, auth_changed_fn *changed, void 
     if (a->zap)
         zmq_setsockopt(a->zap, ZMQ_LINGER, &linger, sizeof linger);
     if (rc == 0 && (!a->zap || zmq_bind(a->zap, "inproc://zeromq.zap.01")))
-        rc = err_set(err, ERR_OTHER, "cannot answer for keys: %s", zmq_strerror(zmq_errno()));
+        rc = err_set(err, ERR_OTHER, "cannot start the authentication handler: %s",
+                     zmq_strerror(zmq_errno()));
     int started = rc ? 0 : pthread_create(&a->thread, NULL, run_thread, a);
     if (started)
         rc = err_set(err, ERR_OTHER, "cannot start a thread: %s", err_start_words(started));

@@ -77,8 +77,8 @@ static void find_old(struct queue *q)
         return;
     q->old_hosts_ms = q->now_ms + LOOK_MS;
     action_alarm(q,
-                 "%d machines are known, and all are needed: what new ones compute is not "
-                 "compared until jobs are deleted or the broker is started again",
+                 "the limit of %d machines is reached: results of new machines are not "
+                 "spot-checked until jobs are deleted or the broker is restarted",
                  HOSTS_MAX);
 }
 
@@ -145,7 +145,7 @@ void host_leave(struct queue *q, uint32_t number)
 const char *host_name(const struct queue *q, uint32_t number)
 {
     const struct host *h = host_find(q, number);
-    return h ? h->name : "one that is not known any more";
+    return h ? h->name : "an unknown machine";
 }
 
 /* --- quarantine ------------------------------------------------------------------------------ */

@@ -29,7 +29,7 @@ void delete_expired(struct server *s)
     s->expired_ms = s->now_ms + LOOK_MS;
     int64_t now_s = time(NULL), jump_s = steady_look(&s->clock, now_s, s->now_ms);
     if (jump_s != 0)
-        log_warnx("the time of day jumped by %" PRId64 " s, so --keep deletes nothing for an hour",
+        log_warnx("the system clock jumped by %" PRId64 " s, so --keep deletes nothing for an hour",
                   jump_s);
     if (!steady_holds(&s->clock, s->now_ms))
         return;

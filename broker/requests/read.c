@@ -26,8 +26,8 @@ int read_begin(struct server *s, struct reading *r, const struct route *from, st
         own += route_equals(&x->route, from);
     }
     if (own >= READINGS_OF_ONE) {
-        err_set(err, ERR_OTHER, "more than %d pages are asked for at once", READINGS_OF_ONE);
-        return err_hint(err, "ask for the next when one has come");
+        err_set(err, ERR_OTHER, "more than %d pages are requested at once", READINGS_OF_ONE);
+        return err_hint(err, "wait for a page before requesting the next");
     }
     if (all >= READINGS_MAX)
         return 1;
@@ -129,7 +129,7 @@ static int find_file(struct server *s, struct page *p, const struct wire_msg *ms
         return err_set(&p->err, ERR_NO_SUCH_JOB, "no job %u", msg->fetch.job);
     size_t len = msg->fetch.file.len;
     if (len >= sizeof file || memchr(msg->fetch.file.data, '\0', len))
-        return err_set(&p->err, ERR_USAGE, "that is not the name of a result file");
+        return err_set(&p->err, ERR_USAGE, "invalid name of a result file");
     memcpy(file, msg->fetch.file.data, len);
     file[len] = '\0';
     if (storage_find_file(s->storage, job->id, job->job, file, p->path, sizeof p->path, &p->final))
@@ -308,7 +308,7 @@ int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
                           &p->final) ||
         storage_find_file(s->storage, job->id, job->job, FILE_NAME_STATUS, p->status,
                           sizeof p->status, &final))
-        rc = err_set(err, ERR_USAGE, "job %u has no field \"%.40s\"", job->id, field);
+        rc = err_set(err, ERR_USAGE, "job %u has no output \"%.40s\"", job->id, field);
     else if (uv_queue_work(&s->loop, &p->work, load_snapshot, answer_snapshot))
         rc = err_set(err, ERR_OTHER, "cannot start reading");
     if (rc) {

@@ -57,7 +57,7 @@ static struct catalogue_job *find_own_job(struct request *r)
     if (!job || access_owns_job(r->s, r->from, job))
         return job;
     err_set(&r->err, ERR_NOT_AUTHORISED, "job %u was submitted by %s", job->id, job->owner);
-    err_hint(&r->err, "who submitted it and admins may do that");
+    err_hint(&r->err, "only its owner or an admin can change it");
     return NULL;
 }
 
@@ -65,7 +65,7 @@ int request_get_priority(struct request *r, int64_t otherwise, int64_t *priority
 {
     *priority = message_get_integer(r->args, "priority", otherwise);
     if (*priority < -1000 || *priority > 1000)
-        return err_set(&r->err, ERR_USAGE, "a priority is a whole number from -1000 to 1000");
+        return err_set(&r->err, ERR_USAGE, "the priority must be an integer from -1000 to 1000");
     return 0;
 }
 
@@ -216,7 +216,7 @@ static int op_delete(struct request *r)
         return err_hint(&r->err, "cancel it first: hillsweep cancel %u", job->id);
     }
     if (r->s->config->results)
-        return err_set(&r->err, ERR_USAGE, "the job of a private broker is not deleted");
+        return err_set(&r->err, ERR_USAGE, "the job of a private broker cannot be deleted");
     answer_change(r, job);
     log_info("job deleted job=%u", job->id);
     delete_job(r->s, job);
@@ -233,7 +233,7 @@ static int op_workers(struct request *r)
 static int control_workers(struct request *r, enum workers_order order)
 {
     if (!access_has_roles(r->s, r->from, ROLE_ADMIN)) {
-        err_set(&r->err, ERR_NOT_AUTHORISED, "only an admin may do that to workers");
+        err_set(&r->err, ERR_NOT_AUTHORISED, "only an admin can pause, resume or limit workers");
         return err_hint(&r->err, "use a key of the role admin, or ipc:// on the broker's machine");
     }
     cJSON *o = workers_control(r->s, order, r->args, &r->err);
@@ -276,7 +276,8 @@ static int op_snapshot(struct request *r)
     const char *field = message_get_string(r->args, "field", "");
     int64_t q = message_get_integer(r->args, "q", 0), a = message_get_integer(r->args, "a", 0);
     if (q < 1 || a < 1 || q > SNAPSHOT_CELLS_MAX || a > SNAPSHOT_CELLS_MAX / q)
-        return err_set(&r->err, ERR_USAGE, "a snapshot has 1 to %d cells", SNAPSHOT_CELLS_MAX);
+        return err_set(&r->err, ERR_USAGE, "a snapshot must have 1 to %d cells",
+                       SNAPSHOT_CELLS_MAX);
     return read_snapshot(r->s, r->from, r->tag, job, field, (uint32_t)q, (uint32_t)a, &r->err);
 }
 
@@ -289,7 +290,7 @@ static int op_pick(struct request *r)
     int64_t length = message_get_integer(r->args, "length", 0),
             count = message_get_integer(r->args, "count", 0);
     if (length < 1 || count < 1 || count > WIRE_PICKS_MAX || length > WIRE_PART_MAX / count)
-        return err_set(&r->err, ERR_USAGE, "a page has 1 to %d pieces and %u bytes at most",
+        return err_set(&r->err, ERR_USAGE, "a page must have 1 to %d pieces and at most %u bytes",
                        WIRE_PICKS_MAX, WIRE_PART_MAX);
     struct wire_msg m = {.tag = r->tag};
     m.fetch.job = job->id;

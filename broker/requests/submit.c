@@ -14,8 +14,8 @@ static struct job *uploaded_job(struct request *r, uint64_t key)
     int64_t bytes = message_get_integer(r->args, "bytes", -1);
     int64_t crc = message_get_integer(r->args, "crc32c", -1);
     if (!document || bytes != (int64_t)len || crc != (int64_t)crc32c(0, document, len)) {
-        err_set(&r->err, ERR_OTHER, "the job's document has not arrived whole");
-        err_hint(&r->err, "send it again");
+        err_set(&r->err, ERR_OTHER, "the upload of the job is incomplete");
+        err_hint(&r->err, "submit the job again");
         return NULL;
     }
     struct job *job = NULL;
@@ -36,7 +36,8 @@ static int check_quota(struct request *r, const struct job *job)
                 "%" PRIu64 " points are estimated at %.3g processor hours, more than this broker's "
                 "quota of %.3g",
                 job_points(job), hours, config->quota_hours);
-        return err_hint(&r->err, "fewer points, shorter times, or a larger --quota at the broker");
+        return err_hint(&r->err,
+                        "use fewer points or shorter times, or raise the broker's --quota");
     }
     uint64_t bytes = 0;
     size_t count = 0;
@@ -70,7 +71,7 @@ int submit_run(struct request *r)
     if (stalled) {
         err_set(&r->err, ERR_STORAGE, "the broker cannot store a job now: %s", stalled);
         return err_hint(&r->err,
-                        "submit it again when that is mended; hillsweep delete makes room");
+                        "submit it again once the disk works; hillsweep delete frees space");
     }
     if (s->config->results && catalogue_at(s->catalogue, 0))
         return err_set(&r->err, ERR_JOB_REFUSED, "this private broker holds a job already");

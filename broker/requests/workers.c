@@ -96,7 +96,7 @@ cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *
     int64_t percent = message_get_integer(args, "percent", order == WORKERS_LIMIT ? -1 : 100);
     size_t named = 0;
     if (percent < 1 || percent > 100) {
-        err_set(err, ERR_USAGE, "a limit is a whole share from 1%% to 100%% of a core's time");
+        err_set(err, ERR_USAGE, "the limit must be an integer percentage from 1%% to 100%%");
         return NULL;
     }
     for (uint64_t place = 0; scheduler_worker_next(s->queue, s->now_ms, &place, &w);) {

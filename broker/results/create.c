@@ -57,7 +57,7 @@ static int refuse_small_disk(const struct result_folder *f, uint64_t available, 
     char needed[32], left[32];
     err_set(err, ERR_STORAGE, "the results need %s but only %s are free in %s",
             format_bytes(count_bytes(f->job), needed), format_bytes(available, left), f->path);
-    return err_hint(err, "make room, choose another folder, or ask for fewer points or fields");
+    return err_hint(err, "free some space, choose another folder, or use fewer points or outputs");
 }
 
 static uint64_t get_free_bytes(const struct result_folder *f)
@@ -74,7 +74,8 @@ static int reserve_space(const struct result_folder *f, int fd, const char *path
     if (f->disk->fallocate(fd, 0, 0, (off_t)bytes) == 0)
         return 0;
     if (errno == EOPNOTSUPP || errno == ENOSYS) {
-        log_warnx("no space can be reserved on this file system, a full disk will show late: %s",
+        log_warnx("this file system cannot reserve space, so a full disk is detected only when "
+                  "writing: %s",
                   path);
         if (ftruncate(fd, (off_t)bytes) == 0)
             return 0;

@@ -172,7 +172,7 @@ static int slot_missing(struct result_folder *f, const char *path, const char *w
 {
     f->lost = true;
     err_set(err, ERR_STORAGE, "%s is %s", path, what);
-    return err_hint(err, "bring the file back and start the broker again, or delete the job");
+    return err_hint(err, "restore the file and restart the broker, or delete the job");
 }
 
 /* Opens the file under its partial or its final name, which a job that is being finished may have.
@@ -205,7 +205,7 @@ static int get_slot(struct result_folder *f, unsigned slot, struct err *err)
                                                    : disk_fail(err, "open", path);
     if (fstat(fd, &st) != 0 || (uint64_t)st.st_size < folder_slot_bytes(f->job, slot)) {
         close(fd);
-        return slot_missing(f, path, "shorter than it was made", err);
+        return slot_missing(f, path, "truncated", err);
     }
     return f->fds[slot] = fd;
 }
@@ -488,7 +488,7 @@ static int give_final_name(struct result_folder *f, unsigned slot, struct err *e
         char backup[PATH_MAX];
         if (disk_back_up(to, to, backup) != 0)
             return disk_fail(err, "rename", to);
-        log_warnx("a file was in the way of the results, and was kept as %s", backup);
+        log_warnx("an existing file had the name of a result file, and was renamed to %s", backup);
     }
     if (f->disk->rename(from, to) == 0)
         return 0;

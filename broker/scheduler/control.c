@@ -156,7 +156,7 @@ void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint3
         s->deaths = 0;
     if (!job_can(j, JOB_EV_CORRUPT))
         return;
-    job_event(q, j, JOB_EV_CORRUPT, "what was damaged on disk is computed again");
+    job_event(q, j, JOB_EV_CORRUPT, "recomputing damaged tiles");
     job_ask_frontier(q, j);
     ready_note_work(q);
 }

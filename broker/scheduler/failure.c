@@ -20,7 +20,7 @@ static void fail_point(struct queue *q, struct job_entry *j, struct split_tile *
     for (; at > 0 && s->failed[at - 1] > p->first; at--)
         s->failed[at] = s->failed[at - 1];
     s->failed[at] = p->first;
-    action_alarm(q, "job %u tile %u point %u killed its workers and is marked failed", j->id,
+    action_alarm(q, "job %u tile %u point %u crashed its workers and is marked failed", j->id,
                  s->tile, p->first);
     failure_check_pieces(q, j, s);
 }
@@ -48,7 +48,7 @@ static void cut_tile(struct queue *q, struct job_entry *j, struct split_tile *s)
     if (half > 0)
         piece_add(s, 0, half);
     piece_add(s, half, points - half);
-    action_alarm(q, "job %u tile %u was there when %d workers died: it goes out in pieces", j->id,
+    action_alarm(q, "job %u tile %u was being solved when %d workers died: splitting it", j->id,
                  s->tile, DEATHS_TO_CUT);
 }
 

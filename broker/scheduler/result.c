@@ -233,8 +233,8 @@ void scheduler_tile_compared(struct queue *q, int64_t now_ms, uint32_t job, uint
     if (w && tile_get(&j->tiles, tile) == TILE_DONE)
         scheduler_verify_compare(q, j, tile, w, same, crc);
     else if (!same)
-        action_alarm(q, "job %u tile %u: worker %u (%s) computed other bytes than are stored", job,
-                     tile, worker, w ? w->host : "gone");
+        action_alarm(q, "job %u tile %u: the result of worker %u (%s) differs from the stored one",
+                     job, tile, worker, w ? w->host : "gone");
     if (tile_can(&j->tiles, tile, TILE_DURABLE)) { /* it was durable, and the queue did not know */
         j->recomputed++;
         settle_tile(q, j, tile, w, points_failed);
@@ -289,10 +289,10 @@ void scheduler_tile_dropped(struct queue *q, int64_t now_ms, uint32_t job, uint3
     if (w) {
         action_drop(q, w, job, tile, 1);
         worker_ban(w, job, reason);
-        action_alarm(q, "worker %u (%s) gets no more of job %u: tile %u: %s", w->number, w->host,
+        action_alarm(q, "worker %u (%s) is excluded from job %u: tile %u: %s", w->number, w->host,
                      job, tile, reason);
     } else {
-        action_alarm(q, "job %u tile %u goes out again: %s", job, tile, reason);
+        action_alarm(q, "job %u tile %u is queued again: %s", job, tile, reason);
     }
     ready_note_work(q);
 }

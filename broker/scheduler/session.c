@@ -42,7 +42,7 @@ void scheduler_worker_unreachable(struct queue *q, int64_t now_ms, uint32_t work
     q->now_ms = now_ms;
     struct worker *w = worker_find(q, worker);
     if (w)
-        worker_event(q, w, WORKER_UNREACHABLE, "its connection is gone");
+        worker_event(q, w, WORKER_UNREACHABLE, "disconnected");
 }
 
 void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker)
@@ -475,7 +475,7 @@ void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
     if (!worker_can_work(w, j->id))
         return; /* known already */
     worker_ban(w, j->id, text);
-    action_alarm(q, "worker %u (%s) gets no more of job %u: %s", w->number, w->host, j->id, text);
+    action_alarm(q, "worker %u (%s) is excluded from job %u: %s", w->number, w->host, j->id, text);
     struct lease *next;
     for (struct lease *l = w->first; l; l = next) {
         next = l->next;
@@ -483,7 +483,7 @@ void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
             lease_end(q, l);
     }
     if (j->state != JOB_DONE)
-        err_abridge(j->reason, sizeof j->reason, "worker %s cannot do it: %s", w->host, text);
+        err_abridge(j->reason, sizeof j->reason, "worker %s cannot solve it: %s", w->host, text);
     if (m->job_fail.code == ERR_NO_MEMORY && !can_any_worker_do(q, j->id))
         scheduler_job_fail(q, now_ms, j->id, text);
     ready_add_worker(q, w);

@@ -41,7 +41,8 @@ static void explain_sharing(const struct queue *q, const struct job_entry *j, ch
     if (w && j->holders == 1)
         snprintf(out, size, "%s", w->sharing);
     else if (w)
-        snprintf(out, size, "other programs want the processors of all %u workers", j->holders);
+        snprintf(out, size, "other programs are using the processors of all %u workers",
+                 j->holders);
 }
 
 static void explain_job(const struct queue *q, const struct job_entry *j, char *out, size_t size)
@@ -56,11 +57,11 @@ static void explain_job(const struct queue *q, const struct job_entry *j, char *
     else if (h)
         err_abridge(out, size, "%s is set aside: %s", h->name, h->reason);
     else if (q->workers_up == 0)
-        snprintf(out, size, "no worker is connected: hillsweep why says how");
+        snprintf(out, size, "no worker is connected; see hillsweep why");
     else if (j->holders == 0 && everyone_rests(q))
-        snprintf(out, size, "every worker rests: hillsweep workers says why");
+        snprintf(out, size, "no worker accepts work; see hillsweep workers");
     else if (j->holders == 0 && j->tiles.in_state[TILE_HELD] > 0)
-        snprintf(out, size, "waiting for the workers from before the broker's restart");
+        snprintf(out, size, "waiting for workers to reconnect after a restart");
     else if (j->holders == 0 && j->tiles.in_state[TILE_OPEN] > 0 && others_at_work(q, j))
         snprintf(out, size, "the workers are busy with other jobs");
     else

@@ -90,8 +90,8 @@ static void convict_host(struct queue *q, struct job_entry *j, uint32_t tile, ui
 {
     if (host_quarantine_ms(q, guilty) == 0)
         host_quarantine(q, guilty,
-                        "job %u tile %u: its bytes are not those of %s and %s, which agree", j->id,
-                        tile, host_name(q, one), host_name(q, other));
+                        "job %u tile %u: its result differs from those of %s and %s, which agree",
+                        j->id, tile, host_name(q, one), host_name(q, other));
     draw_all_of(q, guilty);
 }
 
@@ -123,9 +123,9 @@ void scheduler_verify_compare(struct queue *q, struct job_entry *j, uint32_t til
     else if (v && (!may_check(w, v) || same))
         return; /* a straggler of the same host, or one that adds nothing */
     if (!same)
-        action_alarm(q,
-                     "job %u tile %u: worker %u (%s) computed other bytes than are stored, by %s",
-                     j->id, tile, w->number, w->host, host_name(q, tile_author(&j->tiles, tile)));
+        action_alarm(
+            q, "job %u tile %u: the result of worker %u (%s) differs from the one stored by %s",
+            j->id, tile, w->number, w->host, host_name(q, tile_author(&j->tiles, tile)));
     if (j->state == JOB_FAILED || j->state == JOB_CANCELLED) {
         return; /* it will not be read */
     } else if (v && v->second) {

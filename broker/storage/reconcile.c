@@ -207,8 +207,7 @@ static int finish_job(struct reconciliation *t)
         return -1;
     t->s->seq += t->begun;
     if (t->found > 0)
-        log_info("tiles of a commit that was cut off job=%" PRIu32 " tiles=%" PRIu32, j->id,
-                 t->found);
+        log_info("tiles of an interrupted commit job=%" PRIu32 " tiles=%" PRIu32, j->id, t->found);
     if (t->dropped + t->mended > 0)
         log_warnx("damaged on disk job=%" PRIu32 " tiles=%" PRIu32 " records=%" PRIu32, j->id,
                   t->dropped, t->mended);

@@ -245,7 +245,7 @@ static int write_row(struct storage *s, const struct recovered_job *job, struct 
  * not mounted. */
 static void fail_job(struct storage_job *j, const struct err *err)
 {
-    log_warnx("job %" PRIu32 " cannot go on: %s", j->id, err->text);
+    log_warnx("job %" PRIu32 " cannot continue: %s", j->id, err->text);
     err_abridge(j->record.reason, sizeof j->record.reason, "%s", err->text);
     j->record.state = JOB_FAILED;
     jobs_end(j);
@@ -284,7 +284,7 @@ static int recover_job(struct storage *s, const struct recovered_job *job, struc
     if ((j->from_backup || j->record_changed) && write_row(s, job, j, err) != 0)
         return -1;
     if (j->tiles_changed && !j->over) {
-        err_set(&why, ERR_STORAGE, "another version of the broker cut it into other tiles");
+        err_set(&why, ERR_STORAGE, "another version of the broker divided it into different tiles");
         fail_job(j, &why);
     } else if (!j->tiles_changed && (!j->over || may_lack_rows) &&
                recover_files(s, job, j, &why) != 0) {

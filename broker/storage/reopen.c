@@ -49,7 +49,8 @@ static int queue_again(struct storage *s, struct storage_job *j, int32_t priorit
 static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority, struct err *err)
 {
     if (j->tiles_changed)
-        return err_set(err, ERR_STORAGE, "another version of the broker cut it into other tiles");
+        return err_set(err, ERR_STORAGE,
+                       "another version of the broker divided it into different tiles");
     uint64_t points_failed = j->points_failed;
     j->over = j->folder.lost = false;
     if (folder_check(&j->folder, err) == 0 && reconcile_tiles(s, j, err) == 0 &&

@@ -31,7 +31,7 @@ static int refuse_second(const char *path, const char *data, int fd, struct err 
     ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
     pid[n > 0 ? strspn(pid, "0123456789") : 0] = '\0';
     err_set(err, ERR_STORAGE, "another broker (pid %s) uses %s", pid[0] ? pid : "unknown", data);
-    return err_hint(err, "connect to that one, or give this one another data folder");
+    return err_hint(err, "connect to that broker, or choose another folder with --data");
 }
 
 /* Waits for a while with `results`: the broker of a run that was killed needs a moment to leave.
@@ -143,7 +143,7 @@ int storage_start(struct storage *s, struct err *err)
     assert(!s->started);
     int rc = pthread_create(&s->thread, NULL, thread_main, s);
     if (rc != 0)
-        return err_set(err, ERR_OTHER, "cannot start the sink's thread: %s", err_start_words(rc));
+        return err_set(err, ERR_OTHER, "cannot start the storage thread: %s", err_start_words(rc));
     s->started = true;
     return 0;
 }

@@ -52,11 +52,12 @@ static int read_word(struct job *job, const char *word, double *at, size_t *x, s
     if (!strchr(text, ':') && real_parse(text, strlen(text), &at[i]))
         return 0;
     if (!strchr(text, ':')) {
-        err_set(err, ERR_USAGE, "%s wants a number or a range, not \"%.60s\"", names[i], text);
+        err_set(err, ERR_USAGE, "%s must be a number or a range, not \"%.60s\"", names[i], text);
         return err_hint(err, "for example %s=1.2 or %s=0:25:200", names[i], names[i]);
     }
     if (*x < job->axis_count)
-        return err_set(err, ERR_USAGE, "edges go along one axis: %s or %s", names[*x], names[i]);
+        return err_set(err, ERR_USAGE, "only one parameter can have a range: choose %s or %s",
+                       names[*x], names[i]);
     *x = i;
     return replace_values(job, i, text, err);
 }
@@ -78,7 +79,7 @@ static void fix_others(const struct request *r, const struct job *job, size_t x,
             place_add(&first, job->axis[i].name, at[i]);
         }
     if (first.len)
-        session_say(r->session, "not named, so the first of its axis: %s", buf_text(&first));
+        session_say(r->session, "no value given; using %s", buf_text(&first));
     buf_fini(&first);
 }
 

@@ -94,7 +94,7 @@ static const struct option_spec WATCH[] = {
 
 static const struct option_spec RESULTS[] = {
     {"output", 'o', "FILE", "the output file (default -, standard output)"},
-    {"format", 0, "FORMAT", "npy, csv, txt, dat or nc (default: by the file extension; txt on -)"},
+    {"format", 0, "FORMAT", "npy, csv, txt, dat or nc (default: by the file extension, else txt)"},
     {"field", 'f', "NAME", "only this output; may be repeated, except for npy"},
     {"partial", 0, NULL, "do not wait for a running job; unsolved points are nan"},
     {NULL, 0, NULL, NULL},
@@ -107,7 +107,7 @@ static const struct option_spec PLOT[] = {
     {"linear", 0, NULL, "linear colour scale"},
     {"range", 0, "LOW:HIGH", "the limits of the colour bar, or of a curve's vertical axis"},
     {"colours", 0, "MAP", "viridis, cividis, blues-reds or stability (default: by the output)"},
-    {"boundaries", 0, NULL, "draw traced stability boundaries (requires w.period)"},
+    {"boundaries", 0, NULL, "draw the exact stability boundaries (requires a period)"},
     {"title", 0, "TEXT", "the title (default: the job's name)"},
     {"xlabel", 0, "TEXT", "the label of the horizontal axis (default: its parameter)"},
     {"ylabel", 0, "TEXT", "the label of the vertical axis (default: its parameter or output)"},
@@ -130,7 +130,7 @@ static const struct option_spec EXPLORE[] = {
 static const struct option_spec BOUNDARIES[] = {
     {"output", 'o', "FILE", "curves.csv, .json or .txt (default -, standard output)"},
     {"q", 0, "FROM:TO:COUNT", "these values of q (default: those of the grid)"},
-    {"format", 0, "FORMAT", "csv, json or txt (default: by the file extension; txt on -)"},
+    {"format", 0, "FORMAT", "csv, json or txt (default: by the file extension, else txt)"},
     {NULL, 0, NULL, NULL},
 };
 
@@ -143,8 +143,8 @@ static const struct option_spec CROSSCHECK[] = {
 static const struct option_spec CURVE[] = {
     {"output", 'o', "FILE",
      "z.csv, .nc, .json, .txt, .png, .svg or .pdf (default -, standard output)"},
-    {"t", 't', "FROM:TO:COUNT", "these times (default: those of z.t)"},
-    {"variable", 0, "NAME", "of a job with \"equations\"; may be repeated (default: all)"},
+    {"t", 't', "FROM:TO:COUNT", "these times (default: those of the job)"},
+    {"variable", 0, "NAME", "only this variable of a job with \"equations\"; may be repeated"},
     {"format", 0, "FORMAT", "csv, nc, json, txt, png, svg or pdf (default: by the extension)"},
     {NULL, 0, NULL, NULL},
 };
@@ -222,12 +222,12 @@ static const struct command COMMANDS[] = {
      "The states are queued, running, paused, done, failed and cancelled. A job must pass all\n"
      "filters.\n",
      LIST, 0, 0, command_list},
-    {"top", "", "all jobs and workers, live on one screen",
+    {"top", "", "show all jobs and workers live on one screen",
      "  hillsweep top\n"
      "  hillsweep top --json                      the present state, once\n",
      "Shows each job's owner, progress, rate and ETA, which worker runs which job, and why a\n"
      "worker is idle. When there are more workers than lines, those with the same state and job\n"
-     "share a line. It waits for a broker that is restarted; q quits. Off a terminal it prints "
+     "share a line. It waits for a broker that is restarted; q quits. Without a terminal it prints "
      "once.\n",
      NULL, 0, 0, command_top},
     {"usage", "", "show each user's disk usage on the broker",
@@ -298,7 +298,8 @@ static const struct command COMMANDS[] = {
      "  hillsweep boundaries strutt.json --q 0:25:200 -o curves.csv\n"
      "  hillsweep boundaries axion.json phi0=0.1:3:200\n"
      "  hillsweep boundaries 7 -o curves.json              for the equation of job 7\n",
-     "Requires an equation with w.period, but no results. The boundaries (characteristic curves) "
+     "Requires Hill's equation with a period, but no results. The boundaries (characteristic "
+     "curves) "
      "are computed as eigenvalues to about 14 digits, each with its error, within the grid's range "
      "of a. A curve that leaves this range is cut, and an empty line ends each piece.\n\n"
      "If w, u and v are even about some time, the curves are called a_m (even solution) and b_m "
@@ -308,7 +309,7 @@ static const struct command COMMANDS[] = {
      "With damping, the boundaries lie where the larger Floquet multiplier is 1 or -1.\n",
      BOUNDARIES, 1, 1 + JOB_GRID_AXES_MAX, command_boundaries},
     {"curve", "JOB.json|JOB|DIR [q=NUMBER] [a=NUMBER]",
-     "solve one point over time: z, z' and their error",
+     "solve one point over time, with error estimates",
      "  hillsweep curve driven.json q=1.2 a=3     a plot; in a pipe, rows \"t z dz error\"\n"
      "  hillsweep curve driven.json q=1.2 a=3 -o z.png\n"
      "  hillsweep curve 7 a=3 --t 0:50:500        for the equation of job 7, at 500 times\n",
@@ -416,7 +417,7 @@ int command_find(const char *name, const struct command **out, struct err *err)
     }
     names[n++] = "help";
     names[n] = NULL;
-    err_set(err, ERR_USAGE, "there is no command \"%.40s\"", name);
+    err_set(err, ERR_USAGE, "unknown command \"%.40s\"", name);
     const char *known = translate(name), *near = known ? known : expr_nearest(name, names);
     size_t len = strlen(name);
     if (len > 5 && strcmp(name + len - 5, ".json") == 0)
@@ -432,15 +433,15 @@ static const struct manual *manual(void)
     static struct manual_command commands[sizeof COMMANDS / sizeof COMMANDS[0]];
     static const struct manual MANUAL = {
         .program = "hillsweep",
-        .summary = "solves a differential equation over a grid of parameters",
+        .summary = "solves ordinary differential equations over a grid of parameters",
         .usage = "COMMAND [ARGUMENTS] [OPTIONS]",
         .examples =
             "  hillsweep run driven.json                 solve locally; results in driven/\n"
             "  hillsweep check driven.json               validate it and estimate its cost\n"
             "  hillsweep submit driven.json              queue it at a broker\n"
             "  hillsweep results last -o F.npy           download the results\n",
-        .about = "hillsweep solves an ordinary differential equation, such as z'' + [a + q w(t)] z "
-                 "= 0, over a grid of up to six parameters. It computes Floquet exponents or any "
+        .about = "hillsweep solves a system of ordinary differential equations over a grid of up "
+                 "to six parameters. It computes Floquet exponents, Lyapunov exponents or any "
                  "function of the solution, each with an error bound or estimate.\n",
         .options = GLOBAL,
         .commands = commands,
@@ -449,7 +450,7 @@ static const struct manual *manual(void)
                 "authorised,\n"
                 "5 no such job, 6 wait timed out, 7 broker unreachable, 8 job refused, 9 version "
                 "mismatch,\n"
-                "10 cancelled, 11 storage, 130 interrupted.\n",
+                "10 cancelled, 11 storage, 12 and 13 see crosscheck, 130 interrupted.\n",
     };
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
         commands[i] = (struct manual_command){

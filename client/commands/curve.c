@@ -89,7 +89,7 @@ static int choose_point(struct curve *c, struct err *err)
         place_add(&place, names[i], c->at[i]);
     }
     if (first.len)
-        session_say(c->session, "not named, so the first of its axis: %s", buf_text(&first));
+        session_say(c->session, "no value given; using %s", buf_text(&first));
     snprintf(c->place, sizeof c->place, "%s", buf_text(&place));
     buf_fini(&place);
     buf_fini(&first);
@@ -191,9 +191,9 @@ static int choose_times(struct curve *c, struct err *err)
         fill_times(c, SMOOTH + 1);
         return 0;
     }
-    err_set(err, ERR_USAGE, "the job names no time after %g, where %s starts", c->t.from,
+    err_set(err, ERR_USAGE, "the job has no time after %g, the initial time of %s", c->t.from,
             c->names[0]);
-    return err_hint(err, "say which: --t FROM:TO:COUNT");
+    return err_hint(err, "give the times with --t FROM:TO:COUNT");
 }
 
 /* --- solving --------------------------------------------------------------------------------- */
@@ -226,7 +226,7 @@ static int solve_curve(struct curve *c, struct err *err)
     if (solve_variables(c, &error) == 0 && error.code == HILLSWEEP_OK)
         return 0;
     take_error(&error, err);
-    return *error.hint ? -1 : err_hint(err, "choose other times by --t FROM:TO:COUNT");
+    return *error.hint ? -1 : err_hint(err, "choose other times with --t FROM:TO:COUNT");
 }
 
 /* Whether every other value is where a cubic through its neighbours has it (Hermite). The first
@@ -268,7 +268,8 @@ static void say_limits(const struct curve *c)
                     c->t.values[i]);
     else if (!c->listed && !is_smooth(c))
         session_say(c->session,
-                    "%s has more turns than %zu times show: --t FROM:TO:COUNT shows some of them",
+                    "%s oscillates too fast for %zu times; use --t FROM:TO:COUNT to show a shorter "
+                    "interval",
                     c->names[0], c->t.count);
 }
 

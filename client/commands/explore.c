@@ -62,8 +62,8 @@ static int choose_path(const struct session *s, char path[RUN_FOLDER_PATH_MAX + 
     const char *word = s->args->words[0], *given = args_value(s->args, "output");
     char stem[RUN_FOLDER_PATH_MAX];
     if (!given && strcmp(word, "-") == 0) {
-        err_set(err, ERR_USAGE, "a job from standard input names no file for its page");
-        return err_hint(err, "say where: -o page.html");
+        err_set(err, ERR_USAGE, "a job from standard input needs a file name for its page");
+        return err_hint(err, "add -o page.html");
     }
     if (!given)
         run_folder_default(word, stem);

@@ -13,7 +13,7 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
     enum role role;
     const char *word = s->args->words[1], *name = s->args->words[2];
     if (role_parse(word, &role)) {
-        err_set(err, ERR_USAGE, "there is no role \"%.40s\"", word);
+        err_set(err, ERR_USAGE, "unknown role \"%.40s\"", word);
         return err_hint(err, "the roles are client, worker and admin");
     }
     if (key_folder_new(folder, role, name, path, sizeof path, err))
@@ -27,11 +27,12 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
         return 0;
     }
     puts(path);
-    session_say(s,
-                "carry it to where %s works, by a safe way (scp), and keep it 0600 there:\n"
-                "  %s --broker tcp://THIS-MACHINE:7117 --keys %s.key%s",
-                name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", name,
-                role == ROLE_WORKER ? "" : " status");
+    session_say(
+        s,
+        "copy this key securely (scp) to the machine of %s, keep its mode 0600, and run there:\n"
+        "  %s --broker tcp://THIS-MACHINE:7117 --keys %s.key%s",
+        name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", name,
+        role == ROLE_WORKER ? "" : " status");
     return 0;
 }
 
@@ -61,8 +62,8 @@ static int keys_list(struct session *s, const char *folder, struct err *err)
         cJSON_Delete(o);
     int rc = 0;
     if (k.broken > 0)
-        rc = err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: this line is not understood", folder,
-                     k.first_broken);
+        rc =
+            err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", folder, k.first_broken);
     key_folder_fini(&k);
     return rc;
 }
@@ -77,7 +78,7 @@ static int keys_revoke(struct session *s, const char *folder, struct err *err)
         message_put_string(o, "revoked", name);
         session_answer(s, o);
     }
-    session_say(s, "%s is out; a running broker sees it within a second", name);
+    session_say(s, "%s is revoked; a running broker applies this within a second", name);
     return 0;
 }
 
@@ -97,13 +98,13 @@ static int keys_rotate(struct session *s, const char *folder, struct err *err)
     puts(public);
     if (first)
         session_say(s,
-                    "the broker's next key. The key files in %s trust it already; where others "
-                    "are:\n  hillsweep keys pin '%s' --keys FILE",
+                    "this is the broker's next key. The key files in %s already trust it; for "
+                    "every other key file, run:\n"
+                    "  hillsweep keys pin '%s' --keys FILE",
                     folder, public);
     else
-        session_say(s, "the broker's key from now on; a running broker takes it within a second, "
-                       "and who trusts it "
-                       "comes back by himself");
+        session_say(s, "this is now the broker's key; a running broker switches within a second, "
+                       "and clients and workers that trust it reconnect");
     return 0;
 }
 
@@ -111,7 +112,7 @@ static int keys_pin(struct session *s, const char *file, struct err *err)
 {
     if (key_folder_pin(file, s->args->words[1], err))
         return -1;
-    session_say(s, "%s trusts a broker with that key, too", file);
+    session_say(s, "%s now also trusts a broker with that key", file);
     return 0;
 }
 
@@ -121,8 +122,8 @@ static const struct {
     const char *takes;
     int (*run)(struct session *s, const char *place, struct err *err);
 } ACTIONS[] = {
-    {"new", 3, "a role and a name", keys_new},     {"list", 1, "nothing more", keys_list},
-    {"revoke", 2, "a name", keys_revoke},          {"rotate", 1, "nothing more", keys_rotate},
+    {"new", 3, "a role and a name", keys_new},     {"list", 1, "no argument", keys_list},
+    {"revoke", 2, "a name", keys_revoke},          {"rotate", 1, "no argument", keys_rotate},
     {"pin", 2, "a broker's public key", keys_pin},
 };
 
@@ -137,9 +138,9 @@ int command_keys(struct session *s, struct err *err)
         if (place && *place)
             return ACTIONS[i].run(s, place, err);
         err_set(err, ERR_USAGE, "keys %s needs --keys", word);
-        return err_hint(err, strcmp(word, "pin") == 0 ? "the key file that is to trust it"
-                                                      : "the broker's folder of keys");
+        return err_hint(err, strcmp(word, "pin") == 0 ? "name the key file to change: --keys FILE"
+                                                      : "name the broker's key folder: --keys DIR");
     }
-    err_set(err, ERR_USAGE, "keys cannot \"%.40s\"", word);
-    return err_hint(err, "new, list, revoke, rotate and pin are what it can");
+    err_set(err, ERR_USAGE, "unknown action \"%.40s\"", word);
+    return err_hint(err, "use new, list, revoke, rotate or pin");
 }

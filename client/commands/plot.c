@@ -63,8 +63,8 @@ static int choose_kind(struct plot *p, struct err *err)
     name = name ? name : output_file_ending(p->file);
     if (name)
         return canvas_kind_parse(name, &p->kind, err);
-    err_set(err, ERR_USAGE, "the name \"%.200s\" does not tell the picture's format", p->file);
-    return err_hint(err, "end it in .png, .svg or .pdf, or say --format png|svg|pdf");
+    err_set(err, ERR_USAGE, "cannot determine the format from the file name \"%.200s\"", p->file);
+    return err_hint(err, "use a name ending in .png, .svg or .pdf, or add --format png|svg|pdf");
 }
 
 static int parse_range(struct plot *p, struct err *err)
@@ -76,7 +76,7 @@ static int parse_range(struct plot *p, struct err *err)
     if (!text[len] || !real_parse(text, len, &p->wish.low) ||
         !real_parse(text + len + 1, strlen(text + len + 1), &p->wish.high) ||
         !(p->wish.low < p->wish.high)) {
-        err_set(err, ERR_USAGE, "--range wants LOW:HIGH with LOW < HIGH, not \"%.60s\"", text);
+        err_set(err, ERR_USAGE, "--range must be LOW:HIGH with LOW < HIGH, not \"%.60s\"", text);
         return err_hint(err, "for example --range -2:2");
     }
     p->wish.has_range = true;
@@ -89,7 +89,7 @@ static int parse_scale(struct plot *p, struct err *err)
     const char *map = args_value(args, "colours");
     bool log = args_has(args, "log"), linear = args_has(args, "linear");
     if (log && linear)
-        return err_set(err, ERR_USAGE, "--log and --linear are one or the other");
+        return err_set(err, ERR_USAGE, "--log and --linear cannot be combined");
     p->wish.has_scale = log || linear;
     p->wish.scale = log ? SCALE_SYMLOG : SCALE_LINEAR;
     p->wish.has_map = map != NULL;
@@ -400,7 +400,7 @@ static int find_frontier(struct plot *p, struct err *err)
     bool wanted = args_has(p->session->args, "boundaries");
     if (view_only_axis(&p->view) || p->view.over_time || is_section(p, 0)) {
         if (wanted)
-            session_say(p->session, "--boundaries are drawn into charts of two parameters");
+            session_say(p->session, "--boundaries requires a chart of two parameters");
         return 0;
     }
     int rc = wanted ? stability_trace(p->source.job, q, a, &p->boundary, &p->boundary_label, err)

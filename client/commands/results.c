@@ -144,10 +144,10 @@ static int will_not_come(const struct export *x, struct err *err)
                 x->source.label, (unsigned long long)x->source.rows_done, job_rows(x->source.job));
     else
         err_set(err, ERR_OTHER, "%s %s: %llu of %zu rows are done%s%s", x->source.label,
-                v->id ? "has failed" : "is not finished and no run is at work there",
+                v->id ? "has failed" : "is unfinished, and no run is solving it",
                 (unsigned long long)x->source.rows_done, job_rows(x->source.job),
                 *v->reason ? ": " : "", v->reason);
-    return err_hint(err, "--partial takes what there is, the rest as nan");
+    return err_hint(err, "add --partial to export the solved points; the others are nan");
 }
 
 static int write_body(struct export *x, struct batch *b, struct err *err)
@@ -162,7 +162,7 @@ static int write_body(struct export *x, struct batch *b, struct err *err)
             return 0;
         bool late = x->done < durable; /* only status.npy is missing */
         if (late && x->source.final && ++lates > LATES_MAX)
-            return err_set(err, ERR_STORAGE, "status.npy of %s calls points open that are done",
+            return err_set(err, ERR_STORAGE, "status.npy of %s marks solved points as unsolved",
                            x->source.label);
         if (!late && status_ended(&x->source.view))
             return will_not_come(x, err);
@@ -235,7 +235,7 @@ static int carry_on(struct export *x, struct batch *b, struct err *err)
     if (resume_points(&x->save, &x->points, x->format, &b->text, &x->done, err))
         return -1;
     if (x->done > 0)
-        session_say(x->session, "%s: carrying on after %" PRIu64 " of %" PRIu64 " points",
+        session_say(x->session, "%s: resuming after %" PRIu64 " of %" PRIu64 " points",
                     x->save.path, x->done, job_points(x->source.job));
     return count_failed(x, b, err);
 }
@@ -262,7 +262,7 @@ static int on_wake(void *arg, struct err *err)
     if (signals_interrupt(&x->signals, err))
         return -1;
     x->save.reader_gone = true;
-    return err_set(err, ERR_INTERRUPTED, "the reader has gone");
+    return err_set(err, ERR_INTERRUPTED, "the output pipe was closed");
 }
 
 static int watch_ends(struct export *x, struct err *err)
@@ -303,7 +303,7 @@ static int export(struct export *x, struct err *err)
         rc = output_file_commit(&x->save, err);
     bool quiet = rc && x->save.reader_gone;
     if (rc && x->resumable && (err->code == ERR_INTERRUPTED || err->code == ERR_UNREACHABLE)) {
-        err_hint(err, "the same command carries on after %" PRIu64 " of %" PRIu64 " points",
+        err_hint(err, "repeat the command to resume after %" PRIu64 " of %" PRIu64 " points",
                  x->done, job_points(job));
         output_file_keep(&x->save);
     }
@@ -322,7 +322,7 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
     if (points_choose(&x->points, &x->source, x->session->args, all, err))
         return -1;
     if (x->points.count > 1 && x->format == FORMAT_NPY)
-        return err_set(err, ERR_USAGE, "a .npy file has one field: name it with --field");
+        return err_set(err, ERR_USAGE, "a .npy file holds one output; select it with --field");
     if (x->format == FORMAT_NPY)
         points_choose_as_file(&x->points, x->session->args, to);
     return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);

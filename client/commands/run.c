@@ -57,8 +57,9 @@ static int check_limit(const char *text, struct err *err)
     size_t n = number_parse(text, strlen(text), 1, &percent);
     if (n > 0 && (!text[n] || strcmp(text + n, "%") == 0) && percent >= 0.1 && percent <= 100)
         return 0;
-    err_set(err, ERR_USAGE, "--limit takes a share of each core's time, not \"%.20s\"", text);
-    return err_hint(err, "from 0.1%% to 100%%, for example --limit 50%%");
+    err_set(err, ERR_USAGE, "--limit must be a percentage of each core's time, not \"%.20s\"",
+            text);
+    return err_hint(err, "use 0.1%% to 100%%, for example --limit 50%%");
 }
 
 /* Before anything is made, and also where there is nothing left to do. */
@@ -143,7 +144,7 @@ static int solve_over(struct run *run, struct connection *connection, struct err
     if (run->points_before && !status_ended(&run->view)) {
         snprintf(percent, sizeof percent, "%d%%",
                  (int)(100.0 * (double)run->points_before / (double)run->view.points_total));
-        session_say(run->session, "carrying on in %s at %s", run->folder.path, percent);
+        session_say(run->session, "resuming in %s at %s", run->folder.path, percent);
     }
     struct follow follow = {.connection = connection,
                             .job = run->view.id,
@@ -248,7 +249,7 @@ static void say_failed(const struct run *run, uint64_t points)
     char count[TEXT_MAX];
     if (points == 0)
         return;
-    session_say(run->session, "%s points failed: they are nan, and 2 in %s/status.npy",
+    session_say(run->session, "%s points failed: they are nan, and have status 2 in %s/status.npy",
                 count_format(points, count), run->folder.path);
     say_reason(run);
 }
@@ -310,8 +311,8 @@ static int report_end(const struct run *run, struct err *err)
                 *run->view.reason ? ": " : "", run->view.reason);
         if (!run_folder_is_there(&run->folder))
             return err_hint(err,
-                            "%s has been moved or unmounted: bring it back, or name it with -o, "
-                            "and the same command carries on",
+                            "%s has been moved or unmounted: restore it, or name it with -o, and "
+                            "repeat the command to resume",
                             run->folder.path);
         return err_hint(err,
                         "the same command tries the remaining points again; to start afresh, "
@@ -351,7 +352,7 @@ static int already_done(const struct run *run)
 {
     if (run->session->json)
         print_done(run);
-    session_say(run->session, "%s is done already: %s/%s.npy", run->folder.path, run->folder.path,
+    session_say(run->session, "%s is already done: %s/%s.npy", run->folder.path, run->folder.path,
                 run->job.job->outputs[0].name);
     say_failed(run, run->folder.points_failed);
     return run->folder.points_failed ? ERR_POINTS_FAILED : 0;
@@ -363,9 +364,9 @@ static void say_how_to_carry_on(const struct run *run, struct err *err)
     const char *to = args_value(run->session->args, "output");
     if (err->code != ERR_INTERRUPTED)
         return;
-    err_set(err, ERR_INTERRUPTED, "interrupted at %d%%; what is done is safe in %s",
+    err_set(err, ERR_INTERRUPTED, "interrupted at %d%%; the results so far are saved in %s",
             total > 0 ? (int)(100.0 * (double)run->view.points_done / total) : 0, run->folder.path);
-    err_hint(err, "to carry on: hillsweep run %s%s%s", SHELL_WORD(run->session->args->words[0]),
+    err_hint(err, "to resume: hillsweep run %s%s%s", SHELL_WORD(run->session->args->words[0]),
              to ? " -o " : "", to ? SHELL_WORD(to) : "");
 }
 
@@ -392,7 +393,7 @@ static bool may_replace(const struct run *run)
     if (s->json || s->quiet || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
         return false;
     if (f->seconds >= 0 && f->seconds < QUICK_S) {
-        session_say(s, "%s held the results of another job, which took %s: replaced", f->path,
+        session_say(s, "replaced the results in %s, which were of another job and took %s", f->path,
                     duration_format(f->seconds, took));
         return true;
     }
@@ -422,8 +423,9 @@ static void abandon_job(struct run *run, int rc, struct err *err)
     if (rc < 0 && err->code == ERR_INTERRUPTED)
         err_set(err, ERR_INTERRUPTED, "interrupted before the first point was solved");
     else if (rc < 0 && run->view.state == JOB_FAILED)
-        err_hint(err,
-                 "change the job and run it again; hillsweep check says at once what is wrong");
+        err_hint(
+            err,
+            "change the job and run it again; hillsweep check reports such faults without solving");
 }
 
 static int run_in_folder(struct run *run, const char *path, struct err *err)

@@ -127,7 +127,7 @@ int command_status(struct session *s, struct err *err)
     if (args_has(s->args, "metrics"))
         return print_metrics(s, err);
     if (args_has(s->args, "output"))
-        return err_set(err, ERR_USAGE, "-o of status goes with --metrics");
+        return err_set(err, ERR_USAGE, "status -o requires --metrics");
     if (session_link(s, &connection, err))
         return -1;
     const char *word = s->args->word_count ? s->args->words[0] : "last";

@@ -110,9 +110,9 @@ static int timed_out(const struct verification *v, struct err *err)
     const struct report *r = &v->report;
     err_set(err, ERR_TIMED_OUT,
             "%s: %" PRId64 " of %" PRId64 " tiles checked, %" PRId64 " of %" PRId64
-            " damaged ones computed again",
+            " damaged ones recomputed",
             v->label, r->checked, r->total, r->repaired, r->damaged);
-    return err_hint(err, "it goes on; ask again with the same command");
+    return err_hint(err, "the check continues; repeat the command to follow it");
 }
 
 static void say_damage(struct verification *v)
@@ -121,7 +121,7 @@ static void say_damage(struct verification *v)
     if (v->said || strcmp(r->state, "repairing") != 0)
         return;
     v->said = true;
-    session_say(v->session, "%s: %" PRId64 " tile%s damaged and %s computed again", v->label,
+    session_say(v->session, "%s: %" PRId64 " tile%s damaged and %s being recomputed", v->label,
                 r->damaged, r->damaged == 1 ? " is" : "s are", r->damaged == 1 ? "is" : "are");
 }
 
@@ -173,10 +173,10 @@ static void print_report(struct verification *v)
     if (r->damaged == 0 && r->mended.len == 0)
         printf(", every byte is as it was stored");
     if (r->damaged > 0)
-        printf("; %s: %s", r->repaired == r->damaged ? "damaged and computed again" : "damaged",
+        printf("; %s: %s", r->repaired == r->damaged ? "damaged and recomputed" : "damaged",
                buf_text(&r->tiles));
     if (r->mended.len > 0)
-        printf("; mended: %s", buf_text(&r->mended));
+        printf("; repaired: %s", buf_text(&r->mended));
     if (v->open > 0)
         printf("; not done yet: %s", count_format((uint64_t)v->open, tiles));
     printf("\n");
@@ -191,19 +191,19 @@ static int conclude(struct verification *v, struct err *err)
         print_report(v);
     if (strcmp(r->state, "failed") == 0) {
         err_set(err, ERR_STORAGE, "%s could not be checked: %s", v->label, r->reason);
-        return err_hint(err, "bring the file back, or delete the job and submit it again");
+        return err_hint(err, "restore the file, or delete the job and submit it again");
     }
     if (r->repaired < r->damaged) {
         err_set(err, ERR_STORAGE,
-                "%s was ended before its time, so %" PRId64 " damaged tiles are lost", v->label,
+                "%s was cancelled or has failed, so %" PRId64 " damaged tiles are lost", v->label,
                 r->damaged - r->repaired);
-        return err_hint(err, "status.npy says 0 there: not done");
+        return err_hint(err, "their points have status 0 (not done) in status.npy");
     }
     if (r->differ > 0) {
-        err_set(err, ERR_OTHER, "%s: %" PRId64 " tiles came out with other bytes than at first",
+        err_set(err, ERR_OTHER, "%s: %" PRId64 " recomputed tiles differ from the original results",
                 v->label, r->differ);
-        return err_hint(err, "another version or another machine's mathematics computed them; "
-                             "`hillsweep workers` names who is there");
+        return err_hint(err, "they were computed by another version or a faulty machine; "
+                             "`hillsweep workers` lists the workers");
     }
     return 0;
 }

@@ -36,11 +36,11 @@ static void say_end(const struct session *s, const struct job_status *view)
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)
 {
     if (err->code == ERR_INTERRUPTED) {
-        err_set(err, ERR_INTERRUPTED, "detached; job %u goes on", view->id);
+        err_set(err, ERR_INTERRUPTED, "detached; job %u continues", view->id);
         err_hint(err, "to follow it again: hillsweep %s %u", verb, view->id);
     }
     if (err->code == ERR_TIMED_OUT)
-        err_hint(err, "%.0f%% done; it goes on",
+        err_hint(err, "%.0f%% done; the job continues",
                  view->points_total ? 100.0 * (double)view->points_done / (double)view->points_total
                                     : 0);
 }

@@ -79,7 +79,7 @@ static void judge_ended(const struct facts *f)
     if (v->state == JOB_DONE)
         advise(find(f, "done", "it is done"), "hillsweep results %u -o FILE.npy", v->id);
     else if (v->state == JOB_CANCELLED)
-        advise(find(f, "cancelled", "it was cancelled; what was done by then stays"),
+        advise(find(f, "cancelled", "it was cancelled; its results so far are kept"),
                "hillsweep resume %u", v->id);
     else
         find(f, "failed", "it has failed: %s",
@@ -91,7 +91,7 @@ static void judge_storage(const struct facts *f)
     const char *reason = message_get_string(f->all, "storage", "");
     if (*reason)
         advise(find(f, "storage", "results cannot be written: %s", reason),
-               "it goes on by itself within seconds once the broker's disk has room again");
+               "free space on the broker's disk; the job then resumes within seconds");
 }
 
 /* A broker of 0.2 does not say why its workers rest. */
@@ -120,16 +120,16 @@ static void judge_workers(const struct facts *f)
         advise(find(f, "no_workers", "no worker is connected"), "hillsweep-worker --broker %s",
                f->endpoint);
     if (banned > 0)
-        advise(find(f, "banned", "%s get%s nothing of it: %s", workers(banned, text),
-                    banned == 1 ? "s" : "", message_get_string(f->workers, "ban_reason", "")),
+        advise(find(f, "banned", "%s no longer receive%s work of this job: %s",
+                    workers(banned, text), banned == 1 ? "s" : "",
+                    message_get_string(f->workers, "ban_reason", "")),
                "hillsweep workers");
     if (silent > 0)
-        find(f, "silent",
-             "the connection of %s is in doubt; what it holds goes out again within 4 s",
+        find(f, "silent", "no answer from %s; the affected tiles are queued again within 4 s",
              workers(silent, text));
     judge_resting(f);
     if (sharing > 0)
-        find(f, "others", "%s share%s with others: %s", workers(sharing, text),
+        find(f, "others", "%s compete%s with other programs: %s", workers(sharing, text),
              sharing == 1 ? "s" : "", message_get_string(f->workers, "sharing_reason", ""));
 }
 
@@ -181,8 +181,8 @@ static void judge_restart(const struct facts *f)
     long long held = tile_fact(f, "held");
     if (held > 0)
         find(f, "restart",
-             "the broker was started again: %lld tile%s wait up to %s for the workers that had "
-             "begun them",
+             "the broker was restarted, and waits with %lld tile%s up to %s for the previous "
+             "workers to reconnect",
              held, plural(held), duration_format(message_get_number(f->all, "hold_s", 0), text));
 }
 
@@ -193,16 +193,16 @@ static void judge_end(const struct facts *f)
     double oldest = message_get_number(f->all, "oldest_lease_s", 0);
     long long leased = tile_fact(f, "leased"), cut = tile_fact(f, "cut");
     if (cut > 0)
-        find(
-            f, "killers",
-            "%lld tile%s ended the workers that solved %s: cut in pieces, to single out the points",
-            cut, plural(cut), cut == 1 ? "it" : "them");
+        find(f, "killers",
+             "%lld tile%s crashed workers; the broker is splitting %s to isolate the faulty points",
+             cut, plural(cut), cut == 1 ? "it" : "them");
     if (tile_fact(f, "open") == 0 && leased > 0)
-        find(f, "stragglers", "nothing is left to hand out: the last %lld tile%s %s being solved%s",
+        find(f, "stragglers", "all work is assigned: the last %lld tile%s %s being solved%s",
              leased, plural(leased), leased == 1 ? "is" : "are",
-             oldest > LATE_S ? ", idle workers help" : "");
+             oldest > LATE_S ? ", also by idle workers" : "");
     if (oldest > LATE_S)
-        find(f, "straggler", "the oldest lease is out for %s", duration_format(oldest, text));
+        find(f, "straggler", "the oldest unfinished tile was assigned %s ago",
+             duration_format(oldest, text));
 }
 
 /* What limits a job that is being solved. Points of tiles that wait half-way for the processor are
@@ -220,22 +220,25 @@ static void judge_pace(const struct facts *f)
     if (worker_fact(f, "without_window") > 0 ||
         message_get_number(f->all, "sink_share", 0) > FULL_SHARE)
         find(f, "disk",
-             "the disk: the broker writes results more slowly than %s solve%s; more would not help",
+             "limited by the disk: the broker writes results more slowly than %s solve%s; more "
+             "workers would not help",
              workers(here, text), here == 1 ? "s" : "");
     else if (share >= BUSY_SHARE)
         advise(find(f, "solver",
-                    "the solver: %lld thread%s of %s %s solving %.0f%% of the time; more workers "
+                    "limited by the solver: %lld thread%s of %s %s solving %.0f%% of the time; "
+                    "more workers "
                     "make it faster",
                     threads, plural(threads), workers(here, text), threads == 1 ? "is" : "are",
                     100 * share),
                "hillsweep-worker --broker %s", f->endpoint);
     else if (worker_fact(f, "sharing") == 0 && waiting > ON_THEIR_WAY_S * v->rate)
-        find(f, "wire", "the network: %s points are solved and on their way here, %s at this pace",
+        find(f, "wire",
+             "limited by the network: %s solved points are in transit, which takes %s at this rate",
              count_format((uint64_t)waiting, text), duration_format(waiting / v->rate, more));
     else
         advise(find(f, "processors",
-                    "the machines: %lld solver thread%s of %s got %.0f%% of %s time; the rest went "
-                    "to others, to --limit, or to waiting for work",
+                    "limited by the machines: %lld solver thread%s of %s ran for %.0f%% of %s "
+                    "time; the rest went to other programs, to --limit, or to waiting for work",
                     threads, plural(threads), workers(here, text), 100 * share,
                     threads == 1 ? "its" : "their"),
                "hillsweep workers");
@@ -257,11 +260,11 @@ static void judge_live(const struct facts *f)
     if (f->why->count > 0)
         return;
     if (tile_fact(f, "open") == 0 && tile_fact(f, "arrived") > 0)
-        find(f, "writing", "all is solved; the last results are being written");
+        find(f, "writing", "all points are solved; the last results are being written");
     else if (worker_fact(f, "here") > 0)
         find(f, "beginning", "its first tiles are being solved");
     else
-        find(f, "beginning", "nothing keeps it: workers are about to get its tiles");
+        find(f, "beginning", "it is about to start");
 }
 
 int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct err *err)

@@ -48,7 +48,7 @@ static void say_none(const struct session *s, bool some_lost)
     char options[SESSION_OPTIONS_MAX];
     if (session_worker_options(s, options, NULL) == 0)
         session_say(s, "%s; start one with: hillsweep-worker --broker %s",
-                    some_lost ? "all workers are lost" : "no workers", options);
+                    some_lost ? "all workers have disconnected" : "no workers", options);
 }
 
 static void print_workers(struct session *s, const cJSON *root)
@@ -73,9 +73,9 @@ static const struct wish {
     const char *word, *op, *done; /* done: what is said of the workers that it reached */
     size_t words;
 } WISHES[] = {
-    {"pause", "worker_pause", "rests until hillsweep workers resume", 2},
-    {"resume", "worker_resume", "goes on", 2},
-    {"limit", "worker_limit", "keeps to the limit", 3},
+    {"pause", "worker_pause", "is paused until hillsweep workers resume", 2},
+    {"resume", "worker_resume", "resumes", 2},
+    {"limit", "worker_limit", "is limited", 3},
 };
 
 static const struct wish *find_wish(const struct args *args, struct err *err)
@@ -87,13 +87,13 @@ static const struct wish *find_wish(const struct args *args, struct err *err)
         if (args->word_count == wish->words)
             return wish;
         err_set(err, ERR_USAGE, "workers %s takes %s", wish->word,
-                wish->words == 3 ? "a worker and a share" : "one worker");
+                wish->words == 3 ? "a worker and a percentage" : "one worker");
         err_hint(err, "for example hillsweep workers %s 3%s", wish->word,
                  wish->words == 3 ? " 20%" : "");
         return NULL;
     }
-    err_set(err, ERR_USAGE, "workers does not know the word \"%.40s\"", args->words[0]);
-    err_hint(err, "it is pause, resume or limit, or no word at all");
+    err_set(err, ERR_USAGE, "unknown action \"%.40s\"", args->words[0]);
+    err_hint(err, "use pause, resume or limit, or no action to list the workers");
     return NULL;
 }
 
@@ -105,7 +105,7 @@ static int add_percent(const char *text, cJSON *request, struct err *err)
     if (len > 0 && text[len - 1] == '%')
         len--;
     snprintf(digits, sizeof digits, "%.*s", (int)(len < 7 ? len : 7), text);
-    if (integer_parse(digits, 1, 100, "a limit, in percent,", &percent, err))
+    if (integer_parse(digits, 1, 100, "the limit, in percent,", &percent, err))
         return -1;
     message_put_integer(request, "percent", percent);
     return 0;

@@ -144,7 +144,7 @@ int connection_unreachable(const struct connection *connection, struct err *err)
     err_set(err, ERR_UNREACHABLE, "no broker answers at %s (from %s)", connection->endpoint,
             connection->from);
     if (connection->met)
-        return err_hint(err, "it was there before: look at its log, then try again");
+        return err_hint(err, "it was reachable earlier; check its log, then try again");
     return err_hint(err,
                     "start one with: hillsweep-broker --listen %s; or solve here without "
                     "one: hillsweep run JOB.json",

@@ -94,7 +94,7 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
     int rc = follow(f, view, json, err);
     connection_on_silence(f->connection, NULL, NULL);
     if (rc && err->code == ERR_UNREACHABLE && clock_now_ms() >= f->until_ms)
-        return err_set(err, ERR_TIMED_OUT, "job %u was %s when the broker was last heard", f->job,
+        return err_set(err, ERR_TIMED_OUT, "job %u was %s when the broker last answered", f->job,
                        job_state_name(view->state));
     return rc;
 }

@@ -78,13 +78,13 @@ static const struct {
     const char *name, *help;
     double (*get)(const struct job_status *v);
 } OF_JOB[] = {
-    {"job_points", "Points of a job that is not over.", points_total},
-    {"job_points_done", "Points of it that are durable.", points_done},
-    {"job_points_failed", "Points of it that failed.", points_failed},
-    {"job_points_per_second", "How fast it gets on.", rate},
-    {"job_eta_seconds", "When it will be done, where that is known.", eta},
-    {"job_workers", "Workers that hold a lease of it.", at_it},
-    {"job_bytes", "Size of its result files.", bytes},
+    {"job_points", "Points of an unfinished job.", points_total},
+    {"job_points_done", "Points of the job that are stored.", points_done},
+    {"job_points_failed", "Points of the job that have failed.", points_failed},
+    {"job_points_per_second", "Points of the job solved per second.", rate},
+    {"job_eta_seconds", "Estimated time until the job is done, if known.", eta},
+    {"job_workers", "Workers that are solving the job.", at_it},
+    {"job_bytes", "Size of the job's result files.", bytes},
 };
 
 static void job_labels(const struct job_status *v, char *labels)
@@ -99,7 +99,7 @@ static void job_labels(const struct job_status *v, char *labels)
 static void format_jobs(const struct job_status *views, size_t count, struct buf *out)
 {
     char labels[LABELS];
-    head(out, "jobs", "gauge", "Jobs that the broker knows, by state.");
+    head(out, "jobs", "gauge", "Jobs, by state.");
     for (int state = JOB_QUEUED; state <= JOB_CANCELLED; state++) {
         unsigned n = 0;
         if (state == JOB_FINISHING)
@@ -114,7 +114,7 @@ static void format_jobs(const struct job_status *views, size_t count, struct buf
     for (size_t i = 0; i < count; i++)
         again += views[i].tiles_recomputed;
     head(out, "tiles_recomputed_after_ack", "gauge",
-         "Tiles computed again although they were durable: anything but 0 is a bug.");
+         "Stored tiles that were computed again; any value but 0 is a bug.");
     value(out, "tiles_recomputed_after_ack", "", again);
     for (size_t k = 0; k < sizeof OF_JOB / sizeof OF_JOB[0]; k++) {
         head(out, OF_JOB[k].name, "gauge", OF_JOB[k].help);
@@ -133,7 +133,7 @@ static void count_workers(const cJSON *list, size_t lost, struct buf *out)
     static const char *const states[] = {"idle", "working", "paused", "resting", "silent"};
     char labels[LABELS];
     double threads = 0;
-    head(out, "workers", "gauge", "Workers by state; lost: vanished within the last day.");
+    head(out, "workers", "gauge", "Workers by state; lost: disconnected within the last day.");
     for (size_t k = 0; k < sizeof states / sizeof *states; k++) {
         unsigned n = 0;
         for (const cJSON *w = message_first(list); w; w = w->next)
@@ -170,12 +170,12 @@ static void format_workers(const cJSON *root, struct buf *out)
     const cJSON *list = message_get(root, "workers"), *lost = message_get(root, "lost");
     if (list) {
         count_workers(list, (size_t)cJSON_GetArraySize(lost), out);
-        format_worker(list, "worker_points_per_second", "gauge", "How fast a worker solves.",
-                      "rate", out);
+        format_worker(list, "worker_points_per_second", "gauge",
+                      "Points that a worker solves per second.", "rate", out);
         format_worker(list, "worker_tiles_done_total", "counter",
-                      "Tiles of a worker that became durable.", "tiles_done", out);
-        format_worker(list, "worker_heard_seconds", "gauge",
-                      "How long ago a worker was last heard.", "heard_s", out);
+                      "Stored tiles that a worker has solved.", "tiles_done", out);
+        format_worker(list, "worker_heard_seconds", "gauge", "Time since a worker's last message.",
+                      "heard_s", out);
     }
 }
 
@@ -218,13 +218,15 @@ static void format_version(const cJSON *root, struct buf *out)
     value(out, "build_info", labels, 1);
     double free_bytes = message_get_number(root, "disk_free_bytes", -1);
     if (free_bytes >= 0) {
-        head(out, "disk_free_bytes", "gauge", "What is free where results go.");
+        head(out, "disk_free_bytes", "gauge", "Free space on the disk of the results.");
         value(out, "disk_free_bytes", "", free_bytes);
     }
     format_pace(message_get(root, "loop_lag_s"), "loop_lag_seconds",
-                "How long a message waits at most until the broker looks (last minutes).", out);
+                "Upper bound of the time until the broker reads a message (last two minutes).",
+                out);
     format_pace(message_get(root, "dispatch_s"), "dispatch_seconds",
-                "From then until the lease is sent that it made room for (last minutes).", out);
+                "Time from reading a message to sending the resulting lease (last two minutes).",
+                out);
 }
 
 void metrics_format(const cJSON *list, const cJSON *workers, const cJSON *ping, struct buf *out)

@@ -18,7 +18,7 @@ static int check_times(const double *t, size_t count, double first, struct err *
     if (t[0] >= first)
         return 0;
     err_set(err, ERR_USAGE, "the time %g is before the solution starts, at %g", t[0], first);
-    return err_hint(err, "let z.t begin earlier");
+    return err_hint(err, "start z.t earlier");
 }
 
 /* Returns an executor if the point's coordinates are valid. */

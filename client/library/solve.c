@@ -113,6 +113,7 @@ int hillsweep_solve_rows(const struct hillsweep_plan *plan, size_t from, size_t 
     tally_init(&s.tally, (to - from) * job_columns(plan->job), progress, arg);
     if (from < to && to <= job_rows(plan->job))
         return run_solve(&s, 1, error);
-    err_set(&err, ERR_USAGE, "rows from %zu to %zu are none of %zu", from, to, job_rows(plan->job));
+    err_set(&err, ERR_USAGE, "invalid range of rows from %zu to %zu; the job has %zu rows", from,
+            to, job_rows(plan->job));
     return result_give(-1, &err, error);
 }

@@ -55,7 +55,8 @@ static int find_program(const char *name, char *path, size_t size, struct err *e
     if (find_in_path(name, path, size))
         return 0;
     err_set(err, ERR_OTHER, "the program %s is missing", name);
-    return err_hint(err, "it belongs beside this one (%s), in ../libexec/hillsweep or in PATH",
+    return err_hint(err,
+                    "install it in this program's folder (%s), in ../libexec/hillsweep or in PATH",
                     slash ? self : "?");
 }
 
@@ -241,8 +242,8 @@ int child_error(const struct child *child, struct err *err)
         int number = WTERMSIG(child->wait_status);
         return err_set(err, ERR_OTHER, "%s was killed by signal %d (%s%s)%s%s", child->name, number,
                        strsignal(number),
-                       number == SIGKILL ? ": the kernel does that when memory is short" : "",
-                       *line ? "; it said last: " : "", line);
+                       number == SIGKILL ? ", possibly because memory ran out" : "",
+                       *line ? "; its last message: " : "", line);
     }
     int code = WEXITSTATUS(child->wait_status);
     bool known = code > 0 && code <= ERR_STORAGE;

@@ -31,8 +31,8 @@ int canvas_kind_parse(const char *name, enum canvas_kind *out, struct err *err)
             *out = (enum canvas_kind)i;
             return 0;
         }
-    err_set(err, ERR_USAGE, "there is no picture format \"%.20s\"", name);
-    return err_hint(err, "png, svg or pdf");
+    err_set(err, ERR_USAGE, "unknown figure format \"%.20s\"", name);
+    return err_hint(err, "use png, svg or pdf");
 }
 
 static cairo_status_t take(void *closure, const unsigned char *data, unsigned len)
@@ -77,7 +77,7 @@ int canvas_open(enum canvas_kind kind, const struct canvas_size *size, const cha
     c->surface = surface_of(kind, size, scale, out);
     c->cairo = cairo_create(c->surface);
     if (cairo_status(c->cairo) != CAIRO_STATUS_SUCCESS) {
-        err_set(err, ERR_OTHER, "cannot begin a picture of %.0f x %.0f: %s", size->width,
+        err_set(err, ERR_OTHER, "cannot create a figure of %.0f x %.0f: %s", size->width,
                 size->height, cairo_status_to_string(cairo_status(c->cairo)));
         canvas_close(c);
         return -1;
@@ -132,7 +132,7 @@ int canvas_finish(struct canvas *c, struct err *err)
         status = cairo_surface_status(c->surface);
     if (status == CAIRO_STATUS_SUCCESS)
         return 0;
-    return err_set(err, ERR_OTHER, "cannot draw the picture: %s", cairo_status_to_string(status));
+    return err_set(err, ERR_OTHER, "cannot draw the figure: %s", cairo_status_to_string(status));
 }
 
 void canvas_close(struct canvas *c)

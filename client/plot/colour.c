@@ -147,10 +147,10 @@ int colour_parse_map(const char *name, enum colour_map *out, struct err *err)
             *out = (enum colour_map)i;
             return 0;
         }
-    err_set(err, ERR_USAGE, "there is no colour map \"%.20s\"", name);
+    err_set(err, ERR_USAGE, "unknown colour map \"%.20s\"", name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near)
-                : err_hint(err, "viridis, cividis, blues-reds or stability");
+                : err_hint(err, "use viridis, cividis, blues-reds or stability");
 }
 
 const char *colour_map_name(enum colour_map map)

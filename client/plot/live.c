@@ -38,9 +38,9 @@ int live_open(struct live_picture *w, struct session *s, struct connection *conn
         w->field++;
     if (w->field < n)
         return 0;
-    err_set(err, ERR_USAGE, "the job has no field \"%.40s\"", field);
+    err_set(err, ERR_USAGE, "the job has no output \"%.40s\"", field);
     const char *near = expr_nearest(field, names);
-    return err_hint(err, near ? "did you mean %s?" : "its first field is %s",
+    return err_hint(err, near ? "did you mean %s?" : "its first output is %s",
                     near ? near : names[0]);
 }
 

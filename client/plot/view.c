@@ -56,9 +56,9 @@ static void say_place(const struct session *s, const struct job *job, const doub
             add_value(isnan(named[i]) ? &first : &nearest, job->axis[i].name, x);
     }
     if (nearest.len)
-        session_say(s, "the nearest value that was solved: %s", buf_text(&nearest));
+        session_say(s, "using the nearest grid value: %s", buf_text(&nearest));
     if (first.len)
-        session_say(s, "not named, so the first of its axis: %s", buf_text(&first));
+        session_say(s, "no value given; using %s", buf_text(&first));
     buf_fini(&first);
     buf_fini(&nearest);
 }
@@ -129,11 +129,12 @@ static void choose_time(const struct session *s, struct points *points, double v
         points_choose_time(points, find_nearest(t, value));
     view_time(points, text);
     if (isnan(value))
-        session_say(s, "series are drawn at their last time, %s; t=NUMBER takes another", text);
+        session_say(s, "time series are drawn at their last time, %s; use t=NUMBER for another",
+                    text);
     else if (job->time_axes)
-        session_say(s, "times depend on an axis, so t counts them: %s", text);
+        session_say(s, "the times depend on an axis, so t is the index of a time: %s", text);
     else if (is_other(t->values[points->time], value))
-        session_say(s, "the nearest time that was solved: %s", text);
+        session_say(s, "using the nearest stored time: %s", text);
 }
 
 static void set_axis(struct view_axis *axis, const char *name, const struct job_values *values)
@@ -246,8 +247,9 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     else if (!has_sections && points_series(points))
         choose_time(session, points, time);
     if (job->axis_count == 0 && !v->over_time && !has_sections) {
-        err_set(err, ERR_USAGE, "a single point is no picture");
-        return err_hint(err, "leave an axis without a value; hillsweep results tells the number");
+        err_set(err, ERR_USAGE, "cannot draw a chart of a single point");
+        return err_hint(
+            err, "leave an axis without a value, or print the number with hillsweep results");
     }
     axis_init(&v->q.cells, v->q.values);
     axis_init(&v->a.cells, v->a.values);

@@ -311,7 +311,7 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
 static int read_parameters(const struct plan *p, PyObject *args, double *out)
 {
     if (!PyTuple_Check(args) || (size_t)PyTuple_Size(args) != p->layout->axis_count) {
-        PyErr_Format(PyExc_TypeError, "%zu numbers are needed", p->layout->axis_count);
+        PyErr_Format(PyExc_TypeError, "expected %zu numbers", p->layout->axis_count);
         return -1;
     }
     for (size_t i = 0; i < p->layout->axis_count; i++) {

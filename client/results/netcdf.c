@@ -265,7 +265,7 @@ static void define_status(struct netcdf *f, const int dimensions[JOB_AXES_MAX])
 {
     static const unsigned char VALUES[] = {0, 1, 2, 3, 4};
     DO(f, def_var, "status", NC_UBYTE, (int)f->about.job->axis_count, dimensions, &f->status);
-    put_text(f, f->status, "long_name", "what became of the point");
+    put_text(f, f->status, "long_name", "status of the point");
     DO(f, put_att_ubyte, f->status, "flag_values", NC_UBYTE, sizeof VALUES, VALUES);
     put_text(f, f->status, "flag_meanings", "not_done done failed overflow limited_by_rounding");
 }
@@ -387,7 +387,7 @@ int netcdf_create(const struct output_file *to, const struct netcdf_about *about
                            ? "z'' + damping(t) z' + [u(t) + a v(t) + q w(t)] z = 0 for every (q, "
                              "a); see the attribute job. F[i, j] belongs to q[i], a[j]. F.error "
                              "bounds |F - true value| point by point."
-                           : "the equation stands in the attribute job. F.error bounds |F - true "
+                           : "The equation is in the attribute job. F.error bounds |F - true "
                              "value| point by point.");
     write_axes(f);
     f->about.drive = NULL; /* it was borrowed for this call */

@@ -55,7 +55,7 @@ static int read_line(char *line, const char *file, int number, const bool *said,
         return 0;
     char *equals = strchr(name, '=');
     if (!equals)
-        return err_set(err, ERR_USAGE, "%.200s:%d: a line is \"name = value\"", file, number);
+        return err_set(err, ERR_USAGE, "%.200s:%d: expected \"name = value\"", file, number);
     *equals = '\0';
     char *value = trim(equals + 1);
     name = trim(name);
@@ -66,7 +66,7 @@ static int read_line(char *line, const char *file, int number, const bool *said,
             return 0;
         return err_set(err, ERR_USAGE, "%.200s:%d: %s is %s", file, number, name, what_it_is(i));
     }
-    err_set(err, ERR_USAGE, "%.200s:%d: there is no setting \"%.40s\"", file, number, name);
+    err_set(err, ERR_USAGE, "%.200s:%d: unknown setting \"%.40s\"", file, number, name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near) : -1;
 }

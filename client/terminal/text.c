@@ -22,10 +22,11 @@ int integer_parse(const char *text, long low, long high, const char *what, long 
     size_t n = strspn(digits, "0123456789.");
     if (!isdigit((unsigned char)digits[0]) || digits[n] != '\0' || digits[n - 1] == '.' ||
         number_parse(digits, n, 1, &v) != n || v != floor(v))
-        return err_set(err, ERR_USAGE, "%s is a whole number, not \"%.40s\"", what, text);
+        return err_set(err, ERR_USAGE, "%s must be an integer, not \"%.40s\"", what, text);
     v = negative ? -v : v;
     if (v < (double)low || v > (double)high)
-        return err_set(err, ERR_USAGE, "%s is from %ld to %ld, not %.40s", what, low, high, text);
+        return err_set(err, ERR_USAGE, "%s must be from %ld to %ld, not %.40s", what, low, high,
+                       text);
     *value = (long)v;
     return 0;
 }

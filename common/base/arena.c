@@ -214,7 +214,7 @@ void arena_release(struct arena *arena)
 int arena_no_memory(struct err *err)
 {
     err_set(err, ERR_NO_MEMORY, "out of memory");
-    return err_hint(err, "take a smaller grid or fewer threads");
+    return err_hint(err, "use a smaller grid or fewer threads");
 }
 
 void arena_cleanup_push(struct arena_cleanup *cleanup, void (*close)(void *), void *resource)

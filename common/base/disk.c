@@ -162,7 +162,7 @@ int disk_write_file(const struct disk *disk, const char *path, const void *data,
         return -1;
     }
     if (disk_publish(disk, fd, beside, path, kind == DISK_PRIVATE_NEW, err) != 0)
-        return errno == EEXIST ? err_set(err, ERR_OTHER, "%s is there already", path) : -1;
+        return errno == EEXIST ? err_set(err, ERR_OTHER, "%s already exists", path) : -1;
     return disk_sync_folder(disk, disk_folder_of(path, folder), err);
 }
 

@@ -39,7 +39,7 @@ void npy_format_head(char out[NPY_HEAD_BYTES], const char *dtype, unsigned dimen
 
 static int refuse_head(struct err *err, const char *why)
 {
-    return err_set(err, ERR_STORAGE, "not a .npy file of results: %s", why);
+    return err_set(err, ERR_STORAGE, "invalid .npy file of results: %s", why);
 }
 
 /* The characters after "'key':" and its blanks; NULL when the key is missing. */
@@ -59,16 +59,16 @@ static int parse_type(const char *dict, struct npy_head *out, struct err *err)
 {
     const char *d = find_value(dict, "'descr'");
     if (!d || d[0] != '\'' || !strchr("<|>", d[1]) || d[1] == '\0' || !strchr("fui", d[2]))
-        return refuse_head(err, "its type");
+        return refuse_head(err, "unsupported type");
     out->kind = d[2];
     if (d[3] < '1' || d[3] > '8' || d[4] != '\'')
-        return refuse_head(err, "the size of its items");
+        return refuse_head(err, "unsupported item size");
     out->item_bytes = (size_t)(d[3] - '0');
     out->big_endian = d[1] == '>';
     const char *order = find_value(dict, "'fortran_order'");
     out->columns_first = order && strncmp(order, "True", 4) == 0;
     if (!order || (!out->columns_first && strncmp(order, "False", 5) != 0))
-        return refuse_head(err, "its order");
+        return refuse_head(err, "invalid fortran_order");
     return 0;
 }
 
@@ -121,6 +121,6 @@ int npy_parse_head(const void *head, size_t len, struct npy_head *out, struct er
     if (npy_parse_any_head(head, len, out, err))
         return -1;
     if (out->big_endian)
-        return refuse_head(err, "its type");
+        return refuse_head(err, "unsupported type");
     return out->columns_first ? refuse_head(err, "it is not in C order") : 0;
 }

@@ -67,7 +67,7 @@ static int refuse_unknown(const struct parser *p, const char *dashes, const char
     names[n] = NULL;
     char word[64];
     snprintf(word, sizeof word, "%.*s", (int)(len < 63 ? len : 63), name);
-    err_set(p->err, ERR_USAGE, "there is no option %s%s", dashes, word);
+    err_set(p->err, ERR_USAGE, "unknown option %s%s", dashes, word);
     const char *near = expr_nearest(word, names);
     near = near ? near : translate(word, names);
     if (near)
@@ -109,7 +109,7 @@ static int parse_long(const struct parser *p, const char *text, const char *next
 static int parse_short(const struct parser *p, const char *text, const char *next, bool *took)
 {
     if (text[1] && find(p, text, strlen(text), 0)) {
-        err_set(p->err, ERR_USAGE, "there is no option -%s", text);
+        err_set(p->err, ERR_USAGE, "unknown option -%s", text);
         return err_hint(p->err, "did you mean --%s?", text);
     }
     for (; *text; text++) {
@@ -193,8 +193,8 @@ int args_integer(const struct args *args, const char *name, long least, long mos
     errno = 0;
     long read = strtol(text, &end, 10);
     if (*text == '\0' || *end != '\0' || errno || read < least || read > most)
-        return err_set(err, ERR_USAGE, "--%s takes a whole number from %ld to %ld, not \"%s\"",
-                       name, least, most, text);
+        return err_set(err, ERR_USAGE, "--%s must be an integer from %ld to %ld, not \"%s\"", name,
+                       least, most, text);
     *value = read;
     return 0;
 }

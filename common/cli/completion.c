@@ -362,8 +362,8 @@ int completion_script(const struct manual *m, const char *shell, FILE *out, stru
     } else if (strcmp(shell, "fish") == 0) {
         fish(m, out);
     } else {
-        err_set(err, ERR_USAGE, "there is no completion for \"%.20s\"", shell);
-        return err_hint(err, "it is made for bash, zsh and fish");
+        err_set(err, ERR_USAGE, "unknown shell \"%.20s\"", shell);
+        return err_hint(err, "use bash, zsh or fish");
     }
     return 0;
 }

@@ -227,33 +227,34 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
     if (view == CONNECTOR_NOWHERE) {
         int host = (int)(strrchr(d->endpoint, ':') - d->endpoint) - 6;
         err_set(err, ERR_UNREACHABLE, "the host name \"%.*s\" is unknown", host, d->endpoint + 6);
-        return err_hint(err, "is it spelt right? an address will do, too: tcp://192.0.2.7:%s",
+        return err_hint(err, "check the spelling, or use an IP address, as in tcp://192.0.2.7:%s",
                         strrchr(d->endpoint, ':') + 1);
     }
     if (view == CONNECTOR_REFUSED) {
         err_set(err, ERR_NOT_AUTHORISED,
-                "the broker at %s does not let the key \"%s\" in: it is "
-                "unknown there, or revoked",
+                "the broker at %s has refused the key \"%s\": it is unknown or revoked",
                 d->endpoint, d->key.name);
-        return err_hint(err, "ask its keeper for a key: hillsweep keys new %s NAME --keys DIR",
-                        role_name(d->key.role));
+        return err_hint(
+            err, "ask the broker's administrator for a key: hillsweep keys new %s NAME --keys DIR",
+            role_name(d->key.role));
     }
     if (view == CONNECTOR_STRANGER) {
         err_set(err, ERR_NOT_AUTHORISED,
                 "the broker at %s is not the one that the key \"%s\" was made for", d->endpoint,
                 d->key.name);
-        return err_hint(err, "its key was changed (hillsweep keys pin), the key is another "
-                             "broker's, or somebody poses as it");
+        return err_hint(err, "check the address and the key file; if the broker's key was rotated, "
+                             "use hillsweep keys pin. Otherwise it may be an impostor");
     }
     if (d->has_key) {
         err_set(err, ERR_NOT_AUTHORISED,
-                "the broker at %s has no keys: nothing would be secret "
-                "nor certain",
+                "the broker at %s uses no keys, so the connection would be neither encrypted nor "
+                "authenticated",
                 d->endpoint);
-        return err_hint(err, "start it with --keys DIR; or, knowingly, --keys none");
+        return err_hint(err, "start the broker with --keys DIR, or connect with --keys none if you "
+                             "trust the network");
     }
-    err_set(err, ERR_NOT_AUTHORISED, "the broker at %s lets in only who has a key", d->endpoint);
-    return err_hint(err, "--keys FILE, with a key file made by: hillsweep keys new ROLE NAME");
+    err_set(err, ERR_NOT_AUTHORISED, "the broker at %s requires a key", d->endpoint);
+    return err_hint(err, "add --keys FILE; to create the key file: hillsweep keys new ROLE NAME");
 }
 
 enum connector_view connector_try(void *zmq_ctx, const char *endpoint, const struct key *key)

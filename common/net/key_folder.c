@@ -16,7 +16,7 @@
 
 enum { ALLOWED_MAX = 4 << 20, PATH_SIZE = 4096 };
 
-static const char HEAD[] = "# Who may come in. ROLE NAME PUBLIC-KEY SINCE; the role is client, "
+static const char HEAD[] = "# Authorised keys: ROLE NAME PUBLIC-KEY SINCE; the role is client, "
                            "worker, admin or revoked.\n";
 
 static int path_in(const char *folder, const char *name, const char *ending, char path[PATH_SIZE],
@@ -95,12 +95,12 @@ int key_folder_read(const char *folder, struct key_folder *out, struct err *err)
         rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read %s", path);
     else if (!S_ISREG(st.st_mode) || (st.st_mode & 022))
         rc = err_set(err, ERR_NOT_AUTHORISED,
-                     "%s may be changed by others (mode %04o): chmod 600 it", path,
+                     "%s is writable by other users (mode %04o): chmod 600 it", path,
                      (unsigned)st.st_mode & 07777);
     else if (read_all(fd, &text))
         rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read %s", path);
     else if (text.len > 0 && memchr(text.data, '\0', text.len))
-        rc = err_set(err, ERR_NOT_AUTHORISED, "%s is damaged: it is no text", path);
+        rc = err_set(err, ERR_NOT_AUTHORISED, "%s is damaged: it is not a text file", path);
     if (fd >= 0)
         close(fd);
     if (rc == 0)
@@ -141,10 +141,9 @@ static int read_for_change(const char *folder, struct key_folder *k, struct err 
         return -1;
     if (k->broken == 0)
         return 0;
-    err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: this line is not understood", folder,
-            k->first_broken);
+    err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", folder, k->first_broken);
     key_folder_fini(k);
-    return err_hint(err, "a line is: ROLE NAME PUBLIC-KEY SINCE; mend or remove it first");
+    return err_hint(err, "write it as ROLE NAME PUBLIC-KEY SINCE, or remove it");
 }
 
 static void now_as_text(char out[32])
@@ -167,7 +166,7 @@ static int lock(const char *folder, struct err *err)
         return -1;
     }
     if (fstat(fd, &st) || (st.st_mode & 022)) {
-        err_set(err, ERR_NOT_AUTHORISED, "%s may be changed by others (mode %04o)", folder,
+        err_set(err, ERR_NOT_AUTHORISED, "%s is writable by other users (mode %04o)", folder,
                 (unsigned)st.st_mode & 07777);
         err_hint(err, "chmod 700 %.200s", folder);
     } else if (flock(fd, LOCK_EX)) {
@@ -239,7 +238,7 @@ static int add(const char *folder, enum role role, const char *name, const char 
     int rc = 0;
     for (size_t i = 0; i < k.count && rc == 0; i++)
         if (k.entries[i].role && strcmp(k.entries[i].name, name) == 0)
-            rc = err_set(err, ERR_OTHER, "there is a key of the name %s already (%s)", name,
+            rc = err_set(err, ERR_OTHER, "a key named %s already exists (%s)", name,
                          role_name(k.entries[i].role));
     snprintf(key.name, sizeof key.name, "%s", name);
     key_make(&key);
@@ -267,8 +266,8 @@ int key_folder_new(const char *folder, enum role role, const char *name, char *p
     char full[PATH_SIZE];
     if (!key_name_is_good(name) || strcmp(name, "local") == 0 || strncmp(name, "broker", 6) == 0) {
         err_set(err, ERR_USAGE, "\"%.80s\" cannot be a key's name", name);
-        return err_hint(err, "1 to 32 of A-Z a-z 0-9 . _ -, beginning with a letter or digit; not "
-                             "local, nor broker...");
+        return err_hint(err, "use 1 to 32 characters of A-Z a-z 0-9 . _ -, beginning with a letter "
+                             "or digit; local and broker... are reserved");
     }
     if (path_in(folder, name, ".key", full, err))
         return -1;
@@ -298,7 +297,7 @@ static int take_out(const char *folder, const char *name, struct err *err)
     }
     int rc = 0;
     if (hits == 0) {
-        rc = err_set(err, ERR_OTHER, "no key of the name %.80s may come in", name);
+        rc = err_set(err, ERR_OTHER, "there is no authorised key named %.80s", name);
         err_hint(err, "hillsweep keys list --keys %.150s", folder);
     } else {
         rc = write_allowed(folder, &k, err);
@@ -333,7 +332,8 @@ int key_folder_pin(const char *file, const char *public, struct err *err)
 {
     struct key key;
     if (!key_is_z85(public))
-        return err_set(err, ERR_USAGE, "\"%.80s\" is not a public key: 40 characters of Z85",
+        return err_set(err, ERR_USAGE,
+                       "\"%.80s\" is not a public key, which has 40 characters in Z85 encoding",
                        public);
     if (key_read(file, &key, err))
         return -1;

@@ -41,7 +41,7 @@ void systemd_notify(const char *fmt, ...)
     if (fd < 0)
         return;
     if (sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&to, len) < 0)
-        log_debug("the service manager does not listen: %s", strerror(errno));
+        log_debug("cannot notify the service manager: %s", strerror(errno));
     close(fd);
 }
 

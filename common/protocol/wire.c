@@ -494,10 +494,10 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
     bool known = walk_body(&c, msg);
     if (h.crc != decoded_crc(frame, len, msg)) {
         *msg = (struct wire_msg){.sender = h.sender, .tag = h.tag};
-        return err_set(err, ERR_OTHER, "checksum of the message is wrong");
+        return err_set(err, ERR_OTHER, "checksum mismatch in the message");
     }
     if (!known)
-        return err_set(err, ERR_OTHER, "message type %u is not known", h.type);
+        return err_set(err, ERR_OTHER, "unknown message type %u", h.type);
     if (c.bad || c.left > 0)
         return err_set(err, ERR_OTHER, "%s: the body does not fit its fields",
                        wire_type_name(msg->type));

@@ -88,7 +88,7 @@ static int choose_columns(struct table_reader *r, const struct array *a, size_t 
         return table_refuse(r, 0, "save two columns, t and w", "the file contains no numbers");
     if (has_times && (a->columns == 1 || (request->columns[1] && !request->columns[0])))
         return table_refuse(r, 0, "add \"step\" to w with the time between samples",
-                            "there is one column of numbers, t is missing");
+                            "there is only one column of numbers, so t is missing");
     if (a->columns > 1 + (uint64_t)has_times && !request->columns[1])
         return table_refuse(
             r, 0,

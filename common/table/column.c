@@ -327,7 +327,7 @@ static int choose_alone(struct table_reader *r, size_t column)
     return table_refuse(r, r->layout.first_line,
                         "add \"step\" to w with the time between samples, or add a column of times",
                         r->layout.chosen ? "\"columns\" selects only w, so t is missing"
-                                         : "there is one column of numbers, t is missing");
+                                         : "there is only one column of numbers, so t is missing");
 }
 
 /* ---- the choice ---- */

@@ -43,8 +43,8 @@ class DataFile(House):
 
     def test_the_step_is_not_part_of_the_stored_job(self):
         self.solve("1\n3\n2\n", AREA, step="1/2")
-        self.assertIn("is done already", self.solve("0 1\n0.5 3\n1 2\n", AREA))
-        self.assertIn("is done already", self.solve("a,b\n7,1\n5,3\n6,2\n", AREA, step=0.5, columns=["b"]))
+        self.assertIn("is already done", self.solve("0 1\n0.5 3\n1 2\n", AREA))
+        self.assertIn("is already done", self.solve("a,b\n7,1\n5,3\n6,2\n", AREA, step=0.5, columns=["b"]))
 
     def test_wrong_keys_are_refused(self):
         for keys, words in (

@@ -25,7 +25,7 @@ class FirstFailure(House):
         reason = said.split("the first: ")[1].splitlines()[0]
         self.assertRegex(reason, "cannot be continued .* c = 0.65")
         again = self.client("run", path, broker=False, code=3).stderr
-        self.assertRegex(again, r"is done already: .*\n\d+ points failed")
+        self.assertRegex(again, r"is already done: .*\n\d+ points failed")
         self.assertIn(reason, again)
         self.assertIn(reason, self.client("submit", path, "--wait", code=3).stderr)
 

@@ -34,7 +34,7 @@ class Folder(House):
         self.closed(self.path("examples"))
         os.mkdir(self.path("mine"))
         os.chmod(self.path("mine"), 0o777)
-        for said in ("9 points in ", "is done already"):
+        for said in ("9 points in ", "is already done"):
             p = self.somebody("run", "../examples/driven.json", "--full", cwd=self.path("mine"))
             self.assertEqual(p.returncode, 0, p.stderr)
             self.assertIn(said, p.stderr)
@@ -101,10 +101,10 @@ class Folder(House):
             f.seek(-9 * 3 * 8, os.SEEK_END)
             f.write(bytes(9 * 3 * 8))
         p = self.start(program("hillsweep"), "verify", "out")
-        until(lambda: "computed again" in said_by(p), "tiles are computed again")
+        until(lambda: "recomputed" in said_by(p), "tiles are computed again")
         shutil.rmtree(runtime)
         self.assertEqual(p.wait(HANGS_S), 0, said_by(p))
-        self.assertIn("3 tiles checked; damaged and computed again: 0, 1, 2", said_by(p))
+        self.assertIn("3 tiles checked; damaged and recomputed: 0, 1, 2", said_by(p))
         with open(self.path("out/F.npy"), "rb") as f:
             self.assertEqual(f.read(), stored)
 

@@ -64,7 +64,7 @@ class Guest(House):
         until(lambda: self.state() == "paused", "it has given its work back")
         print(f"paused after {time.monotonic() - began:.2f} s")
         self.assert_at_rest(worker.pid)
-        self.assertIn("every worker rests", self.status()["reason"])
+        self.assertIn("no worker accepts work", self.status()["reason"])
         self.client("workers", "resume", "1")
         until(lambda: self.state() == "working", "it works again")
         self.client("workers", "limit", "all", "30%")
@@ -105,7 +105,7 @@ class Guest(House):
         worker = self.worker(yields="memory,battery")
         job = self.submit(long_job())
         until(lambda: [(w["state"], w["reason"]) for w in self.workers()] ==
-              [("resting", "it runs on its battery")], "it does not even begin, and says why")
+              [("resting", "it is running on battery power")], "it does not even begin, and says why")
         power("Charging")
         until(lambda: self.state() == "working", "it works by itself")
         self.assertEqual(self.workers()[0]["reason"], "")
@@ -115,7 +115,7 @@ class Guest(House):
         print(f"rests after {time.monotonic() - began:.2f} s")
         self.assertEqual(self.workers()[0]["leases"], 0)
         self.assert_at_rest(worker.pid)
-        self.assertIn("every worker rests", self.status(job)["reason"])
+        self.assertIn("no worker accepts work", self.status(job)["reason"])
         self.client("workers", "pause", "1")  # the broker's wish is one more reason
         self.assertEqual(self.state(), "paused")
         self.client("workers", "resume", "1")
@@ -182,7 +182,7 @@ class Guest(House):
         p = subprocess.run([program("hillsweep-worker"), "--full", "--yield", "all"],
                            capture_output=True, text=True, env=self.env)
         self.assertEqual(p.returncode, 2)
-        self.assertIn("exclude each other", p.stderr)
+        self.assertIn("cannot be combined", p.stderr)
 
     @unittest.skipIf(SLOW != 1, "sanitizers have memory of their own")
     def test_every_example_fits_into_64_MB(self):

@@ -19,7 +19,7 @@ class IdleExit(House):
     def test_it_exits_without_a_broker(self):
         worker = self.worker("--idle-exit", "100ms")
         self.assertEqual(worker.wait(HANGS_S), 0)
-        self.assertIn("no work within the time of --idle-exit", said_by(worker))
+        self.assertIn("idle for longer than --idle-exit", said_by(worker))
 
     def test_it_stays_while_it_has_work_and_then_leaves_in_order(self):
         self.broker()

@@ -210,7 +210,7 @@ class Json(House):
         self.error("workers", "pause", "all", code=4)  # loopback: no admin
         self.error("status", "7", code=5)
         job = self.submit(SMALL)
-        self.assertIn("goes on", self.error("wait", job, "--timeout", "50ms", code=6)["hint"])
+        self.assertIn("continues", self.error("wait", job, "--timeout", "50ms", code=6)["hint"])
         self.error("cancel", job, "x", code=5)
         self.assertEqual(self.status(job)["state"], "queued")
         self.error("priority", job, "x", code=2)

@@ -196,7 +196,7 @@ class Sandbox(Doors):
         worker.terminate()
         self.assertEqual(worker.wait(HANGS_S), 0)
         with open(worker.log_path) as f:
-            self.assertNotIn("without its sandbox", f.read())
+            self.assertNotIn("without a sandbox", f.read())
 
     def test_who_knows_a_secret_leaves_no_core(self):
         broker = self.open()

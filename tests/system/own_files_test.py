@@ -196,7 +196,7 @@ class OldResults(Folder):
         run = self.start_without_worker(job("G"))
         os.killpg(run.pid, signal.SIGKILL)
         self.kill(run)
-        self.assertIn("is done already", self.solve(job()))
+        self.assertIn("is already done", self.solve(job()))
         self.assertEqual(self.files(), before)
         self.assert_no_stash()
 
@@ -216,7 +216,7 @@ class OldResults(Folder):
         stash.mkdir(parents=True)
         for name in "job.json", "F.npy":
             (self.out / name).rename(stash / name)
-        self.assertIn("is done already", self.solve(job()))
+        self.assertIn("is already done", self.solve(job()))
         self.assertEqual(self.files(), before)
 
     def test_a_crash_while_they_are_deleted_keeps_doubtful_files(self):
@@ -234,7 +234,7 @@ class OldResults(Folder):
         stash = self.out / ".hillsweep/stashed/ours"
         stash.mkdir(parents=True)
         (stash / "old.npy").write_text("old")
-        self.assertIn("is done already", self.solve(job()))
+        self.assertIn("is already done", self.solve(job()))
         self.assertEqual(self.files(), before)
         self.assert_no_stash()
 

@@ -133,7 +133,7 @@ class Command(House):
 
     def test_refused(self) -> None:
         told = self.client("explore", "-", code=2, broker=False).stderr
-        self.assertIn("hint: say where: -o page.html", told)
+        self.assertIn("hint: add -o page.html", told)
         self.write_job({**example("strutt"), "w": {"is": "cos(3*t)", "period": "pi"}}, "wrong.json")
         said = [self.client(command, "wrong.json", code=8, broker=False).stderr for command in ("explore", "check")]
         self.assertEqual(*said)

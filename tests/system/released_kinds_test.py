@@ -30,7 +30,7 @@ class Kinds(House):
         files, expected, before = read_folder(finished), read_arrays(finished), read_arrays(half)
         code = 3 if (expected["status"] == 2).any() else 0
         self.assert_undamaged(finished, broker=False)
-        self.assertIn("done already", self.client("run", job, "-o", finished, code=code, broker=False).stderr)
+        self.assertIn("already done", self.client("run", job, "-o", finished, code=code, broker=False).stderr)
         self.assertEqual({name: data for name, data in read_folder(finished).items() if name in files}, files)
 
         self.client("run", job, "-o", half, "-j", "1", code=code, broker=False)

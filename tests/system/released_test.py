@@ -184,7 +184,7 @@ class Released(House):
         """It is carried on, with its tiles; what was there stays."""
         self.unpack()
         before = self.turns("turns.partial.npy")
-        self.assertRegex(self.solve("begun").stderr, r"carrying on in begun at \d+%")
+        self.assertRegex(self.solve("begun").stderr, r"resuming in begun at \d+%")
         after, there = self.turns("turns.npy"), before != 0
         self.assertEqual(after[there].tobytes(), before[there].tobytes())
         self.assertTrue(after.all() and numpy.isfinite(after).all())
@@ -195,7 +195,7 @@ class Released(House):
             with self.subTest(name):
                 for key in ANSWERS:  # of the folder that the release wrote
                     self.check_answer(name, key, answers[key])
-                self.assertIn("is done already", self.solve(name).stderr)
+                self.assertIn("is already done", self.solve(name).stderr)
                 os.rename(self.path(name), self.path(f"{name}.released"))
                 self.assertEqual(self.solve(name).returncode, answers["run"]["exit"])
                 self.compare_folders(f"{name}.released", name)

@@ -62,14 +62,14 @@ class Rerun(House):
         code, text = self.run_in_terminal()
         self.assertEqual(code, 0, text)
         self.assertNotIn("[y/N]", text)
-        self.assertRegex(text, "job held the results of another job, which took .*: replaced")
+        self.assertRegex(text, "replaced the results in .*job, which were of another job and took ")
         self.assert_replaced()
 
     def test_results_of_hours_are_asked_for(self):
         self.took("7200")
         code, text = self.run_in_terminal(b"\n")
         self.assertEqual(code, 8, text)
-        self.assertIn("which took 2 h", text)
+        self.assertIn("took 2 h", text)
         self.assertEqual(self.results(), self.first)
         code, text = self.run_in_terminal(b"y\n")
         self.assertEqual(code, 0, text)

@@ -210,7 +210,7 @@ class Results(House):
         waiting.send_signal(signal.SIGINT)
         self.assertEqual(waiting.wait(HANGS_S), 130)
         with open(waiting.log_path) as log:
-            self.assertRegex(log.read(), r"the same command carries on after [1-9]\d* of \d+ points")
+            self.assertRegex(log.read(), r"repeat the command to resume after [1-9]\d* of \d+ points")
         self.assertFalse(os.path.exists(self.path("late.csv")))
         with open(self.path(self.parts("late.csv")[0]), "a") as f:
             f.write("4.4,0.5")  # half a line, as a kill leaves it
@@ -231,7 +231,7 @@ class Results(House):
         self.assertFalse(numpy.isnan(whole).any())
         self.same(part[~open_points], whole[~open_points], "the part and the whole")
         late = self.client("results", number, "-o", "late.csv")
-        self.assertRegex(late.stderr, r"late.csv: carrying on after [1-9]\d* of \d+ points")
+        self.assertRegex(late.stderr, r"late.csv: resuming after [1-9]\d* of \d+ points")
         self.export(number, "anew.csv")
         self.assertEqual(read_bytes(self.path("late.csv")), read_bytes(self.path("anew.csv")))
         self.assertEqual(self.parts("late.csv"), [])
@@ -315,16 +315,16 @@ class Results(House):
 
         refused(["results", "out", "-o", "x.nd"], "did you mean nc?")
         refused(["results", "out", "--format", "nc"], "NetCDF cannot be written to a stream")
-        refused(["results", "out", "-o", "x.npy", "-f", "F", "-f", "slope"], "one field")
+        refused(["results", "out", "-o", "x.npy", "-f", "F", "-f", "slope"], "one output")
         refused(["results", "out", "-o", "no/x.nc"], "cannot create", 11)
-        refused(["plot", "out", "-o", "x.jpg"], "there is no picture format \"jpg\"")
-        refused(["plot", "out", "-o", "x"], "does not tell the picture's format")
+        refused(["plot", "out", "-o", "x.jpg"], "unknown figure format \"jpg\"")
+        refused(["plot", "out", "-o", "x"], "cannot determine the format")
         refused(["plot", "out", "-f", "G"], "has no output \"G\"")
         refused(["plot", "out", "--range", "2:1"], "LOW < HIGH")
         refused(["plot", "out", "--range", "1:x"], "LOW < HIGH")
         refused(["plot", "out", "--size", "100"], "WIDTHxHEIGHT")
         refused(["plot", "out", "--size", "1x9999"], "the width in --size")
-        refused(["plot", "out", "--log", "--linear"], "one or the other")
+        refused(["plot", "out", "--log", "--linear"], "cannot be combined")
         refused(["plot", "out", "--colours", "virdis"], "did you mean viridis?")
         refused(["plot", "none/", "-o", "x.png"], "cannot read", 11)
         self.assertFalse([n for n in os.listdir(self.folder) if n.startswith("x.")])

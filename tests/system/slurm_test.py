@@ -236,7 +236,7 @@ class Words(House):
         self.write_job(JOB)
         for args, word in ((["nothing.json"], "no file"), (["job.json", "--nodes", "0"], "from 1"),
                            (["job.json", "--nodes"], "value"), (["job.json", "--cpu", "3"], "--cpu"),
-                           (["job.json", "job.json"], "too many")):
+                           (["job.json", "job.json"], "unexpected argument")):
             with self.subTest(args):
                 p = self.sweep(*args)
                 self.assertEqual(p.returncode, 2, p.stderr)
@@ -244,7 +244,7 @@ class Words(House):
         self.assertFalse(os.path.exists(self.path("job")))
         p = self.sweep("job.json", path="/usr/bin:/bin") if not shutil.which("sbatch") else None
         if p:
-            self.assertIn("sbatch is not here", p.stderr)
+            self.assertIn("sbatch is not in PATH", p.stderr)
         self.assertIn("--nodes N", self.sweep("--help").stdout)
 
 

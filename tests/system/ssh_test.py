@@ -68,7 +68,7 @@ class Ssh(House):
         start = ["--broker", self.endpoint, "--keys", f"{self.keys}/lab.key", "127.0.0.1", "--",
                  "--threads", "1", "--yield", "none", "--name", "a name's spaces"]
         said = self.deploy(*start).stdout  # it is told what is known after some seconds
-        self.assertRegex(said, r"127\.0\.0\.1: copied (at work|started) \(process ")
+        self.assertRegex(said, r"127\.0\.0\.1: copied (connected|started) \(process ")
         until(lambda: [w["host"] for w in self.workers()] == ["a name's spaces"], "it is at work")
         pid = self.workers()[0]["pid"]
         self.assertEqual(os.getsid(pid), pid)
@@ -77,9 +77,9 @@ class Ssh(House):
         key = f"{self.cache}/hillsweep/{os.uname().nodename}/key"
         self.assertEqual(os.stat(key).st_mode & 0o777, 0o600)
         copied = os.stat(programs[0]).st_mtime_ns
-        self.assertIn(f"runs already (process {pid})", self.deploy(*start).stdout)
-        self.assertIn(f"runs (process {pid})", self.deploy("--status", "127.0.0.1").stdout)
-        self.assertIn("given back", self.deploy("--stop", "127.0.0.1").stdout)
+        self.assertIn(f"already running (process {pid})", self.deploy(*start).stdout)
+        self.assertIn(f"running (process {pid})", self.deploy("--status", "127.0.0.1").stdout)
+        self.assertIn("was returned", self.deploy("--stop", "127.0.0.1").stdout)
         until(lambda: not self.workers(), "the worker is gone")
         self.assertFalse(os.path.exists(key))
         again = self.deploy(*start).stdout
@@ -101,7 +101,7 @@ class Ssh(House):
         self.addCleanup(self.deploy, "--stop", *labs)
         self.deploy("--broker", self.endpoint, "--keys", f"{self.keys}/lab.key", *labs)
         until(lambda: sorted(w["host"] for w in self.workers()) == labs, "both are at work")
-        self.assertEqual(self.deploy("--status", *labs).stdout.count("runs (process "), 2)
+        self.assertEqual(self.deploy("--status", *labs).stdout.count("running (process "), 2)
         self.deploy("--stop", "lab1")
         until(lambda: [w["host"] for w in self.workers()] == ["lab2"], "the other one works on")
 
@@ -111,7 +111,7 @@ class Ssh(House):
             f.write("127.0.0.1  # the good one\n\nnobody@127.0.0.1 # the bad one\n")
         p = self.deploy("--broker", self.endpoint, "--keys", f"{self.keys}/lab.key", "--hosts",
                         self.path("machines"), code=1)
-        self.assertRegex(p.stdout, r"127\.0\.0\.1: copied (at work|started)")
+        self.assertRegex(p.stdout, r"127\.0\.0\.1: copied (connected|started)")
         self.assertRegex(p.stdout, r"(?m)^nobody@127\.0\.0\.1: .+")
         until(lambda: len(self.workers()) == 1, "the good one is at work")
 
@@ -141,7 +141,7 @@ class Ssh(House):
 class Words(unittest.TestCase):
     def test_wrong_words_are_refused(self):
         for args, word in (([], "deploy/ssh"), (["--broker"], "value"), (["--hots", "x"], "--hots"),
-                           (["--hosts", "/nowhere"], "/nowhere"), (["lab1"], "which broker")):
+                           (["--hosts", "/nowhere"], "/nowhere"), (["lab1"], "no broker is given")):
             with self.subTest(args):
                 p = subprocess.run([f"{ROOT}/deploy/ssh", *args], capture_output=True, text=True,
                                    env={"PATH": f"{BIN}:/usr/bin:/bin"})

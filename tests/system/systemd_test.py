@@ -146,7 +146,7 @@ class Packages(unittest.TestCase):
         self.hillsweep("plot", "--broker", endpoint, job, "-o", f"/tmp/{job}.png")
         self.same_as_run(job)
         start = self.state(WORKER)["InvocationID"]
-        self.assertIn("in its sandbox", self.machine("journalctl", f"_SYSTEMD_INVOCATION_ID={start}"))
+        self.assertIn("sandbox enabled", self.machine("journalctl", f"_SYSTEMD_INVOCATION_ID={start}"))
 
     def measure(self):
         """Has the metrics written once, into a folder that is another user's."""

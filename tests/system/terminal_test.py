@@ -122,7 +122,7 @@ class Terminals(House):
                 max(len(r) for r in t.text().splitlines()) < 50, "a smaller picture")
         t.type(b"\x03")
         self.assertEqual(t.finish(), 130)
-        self.assertIn("detached; job 1 goes on", t.text())
+        self.assertIn("detached; job 1 continues", t.text())
         self.assertIn("hillsweep watch 1", t.text())
         self.assertNotIn("[", t.text().splitlines()[-2])  # the progress line is gone
         self.assertEqual(self.status("1")["state"], "running")

@@ -87,7 +87,7 @@ class Verify(House):
 
         self.flips(out, verify)
         p = self.client("run", self.write_job(self.job()), "-o", out, broker=False)
-        self.assertIn("done already", p.stderr)
+        self.assertIn("already done", p.stderr)
 
     def test_tiles_that_are_not_there(self):
         """Without its database a folder has the tiles that are sound; run computes the others."""
@@ -109,12 +109,12 @@ class Verify(House):
         flip(os.path.join(out, "F.npy"), 8 * HEAD + 3)
         flip(os.path.join(out, "a.npy"), 8 * HEAD + 3)
         p = self.client("verify", out, broker=False)
-        self.assertRegex(p.stdout, r"tiles? checked; damaged and computed again: 0; mended: a.npy\n")
+        self.assertRegex(p.stdout, r"tiles? checked; damaged and recomputed: 0; repaired: a.npy\n")
         if p.stderr:  # said when it takes longer than a moment
-            self.assertIn("1 tile is damaged and is computed again", p.stderr)
+            self.assertIn("1 tile is damaged and is being recomputed", p.stderr)
         os.truncate(os.path.join(out, "F.npy"), 5000)
         p = self.client("verify", out, broker=False, code=11)
-        self.assertIn("F.npy is shorter than it was made", p.stderr)
+        self.assertIn("F.npy is truncated", p.stderr)
         p = self.client("verify", self.folder + "/nothing", broker=False, code=2)
         self.assertIn("is not the folder of a run", p.stderr)
 

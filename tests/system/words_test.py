@@ -205,7 +205,7 @@ class Words(House):
                                              self.program(name, "--help").stdout):
                 for value in values.split("|"):
                     p = self.program(name, option, value, "--no-such-option")
-                    self.assertIn("no option --no-such-option", p.stderr)
+                    self.assertIn("unknown option --no-such-option", p.stderr)
                     where = "--listen" if name.endswith("broker") else "--broker"
                     p = self.program(name, option, value, where, "nonsense")
                     self.assertIn('"nonsense" is not an endpoint', p.stderr, (option, value))

@@ -262,16 +262,16 @@ enum sandbox sandbox_enter(struct err *why)
     build(&p, (uint32_t)getpid());
     struct sock_fprog filter = {p.len, p.code};
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)) {
-        err_errno(why, ERR_OTHER, "no_new_privs is not to be had");
+        err_errno(why, ERR_OTHER, "cannot set no_new_privs");
         return SANDBOX_OFF;
     }
     long rc = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, &filter);
     if (rc < 0)
-        err_errno(why, ERR_OTHER, "the kernel takes no filter of system calls");
+        err_errno(why, ERR_OTHER, "the kernel does not support seccomp filters");
     else if (rc > 0)
-        err_set(why, ERR_OTHER, "a thread could not be put behind the filter of system calls");
+        err_set(why, ERR_OTHER, "cannot apply the seccomp filter to a thread");
     else if (!holds())
-        err_set(why, ERR_OTHER, "the filter of system calls does not hold");
+        err_set(why, ERR_OTHER, "the seccomp filter has no effect");
     else
         return SANDBOX_ON;
     return SANDBOX_OFF;
@@ -281,7 +281,7 @@ enum sandbox sandbox_enter(struct err *why)
 
 enum sandbox sandbox_enter(struct err *why)
 {
-    err_set(why, ERR_OTHER, "this build has no filter of system calls");
+    err_set(why, ERR_OTHER, "this build has no seccomp filter");
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     return SANDBOX_OFF;
 }

@@ -25,9 +25,9 @@ static bool is_word(const char *text, size_t len, const char *word)
 static int refuse(const char *text, size_t len, const char *why, struct err *err)
 {
     err_set(err, ERR_USAGE, "--yield: %s \"%.*s\"", why, (int)(len < 40 ? len : 40), text);
-    return err_hint(err,
-                    "a list of owner=60s, load=50%%, cpu=50%%, memory=10%%, battery, core=1%%; or "
-                    "all, or none");
+    return err_hint(
+        err, "list some of owner=60s, load=50%%, cpu=50%%, memory=10%%, battery, core=1%%; or "
+             "all, or none");
 }
 
 static int parse_threshold(enum rule rule, const char *text, size_t len, double *out)
@@ -60,10 +60,10 @@ static int parse_one(struct yield_policy *rules, const char *text, size_t len, s
         use(rules, (enum rule)r);
         if (equals &&
             parse_threshold((enum rule)r, equals + 1, len - name - 1, &rules->threshold[r]))
-            return refuse(text, len, "not a threshold:", err);
+            return refuse(text, len, "invalid threshold", err);
         return 0;
     }
-    return refuse(text, len, "there is no rule", err);
+    return refuse(text, len, "unknown rule", err);
 }
 
 int yield_policy_parse(const char *text, struct yield_policy *rules, struct err *err)
@@ -98,10 +98,12 @@ const char *yield_policy_explain_share(double share, double others, char *out, s
     if (share > 0.9)
         return NULL;
     if (count > 0)
-        snprintf(out, size, "%ld%% of the processor, %ld other%s it; --full competes", rough, count,
-                 count == 1 ? " wants" : "s want");
+        snprintf(out, size,
+                 "%ld%% CPU, %ld other program%s running; use --full for normal priority", rough,
+                 count, count == 1 ? " is" : "s are");
     else
-        snprintf(out, size, "%ld%% of the processor, others want it; --full competes", rough);
+        snprintf(out, size, "%ld%% CPU, other programs are running; use --full for normal priority",
+                 rough);
     return out;
 }
 
@@ -140,7 +142,7 @@ static void say_why(struct yield_policy *rules, enum rule rule, const struct act
     size_t size = sizeof rules->reason;
     switch (rule) {
     case RULE_OWNER:
-        snprintf(out, size, "its owner is at work");
+        snprintf(out, size, "the machine's owner is using it");
         break;
     case RULE_LOAD:
         snprintf(out, size, "other programs use %.0f%% of its processor", 100 * s->others);
@@ -154,7 +156,7 @@ static void say_why(struct yield_policy *rules, enum rule rule, const struct act
                  100 * s->memory_wait);
         break;
     case RULE_BATTERY:
-        snprintf(out, size, "it runs on its battery");
+        snprintf(out, size, "it is running on battery power");
         break;
     case RULE_CORE:
     case RULE_COUNT:

@@ -76,7 +76,7 @@ static void give_work_back(struct session *s, const char *reason)
     for (; leases_give_back(s->leases, &run); runs++)
         send_return(s, &run, reason);
     if (runs > 0)
-        log_info("gave unsolved work back runs=%zu reason=\"%s\"", runs, reason);
+        log_info("returned unsolved work runs=%zu reason=\"%s\"", runs, reason);
 }
 
 static void set_paused(struct session *s, bool paused)
@@ -112,7 +112,7 @@ static void on_welcome(struct session *s, const struct wire_msg *msg, int64_t no
     if (s->state != SESSION_CALLING || msg->tag != s->hello_tag)
         return; /* the answer to an earlier HELLO */
     if (s->store != 0 && s->store != msg->welcome.store) {
-        log_info("the broker has another store; all work in hand is forgotten");
+        log_info("the broker has a different data folder; discarding all current work");
         leases_clear(s->leases);
         jobs_clear(s->jobs);
     }
@@ -143,7 +143,7 @@ static void on_refused(struct session *s, const struct wire_msg *msg, int64_t no
         end_session(s, s->state == SESSION_LEAVING ? ERR_NONE : code, text, msg->refused.text.len);
         return;
     }
-    log_warnx("the broker refuses this worker for now: %.*s retry_ms=%u", len, text,
+    log_warnx("the broker has refused this worker temporarily: %.*s retry_ms=%u", len, text,
               msg->refused.retry_ms);
     leases_clear(s->leases);
     s->state = SESSION_REFUSED;
@@ -268,7 +268,7 @@ void session_receive(struct session *s, const void *frame, size_t len, int64_t n
         return;
     if (wire_decode(frame, len, &msg, &err)) {
         s->unknown_frames++;
-        log_debug("a frame is not understood: %s count=%" PRIu64, err.text, s->unknown_frames);
+        log_debug("invalid message: %s count=%" PRIu64, err.text, s->unknown_frames);
         if (err.code == ERR_VERSION)
             end_session(s, ERR_VERSION, err.text, strlen(err.text));
         return;
@@ -439,7 +439,7 @@ static bool is_joined(const struct session *s)
 static void change_state(struct session *s, int64_t now_ms)
 {
     if (s->state == SESSION_JOINED && now_ms >= s->heard_ms + s->config.silence_ms) {
-        log_info("the broker is silent; calling it");
+        log_info("the broker does not answer; reconnecting");
         start_calling(s, now_ms);
     }
     if (s->state == SESSION_REFUSED && now_ms >= s->retry_ms)
@@ -512,7 +512,7 @@ void session_rest(struct session *s, const char *reason)
     if (reason)
         log_info("resting reason=\"%s\"", reason);
     else
-        log_info("at work again");
+        log_info("solving again");
     if (s->state == SESSION_JOINED)
         report_rest(s);
     if (reason)

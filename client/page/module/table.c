@@ -6,7 +6,7 @@ int table_read(const struct table_source *source, const struct table_request *re
                struct table *out, struct err *err)
 {
     (void)source, (void)out;
-    err_set(err, ERR_JOB_REFUSED, "%s: a page reads no files", request->name);
+    err_set(err, ERR_JOB_REFUSED, "%s: the page cannot read files", request->name);
     return err_hint(err, "write its numbers as a w.table");
 }
 

@@ -43,7 +43,7 @@ static void test_a_paused_worker_gets_no_work(void **state)
     assert_true(w->workers[0].paused);
     assert_int_equal(w->workers[0].held_count, 0);
     assert_string_equal(world_worker(w, 0).state, "paused");
-    assert_non_null(strstr(world_info(w, job).reason, "every worker rests"));
+    assert_non_null(strstr(world_info(w, job).reason, "no worker accepts work"));
     world_hello(w, 1); /* another one is not meant */
     assert_true(w->workers[1].held_count > 0);
     assert_false(w->workers[1].paused);
@@ -334,7 +334,7 @@ static void test_a_third_machine_sets_the_second_aside(void **state)
     assert_int_equal(w->refused, 1);
     assert_int_equal(w->distrusted, 0);
     assert_string_equal(machine_info(w, "two").state, "set aside");
-    assert_non_null(strstr(machine_info(w, "two").reason, "not those of one and three"));
+    assert_non_null(strstr(machine_info(w, "two").reason, "from those of one and three"));
 }
 
 static void test_a_third_machine_sets_the_first_aside_and_its_tile_is_computed_anew(void **state)

@@ -413,7 +413,7 @@ static void test_files_that_are_gone(void **state)
     assert_int_equal(truncate(path, 5000), 0);
     f = verify(r, 1);
     assert_int_equal(f.err.code, ERR_STORAGE);
-    assert_non_null(strstr(f.err.text, "shorter than it was made"));
+    assert_non_null(strstr(f.err.text, "truncated"));
     f = verify(r, 77);
     assert_int_not_equal(f.err.code, 0);
     job_destroy(job);

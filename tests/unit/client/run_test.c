@@ -89,7 +89,7 @@ static void an_end_is_told_with_the_last_words(void **state)
     child_error(&child, &err);
     assert_int_equal(err.code, ERR_OTHER);
     assert_non_null(strstr(err.text, "signal 9"));
-    assert_non_null(strstr(err.text, "memory is short"));
+    assert_non_null(strstr(err.text, "memory ran out"));
 }
 
 /* Some shells and services start programs so. */

@@ -38,7 +38,7 @@ static void each_cause_has_its_word(void **state)
     } cases[] = {
         {"no_workers", "queued", "\"connected\":0", OPEN, "", "--broker tcp://office:7117"},
         {"paused", "paused", HERE, OPEN, "", "hillsweep resume 7"},
-        {"storage", "running", HERE, OPEN, "\"storage\":\"No space left\"", "room"},
+        {"storage", "running", HERE, OPEN, "\"storage\":\"No space left\"", "free space"},
         {"banned", "running", "\"connected\":1,\"banned\":1,\"ban_reason\":\"x\"", OPEN, "",
          "workers"},
         {"silent", "running", "\"connected\":1,\"silent\":1", OPEN, "", ""},

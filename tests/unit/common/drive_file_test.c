@@ -281,7 +281,7 @@ static const struct refusal refusals[] = {
      "\"columns\": [\"t\", \"A\"]"},
     {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n",
      "w:10: the cell contains the spreadsheet error", "correct"},
-    {"one column", "", "W\n", "", "w:1: there is one column of numbers, t is missing", ""},
+    {"one column", "", "W\n", "", "w:1: there is only one column of numbers, so t is missing", ""},
     {"decimal commas, one column", "0,95\n1,02\n2,50\n3,75\n4,00\n", "", "",
      "\"0,95\" is one number with a decimal comma: t is missing", "separated by"},
     {"decimal commas, or two columns", "0,95\n1,12\n2,50\n3,75\n4,10\n", "", "",

@@ -208,7 +208,7 @@ static void strangers_are_told_what_they_are(void **state)
     zmq_close(broker);
     assert_int_equal(listen_somewhere("127.0.0.1", NULL, &err), 0);
     assert_int_equal(knock(&other, &err), CONNECTOR_KEYLESS);
-    assert_non_null(strstr(err.text, "has no keys"));
+    assert_non_null(strstr(err.text, "uses no keys"));
     assert_int_equal(knock(NULL, &err), CONNECTOR_IN);
 }
 

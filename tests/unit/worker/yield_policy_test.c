@@ -295,7 +295,7 @@ static void it_goes_on_when_all_has_been_calm(void **state)
     assert_non_null(yield_policy_judge(&rules, &nobody, 8999));
     assert_null(yield_policy_judge(&rules, &nobody, 9000));
     assert_non_null(yield_policy_judge(&rules, &drained, 9250));
-    assert_string_equal(yield_policy_judge(&rules, &drained, 9500), "it runs on its battery");
+    assert_string_equal(yield_policy_judge(&rules, &drained, 9500), "it is running on battery power");
 }
 
 static void it_says_who_has_the_processor(void **state)
@@ -304,11 +304,11 @@ static void it_says_who_has_the_processor(void **state)
     char out[128];
     assert_null(yield_policy_explain_share(0.95, 3, out, sizeof out));
     assert_string_equal(yield_policy_explain_share(0.47, 1.8, out, sizeof out),
-                        "50% of the processor, 2 others want it; --full competes");
+                        "50% CPU, 2 other programs are running; use --full for normal priority");
     assert_string_equal(yield_policy_explain_share(0.012, 1, out, sizeof out),
-                        "1% of the processor, 1 other wants it; --full competes");
+                        "1% CPU, 1 other program is running; use --full for normal priority");
     assert_string_equal(yield_policy_explain_share(0.5, 0, out, sizeof out),
-                        "50% of the processor, others want it; --full competes");
+                        "50% CPU, other programs are running; use --full for normal priority");
 }
 
 #define ON_MACHINE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

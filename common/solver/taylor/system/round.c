@@ -323,8 +323,10 @@ void round_run(struct system_work *w)
     if (++w->rounds >= PROJECTION_STEPS) {
         FOR_LANES (k, w->live)
             if (needs_too_many_steps(w, k))
-                point_fail(w, k, "the limit of %d steps is too small; the integration reached",
-                           SYSTEM_STEPS_MAX);
+                point_fail(
+                    w, k,
+                    "the limit of %d steps is exceeded (a singularity, or too long a span) at",
+                    SYSTEM_STEPS_MAX);
     }
     if (w->live != 0 && (changed | w->fresh | w->jumped) != 0)
         round_prepare(w);
