@@ -6,13 +6,14 @@ option(HILLSWEEP_PAGE "Build the page of hillsweep explore, where there is a com
 set(try ${CMAKE_CURRENT_BINARY_DIR}/try)
 file(WRITE ${try}.c "#include <math.h>\n#include <stdlib.h>\nint main(void) { return (int)sin(atof(\"1\")); }\n")
 find_program(WASM_CC clang)
+find_program(XZ xz)
 set(WASM_LINK ${WASM_CC} --target=wasm32-wasi -mexec-model=reactor)
 execute_process(COMMAND ${WASM_LINK} -msimd128 ${try}.c -lm -o ${try}.wasm RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
 
 add_library(page STATIC template.c)
 target_link_libraries(page PUBLIC house)
-if(failed OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
-    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc or libclang-rt-dev-wasm32 is missing")
+if(failed OR NOT XZ OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
+    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc, libclang-rt-dev-wasm32 or xz is missing")
     return()
 endif()
 
@@ -81,7 +82,7 @@ add_custom_command(OUTPUT ${module}
 # --- the file -------------------------------------------------------------------------------------
 
 set(scripts)
-foreach(script solver worker crew axis address trail mode job numbers passes profile picture frame legend
+foreach(script lzma solver worker crew axis address trail mode job numbers passes profile picture frame legend
                chart below questions readout equation explorer pointer keys share controls main)
     list(APPEND scripts ${CMAKE_CURRENT_SOURCE_DIR}/script/${script}.js)
 endforeach()

@@ -26,8 +26,8 @@ int template_get(const char **text, size_t *len, struct err *err)
     (void)text, (void)len;
     err_set(err, ERR_OTHER, "this hillsweep was built without the page");
     return err_hint(err,
-                    "install clang, lld, wasi-libc and libclang-rt-dev-wasm32 (deploy/install-deps "
-                    "does), and build it again");
+                    "install clang, lld, wasi-libc, libclang-rt-dev-wasm32 and xz-utils (as "
+                    "deploy/install-deps does), and build it again");
 }
 
 #endif

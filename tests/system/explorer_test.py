@@ -189,7 +189,7 @@ class Drawing(Page):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
         self.explore(example("resonance"), *SMALL)
         self.addCleanup(self.browser.open, "about:blank")
-        for path in glob.glob(f"{ROOT}/client/examples/*.json"):
+        for path in glob.glob(f"{ROOT}/client/examples/**/*.json", recursive=True):
             name = os.path.basename(path) + ".html"
             with self.subTest(name):
                 self.client("explore", path, "-o", name, "--no-open", broker=False)

@@ -3,6 +3,7 @@ import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
 import { Explorer } from "./explorer.js";
 import { commandOf, formulasOf, rangesOf, spellOut, withFormula } from "./job.js";
+import { decompress } from "./lzma.js";
 import { confine, namesOf } from "./mode.js";
 import { askPoint } from "./questions.js";
 import { $ } from "./readout.js";
@@ -15,8 +16,7 @@ const HANDS = 8; // workers at most
 async function compile() {
   const packed = atob($("module").textContent), bytes = new Uint8Array(packed.length);
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
-  const raw = new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip")));
-  return WebAssembly.compile(await raw.arrayBuffer());
+  return WebAssembly.compile(decompress(bytes, Number($("module").dataset.size)));
 }
 
 /** Solvers for the page itself, for points and for pictures, and what they say of the job.
