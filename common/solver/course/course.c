@@ -4,6 +4,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/leaf/chebyshev.h"
+#include "common/solver/drive/peak.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,16 +16,20 @@
 #define ROUNDINGS  8.0  /* of 2^-53 of the largest value: there is nothing below */
 #define HALVINGS   40
 #define POLE_LOOK  20  /* halvings left when a function's range is noted: what bounds it has hold */
-#define PIECES     512 /* of a function on a stretch: one that needs more is not followed */
+#define PIECES     1024 /* of a function on a stretch: one that needs more is not followed */
 #define CUTS       64
 #define VALUE_MAX  0x1p1018 /* below it the series through TERMS values is finite */
+#define NOTHING    1e-290   /* a smaller value may have lost digits to underflow */
 
 enum { POLL_PIECES = 64 };
 
-/* Where a function may have kinks and jumps. */
+_Static_assert(TERMS == PEAK_NODES, "peaks are sought between the points of a piece");
+
+/* Where a function may have kinks and jumps, and the arguments that locate its narrow peaks. */
 struct breaks {
     struct expr_switch *list;
-    size_t count;
+    struct expr **features;
+    size_t count, feature_count;
 };
 
 /* Of a function on a piece. */
@@ -49,6 +54,9 @@ struct course {
     /* the stretch at hand */
     const struct stretch *stretch;
     struct samples samples;
+    const struct breaks *of_reduction;
+    double rounding_share; /* of the largest piece so far, below which nothing is resolved */
+    double negligible;
     int pieces_left;
     struct range outer; /* about the piece at hand, where that is short */
 };
@@ -58,6 +66,7 @@ struct course {
 static void find_breaks(const struct expr *e, struct breaks *b)
 {
     b->list = mem_alloc(expr_step_count(e), sizeof *b->list);
+    b->features = mem_alloc(expr_step_count(e), sizeof *b->features);
     for (size_t i = 0; i < expr_step_count(e); i++) {
         struct expr_switch s;
         if (!expr_switch(e, i, &s))
@@ -65,7 +74,7 @@ static void find_breaks(const struct expr *e, struct breaks *b)
         if (s.kind == EXPR_SWITCH_BREAK)
             b->list[b->count++] = s;
         else
-            expr_destroy(s.argument);
+            b->features[b->feature_count++] = s.argument;
     }
 }
 
@@ -89,7 +98,10 @@ void course_destroy(struct course *c)
     for (size_t i = 0; i < c->outputs->reduction_count; i++) {
         for (size_t k = 0; k < c->breaks[i].count; k++)
             expr_destroy(c->breaks[i].list[k].argument);
+        for (size_t k = 0; k < c->breaks[i].feature_count; k++)
+            expr_destroy(c->breaks[i].features[k]);
         mem_free(c->breaks[i].list);
+        mem_free(c->breaks[i].features);
     }
     mem_free(c->breaks);
     mem_free(c->tally);
@@ -144,13 +156,16 @@ static void take_samples(struct course *c, size_t lane, double from, double to)
     sample_series(&stretch->w, s, all->value[FUNCTION_W]);
 }
 
-/* What the function is off by at most, at any of the points. */
+/* Returns the largest error of the function at the points. *noise is the part of it that varies from
+ * point to point, which no series resolves. */
 static double find_error(const struct course *c, double grad[FUNCTION_COUNT][TERMS],
-                         const double *rounding)
+                         const double *rounding, double *noise)
 {
     const struct stretch *s = c->stretch;
     const double *t = c->samples.value[FUNCTION_T];
-    double most = 0;
+    const double z_noise = UNIT * (fabs(s->z.c[0]) + fabs(s->z.c[1]) * s->length);
+    const double dz_noise = UNIT * (fabs(s->dz.c[0]) + fabs(s->dz.c[1]) * s->length);
+    double most = *noise = 0;
     for (int i = 0; i < TERMS; i++) {
         const double off[] = {fabs(grad[FUNCTION_Z][i]) * s->z.error,
                               fabs(grad[FUNCTION_DZ][i]) * s->dz.error,
@@ -160,6 +175,8 @@ static double find_error(const struct course *c, double grad[FUNCTION_COUNT][TER
         for (int k = 0; k < 4; k++) /* 0 times infinity is 0 */
             sum += off[k] == off[k] ? off[k] : 0;
         most = sum > most ? sum : most;
+        *noise = fmax(*noise, rounding[i] + off[3] + fabs(grad[FUNCTION_Z][i]) * z_noise +
+                                  fabs(grad[FUNCTION_DZ][i]) * dz_noise);
     }
     return most;
 }
@@ -171,12 +188,12 @@ static inline double fit_series(struct course *c, size_t lane, const struct expr
     double rounding[TERMS], grad[FUNCTION_COUNT][TERMS];
     double *grads[] = {grad[0], grad[1], grad[2], NULL, NULL, grad[FUNCTION_W]};
     const double *in[FUNCTION_COUNT];
-    double size = 0, rest = 0;
+    double size = 0, rest = 0, noise;
     take_samples(c, lane, p->from, p->to);
     for (int i = 0; i < FUNCTION_COUNT; i++)
         in[i] = c->samples.value[i];
     expr_eval_grad(e, TERMS, in, value, grads, rounding);
-    p->error = find_error(c, grad, rounding);
+    p->error = find_error(c, grad, rounding, &noise);
     for (int k = 0; k < TERMS; k++)
         p->c[k] = 0;
     for (int i = 0; i < TERMS; i++)
@@ -186,10 +203,26 @@ static inline double fit_series(struct course *c, size_t lane, const struct expr
         size += fabs(p->c[k]);
     for (int k = TERMS - REST; k < TERMS; k++)
         rest += fabs(p->c[k]);
-    double least = fmax(REST_LEAST * c->tolerance, ROUNDINGS * UNIT) * size;
-    allowed[0] = fmax(REST_SHARE * p->error, least);
+    c->negligible = fmax(c->negligible, size < VALUE_MAX ? c->rounding_share * size : 0);
+    double least = fmax(REST_LEAST * c->tolerance, ROUNDINGS * UNIT) * size + c->negligible;
+    allowed[0] = fmax(fmax(REST_SHARE * p->error, noise), least);
     allowed[1] = least;
     return rest;
+}
+
+/* Whether the function may have a peak between the samples at hand. */
+static bool hides_peak(const struct course *c)
+{
+    const double *in[FUNCTION_COUNT];
+    double argument[TERMS];
+    for (int i = 0; i < FUNCTION_COUNT; i++)
+        in[i] = c->samples.value[i];
+    for (size_t k = 0; k < c->of_reduction->feature_count; k++) {
+        expr_eval_batch(c->of_reduction->features[k], TERMS, in, argument);
+        if (peak_is_hidden(-1, 1, c->chebyshev.x, argument))
+            return true;
+    }
+    return false;
 }
 
 static struct range find_range(const struct piece *p, const double *value)
@@ -252,7 +285,7 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
         c->outer = find_range(&p, value);
     int has_overflowed = !isfinite(allowed[1]) && !isnan(p.c[0]); /* allowed[1] follows its size */
     int is_incomplete = has_overflowed ? settle_overflow(&p, value) : rest > allowed[0];
-    if (is_incomplete && halvings > 0 && --c->pieces_left > 0) {
+    if (halvings > 0 && (is_incomplete || hides_peak(c)) && --c->pieces_left > 0) {
         walk_pieces(c, lane, e, from, middle, halvings - 1, visit, arg);
         walk_pieces(c, lane, e, middle, to, halvings - 1, visit, arg);
         return;
@@ -343,12 +376,16 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     if (!(from < to) || looker.tally->is_lost)
         return;
     c->pieces_left = PIECES;
+    c->of_reduction = b;
+    c->rounding_share = 0;
+    c->negligible = NOTHING;
     for (size_t k = 0; k < b->count; k++) {
         cuts.at = &b->list[k];
         walk_pieces(c, lane, cuts.at->argument, from, to, HALVINGS, cut_piece, &cuts);
     }
     cuts.s[cuts.count++] = to;
     c->outer = (struct range){-INFINITY, INFINITY, INFINITY};
+    c->rounding_share = r->what->kind <= EXPR_MEAN ? UNIT : 0; /* conditions need every sign */
     for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
         if (cuts.s[k] > from)
             walk_pieces(c, lane, r->what->of, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
