@@ -266,8 +266,8 @@ def kill_worker(trial, choose, kills):
         if code:
             return f"ends with an error ({lacks or 'all rows are there'})"
         if lacks:
-            return f"ends as if all were well: {lacks} (kill {n} of {kills})"
-    return "carries on"
+            return f"reports success: {lacks} (kill {n} of {kills})"
+    return "continues"
 
 
 ANEW = 0.8  # who has done half already and resumes needs half; so much varies by itself
@@ -288,7 +288,7 @@ def kill_main(trial, choose=itself):
     if share < ANEW:  # or the machine has become faster meanwhile: undisturbed once more
         clean(trial.folder, trial.keep)
         share = cpu / once(trial.command, trial.folder, trial.env)[1]
-    told = "starts anew" if share > ANEW else f"resumes, {100 * (1 - share):.0f} % of the CPU time spared"
+    told = "restarts" if share > ANEW else f"resumes, {100 * (1 - share):.0f} % of the CPU time saved"
     told += f", {lacks}" if lacks else ""
     return told + (f"; leaves {left} process{'es' * (left > 1)} behind" if left else "")
 
@@ -307,4 +307,4 @@ def kill_broker(trial, name, command):
     if code or lacks:
         return f"ends with exit code {code}: {lacks}"
     share = (cpu_of_children() - began) / trial.cpu_s
-    return f"carries on with {max(0, 100 * (share - 1)):.0f} % more CPU time"
+    return f"continues with {max(0, 100 * (share - 1)):.0f} % more CPU time"
