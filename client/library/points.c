@@ -1,5 +1,5 @@
-/* Scattered points, in pieces that threads take one after the other. A piece has points of one
- * slice only. */
+/* Scattered points, in pieces that threads take one after the other. If slices solve them, a
+ * piece has points of one slice only. */
 #include "client/library/internal.h"
 
 #include "client/library/crew.h"
@@ -27,7 +27,12 @@ static bool take_piece(struct request *r, struct point_set *piece)
     do {
         if (first >= r->points.count || atomic_load(&r->tally.stop))
             return false;
-        *piece = point_set_next_run(&r->points, &r->plan->core->slices, first, r->piece_size);
+        size_t left = r->points.count - first;
+        if (plan_sorts_points(r->plan->core))
+            *piece = point_set_next_run(&r->points, &r->plan->core->slices, first, r->piece_size);
+        else
+            *piece = (struct point_set){r->points.coordinate, NULL, first,
+                                        left < r->piece_size ? left : r->piece_size};
     } while (!atomic_compare_exchange_strong(&r->next, &first, first + piece->count));
     return true;
 }
@@ -71,7 +76,7 @@ static int solve_request(struct request *r, unsigned threads, struct err *err)
 {
     const struct plan *core = r->plan->core;
     size_t count = r->points.count, *order = NULL;
-    size_t pieces = core->has_outer_axes ? count : (count + PIECE_MIN - 1) / PIECE_MIN;
+    size_t pieces = plan_sorts_points(core) ? count : (count + PIECE_MIN - 1) / PIECE_MIN;
     if (threads == 0)
         threads = pieces > 1 ? crew_cores() : 1;
     if (threads > pieces)
@@ -80,7 +85,7 @@ static int solve_request(struct request *r, unsigned threads, struct err *err)
     r->piece_size = share < PIECE_MIN ? PIECE_MIN : share < PIECE_MAX ? share : PIECE_MAX;
     if (threads > 1 && prepare_for_threads(r, err) != 0)
         return -1;
-    if (core->has_outer_axes) {
+    if (plan_sorts_points(core)) {
         r->points.order = order = point_set_sort(r->points.coordinate, count, &core->slices);
         if (order == NULL)
             return arena_no_memory(err);

@@ -69,11 +69,19 @@ static int visit_part(void *arg, const struct slices_part *part)
 static int solve_block(void *arg, struct err *err)
 {
     const struct block_call *call = arg;
-    if (call->executor->plan->model_plan != NULL)
-        return model_batch_block(call->executor, call->rectangle, call->out, call->progress, err);
-    if (slices_cut(&call->executor->plan->slices, call->rectangle, visit_part, arg) != 0)
+    struct executor *e = call->executor;
+    const struct job_tile *r = call->rectangle;
+    const struct solved_points solved = {.way = e->plan->grid,
+                                         .rectangle = r,
+                                         .count = (r->row1 - r->row0) * (r->column1 - r->column0),
+                                         .out = call->out};
+    if (e->plan->grid == PLAN_MODEL) {
+        if (model_batch_block(e, r, call->out, call->progress, err) != 0)
+            return -1;
+    } else if (slices_cut(&e->plan->slices, r, visit_part, arg) != 0) {
         return executor_stopped(err);
-    return 0;
+    }
+    return executor_retry(e, solved, call->progress, err);
 }
 
 /* Leaves are polynomials in the job's own two axes, so only plain jobs have them. */

@@ -28,6 +28,7 @@ static int run_guarded(void *arg, struct err *err)
     struct executor *e = call->executor;
     if (e->cache == NULL)
         e->cache = mem_alloc(1, sizeof *e->cache);
+    e->cache->has_refused_slice = false;
     call->rc = call->work(call->arg, err);
     return 0;
 }
@@ -84,7 +85,7 @@ static struct cached_slice *create_cached(const struct plan *plan, const double 
     if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->at, point))
         c->slice = plan->shared;
     else
-        slice_create(plan->job, c->at, plan->reference, NULL, &c->slice, &c->refusal);
+        slice_create(plan->slices.job, c->at, plan->reference, NULL, &c->slice, &c->refusal);
     return c;
 }
 
@@ -106,6 +107,7 @@ struct cached_slice *executor_find_slice(struct executor *e, const double *point
     for (size_t i = place - 1; i > 0; i--)
         slices[i] = slices[i - 1];
     slices[0] = found;
+    e->cache->has_refused_slice |= found->slice == NULL;
     return found;
 }
 
@@ -121,6 +123,24 @@ struct solver *executor_find_solver(struct cached_slice *c, unsigned range, stru
     *added = (struct range_solver){c->solvers, range, solver_create(plan, isa_default())};
     c->solvers = added;
     return added->solver;
+}
+
+const struct planned_model *executor_find_model(struct executor *e)
+{
+    if (e->plan->model != NULL)
+        return e->plan->model;
+    if (!e->cache->has_sought_model)
+        e->cache->model = planned_model_create(e->plan->job, &e->plan->slicing, NULL);
+    e->cache->has_sought_model = true;
+    return e->cache->model;
+}
+
+struct router *executor_find_router(struct executor *e)
+{
+    const struct planned_model *m = executor_find_model(e);
+    if (e->cache->router == NULL && m != NULL && m->route != NULL)
+        e->cache->router = router_create(m->route);
+    return e->cache->router;
 }
 
 void executor_note_failure(struct executor *e, const struct cached_slice *c, const char *reason)
@@ -143,6 +163,13 @@ int executor_yield(void *progress, size_t points_done)
 {
     const struct progress *p = progress;
     return p->yield != NULL && p->yield(p->arg, p->done + points_done) != 0;
+}
+
+int executor_poll(void *arg, size_t points_done)
+{
+    (void)arg, (void)points_done;
+    cancel_poll();
+    return 0;
 }
 
 int executor_stopped(struct err *err)

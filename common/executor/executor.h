@@ -28,6 +28,9 @@ struct executor {
 void executor_init(struct executor *e, const struct plan *plan);
 void executor_fini(struct executor *e);
 
+/* A progress function that only polls the thread's cancel scope. */
+int executor_poll(void *arg, size_t points_done);
+
 /* Solves a rectangle of the job's rows and columns into `out`, in C order. `leaves` may be NULL;
  * otherwise it is as in solver_tile. progress->done grows by the number of points. */
 int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,

@@ -2,8 +2,8 @@
 #define COMMON_EXECUTOR_INTERNAL_H
 
 #include "common/executor/executor.h"
+#include "common/executor/planned_model.h"
 #include "common/problem/model_outputs.h"
-#include "common/solver/plan/model_plan.h"
 
 /* Between executor.c (the guard and the cache), block.c, points.c and trajectory.c, which solve
  * slices, and model_batch.c and model_trajectory.c, which solve model plans. */
@@ -48,6 +48,10 @@ struct model_batch {
 struct executor_cache {
     struct cached_slice *slices[CACHED_SLICES]; /* the most recently used first */
     struct point_scratch *scratch;              /* points.c */
+    bool has_refused_slice;                     /* during this call */
+    struct planned_model *model;                /* if the plan has none, once it was needed */
+    bool has_sought_model;
+    struct router *router;
     struct model_batch batch;
     struct model_trajectory *trajectory; /* of the last call */
 };
@@ -70,8 +74,33 @@ void executor_note_failure(struct executor *e, const struct cached_slice *c, con
 /* A solver_yield_fn for a struct progress whose `done` points precede the solver's call. */
 int executor_yield(void *progress, size_t points_done);
 
+/* Returns the job as a model, or NULL. Borrowed until the executor's arena is freed. */
+const struct planned_model *executor_find_model(struct executor *e);
+
+/* Returns NULL unless both slices and a model can solve the job. */
+struct router *executor_find_router(struct executor *e);
+
 /* Sets the error of a call that yield has stopped; returns -1. */
 int executor_stopped(struct err *err);
+
+/* ---- points.c and retry.c; these run under executor_run ---- */
+
+/* As executor_points, by slices. Points that no method can reach fail. */
+int sliced_points_solve(struct executor *e, const struct point_set *points,
+                        const struct arrays *out, struct progress *progress, struct err *err);
+
+/* Points that have been solved one way: a rectangle of the grid, or else scattered ones. */
+struct solved_points {
+    enum plan_way way;
+    const struct job_tile *rectangle;
+    const struct point_set *points;
+    size_t count, first_failure;
+    const struct arrays *out;
+};
+
+/* Solves the failed ones the other way, if that may help, and updates the executor's reason. */
+int executor_retry(struct executor *e, struct solved_points solved, struct progress *progress,
+                   struct err *err);
 
 /* ---- model_batch.c ---- */
 
@@ -97,7 +126,7 @@ int model_batch_points(struct executor *e, const struct point_set *points, const
 /* These run under executor_run. */
 int model_trajectory_solve(struct executor *e, const struct trajectory_request *r, uint8_t *status,
                            struct err *err);
-void model_trajectory_span(const struct executor *e, const double *coordinates, double span[2]);
+void model_trajectory_span(struct executor *e, const double *coordinates, double span[2]);
 double model_trajectory_period(struct executor *e, const double *coordinates);
 void model_trajectory_destroy(struct model_trajectory *d);
 

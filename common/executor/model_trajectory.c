@@ -19,9 +19,9 @@ struct model_trajectory {
 
 /* ---- point nodes ---- */
 
-static const struct model *plan_model(const struct executor *e)
+static const struct model *plan_model(struct executor *e)
 {
-    return model_plan_problem(e->plan->model_plan)->model;
+    return executor_find_model(e)->model;
 }
 
 static struct point_table *load_point(struct model_batch *b, const struct model_plan *plan,
@@ -31,13 +31,6 @@ static struct point_table *load_point(struct model_batch *b, const struct model_
     for (size_t i = 0; i < t->model->parameter_count; i++)
         t->parameter[i][0] = coordinates[i];
     return t;
-}
-
-static int poll_cancellation(void *arg, size_t points_done)
-{
-    (void)arg, (void)points_done;
-    cancel_poll();
-    return 0;
 }
 
 /* The node must not use observables. */
@@ -56,7 +49,7 @@ static double evaluate_at(const struct model *m, node_id node, const double *coo
     return value;
 }
 
-void model_trajectory_span(const struct executor *e, const double *coordinates, double span[2])
+void model_trajectory_span(struct executor *e, const double *coordinates, double span[2])
 {
     const struct model *m = plan_model(e);
     span[0] = evaluate_at(m, m->times.from, coordinates);
@@ -69,10 +62,11 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
     if (m->period != NODE_NONE && (m->graph.node[m->period].uses & USES_OBSERVABLE) == 0)
         return evaluate_at(m, m->period, coordinates);
     for (size_t i = 0; i < m->observable_count; i++) {
-        if (m->observable[i].kind != OBSERVE_PERIOD)
+        if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model(e)->plan == NULL)
             continue;
-        struct point_table *t = load_point(&e->cache->batch, e->plan->model_plan, coordinates);
-        model_solver_run(e->cache->batch.solver, t, &(struct progress){poll_cancellation, NULL, 0});
+        struct point_table *t =
+            load_point(&e->cache->batch, executor_find_model(e)->plan, coordinates);
+        model_solver_run(e->cache->batch.solver, t, &(struct progress){executor_poll, NULL, 0});
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
     return 0;
@@ -158,10 +152,10 @@ void model_trajectory_destroy(struct model_trajectory *d)
     mem_free(d);
 }
 
-static struct model_trajectory *derive(const struct executor *e, const struct trajectory_request *r,
+static struct model_trajectory *derive(struct executor *e, const struct trajectory_request *r,
                                        double start, struct err *err)
 {
-    const struct model_problem *problem = model_plan_problem(e->plan->model_plan);
+    const struct planned_model *problem = executor_find_model(e);
     struct model_trajectory *d = mem_alloc(1, sizeof *d);
     struct model *m = d->model = model_copy(problem->model);
     drop_observables(m);
@@ -255,7 +249,7 @@ int model_trajectory_solve(struct executor *e, const struct trajectory_request *
     if (d == NULL)
         return -1;
     struct point_table *t = load_point(&d->batch, d->plan, r->coordinates);
-    model_solver_run(d->batch.solver, t, &(struct progress){poll_cancellation, NULL, 0});
+    model_solver_run(d->batch.solver, t, &(struct progress){executor_poll, NULL, 0});
     *status = store_results(d, r);
     model_batch_note_failure(e, t);
     if (r->count * (r->variable_count + 1) > CACHED_VALUES_MAX) {

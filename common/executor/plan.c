@@ -1,7 +1,11 @@
 #include "common/executor/plan.h"
 
 #include "common/base/arena.h"
-#include "common/solver/plan/model_plan.h"
+#include "common/executor/executor.h"
+#include "common/executor/planned_model.h"
+#include "common/job/convert.h"
+#include "common/outputs/point_status.h"
+#include "common/solver/plan/planner.h"
 #include <stdio.h>
 
 enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
@@ -17,7 +21,8 @@ static int create_slice(const struct plan_request *r, size_t number, struct slic
 {
     double at[JOB_AXES_MAX];
     slices_values(&r->result->slices, number, at);
-    return slice_create(r->job, at, r->result->reference, r->options.table, out, err);
+    return slice_create(r->result->slices.job, at, r->result->reference, r->options.table, out,
+                        err);
 }
 
 /* If every trial is refused, the error is that of the first slice. */
@@ -41,32 +46,115 @@ static int check_solver(const struct plan_request *r, struct err *err)
     return err_hint(err, "remove \"solver\", or solve the job with hillsweep run or on a broker");
 }
 
-static int plan_model(const struct plan_request *r, const struct model *model, struct err *err)
+/* ---- the model ---- */
+
+/* The solvers "tile" and "gsl" name methods of slices. */
+static bool may_choose(const struct job *job)
+{
+    return job->solver == JOB_AUTO || job->solver == JOB_POINT;
+}
+
+static void report_model(const struct plan *plan, struct plan_report *report)
+{
+    *report = (struct plan_report){.summary = model_plan_summary(plan->model->plan),
+                                   .point_ns = model_plan_point_cost_ns(plan->model->plan)};
+    struct plan_summary *summary = &report->summary;
+    summary->rejected[0].method = "the methods for Hill's equation";
+    summary->rejected[0].reason =
+        plan->has_slices ? route_explain(&plan->slicing) : plan->why_no_slices;
+    summary->rejected_count = 1;
+}
+
+/* Returns 0. */
+static int choose_model(const struct plan_request *r)
 {
     struct plan *plan = r->result;
-    struct model_axis axis[JOB_AXES_MAX];
-    for (size_t i = 0; i < r->job->axis_count; i++) {
-        axis[i] = (struct model_axis){r->job->axis[i].values.values, r->job->axis[i].values.count};
-        plan->slices.outer[i] = false;
-    }
-    plan->slices.count = 1;
-    if (model_plan_create(model, axis, &plan->model_plan, err) != 0)
-        return -1;
+    plan->grid = PLAN_MODEL;
+    plan->points = plan->has_slices ? PLAN_EITHER : PLAN_MODEL;
     if (r->options.report != NULL)
-        *r->options.report =
-            (struct plan_report){.summary = model_plan_summary(plan->model_plan),
-                                 .point_ns = model_plan_point_cost_ns(plan->model_plan)};
+        report_model(plan, r->options.report);
     return 0;
 }
 
-static int plan_slices(const struct plan_request *r, struct err *err)
+/* Whether the model plan solves the first and the last point of the grid. */
+static bool solves_corners(const struct plan *plan)
+{
+    const struct job *job = plan->job;
+    const size_t rows = job_rows(job), columns = job_columns(job);
+    const struct job_tile corner[] = {{0, 1, 0, 1}, {rows - 1, rows, columns - 1, columns}};
+    struct executor e;
+    struct arrays out;
+    struct err err;
+    bool is_solved = true;
+    executor_init(&e, plan);
+    arrays_init(&out, job, 1, false);
+    for (size_t i = 0; is_solved && i < (job_points(job) > 1 ? 2 : 1); i++)
+        is_solved = executor_block(&e, &corner[i], &out, NULL,
+                                   &(struct progress){executor_poll, NULL, 0}, &err) == 0 &&
+                    (out.status[0] == POINT_DONE || out.status[0] == POINT_LIMITED);
+    arrays_fini(&out);
+    executor_fini(&e);
+    return is_solved;
+}
+
+/* Slices refuse what exceeds their limits, but also what has no solution. A trial tells the two
+ * apart. Equations were never promised slices. */
+static int replace_slices(const struct plan_request *r, struct err *err)
+{
+    struct plan *plan = r->result;
+    if (plan->model == NULL)
+        plan->model = planned_model_create(plan->job, &plan->slicing, NULL);
+    const struct planned_model *m = plan->model;
+    if (m == NULL || m->plan == NULL)
+        return -1;
+    plan->has_slices = plan->has_outer_axes = false;
+    plan->why_no_slices = "the problem exceeds their limits";
+    plan->grid = PLAN_MODEL;
+    if (plan->hill == NULL && (m->route == NULL || job_has_period(plan->job) ||
+                               !route_is_affordable(m->route, m->axis) || !solves_corners(plan)))
+        return -1;
+    if (err != NULL)
+        *err = (struct err){0};
+    return choose_model(r);
+}
+
+/* ---- slices ---- */
+
+static bool has_fast_reducer(const struct job *job)
+{
+    struct problem p;
+    if (!job->reduces || job_is_general(job) || problem_init(&p, job, NULL, NULL) != 0)
+        return false;
+    bool is_fast = planner_has_fast_reducer(&p.spec);
+    problem_fini(&p);
+    return is_fast;
+}
+
+static void describe_slices(struct plan *plan)
+{
+    const struct job *job = plan->hill != NULL ? plan->hill : plan->job;
+    slices_init(&plan->slices, job);
+    plan->has_slices = job->model == NULL;
+    if (!plan->has_slices)
+        return;
+    for (size_t i = 0; i < job->axis_count; i++)
+        plan->has_outer_axes |= plan->slices.outer[i];
+    plan->slicing = (struct slicing){.slices = (double)plan->slices.count,
+                                     .points = (double)job_points(job),
+                                     .has_outer_axes = plan->has_outer_axes,
+                                     .is_general = job_is_general(job),
+                                     .is_forced = job->form != NULL && job->form->is_forced,
+                                     .has_series = job->series != 0,
+                                     .has_reductions = job->reduces,
+                                     .has_fast_reducer = has_fast_reducer(job)};
+}
+
+static int choose_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
     struct slice *slice;
-    for (size_t i = 0; i < r->job->axis_count; i++)
-        plan->has_outer_axes |= plan->slices.outer[i];
     if (find_accepted_slice(r, &slice, err) != 0)
-        return -1;
+        return may_choose(r->job) || plan->hill != NULL ? replace_slices(r, err) : -1;
     if (r->options.report != NULL)
         *r->options.report =
             (struct plan_report){.summary = slice_plan_summary(slice->grid),
@@ -78,6 +166,26 @@ static int plan_slices(const struct plan_request *r, struct err *err)
     return 0;
 }
 
+/* ---- the plan ---- */
+
+static int choose_ways(const struct plan_request *r, struct err *err)
+{
+    struct plan *plan = r->result;
+    if (!plan->has_slices) {
+        plan->model = planned_model_create(r->job, NULL, err);
+        return plan->model->plan != NULL ? choose_model(r) : -1;
+    }
+    if (may_choose(r->job) && route_needs_model(&plan->slicing))
+        plan->model = planned_model_create(r->job, &plan->slicing, NULL);
+    const struct planned_model *m = plan->model;
+    bool has_choice = m != NULL && m->plan != NULL && m->route != NULL;
+    if (has_choice && route_prefers_model(m->route, m->axis))
+        return choose_model(r);
+    plan->points =
+        has_choice && route_chooses_per_point(&plan->slicing) ? PLAN_EITHER : PLAN_SLICES;
+    return choose_slices(r, err);
+}
+
 static int build_plan(void *arg, struct err *err)
 {
     struct plan_request *r = arg;
@@ -86,9 +194,10 @@ static int build_plan(void *arg, struct err *err)
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
     plan->job = r->job;
     plan->reference = r->job->solver == JOB_GSL ? r->options.reference : NULL;
-    slices_init(&plan->slices, r->job);
-    /* The choice between the two kinds of plan. */
-    return job_has_equations(r->job) ? plan_model(r, r->job->model, err) : plan_slices(r, err);
+    plan->why_no_slices = NOT_HILL_OUTPUTS;
+    plan->hill = job_has_equations(r->job) ? job_to_hill(r->job, &plan->why_no_slices) : NULL;
+    describe_slices(plan);
+    return choose_ways(r, err);
 }
 
 int plan_create(const struct job *job, const struct plan_options *options, struct plan **out,
@@ -112,8 +221,9 @@ void plan_destroy(struct plan *plan)
 {
     if (plan == NULL)
         return;
-    model_plan_destroy(plan->model_plan);
+    planned_model_destroy(plan->model);
     slice_destroy(plan->shared);
+    job_destroy(plan->hill);
     mem_free(plan);
 }
 
@@ -123,4 +233,18 @@ int plan_check(const struct job *job, struct err *err)
     int rc = plan_create(job, NULL, &plan, err);
     plan_destroy(plan);
     return rc;
+}
+
+size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double *w)
+{
+    struct problem p;
+    if (plan->job->model != NULL || plan->slices.count > 1)
+        return 0;
+    if (plan->shared != NULL)
+        return slice_plan_drive_samples(plan->shared->grid, max, t, w);
+    if (problem_init(&p, plan->job, NULL, NULL) != 0)
+        return 0;
+    size_t count = slice_plan_sample_drive(&p.spec, max, t, w);
+    problem_fini(&p);
+    return count;
 }

@@ -3,21 +3,35 @@
 
 #include "common/executor/slice.h"
 #include "common/problem/slices.h"
+#include "common/solver/plan/route.h"
 
 /* A job that the solver has accepted, ready for executors (executor.h). Any number of threads may
- * share it. It has a model plan or slices. A model plan, or a job's only slice, is set up here,
- * once; executors set up the slices of other jobs as they need them. Transparent and read-only. */
+ * share it. A job is solved by a model plan or slice by slice; if both can solve it, the planner
+ * chooses (route.h), and a point that fails one way is tried the other. What the grid needs is set
+ * up here, once; executors set up further slices as they need them. Transparent and read-only. */
+
+enum plan_way {
+    PLAN_SLICES,
+    PLAN_MODEL,
+    PLAN_EITHER, /* chosen for each point */
+};
 
 struct plan {
     const struct job *job;          /* borrowed */
     const struct method *reference; /* if the job asks for it, else NULL */
-    struct model_plan *model_plan;  /* NULL: the job is solved slice by slice */
-    struct slices slices;           /* with a model plan, one slice without outer axes */
+    enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
+    struct planned_model *model;    /* NULL if neither needs it */
+
+    bool has_slices;
+    const char *why_no_slices; /* static text */
+    struct job *hill;          /* the y/w/z form of a job with "equations", or NULL */
+    struct slices slices;      /* of that job, or else of `job` */
+    struct slicing slicing;
     bool has_outer_axes;  /* even one with a single value: scattered points may have others */
-    struct slice *shared; /* NULL if the job has several slices, or a model plan */
+    struct slice *shared; /* the only slice of a grid that is solved by slices; else NULL */
 };
 
-/* The planner's decision for a slice that it accepted. */
+/* The planner's decision for the grid. */
 struct plan_report {
     struct plan_summary summary;
     double point_ns;   /* expected on this machine */
@@ -40,5 +54,14 @@ void plan_destroy(struct plan *plan);
 
 /* Returns whether plan_create would accept the job without options. */
 int plan_check(const struct job *job, struct err *err);
+
+/* Whether scattered points are solved sooner if those of one slice are adjacent. */
+static inline bool plan_sorts_points(const struct plan *plan)
+{
+    return plan->has_outer_axes && plan->points == PLAN_SLICES;
+}
+
+/* As slice_plan_drive_samples. Returns 0 unless all points share one drive w. */
+size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double *w);
 
 #endif

@@ -21,12 +21,13 @@ struct points_call {
     const struct point_set *points;
     const struct arrays *out;
     struct progress *progress;
+    bool may_refuse; /* a point that no method can reach refuses the call */
 };
 
 /* Finds the slice of a run and, unless that was refused, the range of each point. */
 static struct cached_slice *load_run(struct executor *e, const struct point_set *run)
 {
-    const struct job *job = e->plan->job;
+    const struct job *job = e->plan->slices.job;
     double point[JOB_AXES_MAX];
     if (e->cache->scratch == NULL)
         e->cache->scratch = mem_alloc(1, sizeof *e->cache->scratch);
@@ -73,7 +74,7 @@ static int solve_group(const struct points_call *call, struct cached_slice *c, u
     struct executor *e = call->executor;
     const struct point_scratch *s = e->cache->scratch;
     struct solver *solver = c->slice != NULL ? executor_find_solver(c, range, err) : NULL;
-    if (solver == NULL && !e->plan->has_outer_axes)
+    if (solver == NULL && call->may_refuse && c->slice != NULL)
         return -1;
     if (solver == NULL) {
         arrays_fail(to, e->plan->job, count);
@@ -130,7 +131,7 @@ static int prepare_run(const struct points_call *call, const struct point_set *r
     unsigned recent[RECENT] = {0};
     struct cached_slice *c = load_run(call->executor, run);
     const unsigned *range = call->executor->cache->scratch->range;
-    for (size_t i = 0; i < run->count; i++) {
+    for (size_t i = 0; c->slice != NULL && i < run->count; i++) {
         if (recent[range[i] % RECENT] != range[i] &&
             slice_find_plan(c->slice, range[i], err) == NULL)
             return -1;
@@ -152,23 +153,107 @@ static int visit_runs(void *arg, struct err *err)
     return 0;
 }
 
+/* Returns the points in an order that has those of one slice adjacent, owned. */
+static size_t *sort_by_slice(const struct point_set *points, const struct slices *slices)
+{
+    double *coordinate[JOB_AXES_MAX];
+    for (size_t axis = 0; axis < slices->job->axis_count; axis++) {
+        coordinate[axis] = mem_alloc(points->count, sizeof *coordinate[axis]);
+        for (size_t i = 0; i < points->count; i++)
+            coordinate[axis][i] = points->coordinate[axis][point_set_index(points, i)];
+    }
+    size_t *order = mem_alloc(points->count, sizeof *order);
+    size_t *sorted = point_set_sort((const double *const *)coordinate, points->count, slices);
+    for (size_t i = 0; i < points->count; i++)
+        order[i] = point_set_index(points, sorted != NULL ? sorted[i] : i);
+    mem_free(sorted);
+    for (size_t axis = 0; axis < slices->job->axis_count; axis++)
+        mem_free(coordinate[axis]);
+    return order;
+}
+
+int sliced_points_solve(struct executor *e, const struct point_set *points,
+                        const struct arrays *out, struct progress *progress, struct err *err)
+{
+    size_t *order = sort_by_slice(points, &e->plan->slices);
+    const struct point_set sorted = {points->coordinate, order, 0, points->count};
+    int rc = visit_runs(&(struct points_call){e, &sorted, out, progress, false}, err);
+    mem_free(order);
+    return rc;
+}
+
+/* Keeps the reason of an earlier part of the call. */
+static int solve_one_way(const struct points_call *call, const struct point_set *points,
+                         enum plan_way way, struct err *err)
+{
+    struct executor *e = call->executor;
+    const struct solved_points solved = {
+        .way = way, .points = points, .count = points->count, .out = call->out};
+    char earlier[sizeof e->reason] = "";
+    int rc;
+    if (e->reason[0] != '\0')
+        memcpy(earlier, e->reason, sizeof earlier);
+    if (way == PLAN_MODEL)
+        rc = model_batch_points(e, points, call->out, call->progress, err);
+    else if (e->plan->points == PLAN_EITHER)
+        rc = sliced_points_solve(e, points, call->out, call->progress, err);
+    else
+        rc = visit_runs((void *)call, err);
+    rc = rc != 0 ? -1 : executor_retry(e, solved, call->progress, err);
+    if (earlier[0] != '\0')
+        memcpy(e->reason, earlier, sizeof earlier);
+    return rc;
+}
+
+static bool prefers_model(const struct points_call *call, size_t i)
+{
+    double point[JOB_AXES_MAX];
+    for (size_t axis = 0; axis < call->executor->plan->job->axis_count; axis++)
+        point[axis] = call->points->coordinate[axis][point_set_index(call->points, i)];
+    return router_prefers_model(executor_find_router(call->executor), point);
+}
+
+static int solve_either_way(const struct points_call *call, struct err *err)
+{
+    const struct point_set *all = call->points;
+    size_t first = 0, others = 0;
+    while (first < all->count && prefers_model(call, first))
+        first++;
+    if (first == all->count)
+        return solve_one_way(call, all, PLAN_MODEL, err);
+    size_t *order = mem_alloc(2 * all->count, sizeof *order), *other = order + all->count;
+    for (size_t i = 0; i < all->count; i++)
+        if (i < first || (i > first && prefers_model(call, i)))
+            order[i - others] = point_set_index(all, i);
+        else
+            other[others++] = point_set_index(all, i);
+    const struct point_set by_model = {all->coordinate, order, 0, all->count - others};
+    const struct point_set by_slices = {all->coordinate, other, 0, others};
+    int rc = solve_one_way(call, &by_model, PLAN_MODEL, err);
+    rc = rc != 0 ? -1 : solve_one_way(call, &by_slices, PLAN_SLICES, err);
+    mem_free(order);
+    return rc;
+}
+
 static int solve_points(void *arg, struct err *err)
 {
     const struct points_call *call = arg;
-    if (call->executor->plan->model_plan != NULL)
-        return model_batch_points(call->executor, call->points, call->out, call->progress, err);
-    return visit_runs(arg, err);
+    enum plan_way way = call->executor->plan->points;
+    return way == PLAN_EITHER ? solve_either_way(call, err)
+                              : solve_one_way(call, call->points, way, err);
 }
 
 int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
                     struct progress *progress, struct err *err)
 {
-    return executor_run(e, solve_points, &(struct points_call){e, points, out, progress}, err);
+    bool may_refuse = !e->plan->has_outer_axes && e->plan->hill == NULL;
+    return executor_run(e, solve_points,
+                        &(struct points_call){e, points, out, progress, may_refuse}, err);
 }
 
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
 {
-    if (e->plan->has_outer_axes || e->plan->model_plan != NULL)
+    if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->hill != NULL)
         return 0;
-    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL}, err);
+    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL, true}, err);
 }

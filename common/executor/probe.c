@@ -236,7 +236,8 @@ static void sample_all(struct estimate *s)
         solve_sample(s, choose_tile(s->job, i));
         s->point_ns += s->tile_point_ns / samples;
     }
-    if (s->points < job_points(s->job) && job_is_general(s->job) && !s->plan->has_outer_axes)
+    if (s->points < job_points(s->job) &&
+        (s->plan->grid == PLAN_MODEL || (s->plan->slicing.is_general && !s->plan->has_outer_axes)))
         time_scattered_points(s);
 }
 

@@ -3,6 +3,7 @@
  * those times. */
 #include "common/executor/internal.h"
 
+#include "common/job/convert.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -180,24 +181,51 @@ int executor_variables(struct executor *e, const struct trajectory_request *requ
     return executor_run(e, solve_variables, &(struct variables_call){e, request, status}, err);
 }
 
+static int solve_by_model(struct trajectory_call *call, struct err *err)
+{
+    const struct smooth_values *out = call->out;
+    const struct trajectory_request request = {
+        .coordinates = call->coordinates,
+        .count = call->count,
+        .t = call->t,
+        .variable_count = out->dz != NULL ? 2 : 1,
+        .variable = (const size_t[]){0, TRAJECTORY_FIRST_DERIVATIVE},
+        .value = (double *const[]){out->z, out->dz},
+        .error = out->error != NULL ? (float *const[]){out->error, out->dz_error} : NULL};
+    return model_trajectory_solve(call->executor, &request, &call->status, err);
+}
+
+/* Returns whether the model has the job's drive up to the time. A background ends with w.t. */
+static bool has_same_drive(const struct job *job, const struct model *m, double end)
+{
+    return job_has_period(job) ? job_repeats_formulas(job, m) : !job_has_y(job) || end <= job->w_to;
+}
+
+/* A curve that fails or is refused by the model is left to slices, if the job has them. */
+static int solve_either_way(void *arg, struct err *err)
+{
+    struct trajectory_call *call = arg;
+    struct executor *e = call->executor;
+    const struct job *job = e->plan->job;
+    if (!e->plan->has_slices || job_has_equations(job))
+        return solve_by_model(call, err);
+    struct router *router = executor_find_router(e);
+    double end = call->t[call->count - 1];
+    if (router != NULL && has_same_drive(job, executor_find_model(e)->model, end) &&
+        router_prefers_model_curve(router, call->coordinates, call->count, end) &&
+        solve_by_model(call, &(struct err){0}) == 0 && call->status != POINT_FAILED)
+        return 0;
+    e->reason[0] = '\0';
+    return solve_trajectory(call, err);
+}
+
 int executor_trajectory(struct executor *e, const double *coordinates, size_t count,
                         const double *t, const struct smooth_values *out, uint8_t *status,
                         struct err *err)
 {
-    if (e->plan->model_plan != NULL) {
-        const struct trajectory_request request = {
-            .coordinates = coordinates,
-            .count = count,
-            .t = t,
-            .variable_count = out->dz != NULL ? 2 : 1,
-            .variable = (const size_t[]){0, TRAJECTORY_FIRST_DERIVATIVE},
-            .value = (double *const[]){out->z, out->dz},
-            .error = out->error != NULL ? (float *const[]){out->error, out->dz_error} : NULL};
-        return executor_variables(e, &request, status, err);
-    }
     struct trajectory_call call = {
         .executor = e, .coordinates = coordinates, .t = t, .count = count, .out = out};
-    int rc = executor_run(e, solve_trajectory, &call, err);
+    int rc = executor_run(e, solve_either_way, &call, err);
     *status = call.status;
     return rc;
 }
@@ -215,7 +243,7 @@ static int find_span(void *arg, struct err *err)
     struct executor *e = call->executor;
     const struct job *job = e->plan->job;
     double *span = call->span;
-    if (e->plan->model_plan != NULL) {
+    if (!e->plan->has_slices || job_has_equations(job)) {
         model_trajectory_span(e, call->coordinates, span);
         if (span[1] == span[0])
             span[1] += PERIODS * model_trajectory_period(e, call->coordinates);

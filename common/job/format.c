@@ -290,9 +290,6 @@ static void put_system(struct json_out *out, const struct job *job, struct buf *
     put_system_times(out, job, data);
     if (s->period.text)
         put_number_or_text(out, "period", s->period.text);
-    struct json_out *events = s->event_count > 0 ? json_put_object(out, "events") : NULL;
-    for (size_t i = 0; i < s->event_count; i++)
-        put_event(events, &s->event[i]);
     put_named_texts(out, "atol", s->atol);
 }
 
@@ -312,6 +309,9 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
         put_w(json_put_object(out, "w"), job, data);
         put_z(json_put_object(out, "z"), job, data);
     }
+    struct json_out *events = job->event_count > 0 ? json_put_object(out, "events") : NULL;
+    for (size_t i = 0; i < job->event_count; i++)
+        put_event(events, &job->events[i]);
     struct json_out *grid = job->axis_count > 0 ? json_put_object(out, "grid") : NULL;
     for (size_t i = 0; i < job->axis_count; i++)
         put_axis(grid, job, &job->axis[i], data);
@@ -321,7 +321,8 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
     json_put_number(out, "tolerance", job->tolerance);
     put_text(out, "solver", job->solver != JOB_AUTO ? job_method_names[job->solver] : NULL);
     json_put_bool(out, "errors", job->errors);
-    json_put_numbers(out, "tiles", (double[]){job->row_blocks, job->column_blocks}, 2);
+    if (job->row_blocks > 0)
+        json_put_numbers(out, "tiles", (double[]){job->row_blocks, job->column_blocks}, 2);
     return out;
 }
 

@@ -256,7 +256,8 @@ bool job_uses_axis(const struct job *job, size_t axis)
     if (job->system)
         return job_system_uses(job, job->axis[axis].name);
     const char *name = job->axis[axis].name;
-    bool uses = (job->outer >> axis & 1) != 0 || job_equation_uses(job, axis);
+    bool uses =
+        (job->outer >> axis & 1) != 0 || job_equation_uses(job, axis) || job_events_use(job, name);
     for (size_t i = 0; i < 2; i++)
         uses |= job_names_use(job->names, job->z_start[i], name);
     for (size_t i = 0; i < job->output_count; i++)

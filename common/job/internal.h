@@ -240,6 +240,8 @@ int job_refuse_span(struct job_reader *r, const struct json *z);
 int job_read_z(struct job_reader *r, const struct json *v);
 /* What is to be known of z before its outputs are read, and wants the axes. */
 int job_settle_z(struct job_reader *r, const struct json *root);
+/* The same for a job that needs a model, which lifts the restrictions on a nonlinear ddz. */
+int job_settle_start(struct job_reader *r, const struct json *root);
 
 /* ---- output.c ---- */
 

@@ -19,6 +19,7 @@ void job_destroy(struct job *job)
         return;
     job_names_free(job->names);
     job_system_destroy(job->system);
+    job_events_destroy(job);
     model_destroy(job->model);
     free(job->y_f);
     for (size_t i = 0; i < JOB_VARIABLES_MAX; i++) {
@@ -109,7 +110,8 @@ bool job_has_equations(const struct job *job)
 
 bool job_is_general(const struct job *job)
 {
-    return job->system || (job->ddz && !job->form) || job->interpolation == JOB_COUPLED;
+    return job->system || job->needs_model || (job->ddz && !job->form) ||
+           job->interpolation == JOB_COUPLED;
 }
 
 bool job_may_interpolate(const struct job *job)
@@ -120,8 +122,8 @@ bool job_may_interpolate(const struct job *job)
 bool job_is_plain(const struct job *job)
 {
     const struct job_slot *slot = job->slot;
-    return job->axis_count == 2 && slot[0].axis == 0 && slot[1].axis == 1 && !slot[0].taken &&
-           !slot[1].taken;
+    return !job->needs_model && job->axis_count == 2 && slot[0].axis == 0 && slot[1].axis == 1 &&
+           !slot[0].taken && !slot[1].taken;
 }
 
 size_t job_output_values(const struct job *job, size_t output)

@@ -10,12 +10,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A job: one JSON document whose four main keys are the four steps (client/JOB.md). This module
- * parses, validates completely, fills defaults, fixes the tile partition, and writes the canonical
- * form. A `struct job` is a checked value: whoever holds one need not check again. It
+/* A job: one JSON document whose four main keys are the four steps (client/docs/second-order.md).
+ * This module parses, validates completely, fills defaults, fixes the tile partition, and writes
+ * the canonical form. A `struct job` is a checked value: whoever holds one need not check again. It
  * evaluates nothing: whether w(t) is finite, say, is for the solver to find out.
  *
- * A job has either the keys y, w and z, or "equations" (client/docs/equations.md). The second kind
+ * A job has either the keys y, w and z, or "equations" (client/docs/job.md). The second kind
  * has a model, and the members that describe y, w and z are zero.
  *
  * Two forms travel. The *text* (job.json, what users write): everything inline. The *document*
@@ -127,7 +127,10 @@ struct job {
     struct expr_names names;     /* "let": known in all expressions */
 
     struct job_system *system; /* NULL unless the job has "equations" */
-    struct model *model;       /* of such a job; a lean one may lack it */
+    struct model *model;       /* of such a job, or of one that needs it; a lean one may lack it */
+    bool needs_model;          /* the y/w/z form has events or outputs that no slice computes */
+    struct model_event_text *events;
+    size_t event_count;
 
     char *y_f; /* y'' + f y = 0; NULL: no y, or another background, */
     char *y_names[JOB_VARIABLES_MAX], *y_rates[JOB_VARIABLES_MAX]; /* y_name' = y_rate(t, ...) */

@@ -289,7 +289,7 @@ int job_read_system_output(struct job_reader *r, const struct json *v)
     return check_times_table(r, v) || check_values(r, v) ? -1 : 0;
 }
 
-int job_read_output(struct job_reader *r, const struct json *v)
+static int read_sliced_outputs(struct job_reader *r, const struct json *v)
 {
     struct job *job = r->job;
     if (job_settle_z(r, json_parent(v)))
@@ -299,4 +299,72 @@ int job_read_output(struct job_reader *r, const struct json *v)
     if (read_fields(r, v, read_field))
         return -1;
     return job->outer != outer ? job_settle_z(r, json_parent(v)) : 0; /* times name axes */
+}
+
+static void forget_outputs(struct job *job)
+{
+    for (size_t i = 0; i < job->output_count; i++)
+        mem_free(job->outputs[i].text);
+    mem_free(job->outputs);
+    job->outputs = NULL;
+    job->output_count = job->stop_count = 0;
+    job->series = 0;
+    job->monodromy = false;
+}
+
+/* Whether an output names something that only a model computes. */
+static bool names_model_output(const struct job *job, const struct json *v)
+{
+    static const char *const words[] = {"multiplier", "quasienergy", "section",
+                                        "lyapunov",   "diff",        "end"};
+    for (const struct json *field = json_first(v); field; field = json_next(field))
+        for (size_t i = 0; json_string(field) && i < sizeof words / sizeof *words; i++)
+            if (job_names_use(job->names, json_string(field), words[i]) &&
+                job_find_axis(job, words[i]) < 0 && !job_names_find(job->names, words[i]))
+                return true;
+    return false;
+}
+
+/* A model may be integrated beyond the job's times, which the y/w/z form does not allow. */
+static bool stays_within_times(const struct job *job)
+{
+    const struct model *m = job->model;
+    for (size_t i = 0; !job_has_period(job) && i < m->observable_count; i++) {
+        node_id time = m->observable[i].time;
+        if (time != NODE_NONE && m->graph.node[time].op == NODE_CONSTANT &&
+            m->graph.node[time].value > job->w_to)
+            return false;
+    }
+    return true;
+}
+
+/* Values and series that slices refuse are mistakes, for which their messages have the remedy. */
+static bool extends_slices(const struct model *m)
+{
+    bool has_other = false;
+    for (size_t i = 0; i < m->observable_count; i++) {
+        if (m->observable[i].kind == OBSERVE_NU)
+            return false;
+        has_other |= m->observable[i].kind > OBSERVE_LNABS;
+    }
+    return has_other;
+}
+
+/* What slices cannot compute is offered to the model. If that refuses it too, the message is the
+ * model's only if the job plainly asks for one. */
+int job_read_output(struct job_reader *r, const struct json *v)
+{
+    struct job *job = r->job;
+    if (job->event_count == 0 && read_sliced_outputs(r, v) == 0)
+        return 0;
+    const struct err sliced = job->event_count == 0 ? *r->err : (struct err){0};
+    bool is_meant = job->event_count > 0 || names_model_output(job, v);
+    forget_outputs(job);
+    if (job_settle_start(r, json_parent(v)) == 0 && read_fields(r, v, read_system_field) == 0 &&
+        job_build_response(r, v) == 0 && check_times_table(r, v) == 0 && check_values(r, v) == 0 &&
+        (is_meant || (stays_within_times(job) && extends_slices(job->model))))
+        return 0;
+    if (!is_meant)
+        *r->err = sliced;
+    return -1;
 }

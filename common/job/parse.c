@@ -143,6 +143,8 @@ static const struct job_key job_keys[] = {
      false}, /* needed unless ddz does without: make_w */
     {"z", JOB_TYPE(OBJECT), job_read_z,
      "\"z\": {\"start\": [1, 0], \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}}", true},
+    {"events", JOB_TYPE(OBJECT), job_read_events,
+     "\"events\": {\"lost\": {\"when\": \"z > 1\", \"stop\": true}}", false},
     {"grid", JOB_TYPE(OBJECT), job_read_grid,
      "\"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 100}, "
      "\"a\": {\"from\": -2, \"to\": 7, \"count\": 100}}",

@@ -18,7 +18,8 @@ static bool is_own(const struct job *job, const char *name)
 /* Whether an output has a word that belongs to a period, and is no name of the user's. */
 static bool asks_for_one(const struct job *job, const struct json *root)
 {
-    static const char *const words[] = {QUANTITIES_OF_PERIOD_NAMES, "period"};
+    static const char *const words[] = {QUANTITIES_OF_PERIOD_NAMES, "period", "multiplier",
+                                        "quasienergy"};
     const struct json *output = json_get(root, "output");
     for (const struct json *v = output ? json_first(output) : NULL; v; v = json_next(v))
         for (size_t i = 0; json_string(v) && i < sizeof words / sizeof words[0]; i++)

@@ -58,6 +58,15 @@ static void free_texts(struct model_texts texts)
     mem_free((struct model_text *)texts.list);
 }
 
+void job_events_destroy(struct job *job)
+{
+    for (size_t i = 0; i < job->event_count; i++) {
+        free_text(&job->events[i].when);
+        free_texts(job->events[i].set);
+    }
+    mem_free(job->events);
+}
+
 void job_system_destroy(struct job_system *s)
 {
     if (s == NULL)
@@ -69,10 +78,6 @@ void job_system_destroy(struct job_system *s)
     free_text(&s->period);
     free_text(&s->from);
     free_text(&s->to);
-    for (size_t i = 0; i < s->event_count; i++) {
-        free_text(&s->event[i].when);
-        free_texts(s->event[i].set);
-    }
     for (size_t i = 0; i < s->data_count; i++)
         job_data_fini(&s->data[i]);
     mem_free(s);
@@ -120,7 +125,7 @@ int job_read_atol(struct job_reader *r, const struct json *v)
 
 static struct model_event_text *current_event(const struct job_reader *r)
 {
-    return &r->job->system->event[r->job->system->event_count - 1];
+    return &r->job->events[r->job->event_count - 1];
 }
 
 static int read_when(struct job_reader *r, const struct json *v)
@@ -148,10 +153,9 @@ static const struct job_level event_level = JOB_LEVEL("events", event_keys);
 
 static int read_event(struct job_reader *r, const struct json *v)
 {
-    struct job_system *s = r->job->system;
     if (job_check_name(r, v) != 0)
         return -1;
-    if (s->event_count == JOB_EVENTS_MAX) {
+    if (r->job->event_count == JOB_EVENTS_MAX) {
         job_refuse_key(r, v, "too many events; the limit is %d", JOB_EVENTS_MAX);
         return err_hint(r->err, "combine events that have the same effect");
     }
@@ -159,12 +163,13 @@ static int read_event(struct job_reader *r, const struct json *v)
         job_refuse(r, v, "an event must be an object, not %s", json_type_name(json_type(v)));
         return err_hint(r->err, "write {\"when\": \"x < 0\", \"stop\": true}");
     }
-    s->event_count++;
+    r->job->event_count++;
     return job_read_keys(r, v, &event_level);
 }
 
 int job_read_events(struct job_reader *r, const struct json *v)
 {
+    r->job->events = mem_alloc(JOB_EVENTS_MAX, sizeof *r->job->events);
     for (const struct json *m = json_first(v); m != NULL; m = json_next(m))
         if (!job_is_remark(m) && read_event(r, m) != 0)
             return -1;
@@ -242,8 +247,8 @@ static int build_model(struct job_reader *r, const struct json *output)
                                         .parameter_count = job->axis_count,
                                         .table = tables,
                                         .table_count = s->data_count,
-                                        .event = s->event,
-                                        .event_count = s->event_count,
+                                        .event = job->events,
+                                        .event_count = job->event_count,
                                         .outputs = {outputs, job->output_count},
                                         .atol = s->atol,
                                         .tolerance = job->tolerance};
@@ -281,26 +286,54 @@ int job_build_system(struct job_reader *r, const struct json *output)
     return 0;
 }
 
-static bool any_has_word(struct model_texts texts, const char *word)
+int job_build_response(struct job_reader *r, const struct json *output)
+{
+    struct job *job = r->job;
+    const struct json *root = json_parent(output), *v = skip_comments(json_first(output));
+    struct model_text faulty;
+    job->needs_model = job->reduces = true;
+    job->last_time = job->reduced_to = job->times.values[job->times.count - 1];
+    if (job_build_model(job, &job->model, &faulty, r->err) == 0) {
+        take_output_lengths(job);
+        job->time_axes = job->series != 0 ? job_times_axes(job) : 0;
+        return 0;
+    }
+    bool is_output = faulty.path != NULL && strcmp(faulty.path, "output") == 0;
+    for (size_t i = 0; is_output && i < job->output_count; i++, v = skip_comments(json_next(v)))
+        faulty.origin = strcmp(faulty.name, job->outputs[i].name) == 0 ? v : faulty.origin;
+    return locate_refusal(r, root, &faulty);
+}
+
+static bool any_has_word(struct expr_names names, struct model_texts texts, const char *word)
 {
     for (size_t i = 0; i < texts.count; i++)
-        if (job_names_use((struct expr_names){0}, texts.list[i].text, word))
+        if (job_names_use(names, texts.list[i].text, word))
             return true;
     return false;
+}
+
+bool job_events_use(const struct job *job, const char *word)
+{
+    struct expr_names names = job->system == NULL ? job->names : (struct expr_names){0};
+    bool uses = false;
+    for (size_t i = 0; i < job->event_count; i++)
+        uses |= job_names_use(names, job->events[i].when.text, word) ||
+                any_has_word(names, job->events[i].set, word);
+    return uses;
 }
 
 bool job_system_uses(const struct job *job, const char *word)
 {
     const struct job_system *s = job->system;
+    const struct expr_names none = {0};
     const struct model_text single[] = {s->period, s->from, s->to};
-    bool uses = any_has_word(s->equations, word) || any_has_word(s->start, word) ||
-                any_has_word(s->times, word) || any_has_word((struct model_texts){single, 3}, word);
-    for (size_t i = 0; i < s->event_count; i++)
-        uses |= any_has_word((struct model_texts){&s->event[i].when, 1}, word) ||
-                any_has_word(s->event[i].set, word);
+    bool uses = any_has_word(none, s->equations, word) || any_has_word(none, s->start, word) ||
+                any_has_word(none, s->times, word) ||
+                any_has_word(none, (struct model_texts){single, 3}, word) ||
+                job_events_use(job, word);
     for (size_t i = 0; i < job->names.count; i++)
-        uses |= job_names_use((struct expr_names){0}, job->names.list[i].text, word);
+        uses |= job_names_use(none, job->names.list[i].text, word);
     for (size_t i = 0; i < job->output_count; i++)
-        uses |= job_names_use((struct expr_names){0}, job->outputs[i].text, word);
+        uses |= job_names_use(none, job->outputs[i].text, word);
     return uses;
 }

@@ -30,9 +30,8 @@ struct job_system {
     struct model_text period;
     struct model_text from, to; /* of t, unless it is a list */
     struct model_texts times;   /* t, if it is a list with expressions */
-    struct model_event_text event[JOB_EVENTS_MAX];
     struct job_data data[MODEL_TABLES_MAX];
-    size_t event_count, data_count;
+    size_t data_count;
     double point_cost_ns;
 };
 
@@ -52,9 +51,19 @@ int job_read_texts(struct job_reader *r, const struct json *v, struct model_text
 
 /* Builds job->model after the outputs have been read, and derives their lengths from it. */
 int job_build_system(struct job_reader *r, const struct json *output);
+/* Reads the outputs of the y/w/z form into job->model, as job_build_system does. */
+int job_build_response(struct job_reader *r, const struct json *output);
+void job_events_destroy(struct job *job);
+bool job_events_use(const struct job *job, const char *word); /* also by way of "let" */
 void job_system_destroy(struct job_system *s);
 /* Whether any text of the job has the word. */
 bool job_system_uses(const struct job *job, const char *word);
+
+/* ---- to_model.c ---- */
+
+/* As job_to_model, but refuses with a reason. *faulty is as in model_build, without its text. */
+int job_build_model(const struct job *job, struct model **out, struct model_text *faulty,
+                    struct err *err);
 
 /* ---- system_times.c ---- */
 

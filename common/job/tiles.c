@@ -22,6 +22,7 @@
  *   6. Never more than JOB_TILES_MAX; then tiles are larger than rule 1 would have them. */
 #include "common/job/system.h"
 
+#include "common/job/convert.h"
 #include <math.h>
 #include <string.h>
 
@@ -43,6 +44,7 @@
 #define ERRORS_SHARE  1.5 /* the error fields' part */
 #define GSL_POINT_NS  1e6
 #define GSL_RADIAN_NS 1e4
+#define HILL_POINTS_MIN 1000 /* fewer are not worth the analysis of their equations */
 #define COST_MAX_NS   1e12
 
 /* What is integrated point by point takes as long as its solution has it, which nobody knows
@@ -97,12 +99,17 @@ static double digits_share(double tolerance)
     return 0.5 + digits / 18;
 }
 
+static size_t count_text(const char *text)
+{
+    return text != NULL ? strlen(text) : 0;
+}
+
 /* What a step of one point costs. */
 static double step_ns(const struct job *job)
 {
     if (!job_is_general(job))
         return STEP_NS * digits_share(job->tolerance);
-    size_t len = job->ddz ? strlen(job->ddz) : strlen(job->w_is) + strlen(job->y_f);
+    size_t len = job->ddz != NULL ? strlen(job->ddz) : count_text(job->w_is) + count_text(job->y_f);
     return (SERIES_NS + 5 * (double)len) * digits_share(job->tolerance);
 }
 
@@ -345,10 +352,34 @@ static bool cut_slices(struct job *job)
            job_largest_tile(job) * job_point_bytes(job) <= JOB_TILE_BYTES;
 }
 
+static uint64_t count_slice_points(const struct job *job)
+{
+    uint64_t points = 1;
+    for (size_t i = 0; i < job->axis_count; i++)
+        points *= is_inner(job, i) ? job->axis[i].values.count : 1;
+    return points;
+}
+
+/* Hill's equation, written with "equations", gets the tiles that suit the Hill methods. */
+static bool cut_as_hill(struct job *job)
+{
+    job->row_blocks = job->column_blocks = 0;
+    struct job *hill =
+        job->model != NULL && job->series == 0 ? job_to_hill(job, &(const char *){NULL}) : NULL;
+    if (hill != NULL && !hill->reduces && job_points(hill) == count_slice_points(hill)) {
+        job->row_blocks = hill->row_blocks;
+        job->column_blocks = hill->column_blocks;
+    }
+    job_destroy(hill);
+    return job->row_blocks > 0;
+}
+
 void job_cut_tiles(struct job *job)
 {
+    if (job->system && job_points(job) > HILL_POINTS_MIN && cut_as_hill(job))
+        return;
     bool has_slices = false;
-    for (size_t i = 0; !job->system && i < job->axis_count; i++)
+    for (size_t i = 0; !job->system && !job->needs_model && i < job->axis_count; i++)
         has_slices |= !is_inner(job, i);
     if (!has_slices || !cut_slices(job))
         cut_plain(job);

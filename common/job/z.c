@@ -338,3 +338,9 @@ int job_settle_z(struct job_reader *r, const struct json *root)
         return -1;
     return make_start(r, json_get(root, "z"));
 }
+
+int job_settle_start(struct job_reader *r, const struct json *root)
+{
+    job_form_find(r->job, true);
+    return make_start(r, json_get(root, "z"));
+}

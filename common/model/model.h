@@ -127,6 +127,9 @@ struct model {
     struct model_times times;
     node_id period; /* a point node, or NODE_NONE */
     double tolerance;
+    /* The norm of the y/w/z form: the tolerance applies to the first two states, z and z', and is
+     * relative to 1 plus the amplitude of z. */
+    bool has_unit_norm;
 };
 
 /* Returns an empty model, owned, whose times are the single time 0. */

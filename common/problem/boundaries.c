@@ -1,6 +1,7 @@
 /* See boundaries.h. */
 #include "common/problem/boundaries.h"
 
+#include "common/job/convert.h"
 #include "common/json/json.h"
 #include "common/solver/drive/period_find.h"
 #include "common/problem/problem.h"
@@ -20,10 +21,6 @@ static int refuse_job(struct err *err, const char *path, const char *hint, const
 
 static int check_job(const struct job *job, struct err *err)
 {
-    if (job_has_equations(job))
-        return refuse_job(err, "equations",
-                          "write Hill's equation as z.ddz, or plot the output \"stable\"",
-                          "stability boundaries are not available with \"equations\"");
     if (job->ddz && !job->form)
         return refuse_job(
             err, "z.ddz", "write ddz linear in z and dz, such as -(a + q*w)*z",
@@ -245,7 +242,8 @@ static int find_x(const struct job *job, int y)
 }
 
 /* Where x is one of the solver's parameters all its values share a drive; else each has its own. */
-int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err)
+static int trace_job(const struct job *job, const struct job *named, struct boundaries *out,
+                     struct err *err)
 {
     static const double nothing = 0;
     int y = job->slot[1].axis, x = find_x(job, y), rc = 0;
@@ -254,13 +252,26 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
     if (y < 0)
         return refuse_job(err, "grid", "use an axis as a coefficient of z, such as a or k^2",
                           "stability boundaries require an axis that shifts the natural frequency");
-    *out = (struct boundaries){.axis = {x < 0 ? "" : job->axis[x].name, job->axis[y].name},
-                               .x = x < 0 ? &nothing : job->axis[x].values.values,
+    *out = (struct boundaries){.axis = {x < 0 ? "" : named->axis[x].name, named->axis[y].name},
+                               .x = x < 0 ? &nothing : named->axis[x].values.values,
                                .x_count = x < 0 ? 1 : job->axis[x].values.count};
     size_t shared = x >= 0 && x == job->slot[0].axis ? out->x_count : 1;
     for (size_t i = 0; rc == 0 && i < out->x_count; i += shared)
         rc = trace_from(out, job, x, i, err);
     if (rc)
         boundaries_fini(out);
+    return rc;
+}
+
+int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err)
+{
+    if (!job_has_equations(job))
+        return trace_job(job, job, out, err);
+    struct job *hill = job_to_hill_chart(job);
+    if (hill == NULL)
+        return refuse_job(err, "equations", "store \"stable\" or \"mu\", and plot that output",
+                          "stability boundaries require one second-order linear equation");
+    int rc = trace_job(hill, job, out, err);
+    job_destroy(hill);
     return rc;
 }

@@ -44,13 +44,14 @@ class Refusals(Bounded):
         )
 
     def test_the_segment_limit_has_its_true_reason(self):
-        long = {"z": {"t": 1e5}, "output": {"F": "z(1e5)"}}
+        long = {"z": {"t": 1e8}, "output": {"F": "z(1e8)"}}
         oscillations = "too many oscillations: the limit of 20000 segments"
         self.assert_refused(oscillations, w="cos(t) + cos(pi*t)", **long)
         self.assert_refused(oscillations, y={"ddy": "-sin(y)", "start": [1, 0]}, w="y", **long)
         self.assert_refused(oscillations, y={"f": "1", "start": [1, 0]}, w="y", **long)
         breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
-        self.assert_refused("too many jumps and kinks", w={"is": "cos(t)", "breaks": breaks})
+        w = {"is": "cos(t)", "breaks": breaks}
+        self.assert_refused("too many jumps and kinks", w=w, solver="tile")
 
     def test_reductions_beyond_the_step_limit(self):
         limit = "steps for each point; the limit is 250000"
@@ -74,6 +75,7 @@ class Refusals(Bounded):
             "coefficients are too large",
             z={"t": 3, "damping": "1e308"},
             output={"F": "z(1e-310)"},
+            solver="tile",
         )
 
     def test_a_period_search_from_a_huge_time(self):
@@ -148,7 +150,7 @@ class Interrupts(Bounded):
 
     def test_searching_for_breakpoints(self):
         w = " + ".join(f"abs(sin({100 + k}*t))" for k in range(40))
-        self.assert_interrupted(lambda: hs.plan(JOB | {"w": w}))
+        self.assert_interrupted(lambda: hs.plan(JOB | {"w": w, "solver": "tile"}))
 
     def test_searching_for_a_period(self):
         w = " + ".join(f"abs(sin({math.sqrt(1e5 * k):.3f}*t))" for k in range(2, 50))

@@ -19,7 +19,7 @@ SMALL = {"w": "cos(2*t)", "z": {"t": 10}, "grid": ONE_POINT, "output": {"F": "z(
 MANY_KNOTS = SMALL | {"w": {"is": "cos(2*t)", "interpolation": "linear", "knots": 300_000}}
 NONLINEAR_SERIES = {
     "z": {"ddz": "-a*sin(z)", "start": [1, 0], "t": {"from": 0, "to": 10, "count": 4096}},
-    "grid": {"a": {"from": 1, "to": 2, "count": 64}},
+    "grid": {"a": {"from": 1, "to": 2, "count": 512}},
     "output": ["z"],
 }
 

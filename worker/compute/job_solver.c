@@ -49,10 +49,6 @@ static int make_table(void *arg, struct err *err)
 {
     struct job_solver *s = arg;
     size_t max = SAMPLES_MIN;
-    if (!s->plan->shared) {
-        buf_add(&s->table, &(uint32_t){0}, sizeof(uint32_t));
-        return 0;
-    }
     if (max < s->job->knots)
         max = s->job->knots;
     if (max < s->job->table_count)
@@ -60,7 +56,7 @@ static int make_table(void *arg, struct err *err)
     if (max > SAMPLES_MAX)
         max = SAMPLES_MAX;
     double *t = mem_alloc(max, sizeof *t), *w = mem_alloc(max, sizeof *w);
-    uint32_t count = (uint32_t)slice_plan_drive_samples(s->plan->shared->grid, max, t, w);
+    uint32_t count = (uint32_t)plan_drive_samples(s->plan, max, t, w);
     buf_add(&s->table, &count, sizeof count);
     for (uint32_t i = 0; i < count; i++) {
         buf_add(&s->table, &t[i], sizeof t[i]);
@@ -68,7 +64,8 @@ static int make_table(void *arg, struct err *err)
     }
     mem_free(t);
     mem_free(w);
-    slice_plan_encode_drive(s->plan->shared->grid, &s->table);
+    if (s->plan->shared && !job_has_equations(s->job))
+        slice_plan_encode_drive(s->plan->shared->grid, &s->table);
     if (s->table.len <= WIRE_BLOB_MAX)
         return 0;
     err_set(err, ERR_JOB_REFUSED, "w(t) takes %zu bytes as a table, %u can travel", s->table.len,
@@ -138,7 +135,9 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
     size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
     if (start > len)
         return err_set(err, ERR_OTHER, "the job's drive table is cut short");
-    if (!s->plan->shared)
+    if (s->plan->grid == PLAN_MODEL) /* it needs none, but an earlier version may have stored one */
+        return 0;
+    if (!s->plan->shared || job_has_equations(s->job))
         return len == sizeof count ? 0 : err_set(err, ERR_OTHER, "the job has no drive table");
     return make_plan(s, &(struct drive_table){bytes + start, len - start}, err);
 }

@@ -243,7 +243,7 @@ def solve(
         raise extra_arguments()
     source = read(job, keywords)
     core = prepare(source)
-    if source.has_end_time and max(core.values) > 1:
+    if source.has_end_time and 2 in core.values:
         warn(
             "a single t gives a time series of only the first and the last time; pass "
             't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'

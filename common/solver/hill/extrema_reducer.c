@@ -50,6 +50,11 @@ static int reduce_points(void *workspace, struct reduction_batch *batch,
     return 0;
 }
 
+bool extrema_reducer_takes(const struct expr_reduction *reduction)
+{
+    return turns_takes(reduction);
+}
+
 const struct reducer extrema_reducer = {
     .name = "turning points of the propagator",
     .setup = set_up,

@@ -20,5 +20,6 @@ extern const struct method tile_method;
 
 /* Extrema and level crossings of z and |z|, located from the states between subintervals. */
 extern const struct reducer extrema_reducer;
+bool extrema_reducer_takes(const struct expr_reduction *reduction);
 
 #endif

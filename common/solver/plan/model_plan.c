@@ -41,8 +41,10 @@ static int check_observables(const struct model *m, struct err *err)
             k++;
         if (k < METHODS)
             continue;
-        err_set(err, ERR_JOB_REFUSED, "\"nu\" is not available with \"equations\"");
-        return err_hint(err, "use quasienergy[k], or write the equation as \"z\": {\"ddz\": ...}");
+        err_set(err, ERR_JOB_REFUSED,
+                "\"nu\" requires one real, linear second-order equation, and no output that only "
+                "systems have");
+        return err_hint(err, "use quasienergy[k], or ask for nu in a job of its own");
     }
     return 0;
 }

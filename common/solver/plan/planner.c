@@ -89,7 +89,8 @@ int planner_add_reducers(const struct reducer_problem *problem, struct reducer_c
 
 struct output_survey {
     bool has_reductions;
-    double last; /* the latest time of a value */
+    bool needs_steps; /* a reduction that the extrema reducer does not take */
+    double last;      /* the latest time of a value */
 };
 
 static struct output_survey survey_outputs(const struct sweep_spec *spec)
@@ -103,14 +104,23 @@ static struct output_survey survey_outputs(const struct sweep_spec *spec)
             size_t solution;
             double t;
             expr_solution(o.output[k].expr, i, &solution, &t);
-            survey.has_reductions |= expr_reduction(o.output[k].expr, i) != NULL;
+            const struct expr_reduction *reduction = expr_reduction(o.output[k].expr, i);
+            survey.has_reductions |= reduction != NULL;
+            survey.needs_steps |= reduction != NULL && !extrema_reducer_takes(reduction);
             survey.last = fmax(survey.last, isfinite(t) ? t : spec->times[spec->time_count - 1]);
         }
     outputs_fini(&o);
     return survey;
 }
 
-double planner_derive_period(const struct sweep_spec *spec)
+bool planner_has_fast_reducer(const struct sweep_spec *spec)
+{
+    return spec_not_hill(spec) == NULL && !spec_has_coefficients(spec) && !spec->finds_period &&
+           spec->times[spec->time_count - 1] <= spec->w_to && !survey_outputs(spec).needs_steps;
+}
+
+/* Returns the period of the formulas if the job states none and spans many periods, else 0. */
+static double derive_period(const struct sweep_spec *spec)
 {
     double from = spec->times[0];
     if (spec->period > 0 || spec->finds_period || spec->reference != NULL ||
@@ -177,7 +187,7 @@ size_t planner_formulations(const struct sweep_spec *spec,
 {
     bool has_general = spec->reference == NULL && has_general_form(spec);
     const char *reason = has_general ? why_general_first(spec) : NULL;
-    double period = planner_derive_period(spec);
+    double period = derive_period(spec);
     size_t count = 0;
     if (reason == NULL)
         out[count++] = *spec;

@@ -21,8 +21,8 @@ struct method_choice planner_choose(const struct ivp *ivp, const struct method *
 int planner_add_reducers(const struct reducer_problem *problem, struct reducer_chain *chain,
                          struct err *err);
 
-/* Returns the period of the formulas if the job states none and spans many periods, else 0. */
-double planner_derive_period(const struct sweep_spec *spec);
+/* Returns whether the reductions need no Taylor steps, given enough points. */
+bool planner_has_fast_reducer(const struct sweep_spec *spec);
 
 /* An equation in Hill's form can also be solved over one period, or integrated as it was written.
  * Returns the formulations in the order in which they are to be tried, until one can be set up.

@@ -142,6 +142,18 @@ size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, doubl
     return drive_samples(plan->chunks[0].ivp.drive, plan->w_from, plan->w_to, max, t, w);
 }
 
+size_t slice_plan_sample_drive(const struct sweep_spec *spec, size_t max, double *t, double *w)
+{
+    struct sweep_spec own = *spec;
+    struct drive *drive;
+    own.period_check = PERIOD_CHECK_NONE;
+    if (period_settle(&own, NULL) != 0 || drive_create(&own, &drive, NULL) != 0)
+        return 0;
+    size_t count = drive_samples(drive, own.w_from, own.w_to, max, t, w);
+    drive_destroy(drive);
+    return count;
+}
+
 void slice_plan_coefficients(const struct slice_plan *plan, size_t count,
                              const double *const value[2], double *room,
                              const double *coefficient[2])

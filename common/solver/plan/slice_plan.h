@@ -31,6 +31,9 @@ void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out);
  * Returns their number. */
 size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w);
 
+/* The same without a plan. Returns 0 if the drive is refused. */
+size_t slice_plan_sample_drive(const struct sweep_spec *spec, size_t max, double *t, double *w);
+
 /* Maps `count` parameter values (q, a) to the coefficients of Hill's form, such as a = k^2. The
  * results are borrowed from value[] or from `room`, which holds 2 count numbers. */
 void slice_plan_coefficients(const struct slice_plan *plan, size_t count,

@@ -230,17 +230,21 @@ static size_t find_node(const double *time, size_t count, const size_t *record, 
 
 /* ---- life ---- */
 
+bool turns_takes(const struct expr_reduction *reduction)
+{
+    struct wish unused;
+    return read_wish(&(struct reduction){.what = reduction}, &unused);
+}
+
 static int is_simple(const struct ivp *ivp, const struct outputs *o)
 {
     const struct drive *d = ivp->drive;
     if (d->u.count > 0 || d->v.count > 0 || d->damping.count > 0 || drive_is_forced(d) ||
         ivp->grid.points < POINTS_MOST)
         return 0;
-    for (size_t i = 0; i < o->reduction_count; i++) {
-        struct wish unused;
-        if (!(o->reduction[i].to <= d->t1) || !read_wish(&o->reduction[i], &unused))
+    for (size_t i = 0; i < o->reduction_count; i++)
+        if (!(o->reduction[i].to <= d->t1) || !turns_takes(o->reduction[i].what))
             return 0;
-    }
     return o->reduction_count > 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include <float.h>
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -157,9 +158,11 @@ static double find_excess(const struct system_work *w, size_t k)
 {
     const struct model *m = w->system->model;
     double excess = 0;
-    for (size_t i = 0; w->error_tangents > 0 && i < w->state_count; i++) {
+    size_t judged = m->has_unit_norm ? 2 : w->state_count;
+    double widening = m->has_unit_norm ? 1 + 1 / (row_of(w, w->peak, 0)[k] + DBL_MIN) : 1;
+    for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
         double error = row_of(w, w->observed_error, i)[k];
-        double allowed = m->tolerance * row_of(w, w->peak, i)[k] + m->state[i].atol;
+        double allowed = m->tolerance * widening * row_of(w, w->peak, i)[k] + m->state[i].atol;
         if (!(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
             excess = find_greater(excess, error / allowed);
     }

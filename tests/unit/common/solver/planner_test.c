@@ -12,7 +12,7 @@ static const struct choice {
     int side;
     double a_from;
     const char *method, *reducer;
-    const char *why_no_tiles; /* part of the reason; NULL where they are chosen */
+    const char *why_no_tiles; /* part of the reason; NULL if they or a model plan are chosen */
 } choices[] = {
     {MATHIEU, VALUE, 300, 0, "tile interpolation", NULL, NULL},
     {MATHIEU, VALUE, 5, 0, "polynomial propagator", NULL, "would not save time"},
@@ -28,7 +28,9 @@ static const struct choice {
      "{'m': 'max(z)'}", 5, 0, "polynomial propagator", "power series", "no output"},
     {FORCED, VALUE, 5, 0, "Taylor series", NULL, "too small"},
     {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, "would not save time"},
-    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, "reductions of a forced"},
+    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, NULL},
+    {FORCED ", 'solver': 'tile'", "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL,
+     "reductions of a forced"},
     {"'z': {'ddz': '-a*sin(z) + q', 'start': [1, 0], 't': 10}", VALUE, 5, 0, "Taylor series", NULL,
      "not linear"},
 };

@@ -1,0 +1,126 @@
+/* Points that failed by slices are tried by the model plan, and the other way round: each has
+ * limits that the other lacks. A point that fails both ways keeps the result of the job's own form.
+ */
+#include "common/executor/internal.h"
+
+#include "common/outputs/point_status.h"
+#include <string.h>
+
+enum { RETRY_BYTES = 16 << 20, RETRY_POINTS_MAX = 4096 };
+
+/* Failed points: their coordinates, and their places in the results. */
+struct failures {
+    double *coordinate[JOB_AXES_MAX];
+    size_t *place;
+    size_t count, capacity;
+};
+
+/* The outputs of a Hill method fail only where they are not numbers, which no method changes. */
+static bool may_help(struct executor *e, enum plan_way failed)
+{
+    const struct plan *plan = e->plan;
+    if (failed == PLAN_MODEL)
+        return plan->has_slices;
+    if (plan->hill == NULL && !plan->slicing.is_general && !plan->slicing.has_reductions &&
+        !e->cache->has_refused_slice)
+        return false;
+    const struct planned_model *m = executor_find_model(e);
+    return m != NULL && m->plan != NULL;
+}
+
+static void add_failure(struct failures *f, const struct job *job, const struct solved_points *s,
+                        size_t i)
+{
+    size_t place[JOB_AXES_MAX], k = f->count++;
+    f->place[k] = s->points != NULL ? point_set_index(s->points, i) : i;
+    if (s->points == NULL && job->axis_count > 0) {
+        size_t width = s->rectangle->column1 - s->rectangle->column0;
+        job_row_place(job, s->rectangle->row0 + i / width, place);
+        place[job->axis_count - 1] = s->rectangle->column0 + i % width;
+    }
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        f->coordinate[axis][k] = s->points != NULL ? s->points->coordinate[axis][f->place[k]]
+                                                   : job->axis[axis].values.values[place[axis]];
+}
+
+/* No point is reported twice. */
+static int yield_without_progress(void *arg, size_t points_done)
+{
+    (void)points_done;
+    return executor_yield(arg, 0);
+}
+
+/* Returns how many of the points still fail, or -1 if the call was stopped. */
+static int solve_again(struct executor *e, const struct solved_points *s, const struct failures *f,
+                       struct progress *progress, struct err *err)
+{
+    const struct job *job = e->plan->job;
+    const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
+    struct progress waiting = {yield_without_progress, progress, 0};
+    bool is_own_form = job_has_equations(job) == (s->way == PLAN_SLICES);
+    struct arrays again;
+    int failed = 0;
+    arrays_init(&again, job, f->count, s->out->error[0] != NULL);
+    int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, &again, &waiting, err)
+                                   : sliced_points_solve(e, &points, &again, &waiting, err);
+    for (size_t i = 0; rc == 0 && i < f->count; i++) {
+        failed += again.status[i] == POINT_FAILED;
+        if (again.status[i] != POINT_FAILED || is_own_form)
+            arrays_copy(job, &again, i, 1, s->out, f->place[i]);
+    }
+    arrays_fini(&again);
+    return rc == 0 ? failed : -1;
+}
+
+static size_t find_failure(const struct solved_points *s, size_t from)
+{
+    while (from < s->count &&
+           s->out->status[s->points != NULL ? point_set_index(s->points, from) : from] !=
+               POINT_FAILED)
+        from++;
+    return from;
+}
+
+static int retry_failures(struct executor *e, const struct solved_points *s, struct failures *f,
+                          struct progress *progress, struct err *err)
+{
+    char first_reason[sizeof e->reason];
+    bool any_failed = false;
+    memcpy(first_reason, e->reason, sizeof first_reason);
+    e->reason[0] = '\0';
+    for (size_t i = find_failure(s, 0); i < s->count;) {
+        for (f->count = 0; i < s->count && f->count < f->capacity; i = find_failure(s, i + 1))
+            add_failure(f, e->plan->job, s, i);
+        int failed = solve_again(e, s, f, progress, err);
+        if (failed < 0)
+            return -1;
+        any_failed |= failed > 0;
+    }
+    size_t first =
+        s->points != NULL ? point_set_index(s->points, s->first_failure) : s->first_failure;
+    bool is_own_form = job_has_equations(e->plan->job) == (s->way == PLAN_MODEL);
+    if (any_failed && is_own_form && s->out->status[first] == POINT_FAILED)
+        memcpy(e->reason, first_reason, sizeof first_reason);
+    return 0;
+}
+
+int executor_retry(struct executor *e, struct solved_points solved, struct progress *progress,
+                   struct err *err)
+{
+    const struct job *job = e->plan->job;
+    if (e->reason[0] == '\0' || !may_help(e, solved.way))
+        return 0;
+    size_t fitting = 1 + RETRY_BYTES / job_point_bytes(job);
+    struct failures f = {.capacity = fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX};
+    solved.first_failure = find_failure(&solved, 0);
+    if (solved.first_failure == solved.count)
+        return 0;
+    f.place = mem_alloc(f.capacity, sizeof *f.place);
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        f.coordinate[axis] = mem_alloc(f.capacity, sizeof *f.coordinate[axis]);
+    int rc = retry_failures(e, &solved, &f, progress, err);
+    for (size_t axis = 0; axis < job->axis_count; axis++)
+        mem_free(f.coordinate[axis]);
+    mem_free(f.place);
+    return rc;
+}

@@ -1,0 +1,403 @@
+/* See route.h. Both kinds of plan take steps of a few radians, so their costs follow from the time
+ * span and from the fastest rates of the equation. Those are read from the Jacobian at a few times
+ * and states. Costs are nanoseconds on the reference machine of method.h. */
+#include "common/solver/plan/route.h"
+
+#include "common/base/buf.h"
+#include "common/model/oscillator.h"
+#include "common/model/period.h"
+#include "common/solver/method/model_method.h"
+#include <math.h>
+
+#define SAVING_MIN_NS    2e6 /* small jobs stay with slices, which also check their formulas */
+#define MARGIN           1.2
+#define SLICE_POINTS_MIN 2000 /* a Hill slice of this many points repays any setup */
+
+#define STEP_PHASE  1.2 /* radians per Taylor step, ... */
+#define STEP_DECAY  6.0 /* ... or e-folds of a decay that limits it */
+#define STEPS_MIN   4
+#define STIFF_STEPS 3000 /* of the implicit method, in units of explicit steps */
+
+#define MODEL_POINT_NS   300
+#define MODEL_STEP_NS    110
+#define MODEL_NARROW     4 /* that many points cost as much as one */
+#define MODEL_VALUE_NS   15
+#define MODEL_STEPS_MAX 20e6
+#define MODEL_FLOQUET_NS 2000
+
+#define GENERAL_SETUP_NS   300e3
+#define GENERAL_STEP_NS    75
+#define GENERAL_LANES      32
+#define GENERAL_VALUE_NS   200
+#define GENERAL_STEPS_MAX  250e3
+#define REDUCER_POINTS_MIN 64 /* of a slice, for the fast reducer */
+#define REDUCER_STEP_NS    2000
+
+#define HILL_SETUP_NS      400e3
+#define HILL_STEP_SETUP_NS 20e3
+#define HILL_STEP_NS       6
+#define HILL_TIME_SETUP_NS 100e3 /* an output time ends a subinterval */
+#define HILL_VALUE_NS      100
+#define HILL_PIECE_NS      3e3 /* of a table */
+#define PHASE_STEPS_MIN    500 /* from here on the phase function may apply, ... */
+#define PHASE_SEPARATION   10  /* ... if z oscillates this much faster than the drive */
+#define PHASE_SEGMENT_NS   5e3
+
+enum scale {
+    SCALE_START,
+    SCALE_END,
+    SCALE_PERIOD,    /* 0: none */
+    SCALE_FREQUENCY, /* of z */
+    SCALE_DECAY,
+    SCALE_DRIVE, /* the frequency of the coefficients */
+    SCALES
+};
+
+struct route {
+    struct model *model; /* a copy, with the nodes of the scales */
+    node_id scale[SCALES];
+    struct slicing slicing;
+    double pieces; /* of all tables */
+    bool has_trajectory, has_floquet;
+};
+
+struct router {
+    const struct route *route;
+    struct evaluator *evaluator;
+};
+
+bool route_chooses_per_point(const struct slicing *s)
+{
+    return s->has_outer_axes || s->has_series || (s->has_reductions && !s->has_fast_reducer) ||
+           (s->is_general && s->points == 1);
+}
+
+bool route_needs_model(const struct slicing *s)
+{
+    return route_chooses_per_point(s) ||
+           s->points < (s->is_general ? GENERAL_LANES : SLICE_POINTS_MIN);
+}
+
+const char *route_explain(const struct slicing *s)
+{
+    if (s->is_general)
+        return "the equation is not linear with separate terms for the axes";
+    if (s->has_series)
+        return "they are slower for a long time series";
+    if (s->has_reductions && !s->has_fast_reducer)
+        return "these reductions need Taylor steps anyway";
+    return s->slices > 1
+               ? "they need a setup for each value of some axes, which too few points share"
+               : "the grid is too small to repay their setup";
+}
+
+/* ---- scales ---- */
+
+static node_id larger_size(struct expr_graph *g, node_id size, node_id x)
+{
+    node_id other = node_apply(g, NODE_ABS, x, NODE_NONE);
+    return node_is(g, other, 0)  ? size
+           : node_is(g, size, 0) ? other
+                                 : node_apply(g, NODE_MAX, size, other);
+}
+
+static node_id find_partial(struct model *m, size_t i, size_t j)
+{
+    return node_derivative(&m->graph, m->state[i].rhs, node_variable(&m->graph, NODE_STATE, j));
+}
+
+/* Each pair of states that drive each other oscillates or decays at the root of their coupling. */
+static void add_jacobian_rates(struct model *m, size_t position, node_id *rate)
+{
+    struct expr_graph *g = &m->graph;
+    for (size_t i = 0; i < m->state_count; i++) {
+        rate[SCALE_DECAY] = larger_size(g, rate[SCALE_DECAY], find_partial(m, i, i));
+        for (size_t j = i + 1; j < m->state_count; j++) {
+            node_id coupling = node_mul(g, find_partial(m, i, j), find_partial(m, j, i));
+            node_id *to = &rate[i == position || j == position ? SCALE_FREQUENCY : SCALE_DRIVE];
+            node_id size = larger_size(g, node_constant(g, 0), coupling);
+            *to = larger_size(g, *to, node_apply(g, NODE_SQRT, size, NODE_NONE));
+        }
+    }
+}
+
+static void add_drive_rates(struct model *m, const node_id *rhs, node_id *rate)
+{
+    struct expr_graph *g = &m->graph;
+    size_t count = g->count;
+    bool *is_used = node_reachable(g, rhs, m->state_count);
+    for (size_t n = 0; n < count; n++) {
+        const struct expr_node x = g->node[n];
+        if (is_used[n] && (x.op == NODE_SIN || x.op == NODE_COS) && (x.uses & USES_TIME) != 0)
+            *rate = larger_size(g, *rate, node_derivative(g, x.a, node_variable(g, NODE_TIME, 0)));
+    }
+    mem_free(is_used);
+}
+
+/* Replaces the rates by their largest values at a few times, and at states near the initial one. */
+static void sample_rates(struct route *r, const node_id *rate)
+{
+    static const struct {
+        double time, factor, offset;
+    } samples[] = {{0.09, 1, 0}, {0.47, 0.6, 0.1}, {0.92, 1.2, 0}};
+    struct model *m = r->model;
+    struct expr_graph *g = &m->graph;
+    size_t n = m->state_count;
+    node_id *from = mem_alloc(2 * (n + 1), sizeof *from), *to = from + n + 1, value[SCALES];
+    node_id span = node_sub(g, r->scale[SCALE_END], r->scale[SCALE_START]);
+    for (size_t k = 0; k < sizeof samples / sizeof *samples; k++) {
+        from[n] = node_variable(g, NODE_TIME, 0);
+        to[n] = node_add(g, r->scale[SCALE_START],
+                         node_mul(g, span, node_constant(g, samples[k].time)));
+        for (size_t i = 0; i < n; i++) {
+            node_id start =
+                m->state[i].initial != NODE_NONE ? m->state[i].initial : node_constant(g, 1);
+            from[i] = node_variable(g, NODE_STATE, i);
+            to[i] = node_mul(g, start, node_constant(g, samples[k].factor));
+            to[i] = node_add(g, to[i], node_constant(g, samples[k].offset));
+        }
+        node_substitute(g, rate, SCALES, from, to, n + 1, value);
+        for (size_t i = SCALE_FREQUENCY; i < SCALES; i++)
+            r->scale[i] = larger_size(g, r->scale[i], value[i]);
+    }
+    mem_free(from);
+}
+
+/* The latest time that an observable needs. */
+static node_id find_end(struct route *r, node_id period)
+{
+    struct model *m = r->model;
+    node_id end =
+        node_add(&m->graph, m->times.from, r->has_floquet ? period : node_constant(&m->graph, 0));
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const struct observable o = m->observable[i];
+        if (observable_needs_trajectory(&o))
+            end = node_apply(&m->graph, NODE_MAX, end, o.time != NODE_NONE ? o.time : m->times.to);
+    }
+    return end;
+}
+
+static void find_scales(struct route *r)
+{
+    struct model *m = r->model;
+    struct oscillator o;
+    bool is_found = oscillator_find(m, &o);
+    node_id *rhs = mem_alloc(m->state_count, sizeof *rhs), rate[SCALES], period = m->period;
+    for (size_t i = 0; i < m->state_count; i++)
+        rhs[i] = m->state[i].rhs;
+    for (size_t i = 0; i < SCALES; i++)
+        r->scale[i] = rate[i] = node_constant(&m->graph, 0);
+    if (period == NODE_NONE && is_found && o.background_count == 0 && !r->slicing.is_general)
+        period = period_derive(m, rhs, m->state_count);
+    r->scale[SCALE_PERIOD] = period != NODE_NONE ? period : r->scale[SCALE_PERIOD];
+    r->scale[SCALE_START] = m->times.from;
+    r->scale[SCALE_END] = find_end(r, r->scale[SCALE_PERIOD]);
+    add_jacobian_rates(m, is_found ? o.position[0] : 0, rate);
+    add_drive_rates(m, rhs, &rate[SCALE_DRIVE]);
+    sample_rates(r, rate);
+    mem_free(rhs);
+}
+
+/* A period that must be found numerically is found once per slice, but otherwise once per point. */
+struct route *route_create(const struct model *m, const struct slicing *s)
+{
+    for (size_t i = 0; i < m->observable_count; i++)
+        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
+            return NULL;
+    struct route *r = mem_alloc(1, sizeof *r);
+    *r = (struct route){.model = model_copy(m), .slicing = *s};
+    for (size_t i = 0; i < m->observable_count; i++) {
+        r->has_trajectory |= observable_needs_trajectory(&m->observable[i]);
+        r->has_floquet |= !observable_needs_trajectory(&m->observable[i]);
+    }
+    for (size_t i = 0; i < m->table_count; i++)
+        r->pieces += (double)m->table[i].pieces;
+    find_scales(r);
+    return r;
+}
+
+void route_destroy(struct route *r)
+{
+    if (r != NULL)
+        model_destroy(r->model);
+    mem_free(r);
+}
+
+struct router *router_create(const struct route *r)
+{
+    struct router *router = mem_alloc(1, sizeof *router);
+    *router = (struct router){r, evaluator_create(r->model, r->scale, SCALES)};
+    return router;
+}
+
+void router_destroy(struct router *r)
+{
+    if (r != NULL)
+        evaluator_destroy(r->evaluator);
+    mem_free(r);
+}
+
+/* A rate that is not a number, outside the domain of the equation, counts as 0. */
+static void evaluate_scales(struct router *r, const double *point, double *scale)
+{
+    struct variable_values parameter[MODEL_PARAMETERS_MAX];
+    double *place[SCALES];
+    for (size_t i = 0; i < r->route->model->parameter_count; i++)
+        parameter[i] = (struct variable_values){.value = &point[i]};
+    for (size_t i = 0; i < SCALES; i++)
+        place[i] = &scale[i];
+    evaluator_run(r->evaluator, &(struct evaluator_inputs){.parameter = parameter}, 1, place, NULL);
+    for (size_t i = 0; i < SCALES; i++)
+        scale[i] = isnan(scale[i]) ? 0 : scale[i];
+}
+
+/* ---- costs ---- */
+
+/* What is asked of the points that one pair of estimates stands for. */
+struct work {
+    double scale[SCALES];
+    double slices, points;
+    double times; /* of series; 0 without */
+    bool has_step_reducer;
+};
+
+static double count_smooth_steps(const struct work *w, double span)
+{
+    return STEPS_MIN + span * fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]) / STEP_PHASE;
+}
+
+static double count_steps(const struct work *w, double span)
+{
+    return fmax(count_smooth_steps(w, span), span * w->scale[SCALE_DECAY] / STEP_DECAY);
+}
+
+static double find_span(const struct work *w)
+{
+    return fabs(w->scale[SCALE_END] - w->scale[SCALE_START]);
+}
+
+/* Both Taylor methods take implicit steps where a decay is much faster than any oscillation. */
+static double count_taylor_steps(const struct route *r, const struct work *w)
+{
+    double span = find_span(w), steps = count_steps(w, span);
+    if (w->scale[SCALE_DECAY] > w->scale[SCALE_FREQUENCY])
+        steps = fmin(steps, STIFF_STEPS + span * w->scale[SCALE_DRIVE] / STEP_PHASE);
+    return steps + r->pieces;
+}
+
+static double estimate_model_ns(const struct route *r, const struct work *w)
+{
+    double steps = count_taylor_steps(r, w);
+    if (steps > MODEL_STEPS_MAX)
+        return INFINITY;
+    double ns = MODEL_POINT_NS + MODEL_VALUE_NS * w->times;
+    ns += r->has_trajectory || w->times > 0 ? MODEL_STEP_NS * steps : 0;
+    if (r->has_floquet)
+        ns += MODEL_FLOQUET_NS + 2 * MODEL_STEP_NS * count_steps(w, w->scale[SCALE_PERIOD]);
+    return fmax(w->points, MODEL_NARROW) * ns;
+}
+
+/* The implicit method does not compute reductions. */
+static double estimate_general_ns(const struct route *r, const struct work *w)
+{
+    double steps = w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces : count_taylor_steps(r, w);
+    double points = fmax(w->points, GENERAL_LANES * w->slices);
+    if (steps > GENERAL_STEPS_MAX)
+        return INFINITY;
+    return w->slices * GENERAL_SETUP_NS +
+           points * (GENERAL_STEP_NS * steps + GENERAL_VALUE_NS * w->times) +
+           (w->has_step_reducer ? w->points * REDUCER_STEP_NS * steps : 0);
+}
+
+static double estimate_hill_ns(const struct route *r, const struct work *w)
+{
+    double span = find_span(w), period = w->scale[SCALE_PERIOD];
+    double solved = period > 0 ? fmin(span, period) : span, steps = count_steps(w, solved);
+    double segments = 1 + solved * w->scale[SCALE_DRIVE] / STEP_PHASE + r->pieces;
+    double chunks = 1 + w->times / 128; /* each starts from the initial time */
+    double setup = HILL_STEP_SETUP_NS * steps, point = HILL_STEP_NS * steps;
+    if (!r->slicing.is_forced && steps > PHASE_STEPS_MIN &&
+        w->scale[SCALE_FREQUENCY] > PHASE_SEPARATION * w->scale[SCALE_DRIVE]) {
+        setup = fmin(setup, HILL_STEP_SETUP_NS * segments);
+        point = fmin(point, PHASE_SEGMENT_NS * segments);
+    }
+    setup = chunks * (HILL_SETUP_NS + setup + HILL_PIECE_NS * r->pieces) +
+            HILL_TIME_SETUP_NS * w->times;
+    point = chunks * point + HILL_VALUE_NS * w->times;
+    if (w->has_step_reducer)
+        point += REDUCER_STEP_NS * (count_steps(w, span) + r->pieces);
+    return w->slices * setup + w->points * point;
+}
+
+static double estimate_slices_ns(const struct route *r, const struct work *w)
+{
+    return r->slicing.is_general ? estimate_general_ns(r, w) : estimate_hill_ns(r, w);
+}
+
+static struct work describe_job(const struct route *r, double slices, double points)
+{
+    const struct slicing *s = &r->slicing;
+    return (struct work){.slices = slices,
+                         .points = points,
+                         .times = s->has_series ? (double)r->model->times.count : 0,
+                         .has_step_reducer =
+                             s->has_reductions &&
+                             (!s->has_fast_reducer || points < REDUCER_POINTS_MIN * slices)};
+}
+
+/* ---- choices ---- */
+
+enum { GRID_SAMPLES = 8 };
+
+/* The first and the last point, and others on a lattice with irrational steps. */
+static void sample_grid(struct router *r, const struct model_axis *axis, size_t i, double *scale)
+{
+    double point[MODEL_PARAMETERS_MAX];
+    for (size_t j = 0; j < r->route->model->parameter_count; j++) {
+        double x = (double)i * sqrt(2.1 + (double)j), last = (double)(axis[j].count - 1);
+        point[j] = axis[j].value[(size_t)(i == 1 ? last : (x - floor(x)) * last + 0.5)];
+    }
+    evaluate_scales(r, point, scale);
+}
+
+bool route_prefers_model(const struct route *r, const struct model_axis *axis)
+{
+    struct router *router = router_create(r);
+    struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
+    double model_ns = 0, slices_ns = 0;
+    for (size_t i = 0; i < GRID_SAMPLES; i++) {
+        sample_grid(router, axis, i, w.scale);
+        model_ns += estimate_model_ns(r, &w) / GRID_SAMPLES;
+        slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
+    }
+    router_destroy(router);
+    return MARGIN * model_ns + SAVING_MIN_NS < slices_ns;
+}
+
+bool route_is_affordable(const struct route *r, const struct model_axis *axis)
+{
+    struct router *router = router_create(r);
+    struct work w = describe_job(r, 1, 1);
+    bool is_affordable = true;
+    for (size_t i = 0; i < GRID_SAMPLES; i++) {
+        sample_grid(router, axis, i, w.scale);
+        is_affordable = is_affordable && isfinite(estimate_model_ns(r, &w));
+    }
+    router_destroy(router);
+    return is_affordable;
+}
+
+bool router_prefers_model(struct router *r, const double *point)
+{
+    struct work w = describe_job(r->route, 1, 1);
+    evaluate_scales(r, point, w.scale);
+    return estimate_model_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
+}
+
+bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end)
+{
+    struct work w = {.slices = 1, .points = 1, .times = (double)count};
+    evaluate_scales(r, point, w.scale);
+    w.scale[SCALE_END] = end;
+    return estimate_model_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
+}

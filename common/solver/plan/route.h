@@ -1,0 +1,54 @@
+#ifndef COMMON_SOLVER_PLAN_ROUTE_H
+#define COMMON_SOLVER_PLAN_ROUTE_H
+
+#include "common/model/model.h"
+
+struct model_axis;
+
+/* The planner's choice between slices (slice_plan.h) and a model plan (model_plan.h), for a problem
+ * that both can solve. Slices have the cheaper points, but each must be set up. The choice compares
+ * estimated times that follow from the problem alone, so every machine makes the same one. */
+
+/* How slices would solve the problem. Transparent. */
+struct slicing {
+    double slices, points; /* of the grid */
+    bool has_outer_axes;   /* scattered points may each need a slice */
+    bool is_general;       /* by the second-order Taylor method, not by the Hill methods */
+    bool is_forced;
+    bool has_series, has_reductions;
+    bool has_fast_reducer; /* the reductions need no Taylor steps */
+};
+
+/* Returns false if slices are known to be the better choice for the grid, without a model. */
+bool route_needs_model(const struct slicing *s);
+
+/* Returns whether scattered points should each choose. Otherwise they share their slice. */
+bool route_chooses_per_point(const struct slicing *s);
+
+/* Returns why the Hill methods were not chosen, as static text. */
+const char *route_explain(const struct slicing *s);
+
+struct route; /* immutable */
+
+/* Returns owned, or NULL if slices are always the better choice. Keeps no reference. */
+struct route *route_create(const struct model *m, const struct slicing *s);
+void route_destroy(struct route *r);
+
+/* Returns whether the model plan solves the grid, axis[parameter], clearly sooner. */
+bool route_prefers_model(const struct route *r, const struct model_axis *axis);
+
+/* Returns whether the model plan can be expected to finish the points of the grid at all. */
+bool route_is_affordable(const struct route *r, const struct model_axis *axis);
+
+/* One thread's workspace for single points. It borrows the route, and is returned owned. */
+struct router;
+struct router *router_create(const struct route *r);
+void router_destroy(struct router *r);
+
+/* Returns whether the model plan solves a point that shares its slice with no other one sooner. */
+bool router_prefers_model(struct router *r, const double *point);
+
+/* The same for the trajectory of a point at `count` times up to `end`. */
+bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end);
+
+#endif

@@ -1,0 +1,105 @@
+"""The two forms of a job have the same outputs, and the same fast methods."""
+
+import unittest
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose, assert_array_equal
+from scipy.special import mathieu_a, mathieu_b
+
+CHART = {"q": np.linspace(0, 2, 60), "a": np.linspace(-1, 7, 70)}
+MATHIEU = "x'' + (a - 2*q*cos(2*t))*x = 0"
+
+
+def assert_covered(chart, name, true, slack=1e-13):
+    difference = abs(chart[name] - true)
+    np.testing.assert_array_less(difference, chart.error[name] + slack)
+    np.testing.assert_array_less(chart.error[name], 1e-6 * (1 + np.abs(true)))
+
+
+class HillAsEquations(unittest.TestCase):
+    def test_the_original_problem(self):
+        times, output = np.linspace(0, 10, 201), {"F": "1 + z(t[157])"}
+        y = {"f": "1 + 0.3*cos(1.7*t)", "start": [1, 0]}
+        released = hs.solve(y=y, w="y", t=times, output=output, **CHART)
+        equations = ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + (a + q*y)*z = 0"]
+        start = {"y": 1, "y'": 0, "z": 1, "z'": 0}
+        chart = hs.solve(equations, start=start, t=times, output=output, **CHART)
+        assert_covered(chart, "F", released["F"], released.error["F"])
+
+    def test_the_rotation_number(self):
+        chart = hs.solve(MATHIEU, output=["nu", "mu"], **CHART)
+        released = hs.solve(ddz="-(a - 2*q*cos(2*t))*z", output=["nu", "mu"], **CHART)
+        for name in ("nu", "mu"):
+            assert_covered(chart, name, released[name], released.error[name] + 1e-13)
+        with self.assertRaisesRegex(hs.JobError, "one real, linear second-order equation"):
+            hs.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
+
+    def test_stability_boundaries(self):
+        curves = hs.boundaries(MATHIEU, output="mu", q=[0.5, 1.0], a=[-1, 5])
+        assert_allclose(curves["a_1"], mathieu_a(1, [0.5, 1.0]), atol=1e-9)
+        assert_allclose(curves["b_2"], mathieu_b(2, [0.5, 1.0]), atol=1e-9)
+
+    def test_a_small_solution_keeps_its_digits(self):
+        k = np.linspace(1, 2, 3000)
+        start = {"x": 1e-30, "x'": 0}
+        chart = hs.solve("x'' = -k*x", start=start, t=5, k=k, output={"F": "1e30*x(5)"})
+        assert_covered(chart, "F", np.cos(5 * np.sqrt(k)))
+
+    def test_times_that_decrease_at_some_points(self):
+        k, end = np.linspace(1, 2, 3000), np.array([3, -3])
+        start, output = {"x": 0, "x'": 1}, {"F": "x(T)"}
+        chart = hs.solve("x'' = -k^2*x", start=start, t=[0, "T"], T=end, k=k, output=output)
+        assert_covered(chart, "F", np.sin(end[:, None] * k) / k)
+
+
+class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
+    def test_events(self):
+        r = np.array([0.5, 0.8])
+        job = {"z": {"ddz": "-1", "start": [1, 0], "t": 2}, "grid": {"r": r}}
+        job["events"] = {"impact": {"when": "z < 0", "set": {"dz": "-r*dz"}}}
+        chart = hs.solve(job | {"output": {"n": "count(impact)", "v": "dz(2)"}})
+        assert_array_equal(chart["n"], 1)
+        assert_covered(chart, "v", r * 2**0.5 - (2 - 2**0.5))
+        self.assertEqual(hs.solve(chart.job), chart)
+        job["events"] = {"ground": {"when": "z < r", "stop": True}}
+        chart = hs.solve(job | {"output": {"T": "end", "v": "dz(end)"}})
+        assert_covered(chart, "T", np.sqrt(2 * (1 - r)))
+        assert_covered(chart, "v", -np.sqrt(2 * (1 - r)))
+
+    def test_computed_times_sections_and_derivatives(self):
+        k = np.array([1.0, 2.0])
+        output = {"v": "dz(first(z < 0))", "s": "section(dz, z < 0, 3)", "d": "diff(z(3), k)"}
+        chart = hs.solve(ddz="-k^2*z", start=[1, 0], t=20, k=k, output=output)
+        assert_covered(chart, "v", -k)
+        assert_covered(chart, "s", -np.c_[k, k, k])
+        assert_covered(chart, "d", -3 * np.sin(3 * k))
+
+    def test_multipliers_and_lyapunov_exponents(self):
+        point = {"w": "-2*cos(2*t)", "q": [0.5], "a": [1]}
+        mu = hs.solve(output="mu", **point)["mu"]
+        chart = hs.solve(output={"m": "log(abs(multiplier[0]))/pi"}, **point)
+        assert_covered(chart, "m", mu, 1e-9)
+        chart = hs.solve(t=400, output={"m": "lyapunov(t > 40)"}, **point)
+        assert_allclose(chart["m"], mu, atol=0.01)
+
+    def test_a_window_that_depends_on_an_axis(self):
+        job = {"ddz": "-dz - z - z^3 + cos(2*pi*f*t)", "start": [0, 0], "t": [0, "10/f"]}
+        chart = hs.solve(f=[0.1, 0.2], output={"top": "max(z, t > 8/f)"}, **job)
+        assert_covered(chart, "top", [0.826250547, 0.801464747], 1e-9)
+
+
+class LongRuns(unittest.TestCase):
+    def test_more_oscillations_than_the_drive_has_segments(self):
+        w = "cos(t) + cos(pi*t)"
+        chart = hs.solve(w=w, q=[0], a=[2], t=3e4, output={"F": "z(3e4)"})
+        assert_covered(chart, "F", np.cos(np.longdouble(2) ** 0.5 * 3e4), 1e-11)
+
+    def test_a_long_series_of_a_forced_equation(self):
+        ddz = "2*sin(0.85*t) - 0.02*dz - (1 + 0.6*sin(1.7*t))*z"
+        chart = hs.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
+        assert_allclose(chart["z"][-1], 7.39086175e11, rtol=1e-8)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,173 @@
+/* Which way the planner solves a job, and that slices and the model agree wherever both apply. */
+#include "tests/unit/common/executor/rig.h"
+
+#include "common/executor/internal.h"
+#include "common/outputs/point_status.h"
+#include <math.h>
+#include <stdio.h>
+
+enum { TEXT_MAX = 2048, SAMPLES = 3 };
+
+#define CHART                                                                                      \
+    "`grid`: {`q`: {`from`: 0, `to`: 2, `count`: 90}, `a`: {`from`: -1, `to`: 7, `count`: 90}}"
+#define START               "`start`: {`x`: 1, `x'`: 0}, `t`: 10, "
+#define VALUE               "`output`: {`F`: `x(10)`}, "
+#define MATHIEU             "`equations`: `x'' + (a - 2*q*cos(2*t))*x = 0`, "
+#define TEN(name, from, to) "`" name "`: {`from`: " from ", `to`: " to ", `count`: 10}"
+
+/* The texts of this file are the members of a job, with ` for ". */
+static void rig_init_members(struct rig *r, const char *members)
+{
+    char text[TEXT_MAX];
+    snprintf(text, sizeof text, "{%s}", members);
+    for (char *c = strchr(text, '`'); c != NULL; c = strchr(c, '`'))
+        *c = '"';
+    rig_init(r, text);
+}
+
+struct one_way {
+    struct executor *executor;
+    enum plan_way way;
+    struct point_set points;
+    struct arrays out;
+};
+
+static int solve_one_way(void *arg, struct err *err)
+{
+    struct one_way *s = arg;
+    struct progress progress = {0};
+    return s->way == PLAN_MODEL
+               ? model_batch_points(s->executor, &s->points, &s->out, &progress, err)
+               : sliced_points_solve(s->executor, &s->points, &s->out, &progress, err);
+}
+
+static void compare_output(const struct one_way *s, size_t k, const char *members)
+{
+    for (size_t i = 0; i < SAMPLES * job_output_values(s->executor->plan->job, k); i++) {
+        double x = s[0].out.value[k][i], y = s[1].out.value[k][i];
+        double error = (double)s[0].out.error[k][i] + (double)s[1].out.error[k][i];
+        if (!(isnan(x) && isnan(y)) && !(fabs(x - y) <= error && error < 1e-6 * (1 + fabs(x))))
+            fail_msg("%s: output %zu is %.17g and %.17g, within %g", members, k, x, y, error);
+    }
+}
+
+static void compare_ways(struct rig *r, const char *members)
+{
+    double values[JOB_GRID_AXES_MAX][SAMPLES];
+    const double *coordinate[JOB_GRID_AXES_MAX];
+    struct one_way s[2];
+    struct err err;
+    for (size_t axis = 0; axis < r->job->axis_count; axis++) {
+        const struct job_values *v = &r->job->axis[axis].values;
+        coordinate[axis] = values[axis];
+        for (size_t i = 0; i < SAMPLES; i++)
+            values[axis][i] = v->values[(v->count / 3 * (i + axis) + 1) % v->count];
+    }
+    for (size_t i = 0; i < 2; i++) {
+        s[i] = (struct one_way){.executor = &r->executor,
+                                .way = i == 0 ? PLAN_SLICES : PLAN_MODEL,
+                                .points = {coordinate, NULL, 0, SAMPLES}};
+        arrays_init(&s[i].out, r->job, SAMPLES, true);
+        assert_int_equal(executor_run(&r->executor, solve_one_way, &s[i], &err), 0);
+        assert_string_equal(r->executor.reason, "");
+    }
+    for (size_t k = 0; k < r->job->output_count; k++)
+        compare_output(s, k, members);
+    arrays_fini(&s[0].out);
+    arrays_fini(&s[1].out);
+}
+
+static void expect_way(const char *const *jobs, enum plan_way way, bool has_both)
+{
+    for (; *jobs != NULL; jobs++) {
+        struct rig r;
+        rig_init_members(&r, *jobs);
+        if (r.plan->grid != way || r.plan->has_slices != has_both)
+            fail_msg("%s is solved by %s", *jobs, r.report.summary.method);
+        if (way == PLAN_MODEL)
+            assert_non_null(r.report.summary.rejected[0].reason);
+        if (has_both)
+            compare_ways(&r, *jobs);
+        rig_fini(&r);
+    }
+}
+
+static void test_hill_equation_is_recognised_in_any_form(void **state)
+{
+    static const char *const jobs[] = {
+        MATHIEU START VALUE CHART,
+        MATHIEU "`output`: [`mu`, `stable`, `trace`], " CHART,
+        MATHIEU START "`output`: {`L`: `lnabs(x(10))`, `E`: `x'(3)^2 + a*x(7)^2`}, " CHART,
+        MATHIEU START "`output`: {`top`: `max(abs(x))`, `T`: `first(x > 1.5)`}, " CHART,
+        MATHIEU "`start`: {`x`: `1 + i*q`, `x'`: `-2*i`}, `t`: 10, "
+                "`output`: {`n`: `abs(x(10))^2`, `v`: `im(x'(4))`}, " CHART,
+        "`equations`: [`x' = v`, `v' = -a*x - q*x*cos(t)`], `start`: {`x`: 1, `v`: 0}, " VALUE
+        "`t`: 10, " CHART,
+        "`equations`: [`p' = -3*(a + q*cos(t))*x`, `x' = p/3`], `start`: {`x`: 1, `p`: 2}, "
+        "`t`: 10, `output`: {`F`: `x(10)`, `G`: `p(5)`}, " CHART,
+        "`equations`: `x'' + 0.1*x' + (a + q*cos(t))*x = sin(1.3*t)`, " START VALUE CHART,
+        "`equations`: `t^2*x'' + t*x' + (a*t^2 - q)*x = 0`, `start`: {`x`: 1, `x'`: 0}, "
+        "`t`: [1, 10], " VALUE CHART,
+        "`equations`: `x'' + (k^2 + g^2*cos(t)^2)*x = 0`, " START VALUE
+        "`grid`: {`k`: {`from`: 0, `to`: 2, `count`: 90}, `g`: {`from`: 0, `to`: 2, `count`: 90}}",
+        "`equations`: [`y'' + (1 + 0.3*cos(1.7*t))*y = 0`, `x'' + (a + q*y)*x = 0`], " VALUE
+        "`start`: {`y`: 1, `y'`: 0, `x`: 1, `x'`: 0}, `t`: 10, " CHART,
+        "`equations`: [`x'' + (a + q*f^2)*x = 0`, `f'' = -f^3`], `start`: {`f`: 1, `f'`: 0}, "
+        "`output`: [`mu`], " CHART,
+        "`equations`: `x'' + (a + q*W(t))*x = 0`, " START VALUE
+        "`data`: {`W`: {`table`: {`t`: [0, 2, 5, 7, 10], `w`: [0, 1, -1, 0.5, 0]}}}, " CHART,
+        "`equations`: `x'' + (a + q*W(t))*x = 0`, " START VALUE
+        "`data`: {`W`: {`breakpoints`: [0, 4, 12], `coefficients`: [[1, 0.5, -0.1], [-1, 0.2, "
+        "0]]}}, " CHART,
+        MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: {`from`: 0, `to`: 10, `count`: 8}, "
+                "`output`: [`x`], " CHART,
+        NULL};
+    (void)state;
+    expect_way(jobs, PLAN_SLICES, true);
+}
+
+static void test_other_equations_are_not_taken_for_it(void **state)
+{
+    static const char *const jobs[] = {
+        "`equations`: `x'' + (a + q*cos(t))*sin(x) = 0`, " START VALUE CHART,
+        "`equations`: `x'' + (a + i*q*cos(t))*x = 0`, " START
+        "`output`: {`F`: `re(x(10))`}, " CHART,
+        "`equations`: [`x'' + a*x = q*y`, `y' = x - y`], `start`: {`x`: 1, `x'`: 0, `y`: 0}, "
+        "`t`: 10, " VALUE CHART,
+        MATHIEU START VALUE "`events`: {`wall`: {`when`: `x < 0`, `set`: {`x'`: `-x'`}}}, " CHART,
+        MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: [20, 10], " VALUE CHART,
+        NULL};
+    (void)state;
+    expect_way(jobs, PLAN_MODEL, false);
+}
+
+static void test_many_small_slices_are_solved_as_a_model(void **state)
+{
+    static const char *const jobs[] = {
+        "`z`: {`ddz`: `-c*dz - (k + b*cos(f*t))*z`, `start`: [1, 0], `t`: 20}, `output`: {`x`: "
+        "`z(20)`, `v`: `dz(3)`}, "
+        "`grid`: {" TEN("k", "1", "3") ", " TEN("c", "0", "0.2") ", " TEN("f", "1",
+                                                                          "2") ", `b`: [0.3]}",
+        "`w`: `cos(f*t)`, `z`: {`ddz`: `-0.1*dz - z + w`, `start`: [1, 0], `t`: [0, `8*pi/f`]}, "
+        "`output`: {`x`: `z(t[-1])`}, `grid`: {`f`: {`from`: 1, `to`: 2, `count`: 500}}",
+        "`y`: {`ddy`: `-sin(y)`, `start`: [`y0`, 0]}, `z`: {`ddz`: `-(0.25 + cos(y))*z`, `start`: "
+        "[1, 0], `t`: 9}, "
+        "`output`: {`x`: `z(9)`}, `grid`: {`y0`: {`from`: 0.1, `to`: 2, `count`: 500}}",
+        "`w`: `cos(2*t)`, `z`: {`t`: 30}, `output`: {`m`: `mean(z^2)`, `top`: `max(dz, t > "
+        "5)`}, " CHART,
+        "`w`: `cos(f*t)^2`, `z`: {}, `output`: [`mu`, `trace`, `period`], "
+        "`grid`: {`q`: [0.5], `a`: [1.3], `f`: {`from`: 1, `to`: 2, `count`: 500}}",
+        NULL};
+    (void)state;
+    expect_way(jobs, PLAN_MODEL, true);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_hill_equation_is_recognised_in_any_form),
+        cmocka_unit_test(test_other_equations_are_not_taken_for_it),
+        cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
