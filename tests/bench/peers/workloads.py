@@ -1,0 +1,412 @@
+"""Ordinary workloads beside their fastest peers, in processor time on one thread.
+
+    tests/bench/run workloads [NAME ...]
+
+Each row is measured at its full size and at a tenth of it. hillsweep has its default tolerance and
+states errors. heyoka is precompiled, with fast_math, batches of 8 and a tolerance of 1e-12, which
+is about the true error of hillsweep. Making a plan and compiling a peer are not timed. Both sides
+get the same number of alternating runs, and the shortest counts.
+"""
+
+from __future__ import annotations
+
+import math
+import multiprocessing
+import re
+import resource
+import sys
+import time
+import warnings
+from collections.abc import Callable, Mapping, Sequence
+from multiprocessing.connection import Connection
+from typing import Any, NamedTuple
+
+import heyoka as hy
+import hillsweep as hs
+import numpy as np
+from numpy import geomspace, linspace
+from scipy import integrate, optimize, signal
+
+BATCH = 8  # heyoka's fastest batch size with AVX2
+PEER_TOLERANCE = 1e-12
+AGREEMENT = 1e-6  # the largest difference allowed, relative to the largest value
+RUNS_MAX, RUNS_SECONDS = 7, 1.0
+TIMEOUT_SECONDS = 120
+SEED = 1
+
+Values = Any  # an array, or a list of numbers
+Axes = Mapping[str, Values]
+
+
+class Pair(NamedTuple):
+    own: Callable[[], Values]
+    peer: Callable[[], Values]
+    peer_name: str = "heyoka"
+    is_single: bool = False  # one trajectory per call, or a peer that is no ODE solver
+
+
+class Timing(NamedTuple):
+    own: float
+    peer: float
+    peer_name: str
+    is_single: bool
+    difference: float
+    megabytes: int
+
+
+# ---- heyoka ----
+
+
+def taylor(rates: Mapping[str, str], names: Sequence[str], batch: int = 0, **options: Any) -> Any:
+    """An integrator of {variable: derivative} with the named parameters."""
+    scope = {name: hy.expression(name) for name in rates}
+    scope |= {name: hy.par[i] for i, name in enumerate(names)}
+    scope |= {"t": hy.time, "sin": hy.sin, "cos": hy.cos}
+    system = []
+    for name, text in rates.items():
+        product = re.sub(r"(\w+)\^3", r"\1^2*\1", text)  # its pow fails at 0
+        system.append((scope[name], eval(product.replace("^", "**"), scope)))
+    make = hy.taylor_adaptive_batch if batch else hy.taylor_adaptive
+    state = np.zeros((len(rates), batch) if batch else len(rates))
+    return make(system, state, tol=PEER_TOLERANCE, fast_math=True, **options)
+
+
+def batches(
+    rates: Mapping[str, str],
+    start: Sequence[float | str],
+    points: Axes,
+    read: Callable[[Any], Values],
+    **options: Any,
+) -> Callable[[], Values]:
+    """A function that collects read(integrator) for all points. A start may name a parameter."""
+    names = [name for name in points if name not in start]
+    integrator = taylor(rates, names, BATCH, **options)
+    count = len(next(iter(points.values())))
+    padded = count + -count % BATCH
+    first = np.array([np.resize(points[x] if isinstance(x, str) else x, padded) for x in start])
+    values = np.array([np.resize(points[x], padded) for x in names]).reshape(-1, padded)
+    state, parameters = integrator.state, integrator.pars
+
+    def run() -> Values:
+        results = []
+        for i in range(0, count, BATCH):
+            integrator.set_time(0.0)
+            state[:], parameters[:] = first[:, i : i + BATCH], values[:, i : i + BATCH]
+            results.append(read(integrator))
+        return np.concatenate(results)[:count]
+
+    return run
+
+
+def until(end: float, variable: int = 0) -> Callable[[Any], Values]:
+    def read(integrator: Any) -> Values:
+        integrator.propagate_until(float(end))
+        return integrator.state[variable].copy()
+
+    return read
+
+
+def second_order(ddz: str) -> dict[str, str]:
+    return {"z": "dz", "dz": ddz}
+
+
+def mesh(axes: Axes) -> Axes:
+    arrays = np.meshgrid(*axes.values(), indexing="ij")
+    return {name: x.ravel() for name, x in zip(axes, arrays, strict=True)}
+
+
+# ---- hillsweep ----
+
+
+def solve(
+    ddz: str, t: Values, output: str, start: Sequence[float] = (1, 0), **rest: Any
+) -> Callable[[], Values]:
+    job = {"ddz": ddz, "start": list(start), "t": t, "output": {"x": output}, **rest}
+    return lambda: hs.solve(threads=1, **job)["x"]
+
+
+def plan(ddz: str, end: float) -> Any:
+    return hs.plan(ddz=ddz, start=[1, 0], t=end, output={"x": f"z({end})"})
+
+
+# ---- kinds of work ----
+
+RANGES = {
+    "c": (0.1, 0.3),
+    "k": (1.5, 3),
+    "b": (0.1, 0.4),
+    "F": (0.1, 1),
+    "Om": (0.5, 2),
+    "ph": (0, 3),
+}
+
+
+def draw(count: int, names: str) -> Axes:
+    random = np.random.default_rng(SEED)
+    return {name: random.uniform(*RANGES[name], count) for name in names.split()}
+
+
+def spread(**counts: int) -> Axes:
+    return {name: linspace(*RANGES[name], count) for name, count in counts.items()}
+
+
+def grid(ddz: str, end: float, axes: Axes, w: str | None = None) -> Pair:
+    own = solve(ddz, end, f"z({end})", **({"w": w} if w else {}), **axes)
+    rates = second_order(ddz.replace("w", f"({w})"))
+    return Pair(own, batches(rates, [1, 0], mesh(axes), until(end)))
+
+
+def background(ddy: str, ddz: str, end: float, amplitudes: Values) -> Pair:
+    own = solve(ddz, end, f"z({end})", y={"ddy": ddy, "start": ["y0", 0]}, y0=amplitudes)
+    rates = second_order(ddz) | {"y": "dy", "dy": ddy}
+    return Pair(own, batches(rates, [1, 0, "y0", 0], {"y0": amplitudes}, until(end)))
+
+
+def scattered(ddz: str, end: float, points: Axes) -> Pair:
+    prepared = plan(ddz, end)
+    peer = batches(second_order(ddz), [1, 0], points, until(end))
+    return Pair(lambda: prepared(threads=1, **points)["x"], peer)
+
+
+def calls(ddz: str, end: float, points: Axes) -> Pair:
+    """One point per call, as a sampler makes them."""
+    rows = np.transpose(list(points.values())).tolist()
+    keywords = [dict(zip(points, row, strict=True)) for row in rows]
+    prepared, integrator = plan(ddz, end), taylor(second_order(ddz), list(points))
+
+    def peer(row: Values) -> Values:
+        integrator.time, integrator.state[:], integrator.pars[:] = 0.0, (1, 0), row
+        integrator.propagate_until(float(end))
+        return integrator.state[0]
+
+    return Pair(
+        lambda: [prepared(**point)["x"] for point in keywords],
+        lambda: [peer(row) for row in rows],
+        is_single=True,
+    )
+
+
+def curve(ddz: str, end: float, count: int, fit: bool = False, **point: float) -> Pair:
+    """One curve, or curve_fit from 1 % beside the true parameters."""
+    times, true = linspace(0, end, count), np.array(list(point.values()), float)
+    prepared, integrator = plan(ddz, end), taylor(second_order(ddz), list(point))
+
+    def own(t: Values, *row: float) -> Values:
+        return prepared.curve(t=t, **dict(zip(point, row, strict=True))).z
+
+    def peer(t: Values, *row: float) -> Values:
+        integrator.time, integrator.state[:], integrator.pars[:] = 0.0, (1, 0), row
+        return integrator.propagate_grid(t)[-1][:, 0]
+
+    data = peer(times, *true) + np.random.default_rng(SEED).normal(0, 1e-3, count)
+
+    def use(model: Callable[..., Values]) -> Values:
+        if fit:
+            return optimize.curve_fit(model, times, data, 1.01 * true)[0]
+        return model(times, *true)
+
+    return Pair(lambda: use(own), lambda: use(peer), is_single=True)
+
+
+def series(ddz: str, end: float, count: int, axes: Axes) -> Pair:
+    times = linspace(0, end, count)
+    lanes = np.repeat(times[:, None], BATCH, 1)
+
+    def read(integrator: Any) -> Values:
+        return integrator.propagate_grid(lanes)[-1][:, 0].T
+
+    peer = batches(second_order(ddz), [1, 0], mesh(axes), read)
+    return Pair(solve(ddz, times, "z", **axes), peer)
+
+
+def mean_square(ddz: str, end: float, axes: Axes) -> Pair:
+    rates = second_order(ddz) | {"s": f"z^2/{end}"}
+    peer = batches(rates, [1, 0, 0], mesh(axes), until(end, 2))
+    return Pair(solve(ddz, end, "mean(z^2)", **axes), peer)
+
+
+def peak(ddz: str, end: float, after: float, axes: Axes) -> Pair:
+    """max |z| after a time. The peer finds the zeros of z' as events."""
+    top = np.zeros(BATCH)
+
+    def turn(integrator: Any, t: float, _sign: int, lane: int) -> None:
+        if t > after:
+            top[lane] = max(top[lane], abs(integrator.update_d_output(t)[0, lane]))
+
+    def read(integrator: Any) -> Values:
+        top[:] = abs(until(after)(integrator))
+        return np.maximum(abs(until(end)(integrator)), top)
+
+    events = [hy.nt_event_batch(hy.expression("dz"), turn)]
+    peer = batches(second_order(ddz), [1, 0], mesh(axes), read, nt_events=events)
+    return Pair(solve(ddz, end, f"max(abs(z), t > {after})", **axes), peer)
+
+
+def spectrum(rows: int, step: float, zeta: float, frequencies: Values) -> Pair:
+    """The response spectrum of a noisy record. The peer is the exact recurrence for a piecewise
+    linear force, on 8 samples per row, with a parabola through each peak."""
+    t, w = step * np.arange(rows), np.random.default_rng(SEED).normal(size=rows)
+    w[0] = 0
+    table = {"table": {"t": t, "w": w}, "interpolation": "linear"}
+
+    def peer() -> Values:
+        force, results = np.interp(linspace(0, t[-1], 8 * rows - 7), t, w), []
+        for x in frequencies:
+            b, a, _ = signal.cont2discrete(([-1], [1, 2 * zeta * x, x * x]), step / 8, "foh")
+            z = abs(signal.lfilter(b[0], a, force))
+            i = 1 + np.flatnonzero((z[1:-1] > z[:-2]) & (z[1:-1] >= z[2:]))
+            tops = z[i] + (z[i + 1] - z[i - 1]) ** 2 / (8 * (2 * z[i] - z[i + 1] - z[i - 1]))
+            results.append(tops.max(initial=z[-1]))
+        return results
+
+    ddz = f"-2*{zeta}*om*dz - om^2*z - w"
+    own = solve(ddz, float(t[-1]), "max(abs(z))", (0, 0), w=table, om=frequencies)
+    return Pair(own, peer, "lfilter", is_single=True)
+
+
+def stiff(ddz: str, end: float, k: Values, is_mean: bool = False) -> Pair:
+    """z at the end, or the mean of z^2, beside LSODA with a right-hand side in Python."""
+    text = f"lambda z, dz, s, t, k: (dz, {ddz}, {f'z*z/{end}' if is_mean else 0})"
+    rates = eval(text.replace("^", "**"), {"tanh": math.tanh})
+
+    def peer(x: float) -> Values:
+        options = {"rtol": 1e-11, "atol": 1e-12, "mxstep": 10**6}
+        states = integrate.odeint(
+            lambda u, t: rates(*u.tolist(), t, x), [1, 0, 0], [0, end], **options
+        )
+        return states[-1, 2 if is_mean else 0]
+
+    own = solve(ddz, end, "mean(z^2)" if is_mean else f"z({end})", k=k)
+    return Pair(own, lambda: [peer(x) for x in k.tolist()], "odeint")
+
+
+MATHIEU = "-(k + b*cos(2*t))*z"
+DAMPED = "-c*dz" + MATHIEU
+PUMPED = "-c*dz - (k + b*cos(Om*t))*z"
+PENDULUM = "-c*dz - k*sin(z)"
+DUFFING = "-c*dz - k*z - b*z^3 + F*cos(Om*t + ph)"
+VAN_DER_POL = "k*(1 - z^2)*dz - z"
+
+CASES: dict[str, Callable[[int], Pair]] = {  # n is 10 for the full size
+    "scatter3": lambda n: scattered(DAMPED, 20, draw(100 * n, "c k b")),
+    "scatter6": lambda n: scattered(DUFFING, 20, draw(100 * n, " ".join(RANGES))),
+    "call2": lambda n: calls(PENDULUM, 20, draw(100 * n, "c k")),
+    "call3": lambda n: calls(DAMPED, 20, draw(50 * n, "c k b")),
+    "call6": lambda n: calls(DUFFING, 20, draw(50 * n, " ".join(RANGES))),
+    "order_bad": lambda n: grid(PUMPED, 20, spread(k=10, b=10, c=10, Om=n)),
+    "order_good": lambda n: grid(PUMPED, 20, spread(c=10, Om=n, k=10, b=10)),
+    "order3": lambda n: grid(DAMPED, 20, spread(k=30, c=3 * n, b=30)),
+    "axes6": lambda n: grid(DUFFING, 20, spread(c=n, k=6, b=4, F=4, Om=4, ph=4)),
+    "frequency_w": lambda n: grid("-0.1*dz - z + w", 20, spread(Om=1000 * n), w="cos(Om*t)"),
+    "frequency_inline": lambda n: grid("-0.1*dz - z + cos(Om*t)", 20, spread(Om=1000 * n)),
+    "background": lambda n: background(
+        "-0.1*dy - sin(y)", "-(0.25 + cos(y))*z", 30, linspace(0.1, 3, 100 * n)
+    ),
+    "fit2": lambda n: curve(PENDULUM, 50, 1000 * n, fit=True, c=0.05, k=2),
+    "fit3": lambda n: curve(DAMPED, 50, 100 * n, fit=True, c=0.05, k=2, b=0.2),
+    "curve_dense": lambda n: curve(PENDULUM, 50, 10000 * n, c=0.01, k=2),
+    "curve_long": lambda n: curve(MATHIEU, 500 * n, 2000 * n, k=2, b=0.2),
+    "series_few": lambda n: series(MATHIEU, 50, 400 * n, spread(k=10, b=10)),
+    "series_long": lambda n: series(MATHIEU, 500 * n, 400 * n, spread(k=4, b=4)),
+    "series_many": lambda n: series(MATHIEU, 50, 400 * n, spread(k=40, b=40)),
+    "series_nonlinear": lambda n: series(PENDULUM, 50, 400 * n, spread(k=40, c=40)),
+    "mean_linear": lambda n: mean_square(MATHIEU, 50, spread(k=50, b=5 * n)),
+    "mean_nonlinear": lambda n: mean_square(
+        "-0.1*dz - k*z - z^3 + b*cos(t)", 50, spread(k=50, b=5 * n)
+    ),
+    "max_damped": lambda n: peak("-0.05*dz" + MATHIEU, 50, 25, spread(k=50, b=5 * n)),
+    "resonance": lambda n: peak("-0.1*dz - z + cos(Om*t)", 300, 200, spread(Om=1000 * n)),
+    "spectrum": lambda n: spectrum(3000 * n, 0.01, 0.05, geomspace(1, 60, 100)),
+    "long_linear": lambda n: grid(MATHIEU, 4000 * n, spread(k=4, b=2)),
+    "long_pendulum": lambda n: grid("-k*sin(z)", 1000 * n, spread(k=32)),
+    "long_one": lambda n: calls("-k*sin(z)", 10000 * n, {"k": np.ones(1)}),
+    "chaos": lambda n: grid(
+        "-0.3*dz + z - z^3 + F*cos(1.2*t)", 40, {"F": linspace(0.45, 0.5, 200 * n)}
+    ),
+    "fast_forced": lambda n: grid("-k*z + cos(t)", 10, {"k": linspace(1e4, 2e4, 500) * n * n}),
+    "log_range": lambda n: grid(
+        "-(k + b*cos(2*t)^2)*z", 10, dict.fromkeys("kb", geomspace(0.01, 1e4 * n, 100))
+    ),
+    "stiff": lambda n: stiff(VAN_DER_POL, 200 * n, linspace(100, 110, 8) * n),
+    "stiff_mean": lambda n: stiff(VAN_DER_POL, 200 * n, linspace(100, 110, 8) * n, is_mean=True),
+    "stiff_tanh": lambda n: stiff(f"-{1000 * n}*dz - k*tanh(z)", 100, linspace(1, 2, 8)),
+}
+
+
+# ---- measuring ----
+
+
+def peak_megabytes() -> int:
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024
+
+
+def time_pair(pair: Pair) -> Timing:
+    before = peak_megabytes()
+    seconds: tuple[list[float], list[float]] = ([], [])
+    values: list[Values] = [None, None]
+    while len(seconds[0]) < RUNS_MAX and sum(map(sum, seconds)) < RUNS_SECONDS:
+        for i, run in enumerate((pair.own, pair.peer)):
+            values[i] = None
+            start = time.process_time()
+            values[i] = run()
+            seconds[i].append(time.process_time() - start)
+    megabytes = peak_megabytes() - before
+    own, peer = map(np.ravel, values)
+    difference = abs(own - peer).max() / abs(peer).max()
+    return Timing(
+        min(seconds[0]), min(seconds[1]), pair.peer_name, pair.is_single, difference, megabytes
+    )
+
+
+def send_timing(name: str, size: int, pipe: Connection) -> None:
+    warnings.simplefilter("ignore")
+    hy.set_nthreads(1)
+    pipe.send(time_pair(CASES[name](size)))
+
+
+def measure(name: str, size: int) -> Timing | None:
+    """Times a case in a process of its own. Returns None if that fails or takes too long."""
+    receiver, sender = multiprocessing.Pipe(duplex=False)
+    child = multiprocessing.get_context("fork").Process(
+        target=send_timing, args=(name, size, sender)
+    )
+    child.start()
+    sender.close()
+    try:
+        return receiver.recv() if receiver.poll(TIMEOUT_SECONDS) else None
+    except EOFError:
+        return None
+    finally:
+        child.kill()
+        child.join()
+
+
+def main(names: Sequence[str]) -> int:
+    unknown = [name for name in names if name not in CASES]
+    if unknown:
+        sys.exit(f"unknown workload {unknown[0]}; available: {' '.join(CASES)}")
+    print("| workload | hillsweep, ms | peer | peer, ms | time ratio | growth | MB | |")
+    print("| --- | ---: | --- | ---: | ---: | ---: | ---: | --- |", flush=True)
+    ratios, failures = [], 0
+    for name in names or CASES:
+        small, full = measure(name, 1), measure(name, 10)
+        if small is None or full is None or not full.difference <= AGREEMENT:
+            failures += 1
+            print(f"| {name} | | | | | | | no result, or one that differs from the peer's |")
+            continue
+        ratio = full.own / full.peer
+        ratios += [] if full.is_single else [ratio]
+        print(
+            f"| {name} | {full.own * 1e3:.2f} | {full.peer_name} | {full.peer * 1e3:.2f} "
+            f"| {ratio:.2f} | {full.own / small.own:.1f} | {full.megabytes} "
+            f"| {'the peer is faster' if ratio > 1 else ''} |",
+            flush=True,
+        )
+    if ratios:
+        mean = math.exp(np.mean(np.log(ratios)))
+        print(f"\nGeometric mean of the {len(ratios)} rows with many trajectories: {mean:.2f}")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
