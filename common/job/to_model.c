@@ -310,7 +310,7 @@ struct model *job_to_model(const struct job *job)
     struct model_text faulty;
     if (job->finds_period && job->form != NULL && job->form->is_forced)
         return NULL; /* the period of a model leaves the forcing out */
-    if (job_build_model(job, &m, &faulty, NULL) != 0)
+    if (job_build_model(job, &m, &faulty, NULL) != 0 || m == NULL)
         return NULL;
     for (size_t i = 0; i < job->output_count; i++)
         if (m->output[i].length != job_output_values(job, i)) {

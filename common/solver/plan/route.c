@@ -22,7 +22,7 @@
 #define MODEL_STEP_NS    110
 #define MODEL_NARROW     4 /* that many points cost as much as one */
 #define MODEL_VALUE_NS   15
-#define MODEL_STEPS_MAX 20e6
+#define MODEL_STEPS_MAX  20e6
 #define MODEL_FLOQUET_NS 2000
 
 #define GENERAL_SETUP_NS   300e3
@@ -300,7 +300,8 @@ static double estimate_model_ns(const struct route *r, const struct work *w)
 /* The implicit method does not compute reductions. */
 static double estimate_general_ns(const struct route *r, const struct work *w)
 {
-    double steps = w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces : count_taylor_steps(r, w);
+    double steps =
+        w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces : count_taylor_steps(r, w);
     double points = fmax(w->points, GENERAL_LANES * w->slices);
     if (steps > GENERAL_STEPS_MAX)
         return INFINITY;
