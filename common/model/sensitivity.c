@@ -347,35 +347,48 @@ static void set_states(struct model *m, node_id *roots, size_t count, const node
     mem_free(from);
 }
 
+/* Replaces the time and the first states in the roots by their initial values. */
+static void set_start(struct model *m, node_id *roots, size_t count, size_t states)
+{
+    struct expr_graph *g = &m->graph;
+    node_id *initial = mem_alloc(states + 1, sizeof *initial),
+            time = node_variable(g, NODE_TIME, 0);
+    for (size_t i = 0; i < states; i++) /* a missing one is refused by the builder */
+        initial[i] = m->state[i].initial != NODE_NONE ? m->state[i].initial : node_constant(g, 0);
+    node_substitute(g, roots, count, &time, &m->times.from, 1, roots);
+    set_states(m, roots, count, initial, states);
+    mem_free(initial);
+}
+
+node_id sensitivity_at_start(struct variational *v, node_id g)
+{
+    set_start(v->model, &g, 1, v->model->state_count);
+    return g;
+}
+
 /* s(t0) = dx0/dk - f(t0, x0) dt0/dk */
 static void add_initial_conditions(struct variational *v, const struct group *s, const node_id *rhs)
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
-    node_id *initial = mem_alloc(s->first + 2 * s->count, sizeof *initial), shift;
-    node_id *varied = initial + s->first, *rate = varied + s->count;
-    node_id time = node_variable(g, NODE_TIME, 0);
+    node_id *varied = mem_alloc(2 * s->count, sizeof *varied), *rate = varied + s->count, shift;
     unsigned uses = g->node[m->times.from].uses;
-    for (size_t i = 0; i < s->first; i++) /* a missing one is refused by the builder */
-        initial[i] = m->state[i].initial != NODE_NONE ? m->state[i].initial : node_constant(g, 0);
     for (size_t j = 0; j < s->count; j++) {
-        varied[j] = initial[s->origin[j]];
-        uses |= g->node[varied[j]].uses;
+        varied[j] = node_variable(g, NODE_STATE, s->origin[j]);
+        rate[j] = rhs[j];
     }
+    set_start(m, varied, 2 * s->count, s->first);
+    for (size_t j = 0; j < s->count; j++)
+        uses |= g->node[varied[j]].uses;
     if (uses & USES_OBSERVABLE)
         sensitivity_refuse(v, "the initial conditions are found numerically",
                            "give initial conditions, and let the transient decay");
     vary_nodes(v, varied, s->count, varied);
     vary_nodes(v, &m->times.from, 1, &shift);
-    if (!node_is(g, shift, 0)) {
-        node_substitute(g, rhs, s->count, &time, &m->times.from, 1, rate);
-        set_states(m, rate, s->count, initial, s->first);
-        for (size_t j = 0; j < s->count; j++)
-            varied[j] = node_sub(g, varied[j], node_mul(g, rate[j], shift));
-    }
     for (size_t j = 0; j < s->count; j++)
-        m->state[s->first + j].initial = varied[j];
-    mem_free(initial);
+        m->state[s->first + j].initial =
+            node_is(g, shift, 0) ? varied[j] : node_sub(g, varied[j], node_mul(g, rate[j], shift));
+    mem_free(varied);
 }
 
 static void set_reset(const struct model *m, struct model_event *e, size_t state, node_id value)

@@ -26,6 +26,8 @@ node_id sensitivity_vary(struct variational *v, node_id g);
 node_id sensitivity_rate(struct variational *v, node_id g);
 /* -Dg/g': the derivative of a time at which g passes through zero. */
 node_id sensitivity_shift(struct variational *v, node_id g);
+/* g at the initial time and state, as a point node. */
+node_id sensitivity_at_start(struct variational *v, node_id g);
 
 /* Whether g has a jump in time; if `is_moving`, one whose time depends on the parameter. */
 bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving);

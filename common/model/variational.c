@@ -4,6 +4,7 @@
 
 #include "common/model/sample.h"
 #include "common/model/sensitivity.h"
+#include "common/model/smoothness.h"
 
 #define TIME_ROUNDING 0x1p-48
 
@@ -114,15 +115,17 @@ static node_id vary_trigger(struct variational *v, struct trigger trigger)
     return sensitivity_shift(v, condition);
 }
 
-/* The derivative of a found time: that of the bound if it is the bound, otherwise `shift`. */
-static node_id vary_at_bound(struct variational *v, node_id time, node_id bound, node_id shift)
+/* The derivative of a found time: that of the bound plus `guard` if it is the bound, otherwise
+ * `shift`. */
+static node_id vary_at_bound(struct variational *v, node_id time, node_id bound, node_id guard,
+                             node_id shift)
 {
     struct expr_graph *g = &v->model->graph;
     node_id distance = node_apply(g, NODE_ABS, node_sub(g, time, bound), NODE_NONE);
     node_id size = node_apply(g, NODE_ABS, bound, NODE_NONE);
     node_id margin = node_sub(g, node_mul(g, node_constant(g, TIME_ROUNDING), size), distance);
     node_id is_bound = node_apply(g, NODE_STEP, margin, NODE_NONE);
-    return node_where(g, is_bound, vary_output(v, bound), shift);
+    return node_where(g, is_bound, node_add(g, vary_output(v, bound), guard), shift);
 }
 
 /* A condition that holds at an end of the window gives that end as its first or last time. */
@@ -132,8 +135,9 @@ static node_id vary_found_time(struct variational *v, const struct observable *o
     if (o->trigger.kind != TRIGGER_POSITIVE)
         return shift;
     find_window(v, o, bound);
+    node_id guard = smoothness_guard_condition(v, o->trigger.node, time);
     for (int i = 0; i < 2; i++)
-        shift = vary_at_bound(v, time, bound[i], shift);
+        shift = vary_at_bound(v, time, bound[i], guard, shift);
     return shift;
 }
 
@@ -148,9 +152,10 @@ static node_id vary_end(struct variational *v, node_id end)
             continue;
         count.trigger = (struct trigger){TRIGGER_EVENT, NODE_NONE, i};
         node_id stopped = sample_at(m, vary_trigger(v, count.trigger), end);
+        shift = node_add(g, shift, smoothness_guard_condition(v, m->event[i].condition, end));
         shift = node_where(g, model_add_observable(m, &count), stopped, shift);
     }
-    return vary_at_bound(v, end, m->times.from, shift);
+    return vary_at_bound(v, end, m->times.from, make_zero(v), shift);
 }
 
 /* ---- reductions ---- */
@@ -212,9 +217,16 @@ static node_id vary_extremum(struct variational *v, const struct observable *o, 
 
 /* ---- outputs ---- */
 
+/* `time` is NODE_NONE for a series. A time that moves may follow a jump, see find_sampled_rate. */
 static node_id vary_value(struct variational *v, node_id g, node_id time)
 {
-    return sample_at(v->model, vary_moving(v, g, vary_output(v, time)), time);
+    struct model *m = v->model;
+    const node_id shift = time != NODE_NONE ? vary_output(v, time) : vary_times(v);
+    node_id varied = vary_moving(v, g, shift);
+    varied = time != NODE_NONE ? sample_at(m, varied, time) : sample_series(m, varied);
+    if (!node_is(&m->graph, shift, 0) || node_is(&m->graph, varied, 0))
+        return varied;
+    return node_add(&m->graph, varied, smoothness_guard_sample(v, time));
 }
 
 static node_id vary_observable(struct variational *v, size_t index)
@@ -236,7 +248,7 @@ static node_id vary_observable(struct variational *v, size_t index)
         sensitivity_refuse(v, "an extremum has no second derivative here", NULL);
         return self;
     case OBSERVE_SERIES:
-        return sample_series(m, vary_moving(v, o.node, vary_times(v)));
+        return vary_value(v, o.node, NODE_NONE);
     case OBSERVE_SECTION:
         return sample_like(m, vary_moving(v, o.node, vary_trigger(v, o.trigger)), o);
     case OBSERVE_MAX:
@@ -250,7 +262,7 @@ static node_id vary_observable(struct variational *v, size_t index)
     case OBSERVE_END:
         return vary_end(v, self);
     case OBSERVE_COUNT:
-        return make_zero(v);
+        return smoothness_guard_count(v, self);
     case OBSERVE_PERIOD:
         sensitivity_refuse(v, "the period is found numerically", NULL);
         return self;
@@ -295,7 +307,8 @@ int variational_differentiate(struct variational *v, node_id output, node_id par
                               node_id *out, struct err *err)
 {
     v->parameter = parameter;
-    *out = vary_output(v, output);
+    const node_id derivative = vary_output(v, output);
+    *out = node_add(&v->model->graph, derivative, smoothness_guard_output(v, output, vary_output));
     if (v->fault == NULL)
         return 0;
     err_set(err, ERR_JOB_REFUSED, "this derivative is not available: %s", v->fault);

@@ -68,6 +68,8 @@ static void test_differences(void **state)
         {IMPACT "to: 3.5",
          {"x", "x'(3.5)", "last(hit)", "x'(first(hit))", "mean(x')", "section(x', hit, 2)",
           "diff(x(3), q)"}},
+        {"x'' = -a; start x: 0; start x': 1; when hit: x < 0; set x': -x'; to: 4",
+         {"x", "diff(x, a)"}},
         {BALL "stop ground: x < 0.1*a; to: 5", {"end", "x'(end)", "mean(x, t > 0.5)", "min(x')"}},
         {BALL "stop ground: x < -100; to: a", {"end", "x(end)"}},
         {BALL "stop high: x > 0.5; from: a; to: 5", {"end"}},
@@ -130,6 +132,37 @@ static void test_value_at_a_jump(void **state)
     assert_covered("x' = (t <= a); start x: 0; to: a; out: diff(x(a), a)", 1, INFINITY);
 }
 
+/* Each output has a jump or a corner at a = 1, and is smooth at a = A. */
+static void test_points_without_a_derivative(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"x' = -abs(a - 1)*x; start x: 1", "x(1)"},
+        {"x' = -mod(a, 1)*x; start x: 1", "x(1)"},
+        {"x' = -x; start x: a > 1", "x(1)"},
+        {"x' = a; start x: -1", "floor(x(1))"},
+        {"x' = 1; start x: 0", "x(1) + max(a, 1)"},
+        {"x' = step(t - a); start x: 0", "x(1)"},
+        {"x' = step(t - a); start x: 0; from: 1; to: 2", "x(2)"},
+        {"x'' = -sign(x); start x: a - 1; start x': 1", "x(1)"},
+        {"x' = abs(x); start x: a - 1", "x(1)"},
+        {"x'' = -1; start x: a/2; start x': 0; when hit: x < 0; set x': -x'", "x(1)"},
+        {"x' = 1; start x: a; when up: x > 1; set x: x + 1", "x(1)"},
+        {"x' = 1; start x: a; stop up: x > 3; to: 2", "end"},
+        {"x' = 1; start x: a; to: 2", "first(x > 1)"},
+        {"x'' = -x; start x: 0; start x': a; to: 2", "count(x > 1)"},
+        {"x' = -x; start x: a > 1", "diff(x(1), a)"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char line[LINE_MAX_BYTES];
+        snprintf(line, sizeof line, "%s; out: diff(%s, a)", cases[i][0], cases[i][1]);
+        const struct solution s = solve(line, 1, Q);
+        if (!isinf(s.error[0]))
+            fail_msg("%s: %g +- %g", line, s.value[0], s.error[0]);
+        assert_true(agrees(cases[i][0], cases[i][1]));
+    }
+}
+
 static void test_states_are_shared(void **state)
 {
     (void)state;
@@ -188,6 +221,7 @@ int main(void)
         cmocka_unit_test(test_definitions_as_parameters),
         cmocka_unit_test(test_lotka_volterra),
         cmocka_unit_test(test_value_at_a_jump),
+        cmocka_unit_test(test_points_without_a_derivative),
         cmocka_unit_test(test_states_are_shared),
         cmocka_unit_test(test_vanishing_derivative_keeps_its_shape),
         cmocka_unit_test(test_refusals),

@@ -1,0 +1,26 @@
+#ifndef COMMON_MODEL_SMOOTHNESS_H
+#define COMMON_MODEL_SMOOTHNESS_H
+
+#include "common/model/variational.h"
+
+/* Detects the points at which an output has no derivative by the parameter, because it has a jump
+ * or a corner there. Each function returns a *guard*: a node of the value 0, to be added to a
+ * derivative. Its error is infinite at such a point, and 0 elsewhere. */
+
+/* For a condition that moves with the parameter, and is within its error of zero at a time. `time`
+ * is as in sample_at, or NODE_NONE for the times of a series. */
+node_id smoothness_guard_condition(struct variational *v, node_id condition, node_id time);
+
+/* For a sample at a fixed time that coincides with a reset or a jump, or up to which the solution
+ * has stayed on a corner of the right-hand side. `time` is as above. */
+node_id smoothness_guard_sample(struct variational *v, node_id time);
+
+/* For a count that is undecided. */
+node_id smoothness_guard_count(struct variational *v, node_id count);
+
+/* For the jumps and corners in an output and in the model's constants, and for an initial state on
+ * the surface of an event. `vary` differentiates an expression of parameters and observables. */
+node_id smoothness_guard_output(struct variational *v, node_id output,
+                                node_id (*vary)(struct variational *v, node_id output));
+
+#endif
