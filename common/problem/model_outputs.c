@@ -178,14 +178,21 @@ static void evaluate_series(const struct transfer *t, size_t point, bool uses_ti
     }
 }
 
+static void write_statuses(const struct point_table *points, uint8_t *restrict status)
+{
+    const uint8_t *has_failed = (const uint8_t *)points->has_failed;
+    const uint8_t *is_limited = (const uint8_t *)points->is_limited; /* as bytes, to vectorise */
+    for (size_t i = 0, count = points->count; i < count; i++) {
+        const uint8_t solved = is_limited[i] != 0 ? POINT_LIMITED : POINT_DONE;
+        status[i] = has_failed[i] != 0 ? POINT_FAILED : solved;
+    }
+}
+
 void model_outputs_evaluate(struct model_outputs *o, struct point_table *points,
                             const struct arrays *to)
 {
     const struct model *m = o->model;
-    for (size_t i = 0; i < points->count; i++)
-        to->status[i] = points->has_failed[i]   ? POINT_FAILED
-                        : points->is_limited[i] ? POINT_LIMITED
-                                                : POINT_DONE;
+    write_statuses(points, to->status);
     for (size_t k = 0; k < m->output_count; k++) {
         const struct transfer t = {o, points, to, k, m->output[k].length};
         const bool uses_time = m->graph.node[m->output[k].node].uses & USES_TIME;

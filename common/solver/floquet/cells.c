@@ -226,6 +226,7 @@ static void keep_fit(struct cells *c, struct cell *cell, const struct fit *f)
                 *next++ = f->coefficient[(i * f->terms[INNER] + k) * fields + j];
     }
     memcpy(cell->range, f->range, sizeof cell->range);
+    memcpy(cell->terms, f->terms, sizeof cell->terms);
     cell->state = CELL_FITTED;
 }
 

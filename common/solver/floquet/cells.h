@@ -14,6 +14,7 @@ struct cell {
 
     /* CELL_FITTED */
     struct fit_range range[2];
+    size_t terms[2];            /* no field has more */
     struct fitted_field *field; /* [field_count] */
     double *storage;            /* the errors of the record, then all coefficients */
 

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/solver/floquet/characteristic.h"
+#include "common/solver/floquet/kernel.h"
 #include <math.h>
 #include <string.h>
 
@@ -117,17 +118,20 @@ static void complete_node(struct fit_work *w, struct fit *f, double *value, doub
     }
 }
 
-/* Turns values into coefficients along the middle index of in[blocks][c->n][length]. */
-static void transform(const struct chebyshev *c, size_t blocks, size_t length, const double *in,
-                      double *restrict out)
+/* Turns values into coefficients along the middle index of in[blocks][terms[d]][length]. */
+static void transform(const struct fit_work *w, int d, size_t blocks, size_t length,
+                      const double *in, double *out)
 {
-    const size_t n = (size_t)c->n;
-    memset(out, 0, blocks * n * length * sizeof *out);
-    for (size_t b = 0; b < blocks; b++)
-        for (size_t k = 0; k < n; k++)
-            for (size_t i = 0; i < n; i++)
-                for (size_t j = 0; j < length; j++)
-                    out[(b * n + k) * length + j] += c->series[i][k] * in[(b * n + i) * length + j];
+    const struct floquet_kernel *kernel = floquet_kernel_for(w->fundamental->isa);
+    const size_t n = (size_t)w->basis[d].n;
+    double weight[CHEBYSHEV_MAX];
+    for (size_t k = 0; k < n; k++) {
+        for (size_t i = 0; i < n; i++)
+            weight[i] = w->basis[d].series[i][k];
+        for (size_t b = 0; b < blocks; b++)
+            kernel->combine(&(struct combination){n, length, weight, in + b * n * length,
+                                                  out + (b * n + k) * length});
+    }
 }
 
 int fit_solve(struct fit_work *w, const double *point, struct fit *f,
@@ -146,8 +150,8 @@ int fit_solve(struct fit_work *w, const double *point, struct fit *f,
     const int status = solve_nodes(w, point, f, scratch, progress);
     for (size_t i = 0; i < nodes; i++)
         complete_node(w, f, &f->coefficient[i * fields], &scratch[i * fields]);
-    transform(&w->basis[INNER], f->terms[OUTER], fields, f->coefficient, scratch);
-    transform(&w->basis[OUTER], 1, f->terms[INNER] * fields, scratch, f->coefficient);
+    transform(w, INNER, f->terms[OUTER], fields, f->coefficient, scratch);
+    transform(w, OUTER, 1, f->terms[INNER] * fields, scratch, f->coefficient);
     mem_free(scratch);
     return status;
 }

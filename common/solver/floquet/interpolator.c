@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/solver/floquet/sheets.h"
 #include <math.h>
+#include <string.h>
 
 struct interpolator {
     const struct chart_plan *plan;
@@ -93,6 +94,12 @@ static bool is_stopped(const struct progress *progress)
     return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
 }
 
+static void copy_lane(const double *sheet, size_t length, double *restrict to)
+{
+    for (size_t i = 0; i < length; i++)
+        to[i] = sheet[i * RUN_LANES];
+}
+
 /* Also copies results that are not accurate, which are then replaced. */
 static void copy_results(struct interpolator *w, const struct run *run, size_t l)
 {
@@ -100,6 +107,11 @@ static void copy_results(struct interpolator *w, const struct run *run, size_t l
          r < w->sheets.result + w->sheets.result_count; r++) {
         const struct observed to = w->table->observed[r->observable];
         const struct result_sheets from = r->sheets;
+        if (run->is_consecutive) {
+            copy_lane(from.value + l, run->length, to.value + run->point[0]);
+            copy_lane(from.error + l, run->length, to.error + run->point[0]);
+            continue;
+        }
         for (size_t i = 0; i < run->length; i++) {
             if (run->point[i] != NO_POINT) {
                 to.value[run->point[i]] = from.value[i * RUN_LANES + l];
@@ -114,12 +126,18 @@ static int finish_lane(struct interpolator *w, const struct lane *lane, size_t l
     const enum reduction reduction = w->plan->reduction;
     const bool needs_multipliers = w->plan->fundamental->problem->needs_multipliers;
     const double *verdict = w->sheets.polynomials.verdict;
-    const struct run run = *lane->run;
+    const struct run *run = lane->run;
     bool *is_solved = w->is_solved;
     size_t solved = 0;
-    copy_results(w, &run, l);
-    for (size_t i = 0, at = l; i < run.length; i++, at += RUN_LANES) {
-        const uint32_t point = run.point[i];
+    copy_results(w, run, l);
+    if (run->is_consecutive && w->guards == NULL && !needs_multipliers &&
+        (w->sheets.undecided_lanes >> l & 1) == 0) {
+        memset(is_solved + run->point[0], true, run->length);
+        w->progress->done += run->length;
+        return 0;
+    }
+    for (size_t i = 0, at = l; i < run->length; i++, at += RUN_LANES) {
+        const uint32_t point = run->point[i];
         if (point == NO_POINT || (w->guards != NULL && !passes_guards(w, lane->cell, at, point)))
             continue;
         if (verdict[at] == 0 && reduction != REDUCE_TO_TRACE) {

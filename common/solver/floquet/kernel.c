@@ -1,6 +1,7 @@
 /* See kernel.h. */
 #include "common/solver/floquet/kernel.h"
 
+#include "common/leaf/chebyshev.h"
 #include "common/simd/elementary.h"
 #include "common/simd/vector.h"
 #include "common/solver/floquet/multipliers.h"
@@ -10,63 +11,104 @@
 
 /* ---- Chebyshev series ---- */
 
-static void evaluate(const struct run_series *s)
+enum { BLOCK = 8 }; /* independent sums, to hide the latency of an addition */
+
+INLINE void combine_vectors(const struct combination *c, size_t first, size_t vectors)
 {
-    enum { BLOCK = 8 }; /* independent sums, to hide the latency of an addition */
-    size_t terms = 0;
-    for (size_t field = 0; field < s->field_count; field++)
-        terms = s->terms[field] > terms ? s->terms[field] : terms;
-    for (size_t at = 0; at < RUN_SHEET; at += WIDTH) {
-        store(s->basis, at, all(1));
-        store(s->basis, RUN_SHEET + at, load(s->x, at));
+    vector sum[BLOCK] = {0};
+    for (size_t i = c->count; i-- > 0;) {
+        const loose *row = (const loose *)(const void *)(c->row + i * c->length + first);
+        for (size_t v = 0; v < vectors; v++)
+            sum[v] += c->weight[i] * row[v];
     }
-    for (size_t k = 2; k < terms; k++) {
-        double *t = s->basis + (k - 2) * RUN_SHEET;
-        for (size_t at = 0; at < RUN_SHEET; at += WIDTH)
-            store(t, 2 * RUN_SHEET + at,
-                  2 * load(s->x, at) * load(t, RUN_SHEET + at) - load(t, at));
-    }
-    for (size_t first = 0; first < RUN_SHEET; first += BLOCK * RUN_LANES) {
-        for (size_t at = 0; at < s->field_count * RUN_LANES; at += WIDTH) {
-            const size_t field = at / RUN_LANES, lane = at % RUN_LANES;
-            vector sum[BLOCK] = {0};
-            for (size_t k = s->terms[field]; k-- > 0;) {
-                const vector c = load(s->coefficient, (field * s->stride + k) * RUN_LANES + lane);
-                for (size_t i = 0; i < BLOCK; i++)
-                    sum[i] += c * load(s->basis, k * RUN_SHEET + first + i * RUN_LANES + lane);
-            }
-            for (size_t i = 0; i < BLOCK; i++)
-                store(s->value, field * RUN_SHEET + first + i * RUN_LANES + lane, sum[i]);
+    for (size_t v = 0; v < vectors; v++)
+        *(loose *)(void *)(c->sum + first + v * WIDTH) = sum[v];
+}
+
+/* The last block overlaps the one before it. */
+INLINE void combine_in_blocks(const struct combination *c, size_t vectors)
+{
+    const size_t last = c->length - vectors * WIDTH;
+    for (size_t first = 0; first < last; first += vectors * WIDTH)
+        combine_vectors(c, first, vectors);
+    combine_vectors(c, last, vectors);
+}
+
+static void combine(const struct combination *c)
+{
+    if (c->length >= (size_t)BLOCK * WIDTH) {
+        combine_in_blocks(c, BLOCK);
+    } else if (c->length >= (size_t)2 * WIDTH) {
+        combine_in_blocks(c, 2);
+    } else {
+        for (size_t j = 0; j < c->length; j++) {
+            double sum = 0;
+            for (size_t i = c->count; i-- > 0;)
+                sum += c->weight[i] * c->row[i * c->length + j];
+            c->sum[j] = sum;
         }
     }
 }
 
-/* The spectral radius lies between low and high. */
-INLINE void store_growth(const struct run_polynomials *p, size_t at, vector radius, vector low,
-                         vector high, bits is_stable)
+/* Evaluates BLOCK rows of one vector of lanes, whose basis fits into the first-level cache. */
+INLINE void evaluate_block(const struct run_series *s, size_t terms, size_t first)
 {
-    const vector error = larger(high - radius, radius - low) / low;
-    const vector verdict = choose(is_stable, all(1), choose(low > 1, all(-1), all(0)));
-    store(p->radius, at, radius);
-    store(p->relative_error, at, error);
-    store(p->verdict, at, choose((low > 0) & (error <= p->tolerance), verdict, all(0)));
+    vector basis[CHEBYSHEV_MAX][BLOCK], twice[BLOCK];
+    for (size_t i = 0; i < BLOCK; i++) {
+        basis[0][i] = all(1);
+        basis[1][i] = load(s->x, first + i * RUN_LANES);
+        twice[i] = 2 * basis[1][i];
+    }
+    for (size_t k = 2; k < terms; k++)
+        for (size_t i = 0; i < BLOCK; i++)
+            basis[k][i] = twice[i] * basis[k - 1][i] - basis[k - 2][i];
+    for (size_t field = 0; field < s->field_count; field++) {
+        const double *coefficient = s->coefficient + field * CHEBYSHEV_MAX * RUN_LANES;
+        vector sum[BLOCK] = {0};
+        for (size_t k = s->terms[field]; k-- > 0;) {
+            const vector c = load(coefficient, k * RUN_LANES + first % RUN_LANES);
+            for (size_t i = 0; i < BLOCK; i++)
+                sum[i] += c * basis[k][i];
+        }
+        for (size_t i = 0; i < BLOCK; i++)
+            store(s->value, field * RUN_SHEET + first + i * RUN_LANES, sum[i]);
+    }
+}
+
+static void evaluate(const struct run_series *s)
+{
+    size_t terms = 0;
+    for (size_t field = 0; field < s->field_count; field++)
+        terms = s->terms[field] > terms ? s->terms[field] : terms;
+    for (size_t row = 0; row < RUN_LENGTH; row += BLOCK)
+        for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH)
+            evaluate_block(s, terms, row * RUN_LANES + lane);
 }
 
 /* ---- the reciprocal quartic ---- */
 
-/* The largest |m| with m + 1/m = y = s + sqrt(d), for s >= 0. The point y lies on the ellipse with
- * the foci -2 and 2 and the semi-axes |m| + 1/|m| and |m| - 1/|m|. */
-INLINE vector find_quartic_radius(vector s, vector d)
+/* The roots m have m + 1/m = y = s +- sqrt(d), with s >= 0. */
+struct quartic {
+    vector s, d, s_error, d_error;
+};
+
+/* Returns the largest |m|. The point y lies on the ellipse with the foci -2 and 2 and the semi-axes
+ * |m| + 1/|m| and |m| - 1/|m|. The error of ln |m| = Re arcosh(y/2) is at most that of y, divided
+ * by the least sqrt|y^2 - 4| within it; it is NaN or infinite if that may vanish. */
+INLINE vector find_quartic_radius(struct quartic q, vector *log_error)
 {
-    const vector x = s + root(larger(d, all(0))), y2 = larger(-d, all(0));
-    const vector e = (x - 2) * (x + 2) + y2, w = root(e * e + 16 * y2);
-    const vector minor2 = choose(e >= 0, (e + w) / 8, 2 * y2 / (w - e));
+    const vector size = absolute(q.d), half_gap = root(size);
+    const vector x = q.s + choose(q.d > 0, half_gap, all(0)), y2 = larger(-q.d, all(0));
+    const vector e = (x - 2) * (x + 2) + y2, w = root(e * e + 16 * y2); /* |y^2 - 4| */
+    const vector minor2 = choose(e >= 0, e + w, 2 * y2) / choose(e >= 0, all(8), w - e);
+    const vector y_error = q.s_error + q.d_error * (size + q.d_error) / (2 * size * half_gap);
+    *log_error = y_error / root(w - y_error * (2 * (q.s + half_gap) + y_error));
     return root(1 + minor2) + root(minor2);
 }
 
-/* The radius grows with s and with the distance of d from 0, so the errors are those at corners. */
 static void solve_quartic(const struct run_polynomials *p)
 {
+    const vector tolerance = all(p->tolerance);
     for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
         const vector s = 2 * absolute(load(p->coefficient, at));
         const vector c2 = load(p->coefficient, RUN_SHEET + at), d = s * s + 2 - c2;
@@ -75,19 +117,19 @@ static void solve_quartic(const struct run_polynomials *p)
                                s_error * (2 * s + s_error) + 4 * UNIT_ROUNDOFF * (2 + absolute(c2));
         const vector room = 2 - s - s_error;
         const bits is_stable = (d > d_error) & (room > 0) & (d + d_error < room * room);
-        vector radius = all(1), low = radius, high = radius;
-        if (any(~is_stable)) {
-            const vector rounding = choose(is_stable, all(0), all(8 * UNIT_ROUNDOFF));
-            const vector nearest = d - larger(smaller(d, d_error), -d_error);
-            radius = choose(is_stable, radius, find_quartic_radius(s, d));
-            low = choose(is_stable, low, find_quartic_radius(larger(s - s_error, all(0)), nearest));
-            high = choose(is_stable, high,
-                          larger(find_quartic_radius(s + s_error, d + d_error),
-                                 find_quartic_radius(s + s_error, d - d_error)));
-            low *= 1 - rounding;
-            high *= 1 + rounding;
+        vector radius = all(1), error = all(0), verdict = all(1);
+        if (find_lanes(~is_stable) != 0) {
+            radius = find_quartic_radius((struct quartic){s, d, s_error, d_error}, &error);
+            error = error * (1 + error) + 8 * UNIT_ROUNDOFF;
+            const bits grows =
+                (radius * (1 - error) > 1) & (radius < INFINITY) & (error <= tolerance);
+            radius = choose(is_stable, all(1), radius);
+            error = choose(is_stable, all(0), error);
+            verdict = choose(is_stable, all(1), choose(grows, all(-1), all(0)));
         }
-        store_growth(p, at, radius, low, high, is_stable);
+        store(p->radius, at, radius);
+        store(p->relative_error, at, error);
+        store(p->verdict, at, verdict);
     }
 }
 
@@ -222,6 +264,17 @@ INLINE void correct_roots(size_t n, struct iteration *it, bits lanes)
     }
 }
 
+/* The spectral radius lies between low and high. */
+INLINE void store_growth(const struct run_polynomials *p, size_t at, vector radius, vector low,
+                         vector high, bits is_stable)
+{
+    const vector error = larger(high - radius, radius - low) / low;
+    const vector verdict = choose(is_stable, all(1), choose(low > 1, all(-1), all(0)));
+    store(p->radius, at, radius);
+    store(p->relative_error, at, error);
+    store(p->verdict, at, choose((low > 0) & (error <= p->tolerance), verdict, all(0)));
+}
+
 /* Bounds the roots and the spectral radius, as multipliers_find_growth does. Returns the lanes
  * whose bounds are finite. */
 INLINE bits enclose_roots(const struct run_polynomials *p, size_t n, size_t at,
@@ -279,7 +332,8 @@ INLINE void follow_roots(const struct run_polynomials *p, size_t n)
             else
                 guess_roots(n, &it);
             bits is_open;
-            for (int count = 1; any(is_open = sweep(n, &it)) && count < SWEEPS_MAX; count++)
+            for (int count = 1; find_lanes(is_open = sweep(n, &it)) != 0 && count < SWEEPS_MAX;
+                 count++)
                 correct_roots(n, &it, is_open);
             const bits is_known = enclose_roots(p, n, at, &it) & ~is_open;
             it.known = choose(is_known, it.known + 1, all(0));
@@ -293,6 +347,18 @@ static void find_roots(const struct run_polynomials *p)
         follow_roots(p, 2);
     else
         follow_roots(p, p->degree);
+}
+
+static uint32_t find_undecided(const struct run_polynomials *p)
+{
+    uint32_t lanes = 0;
+    for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH) {
+        bits is_undecided = {0};
+        for (size_t at = lane; at < p->length * RUN_LANES; at += RUN_LANES)
+            is_undecided |= load(p->verdict, at) == 0;
+        lanes |= find_lanes(is_undecided) << lane;
+    }
+    return lanes;
 }
 
 /* ---- exponents ---- */
@@ -312,9 +378,27 @@ INLINE void divide_by_period(const struct run_polynomials *p, size_t at, size_t 
     }
 }
 
+/* Skips the ones, which fill the stable regions of undamped systems. */
+INLINE void find_logarithms(size_t count, const double *x, double *logarithm)
+{
+    _Alignas(64) double packed[RUN_SHEET], result[RUN_SHEET];
+    uint16_t place[RUN_SHEET];
+    size_t used = 0;
+    for (size_t at = 0; at < count; at += WIDTH) {
+        store(logarithm, at, all(0));
+        store(packed, used * WIDTH, load(x, at));
+        place[used] = (uint16_t)at;
+        used += find_lanes(load(x, at) != 1) != 0;
+    }
+    if (used > 0)
+        elementary_log(used * WIDTH, packed, result);
+    for (size_t k = 0; k < used; k++)
+        store(logarithm, place[k], load(result, k * WIDTH));
+}
+
 static void find_mu(const struct run_polynomials *p, struct result_sheets mu)
 {
-    elementary_log(p->length * RUN_LANES, p->radius, mu.value);
+    find_logarithms(p->length * RUN_LANES, p->radius, mu.value);
     for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
         store(mu.error, at, load(p->relative_error, at));
         divide_by_period(p, at, 1, mu);
@@ -380,4 +464,5 @@ static void find_quasienergies(const struct run_polynomials *p, struct result_sh
     }
 }
 
-ISA_DEFINE(floquet_kernel) = {evaluate, solve_quartic, find_roots, find_mu, find_quasienergies};
+ISA_DEFINE(floquet_kernel) = {combine,        evaluate, solve_quartic,     find_roots,
+                              find_undecided, find_mu,  find_quasienergies};

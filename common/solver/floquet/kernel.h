@@ -14,12 +14,19 @@
 
 enum { RUN_LENGTH = 32, RUN_LANES = 8, RUN_SHEET = RUN_LENGTH * RUN_LANES };
 
+/* A weighted sum of rows of any length and alignment, from the last row to the first. */
+struct combination {
+    size_t count, length;
+    const double *weight; /* [count] */
+    const double *row;    /* [count][length] */
+    double *sum;          /* [length] */
+};
+
 struct run_series {
-    size_t field_count, stride;
+    size_t field_count;
     const size_t *terms;       /* [field_count] */
-    const double *coefficient; /* [field_count][stride] rows, of Chebyshev series */
+    const double *coefficient; /* [field_count][CHEBYSHEV_MAX] rows, of Chebyshev series */
     const double *x;           /* a sheet */
-    double *basis;             /* [stride] sheets of scratch */
     double *value;             /* [field_count] sheets */
 };
 
@@ -45,11 +52,14 @@ struct run_polynomials {
 };
 
 struct floquet_kernel {
+    void (*combine)(const struct combination *c);
     void (*evaluate)(const struct run_series *s);
     /* For a real reciprocal quartic that is not centred. It reads two coefficients, and has no
      * roots. */
     void (*solve_quartic)(const struct run_polynomials *p);
     void (*find_roots)(const struct run_polynomials *p);
+    /* Returns a bit for each lane that has a verdict of 0. */
+    uint32_t (*find_undecided)(const struct run_polynomials *p);
     /* These follow, with the formulas of multipliers.c and findings.c. */
     void (*find_mu)(const struct run_polynomials *p, struct result_sheets mu);
     void (*find_quasienergies)(const struct run_polynomials *p, struct result_sheets energy);

@@ -2,20 +2,21 @@
 #include "common/solver/floquet/runs.h"
 
 #include "common/base/buf.h"
-#include "common/model/fingerprint.h"
 #include <string.h>
 
+#define FIRST_CAPACITY 256
+
 /* Returns the run with this first position, which is added if it is new. `slot` is a hash table of
- * the numbers of the runs, counted from 1. */
+ * the numbers of the runs, counted from 1; its size is a power of two. */
 static struct run *find_run(struct runs *r, uint32_t *slot, size_t slots, uint64_t grid_index)
 {
-    size_t k = (size_t)(fingerprint_mix(grid_index, 0) % slots);
+    size_t k = (size_t)(grid_index * 0x9e3779b97f4a7c15 >> 32) & (slots - 1);
     while (slot[k] != 0 && r->run[slot[k] - 1].grid_index != grid_index)
-        k = (k + 1) % slots;
+        k = (k + 1) & (slots - 1);
     if (slot[k] != 0)
         return &r->run[slot[k] - 1];
     if (r->count == r->capacity) {
-        r->capacity = 2 * r->capacity + 256;
+        r->capacity *= 2;
         r->run = mem_resize(r->run, r->capacity, sizeof *r->run);
     }
     struct run *run = &r->run[r->count++];
@@ -33,24 +34,41 @@ static size_t find_index(const struct chart_plan *plan, uint64_t grid_index, int
                : 0;
 }
 
+/* Counts the points from `first` on that follow each other on the inner axis, up to `max`. */
+static size_t count_neighbours(const struct point_table *t, size_t first, size_t max,
+                               uint64_t stride)
+{
+    const uint64_t *index = &t->grid_index[first];
+    size_t count = 1;
+    max = max < t->count - first ? max : t->count - first;
+    while (count < max && index[count] == index[count - 1] + stride)
+        count++;
+    return count;
+}
+
 void runs_init(struct runs *r, const struct chart_plan *plan, const struct point_table *t)
 {
     const uint64_t stride = plan->stride[plan->axis[INNER]];
-    const size_t slots = 2 * t->count + 1;
+    size_t slots = 1;
+    while (slots < 2 * t->count)
+        slots *= 2;
     uint32_t *slot = mem_alloc(slots, sizeof *slot);
-    *r = (struct runs){0};
+    *r =
+        (struct runs){.run = mem_alloc(FIRST_CAPACITY, sizeof *r->run), .capacity = FIRST_CAPACITY};
     for (size_t i = 0; i < t->count;) {
         const size_t inner = find_index(plan, t->grid_index[i], INNER);
-        size_t position = inner % RUN_LENGTH;
+        const size_t position = inner % RUN_LENGTH;
         struct run *run = find_run(r, slot, slots, t->grid_index[i] - position * stride);
         run->index[OUTER] = find_index(plan, t->grid_index[i], OUTER);
         run->index[INNER] = inner - position;
         const size_t rest = plan->count[INNER] - run->index[INNER];
         const size_t end = rest < RUN_LENGTH ? rest : RUN_LENGTH;
-        do
-            run->point[position++] = (uint32_t)i++;
-        while (i < t->count && position < end && t->grid_index[i] == t->grid_index[i - 1] + stride);
-        run->length = position > run->length ? position : run->length;
+        const size_t count = count_neighbours(t, i, end - position, stride);
+        run->is_consecutive = run->length == 0 && position == 0;
+        for (size_t k = 0; k < count; k++)
+            run->point[position + k] = (uint32_t)(i + k);
+        run->length = position + count > run->length ? position + count : run->length;
+        i += count;
     }
     mem_free(slot);
 }

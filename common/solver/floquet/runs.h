@@ -12,6 +12,7 @@ struct run {
     uint64_t grid_index;        /* of its first position */
     size_t index[2];            /* the same, on the interpolated axes */
     size_t length;              /* up to the last position that has a point */
+    bool is_consecutive;        /* point[i] = point[0] + i, up to the length */
     uint32_t point[RUN_LENGTH]; /* in the table, or NO_POINT */
 };
 

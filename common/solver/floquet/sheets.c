@@ -27,11 +27,10 @@ static void allocate_sheets(struct sheets *w)
     const bool has_roots =
         plan->reduction == REDUCE_TO_ROOTS && (p->needs_multipliers || p->needs_quasienergies);
     const size_t roots = has_roots ? p->order : 0;
-    const size_t count = (12 + CHEBYSHEV_MAX + fields + 5 * roots) * RUN_SHEET +
-                         fields * (CHEBYSHEV_MAX + 1) * RUN_LANES;
+    const size_t count =
+        (12 + fields + 5 * roots) * RUN_SHEET + fields * (CHEBYSHEV_MAX + 1) * RUN_LANES;
     double *next = mem_alloc_aligned(64, count * sizeof *next);
     w->x = take(&next, RUN_SHEET);
-    w->basis = take(&next, CHEBYSHEV_MAX * RUN_SHEET);
     w->coefficient = take(&next, fields * CHEBYSHEV_MAX * RUN_LANES);
     w->value = take(&next, fields * RUN_SHEET);
     w->error = take(&next, fields * RUN_LANES);
@@ -117,7 +116,7 @@ static double find_scale(const struct fit_range *r)
     return r->half > 0 ? 1 / r->half : 0;
 }
 
-static void select_row(const struct chart_plan *plan, struct row_series *s, const struct lane *lane)
+static void select_row(const struct sheets *w, struct row_series *s, const struct lane *lane)
 {
     const struct cell *cell = lane->cell;
     const struct fit_range *r = &cell->range[OUTER];
@@ -127,15 +126,14 @@ static void select_row(const struct chart_plan *plan, struct row_series *s, cons
     s->cell = cell;
     s->row = row;
     double basis[CHEBYSHEV_MAX];
-    chebyshev_values(r->half > 0 ? (plan->coordinate[OUTER][row] - r->middle) * find_scale(r) : 0,
-                     CHEBYSHEV_MAX, basis);
+    chebyshev_values(r->half > 0 ? (w->plan->coordinate[OUTER][row] - r->middle) * find_scale(r)
+                                 : 0,
+                     (int)cell->terms[OUTER], basis);
     for (size_t j = 0; j < s->field_count; j++) {
         const struct fitted_field *f = &cell->field[s->first_field + j];
-        double *restrict sum =
-            memset(&s->coefficient[j * CHEBYSHEV_MAX], 0, CHEBYSHEV_MAX * sizeof *sum);
-        for (size_t i = f->terms[OUTER]; i-- > 0;)
-            for (size_t k = 0; k < f->terms[INNER]; k++)
-                sum[k] += basis[i] * f->coefficient[i * f->terms[INNER] + k];
+        double *sum = memset(&s->coefficient[j * CHEBYSHEV_MAX], 0, CHEBYSHEV_MAX * sizeof *sum);
+        w->kernel->combine(
+            &(struct combination){f->terms[OUTER], f->terms[INNER], basis, f->coefficient, sum});
     }
 }
 
@@ -145,7 +143,7 @@ static void load_lane(struct sheets *w, size_t l, const struct lane *lane)
     const struct cell *cell = lane->cell;
     const double *coordinate = &w->plan->coordinate[INNER][lane->run->index[INNER]];
     const double middle = cell->range[INNER].middle, scale = find_scale(&cell->range[INNER]);
-    select_row(w->plan, &w->leading, lane);
+    select_row(w, &w->leading, lane);
     for (size_t j = 0; j < w->leading.field_count; j++) {
         for (size_t k = j * CHEBYSHEV_MAX; k < j * CHEBYSHEV_MAX + w->terms[j]; k++)
             w->coefficient[k * RUN_LANES + l] = w->leading.coefficient[k];
@@ -199,17 +197,18 @@ void sheets_solve(struct sheets *w, const struct lane *lane, size_t count)
     w->polynomials.length = length;
     for (size_t l = 0; l < RUN_LANES; l++)
         load_lane(w, l, &lane[l < count ? l : count - 1]);
-    w->kernel->evaluate(&(struct run_series){w->leading.field_count, CHEBYSHEV_MAX, w->terms,
-                                             w->coefficient, w->x, w->basis, w->value});
+    w->kernel->evaluate(
+        &(struct run_series){w->leading.field_count, w->terms, w->coefficient, w->x, w->value});
     if (w->plan->reduction != REDUCE_NOTHING)
         find_results(w);
+    w->undecided_lanes = w->kernel->find_undecided(&w->polynomials);
 }
 
 void sheets_evaluate_record(struct sheets *w, const struct lane *lane, size_t at, double *record)
 {
     double basis[CHEBYSHEV_MAX];
-    chebyshev_values(w->x[at], CHEBYSHEV_MAX, basis);
-    select_row(w->plan, &w->record, lane);
+    chebyshev_values(w->x[at], (int)lane->cell->terms[INNER], basis);
+    select_row(w, &w->record, lane);
     for (size_t j = 0; j < w->record.field_count; j++) {
         double sum = 0;
         for (size_t k = lane->cell->field[w->record.first_field + j].terms[INNER]; k-- > 0;)

@@ -32,12 +32,13 @@ struct sheets {
     /* All observables except multipliers, unless the plan has no reduction. */
     struct lane_result *result;
     size_t result_count;
+    uint32_t undecided_lanes; /* a bit for each lane that may have a verdict of 0 */
 
     const struct chart_plan *plan;
     const struct floquet_kernel *kernel;
     struct row_series leading, record; /* the fields up to the period, and from the period on */
     size_t *terms;
-    double *x, *basis, *coefficient, *error; /* in one block from x on */
+    double *x, *coefficient, *error; /* in one block from x on */
     struct result_sheets period, trace, mu, stable, quasienergy;
 };
 
