@@ -1,8 +1,9 @@
 """A seeded generator of jobs that combine all features, including singular and extreme values.
 
-A job begins as a minimal valid one, and each function in FEATURES then modifies it with its own
-probability. To cover a new feature, write such a function; adding it last leaves the other choices
-of each seed unchanged. Many jobs are invalid on purpose, but most should reach the solver.
+A job begins as a minimal valid one, and each `feature` then modifies it with its own probability.
+To cover a new feature, write such a function; adding it last leaves the other choices of each seed
+unchanged. Many jobs are invalid on purpose, but most should reach the solver. This file generates
+the y/w/z form, and random_systems.py generates jobs with "equations".
 """
 
 import math
@@ -74,7 +75,6 @@ FUNCTIONS = (  # Python drives of t and a number
     "np.round(np.cos(t), 7)",
 )
 DATA_FILE = Path(__file__).resolve().parents[2] / "client/examples/measured.txt"  # t = 0 to 12
-FEATURES = []
 
 
 class Function:
@@ -104,6 +104,7 @@ class Draft(random.Random):
         self.is_linear = True
         self.z = {"t": self.last}
         self.w = {"is": "cos(2*t)"}
+        self.function = None  # replaces the job's equations
         self.job = {"let": {}, "w": self.w, "z": self.z, "grid": {}, "output": {}}
 
     def chance(self, probability):
@@ -158,14 +159,24 @@ class Draft(random.Random):
         self.job["output"][f"F{len(self.job['output'])}"] = text
 
 
-def feature(probability):
-    """Register a function that modifies a Draft. Features apply in the order of definition."""
+class Features(list):
+    """Functions that modify a Draft. As a decorator, it registers one with its probability."""
 
-    def register(function):
-        FEATURES.append((probability, function))
-        return function
+    def __call__(self, probability):
+        def register(function):
+            self.append((probability, function))
+            return function
 
-    return register
+        return register
+
+    def apply(self, draft):
+        for probability, function in self:
+            if draft.chance(probability):
+                function(draft)
+        return draft
+
+
+feature = Features()
 
 
 # ---- parameters and times ----
@@ -390,8 +401,4 @@ def data_file(d):
 
 def generate(seed):
     """The Draft of a seed: its `job` is complete, and it can make further random choices."""
-    draft = Draft(seed)
-    for probability, apply in FEATURES:
-        if draft.chance(probability):
-            apply(draft)
-    return draft
+    return feature.apply(Draft(seed))

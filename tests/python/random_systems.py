@@ -6,6 +6,7 @@ import numpy as np
 import random_jobs
 from random_jobs import DATA_FILE, FUNCTIONS, Draft, Features, Function
 
+FUNCTION_FILE = "<right-hand side>"
 NAMES = ["x", "y", "θ", "u", "v", *(f"s{k}" for k in range(30))]
 INTERPOLATIONS = ["linear", "cspline", "akima", "steffen", "periodic"]
 NUMPY = {
@@ -83,7 +84,7 @@ class RightHandSide:
             f"    return [{rates}]\n"
         )
         scope = dict(NUMPY)
-        exec(self.source, scope)
+        exec(compile(self.source, FUNCTION_FILE, "exec"), scope)
         self.traced = scope["f"]
 
     def solve_like_scipy(self, hs, d):
@@ -212,7 +213,9 @@ def complex_variables(d):
 
 
 def make_table(d, first, last):
-    inner = {first + (last - first) * d.random() ** d.choice([1, 9]) for _ in range(d.randrange(30))}
+    inner = {
+        first + (last - first) * d.random() ** d.choice([1, 9]) for _ in range(d.randrange(30))
+    }
     t = [first, *sorted(inner), last]
     if d.chance(0.4):
         terms = 17 if d.is_wild() else d.choice([1, 2, 4, 16])
@@ -273,7 +276,14 @@ def floquet(d):
         d.job["period"] = d.number() if d.is_wild() else f"2*pi/abs({d.frequency or 1})"
     k = d.choice([-1, 40]) if d.is_wild() else d.randrange(len(d.states()))
     part = d.choice(["abs", "arg", "re", "im"])
-    outputs = ["mu", "stable", "re(trace)", "period", f"quasienergy[{k}]", f"{part}(multiplier[{k}])"]
+    outputs = [
+        "mu",
+        "stable",
+        "re(trace)",
+        "period",
+        f"quasienergy[{k}]",
+        f"{part}(multiplier[{k}])",
+    ]
     outputs += ["nu"] * (len(d.states()) == 2)
     for text in d.sample(outputs, d.randint(1, 3)):
         d.add_output(text)

@@ -1,8 +1,8 @@
 """No job may abort the process, ignore a signal, or raise anything but JobError.
 
-Each job of random_jobs.py is solved as a grid, as a point and as a curve, in a child process with a
-memory cap. A call that outlasts a small budget is interrupted by a signal, as by Ctrl-C. Budgets
-and response times are processor time, so the load of the machine does not matter.
+Each job of random_jobs.py and random_systems.py is solved as a grid, as a point and as a curve, in
+a child process with a memory cap. A call that outlasts a small budget is interrupted by a signal,
+as by Ctrl-C. Budgets and response times are processor time, so the machine's load does not matter.
 
 RANDOM_JOBS=20000 tries more jobs; RANDOM_FIRST=17 begins at another seed.
 """
@@ -20,6 +20,7 @@ import warnings
 import hillsweep as hs
 import numpy as np
 import random_jobs
+import random_systems
 
 MEMORY_BYTES = 2 << 30  # in addition to what the interpreter has mapped
 RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # a slower response to a signal is a hang
@@ -35,12 +36,17 @@ def raise_interrupt(number, frame):
     raise Interrupt
 
 
+def generate(seed):
+    return (random_systems if seed % 5 < 3 else random_jobs).generate(seed)
+
+
 def make_calls(seed):
     """The calls to try for a job, by name. Those after "plan" are made only if it succeeds."""
-    draft, plans = random_jobs.generate(seed), []
+    draft, plans = generate(seed), []
+    job, keywords = (draft.function.traced, draft.job) if draft.function else (draft.job, {})
 
     def solve():
-        chart = hs.solve(draft.job, threads=draft.choice([1, 1, 1, 2]))
+        chart = hs.solve(job, threads=draft.choice([1, 1, 1, 2]), **keywords)
         assert np.isin(chart.status, [1, 2, 3, 4]).all()
         assert not any((error < 0).any() for error in chart.error.values())
 
@@ -51,11 +57,17 @@ def make_calls(seed):
         return draft.choice([None, np.linspace(draft.first, draft.last, 5), [draft.number()]])
 
     yield "grid", solve
-    yield "plan", lambda: plans.append(hs.plan(draft.job))
+    if draft.chance(0.05):
+        yield "boundaries", lambda: hs.boundaries(job, **keywords)
+    if draft.function:
+        yield "odeint", lambda: draft.function.solve_like_scipy(hs, draft)
+    yield "plan", lambda: plans.append(hs.plan(job, **keywords))
     if plans:
-        point, t = draw_point(), draw_times()
+        point, options = draw_point(), {"t": draw_times()}
+        if point and draft.chance(0.15):
+            options["wrt"] = [draft.choice(list(point))]
         yield f"point {point}", lambda: plans[0](**point)
-        yield f"curve {point}, t={t!r}", lambda: plans[0].curve(t=t, **point)
+        yield f"curve {point}, {options}", lambda: plans[0].curve(**options, **point)
 
 
 def try_call(call, budget_s):
@@ -75,8 +87,10 @@ def try_call(call, budget_s):
         outcome = "interrupted"
     except hs.JobError:
         outcome = "refused"
-    except Exception:
+    except Exception as e:
         outcome, details = "foreign exception", traceback.format_exc(-2)
+        if traceback.extract_tb(e.__traceback__)[-1].filename == random_systems.FUNCTION_FILE:
+            outcome = "refused"  # the user's function has raised it, as it would with SciPy
     delay_s = time.process_time() - start - budget_s
     if delay_s > RESPONSE_S:
         outcome, details = "hang", f"responded after {delay_s:.2f} s"
@@ -138,10 +152,11 @@ class Robustness(unittest.TestCase):
             counts[call.split()[0], outcome] += 1
             slowest = max(slowest, (delay_s, seed))
             if outcome in FAULTS:
-                job = random_jobs.generate(seed).job
+                draft = generate(seed)
+                job = f"{draft.function or ''} {draft.job}"
                 print(f"seed {seed}: {outcome} in {call}: {details}\n  {job}", flush=True)
         for (call, outcome), number in sorted(counts.items()):
-            print(f"{call:6}{outcome:18}{number:6}")
+            print(f"{call:12}{outcome:18}{number:6}")
         print("slowest response to a signal: {:.2f} s, seed {}".format(*slowest))
         self.assertEqual([key for key in counts if key[1] in FAULTS], [])
         if count >= 100:
