@@ -279,16 +279,20 @@ class Whole:
         self.explore(job, 420, 500)
         self.check_values(job)
 
-    def test_one_axis_and_a_number(self: Any) -> None:
+    def test_constants_become_axes_only_without_a_grid(self: Any) -> None:
         job = {"let": {"damping": 0.1}, "z": {"ddz": "-damping*dz - z + cos(Om*t)", "start": [0, 0], "t": 20},
                "grid": {"Om": {"from": 0.5, "to": 1.5, "count": 50}}, "output": {"z": "z(20)"}}
         self.explore(job, 420, 500)
-        self.assertEqual(self.view(), (0.5, 1.5, 0, 0.2))
+        self.assertEqual(self.browser.run("return Object.keys((await hillsweep.job()).grid)"), ["Om"])
+        self.assertTrue(self.browser.run("return !!document.querySelector('input[aria-label=damping]')"))
+        self.explore({**job, "let": {"Om": 1, "damping": 0.1}, "grid": {}}, 420, 500)
+        self.assertEqual(self.view(), (0, 2, 0, 0.2))
         self.check_values(self.browser.run("return hillsweep.job()"))
 
     def test_a_series_is_drawn_at_its_last_time(self: Any) -> None:
         job = example("beats")
-        self.explore({**job, "let": {"k": 1}, "z": {**job["z"], "ddz": "-0.03*dz - k*z + cos(Om*t)"}}, 420, 500)
+        grid = {**job["grid"], "k": [0, 1, 2]}
+        self.explore({**job, "grid": grid, "z": {**job["z"], "ddz": "-0.03*dz - k*z + cos(Om*t)"}}, 420, 500)
         self.assertEqual(self.text("wrong"), "")
         self.assertGreater(self.solved()["fine"], 0)
 

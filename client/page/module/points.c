@@ -126,7 +126,7 @@ EXPORT const char *page_number(struct page *p, double value, double error)
     double size = fabs(value);
     buf_clear(&p->text);
     if (!isfinite(value)) {
-        buf_str(&p->text, isnan(value) ? "no number" : value > 0 ? "∞" : "−∞");
+        buf_str(&p->text, isnan(value) ? "NaN" : value > 0 ? "∞" : "−∞");
         return buf_text(&p->text);
     }
     int exponent = size > 0 ? (int)floor(log10(size)) : 0, last = last_digit(exponent, error);
@@ -135,6 +135,8 @@ EXPORT const char *page_number(struct page *p, double value, double error)
         buf_printf(&p->text, "%.0f", size);
     } else if (size == 0 || (exponent >= -4 && exponent < 7 && last <= 0)) {
         buf_printf(&p->text, "%.*f", size > 0 && last < 0 ? -last : 0, size);
+    } else if (exponent > 0 && exponent < 7) { /* the error exceeds 1 */
+        buf_printf(&p->text, "%.0f", round(size / pow(10, last)) * pow(10, last));
     } else {
         char power[32];
         scale_label(pow(10, exponent), power);

@@ -17,15 +17,15 @@ const spanOf = values => Array.isArray(values)
   ? { min: Math.min(...values), max: Math.max(...values), first: values[0], count: values.length }
   : { min: values.from, max: values.to, first: values.from, count: values.count };
 
-/** The job with the two longest axes. Others are numbers of `let` from then on, and have a slider there; where an axis
- * is missing a number of `let` becomes one, if there is any.
+/** The job with the two longest axes. The other axes become constants of `let`, which have sliders. In a job without
+ * axes, the first two constants become axes.
  * @param {Job} job @returns {Job} */
 function withTwoAxes(job) {
   const grid = job.grid || {}, names = axesOf(job), longest = names.slice();
   longest.sort((x, y) => spanOf(grid[y]).count - spanOf(grid[x]).count);
   const drawn = longest.slice(0, 2);
   const others = names.filter(name => !drawn.includes(name)).map(name => [name, spanOf(grid[name]).first]);
-  const numbers = formulasOf(job).filter(({ slides }) => slides).slice(0, 2 - drawn.length);
+  const numbers = formulasOf(job).filter(({ slides }) => slides).slice(0, drawn.length ? 0 : 2);
   if (!drawn.length && !numbers.length) throw new Error("the page needs a parameter to vary: add an axis");
   const made = numbers.map(({ label, text }) => {
     const [from, to] = [0, 2 * Number(text) || 1].sort((x, y) => x - y);

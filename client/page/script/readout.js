@@ -12,7 +12,7 @@ function verdict(s, answer, solver) {
     const k = s.facts.criteria.findIndex(criterion => criterion.kind === kind);
     return k < 0 ? null : { ...answer.values[k], ...s.facts.criteria[k] };
   });
-  if (mu && mu.value > 0) return `unstable: grows e-fold in ${solver.number(1 / mu.value, 0.005 / mu.value)}`;
+  if (mu && mu.value > 0) return `unstable: e-folding time ${solver.number(1 / mu.value, 0.005 / mu.value)}`;
   if (trace && Math.abs(trace.value) > trace.level + trace.error || stable && stable.value < 0) return "unstable";
   const inside = trace && Math.abs(trace.value) < trace.level - trace.error;
   return mu && mu.value <= 0 || inside || stable && stable.value > 0 ? "stable: bounded for all time" : "";

@@ -6,7 +6,7 @@ import { say } from "./readout.js";
 /** @param {HTMLCanvasElement} canvas @returns {Promise<Blob>} */
 const pngOf = canvas => new Promise((resolve, reject) => canvas.toBlob(blob => {
   if (blob) resolve(blob);
-  else reject(new Error("this browser makes no picture of the chart"));
+  else reject(new Error("the browser cannot export the chart as an image"));
 }, "image/png"));
 
 /** @param {Blob} blob @param {string} name */

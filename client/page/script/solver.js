@@ -183,7 +183,7 @@ function wasi(memory) {
       view.setUint32(size, 0, true);
       return 0;
     },
-    proc_exit: () => { throw new Error("the solver has ended itself"); },
+    proc_exit: () => { throw new Error("the solver has aborted"); },
   };
   return new Proxy(known, { get: (_, name) => known[String(name)] || (() => BAD_DESCRIPTOR) });
 }
