@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 enum { BANDS_EACH = 2 }; /* of a thread, at least, so that none waits long for the last one */
+enum { BANDS_ENOUGH = 8 }; /* of a thread, to balance the load */
 
 struct solve {
     const struct hillsweep_plan *plan;
@@ -95,6 +96,10 @@ int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, fl
     threads = threads ? threads : crew_cores();
     if (threads == 1 || job->row_blocks / BANDS_EACH >= threads)
         s.columns = 1;
+    /* Lanes that integrate point by point idle at the end of each piece. */
+    size_t enough = threads == 1 ? 1 : (size_t)threads * BANDS_ENOUGH;
+    if (job_is_general(job) && s.bands > enough)
+        s.bands = enough;
     tally_init(&s.tally, plan->layout.points, progress, arg);
     return run_solve(&s, threads, error);
 }

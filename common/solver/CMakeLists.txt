@@ -11,8 +11,10 @@ set_source_files_properties(taylor/ode_work.c taylor/points.c taylor/shares.c ta
 set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kernel.c floquet/multipliers.c floquet/sheets.c
     PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
 
-set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/step_kernel.c taylor/system/tangent_kernel.c)
+set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/step_kernel.c taylor/system/tangent_kernel.c
+    taylor/system/variational_kernel.c taylor/system/variational_single.c)
 set_source_files_properties(${SYSTEM_KERNELS} PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
+set_property(SOURCE taylor/tape_kernel.c taylor/tape_narrow.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)
 isa_variants(solver ${SYSTEM_KERNELS}
              taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c

@@ -14,7 +14,15 @@
 #define FLIGHT  (VECTORS < 4 ? VECTORS : 4) /* vectors that are worked on at a time, ... */
 #define FEW     (WIDTH < 8 && FLIGHT > 2 ? 2 : FLIGHT) /* ... and where each needs many registers */
 
-#define EACH   for (int g = 0; g < FLIGHT; g++)
+#define MANY (VECTORS < 8 ? VECTORS : 8) /* ... or only one */
+
+/* Without the pragma GCC turns a loop of stores into a copy through the stack, in halves of vectors
+ * that later loads have to wait for. */
+// NOLINTNEXTLINE(bugprone-macro-parentheses): g is declared
+#define UNROLLED(g, count)                                                                         \
+    _Pragma("GCC unroll 8") for (__typeof__((count) + 0) g = 0; g < (count); g++)
+
+#define EACH   UNROLLED (g, FLIGHT)
 #define GROUPS for (int at = 0; at < VECTORS; at += FLIGHT)
 
 static inline vector get(const double *row, int g)

@@ -19,6 +19,10 @@ struct plan {
     double *row;
 };
 
+struct position {
+    size_t code, term;
+};
+
 struct tape {
     const struct tape_kernel *kernel;
     struct graph *graph;
@@ -32,9 +36,10 @@ struct tape {
     size_t phase_count;
     struct tape_code *code;
     size_t code_count, code_cap;
-    size_t start_end; /* the instructions of order 0 end here, ... */
-    size_t
-        short_end[TAPE_ORDER_MOST + 1]; /* ... then [0] those of full series, [k] of short ones */
+    struct tape_term *term; /* of all sums, in the order of their instructions */
+    size_t term_count, term_cap;
+    struct position start_end;                      /* the instructions of order 0 end here, ... */
+    struct position short_end[TAPE_ORDER_MOST + 1]; /* ... [0] of full series, [k] of short ones */
     size_t operations;
 };
 
@@ -99,10 +104,10 @@ static void need_node(struct tape *t, int n, enum tape_need level)
     }
 }
 
-/* Returns the node of da/dt, which is a state if a is its integral. */
+/* Returns the node of da/dt. Without a time unit that is a state if a is its integral. */
 static int find_rate(struct tape *t, int a)
 {
-    for (size_t i = 0; i < t->spec.state_count; i++)
+    for (size_t i = 0; t->spec.time_unit == GRAPH_NONE && i < t->spec.state_count; i++)
         if (t->spec.state[i].integral == a)
             return t->spec.state[i].node;
     return graph_make(t->graph, GRAPH_RATE, a, GRAPH_NONE);
@@ -226,7 +231,7 @@ static size_t row_count(const struct tape *t, int n)
     if (x->op == GRAPH_INPUT)
         return (size_t)(x->degree < GRAPH_ENDLESS ? x->degree : t->order) + 2;
     if (x->degree == 0 || t->plan[n].read == TAPE_START)
-        return 1;
+        return x->op == GRAPH_DIVIDE ? 2 : 1;
     return t->plan[n].read == TAPE_SOME ? (size_t)t->spec.short_order + 2 : (size_t)t->order + 2;
 }
 
@@ -267,7 +272,7 @@ static void emit_code(struct tape *t, struct tape_code c)
         t->code_cap = t->code_cap != 0 ? 2 * t->code_cap : 256;
         t->code = mem_resize(t->code, t->code_cap, sizeof *t->code);
     }
-    t->operations += 4 + 2 * (size_t)(c.n + c.m) + (c.function != NULL ? 40 : 0);
+    t->operations += 4 + 2 * (size_t)(c.n + c.m) + (c.op == TAPE_SEED ? 40 : 0);
     t->code[t->code_count++] = c;
 }
 
@@ -276,31 +281,33 @@ static int find_lesser(int x, int y)
     return x < y ? x : y;
 }
 
-static void emit_terms(struct tape *t, struct tape_term *term, int n, double scale, double *to)
+static void emit_term(struct tape *t, const double *row, int by)
 {
-    emit_code(t, (struct tape_code){.run = t->kernel->sum[n < TAPE_SUMS ? n : 0],
-                                    .to = to,
-                                    .n = n,
-                                    .scale = scale,
-                                    .term = term});
+    const struct graph_node *x = node_of(t, by);
+    if (t->term_count == t->term_cap) {
+        t->term_cap = t->term_cap != 0 ? 2 * t->term_cap : 256;
+        t->term = mem_resize(t->term, t->term_cap, sizeof *t->term);
+    }
+    t->term[t->term_count++] =
+        (struct tape_term){row, x->op == GRAPH_CONSTANT ? NULL : row_at(t, by, 0), x->value};
 }
 
 static void emit_sum(struct tape *t, int n, int k, double scale, double *to)
 {
     struct part part[PARTS_MOST + 2];
     int count = take_apart(t, n, 0, 1, part, 0, 0), used = 0;
-    struct tape_term *term = mem_alloc((size_t)count + 1, sizeof *term);
     for (int i = 0; i < count; i++)
-        if (k <= node_of(t, part[i].node)->degree)
-            term[used++] = (struct tape_term){row_at(t, part[i].node, k), row_at(t, part[i].by, 0)};
-    emit_terms(t, term, used, scale, to);
+        if (k <= node_of(t, part[i].node)->degree) {
+            emit_term(t, row_at(t, part[i].node, k), part[i].by);
+            used++;
+        }
+    emit_code(t, (struct tape_code){.op = TAPE_SUM, .to = to, .n = used, .scale = scale});
 }
 
 static void emit_scaled(struct tape *t, const double *from, double scale, double *to)
 {
-    struct tape_term *term = mem_alloc(1, sizeof *term);
-    *term = (struct tape_term){from, row_at(t, graph_constant(t->graph, 1), 0)};
-    emit_terms(t, term, 1, scale, to);
+    emit_term(t, from, graph_constant(t->graph, 1));
+    emit_code(t, (struct tape_code){.op = TAPE_SUM, .to = to, .n = 1, .scale = scale});
 }
 
 /* The last order of a node's series. */
@@ -321,8 +328,8 @@ static int has_partner(const struct tape *t, int a, int b, int k, int last)
 /* Of a pair, which is order k of a b and becomes order `at` of node n. */
 static void emit_pair(struct tape *t, int a, int b, int k, int n, int at, double scale)
 {
-    tape_fn *pair = a == b ? t->kernel->square_pair : t->kernel->product_pair;
-    emit_code(t, (struct tape_code){.run = k % 2 == 0 ? pair : t->kernel->product_rest,
+    enum tape_op pair = a == b ? TAPE_SQUARE_PAIR : TAPE_PRODUCT_PAIR;
+    emit_code(t, (struct tape_code){.op = k % 2 == 0 ? pair : TAPE_PRODUCT_REST,
                                     .a = row_at(t, a, 0),
                                     .b = row_at(t, b, 0),
                                     .to = row_at(t, n, at),
@@ -339,7 +346,7 @@ static void emit_product(struct tape *t, int n, int k)
         emit_pair(t, x->a, x->b, k, n, k, 1);
         return;
     }
-    emit_code(t, (struct tape_code){.run = x->a == x->b ? t->kernel->square : t->kernel->convolve,
+    emit_code(t, (struct tape_code){.op = x->a == x->b ? TAPE_SQUARE : TAPE_CONVOLVE,
                                     .a = row_at(t, x->a, from),
                                     .b = row_at(t, x->b, k - from),
                                     .to = row_at(t, n, k),
@@ -347,16 +354,22 @@ static void emit_product(struct tape *t, int n, int k)
                                     .scale = 1});
 }
 
+/* The reciprocal of the divisor is kept in the last row of the quotient. */
 static void emit_quotient(struct tape *t, int n, int k)
 {
     const struct graph_node *x = node_of(t, n);
-    int above = k <= node_of(t, x->a)->degree;
-    emit_code(t,
-              (struct tape_code){.run = x->op == GRAPH_OVER ? t->kernel->over : t->kernel->divide,
-                                 .a = above ? row_at(t, x->a, k) : NULL,
-                                 .b = row_at(t, x->b, 0),
-                                 .to = row_at(t, n, k),
-                                 .m = find_lesser(k, node_of(t, x->b)->degree)});
+    enum tape_op op = x->op == GRAPH_OVER                             ? TAPE_OVER
+                      : k == 0                                        ? TAPE_QUOTIENT_0
+                      : !has_partner(t, n, x->b, k, last_order(t, n)) ? TAPE_QUOTIENT
+                      : k % 2 == 0                                    ? TAPE_QUOTIENT_PAIR
+                                                                      : TAPE_QUOTIENT_REST;
+    emit_code(t, (struct tape_code){.op = op,
+                                    .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
+                                    .b = row_at(t, x->b, 0),
+                                    .to = row_at(t, n, op == TAPE_OVER ? k : 0),
+                                    .to2 = row_at(t, n, (int)row_count(t, n) - 1),
+                                    .n = op == TAPE_OVER ? 0 : k,
+                                    .m = find_lesser(k, node_of(t, x->b)->degree)});
 }
 
 /* How many coefficients of da/dt there are for order k of a function of a. */
@@ -369,11 +382,11 @@ static int rate_terms(const struct tape *t, int n, int k)
 static void emit_turn(struct tape *t, int n, int k)
 {
     int rate = t->plan[n].rate;
-    tape_fn *run = node_of(t, rate)->degree == 0                   ? t->kernel->turn_steadily
-                   : !has_partner(t, rate, n, k, last_order(t, n)) ? t->kernel->turn
-                   : k % 2 == 0                                    ? t->kernel->turn_pair
-                                                                   : t->kernel->turn_rest;
-    emit_code(t, (struct tape_code){.run = run,
+    enum tape_op op = node_of(t, rate)->degree == 0                   ? TAPE_TURN_STEADILY
+                      : !has_partner(t, rate, n, k, last_order(t, n)) ? TAPE_TURN
+                      : k % 2 == 0                                    ? TAPE_TURN_PAIR
+                                                                      : TAPE_TURN_REST;
+    emit_code(t, (struct tape_code){.op = op,
                                     .b = row_at(t, rate, 0),
                                     .to = row_at(t, n, 0),
                                     .to2 = row_at(t, node_of(t, n)->slope, 0),
@@ -389,30 +402,28 @@ static void emit_function(struct tape *t, int n, int k)
     if (has_partner(t, t->plan[n].rate, x->slope, k - 1, last_order(t, n) - 1))
         emit_pair(t, t->plan[n].rate, x->slope, k - 1, n, k, 1.0 / k);
     else
-        emit_code(t, (struct tape_code){.run = t->kernel->convolve,
+        emit_code(t, (struct tape_code){.op = TAPE_CONVOLVE,
                                         .a = row_at(t, t->plan[n].rate, 0),
                                         .b = row_at(t, x->slope, k - 1),
                                         .to = row_at(t, n, k),
                                         .n = rate_terms(t, n, k),
                                         .scale = 1.0 / k});
     if (x->op == GRAPH_POWER && k <= node_of(t, x->a)->degree)
-        emit_code(t, (struct tape_code){.run = t->kernel->hidden,
-                                        .a = row_at(t, x->a, k),
-                                        .to = row_at(t, n, k),
-                                        .n = k});
+        emit_code(t,
+                  (struct tape_code){
+                      .op = TAPE_HIDDEN, .a = row_at(t, x->a, k), .to = row_at(t, n, k), .n = k});
 }
 
 /* Where a function's series begins; also all there is of what is constant over a step. */
 static void emit_start(struct tape *t, int n)
 {
-    const struct tape_kernel *k = t->kernel;
     const struct graph_node *x = node_of(t, n);
-    tape_fn *run = x->op == GRAPH_POWER  ? k->power
-                   : x->op == GRAPH_ROOT ? k->root_0
-                   : x->op == GRAPH_SIZE ? k->size
-                   : x->op == GRAPH_STEP ? k->step
-                                         : k->seed;
-    emit_code(t, (struct tape_code){.run = run,
+    enum tape_op op = x->op == GRAPH_POWER  ? TAPE_POWER
+                      : x->op == GRAPH_ROOT ? TAPE_ROOT_0
+                      : x->op == GRAPH_SIZE ? TAPE_SIZE
+                      : x->op == GRAPH_STEP ? TAPE_STEP
+                                            : TAPE_SEED;
+    emit_code(t, (struct tape_code){.op = op,
                                     .a = row_at(t, x->a, 0),
                                     .b = row_at(t, x->b, 0),
                                     .to = row_at(t, n, 0),
@@ -434,10 +445,9 @@ static void emit_phase(struct tape *t, int cosine)
     p->rate = row_at(t, rate, 0);
     p->at[0] = at[0];
     p->at[1] = at[1];
-    emit_code(t, (struct tape_code){.run = t->kernel->phase,
-                                    .b = (const double *)(const void *)p,
-                                    .to = at[0],
-                                    .to2 = at[1]});
+    emit_code(
+        t, (struct tape_code){
+               .op = TAPE_PHASE, .b = (const double *)(const void *)p, .to = at[0], .to2 = at[1]});
 }
 
 static void emit_order(struct tape *t, int n, int k)
@@ -458,7 +468,7 @@ static void emit_order(struct tape *t, int n, int k)
         break;
     case GRAPH_HELD:
         emit_code(t,
-                  (struct tape_code){.run = t->kernel->held,
+                  (struct tape_code){.op = TAPE_HELD,
                                      .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
                                      .b = k <= node_of(t, x->b)->degree ? row_at(t, x->b, k) : NULL,
                                      .to = row_at(t, n, k),
@@ -466,7 +476,7 @@ static void emit_order(struct tape *t, int n, int k)
         break;
     case GRAPH_ROOT:
         emit_code(t,
-                  (struct tape_code){.run = t->kernel->root,
+                  (struct tape_code){.op = TAPE_ROOT,
                                      .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
                                      .to = row_at(t, n, k),
                                      .n = k});
@@ -500,7 +510,7 @@ static void emit_node(struct tape *t, int n, int k)
         if (of > 0 && of <= node_of(t, x->a)->degree)
             emit_scaled(t, row_at(t, x->a, of), of, row_at(t, n, of - 1));
     } else if (k == 0 && x->op == GRAPH_SINE) {
-        emit_code(t, (struct tape_code){.run = t->kernel->turn_0,
+        emit_code(t, (struct tape_code){.op = TAPE_TURN_0,
                                         .a = row_at(t, x->a, 0),
                                         .to = row_at(t, n, 0),
                                         .to2 = row_at(t, x->slope, 0)});
@@ -524,8 +534,10 @@ static void emit_state(struct tape *t, const struct tape_state *s, int k)
         return;
     sum->to2 = row_at(t, s->integral, k + 2);
     sum->scale2 = 1.0 / (k + 2);
-    if (k == 0)
-        emit_scaled(t, row_at(t, s->node, 0), 1, row_at(t, s->integral, 1));
+    if (k > 0)
+        return;
+    emit_scaled(t, row_at(t, s->node, 0), 1, row_at(t, s->integral, 1));
+    t->code[t->code_count - 1].a = row_at(t, t->spec.time_unit, 0);
 }
 
 /* Order k of the nodes of which the given level is read; of all nodes for order 0. */
@@ -538,23 +550,28 @@ static void emit_level(struct tape *t, int k, enum tape_need level)
         emit_state(t, &t->spec.state[i], k);
 }
 
+static struct position find_end(const struct tape *t)
+{
+    return (struct position){t->code_count, t->term_count};
+}
+
 static void emit_orders(struct tape *t)
 {
     int drive = t->spec.drive;
     if (drive != GRAPH_NONE && t->plan[drive].need != TAPE_UNUSED)
-        emit_code(t, (struct tape_code){.run = t->kernel->drive,
+        emit_code(t, (struct tape_code){.op = TAPE_DRIVE,
                                         .a = row_at(t, GRAPH_T, 0),
                                         .b = (const double *)(const void *)t->drive,
                                         .to = row_at(t, drive, 0),
                                         .n = node_of(t, drive)->degree + 1});
     emit_level(t, 0, TAPE_ALL);
-    t->start_end = t->code_count;
+    t->start_end = find_end(t);
     for (int k = 1; k < t->order; k++)
         emit_level(t, k, TAPE_ALL);
-    t->short_end[0] = t->code_count;
+    t->short_end[0] = find_end(t);
     for (int k = 1; k <= t->spec.short_order; k++) {
         emit_level(t, k, TAPE_SOME);
-        t->short_end[k] = t->code_count;
+        t->short_end[k] = find_end(t);
     }
 }
 
@@ -592,8 +609,7 @@ void tape_destroy(struct tape *t)
 {
     if (t == NULL)
         return;
-    for (size_t i = 0; i < t->code_count; i++)
-        mem_free((void *)t->code[i].term);
+    mem_free(t->term);
     mem_free(t->code);
     mem_free(t->plan);
     mem_free(t->sequence);
@@ -619,20 +635,19 @@ size_t tape_phases(const struct tape *t, struct tape_phase **phases)
     return t->phase_count;
 }
 
-static void run_code(const struct tape *t, size_t from, size_t to)
+static void run_code(const struct tape *t, struct position from, struct position to)
 {
-    for (const struct tape_code *c = t->code + from, *end = t->code + to; c < end; c++)
-        c->run(c);
+    t->kernel->run(t->code + from.code, t->code + to.code, t->term + from.term);
 }
 
 void tape_run(const struct tape *t)
 {
-    run_code(t, 0, t->code_count);
+    run_code(t, (struct position){0}, find_end(t));
 }
 
 void tape_run_start(const struct tape *t)
 {
-    run_code(t, 0, t->start_end);
+    run_code(t, (struct position){0}, t->start_end);
 }
 
 void tape_run_full(const struct tape *t)

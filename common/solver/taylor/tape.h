@@ -21,20 +21,6 @@ enum tape_need { TAPE_UNUSED, TAPE_START, TAPE_SOME, TAPE_ALL }; /* order 0, sho
 
 typedef double tape_row[LANES];
 
-struct tape_term {
-    const double *row, *by;
-};
-
-struct tape_code {
-    void (*run)(const struct tape_code *);
-    const double *a, *b;
-    double *to, *to2;
-    double scale, scale2;
-    int n, m; /* lengths of sums */
-    const struct tape_term *term;
-    void (*function)(size_t n, const double *x, double *f);
-};
-
 /* w on each lane's stretch between two joints, as powers of (2 t - t0 - t1) / (t1 - t0). */
 struct tape_drive {
     _Alignas(64) tape_row from, to, coef[TAPE_W_TERMS];
@@ -71,7 +57,7 @@ struct tape_spec {
     const struct tape_want *want; /* rows of these nodes can be asked for afterwards */
     size_t state_count, want_count;
     int drive;     /* the input whose series comes from tape_drive */
-    int time_unit; /* an input u, for series in (t - t0) / u; it excludes integrals and a drive */
+    int time_unit; /* an input u, for series in (t - t0) / u; it excludes a drive */
     bool has_phases;
 };
 

@@ -1,5 +1,8 @@
 /* See tape_kernel.h. Compiled once per instruction set. Sums run over several vectors at a time, so
- * that additions do not wait for each other. */
+ * that additions do not wait for each other.
+ *
+ * The file is compiled without jump tables. An instruction takes a few nanoseconds, and a
+ * mispredicted indirect jump takes longer; processors predict conditional branches far better. */
 #include "common/solver/taylor/tape_kernel.h"
 #include "common/simd/elementary.h"
 
@@ -9,47 +12,44 @@
 #define KERNEL_NAME tape_kernel
 #endif
 
-static inline __attribute__((always_inline)) void add_terms(const struct tape_code *c, int n)
+static inline void run_sum(const struct tape_code *c, const struct tape_term *term)
 {
-    const struct tape_term *t = c->term;
-    GROUPS
-    {
-        vector s[FLIGHT];
-        EACH s[g] = n > 0 ? get(t[0].row, at + g) * get(t[0].by, at + g) : all(0);
-        for (int i = 1; i < n; i++)
-            EACH s[g] += get(t[i].row, at + g) * get(t[i].by, at + g);
-        EACH s[g] = s[g] * c->scale;
-        if (c->a != NULL)
-            EACH s[g] = s[g] * get(c->a, at + g);
-        EACH put(c->to, at + g, s[g]);
-        if (c->to2 != NULL)
-            EACH put(c->to2, at + g, s[g] * c->scale2);
+    const struct tape_term *end = term + c->n;
+    const double *a = c->a;
+    double *to = c->to, *to2 = c->to2, scale = c->scale, scale2 = c->scale2;
+    for (int at = 0; at < VECTORS; at += MANY) {
+        vector s[MANY];
+        const struct tape_term *t = term;
+        if (t == end)
+            UNROLLED (g, MANY)
+                s[g] = all(0);
+        else if (t->by == NULL)
+            UNROLLED (g, MANY)
+                s[g] = get(t->row, at + g) * t->factor;
+        else
+            UNROLLED (g, MANY)
+                s[g] = get(t->row, at + g) * get(t->by, at + g);
+        for (t++; t < end; t++)
+            if (t->by == NULL)
+                UNROLLED (g, MANY)
+                    s[g] += get(t->row, at + g) * t->factor;
+            else
+                UNROLLED (g, MANY)
+                    s[g] += get(t->row, at + g) * get(t->by, at + g);
+        if (a == NULL) {
+            UNROLLED (g, MANY)
+                put(to, at + g, s[g] *= scale);
+            if (to2 != NULL)
+                UNROLLED (g, MANY)
+                    put(to2, at + g, s[g] * scale2);
+        } else {
+            UNROLLED (g, MANY)
+                put(to, at + g, s[g] *= scale * get(a, at + g));
+            if (to2 != NULL)
+                UNROLLED (g, MANY)
+                    put(to2, at + g, s[g] * (scale2 * get(a, at + g)));
+        }
     }
-}
-
-static void run_sum(const struct tape_code *c)
-{
-    add_terms(c, c->n);
-}
-
-static void run_sum_1(const struct tape_code *c)
-{
-    add_terms(c, 1);
-}
-
-static void run_sum_2(const struct tape_code *c)
-{
-    add_terms(c, 2);
-}
-
-static void run_sum_3(const struct tape_code *c)
-{
-    add_terms(c, 3);
-}
-
-static void run_sum_4(const struct tape_code *c)
-{
-    add_terms(c, 4);
 }
 
 static inline void add_products(const double *a, const double *b, int n, int at, vector *s)
@@ -147,7 +147,56 @@ static inline vector zero_or(vector value, vector above)
     return choose(above == 0, all(0), value);
 }
 
-static inline void divide_series(const struct tape_code *c, int zero_by_zero)
+static void start_quotient(const struct tape_code *c)
+{
+    for (int g = 0; g < VECTORS; g++) {
+        put(c->to, g, get(c->a, g) / get(c->b, g));
+        put(c->to2, g, 1 / get(c->b, g));
+    }
+}
+
+/* Stores order n of a quotient, given the sum of the products of its lower orders. */
+static inline void put_quotient(const struct tape_code *c, int g, vector sum)
+{
+    vector above = c->a != NULL ? get(c->a, g) : all(0);
+    put(c->to + c->n * ROW, g, (above - sum) * get(c->to2, g));
+}
+
+static void run_quotient(const struct tape_code *c)
+{
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = all(0);
+        add_products(c->b + ROW, c->to + (c->n - 1) * ROW, c->m, at, s);
+        EACH put_quotient(c, at + g, s[g]);
+    }
+}
+
+/* Order n + 1 still lacks the terms with b[1] and b[n + 1]. */
+static void quotient_pair(const struct tape_code *c)
+{
+    const double *last = c->to + (c->n - 1) * ROW;
+    GROUPS
+    {
+        vector x[FLIGHT], y[FLIGHT];
+        EACH x[g] = get(c->b + ROW, at + g) * get(last, at + g);
+        EACH y[g] = all(0);
+        add_two_orders(c->b + ROW, last, c->n - 1, at, x, y);
+        EACH put_quotient(c, at + g, x[g]);
+        EACH put(c->to + (c->n + 1) * ROW, at + g, y[g]);
+    }
+}
+
+static void quotient_rest(const struct tape_code *c)
+{
+    const double *sum = c->to + c->n * ROW, *b = c->b + c->n * ROW;
+    for (int g = 0; g < VECTORS; g++)
+        put_quotient(
+            c, g, get(sum, g) + get(c->b + ROW, g) * get(sum - ROW, g) + get(b, g) * get(c->to, g));
+}
+
+static void run_over(const struct tape_code *c)
 {
     GROUPS
     {
@@ -157,20 +206,9 @@ static inline void divide_series(const struct tape_code *c, int zero_by_zero)
         EACH
         {
             vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];
-            vector value = above / get(c->b, at + g);
-            put(c->to, at + g, zero_by_zero ? zero_or(value, above) : value);
+            put(c->to, at + g, zero_or(above / get(c->b, at + g), above));
         }
     }
-}
-
-static void run_quotient(const struct tape_code *c)
-{
-    divide_series(c, 0);
-}
-
-static void run_over(const struct tape_code *c)
-{
-    divide_series(c, 1);
 }
 
 static void root_term(const struct tape_code *c)
@@ -282,7 +320,7 @@ static void turn_pair(const struct tape_code *c)
     for (int at = 0; at < VECTORS; at += FEW) {
         vector x[FEW], y[FEW], x2[FEW], y2[FEW], e[FEW];
         const double *d = c->b, *oj = o, *sj = s;
-        for (int g = 0; g < FEW; g++) {
+        UNROLLED (g, FEW) {
             x[g] = y[g] = x2[g] = y2[g] = all(0);
             e[g] = get(d, at + g);
         }
@@ -290,7 +328,7 @@ static void turn_pair(const struct tape_code *c)
             d += ROW;
             oj -= ROW;
             sj -= ROW;
-            for (int g = 0; g < FEW; g++) {
+            UNROLLED (g, FEW) {
                 vector cosine = get(oj, at + g), sine = get(sj, at + g);
                 x[g] += e[g] * cosine;
                 y[g] += e[g] * sine;
@@ -299,7 +337,7 @@ static void turn_pair(const struct tape_code *c)
                 y2[g] += e[g] * sine;
             }
         }
-        for (int g = 0; g < FEW; g++) {
+        UNROLLED (g, FEW) {
             put(s, at + g, (x[g] + e[g] * get(c->to2, at + g)) * c->scale);
             put(o, at + g, (y[g] + e[g] * get(c->to, at + g)) * -c->scale);
             put(s + ROW, at + g, x2[g]);
@@ -344,28 +382,107 @@ static void run_power(const struct tape_code *c)
     elementary_power(ROW, c->a, c->b, c->to);
 }
 
-const struct tape_kernel ISA_TABLE(KERNEL_NAME) = {
-    .lanes = ROW,
-    .sum = {run_sum, run_sum_1, run_sum_2, run_sum_3, run_sum_4},
-    .convolve = run_product,
-    .square = run_square,
-    .product_pair = product_pair,
-    .square_pair = square_pair,
-    .product_rest = product_rest,
-    .divide = run_quotient,
-    .over = run_over,
-    .root = root_term,
-    .root_0 = root_0,
-    .seed = run_seed,
-    .power = run_power,
-    .hidden = run_hidden,
-    .size = run_size,
-    .step = run_step,
-    .held = run_held,
-    .turn_0 = turn_0,
-    .phase = run_phase,
-    .turn_steadily = turn_steadily,
-    .turn = run_turn,
-    .turn_pair = turn_pair,
-    .turn_rest = turn_rest,
-    .drive = run_drive};
+static __attribute__((noinline)) void run_rare(const struct tape_code *c)
+{
+    switch (c->op) {
+    case TAPE_QUOTIENT_0:
+        start_quotient(c);
+        break;
+    case TAPE_OVER:
+        run_over(c);
+        break;
+    case TAPE_ROOT:
+        root_term(c);
+        break;
+    case TAPE_ROOT_0:
+        root_0(c);
+        break;
+    case TAPE_SEED:
+        run_seed(c);
+        break;
+    case TAPE_POWER:
+        run_power(c);
+        break;
+    case TAPE_HIDDEN:
+        run_hidden(c);
+        break;
+    case TAPE_SIZE:
+        run_size(c);
+        break;
+    case TAPE_STEP:
+        run_step(c);
+        break;
+    case TAPE_HELD:
+        run_held(c);
+        break;
+    case TAPE_TURN_0:
+        turn_0(c);
+        break;
+    case TAPE_PHASE:
+        run_phase(c);
+        break;
+    case TAPE_DRIVE:
+        run_drive(c);
+        break;
+    default:
+        break;
+    }
+}
+
+static inline void run_frequent(const struct tape_code *c)
+{
+    switch (c->op) {
+    case TAPE_PRODUCT_PAIR:
+        product_pair(c);
+        break;
+    case TAPE_SQUARE_PAIR:
+        square_pair(c);
+        break;
+    case TAPE_PRODUCT_REST:
+        product_rest(c);
+        break;
+    case TAPE_CONVOLVE:
+        run_product(c);
+        break;
+    case TAPE_SQUARE:
+        run_square(c);
+        break;
+    case TAPE_TURN_PAIR:
+        turn_pair(c);
+        break;
+    case TAPE_TURN_REST:
+        turn_rest(c);
+        break;
+    case TAPE_TURN_STEADILY:
+        turn_steadily(c);
+        break;
+    case TAPE_TURN:
+        run_turn(c);
+        break;
+    case TAPE_QUOTIENT_PAIR:
+        quotient_pair(c);
+        break;
+    case TAPE_QUOTIENT_REST:
+        quotient_rest(c);
+        break;
+    case TAPE_QUOTIENT:
+        run_quotient(c);
+        break;
+    default:
+        run_rare(c);
+    }
+}
+
+static __attribute__((flatten)) void
+run_code(const struct tape_code *c, const struct tape_code *end, const struct tape_term *term)
+{
+    for (; c < end; c++)
+        if (c->op == TAPE_SUM) {
+            run_sum(c, term);
+            term += c->n;
+        } else {
+            run_frequent(c);
+        }
+}
+
+const struct tape_kernel ISA_TABLE(KERNEL_NAME) = {.lanes = ROW, .run = run_code};

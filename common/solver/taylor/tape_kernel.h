@@ -4,42 +4,68 @@
 #include "common/simd/isa.h"
 #include "common/solver/taylor/tape.h"
 
-/* The instructions of a tape. `a`, `b`, `to` are rows; the next coefficient is one row further on.
- */
-
-typedef void tape_fn(const struct tape_code *);
-
-#define TAPE_SUMS 5 /* sums of fewer terms have an instruction each */
+/* The instructions of a tape and their interpreter. `a`, `b`, `to` and `to2` are rows; the next
+ * coefficient of a series is one row further on. */
 
 #define TAPE_NARROW_LANES 4
 
+enum tape_op {
+    /* to = scale a (the sum of n terms), and to2 = scale2 a to; a and to2 may be NULL */
+    TAPE_SUM,
+    /* to = scale sum_{j <= n} a[j] b[n - j], and the terms of order n + 1 that are known by then */
+    TAPE_PRODUCT_PAIR,
+    TAPE_SQUARE_PAIR,
+    TAPE_PRODUCT_REST, /* completes such an order n */
+    TAPE_CONVOLVE,     /* to = scale sum_{j < n} a[j] b[-j] */
+    TAPE_SQUARE,       /* to = sum_{j < n} a[j] a[n - 1 - j] */
+    /* Order n of s = sin x (to) and c = cos x (to2), which point to order 0, from b = x'. */
+    TAPE_TURN_PAIR,     /* with the terms of order n + 1 that are known by then */
+    TAPE_TURN_REST,     /* completes such an order n */
+    TAPE_TURN_STEADILY, /* b has one term */
+    TAPE_TURN,          /* b has m terms */
+    /* Order n of the quotient `to`, which points to its order 0, of the series b. `a` is that order
+     * of the numerator or NULL for 0, and to2 is 1 / b[0]. */
+    TAPE_QUOTIENT_PAIR, /* with the terms of order n + 1 that are known by then */
+    TAPE_QUOTIENT_REST, /* completes such an order n */
+    TAPE_QUOTIENT,      /* b has m + 1 terms */
+    TAPE_QUOTIENT_0,    /* sets to2 */
+    TAPE_OVER,   /* to = (a - sum_{1 <= j <= m} to[-j] b[j]) / b[0], where 0 / 0 is 0; a NULL: 0 */
+    TAPE_ROOT,   /* to = (a - sum_{1 <= j < n} to[j - n] to[-j]) / (2 to[-n]) */
+    TAPE_ROOT_0, /* to = sqrt(a) */
+    TAPE_SEED,   /* to = function(a) */
+    TAPE_POWER,  /* to = a^b */
+    TAPE_HIDDEN, /* to = infinite where a power of a[-n] = 0 has no series: a is not 0 */
+    TAPE_SIZE,   /* to = |a| */
+    TAPE_STEP,   /* to = 1 where a >= 0, else 0 */
+    TAPE_HELD,   /* to = a where to2 is 0, else b; NULL: 0 */
+    TAPE_TURN_0, /* to = sin a, to2 = cos a */
+    TAPE_PHASE,  /* to and to2 become what the struct tape_phase at b says */
+    TAPE_DRIVE,  /* to[0 .. n): w about the time `a`, of a struct tape_drive at b */
+};
+
+/* A term of a sum: a row times another row or, if that is NULL, times a number. */
+struct tape_term {
+    const double *row, *by;
+    double factor;
+};
+
+struct tape_code {
+    enum tape_op op;
+    int n, m; /* lengths of sums */
+    const double *a, *b;
+    double *to, *to2;
+    double scale;
+    union {
+        double scale2;
+        void (*function)(size_t n, const double *x, double *f);
+    };
+};
+
 struct tape_kernel {
     size_t lanes; /* of a row */
-    /* to = scale a (sum of row by), n terms, where a may be NULL; to2, if any, = scale2 to. [0]: of
-     * any number */
-    tape_fn *sum[TAPE_SUMS];
-    tape_fn *convolve; /* to = scale sum_{j < n} a[j] b[-j] */
-    tape_fn *square;   /* to = sum_{j < n} a[j] a[n - 1 - j] */
-    /* to = scale sum_{j <= n} a[j] b[n - j], and the same for n + 1 as far as it is known then; the
-     * rest of such an order n. */
-    tape_fn *product_pair, *square_pair, *product_rest;
-    tape_fn *divide; /* to = (a - sum_{1 <= j <= m} to[-j] b[j]) / b[0]; a NULL: 0 */
-    tape_fn *over;   /* the same, and 0 / 0 is 0 */
-    tape_fn *root;   /* to = (a - sum_{1 <= j < n} to[j - n] to[-j]) / (2 to[-n]) */
-    tape_fn *root_0;
-    tape_fn *seed;   /* to = function(a) */
-    tape_fn *power;  /* to = a^b */
-    tape_fn *hidden; /* to = infinite where a power of a[-n] = 0 has no series: a is not 0 */
-    tape_fn *size;   /* to = |a| */
-    tape_fn *step;   /* to = 1 where a >= 0, else 0 */
-    tape_fn *held;   /* to = a where to2 is 0, else b; NULL: 0 */
-    tape_fn *turn_0; /* to = sin a, to2 = cos a */
-    tape_fn *phase;  /* to and to2 become what the struct tape_phase at b says */
-    /* Of s = sin x (to) and c = cos x (to2), which begin with order 0, from b = x': order n alone;
-     * n alone where b has one term, or m terms; n, and n + 1 as far as it is known then; the rest
-     * of such an order n. */
-    tape_fn *turn_steadily, *turn, *turn_pair, *turn_rest;
-    tape_fn *drive; /* to[0 .. n): w about the time `a`, of a struct tape_drive at b */
+    /* Runs the instructions before `end`. Their sums take their terms in order from `term`. */
+    void (*run)(const struct tape_code *code, const struct tape_code *end,
+                const struct tape_term *term);
 };
 
 ISA_DECLARE(tape_kernel)

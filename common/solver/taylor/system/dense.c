@@ -22,11 +22,11 @@ static void find_log_growth(struct system_work *w)
 uint32_t dense_show(struct system_work *w, uint32_t accepted)
 {
     bool needs_growth = w->tangent_count > w->error_tangents;
-    _Alignas(64) tape_row end_error = {0};
     w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
     w->observed &= accepted;
     if (w->observed == 0)
         return 0;
+    _Alignas(64) tape_row end_error = {0};
     w->step_kernel->write_dense_errors(w);
     if (needs_growth)
         find_log_growth(w);

@@ -128,7 +128,8 @@ static double find_decay(const struct system_work *w, size_t k)
 static bool is_slow(const struct system_work *w, size_t k, double units)
 {
     for (size_t i = 0; i < w->state_count; i++) {
-        double change = fabs(w->program.state[i][w->lanes + k]) * units;
+        const double *series = w->program.state[i] + k;
+        double change = (fabs(series[w->lanes]) + fabs(series[2 * w->lanes]) * units) * units;
         if (!(change <= row_of(w, w->peak, i)[k] + w->floor[i]))
             return false;
     }

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_TAYLOR_SYSTEM_LANES_H
 #define COMMON_SOLVER_TAYLOR_SYSTEM_LANES_H
 
-#include "common/simd/vector.h"
+#include "common/solver/taylor/lanes_vector.h"
 #include "common/solver/taylor/system/work.h"
 
 /* Vector operations of the kernels. `at` is the first lane of a vector. */
@@ -14,6 +14,21 @@ typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
 #define FOR_VECTORS(at, w, set)                                                                    \
     for (size_t at = 0; (at) < (w)->lanes; (at) += WIDTH)                                          \
         if (((set) >> (at) & VECTOR_LANES) != 0)
+
+#define LOG_UNLIMITED 1000.0 /* log2 of a step that nothing limits */
+
+/* A group is as many vectors as a kernel works on at a time, to hide the latency of each. */
+#define GROUP_MAX 4
+
+static inline size_t group_size(const struct system_work *w)
+{
+    return w->lanes >= (size_t)GROUP_MAX * WIDTH ? GROUP_MAX : 1;
+}
+
+/* Loops over the groups that have a lane of the set. */
+#define FOR_GROUPS(at, w, set)                                                                     \
+    for (size_t at = 0; (at) < (w)->lanes && (at) < LANES; (at) += group_size(w) * WIDTH)          \
+        if (((uint64_t)(set) >> (at) & (((uint64_t)1 << group_size(w) * WIDTH) - 1)) != 0)
 
 static inline bits lane_mask(uint32_t set, size_t at)
 {

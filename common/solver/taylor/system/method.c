@@ -85,10 +85,10 @@ static double predict_step_ns(const struct system_work *w, enum isa isa)
 {
     double operations = (double)tape_operations(w->program.tape);
     for (size_t i = 0; i < w->state_count; i++) {
-        operations += 200 + 40 * (double)w->tangent_count;
+        operations += 200 + 25 * (double)w->tangent_count;
         for (size_t j = 0; j < w->program.rhs[i].partial_count; j++)
             operations +=
-                (w->program.rhs[i].partial[j].terms > 1 ? 110 : 20) * (double)w->tangent_count;
+                (w->program.rhs[i].partial[j].terms > 1 ? 55 : 10) * (double)w->tangent_count;
     }
     operations += 600 * (double)w->program.monitor_count;
     return 10 + operations * (isa == ISA_AVX512 ? 0.04 : isa == ISA_AVX2 ? 0.06 : 0.14);

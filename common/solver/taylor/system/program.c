@@ -129,12 +129,32 @@ static void want_node(struct builder *b, int node, enum tape_need need)
     b->want[b->want_count++] = (struct tape_want){node, need};
 }
 
+/* If the derivative of a state is another state, one instruction computes the series of both.
+ * Returns the number of the remaining states. */
+static size_t list_states(struct builder *b, struct tape_state *state)
+{
+    size_t n = b->program->state_count, count = 0;
+    for (size_t i = 0; i < n; i++)
+        state[i] = (struct tape_state){b->translation.state[i], b->function[i].value, GRAPH_NONE};
+    for (size_t i = 0; i < n; i++)
+        for (size_t j = 0; j < n && state[i].integral == GRAPH_NONE; j++)
+            if (j != i && state[i].rhs == state[j].node && state[j].integral == GRAPH_NONE) {
+                state[j].integral = state[i].node;
+                want_node(b, state[i].node, TAPE_ALL);
+                state[i].node = GRAPH_NONE;
+                break;
+            }
+    for (size_t i = 0; i < n; i++)
+        if (state[i].node != GRAPH_NONE)
+            state[count++] = state[i];
+    return count;
+}
+
 static void build_tape(struct builder *b, const struct tape_kernel *kernel)
 {
     struct program *p = b->program;
     struct tape_state *state = mem_alloc(p->state_count + 1, sizeof *state);
-    for (size_t i = 0; i < p->state_count; i++)
-        state[i] = (struct tape_state){b->translation.state[i], b->function[i].value, GRAPH_NONE};
+    size_t state_count = list_states(b, state);
     for (size_t f = 0; f < b->function_count; f++) {
         want_node(b, b->function[f].value, b->function[f].need);
         want_node(b, b->function[f].noise, TAPE_START);
@@ -148,7 +168,7 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
                                    .order = p->order,
                                    .short_order = p->order - 3,
                                    .state = state,
-                                   .state_count = p->state_count,
+                                   .state_count = state_count,
                                    .want = b->want,
                                    .want_count = b->want_count,
                                    .drive = GRAPH_NONE,

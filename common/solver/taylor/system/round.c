@@ -100,21 +100,9 @@ static void decide_step(struct system_work *w, size_t k)
         round_end_step_at(w, k, step * unit < rest ? step : 2 * step);
 }
 
-/* Returns the highest order of the tangents that any lane needs. */
-static int find_tangent_order(const struct system_work *w)
-{
-    double order = 1;
-    FOR_LANES (k, w->tangent_count > w->error_tangents ? w->live : w->live & ~w->untracked)
-        order = find_greater(order, w->tangent_order[k]);
-    return (int)order;
-}
-
 static uint32_t find_observed(const struct system_work *w)
 {
-    const double *next = observers_next_time(w->observers);
-    uint32_t lanes = 0;
-    for (size_t k = 0; k < w->lanes; k++)
-        lanes |= (uint32_t)((w->end_time[k] - next[k]) * w->program.unit[k] >= 0) << k;
+    uint32_t lanes = w->step_kernel->find_reaching(w, observers_next_time(w->observers));
     lanes &= ~w->standing;
     FOR_LANES (k, w->stops)
         lanes |= w->stop[k] == w->lane[k].final_time ? lane_bit(k) : 0;
@@ -126,13 +114,19 @@ static uint32_t find_observed(const struct system_work *w)
 /* Returns the stiff lanes that have time left before their next stop. */
 static uint32_t find_implicit(struct system_work *w)
 {
-    uint32_t unchecked = 0, lanes = 0;
-    for (size_t k = 0; k < w->lanes; k++)
-        unchecked |= (uint32_t)(w->steps[k] >= w->stiffness_check[k]) << k;
-    implicit_detect(w, unchecked & w->live & ~w->implicit);
+    uint32_t lanes = 0;
+    implicit_detect(w, w->unchecked & w->live & ~w->implicit);
     FOR_LANES (k, w->implicit & w->live)
         lanes |= w->stop[k] != w->program.time[k] ? lane_bit(k) : 0;
     return lanes;
+}
+
+/* Returns the lanes whose step was shortened. */
+static uint32_t propagate_tangents(struct system_work *w)
+{
+    uint32_t single = w->live & w->fit_single, shortened = w->single_kernel->propagate(w, &single);
+    uint32_t rest = w->live & ~single;
+    return rest != 0 ? shortened | w->double_kernel->propagate(w, &rest) : shortened;
 }
 
 static void choose_steps(struct system_work *w)
@@ -141,7 +135,7 @@ static void choose_steps(struct system_work *w)
     tape_run_full(w->program.tape);
     uint32_t special = w->step_kernel->choose(w), due = crossings_take_due(w);
     uint32_t implicit = find_implicit(w) & ~due;
-    tape_run_short(w->program.tape, find_tangent_order(w) - 1);
+    tape_run_short(w->program.tape, w->tangent_order_max - 1);
     FOR_LANES (k, special & ~(due | implicit))
         decide_step(w, k);
     implicit_step(w, implicit);
@@ -150,7 +144,7 @@ static void choose_steps(struct system_work *w)
     crossings_find(w);
     w->stops &= ~w->crosses;
     w->observed = find_observed(w);
-    uint32_t shortened = w->tangent_kernel->propagate(w);
+    uint32_t shortened = propagate_tangents(w);
     FOR_LANES (k, w->stepping_implicitly)
         implicit_propagate(w, k);
     w->crosses &= ~shortened;
@@ -233,6 +227,17 @@ static uint32_t find_stuck(struct system_work *w, uint32_t undefined_at_start)
 
 /* ---- after the step ---- */
 
+/* Exchanges the tangents at the start and at the end of the step, on the lanes that have moved. */
+static void accept_tangents(struct system_work *w, uint32_t accepted)
+{
+    double *start = w->tangent;
+    w->tangent = w->next_tangent;
+    w->next_tangent = start;
+    FOR_LANES (k, w->live & (~accepted | ((w->bridging | w->standing) & ~w->stepping_implicitly)))
+        for (size_t i = 0; i < w->tangent_count * w->state_count; i++)
+            row_of(w, w->tangent, i)[k] = row_of(w, start, i)[k];
+}
+
 /* Keeps the states of a homogeneous linear system near 1. Returns whether any were scaled. */
 static bool rescale_states(struct system_work *w, size_t k)
 {
@@ -307,6 +312,7 @@ void round_run(struct system_work *w)
     uint32_t rejected = find_rejected(w), stuck = find_stuck(w, undefined);
     uint32_t accepted = w->live & ~(rejected | stuck);
     uint32_t overflowed = w->step_kernel->accept(w, accepted);
+    accept_tangents(w, accepted);
     FOR_LANES (k, w->crosses & accepted)
         jump_measure(w, k);
     uint32_t complete = dense_show(w, accepted);

@@ -6,12 +6,14 @@
  * step, which the next step computes anyway: the first omitted term is h (f - p') / (order + 1). */
 #include "common/solver/taylor/system/lanes.h"
 
-#define LOG_UNLIMITED      1000.0
 #define LOG_TOLERANCE_MIN  (-53.0)
 #define LOG_MARK_TOLERANCE (-20.0)
-#define LOG_SHORT_RUN      4.0 /* log2 of the steps for which log_tolerance is meant */
-#define RUN_EXPONENT       1.5 /* the global error grows as this power of the number of steps */
-#define LOG_DIAGONAL_MAX   2.5 /* of the step times a diagonal entry of the Jacobian */
+#define LOG_SHORT_RUN      4.0    /* log2 of the steps for which log_tolerance is meant */
+#define RUN_EXPONENT       1.5    /* the global error grows as this power of the number of steps */
+#define LOG_DIAGONAL_MAX   2.5    /* of the step times a diagonal entry of the Jacobian */
+#define LOG_LAST_TERM      (-7.0) /* of the tangents; it is also at most 1 / (4 steps) */
+#define LOG_SINGLE_STEPS   12     /* longer runs amplify the rounding errors of single precision */
+#define SINGLE_STEP_MAX    16     /* time units; in longer steps the last terms could underflow */
 #define STATE_MAX          1e290
 
 /* ---- step size ---- */
@@ -80,10 +82,11 @@ static inline vector limit_by_function(const struct system_work *w, const struct
     return choose(is_finite(load(f->series, at)), limit, all(LOG_UNLIMITED));
 }
 
-static vector find_log_step(const struct system_work *w, size_t at, vector tolerance)
+/* Stores log2 of the step for the tolerance of a short run in natural_step. */
+static void find_log_step(struct system_work *w, size_t at)
 {
     const struct program *p = &w->program;
-    vector limit = all(LOG_UNLIMITED);
+    vector limit = all(LOG_UNLIMITED), tolerance = load(w->log_tolerance, at);
     for (size_t i = 0; i < w->state_count; i++)
         limit = smaller(
             limit, limit_by_series(p->state[i] + at, w->lanes, p->order, tolerance, w->floor[i]));
@@ -93,41 +96,99 @@ static vector find_log_step(const struct system_work *w, size_t at, vector toler
         vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
         limit = smaller(limit, limit_by_function(w, &p->monitor[i].argument, at, own));
     }
-    return limit;
+    store(w->natural_step, at, limit);
 }
 
-/* The truncation error of the tangents accumulates, so longer runs need a higher order. */
+/* The truncation error of the tangents accumulates, so longer runs need a higher order. So
+ * does a linear system, whose steps span more radians. */
 static vector choose_tangent_order(const struct system_work *w, vector log_steps)
 {
-    vector order = all(w->tangent_count > w->error_tangents ? 14 : 8);
+    vector order = all(w->tangent_count > w->error_tangents ? 12 : w->program.is_linear ? 10 : 8);
     order = choose(log_steps > 9, larger(order, all(12)), order);
     order = choose(log_steps > 12, all(16), order);
     return smaller(choose(log_steps > 15, all(20), order), all(w->program.order - 2));
 }
 
+/* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
+ * serves the global error, so it is not done where this is not tracked. */
+static void adapt_to_run(struct system_work *w, size_t at)
+{
+    vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
+    vector span = load(w->span, at) * reciprocal_binade(load(w->program.unit, at));
+    vector log_steps = rough_log2(span) - log_step;
+    vector excess = keep(~lane_mask(w->untracked, at), larger(log_steps - LOG_SHORT_RUN, all(0)));
+    vector tolerance = larger(base - RUN_EXPONENT * excess, all(LOG_TOLERANCE_MIN));
+    log_step += (tolerance - base) * reciprocal[w->program.order - 1];
+    store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
+    store(w->local_tolerance, at, rough_exp2(tolerance));
+    vector order = choose_tangent_order(w, log_steps);
+    store(w->tangent_order, at, order);
+    store(w->log_last_term, at,
+          larger(smaller(all(LOG_LAST_TERM), -2 - log_steps), 2 - 1.5 * order));
+    vector steps = load(w->steps, at);
+    bits is_long = (log_steps > LOG_SINGLE_STEPS) | (steps > 1 << LOG_SINGLE_STEPS);
+    w->fit_single &= ~(find_lanes(is_long) << at);
+    w->unchecked |= find_lanes(steps >= load(w->stiffness_check, at)) << at;
+}
+
+/* Turns the logarithm into a step. Returns the lanes that need a scalar decision. */
+static uint32_t limit_step(struct system_work *w, size_t at)
+{
+    vector unit = load(w->program.unit, at), per_time = reciprocal_binade(unit);
+    vector span = load(w->span, at) * per_time;
+    vector natural = smaller(rough_exp2(load(w->natural_step, at)), 2 * span);
+    vector step = smaller(natural, load(w->step_limit, at) * per_time);
+    vector rest = (load(w->stop, at) - load(w->program.time, at)) * reciprocal_unit(unit);
+    bits is_ordinary =
+        (step < rest) & (natural >= RESCALE_STEP) & (step >= min_step(w, at) * per_time);
+    store(w->natural_step, at, step);
+    set_step(w, at, ~(bits){0}, step);
+    w->fit_single &= ~(find_lanes(smaller(step, rest) > SINGLE_STEP_MAX) << at);
+    return find_lanes(~is_ordinary) << at;
+}
+
+static void find_tangent_orders(struct system_work *w)
+{
+    uint32_t lanes = w->tangent_count > w->error_tangents ? w->live : w->live & ~w->untracked;
+    vector lowest = all(TAPE_ORDER_MOST), highest = all(1);
+    FOR_VECTORS (at, w, lanes) {
+        vector order = load(w->tangent_order, at);
+        lowest = smaller(choose(lane_mask(lanes, at), order, lowest), lowest);
+        highest = larger(keep(lane_mask(lanes, at), order), highest);
+    }
+    double min = lowest[0], max = highest[0];
+    for (int i = 1; i < WIDTH; i++) {
+        min = lowest[i] < min ? lowest[i] : min;
+        max = highest[i] > max ? highest[i] : max;
+    }
+    w->tangent_order_min = (int)min;
+    w->tangent_order_max = (int)max;
+}
+
+/* Each stage is a long chain of dependent operations. In a short loop those of several vectors
+ * overlap. */
 static uint32_t choose_steps(struct system_work *w)
 {
     uint32_t special = 0;
-    FOR_VECTORS (at, w, w->live) {
-        vector unit = load(w->program.unit, at), per_time = reciprocal_binade(unit);
-        vector base = load(w->log_tolerance, at), span = load(w->span, at) * per_time;
-        vector log_step = find_log_step(w, at, base), log_steps = rough_log2(span) - log_step;
-        vector tolerance = base - RUN_EXPONENT * larger(log_steps - LOG_SHORT_RUN, all(0));
-        tolerance = larger(tolerance, all(LOG_TOLERANCE_MIN));
-        log_step += (tolerance - base) * reciprocal[w->program.order - 1];
-        log_step = smaller(log_step, limit_by_diagonal(w, at));
-        vector natural = smaller(rough_exp2(log_step), 2 * span);
-        vector step = smaller(natural, load(w->step_limit, at) * per_time);
-        store(w->natural_step, at, step);
-        store(w->local_tolerance, at, rough_exp2(tolerance));
-        store(w->tangent_order, at, choose_tangent_order(w, log_steps));
-        vector rest = (load(w->stop, at) - load(w->program.time, at)) * reciprocal_unit(unit);
-        bits is_ordinary =
-            (step < rest) & (natural >= RESCALE_STEP) & (step >= min_step(w, at) * per_time);
-        set_step(w, at, ~(bits){0}, step);
-        special |= find_lanes(~is_ordinary) << at;
-    }
+    w->unchecked = 0;
+    FOR_VECTORS (at, w, w->live)
+        find_log_step(w, at);
+    FOR_VECTORS (at, w, w->live)
+        adapt_to_run(w, at);
+    FOR_VECTORS (at, w, w->live)
+        special |= limit_step(w, at);
+    find_tangent_orders(w);
     return special & w->live;
+}
+
+static uint32_t find_reaching(const struct system_work *w, const double *time)
+{
+    uint32_t lanes = 0;
+    FOR_VECTORS (at, w, w->live) {
+        vector beyond = load(w->end_time, at) - *(const loose *)(const void *)(time + at);
+        lanes |= find_lanes(beyond * load(w->program.unit, at) >= 0) << at;
+    }
+    return lanes;
 }
 
 /* ---- the end of the step ---- */
@@ -140,37 +201,79 @@ static inline void find_powers(vector step, int order, vector *power)
         power[k] = power[k / 2] * power[k - k / 2];
 }
 
-static inline void advance_state(struct system_work *w, size_t i, size_t at, const vector *power)
+/* Sums the series of a state and of its derivative by Horner's rule, on `count` vectors. */
+static inline __attribute__((always_inline)) void sum_state(const double *series, size_t lanes,
+                                                            int order, const vector *step,
+                                                            int count, vector *sum, vector *slope)
 {
-    int order = w->program.order;
-    size_t lanes = w->lanes, place = i * lanes + at;
-    double *series = w->program.state[i] + at;
-    vector sum = load(series, (size_t)order * lanes) * power[order];
-    vector slope = sum, variation = absolute(sum);
-    vector before = load(series, (size_t)(order - 1) * lanes) * power[order - 1];
-    store(w->last_terms, place, variation + 0.25 * absolute(before));
-    for (int k = order - 1; k > 0; k--) {
-        vector term = load(series, (size_t)k * lanes) * power[k];
-        sum += term;
-        slope += sum; /* term k enters k partial sums */
-        variation += absolute(term);
+    const double *term = series + (size_t)order * lanes;
+    UNROLLED (g, count)
+        sum[g] = slope[g] = get(term, g) * step[g];
+    while ((term -= lanes) > series)
+        UNROLLED (g, count) {
+            sum[g] = (sum[g] + get(term, g)) * step[g];
+            slope[g] = slope[g] * step[g] + sum[g]; /* term k enters k partial sums */
+        }
+}
+
+/* Estimates the sum of the magnitudes of the terms of order 1 and more. The first terms dominate
+ * it, unless they vanish. */
+static inline vector find_variation(const double *series, size_t lanes, vector step, vector sum,
+                                    vector slope)
+{
+    vector first = all(0);
+    UNROLLED (k, 4)
+        first = (first + absolute(load(series, (size_t)(4 - k) * lanes))) * step;
+    return larger(larger(absolute(sum), 0.125 * absolute(slope)), first);
+}
+
+static inline vector raise_to(vector x, int power)
+{
+    vector result = all(1);
+    for (; power > 0; power /= 2, x *= x)
+        result = power % 2 != 0 ? result * x : result;
+    return result;
+}
+
+static inline __attribute__((always_inline)) void advance_group(struct system_work *w, size_t at,
+                                                                int count)
+{
+    const size_t lanes = w->lanes, before = (size_t)(w->program.order - 1) * lanes;
+    vector step[GROUP_MAX], power[GROUP_MAX], sum[GROUP_MAX], slope[GROUP_MAX];
+    UNROLLED (g, count) {
+        step[g] = get(w->step + at, g);
+        power[g] = raise_to(step[g], w->program.order - 1);
     }
-    vector start = load(series, 0), end = start + sum;
-    store(w->start, place, start);
-    store(w->start_noise, place, finite_magnitude(w->program.rhs[i].noise, at));
-    store(w->slope, place, slope);
-    store(w->variation, place, variation);
-    store(series, 0, keep(~(absolute(end) < STATE_NEGLIGIBLE), end));
+    for (size_t i = 0, place = at; i < w->state_count; i++, place += lanes) {
+        double *series = w->program.state[i] + at;
+        const double *noise = w->program.rhs[i].noise;
+        sum_state(series, lanes, w->program.order, step, count, sum, slope);
+        UNROLLED (g, count) {
+            vector start = get(series, g), end = start + sum[g];
+            vector last = absolute(get(series + before + lanes, g)) * step[g] +
+                          0.25 * absolute(get(series + before, g));
+            put(w->last_terms + place, g, last * power[g]);
+            put(w->start + place, g, start);
+            put(w->start_noise + place, g, finite_magnitude(noise, at + (size_t)g * WIDTH));
+            put(w->slope + place, g, slope[g]);
+            put(w->variation + place, g,
+                find_variation(series + g * WIDTH, lanes, step[g], sum[g], slope[g]));
+            put(series, g, keep(~(absolute(end) < STATE_NEGLIGIBLE), end));
+        }
+    }
 }
 
 static void advance(struct system_work *w)
 {
     const struct program *p = &w->program;
+    FOR_GROUPS (at, w, w->live) {
+        if (group_size(w) == GROUP_MAX)
+            advance_group(w, at, GROUP_MAX);
+        else
+            advance_group(w, at, 1);
+    }
     FOR_VECTORS (at, w, w->live) {
-        vector power[TAPE_ORDER_MOST + 1], unit = load(p->unit, at);
-        find_powers(load(w->step, at), p->order, power);
-        for (size_t i = 0; i < w->state_count; i++)
-            advance_state(w, i, at, power);
+        vector unit = load(p->unit, at);
         vector next = binade(larger(load(w->natural_step, at) * absolute(unit), min_step(w, at)));
         next = (vector)((bits)larger(next, all(0x1p-1000)) | ((bits)unit & INT64_MIN));
         store(w->start_time, at, load(p->time, at));
@@ -265,11 +368,6 @@ static uint32_t accept_steps(struct system_work *w, uint32_t accepted)
             store(w->peak, place, choose(is_regular, larger(reach, peak), peak));
             store(w->local, place, keep(is_accepted, load(w->local, place)));
             is_huge |= size > STATE_MAX;
-        }
-        for (size_t i = 0; i < w->tangent_count * w->state_count; i++) {
-            size_t place = i * w->lanes + at;
-            store(w->tangent, place,
-                  choose(is_accepted, load(w->next_tangent, place), load(w->tangent, place)));
         }
         vector limit = load(w->step_limit, at);
         store(w->steps, at, load(w->steps, at) + 1);
@@ -390,6 +488,7 @@ static void write_dense_errors(struct system_work *w)
 }
 
 ISA_DEFINE(step_kernel) = {.choose = choose_steps,
+                           .find_reaching = find_reaching,
                            .advance = advance,
                            .check_defect = check_defect,
                            .accept = accept_steps,

@@ -87,18 +87,18 @@ static void find_point_nodes(struct system *s)
     mem_free(function);
 }
 
-/* The order is even, because the tape computes products for two orders at a time. */
+/* The order is even, because the tape computes products for two orders at a time. It is high even
+ * for a loose tolerance, because much of the cost of a step does not depend on it. */
 static int choose_order(const struct system *s)
 {
     double tolerance = s->model->tolerance;
-    int order = tolerance < 3e-11 ? 22 : tolerance < 3e-7 ? 20 : 16;
     for (size_t i = 0; i < s->table_node_count; i++) {
         const struct model_table *t =
             &s->model->table[s->model->graph.node[s->table_node[i]].index];
         if (t->pieces >= DENSE_TABLE_PIECES && t->terms <= 6)
-            return order - 8 > 10 ? order - 8 : 10;
+            return tolerance < 3e-11 ? 14 : tolerance < 3e-7 ? 12 : 10;
     }
-    return order;
+    return tolerance < 3e-7 ? 22 : 20;
 }
 
 static bool has_observable(const struct model *m, enum observable_kind kind)

@@ -51,6 +51,7 @@ static void allocate_rows(struct system_work *w)
         {&w->step_error, n},
         {&w->observed_error, n},
         {&w->peak, n},
+        {&w->weight, n},
         {&w->rate_before, n},
         {&w->scratch, n},
         {&w->tangent, w->tangent_count * n},
@@ -94,6 +95,8 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->step_kernel = step_kernel_for(isa);
     w->crossing_kernel = crossing_kernel_for(isa);
     w->tangent_kernel = tangent_kernel_for(isa);
+    w->single_kernel = ISA_SELECT(single_variational_kernel, isa);
+    w->double_kernel = variational_kernel_for(isa);
     w->observers = observers_create(&s->observers, isa, w->lanes);
     w->evaluator = evaluator_create(s->model, s->point_node, s->point_node_count);
     w->chunk_value = mem_alloc(2 * s->point_node_count, sizeof *w->chunk_value);

@@ -9,7 +9,8 @@
  *   work.c            the workspace
  *   round.c           one step of every lane
  *   step_kernel.c     step size, summation of the series, local error
- *   tangent_kernel.c  propagation of errors by the variational equation
+ *   tangent_kernel.c  adds the local errors to the global ones
+ *   variational_*.c   propagation of errors by the variational equation
  *   implicit.c        implicit steps for stiff lanes
  *   crossing.c        locates switches and events within a step, with crossing_kernel.c
  *   jump.c            applies them, with their saltation matrices
@@ -91,6 +92,9 @@ struct system_work {
     tape_row log_tolerance;   /* log2 of the relative local tolerance for a short run, ... */
     tape_row local_tolerance; /* ... and that of this step */
     tape_row tangent_order;
+    tape_row log_last_term;  /* log2 of the limit on their last term, relative to their size */
+    tape_row tangent_shrink; /* the power of two that scales the error tangents to about 1 */
+    tape_row tangent_limit;  /* log2 of the step that the series of the tangents allow */
     tape_row truncation, rounding; /* sums of the relative local errors */
     tape_row largest_error;        /* so far, relative to the peak of its state */
     tape_row growth_exponent;      /* the growth tangent is scaled by 2^-growth_exponent */
@@ -109,6 +113,7 @@ struct system_work {
     double *step_error;     /* ... over the whole step, ... */
     double *observed_error; /* ... and its maximum over all observed steps */
     double *peak;           /* the largest magnitude so far */
+    double *weight;         /* proportional to 1 / (peak + error) */
     double *rate_before;    /* the derivative before a discontinuity */
     double *scratch;
 
@@ -128,6 +133,8 @@ struct system_work {
     uint32_t live;
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
+    uint32_t fit_single; /* the tangents may be propagated in single precision */
+    uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
     uint32_t bridging; /* this step is an Euler step across a singularity of the series */
     uint32_t standing; /* this step has length 0, and uses no series */
@@ -144,10 +151,12 @@ struct system_work {
     struct program program;
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
-    double error_factor;                  /* global error over sqrt(steps) sum |tangents| */
-    bool scales_states;                   /* see `exponent` */
+    int tangent_order_min, tangent_order_max; /* of the lanes in this step */
+    double error_factor;                      /* global error over sqrt(steps) sum |tangents| */
+    bool scales_states;                       /* see `exponent` */
     const struct step_kernel *step_kernel;
     const struct tangent_kernel *tangent_kernel;
+    const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
     struct implicit *stiff; /* NULL until a lane is stiff */
     struct observers *observers;
@@ -181,9 +190,12 @@ static inline double rate_of(const struct system_work *w, size_t state, size_t k
 /* ---- kernels, compiled once per instruction set ---- */
 
 struct step_kernel {
-    /* Sets natural_step, step, end_time, local_tolerance and tangent_order. Returns the lanes that
-     * need a scalar decision: the series is unusable, or the step comes near `stop`. */
+    /* Sets natural_step, step, end_time, local_tolerance, the orders of the tangents and
+     * `unchecked`, and restricts fit_single. Returns the lanes that need a scalar decision: the
+     * series is unusable, or the step comes near `stop`. */
     uint32_t (*choose)(struct system_work *w);
+    /* Returns the lanes whose step reaches the given times. */
+    uint32_t (*find_reaching)(const struct system_work *w, const double *time);
     /* Moves the states and the time to the end of the step, and chooses the next time unit. */
     void (*advance)(struct system_work *w);
     /* Finds the local errors from the defect at the end of the step. Returns the lanes whose defect
@@ -202,9 +214,13 @@ struct tangent_kernel {
     /* Adds the local errors to the tangents, and sets `error`. Returns the lanes whose errors are
      * large enough for linearity_check. */
     uint32_t (*inject)(struct system_work *w);
-    /* Sets next_tangent and step_error. Shortens steps that are too long for the series of the
-     * tangents, and returns those lanes. */
-    uint32_t (*propagate)(struct system_work *w);
+};
+
+struct variational_kernel {
+    /* Sets next_tangent and step_error on some lanes. Shortens steps that are too long for the
+     * series of the tangents, and returns those lanes. The single-precision kernel may overwrite
+     * the results of other lanes, and removes from *lanes those on which it overflows. */
+    uint32_t (*propagate)(struct system_work *w, uint32_t *lanes);
 };
 
 /* The search for the first zero of the margin sign (f - level) in the steps of all lanes. */
@@ -225,6 +241,9 @@ struct crossing_kernel {
 ISA_DECLARE(crossing_kernel)
 ISA_DECLARE(step_kernel)
 ISA_DECLARE(tangent_kernel)
+ISA_DECLARE(variational_kernel)
+extern const struct variational_kernel single_variational_kernel_portable,
+    single_variational_kernel_avx2, single_variational_kernel_avx512;
 
 /* ---- work.c ---- */
 

@@ -1,0 +1,443 @@
+/* Solves the variational equation v' = J(t) v for the tangents (work.h) over one step. Compiled
+ * once per instruction set, and again in single precision by variational_single.c.
+ *
+ * The tangents share the series of the Jacobian, and have a lower order than the solution because
+ * they need fewer digits. A step is shortened until their last term is a small fraction of their
+ * size. This also keeps the step within the region of stability. */
+#include "common/solver/taylor/system/pack.h"
+
+#define BETWEEN_SAMPLES      1.4     /* an error may be larger between the start, middle and end */
+#define LOG_LAST_GROWTH_TERM (-19.0) /* a Lyapunov exponent needs more digits than an error */
+#define BLOCKS_MAX           3       /* two of errors, and the growth tangent */
+
+/* The lanes of one pack. Where a row has only one vector, both parts are that vector. */
+struct pack_lanes {
+    size_t at[PARTS];
+    uint32_t lanes; /* those of both packs that are to be propagated */
+};
+
+#define FOR_PARTS(j) UNROLLED (j, PARTS)
+
+static inline pack load_pack(const double *row, const struct pack_lanes *s)
+{
+    vector part[PARTS];
+    FOR_PARTS (j)
+        part[j] = load(row, s->at[j]);
+    return pack_from(part);
+}
+
+static inline pack load_scaled(const double *row, const struct pack_lanes *s,
+                               const vector scale[PARTS])
+{
+    vector part[PARTS];
+    FOR_PARTS (j)
+        part[j] = load(row, s->at[j]) * scale[j];
+    return pack_from(part);
+}
+
+/* ---- the series ---- */
+
+/* Tangents whose series are computed together: series[((state * terms + k) * count + m) * pair + u]
+ * belongs to pack u. */
+struct tangent_block {
+    size_t first, count;
+    pack *series;
+};
+
+/* The work on one or two packs. Two hide the latency of their sums. */
+struct expansion {
+    struct pack_lanes place[2];
+    size_t pair, terms, block_count;
+    struct tangent_block block[BLOCKS_MAX];
+};
+
+/* Copies the Jacobian in the lanes' time unit, and returns the end of the copy. Entries that are
+ * not finite, as at the singularity of a root, count as zero. In single precision they remain,
+ * because they may have overflowed. */
+static pack *copy_jacobian(const struct system_work *w, const struct expansion *x, size_t u,
+                           pack *to)
+{
+    const struct pack_lanes s = x->place[u];
+    size_t lanes = w->lanes, pair = x->pair;
+    int order = (int)x->terms - 1;
+    vector unit[PARTS];
+    FOR_PARTS (j)
+        unit[j] = load(w->program.unit, s.at[j]);
+    for (const struct function *f = w->program.rhs; f < w->program.rhs + w->state_count; f++)
+        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+            const double *from = d->series;
+            for (int left = d->terms < order ? d->terms : order; left > 0; left--, from += lanes) {
+                pack entry = load_scaled(from, &s, unit);
+                to[u] = PARTS > 1 ? entry : pack_keep(pack_absolute(entry) < INFINITY, entry);
+                to += pair;
+            }
+        }
+    return to;
+}
+
+/* The power of two by which a block is multiplied while it is expanded. */
+static inline vector find_shrink(const struct system_work *w, const struct tangent_block *b,
+                                 size_t at)
+{
+    return b->first < w->error_tangents ? load(w->tangent_shrink, at) : all(1);
+}
+
+static inline __attribute__((always_inline)) void load_block(const struct system_work *w,
+                                                             const struct expansion *x,
+                                                             const struct tangent_block *b,
+                                                             size_t count, size_t pair)
+{
+    size_t lanes = w->lanes, next = w->state_count * lanes;
+    const double *first = tangent_of(w, b->first, 0);
+    UNROLLED (u, pair) {
+        const struct pack_lanes s = x->place[u];
+        pack *to = b->series + u;
+        vector shrink[PARTS];
+        FOR_PARTS (j)
+            shrink[j] = find_shrink(w, b, s.at[j]);
+        for (const double *row = first; row < first + next; row += lanes) {
+            UNROLLED (m, count)
+                to[m * pair] = load_scaled(row + m * next, &s, shrink);
+            to += x->terms * count * pair;
+        }
+    }
+}
+
+/* Adds order k of the product of one row of the Jacobian and the tangents to `sum`. The terms with
+ * the newest coefficients come last, so that the others need not wait for them. Returns the next
+ * row of the Jacobian. */
+static inline __attribute__((always_inline)) const pack *
+multiply_row(const struct function *f, const pack *entry, const pack *order_k, size_t terms,
+             size_t k, size_t count, size_t pair, pack *sum)
+{
+    const size_t size = count * pair;
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const pack *v = order_k + d->state * terms * size;
+        size_t own = 1;
+        if (d->terms > 1) {
+            own = (size_t)d->terms < terms ? (size_t)d->terms : terms - 1;
+            size_t last = own <= k ? own - 1 : k;
+            const pack *earlier = v - last * size;
+            for (const pack *e = entry + last * pair; e > entry; e -= pair, earlier += size)
+                UNROLLED (j, count * pair)
+                    sum[j] += e[j % pair] * earlier[j];
+        }
+        UNROLLED (j, count * pair)
+            sum[j] += entry[j % pair] * v[j];
+        entry += own * pair;
+    }
+    return entry;
+}
+
+static inline __attribute__((always_inline)) void expand_block(const struct system_work *w,
+                                                               const struct expansion *x,
+                                                               const struct tangent_block *b,
+                                                               size_t count, size_t pair)
+{
+    const struct function *rhs = w->program.rhs, *end = rhs + w->state_count;
+    const size_t terms = x->terms, size = count * pair;
+    const pack *jacobian = (const pack *)(const void *)w->tangent_scratch;
+    pack *order_k = b->series;
+    load_block(w, x, b, count, pair);
+    for (size_t k = 0; k + 1 < terms; k++, order_k += size) {
+        const pack *entry = jacobian;
+        real factor = (real)reciprocal[k + 1];
+        pack *to = order_k + size;
+        for (const struct function *f = rhs; f < end; f++, to += terms * size) {
+            pack sum[2 * TANGENT_BLOCK];
+            UNROLLED (j, count * pair)
+                sum[j] = (pack){0};
+            entry = multiply_row(f, entry, order_k, terms, k, count, pair, sum);
+            UNROLLED (j, count * pair)
+                to[j] = sum[j] * factor;
+        }
+    }
+}
+
+/* Removes the terms beyond each lane's own order. */
+static void truncate_series(const struct system_work *w, const struct expansion *x,
+                            const struct tangent_block *b)
+{
+    for (size_t k = (size_t)w->tangent_order_min + 1; k < x->terms; k++)
+        for (size_t u = 0; u < x->pair; u++) {
+            pack_bits is_kept = load_pack(w->tangent_order, &x->place[u]) >= (real)k;
+            for (size_t i = 0; i < w->state_count; i++) {
+                pack *v = b->series + (i * x->terms + k) * b->count * x->pair + u;
+                for (size_t m = 0; m < b->count; m++)
+                    v[m * x->pair] = pack_keep(is_kept, v[m * x->pair]);
+            }
+        }
+}
+
+/* ---- the step size ---- */
+
+/* The sizes of the first two terms of a block, and of the last one of each lane's order. */
+struct term_sizes {
+    pack value, slope, last;
+};
+
+static inline __attribute__((always_inline)) pack add_magnitudes(const pack *v, size_t count,
+                                                                 size_t pair)
+{
+    pack sum = pack_absolute(v[0]);
+    UNROLLED (m, count - 1)
+        sum += pack_absolute(v[(m + 1) * pair]);
+    return sum;
+}
+
+/* Each state is measured against its own amplitude. */
+static inline __attribute__((always_inline)) struct term_sizes
+measure_terms(const struct system_work *w, const struct expansion *x, const struct tangent_block *b,
+              size_t u, size_t count, size_t pair)
+{
+    const struct pack_lanes *s = &x->place[u];
+    const size_t size = count * pair, lowest = (size_t)w->tangent_order_min;
+    pack order = load_pack(w->tangent_order, s);
+    struct term_sizes total = {0};
+    for (size_t i = 0; i < w->state_count; i++) {
+        const pack *v = b->series + i * x->terms * size + u;
+        pack weight = load_pack(row_of(w, w->weight, i), s);
+        pack last = add_magnitudes(v + lowest * size, count, pair);
+        for (size_t k = lowest + 2; k < x->terms; k += 2)
+            last = pack_keep(order < (real)k, last) + add_magnitudes(v + k * size, count, pair);
+        total.value += weight * add_magnitudes(v, count, pair);
+        total.slope += weight * add_magnitudes(v + size, count, pair);
+        total.last += weight * last;
+    }
+    return total;
+}
+
+/* Lowers tangent_limit to the logarithm of the step that the series of a block allows: its last
+ * term may be 2^log_last_term of its size, but at most 2^log_max. It is NaN after an overflow. */
+static void limit_by_terms(struct system_work *w, const struct pack_lanes *s,
+                           const struct term_sizes *size, double log_max)
+{
+    vector value[PARTS], slope[PARTS], last[PARTS];
+    unpack(size->value, value);
+    unpack(size->slope, slope);
+    unpack(size->last, last);
+    FOR_PARTS (j) {
+        vector order = load(w->tangent_order, s->at[j]), old = load(w->tangent_limit, s->at[j]);
+        vector excess =
+            smaller(load(w->log_last_term, s->at[j]), all(log_max)) - rough_log2(last[j]);
+        vector limit = larger((excess + rough_log2(value[j])) / order,
+                              (excess + rough_log2(slope[j])) / (order - 1));
+        bits is_free = (last[j] == 0) | (value[j] + slope[j] == 0);
+        limit = choose(is_free, old, smaller(limit, old));
+        if (PARTS > 1)
+            limit = (vector)((bits)limit | ~is_finite(last[j] + slope[j]));
+        store(w->tangent_limit, s->at[j], limit);
+    }
+}
+
+/* Returns the lanes whose step had to be shortened. Those that overflowed leave *lanes. */
+static uint32_t shorten_steps(struct system_work *w, size_t at, uint32_t *lanes)
+{
+    vector log_limit = load(w->tangent_limit, at);
+    uint32_t regular = *lanes & ~(w->bridging | w->standing | w->stepping_implicitly);
+    uint32_t overflowed = regular & find_lanes(~(log_limit > -INFINITY)) << at;
+    vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
+    vector limit = larger(rough_exp2(log_limit), shortest), natural = load(w->natural_step, at);
+    bits is_regular = lane_mask(regular & ~overflowed, at);
+    bits is_shortened = (limit < load(w->step, at)) & is_regular;
+    *lanes &= ~overflowed;
+    store(w->natural_step, at, choose(is_regular, smaller(limit, natural), natural));
+    if (find_lanes(is_shortened) != 0)
+        set_step(w, at, is_shortened, limit);
+    return find_lanes(is_shortened) << at;
+}
+
+/* ---- the sums ---- */
+
+static inline __attribute__((always_inline)) void
+sum_series(const pack *series, size_t terms, size_t count, size_t pair, const pack *step, pack *sum)
+{
+    const pack *term = series + (terms - 1) * count * pair;
+    UNROLLED (j, count * pair)
+        sum[j] = term[j];
+    while (term > series) {
+        term -= count * pair;
+        UNROLLED (j, count * pair)
+            sum[j] = sum[j] * step[j % pair] + term[j];
+    }
+}
+
+/* The double-precision pass comes second, and must leave the other lanes as they are. */
+static inline void store_result(double *row, const struct pack_lanes *s, int j, vector x)
+{
+    size_t at = s->at[j];
+    store(row, at, PARTS > 1 ? x : choose(lane_mask(s->lanes, at), x, load(row, at)));
+}
+
+/* Stores the tangents at the end of the step. */
+static inline __attribute__((always_inline)) void sum_block(struct system_work *w,
+                                                            const struct expansion *x,
+                                                            const struct tangent_block *b,
+                                                            size_t count, size_t pair)
+{
+    const struct pack_lanes place[2] = {x->place[0], x->place[1]};
+    size_t lanes = w->lanes, next = w->state_count * lanes, terms = x->terms;
+    double *first = w->next_tangent + b->first * next;
+    const pack *series = b->series;
+    vector scale[2][PARTS];
+    pack step[2];
+    UNROLLED (u, pair) {
+        step[u] = load_pack(w->step, &place[u]);
+        FOR_PARTS (j)
+            scale[u][j] = reciprocal_binade(find_shrink(w, b, place[u].at[j]));
+    }
+    for (double *row = first; row < first + next; row += lanes) {
+        pack end[2 * TANGENT_BLOCK];
+        sum_series(series, terms, count, pair, step, end);
+        series += terms * count * pair;
+        UNROLLED (i, count * pair) {
+            vector part[PARTS];
+            unpack(end[i], part);
+            FOR_PARTS (j)
+                store_result(row + i / pair * next, &place[i % pair], j,
+                             part[j] * scale[i % pair][j]);
+        }
+    }
+}
+
+/* Returns the sum of the magnitudes of the error tangents of a state in the middle of the step. */
+static pack measure_middle(const struct system_work *w, const struct expansion *x, size_t u,
+                           size_t state)
+{
+    pack step = load_pack(w->step, &x->place[u]) * (real)0.5, total = {0};
+    for (const struct tangent_block *b = x->block; b < x->block + x->block_count; b++) {
+        size_t size = b->count * x->pair;
+        const pack *series = b->series + state * x->terms * size + u;
+        for (size_t m = 0; b->first < w->error_tangents && m < b->count; m++) {
+            pack sum = {0};
+            for (size_t k = x->terms; k-- > 0;)
+                sum = sum * step + series[k * size + m * x->pair];
+            total += pack_absolute(sum);
+        }
+    }
+    return total;
+}
+
+/* Sets the errors over the whole step, from the tangents at its start, middle and end. */
+static void find_step_errors(struct system_work *w, const struct expansion *x, size_t u)
+{
+    const struct pack_lanes *s = &x->place[u];
+    uint32_t moving = ~(w->bridging | w->standing | w->stepping_implicitly | w->untracked);
+    for (size_t i = 0; i < w->state_count; i++) {
+        vector middle[PARTS];
+        unpack(measure_middle(w, x, u, i), middle);
+        FOR_PARTS (j) {
+            size_t at = s->at[j];
+            vector end = all(0), scale = reciprocal_binade(load(w->tangent_shrink, at));
+            for (size_t m = 0; m < w->error_tangents; m++)
+                end += absolute(load(row_of(w, w->next_tangent, m * w->state_count + i), at));
+            vector later = keep(lane_mask(moving, at), larger(middle[j] * scale, end));
+            vector start = load(row_of(w, w->error, i), at);
+            store_result(row_of(w, w->step_error, i), s, j,
+                         BETWEEN_SAMPLES * larger(start, error_scale(w, at) * later));
+        }
+    }
+}
+
+/* ---- a step ---- */
+
+enum stage { STAGE_EXPAND, STAGE_SUM };
+
+static inline __attribute__((always_inline)) void
+run_stage(struct system_work *w, const struct expansion *x, const struct tangent_block *b,
+          enum stage stage, size_t count, size_t pair)
+{
+    if (stage == STAGE_SUM) {
+        sum_block(w, x, b, count, pair);
+        return;
+    }
+    expand_block(w, x, b, count, pair);
+    truncate_series(w, x, b);
+    for (size_t u = 0; u < pair; u++) {
+        const struct term_sizes size = measure_terms(w, x, b, u, count, pair);
+        limit_by_terms(w, &x->place[u], &size,
+                       b->first < w->error_tangents ? 0 : LOG_LAST_GROWTH_TERM);
+    }
+}
+
+static inline __attribute__((always_inline)) void run_with_pair(struct system_work *w,
+                                                                const struct expansion *x,
+                                                                const struct tangent_block *b,
+                                                                enum stage stage, size_t pair)
+{
+    if (b->count == 1)
+        run_stage(w, x, b, stage, 1, pair);
+    else if (b->count == 2)
+        run_stage(w, x, b, stage, 2, pair);
+    else if (b->count == 3)
+        run_stage(w, x, b, stage, 3, pair);
+    else
+        run_stage(w, x, b, stage, TANGENT_BLOCK, pair);
+}
+
+/* The sizes of the loops are constants in each branch, so that the sums stay in registers. */
+static __attribute__((noinline)) void run_blocks(struct system_work *w, const struct expansion *x,
+                                                 enum stage stage)
+{
+    for (const struct tangent_block *b = x->block; b < x->block + x->block_count; b++)
+        if (x->pair == 2)
+            run_with_pair(w, x, b, stage, 2);
+        else
+            run_with_pair(w, x, b, stage, 1);
+}
+
+/* Copies the Jacobian, and places the series of the blocks after it. */
+static void begin_expansion(const struct system_work *w, uint32_t lanes, struct expansion *x)
+{
+    size_t first = (lanes & ~w->untracked) != 0 ? 0 : w->error_tangents;
+    pack *room = NULL;
+    for (size_t u = 0; first < w->tangent_count && u < x->pair; u++)
+        room = copy_jacobian(w, x, u, (pack *)(void *)w->tangent_scratch);
+    for (x->block_count = 0; first < w->tangent_count; x->block_count++) {
+        size_t left = first < w->error_tangents ? w->error_tangents - first : 1;
+        size_t count = left < TANGENT_BLOCK ? left : TANGENT_BLOCK;
+        x->block[x->block_count] = (struct tangent_block){first, count, room};
+        room += count * w->state_count * x->terms * x->pair;
+        first += count;
+    }
+}
+
+/* Propagates the lanes from `at` to `end`, which are at most two packs. */
+static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, uint32_t *lanes)
+{
+    uint32_t own = *lanes & (uint32_t)(((uint64_t)1 << end) - ((uint64_t)1 << at)), shortened = 0;
+    struct expansion x = {.terms = (size_t)w->tangent_order_max + 1};
+    if (own == 0)
+        return 0;
+    x.pair = (uint64_t)own >> (at + PARTS * WIDTH) != 0 ? 2 : 1;
+    for (size_t i = 0; i < x.pair * PARTS; i++) {
+        size_t vector_at = at + i * WIDTH < end ? at + i * WIDTH : at;
+        x.place[i / PARTS].at[i % PARTS] = vector_at;
+        x.place[i / PARTS].lanes = own;
+        store(w->tangent_limit, vector_at, all(LOG_UNLIMITED));
+    }
+    begin_expansion(w, own, &x);
+    run_blocks(w, &x, STAGE_EXPAND);
+    FOR_VECTORS (vector_at, w, own)
+        shortened |= shorten_steps(w, vector_at, lanes);
+    run_blocks(w, &x, STAGE_SUM);
+    for (size_t u = 0; u < x.pair; u++)
+        if (((w->observed & own) >> x.place[u].at[0] & ((1U << PARTS * WIDTH) - 1)) != 0)
+            find_step_errors(w, &x, u);
+    return shortened;
+}
+
+static uint32_t propagate(struct system_work *w, uint32_t *lanes)
+{
+    const size_t size = (size_t)2 * PARTS * WIDTH;
+    uint32_t shortened = 0;
+    for (size_t at = 0; at < w->lanes; at += size)
+        shortened |= propagate_packs(w, at, at + size < w->lanes ? at + size : w->lanes, lanes);
+    return shortened;
+}
+
+#ifdef SINGLE_PRECISION
+const struct variational_kernel ISA_TABLE(single_variational_kernel) = {propagate};
+#else
+ISA_DEFINE(variational_kernel) = {propagate};
+#endif
