@@ -189,6 +189,8 @@ int graph_add(struct graph *g, int a, int b)
         return b;
     if (graph_is(g, b, 0))
         return a;
+    if (a == b) /* as a factor, the 2 lets the derivative of x^3 share x^2 */
+        return graph_multiply(g, graph_constant(g, 2), a);
     if (is_negative(g, b))
         return is_negative(g, a) ? graph_negate(g, graph_add(g, g->node[a].a, g->node[b].a))
                                  : graph_subtract(g, a, g->node[b].a);

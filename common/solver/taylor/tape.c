@@ -155,7 +155,7 @@ struct part {
     int node, by;
 };
 
-/* The parts of a sum. Sums within it that nothing else uses are taken apart, too, and products by
+/* The parts of a sum. Sums within it that nothing else uses are taken apart, too, and all products by
  * what is constant over a step. Returns how many parts there are. `pending` operands of enclosing
  * sums still need room in part[PARTS_MOST + 2]. */
 static int take_apart(const struct tape *t, int n, int minus, int is_top, struct part *part,
@@ -170,7 +170,7 @@ static int take_apart(const struct tape *t, int n, int minus, int is_top, struct
         count = take_apart(t, x->a, minus, 0, part, count, pending + 1);
         return take_apart(t, x->b, x->op == GRAPH_ADD ? minus : !minus, 0, part, count, pending);
     }
-    int scaled = alone && x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
+    int scaled = x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
     int by = scaled ? x->a : graph_constant(t->graph, 1);
     part[count] = (struct part){scaled ? x->b : n, minus ? graph_negate(t->graph, by) : by};
     return count + 1;

@@ -137,9 +137,10 @@ static void square_pair(const struct tape_code *c)
 static void product_rest(const struct tape_code *c)
 {
     const double *a = c->a + c->n * ROW, *b = c->b + c->n * ROW;
+    double scale = c->scale;
     for (int g = 0; g < VECTORS; g++)
         put(c->to, g,
-            (get(c->to, g) + get(c->a, g) * get(b, g) + get(a, g) * get(c->b, g)) * c->scale);
+            (get(c->to, g) + get(c->a, g) * get(b, g) + get(a, g) * get(c->b, g)) * scale);
 }
 
 static inline vector zero_or(vector value, vector above)
