@@ -60,7 +60,7 @@ int endpoint_kind(const char *endpoint, enum endpoint_kind *kind, struct err *er
             return err_set(err, ERR_USAGE, "%s: an ipc endpoint needs the path of a file",
                            endpoint);
         if (len > IPC_PATH_MAX)
-            return err_set(err, ERR_USAGE, "%s: the path has %zu characters, %d are possible",
+            return err_set(err, ERR_USAGE, "%s: the path has %zu characters; the limit is %d",
                            endpoint, len, IPC_PATH_MAX);
         *kind = ENDPOINT_IPC;
         return 0;

@@ -56,9 +56,11 @@ int endpoint_bind(void *zmq_ctx, const char *endpoint, const struct key *key, vo
     if (rc) {
         err_set(err, ERR_OTHER, "cannot listen on %s: %s", endpoint, zmq_strerror(zmq_errno()));
         if (zmq_errno() == EADDRINUSE)
-            err_hint(err, "is a broker there already? hillsweep --broker %.150s status", endpoint);
+            err_hint(err,
+                     "to see whether a broker is already running: hillsweep --broker %.150s status",
+                     endpoint);
         if (zmq_errno() == ENODEV)
-            err_hint(err, "an address or an interface of this machine, not the name of a host");
+            err_hint(err, "use an IP address or an interface of this machine, not a host name");
         zmq_close(s);
         return -1;
     }
@@ -112,8 +114,8 @@ int endpoint_self_test(void *zmq_ctx, void *socket, const struct key *key, struc
     if (with == CONNECTOR_REFUSED && without == CONNECTOR_KEYLESS)
         return 0;
     if (with == CONNECTOR_IN || without == CONNECTOR_IN)
-        return err_set(err, ERR_OTHER, "this libzmq lets %s in: the broker does not start",
+        return err_set(err, ERR_OTHER, "this libzmq admits %s, so the broker cannot start safely",
                        with == CONNECTOR_IN ? "an unknown key" : "a peer without a key");
-    err_set(err, ERR_OTHER, "cannot prove at %s that strangers are refused", endpoint);
-    return err_hint(err, "is a firewall in between on this very machine?");
+    err_set(err, ERR_OTHER, "cannot verify that %s refuses unknown keys", endpoint);
+    return err_hint(err, "check that the firewall lets this machine connect to itself");
 }

@@ -79,13 +79,13 @@ void key_wipe(struct key *key)
 static int no_key(struct err *err, const char *path, int line, const char *what)
 {
     err_set(err, ERR_NOT_AUTHORISED, "%s is not a key file: line %d: %s", path, line, what);
-    return err_hint(err, "hillsweep keys new makes key files; copy one whole");
+    return err_hint(err, "copy the whole file that hillsweep keys new created");
 }
 
 static const char *take_key(char *to, const char *value)
 {
     if (!key_is_z85(value))
-        return "a key has 40 characters of Z85";
+        return "a key must have 40 characters in Z85 encoding";
     memcpy(to, value, KEY_CHARS + 1);
     return NULL;
 }
@@ -95,14 +95,15 @@ static const char *take_pin(struct key *key, const char *value)
     for (size_t i = 0; i < KEY_PINS; i++)
         if (!*key->pins[i])
             return take_key(key->pins[i], value);
-    return "more pins than two";
+    return "more than two broker keys";
 }
 
 /* NULL, or what is wrong with the line. */
 static const char *take_line(struct key *key, const char *name, const char *value)
 {
     if (strcmp(name, "role") == 0)
-        return any_role(value, &key->role) ? "the role is client, worker, admin or broker" : NULL;
+        return any_role(value, &key->role) ? "the role must be client, worker, admin or broker"
+                                           : NULL;
     if (strcmp(name, "public") == 0)
         return take_key(key->public, value);
     if (strcmp(name, "secret") == 0)
@@ -110,9 +111,9 @@ static const char *take_line(struct key *key, const char *name, const char *valu
     if (strcmp(name, "broker") == 0)
         return take_pin(key, value);
     if (strcmp(name, "name") != 0)
-        return "name, role, public, secret and broker are what it may say";
+        return "expected name, role, public, secret or broker";
     if (!key_name_is_good(value))
-        return "the name is not one";
+        return "invalid name";
     snprintf(key->name, sizeof key->name, "%s", value);
     return NULL;
 }
@@ -129,7 +130,7 @@ static int parse(const char *path, char *text, struct key *key, struct err *err)
             continue;
         char *equals = strstr(line, " = ");
         if (!equals)
-            return no_key(err, path, number, "a line is \"name = value\"");
+            return no_key(err, path, number, "expected \"name = value\"");
         *equals = '\0';
         const char *wrong = take_line(key, line, equals + 3);
         if (wrong)
@@ -157,7 +158,7 @@ static int check_secrecy(int fd, const char *path, struct err *err)
     if (!SYSTEM_HAS_FILE_MODES || (st.st_mode & 077) == 0)
         return 0;
     err_set(err, ERR_NOT_AUTHORISED,
-            "%s may be used by others (mode %04o): a secret key must be 0600", path,
+            "%s is accessible to other users (mode %04o); a secret key must have mode 0600", path,
             (unsigned)st.st_mode & 07777);
     return err_hint(err, "chmod 600 %.180s; if others may have seen it, make a new one", path);
 }
@@ -169,8 +170,8 @@ int key_read(const char *path, struct key *key, struct err *err)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
     if (fd < 0) {
         err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key %s", path);
-        return err_hint(err, "carry it here from the broker's folder of keys, where hillsweep keys "
-                             "new makes it");
+        return err_hint(
+            err, "copy it from the broker's key folder, where hillsweep keys new creates it");
     }
     int rc = check_secrecy(fd, path, err);
     ssize_t n = rc ? 0 : read(fd, text, FILE_MAX);
@@ -204,7 +205,7 @@ static bool ends_in_key(const char *name)
 
 static int two_fit(struct err *err, const char *folder, const char *a, const char *b)
 {
-    err_set(err, ERR_NOT_AUTHORISED, "%s has several keys that fit: %s, %s", folder, a, b);
+    err_set(err, ERR_NOT_AUTHORISED, "%s has several matching keys: %s, %s", folder, a, b);
     return err_hint(err, "name one: --keys %.100s/%.100s", folder, a);
 }
 
@@ -240,7 +241,7 @@ static int none_fits(struct err *err, const char *place, unsigned roles)
 {
     const char *wanted = roles & ROLE_WORKER ? "worker" : "client";
     err_set(err, ERR_NOT_AUTHORISED, "%s has no key for a %s", place, wanted);
-    return err_hint(err, "where the broker's keys are: hillsweep keys new %s NAME --keys DIR",
+    return err_hint(err, "on the broker's machine, run: hillsweep keys new %s NAME --keys DIR",
                     wanted);
 }
 

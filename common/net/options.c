@@ -108,6 +108,6 @@ int options_refuse(void *s, struct err *err)
     if (s)
         zmq_close(s);
     err_set(err, ERR_OTHER,
-            s ? "libzmq does not keep the options that security rests on" : "cannot make a socket");
+            s ? "libzmq does not support the required security options" : "cannot make a socket");
     return err_hint(err, "hillsweep needs libzmq 4.3.3 or later, built with CURVE");
 }
