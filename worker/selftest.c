@@ -2,6 +2,7 @@
 #include "worker/selftest.h"
 
 #include "common/base/crc32c.h"
+#include "common/job/formulas.h"
 #include "common/solver/plan/solver.h"
 #include <math.h>
 #include <string.h>
@@ -72,13 +73,17 @@ static int judge(const struct known *k, const double *z, const uint8_t *status, 
     return 0;
 }
 
-static int solve(const struct known *k, uint32_t *crc, struct err *err)
+static int create_plan(const struct known *k, struct slice_plan **out, struct err *err)
 {
-    const struct output_text output = {"z", "z(t[1])"};
+    struct formula *w;
+    if (vocabulary_parse(&(struct vocabulary){0}, k->w, &w, err) != 0)
+        return -1;
+    struct formula *z = formula_of_solution(SOLUTION_z, k->times[1]);
+    const struct output_formula output = {"z", z};
     const struct sweep_spec spec = {
-        .w = k->w,
+        .w = w,
         .w_to = k->w_to,
-        .z_start = {"1", "0"},
+        .z_start = {&formula_one, &formula_zero},
         .times = k->times,
         .time_count = 2,
         .q = k->q,
@@ -89,8 +94,16 @@ static int solve(const struct known *k, uint32_t *crc, struct err *err)
         .output_count = 1,
         .tolerance = tolerance,
     };
+    int rc = slice_plan_create(&spec, NULL, out, err);
+    formula_destroy(w);
+    formula_destroy(z);
+    return rc;
+}
+
+static int solve(const struct known *k, uint32_t *crc, struct err *err)
+{
     struct slice_plan *sweep;
-    if (slice_plan_create(&spec, NULL, &sweep, err))
+    if (create_plan(k, &sweep, err) != 0)
         return -1;
     struct solver *solver = solver_create(sweep, isa_default());
     size_t points = k->q_count * k->a_count;

@@ -3,6 +3,7 @@
 #include "broker/results/expand.h"
 
 #include "common/base/buf.h"
+#include "common/job/formulas.h"
 #include "common/leaf/decoder.h"
 #include "common/protocol/wire.h"
 #include "broker/results/tile.h"
@@ -41,9 +42,12 @@ static double *format_values(const struct job_values *v)
 
 static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
 {
-    struct output_text outputs[JOB_OUTPUTS_MAX];
+    struct output_formula outputs[JOB_OUTPUTS_MAX];
+    struct job_formulas *formulas;
+    if (job_formulas_create(job, &formulas, err) != 0)
+        return NULL;
     for (size_t i = 0; i < job->output_count; i++)
-        outputs[i] = (struct output_text){job->outputs[i].name, job->outputs[i].text};
+        outputs[i] = (struct output_formula){job->outputs[i].name, formulas->output[i]};
     double *q = format_values(&job->axis[0].values), *a = format_values(&job->axis[1].values),
            *times = format_values(&job->times);
     struct leaf_decoder_spec spec = {
@@ -57,10 +61,8 @@ static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
                     .time_count = job->times.count,
                     .w_to = job->w_to,
                     .period = job->period,
-                    .names = job->names,
-                    .parameter = {job->axis[1].name, job->axis[0].name},
-                    .drive = job->interpolation == JOB_EXACT ? job->w_is : NULL},
-        .start = {job->z_start[0], job->z_start[1]},
+                    .parameter = {job->axis[1].name, job->axis[0].name}},
+        .start = {formulas->start[0], formulas->start[1]},
         .tolerance = job->tolerance,
         .errors = job->errors,
         .isa = isa_default(),
@@ -69,6 +71,7 @@ static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
     free(q);
     free(a);
     free(times);
+    job_formulas_destroy(formulas);
     return e;
 }
 

@@ -25,16 +25,14 @@ struct trajectory_call {
     unsigned range;
 };
 
-/* Returns the outputs z(t[k]) and then dz(t[k]) for k from `first` on, with their texts, owned. */
-static struct output_text *list_outputs(size_t first, size_t count)
+/* Returns the outputs z and then dz at each of the times. The list and its formulas are owned. */
+static struct output_formula *list_outputs(const double *times, size_t count)
 {
-    enum { TEXT_MAX = 32 };
-    struct output_text *outputs = mem_alloc(2 * count, sizeof *outputs + TEXT_MAX);
-    char *text = (char *)(outputs + 2 * count);
-    for (size_t k = 0; k < 2 * count; k++, text += TEXT_MAX) {
-        const char *name = k < count ? "z" : "dz";
-        snprintf(text, TEXT_MAX, "%s(t[%zu])", name, first + k % count);
-        outputs[k] = (struct output_text){name, text};
+    struct output_formula *outputs = mem_alloc(2 * count, sizeof *outputs);
+    for (size_t k = 0; k < count; k++) {
+        outputs[k] = (struct output_formula){"z", formula_of_solution(SOLUTION_z, times[k])};
+        outputs[count + k] =
+            (struct output_formula){"dz", formula_of_solution(SOLUTION_dz, times[k])};
     }
     return outputs;
 }
@@ -44,7 +42,7 @@ static int create_plan(const struct slice *slice, struct trajectory_solver *s, s
     struct sweep_spec spec = slice->problem.spec;
     size_t first = s->times[0] > spec.times[0]; /* 1 if the initial time has to be added */
     double *times = mem_alloc(s->time_count + 1, sizeof *times), last = s->times[s->time_count - 1];
-    struct output_text *outputs = list_outputs(first, s->time_count);
+    struct output_formula *outputs = list_outputs(s->times, s->time_count);
     times[0] = spec.times[0];
     memcpy(times + first, s->times, s->time_count * sizeof *times);
     spec.times = times;
@@ -56,6 +54,8 @@ static int create_plan(const struct slice *slice, struct trajectory_solver *s, s
     if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
         spec.w_to = last;
     int rc = slice_create_plan(slice, &spec, s->range, &s->plan, err);
+    for (size_t k = 0; k < spec.output_count; k++)
+        formula_destroy((struct formula *)outputs[k].formula);
     mem_free(outputs);
     mem_free(times);
     return rc;

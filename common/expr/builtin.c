@@ -144,28 +144,9 @@ int parse_arguments(struct expr_parser *p, struct expr_word w, int count, struct
 
 int parse_time_index(struct expr_parser *p, const char *at, double k, size_t count, size_t *index)
 {
-    char text[NUMBER_TEXT];
-    if (k == floor(k) && k >= -(double)count && k < (double)count) {
-        *index = (size_t)(k < 0 ? k + (double)count : k);
-        return 0;
-    }
-    *index = 0;
-    number_format(k, text);
-    if (count == 0)
-        return parse_fail(p, at, "t[%s] does not exist: the list of times is empty", text);
-    if (k != floor(k)) {
-        parse_fail(p, at, "the index of t[%s] is not an integer", text);
-        return err_hint(p->err, "t[k] is element k of the list of times, counted from 0");
-    }
-    if (k < 0)
-        parse_fail(p, at, "t[%s] is before the first time, t[-%zu]", text, count);
-    else
-        parse_fail(p, at, "t[%s] is past the last time, t[%zu] (there are %zu)", text, count - 1,
-                   count);
-    if (count > 3)
-        return -1;
-    return err_hint(p->err,
-                    "for 201 times, write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+    return expr_time_index(k, count, index, p->err) == 0
+               ? 0
+               : expr_locate_error(p->err, (int)(at - p->text) + 1);
 }
 
 int parse_unknown(struct expr_parser *p, struct expr_word w, const struct expr_scope *scope)

@@ -117,24 +117,27 @@ static struct expr_ref generate_node(struct generator *w, node_id n)
     return emit(w, node_op_row(x->op), ref[0], ref[x->b != NODE_NONE]);
 }
 
-struct expr *expr_generate(struct expr_parser *p, node_id root, size_t input_count)
+struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t input_count,
+                           struct err *err)
 {
-    size_t *size = measure_trees(p->graph, root);
+    size_t *size = measure_trees(g, root);
     if (size[root] > TREE_MAX) {
         mem_free(size);
-        parse_fail(p, p->text, "the expression is too long once its comparisons are written out");
-        err_hint(p->err, "do not nest comparisons in each other");
+        err_set(err, ERR_JOB_REFUSED,
+                "the expression is too long once its comparisons are written out");
+        expr_locate_error(err, 1);
+        err_hint(err, "do not nest comparisons in each other");
         return NULL;
     }
     struct expr *e = mem_alloc(1, sizeof *e);
     e->variable_count = input_count;
-    e->calls_libm = p->graph->calls_libm;
+    e->calls_libm = g->calls_libm;
     e->used = mem_alloc(input_count, 1);
     e->code = mem_alloc(size[root], sizeof *e->code); /* where() has 3 steps and 3 operands */
-    struct generator w = {.graph = p->graph, .size = size, .e = e};
+    struct generator w = {.graph = g, .size = size, .e = e};
     e->result = generate_node(&w, root);
     if (w.is_out_of_registers) {
-        w = (struct generator){.graph = p->graph, .size = size, .is_larger_first = true, .e = e};
+        w = (struct generator){.graph = g, .size = size, .is_larger_first = true, .e = e};
         e->code_count = 0;
         e->result = generate_node(&w, root);
     }

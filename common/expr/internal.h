@@ -8,7 +8,8 @@
 
 /* What the files of the expression compiler share. The parser (parser.h) makes a graph of the text.
  *
- *   name.c    the names of an expr_scope
+ *   name.c    the names of an expr_scope; text to formula
+ *   formula_compile.c  formula to graph, with its variables bound
  *   hint.c    "did you mean"
  *   generate.c  graph to code
  *   expr.c    the compiled expression
@@ -22,6 +23,18 @@
 #define EXPR_DEPTH_MAX 64  /* brackets, calls, signs and right sides of ^ within each other */
 #define EXPR_NODES_MAX 512 /* numbers, names, operators and calls */
 #define EXPR_REGISTERS EXPR_PARTS
+
+#define EXPR_NOT_FINITE "this constant subexpression is not finite: it is %s"
+
+/* Gives an error, which may be NULL, its column in the text. Returns -1. */
+static inline int expr_locate_error(struct err *err, int column)
+{
+    if (err != NULL) {
+        err->line = 1;
+        err->column = column;
+    }
+    return -1;
+}
 
 static inline bool expr_is_digit(char c)
 {
@@ -102,10 +115,13 @@ struct expr {
     uint64_t fixed; /* bits: variables whose values are in constants */
 };
 
-/* Returns owned code that computes the node, or NULL after filling the parser's err if there would
+/* Returns owned code that computes the node, or NULL after filling err if there would
  * be too much. Input i is NODE_PARAMETER number i. The result has no uses yet, but room in `used`
  * for input_count inputs. */
-struct expr *expr_generate(struct expr_parser *p, node_id root, size_t input_count);
+struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t input_count,
+                           struct err *err);
+/* Checks the index k of t[k], which may count from the end, against the number of times. */
+int expr_time_index(double k, size_t count, size_t *index, struct err *err);
 /* Frees the array and its reductions. */
 void expr_free_uses(struct expr_use *uses, size_t count);
 

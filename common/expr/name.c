@@ -1,8 +1,9 @@
-/* expr_compile: the names of an expr_scope. They are variables, definitions, solutions at a time,
- * t[k] and reductions, each of which becomes an input, NODE_PARAMETER, or a constant. A time and an
- * index are parsed where variables are refused, so folding leaves a constant of them. */
-#include "common/expr/internal.h"
+/* The names of an expr_scope: variables, definitions, solutions at a time, t[k] and reductions. The
+ * text becomes a formula. For expr_compile, a time and an index are parsed where variables are
+ * refused or replaced by their values, so folding leaves a constant of them. */
+#include "common/expr/scope.h"
 
+#include "common/expr/internal.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,9 +11,10 @@
 struct compiler {
     struct expr_parser parser;
     const struct expr_scope *scope;
-    struct expr_use *uses;
-    size_t use_count;
+    struct formula parsed; /* its terms and places so far */
+    bool defers_constants; /* variables and t[k] stay symbolic where a constant is needed */
     uint64_t fixed;
+    bool calls_libm;
     const char *constant;       /* what must be constant here, "a time", or NULL */
     struct expr_word reduction; /* the one whose argument this is; its length is 0 outside */
     bool in_drive;              /* in what w stands for */
@@ -48,18 +50,51 @@ static struct expr_value make_input(struct compiler *c, size_t input)
     return value_real(node_variable(c->parser.graph, NODE_PARAMETER, input));
 }
 
-/* The input of solution(time), new or already there, or of a new reduction, which it takes. */
-static struct expr_value make_use(struct compiler *c, struct expr_use use)
+static struct expr_value make_term(struct compiler *c, struct formula_term term)
 {
+    struct formula *f = &c->parsed;
     size_t i = 0;
-    while (i < c->use_count && (use.reduction || c->uses[i].reduction ||
-                                c->uses[i].solution != use.solution || c->uses[i].time != use.time))
+    while (i < f->term_count &&
+           (term.kind != FORMULA_SOLUTION || f->term[i].kind != FORMULA_SOLUTION ||
+            f->term[i].solution != term.solution || f->term[i].argument != term.argument))
         i++;
-    if (i == c->use_count) {
-        c->uses = mem_resize(c->uses, i + 1, sizeof *c->uses);
-        c->uses[c->use_count++] = use;
+    if (i == f->term_count) {
+        f->term = mem_resize(f->term, i + 1, sizeof *f->term);
+        f->term[f->term_count++] = term;
     }
-    return make_input(c, c->scope->variable_count + i);
+    return value_real(node_variable(c->parser.graph, NODE_OBSERVABLE, i));
+}
+
+static struct expr_value make_solution(struct compiler *c, size_t solution, node_id time)
+{
+    return make_term(
+        c, (struct formula_term){.kind = FORMULA_SOLUTION, .solution = solution, .argument = time});
+}
+
+/* The operation may turn out not to be finite when the variables are bound. */
+static void note_operation(struct expr_parser *p, const char *at)
+{
+    struct compiler *c = p->context;
+    struct formula *f = &c->parsed;
+    if (!c->defers_constants)
+        return;
+    f->place = mem_resize(f->place, f->place_count + 1, sizeof *f->place);
+    f->place[f->place_count++] =
+        (struct formula_place){(node_id)p->graph->count, (int)(at - p->text) + 1, NULL};
+}
+
+/* Moves the places from `first` on to the name w, in whose definition they are. */
+static void relocate_places(struct compiler *c, size_t first, struct expr_word w, const char *text)
+{
+    for (size_t i = first; i < c->parsed.place_count; i++) {
+        struct formula_place *place = &c->parsed.place[i];
+        char context[sizeof c->parser.err->text];
+        snprintf(context, sizeof context, "%.*s is \"%.100s\"%s%.200s", EXPR_SHOW(w), text,
+                 place->context != NULL ? ": " : "", place->context != NULL ? place->context : "");
+        mem_free(place->context);
+        place->context = mem_strdup(context);
+        place->column = (int)(w.at - c->parser.text) + 1;
+    }
 }
 
 static int not_constant(struct compiler *c, struct expr_word w)
@@ -87,7 +122,7 @@ static bool parse_series(struct compiler *c, size_t solution, struct expr_value 
 {
     if (!c->scope->functions || !c->scope->times || c->constant)
         return false;
-    *out = make_use(c, (struct expr_use){solution, EXPR_EACH_TIME, NULL});
+    *out = make_solution(c, solution, NODE_NONE);
     return true;
 }
 
@@ -103,7 +138,7 @@ static int parse_variable(struct compiler *c, struct expr_word w, size_t index,
                           struct expr_value *out)
 {
     const double *values = c->scope->values;
-    if (!c->constant) {
+    if (!c->constant || c->defers_constants) {
         *out = make_input(c, index);
         return 0;
     }
@@ -124,10 +159,12 @@ static int parse_own(struct compiler *c, struct expr_word w, const struct expr_n
         *out = value_real(node_rounded(p->graph, name->value, name->error));
         return 0;
     }
+    size_t first_place = c->parsed.place_count;
     p->text = p->at = name->text;
     int failed = parse_nested(p, p->at, BIND_ALL, out);
     p->text = text;
     p->at = at;
+    relocate_places(c, first_place, w, name->text);
     if (failed && p->err) {
         p->err->column = (int)(w.at - text) + 1;
         err_prefix(p->err, "%.*s is \"%.100s\"", EXPR_SHOW(w), name->text);
@@ -183,28 +220,29 @@ static int parse_plain(struct compiler *c, struct expr_word w, struct expr_value
 
 /* ---- reductions: their arguments see functions of time, and are code of their own ---- */
 
-static int parse_reduction_body(struct compiler *c, struct expr_word w, struct expr_reduction *r)
+static int parse_reduction_body(struct compiler *c, struct expr_word w, struct formula_term *r)
 {
     struct expr_parser *p = &c->parser;
     const char *open = p->at++;
     node_id bound[2] = {NODE_NONE, NODE_NONE};
+    unsigned excluded = c->defers_constants ? 0 : USES_PARAMETER;
     struct expr_value x;
-    if (parse_reduced(p, w, open, r->kind, &x) ||
+    if (parse_reduced(p, w, open, r->reduction, &x) ||
         (parse_accept(p, ',') &&
-         parse_window(p, open, make_input(c, 0).node.re, USES_PARAMETER, bound)) ||
+         parse_window(p, open, make_input(c, 0).node.re, excluded, bound)) ||
         parse_close(p, open))
         return -1;
-    r->from = bound[0] != NODE_NONE ? read_constant(c, bound[0]) : -INFINITY;
-    r->to = bound[1] != NODE_NONE ? read_constant(c, bound[1]) : INFINITY;
-    r->is_passage = r->kind >= EXPR_FIRST && x.condition == CONDITION_ZERO;
-    r->of = expr_generate(p, r->kind >= EXPR_FIRST ? x.margin : x.node.re, c->scope->variable_count);
-    return r->of != NULL ? 0 : -1;
+    r->from = bound[0];
+    r->to = bound[1];
+    r->is_passage = r->reduction >= EXPR_FIRST && x.condition == CONDITION_ZERO;
+    r->argument = r->reduction >= EXPR_FIRST ? x.margin : x.node.re;
+    return 0;
 }
 
 static int parse_reduction(struct compiler *c, struct expr_word w, enum expr_reduction_kind kind,
                            struct expr_value *out)
 {
-    struct expr_reduction r = {.kind = kind};
+    struct formula_term r = {.kind = FORMULA_REDUCTION, .reduction = kind};
     const struct expr_scope *outer = c->scope;
     struct expr_scope inner = *outer;
     if (c->reduction.len > 0) {
@@ -227,9 +265,7 @@ static int parse_reduction(struct compiler *c, struct expr_word w, enum expr_red
     c->reduction.len = 0;
     if (failed)
         return -1;
-    struct expr_reduction *kept = mem_alloc(1, sizeof *kept);
-    *kept = r;
-    *out = make_use(c, (struct expr_use){.reduction = kept});
+    *out = make_term(c, r);
     return 0;
 }
 
@@ -245,7 +281,7 @@ static int parse_solution(struct compiler *c, struct expr_word w, size_t solutio
     c->constant = NULL;
     if (failed)
         return -1;
-    *out = make_use(c, (struct expr_use){solution, read_constant(c, out->node.re), NULL});
+    *out = make_solution(c, solution, out->node.re);
     return 0;
 }
 
@@ -327,7 +363,15 @@ static int parse_index(struct compiler *c, struct expr_word w, struct expr_value
     c->constant = "the index of a time";
     int failed = parse_nested(p, open, BIND_ALL, out) || parse_close(p, open);
     c->constant = outer;
-    if (failed || parse_time_index(p, w.at, read_constant(c, out->node.re), c->scope->time_count, &k))
+    if (failed)
+        return -1;
+    if (c->defers_constants) {
+        *out = make_term(c, (struct formula_term){.kind = FORMULA_TIME,
+                                                  .argument = out->node.re,
+                                                  .column = (int)(w.at - p->text) + 1});
+        return 0;
+    }
+    if (parse_time_index(p, w.at, read_constant(c, out->node.re), c->scope->time_count, &k))
         return -1;
     *out = make_constant(c, c->scope->times[k]);
     return 0;
@@ -365,29 +409,60 @@ static int parse_name(struct expr_parser *p, struct expr_word w, struct expr_val
     return next == '(' ? parse_call(c, w, out) : parse_bracket(c, w, out);
 }
 
-int expr_compile(const char *text, const struct expr_scope *scope, struct expr **out,
-                 struct err *err)
+static struct formula *parse_formula(struct compiler *c, const char *text, struct err *err)
 {
     static const struct expr_dialect dialect = {.parse_name = parse_name,
+                                                .note_operation = note_operation,
                                                 .text_max = EXPR_TEXT_MAX,
                                                 .depth_max = EXPR_DEPTH_MAX,
                                                 .token_max = EXPR_NODES_MAX};
     struct expr_graph graph = {.is_literal = true};
+    struct expr_value x = value_real(NODE_NONE);
+    c->parser = (struct expr_parser){.dialect = &dialect, .graph = &graph, .context = c, .err = err};
+    int rc = parse_text(&c->parser, text, &x);
+    c->calls_libm = graph.calls_libm;
+    struct formula *f = formula_take_graph(&graph, x.node.re);
+    c->parser.graph = NULL;
+    f->term = c->parsed.term;
+    f->term_count = c->parsed.term_count;
+    f->place = c->parsed.place;
+    f->place_count = c->parsed.place_count;
+    if (rc == 0)
+        return f;
+    formula_destroy(f);
+    return NULL;
+}
+
+int scope_parse(const char *text, const struct expr_scope *scope, struct formula **out,
+                  struct err *err)
+{
+    struct compiler c = {.scope = scope, .defers_constants = true};
+    *out = parse_formula(&c, text, err);
+    return *out != NULL ? 0 : -1;
+}
+
+int expr_compile(const char *text, const struct expr_scope *scope, struct expr **out,
+                 struct err *err)
+{
     struct compiler c = {.scope = scope};
-    struct expr_value x;
-    c.parser = (struct expr_parser){.dialect = &dialect, .graph = &graph, .context = &c, .err = err};
-    struct expr *e = parse_text(&c.parser, text, &x) == 0
-                         ? expr_generate(&c.parser, x.node.re, scope->variable_count + c.use_count)
-                         : NULL;
-    expr_graph_fini(&graph);
-    *out = e;
-    if (e == NULL) {
-        expr_free_uses(c.uses, c.use_count);
+    struct formula *f = parse_formula(&c, text, err);
+    *out = NULL;
+    if (f == NULL)
         return -1;
+    size_t count = scope->variable_count + scope->function_count;
+    size_t *identity = mem_alloc(count + 1, sizeof *identity);
+    for (size_t i = 0; i < count; i++)
+        identity[i] = i;
+    const struct formula_context context = {.input = identity,
+                                            .input_count = scope->variable_count,
+                                            .function = identity,
+                                            .function_count = scope->function_count};
+    int rc = formula_compile(f, &context, out, err);
+    if (rc == 0) {
+        (*out)->fixed = c.fixed;
+        (*out)->calls_libm = c.calls_libm;
     }
-    e->variable_count = scope->variable_count;
-    e->uses = c.uses;
-    e->use_count = c.use_count;
-    e->fixed = c.fixed;
-    return 0;
+    mem_free(identity);
+    formula_destroy(f);
+    return rc;
 }

@@ -57,11 +57,7 @@ int parse_fail(struct expr_parser *p, const char *at, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     err_set(p->err, ERR_JOB_REFUSED, "%s", text);
-    if (p->err) {
-        p->err->line = 1;
-        p->err->column = (int)(at - p->text) + 1;
-    }
-    return -1;
+    return expr_locate_error(p->err, (int)(at - p->text) + 1);
 }
 
 /* The character as it is when it can be shown whole, else its first byte in hexadecimal. */
@@ -214,7 +210,7 @@ static int check_finite(struct expr_parser *p, const char *at, node_id n)
     if (p->is_lenient)
         return 0;
     number_format(x->value, value);
-    return parse_fail(p, at, "this constant subexpression is not finite: it is %s", value);
+    return parse_fail(p, at, EXPR_NOT_FINITE, value);
 }
 
 int parse_apply(struct expr_parser *p, const char *at, enum node_op op, const struct expr_value *x,
@@ -225,6 +221,8 @@ int parse_apply(struct expr_parser *p, const char *at, enum node_op op, const st
         parse_fail(p, at, "\"%s\" is not defined for complex numbers", node_op_name(op));
         return err_hint(p->err, "apply it to re(...), im(...), abs(...) or arg(...)");
     }
+    if (p->dialect->note_operation != NULL)
+        p->dialect->note_operation(p, at);
     return check_finite(p, at, out->node.re) || check_finite(p, at, out->node.im) ? -1 : 0;
 }
 

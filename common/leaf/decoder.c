@@ -22,13 +22,11 @@ struct reader {
 
 struct leaf_decoder {
     struct leaf_decoder_spec spec;
-    struct output_text *texts; /* the spec's arrays: copies */
-    double *axis_q, *axis_a;   /* LANES more may be read of a */
-    double *times;
+    double *axis_q, *axis_a; /* copies; LANES more may be read of a */
     struct expr *start[2];
     int starts_alike;          /* they are in the strip already */
     double a_most, q_most;     /* largest |a| and |q| of the grid */
-    struct reader *readers[2]; /* by LEAVES_HALF; NULL: not asked for yet */
+    struct reader *readers[2]; /* by LEAVES_HALF; [1] is NULL without a monodromy matrix */
     struct strip strip;
     double q[STRIP];
     uint16_t at[STRIP];
@@ -111,15 +109,15 @@ static double *copy(const double *v, size_t n)
     return out;
 }
 
-static void copy_arrays(struct leaf_decoder *e)
+static int create_readers(struct leaf_decoder *e, struct err *err)
 {
-    struct outputs_spec *o = &e->spec.outputs;
-    e->texts = mem_alloc(o->output_count + 1, sizeof *e->texts);
-    memcpy(e->texts, o->outputs, o->output_count * sizeof *e->texts);
-    o->outputs = e->texts;
-    o->times = e->times = copy(o->times, o->time_count);
-    e->axis_q = copy(e->spec.q, e->spec.q_count);
-    e->axis_a = copy(e->spec.a, e->spec.a_count);
+    if ((e->readers[0] = reader_create(e, 0, err)) == NULL)
+        return -1;
+    if (e->readers[0]->outputs.counts_zeros)
+        return err_set(err, ERR_OTHER, "the job asks for nu, which is solved by points");
+    if (!e->readers[0]->outputs.has_monodromy)
+        return 0;
+    return (e->readers[1] = reader_create(e, 1, err)) != NULL ? 0 : -1;
 }
 
 struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, struct err *err)
@@ -127,14 +125,10 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
     struct leaf_decoder *e = mem_alloc(1, sizeof *e);
     e->spec = *spec;
     e->failed_point = UINT64_MAX;
-    copy_arrays(e);
-    if (starts_compile(spec->start, spec->outputs.parameter, spec->outputs.names, e->start, err) ==
-        0)
-        e->readers[0] = reader_create(e, 0, err);
-    int counts = e->readers[0] != NULL && e->readers[0]->outputs.counts_zeros;
-    if (counts)
-        err_set(err, ERR_OTHER, "the job asks for nu, which is solved by points");
-    if (e->readers[0] == NULL || counts) {
+    e->axis_q = copy(spec->q, spec->q_count);
+    e->axis_a = copy(spec->a, spec->a_count);
+    if (starts_compile(spec->start, spec->outputs.bindings, e->start, err) != 0 ||
+        create_readers(e, err) != 0) {
         leaf_decoder_destroy(e);
         return NULL;
     }
@@ -151,8 +145,6 @@ void leaf_decoder_destroy(struct leaf_decoder *e)
     floquet_destroy(e->floquet);
     expr_destroy(e->start[0]);
     expr_destroy(e->start[1]);
-    mem_free(e->texts);
-    mem_free(e->times);
     mem_free(e->axis_q);
     mem_free(e->axis_a);
     mem_free(e);
@@ -414,12 +406,9 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
         return cut_short(err);
     if (head_check(e, &head, err) != 0)
         return -1;
-    int half = (head.flags & LEAVES_HALF) != 0;
-    if (e->readers[half] == NULL)
-        e->readers[half] = reader_create(e, half, err);
-    e->reader = e->readers[half];
+    e->reader = e->readers[(head.flags & LEAVES_HALF) != 0 && e->readers[1] != NULL];
     e->flags = head.flags;
-    if (e->reader == NULL || ((e->flags & LEAVES_FACTS) && take_facts(e, in, err) != 0))
+    if ((e->flags & LEAVES_FACTS) && take_facts(e, in, err) != 0)
         return -1;
     fields_begin(e->reader->fields);
     if (expand_leaves(e, head.leaves, in, err) != 0 ||

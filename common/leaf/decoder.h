@@ -10,13 +10,12 @@
 
 struct leaf_decoder;
 
-/* What of a job matters. The texts of outputs and start are borrowed as long as the decoder lives,
- * arrays are copied. */
+/* What of a job matters. All pointers are borrowed until leaf_decoder_create returns. */
 struct leaf_decoder_spec {
     const double *q, *a; /* the axes */
     size_t q_count, a_count;
     struct outputs_spec outputs;
-    const char *start[2]; /* expressions of z and z' at the first time */
+    const struct formula *start[2]; /* z and z' at the first time */
     double tolerance;
     bool errors; /* they are asked for */
     enum isa isa;

@@ -38,21 +38,24 @@ static const char *name_parameter(const char *const parameter[2], int i)
     return parameter[i] != NULL ? parameter[i] : usual[i];
 }
 
-static int compile(struct output *o, const struct output_text *text,
+static int compile(struct output *o, const struct output_formula *source,
                    const struct outputs_spec *spec, struct err *err)
 {
-    const char *variables[QUANTITIES_VARIABLES], *functions[FUNCTION_COUNT];
-    struct expr_scope scope =
-        quantities_scope(spec->period > 0, spec->times, spec->time_count, spec->names);
-    memcpy(variables, scope.variables, scope.variable_count * sizeof *variables);
-    memcpy(functions, scope.functions, sizeof functions);
-    for (int i = 0; i < 2; i++)
-        variables[i] = functions[FUNCTION_A + i] = name_parameter(spec->parameter, i);
-    scope.variables = variables;
-    scope.functions = functions;
-    scope.drive = spec->drive;
-    o->name = mem_strdup(text->name);
-    if (expr_compile(text->text, &scope, &o->expr, err) == 0) {
+    static const size_t functions[FUNCTION_COUNT] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
+                                                     VARIABLE_A, VARIABLE_Q, VARIABLE_W};
+    size_t input[QUANTITIES_VARIABLES] = {VARIABLE_A, VARIABLE_Q};
+    for (size_t i = 0; i < DERIVED_LATE; i++)
+        input[QUANTITIES_GRID + i] = VARIABLE_FLOQUET + i;
+    const struct formula_context context = {
+        .input = input,
+        .input_count = spec->period > 0 ? QUANTITIES_VARIABLES : QUANTITIES_GRID,
+        .function = functions,
+        .function_count = FUNCTION_COUNT,
+        .bindings = spec->bindings,
+        .times = spec->times,
+        .time_count = spec->time_count};
+    o->name = mem_strdup(source->name);
+    if (formula_compile(source->formula, &context, &o->expr, err) == 0) {
         bool is_series = expr_is_series(o->expr);
         size_t to = spec->lot_to > 0 ? spec->lot_to : spec->time_count;
         o->all = is_series ? spec->time_count : 1;
@@ -61,7 +64,7 @@ static int compile(struct output *o, const struct output_text *text,
         return 0;
     }
     if (err != NULL)
-        snprintf(err->path, sizeof err->path, "output.%.100s", text->name);
+        snprintf(err->path, sizeof err->path, "output.%.100s", source->name);
     return -1;
 }
 
@@ -362,20 +365,15 @@ static int compile_all(struct outputs *o, const struct outputs_spec *spec, struc
 
 int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err *err)
 {
-    struct outputs_spec named = *spec;
-    struct expr_name *names = mem_alloc(spec->names.count + 1, sizeof *names);
+    const struct formula_binding period = {
+        .variable = VARIABLE_PERIOD, .value = spec->period, .error = spec->period_error};
+    struct formula_binding *list = formula_bindings_prepend(period, spec->bindings);
+    struct outputs_spec bound = *spec;
+    if (spec->period > 0)
+        bound.bindings = (struct formula_bindings){list, spec->bindings.count + 1};
     memset(o, 0, sizeof *o);
-    if (spec->names.count > 0)
-        memcpy(names, spec->names.list, spec->names.count * sizeof *names);
-    named.names = (struct expr_names){names, spec->names.count};
-    int is_free = 1; /* the user's own come first */
-    for (int i = 0; i < 2; i++)
-        is_free &= strcmp(name_parameter(spec->parameter, i), "period") != 0;
-    if (spec->period > 0 && is_free)
-        names[named.names.count++] = (struct expr_name){
-            .name = "period", .value = spec->period, .error = spec->period_error};
-    int rc = compile_all(o, &named, err);
-    mem_free(names);
+    int rc = compile_all(o, &bound, err);
+    mem_free(list);
     return rc;
 }
 
@@ -409,13 +407,13 @@ size_t outputs_only_quantity(const struct outputs *o, size_t probe)
     return alone ? first : o->quantity_count;
 }
 
-int starts_compile(const char *const text[2], const char *const parameter[2],
-                   struct expr_names names, struct expr *start[2], struct err *err)
+int starts_compile(const struct formula *const formula[2], struct formula_bindings bindings,
+                   struct expr *start[2], struct err *err)
 {
-    const char *const variables[] = {name_parameter(parameter, 0), name_parameter(parameter, 1)};
-    struct expr_scope scope = {.variables = variables, .variable_count = 2, .names = names};
+    static const size_t input[] = {VARIABLE_A, VARIABLE_Q};
+    const struct formula_context context = {.input = input, .input_count = 2, .bindings = bindings};
     for (int i = 0; i < 2; i++) {
-        if (expr_compile(text[i], &scope, &start[i], err) != 0) {
+        if (formula_compile(formula[i], &context, &start[i], err) != 0) {
             if (err != NULL)
                 snprintf(err->path, sizeof err->path, "z.start[%d]", i);
             return -1;

@@ -3,7 +3,8 @@
 
 #include "common/outputs/quantities.h"
 #include "common/base/err.h"
-#include "common/expr/expr.h"
+#include "common/expr/formula.h"
+#include "common/outputs/variables.h"
 #include <stddef.h>
 #include <stdint.h>
 
@@ -49,6 +50,10 @@ struct output {
     size_t *quantity; /* [values][quantity_count]: of the expression's inputs after a and q; ... */
     size_t quantity_count; /* ... NO_QUANTITY: not used */
 };
+
+/* The solutions of formulas, in the order of quantities_of_time. */
+#define OUTPUTS_SOLUTION(name, ...) SOLUTION_##name,
+enum { QUANTITIES_OF_TIME(OUTPUTS_SOLUTION) };
 
 #define OUTPUTS_KIND(name, kind) kind,
 enum derived_kind { QUANTITIES_OF_PERIOD(OUTPUTS_KIND) DERIVED_LATE };
@@ -96,30 +101,30 @@ struct outputs {
     int half;               /* ... belong to half a period; they come before all others */
     uint64_t most_periods;
     int has_monodromy, counts_zeros;
-    char *parameter[2]; /* names of a and q */
+    char *parameter[2]; /* names of a and q, for messages */
 };
 
 #define OUTPUTS_LOT 64 /* times of series that are solved together */
 
-struct output_text {
-    const char *name, *text; /* expression of quantities */
+struct output_formula {
+    const char *name;
+    const struct formula *formula;
 };
 
 /* All pointers are borrowed. Times are those of t[k], from the first one of the solution on; w_to
  * is where w.t ends; a period of 0 is none. */
 struct outputs_spec {
-    const struct output_text *outputs;
+    const struct output_formula *outputs;
     size_t output_count;
     const double *times;
     size_t time_count;
     double w_to, period, period_error;
-    struct expr_names names;
+    struct formula_bindings bindings;
     const char *parameter[2]; /* what a and q are called; NULL: that */
     /* The times [lot_from, lot_to) of series that are wanted; 0: all of them. What is no series
      * belongs to the first lot. */
     size_t lot_from, lot_to;
-    const char *drive; /* w as an expression of t, where it is one; or NULL */
-    int is_forced;     /* z is; z1 and z2 never are */
+    int is_forced; /* z is; z1 and z2 never are */
 };
 
 /* Compiles the outputs, and numbers what they ask for. half: half a period gives the monodromy
@@ -136,10 +141,10 @@ size_t outputs_only_quantity(const struct outputs *o, size_t probe);
 /* Where the first period ends: times[0] + period, but not beyond w.t. */
 double outputs_period_end(const struct outputs_spec *spec);
 
-/* The start values z, z' as expressions of a and q, which are called as in outputs_spec; path
- * z.start[i] where one is wrong. */
-int starts_compile(const char *const text[2], const char *const parameter[2],
-                   struct expr_names names, struct expr *start[2], struct err *err);
+/* Compiles the initial conditions z and z' as functions of a and q. An error has the path
+ * z.start[i]. */
+int starts_compile(const struct formula *const formula[2], struct formula_bindings bindings,
+                   struct expr *start[2], struct err *err);
 /* Whether they are the same numbers for all points. */
 int starts_alike(struct expr *const start[2]);
 

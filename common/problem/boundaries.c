@@ -219,8 +219,8 @@ static int trace_from(struct boundaries *e, const struct job *job, int x, size_t
     const struct sweep_spec *s = &p.spec;
     memset(p.spec.force, 0, sizeof p.spec.force); /* moves no edge */
     int rc = period_settle(&p.spec, err) ||
-                     parameter_init(&q, &s->q_label, "q", s->q, s->q_count, s->names, err) ||
-                     parameter_init(&a, &s->a_label, "a", s->a, s->a_count, s->names, err) ||
+                     parameter_init(&q, s, VARIABLE_Q, err) ||
+                     parameter_init(&a, s, VARIABLE_A, err) ||
                      drive_create(s, &drive, err)
                  ? -1
                  : trace_drive(e, &p, drive, &q, &a, first, err);

@@ -34,18 +34,27 @@ int problem_read_plan(const void *text, size_t len, const char *folder, struct j
                                   : job_parse_plan(text, len, folder, out, err);
 }
 
-static void take_form(const struct job_form *f, struct sweep_spec *spec)
+/* The formulas of Hill's form may use the job's w, which then is not the w of that form. */
+static void take_form(struct problem *p, const struct job *job)
 {
+    const struct job_formulas *f = p->formulas;
+    struct sweep_spec *spec = &p->spec;
+    bool uses_w = job->form->names.count > job->names.count;
+    if (f->w != NULL && (uses_w || !job->form->keeps_w))
+        p->bindings[spec->bindings.count++] =
+            (struct formula_binding){.variable = VARIABLE_W, .formula = f->w};
+    p->as_written.a_label.taken = f->a;
+    p->as_written.q_label.taken = f->q;
     spec->general = spec->ddz;
     spec->ddz = NULL;
-    spec->u = f->u;
-    spec->v = f->v;
-    spec->damping = f->damping;
+    spec->u = f->form_u;
+    spec->v = f->form_v;
+    spec->damping = f->form_damping;
     for (int i = 0; i < FORCES; i++)
-        spec->force[i] = f->force[i];
-    if (f->keeps_w)
+        spec->force[i] = f->form_force[i];
+    if (job->form->keeps_w)
         return;
-    spec->w = f->w ? f->w : "0";
+    spec->w = f->form_w != NULL ? f->form_w : &formula_zero;
     spec->interpolation = SWEEP_EXACT;
     spec->knots = spec->table_count = 0;
 }
@@ -71,47 +80,49 @@ static struct sweep_label take_slot(struct problem *p, const struct job *job,
     const struct job_axis *axis = slot->axis >= 0 ? &job->axis[slot->axis] : NULL;
     *values = axis ? axis->values.values : &p->number;
     *count = axis ? axis->values.count : 1;
-    return (struct sweep_label){.name = axis ? axis->name : "", .taken = slot->taken};
+    return (struct sweep_label){.name = axis ? axis->name : "", .taken = p->formulas->taken[slot - job->slot]};
 }
 
-/* The outer axes as numbers, before all names of `own`. */
-static struct expr_names take_names(struct problem *p, const struct job *job, const double *at,
-                                    struct expr_names own)
+static struct formula_bindings bind_outer_axes(struct problem *p, const struct job *job,
+                                               const double *at)
 {
     size_t count = 0;
     for (size_t i = 0; i < job->axis_count; i++)
         if (job->slot[0].axis != (int)i && job->slot[1].axis != (int)i)
-            p->names[count++] = (struct expr_name){
-                .name = job->axis[i].name, .value = at ? at[i] : job->axis[i].values.values[0]};
-    if (own.count > 0)
-        memcpy(p->names + count, own.list, own.count * sizeof *own.list);
-    return (struct expr_names){p->names, count + own.count};
+            p->bindings[count++] = (struct formula_binding){
+                .variable = VARIABLE_AXIS + i, .value = at ? at[i] : job->axis[i].values.values[0]};
+    return (struct formula_bindings){p->bindings, count};
 }
 
 /* Numbers of y, w and z may depend on outer axes. */
-static int find_numbers(struct problem *p, const struct job *job, const double *at, struct err *err)
+static int find_numbers(struct problem *p, const struct job *job, struct formula_bindings outer,
+                        struct err *err)
 {
+    struct expr_name names[JOB_AXES_MAX];
     struct buf document = {0};
-    p->numbers = NULL;
     if (job->number_count == 0)
         return 0;
+    for (size_t i = 0; i < outer.count; i++)
+        names[i] = (struct expr_name){.name = job->axis[outer.list[i].variable - VARIABLE_AXIS].name,
+                                      .value = outer.list[i].value};
     job_encode(job, &document);
-    int rc = job_decode_at(document.data, document.len,
-                           take_names(p, job, at, (struct expr_names){0}), &p->numbers, err);
+    int rc = job_decode_at(document.data, document.len, (struct expr_names){names, outer.count},
+                           &p->numbers, err);
     buf_fini(&document);
     return rc;
 }
 
 static void take_job(struct problem *p, const struct job *job, const struct job *numbers)
 {
+    const struct job_formulas *f = p->formulas;
     p->spec = (struct sweep_spec){
-        .f = job->y_f,
+        .f = f->f,
         .y_from = numbers->y_from,
         .y_to = numbers->y_to,
         .y_names = (const char *const *)job->y_names,
-        .y_rates = (const char *const *)job->y_rates,
+        .y_rates = (const struct formula *const *)f->y_rate,
         .y_count = job->y_count,
-        .w = job->w_is,
+        .w = f->w,
         .w_from = numbers->w_from,
         .w_to = numbers->w_to,
         .period = numbers->period,
@@ -125,11 +136,11 @@ static void take_job(struct problem *p, const struct job *job, const struct job 
         .table_count = job->table_count,
         .breaks = numbers->breaks,
         .break_count = job->break_count,
-        .u = job->u,
-        .v = job->v,
-        .damping = job->damping,
-        .ddz = job->ddz,
-        .z_start = {job->z_start[0], job->z_start[1]},
+        .u = f->u,
+        .v = f->v,
+        .damping = f->damping,
+        .ddz = f->ddz,
+        .z_start = {f->start[0], f->start[1]},
         .times = numbers->times.values,
         .time_count = job->times.count,
         .outputs = p->outputs,
@@ -143,25 +154,31 @@ static void take_job(struct problem *p, const struct job *job, const struct job 
 int problem_init(struct problem *p, const struct job *job, const double *at, struct err *err)
 {
     struct sweep_spec *spec = &p->spec;
-    if (find_numbers(p, job, at, err) != 0)
+    const struct formula_bindings outer = bind_outer_axes(p, job, at);
+    p->numbers = NULL;
+    p->formulas = NULL;
+    if (find_numbers(p, job, outer, err) != 0 || job_formulas_create(job, &p->formulas, err) != 0) {
+        job_destroy(p->numbers);
+        p->numbers = NULL;
         return -1;
+    }
     p->number = 0;
     for (size_t i = 0; i < job->output_count; i++)
-        p->outputs[i] = (struct output_text){job->outputs[i].name, job->outputs[i].text};
+        p->outputs[i] = (struct output_formula){job->outputs[i].name, p->formulas->output[i]};
     take_job(p, job, p->numbers ? p->numbers : job);
-    spec->names = take_names(p, job, at, job->form ? job->form->names : job->names);
+    spec->bindings = outer;
     spec->q_label = take_slot(p, job, &job->slot[0], &spec->q, &spec->q_count);
     spec->a_label = take_slot(p, job, &job->slot[1], &spec->a, &spec->a_count);
     cut_sweep(job, spec);
     p->as_written = *spec;
-    p->as_written.names.count -= job->form ? job->form->names.count - job->names.count : 0;
     spec->as_written = &p->as_written;
     if (job->form)
-        take_form(job->form, spec);
+        take_form(p, job);
     return 0;
 }
 
 void problem_fini(struct problem *p)
 {
+    job_formulas_destroy(p->formulas);
     job_destroy(p->numbers);
 }

@@ -1,7 +1,7 @@
 #ifndef COMMON_PROBLEM_PROBLEM_H
 #define COMMON_PROBLEM_PROBLEM_H
 
-#include "common/job/job.h"
+#include "common/job/formulas.h"
 #include "common/solver/drive/spec.h"
 
 /* A job in the solver's terms: what the worker, the library and the commands that solve by
@@ -20,8 +20,9 @@ struct problem {
     struct sweep_spec spec;
     struct sweep_spec as_written; /* spec before the equation was brought into Hill's form */
     struct job *numbers; /* the job at these values, where its numbers depend on them; else NULL */
-    struct output_text outputs[JOB_OUTPUTS_MAX];
-    struct expr_name names[JOB_AXES_MAX + JOB_NAMES_OWN_MAX + 1];
+    struct job_formulas *formulas;
+    struct output_formula outputs[JOB_OUTPUTS_MAX];
+    struct formula_binding bindings[JOB_AXES_MAX + 1];
     double number; /* of a parameter that is no axis */
 };
 

@@ -1,27 +1,36 @@
 #include "common/reference/equation.h"
 
 struct compiler {
-    struct expr_scope scope;
+    struct formula_context context;
     struct err *err;
     int rc;
 };
 
-static struct expr *compile(struct compiler *c, const char *text)
+static struct expr *compile(struct compiler *c, const struct formula *formula)
 {
     struct expr *e = NULL;
-    if (c->rc == 0 && text != NULL)
-        c->rc = expr_compile(text, &c->scope, &e, c->err);
+    if (c->rc == 0 && formula != NULL)
+        c->rc = formula_compile(formula, &c->context, &e, c->err);
+    return e;
+}
+
+static struct expr *compile_coefficient(struct compiler *c, const struct sweep_label *label,
+                                        enum variable variable)
+{
+    struct formula *itself = formula_of_variable(variable);
+    struct expr *e = compile(c, label->taken != NULL ? label->taken : itself);
+    formula_destroy(itself);
     return e;
 }
 
 static void compile_hill_form(struct reference_equation *e, struct compiler *c)
 {
     const struct sweep_spec *s = e->spec;
-    e->a = compile(c, "a");
-    e->q = compile(c, "q");
-    e->u = compile(c, s->u != NULL ? s->u : "0");
-    e->v = compile(c, s->v != NULL ? s->v : "1");
-    e->damping = compile(c, s->damping != NULL ? s->damping : "0");
+    e->a = compile_coefficient(c, &s->a_label, VARIABLE_A);
+    e->q = compile_coefficient(c, &s->q_label, VARIABLE_Q);
+    e->u = compile(c, s->u != NULL ? s->u : &formula_zero);
+    e->v = compile(c, s->v != NULL ? s->v : &formula_one);
+    e->damping = compile(c, s->damping != NULL ? s->damping : &formula_zero);
 }
 
 /* Other than through w. */
@@ -51,8 +60,8 @@ int reference_equation_init(struct reference_equation *e, const struct sweep_spe
                             struct err *err)
 {
     const struct sweep_spec *s = spec->as_written;
-    const char *names[INPUTS_MAX] = {"t", "z", "dz", "w", s->a_label.name, s->q_label.name,
-                                     "y", "dy"};
+    size_t input[INPUTS_MAX] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
+                                VARIABLE_W, VARIABLE_A, VARIABLE_Q};
     *e = (struct reference_equation){.spec = s,
                                      .is_linear = spec->ddz == NULL,
                                      .is_forced = spec_is_forced(spec),
@@ -60,10 +69,10 @@ int reference_equation_init(struct reference_equation *e, const struct sweep_spe
                                      .repeats_drive = spec->period > 0 &&
                                                       (s->period_defines_w || s->table_count > 0),
                                      .y_count = s->f != NULL ? 2 : s->y_count};
-    for (size_t i = 0; i < s->y_count; i++)
-        names[INPUT_Y + i] = s->y_names[i];
+    for (size_t i = 0; i < e->y_count; i++)
+        input[INPUT_Y + i] = VARIABLE_Y + i;
     struct compiler c = {
-        .scope = {.variables = names, .variable_count = INPUT_Y + e->y_count, .names = s->names},
+        .context = {.input = input, .input_count = INPUT_Y + e->y_count, .bindings = s->bindings},
         .err = err};
     for (size_t i = 0; i < s->y_count; i++)
         e->y_rate[i] = compile(&c, s->y_rates[i]);

@@ -8,6 +8,7 @@
  * point in us, the largest error there, the largest stated error there, failed points. */
 #include "common/solver/plan/solver.h"
 #include "tests/unit/ode_reference.h"
+#include "tests/unit/text_spec.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -87,7 +88,7 @@ static void measure(const struct grid *g, double tolerance)
     uint8_t *status = malloc(points);
     const struct output_text output = {"z", text};
     snprintf(text, sizeof text, "z(%.17g)", g->last);
-    const struct sweep_spec spec = {.w = "0",
+    const struct text_spec spec = {.w = "0",
                                     .w_to = g->last,
                                     .ddz = g->ddz,
                                     .z_start = {g->start[0], g->start[1]},
@@ -104,7 +105,7 @@ static void measure(const struct grid *g, double tolerance)
         struct slice_plan *sweep;
         struct err err;
         double begun = now_us();
-        if (slice_plan_create(&spec, NULL, &sweep, &err) != 0) {
+        if (text_plan_create(&spec, NULL, &sweep, &err) != 0) {
             fprintf(stderr, "general_bench: %s\n", err.text);
             exit(1);
         }

@@ -3,6 +3,7 @@
  * after one period, ten thousand periods, and what follows from the monodromy matrix. Thread CPU
  * time of a point, the least of several rounds. */
 #include "common/solver/plan/solver.h"
+#include "tests/unit/text_spec.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -73,13 +74,13 @@ static void free_room(struct room *r)
 }
 
 /* ns of a point, setup included; *limited: points where rounding decides. */
-static double solve(const struct sweep_spec *spec, const struct room *room, size_t *limited)
+static double solve(const struct text_spec *spec, const struct room *room, size_t *limited)
 {
     size_t n = spec->q_count * spec->a_count;
     double start = now_ns();
     struct slice_plan *sweep;
     struct err err;
-    if (slice_plan_create(spec, NULL, &sweep, &err) != 0) {
+    if (text_plan_create(spec, NULL, &sweep, &err) != 0) {
         fprintf(stderr, "periods_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }
@@ -95,7 +96,7 @@ static double solve(const struct sweep_spec *spec, const struct room *room, size
     return spent / (double)n;
 }
 
-static void measure(struct sweep_spec *spec, const struct room *room, const struct chart *chart,
+static void measure(struct text_spec *spec, const struct room *room, const struct chart *chart,
                     double *base)
 {
     struct output_text outputs[FIELDS];
@@ -136,7 +137,7 @@ int main(int argc, char **argv)
             double base = 0;
             printf("w = %s, %zu^2, %g, %s:\n  %-30s %9s %9s %10s\n", drives[d], side, tolerance,
                    methods[m].name, "", "ns/point", "/first", "limited");
-            struct sweep_spec spec = {.w = drives[d],
+            struct text_spec spec = {.w = drives[d],
                                       .w_to = acos(-1),
                                       .period = acos(-1),
                                       .z_start = {"1", "0"},

@@ -5,6 +5,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/leaf/decoder.h"
+#include "tests/unit/text_spec.h"
 #include "common/outputs/point_status.h"
 #include <assert.h>
 #include <math.h>
@@ -33,24 +34,31 @@ static struct leaf_decoder *make(int period)
         q[i] = 0.3 * i;
     for (int i = 0; i < COLUMNS; i++)
         a[i] = 0.25 * i - 2;
+    const struct text_spec texts = {.outputs = period ? OF_PERIOD : AT_TIMES,
+                                    .output_count = 2,
+                                    .z_start = {"1", period ? "1/a" : "0"}};
+    struct parsed_spec parsed;
+    int rc = parsed_spec_init(&parsed, &texts, NULL);
+    assert(rc == 0);
     struct leaf_decoder_spec spec = {
         .q = q,
         .a = a,
         .q_count = ROWS,
         .a_count = COLUMNS,
-        .outputs = {.outputs = period ? OF_PERIOD : AT_TIMES,
+        .outputs = {.outputs = parsed.outputs,
                     .output_count = 2,
                     .times = times,
                     .time_count = 3,
                     .w_to = 4,
                     .period = period ? M_PI : 0},
-        .start = {"1", period ? "1/a" : "0"},
+        .start = {parsed.spec.z_start[0], parsed.spec.z_start[1]},
         .tolerance = 1e-9,
         .errors = true,
         .isa = isa_default(),
     };
     struct leaf_decoder *e = leaf_decoder_create(&spec, NULL);
     assert(e);
+    parsed_spec_fini(&parsed);
     return e;
 }
 

@@ -10,7 +10,7 @@
 
 /* What is traced, with the drive that it needs. */
 struct trace {
-    struct sweep_spec spec;
+    struct text_spec spec;
     struct drive *drive;
     struct boundary_spec boundary;
     struct boundary out;
@@ -19,13 +19,15 @@ struct trace {
 
 static inline void trace_drive(struct trace *t)
 {
+    struct parsed_spec p;
     struct err err;
     char text[1024];
     t->spec.times = t->time;
     t->spec.time_count = 1;
     t->time[0] = t->spec.w_from;
-    if (drive_create(&t->spec, &t->drive, &err) != 0)
+    if (parsed_spec_init(&p, &t->spec, &err) != 0 || drive_create(&p.spec, &t->drive, &err) != 0)
         fail_msg("%s", err_format(&err, text, sizeof text));
+    parsed_spec_fini(&p);
 }
 
 /* w over one period from 0 on; n values of q; a window of a. */

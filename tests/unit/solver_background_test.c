@@ -10,16 +10,25 @@
 
 static const char *const names[] = {"y", "dy"};
 
-static struct sweep_spec make_spec(const char *const rates[2], const char *w, double y)
+static struct text_spec make_spec(const char *const rates[2], const char *w, double y)
 {
     static const double times[] = {0};
-    return (struct sweep_spec){.w = w,
+    return (struct text_spec){.w = w,
                                .times = times,
                                .time_count = 1,
                                .y_names = names,
                                .y_rates = rates,
                                .y_count = rates[1] != NULL ? 2 : 0,
                                .y_start = {y, 0}};
+}
+
+static int find_period(const struct text_spec *spec, double *period, struct err *err)
+{
+    struct parsed_spec p;
+    assert_int_equal(parsed_spec_init(&p, spec, err), 0);
+    int rc = period_find(&p.spec, period, err);
+    parsed_spec_fini(&p);
+    return rc;
 }
 
 static void periods_are_found(void **state)
@@ -44,10 +53,10 @@ static void periods_are_found(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const char *const rates[] = {"dy", cases[i].ddy};
-        struct sweep_spec spec = make_spec(rates, cases[i].w, cases[i].y);
+        struct text_spec spec = make_spec(rates, cases[i].w, cases[i].y);
         struct err err = {0};
         double period = 0;
-        if (period_find(&spec, &period, &err) != 0)
+        if (find_period(&spec, &period, &err) != 0)
             fail_msg("%s: %s", cases[i].w, err.text);
         if (fabs(period - cases[i].period) > 1e-15 * cases[i].period)
             fail_msg("%s: %.17g, not %.17g", cases[i].w, period, cases[i].period);
@@ -68,10 +77,10 @@ static void what_has_none_says_why(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         const char *const rates[] = {"dy", cases[i].ddy};
-        struct sweep_spec spec = make_spec(rates, cases[i].w, 1);
+        struct text_spec spec = make_spec(rates, cases[i].w, 1);
         struct err err = {0};
         double period;
-        assert_int_equal(period_find(&spec, &period, &err), -1);
+        assert_int_equal(find_period(&spec, &period, &err), -1);
         assert_string_equal(err.path, "w.period");
         if (strncmp(err.text, cases[i].text, strlen(cases[i].text)) != 0)
             fail_msg("%s: %s", cases[i].w, err.text);

@@ -537,7 +537,7 @@ static void test_poles(void **state)
         j.spec.y_to = 12;
         j.spec.y_start[0] = 1;
         j.spec.w = poles[i].w;
-        assert_int_equal(slice_plan_create(&j.spec, NULL, &j.sweep, &err), -1);
+        assert_int_equal(text_plan_create(&j.spec, NULL, &j.sweep, &err), -1);
         assert_int_equal(err.code, ERR_JOB_REFUSED);
         assert_non_null(strstr(err.text, "t = 5"));
         job_fini(&j);

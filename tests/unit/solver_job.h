@@ -7,6 +7,7 @@
 #include "common/solver/hill/methods.h"
 #include "common/solver/plan/internal.h"
 #include "common/solver/plan/solver.h"
+#include "tests/unit/text_spec.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 #define JOB_FIELDS 8
 
 struct solver_job {
-    struct sweep_spec spec;
+    struct text_spec spec;
     struct output_text outputs[JOB_FIELDS];
     double *q, *a, *times;
     struct slice_plan *sweep;
@@ -47,7 +48,7 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
     j->a = linspace(a0, a1, as);
     j->times = linspace(0, 10, 201);
     j->outputs[0] = (struct output_text){"F", "z(t[157])"};
-    j->spec = (struct sweep_spec){
+    j->spec = (struct text_spec){
         .w = "cos(2*t)",
         .w_to = 12,
         .z_start = {"1", "0"},
@@ -66,7 +67,7 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
 static inline void job_create(struct solver_job *j)
 {
     struct err err;
-    if (slice_plan_create(&j->spec, NULL, &j->sweep, &err) != 0) {
+    if (text_plan_create(&j->spec, NULL, &j->sweep, &err) != 0) {
         char text[1024];
         fail_msg("%s", err_format(&err, text, sizeof text));
     }
@@ -93,7 +94,7 @@ static inline int job_adopt_drive(struct solver_job *j, const unsigned char *tab
                                   struct err *err)
 {
     struct slice_plan *plan;
-    if (slice_plan_create(&j->spec, &(struct drive_table){table, len}, &plan, err) != 0)
+    if (text_plan_create(&j->spec, &(struct drive_table){table, len}, &plan, err) != 0)
         return -1;
     slice_plan_destroy(j->sweep);
     j->sweep = plan;

@@ -15,8 +15,8 @@ static void test_hill_takes_functions(void **state)
     struct solver_job own, plain;
     job_init(&own, 0, 1, 9, 0.1, 2, 70);
     job_init(&plain, 0, 2, 9, 0, 0, 70);
-    own.spec.q_label = (struct sweep_label){.name = "c", .taken = "2*c"};
-    own.spec.a_label = (struct sweep_label){.name = "k", .taken = "k^2"};
+    own.spec.q_label = (struct text_label){.name = "c", .taken = "2*c"};
+    own.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
     own.outputs[0].text = "z(t[157]) + c*k";
     own.spec.z_start[0] = "1 + k";
     for (size_t i = 0; i < 70; i++)
@@ -41,8 +41,8 @@ static void test_points(void **state)
     double q[200], a[200], value[200], *field = value;
     uint8_t status[200];
     job_init(&j, 0, 1, 20, 0.1, 2, 10);
-    j.spec.q_label = (struct sweep_label){.name = "c", .taken = "2*c"};
-    j.spec.a_label = (struct sweep_label){.name = "k", .taken = "k^2"};
+    j.spec.q_label = (struct text_label){.name = "c", .taken = "2*c"};
+    j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
     j.spec.method = SWEEP_POINT;
     job_run(&j);
     for (size_t i = 0; i < 200; i++) {
@@ -62,7 +62,7 @@ static void check_gap(enum sweep_method method, double period)
     struct solver_job own, plain;
     job_init(&own, 0, 1, 9, 0, 4, 81);
     job_init(&plain, 0, 1, 9, 0, 4, 81);
-    own.spec.a_label = (struct sweep_label){.name = "k", .taken = "1/k"};
+    own.spec.a_label = (struct text_label){.name = "k", .taken = "1/k"};
     for (size_t i = 0; i < 81; i++)
         plain.a[i] = i > 0 ? 1 / own.a[i] : 1;
     own.outputs[0].text = plain.outputs[0].text = period > 0 ? "trace" : "z(10)";
@@ -103,7 +103,7 @@ static void test_rounding_is_stated(void **state)
     struct solver_job j;
     double times[] = {0, 100};
     job_init(&j, 0, 0, 1, 1e5, 1.1e5, 50);
-    j.spec.a_label = (struct sweep_label){.name = "k", .taken = "k^2"};
+    j.spec.a_label = (struct text_label){.name = "k", .taken = "k^2"};
     j.spec.w_to = 100;
     j.spec.times = times;
     j.spec.time_count = 2;
@@ -134,7 +134,7 @@ static void test_ddz(void **state)
     assert_memory_equal(own.error[0], plain.error[0], 6 * 40 * sizeof(float));
     own.spec.ddz = "-a*z";
     struct slice_plan *none;
-    assert_int_equal(slice_plan_create(&own.spec, NULL, &none, &err), -1);
+    assert_int_equal(text_plan_create(&own.spec, NULL, &none, &err), -1);
     assert_non_null(strstr(err.text, "unknown name \"a\""));
     job_fini(&own);
     job_fini(&plain);

@@ -435,7 +435,7 @@ static void refused(const struct solver_job *j, const char *path)
 {
     struct slice_plan *s;
     struct err err;
-    assert_int_equal(slice_plan_create(&j->spec, NULL, &s, &err), -1);
+    assert_int_equal(text_plan_create(&j->spec, NULL, &s, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_string_equal(err.path, path);
     assert_true(err.text[0] != '\0');
@@ -448,12 +448,12 @@ static void test_refusals(void **state)
     job_init(&j, 0, 1, 2, 0, 1, 2);
     j.outputs[0].text = "z(12.5)";
     refused(&j, "output.F");
-    j.outputs[0].text = "z(1) +";
+    j.outputs[0].text = "z(t[201])";
     refused(&j, "output.F");
     j.outputs[0].text = "z(1)";
     j.spec.w = "log(t - 5)";
     refused(&j, "w.is");
-    j.spec.w = "cos(";
+    j.spec.w = "cos(z)";
     refused(&j, "w.is");
     j.spec.w = "y";
     j.spec.f = "1";
@@ -463,7 +463,7 @@ static void test_refusals(void **state)
     j.spec.f = "1/(t - 3)^2 - 1e9";
     refused(&j, "y.f");
     j.spec.f = "1";
-    j.spec.damping = "1/0";
+    j.spec.damping = "1/(0*t)";
     refused(&j, "z.damping");
     job_fini(&j);
 }

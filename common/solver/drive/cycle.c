@@ -15,11 +15,10 @@ struct outputs_spec cycle_outputs(const struct sweep_spec *spec)
                                  .time_count = spec->time_count,
                                  .w_to = spec->w_to,
                                  .period = spec->period,
-                                 .names = spec->names,
+                                 .bindings = spec->bindings,
                                  .parameter = {spec->a_label.name, spec->q_label.name},
                                  .lot_from = spec->lot_from,
                                  .lot_to = spec->lot_to,
-                                 .drive = spec->interpolation == SWEEP_EXACT ? spec->w : NULL,
                                  .is_forced = spec_is_forced(spec)};
 }
 

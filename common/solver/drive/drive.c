@@ -84,7 +84,7 @@ static int integrate_system(struct builder *b, struct err *err)
         y->names[i] = spec->y_names[i];
     for (size_t i = 0; rc == 0 && i < y->count; i++) {
         rates[i].solution = y;
-        rc = function_compile(&rates[i], spec->y_rates[i], spec->names, path, err);
+        rc = function_compile(&rates[i], spec->y_rates[i], spec->bindings, path, err);
         system.rates[i] = rates[i].expr;
     }
     for (size_t i = 0; rc == 0 && i < y->count; i++)
@@ -109,7 +109,7 @@ static int integrate_y(struct builder *b, struct err *err)
     }
     if (spec->y_count > 0)
         return integrate_system(b, err);
-    if (function_compile(&f, spec->f, spec->names, "y.f", err) != 0)
+    if (function_compile(&f, spec->f, spec->bindings, "y.f", err) != 0)
         return -1;
     size_t listed = b->breaks.count;
     int rc = breaks_find(&b->breaks, &f, &b->gauss, spec->y_from, spec->w_to, err);
@@ -135,14 +135,8 @@ static int integrate_y(struct builder *b, struct err *err)
 
 static int starts_at_zero(const struct sweep_spec *spec, int derivative)
 {
-    const struct expr_scope scope = {.names = spec->names};
-    const char *text = spec->z_start[derivative];
-    struct expr *e;
-    if (text == NULL || expr_compile(text, &scope, &e, NULL) != 0)
-        return 0; /* it depends on a parameter */
-    int is_zero = expr_eval(e, NULL) == 0;
-    expr_destroy(e);
-    return is_zero;
+    const struct formula *start = spec->z_start[derivative];
+    return start != NULL && function_constant(start, spec->bindings) == 0;
 }
 
 static int is_always_zero(const struct sweep_label *label, const double *values, size_t count)
@@ -169,14 +163,14 @@ static double fatal_order(const struct builder *b, const struct curve *c)
     return c == &d->damping && !starts_at_zero(spec, 1) ? 1 : INFINITY;
 }
 
-/* One expression as an adaptive curve over [t0, t1]; a NULL text leaves the curve empty. */
-static int build_curve(struct builder *b, struct curve *c, const char *text, const char *path,
+/* One expression as an adaptive curve over [t0, t1]; a NULL formula leaves the curve empty. */
+static int build_curve(struct builder *b, struct curve *c, const struct formula *formula, const char *path,
                        struct err *err)
 {
     struct function f = {.solution = &b->solution};
-    if (text == NULL)
+    if (formula == NULL)
         return 0;
-    if (function_compile(&f, text, b->spec->names, path, err) != 0)
+    if (function_compile(&f, formula, b->spec->bindings, path, err) != 0)
         return -1;
     int rc = breaks_find(&b->breaks, &f, &b->gauss, b->drive->t0, b->drive->t1, err) ||
              sample_function(b, &f, b->drive->t0, b->drive->t1, c, err) ||
@@ -240,7 +234,7 @@ static int build_knots(struct builder *b, struct err *err)
     int rc = -1;
     for (size_t i = 0; i < n; i++)
         d->knot_t[i] = i + 1 == n ? spec->w_to : (double)i * step + spec->w_from;
-    if (function_compile(&f, spec->w, spec->names, "w.is", err) != 0 ||
+    if (function_compile(&f, spec->w, spec->bindings, "w.is", err) != 0 ||
         function_eval(&f, n, d->knot_t, d->knot_w, error, noise, err) != 0)
         goto out;
     if (d->interpolation == SWEEP_PERIODIC) {

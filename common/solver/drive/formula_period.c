@@ -53,15 +53,15 @@ static node_id convert_step(struct formulas *f, const struct expr_step *step, co
     return drops_a ? b : drops_b ? a : node_apply(g, op, a, b);
 }
 
-/* Returns whether the text uses the background. */
-static bool add_formula(struct formulas *f, const char *text)
+/* Returns whether the formula uses the background. */
+static bool add_formula(struct formulas *f, const struct formula *formula)
 {
     struct function function = {.solution = &f->background};
     node_id result[EXPR_PARTS];
     bool uses_background = false;
-    if (text == NULL)
+    if (formula == NULL)
         return false;
-    if (function_compile(&function, text, f->spec->names, "", NULL) != 0) {
+    if (function_compile(&function, formula, f->spec->bindings, "", NULL) != 0) {
         f->has_failed = true;
         return true;
     }
@@ -94,7 +94,7 @@ static void derive_period(struct formulas *f, struct formula_period *out)
 
 struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background)
 {
-    const char *const coefficients[] = {
+    const struct formula *const coefficients[] = {
         spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     struct formulas f = {.spec = spec, .model = model_create()};
     struct formula_period out = {.uses_background = false};
@@ -103,7 +103,7 @@ struct formula_period formula_period_find(const struct sweep_spec *spec, bool al
         f.background.names[i] = spec->f == NULL ? spec->y_names[i] : i == 0 ? "y" : "dy";
         model_add_state(f.model, f.background.names[i]);
     }
-    for (size_t i = 0; i < sizeof coefficients / sizeof *coefficients; i++)
+    for (size_t i = 0; i < sizeof coefficients / sizeof(struct formula *); i++)
         out.uses_background |= add_formula(&f, coefficients[i]);
     if (out.uses_background || always_background) {
         add_formula(&f, spec->f);

@@ -3,6 +3,7 @@
 #include "common/solver/drive/function.h"
 
 #include "common/base/arena.h"
+#include "common/outputs/variables.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -75,15 +76,15 @@ int function_eval(void *arg, size_t n, const double *t, double *value, double *e
     return 0;
 }
 
-int function_compile(struct function *f, const char *text, struct expr_names names,
-                     const char *path, struct err *err)
+int function_compile(struct function *f, const struct formula *formula,
+                     struct formula_bindings bindings, const char *path, struct err *err)
 {
-    const char *variables[1 + Y_VARIABLES_MAX] = {"t"};
-    size_t count = f->solution->count;
-    for (size_t i = 0; i < count; i++)
-        variables[1 + i] = f->solution->names[i];
-    struct expr_scope scope = {.variables = variables, .variable_count = 1 + count, .names = names};
-    if (expr_compile(text, &scope, &f->expr, err) == 0)
+    size_t input[1 + Y_VARIABLES_MAX] = {VARIABLE_T};
+    for (size_t i = 0; i < f->solution->count; i++)
+        input[1 + i] = VARIABLE_Y + i;
+    const struct formula_context context = {
+        .input = input, .input_count = 1 + f->solution->count, .bindings = bindings};
+    if (formula_compile(formula, &context, &f->expr, err) == 0)
         return 0;
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "%s", path);
@@ -94,6 +95,17 @@ void function_fini(struct function *f)
 {
     expr_destroy(f->expr);
     f->expr = NULL;
+}
+
+double function_constant(const struct formula *formula, struct formula_bindings bindings)
+{
+    const struct formula_context context = {.bindings = bindings};
+    struct expr *e;
+    if (formula_compile(formula, &context, &e, NULL) != 0)
+        return (double)NAN;
+    double value = expr_eval(e, NULL);
+    expr_destroy(e);
+    return value;
 }
 
 int function_shows_all(const struct expr *e)

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_DRIVE_FUNCTION_H
 #define COMMON_SOLVER_DRIVE_FUNCTION_H
 
-#include "common/expr/expr.h"
+#include "common/expr/formula.h"
 #include "common/solver/drive/y_solution.h"
 
 /* An expression of t and the variables of y as a function of time. Transparent. */
@@ -12,11 +12,13 @@ struct function {
     size_t hint;
 };
 
-/* Compiles text, in which the names and the solution's variables are known; on failure err has the
- * path. */
-int function_compile(struct function *f, const char *text, struct expr_names names,
-                     const char *path, struct err *err);
+/* Compiles a formula of t and the solution's variables; on failure err has the path. */
+int function_compile(struct function *f, const struct formula *formula,
+                     struct formula_bindings bindings, const char *path, struct err *err);
 void function_fini(struct function *f);
+
+/* Returns the value of a formula that depends on no variable but those of the bindings, else NaN. */
+double function_constant(const struct formula *formula, struct formula_bindings bindings);
 
 /* Whether samples that resolve its arguments show all of an expression: sums, sines and low powers
  * have no peaks that lie between them. */

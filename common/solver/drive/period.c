@@ -19,7 +19,8 @@ struct comparison {
     const struct drive *drive;
     const struct sweep_spec *spec;
     const struct curve *curve, *later; /* the second one holds the later time */
-    const char *name, *text; /* text: its expression; NULL: it has none */
+    const char *name;
+    const struct formula *formula; /* NULL: it has none */
     double most;             /* largest value */
     double scatter;          /* of a table */
     struct err *err;
@@ -135,7 +136,7 @@ static int begins_again(const struct comparison *c)
     struct function f = {.solution = &none};
     double t[6], value[6], error[6], noise[6];
     int is_known =
-        c->text != NULL && function_compile(&f, c->text, c->spec->names, c->name, NULL) == 0;
+        c->formula != NULL && function_compile(&f, c->formula, c->spec->bindings, c->name, NULL) == 0;
     for (int i = 0; i < 6; i++)
         t[i] = (i < 3 ? c->drive->t0 : c->drive->t1) + after[i % 3] * c->spec->period;
     is_known = is_known && function_eval(&f, 6, t, value, error, noise, NULL) == 0;
@@ -181,14 +182,14 @@ static struct comparison begin_comparison(const struct drive *d, const struct sw
                                           size_t term, struct err *err)
 {
     static const char *const names[] = {"w", "z.u", "z.v", "z.damping"};
-    const char *const texts[TERMS] = {spec->w,        spec->u,        spec->v,       spec->damping,
+    const struct formula *const formulas[TERMS] = {spec->w,        spec->u,        spec->v,       spec->damping,
                                       spec->force[0], spec->force[1], spec->force[2]};
     struct comparison c = {.drive = d,
                            .spec = spec,
                            .curve = select_curve(d, term),
                            .later = select_curve(d, term),
                            .name = term < TERMS - FORCES ? names[term] : "the forcing term",
-                           .text = texts[term],
+                           .formula = formulas[term],
                            .scatter = term == 0 ? scatter(d) : 0,
                            .err = err};
     for (size_t k = 0; k < c.curve->count; k++)

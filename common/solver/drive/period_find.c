@@ -34,7 +34,7 @@ struct search {
     struct breaks breaks;
     struct y_solution x; /* the variables of y, and integrals over time */
     struct function rates[Y_VARIABLES_MAX];
-    char *force; /* text of y'' where there is an f */
+    struct formula *own_rate[2]; /* y' and y'' where there is an f */
     double from, to;
     struct formula_period formulas;
     bool has_errors; /* x was integrated with error estimates */
@@ -55,52 +55,49 @@ static int refuse_search(struct err *err, const char *text)
 
 /* ---- what has to be back ---- */
 
-static int is_constant(const char *text, struct expr_names names)
+static void create_linear_rates(const struct formula *f, struct formula *rate[2])
 {
-    const struct expr_scope scope = {.names = names};
-    struct expr *e;
-    if (expr_compile(text, &scope, &e, NULL) != 0)
-        return 0;
-    expr_destroy(e);
-    return 1;
+    struct expr_graph g = {.is_literal = true};
+    node_id factor = node_neg(&g, formula_insert(&g, f));
+    node_id product = node_mul(&g, factor, node_variable(&g, NODE_PARAMETER, VARIABLE_Y));
+    rate[0] = formula_of_variable(VARIABLE_Y + 1);
+    rate[1] = formula_take_graph(&g, product);
 }
 
-static void list_variables(struct search *s, const char *texts[Y_VARIABLES_MAX])
+static void list_variables(struct search *s, const struct formula *rates[Y_VARIABLES_MAX])
 {
     const struct sweep_spec *spec = s->spec;
     static const char *const names[] = {"w(t)",     "u(t)",     "v(t)",    "damping(t)",
                                         "force(t)", "force(t)", "force(t)"};
-    const char *const functions[] = {spec->w,        spec->u,        spec->v,       spec->damping,
+    const struct formula *const functions[] = {spec->w,        spec->u,        spec->v,       spec->damping,
                                      spec->force[0], spec->force[1], spec->force[2]};
     struct y_solution *x = &s->x;
     if (spec->f != NULL) {
-        size_t size = strlen(spec->f) + 16;
-        s->force = mem_alloc(size, 1);
-        snprintf(s->force, size, "-(%s)*y", spec->f);
+        create_linear_rates(spec->f, s->own_rate);
         x->names[0] = "y";
         x->names[1] = "dy";
-        texts[0] = "dy";
-        texts[1] = s->force;
+        rates[0] = s->own_rate[0];
+        rates[1] = s->own_rate[1];
         x->count = 2;
     }
     for (size_t i = 0; i < spec->y_count; i++) {
         x->names[x->count] = spec->y_names[i];
-        texts[x->count++] = spec->y_rates[i];
+        rates[x->count++] = spec->y_rates[i];
     }
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (functions[i] != NULL && !is_constant(functions[i], spec->names)) {
+        if (functions[i] != NULL && isnan(function_constant(functions[i], spec->bindings))) {
             x->names[x->count] = names[i];
-            texts[x->count++] = functions[i];
+            rates[x->count++] = functions[i];
         }
 }
 
 static int compile_rates(struct search *s, struct err *err)
 {
-    const char *texts[Y_VARIABLES_MAX];
-    list_variables(s, texts);
+    const struct formula *rates[Y_VARIABLES_MAX];
+    list_variables(s, rates);
     for (size_t i = 0; i < s->x.count; i++) {
         s->rates[i].solution = &s->x;
-        if (function_compile(&s->rates[i], texts[i], s->spec->names, "w.period", err) != 0)
+        if (function_compile(&s->rates[i], rates[i], s->spec->bindings, "w.period", err) != 0)
             return -1;
     }
     return 0;
@@ -442,39 +439,47 @@ static int find_any(const struct sweep_spec *spec, int is_linear, double *period
         function_fini(&s.rates[i]);
     y_solution_fini(&s.x);
     breaks_fini(&s.breaks);
-    mem_free(s.force);
+    formula_destroy(s.own_rate[0]);
+    formula_destroy(s.own_rate[1]);
     return rc;
+}
+
+/* Returns the owned formula of a rate's linearisation at the initial state. */
+static struct formula *linearise_rate(const struct search *s, size_t state)
+{
+    const double *in[1 + Y_VARIABLES_MAX] = {&s->from};
+    double slope[Y_VARIABLES_MAX], *grad[1 + Y_VARIABLES_MAX] = {NULL}, unused;
+    struct expr_graph g = {.is_literal = true};
+    node_id sum = NODE_NONE;
+    for (size_t i = 0; i < s->spec->y_count; i++) {
+        in[1 + i] = &s->spec->y_start[i];
+        grad[1 + i] = &slope[i];
+    }
+    expr_eval_grad(s->rates[state].expr, 1, in, &unused, grad, NULL);
+    for (size_t i = 0; i < s->spec->y_count; i++) {
+        node_id factor = node_constant(&g, isfinite(slope[i]) ? slope[i] : 0);
+        node_id term = node_mul(&g, factor, node_variable(&g, NODE_PARAMETER, VARIABLE_Y + i));
+        sum = i > 0 ? node_add(&g, sum, term) : term;
+    }
+    return formula_take_graph(&g, sum);
 }
 
 /* Of a y at rest: small oscillations about it are those of the equations' derivatives there. */
 static int find_linear(const struct search *s, double *period, struct err *err)
 {
-    enum { TERM_MOST = 80 }; /* a number, a name and what is between them */
+    struct formula *rates[Y_VARIABLES_MAX];
     struct sweep_spec linear = {.times = s->spec->times,
                                 .y_names = s->spec->y_names,
+                                .y_rates = (const struct formula *const *)rates,
                                 .y_count = s->spec->y_count,
                                 .y_from = s->from};
-    const char *rates[Y_VARIABLES_MAX];
-    const double *in[1 + Y_VARIABLES_MAX] = {&s->from};
-    double slope[1 + Y_VARIABLES_MAX], *grad[1 + Y_VARIABLES_MAX] = {NULL}, unused;
-    size_t n = linear.y_count, size = n * TERM_MOST;
-    char *texts = mem_alloc(n * size, 1);
-    for (size_t k = 0; k < n; k++) {
-        in[1 + k] = &s->spec->y_start[k];
-        grad[1 + k] = &slope[1 + k];
-    }
-    for (size_t k = 0; k < n; k++) {
-        char *text = texts + k * size;
-        rates[k] = text;
+    for (size_t k = 0; k < linear.y_count; k++) {
+        rates[k] = linearise_rate(s, k);
         linear.y_start[k] = 1;
-        expr_eval_grad(s->rates[k].expr, 1, in, &unused, grad, NULL);
-        for (size_t i = 0; i < n; i++)
-            text += snprintf(text, TERM_MOST, "%s(%.17g)*%s", i > 0 ? " + " : "",
-                             isfinite(slope[1 + i]) ? slope[1 + i] : 0, linear.y_names[i]);
     }
-    linear.y_rates = rates;
     int rc = find_any(&linear, 1, period, NULL);
-    mem_free(texts);
+    for (size_t k = 0; k < linear.y_count; k++)
+        formula_destroy(rates[k]);
     if (rc == 0)
         return 0;
     refuse_search(err, "no period found: y is at an equilibrium without small oscillations");

@@ -143,22 +143,20 @@ bool period_fits_formula(const struct sweep_spec *spec)
 static int verify_without_w(const struct sweep_spec *spec, double *mismatch, struct err *err)
 {
     struct sweep_spec own = *spec;
-    struct expr_name *names = mem_alloc(spec->names.count + 1, sizeof *names);
-    names[0] = (struct expr_name){.name = "w", .value = M_LN2};
-    for (size_t i = 0; i < spec->names.count; i++)
-        names[1 + i] = spec->names.list[i];
-    own.names = (struct expr_names){names, spec->names.count + 1};
+    struct formula_binding *list = formula_bindings_prepend(
+        (struct formula_binding){.variable = VARIABLE_W, .value = M_LN2}, spec->bindings);
+    own.bindings = (struct formula_bindings){list, spec->bindings.count + 1};
     if (spec->as_written == NULL || spec->w == spec->as_written->w)
-        own.w = "0";
+        own.w = &formula_zero;
     int rc = verify_terms(&own, mismatch, err);
-    mem_free(names);
+    mem_free(list);
     return rc;
 }
 
 int period_verify_span(const struct sweep_spec *spec, double *mismatch, struct err *err)
 {
     struct sweep_spec own = *spec;
-    own.w = spec->w != NULL ? spec->w : "0";
+    own.w = spec->w != NULL ? spec->w : &formula_zero;
     for (size_t i = 0; spec->period_check == PERIOD_CHECK_UNFORCED && i < FORCES; i++)
         own.force[i] = NULL;
     int rc = verify_terms(&own, mismatch, err);

@@ -37,24 +37,25 @@ enum period_check {
 
 /* What a parameter is to the user. */
 struct sweep_label {
-    const char *name;  /* in ddz, starts and outputs; NULL: "q" or "a"; "": they do not see it */
-    const char *taken; /* what Hill's form takes of it, an expression of that; NULL: itself */
+    const char *name; /* for messages; NULL: "q" or "a"; "": it is no axis */
+    const struct formula *taken; /* the coefficient of Hill's form, a function of it; NULL: itself */
     bool is_range;     /* the axis has what is taken, and points off the grid are solved alone */
 };
 
 /* What a force is made of: what is there for all points, and what a and q are factors of. */
 enum { FORCE_ALONE, FORCE_BY_A, FORCE_BY_Q, FORCES };
 
-/* All pointers are borrowed until slice_plan_create returns. Texts are expressions (expr/expr.h).
- */
+/* All pointers are borrowed until slice_plan_create returns. The variables of the formulas are
+ * those of outputs/variables.h. */
 struct sweep_spec {
-    struct expr_names names;                     /* known in all of them */
-    const char *f;                               /* y'' + f(t) y = 0; NULL when w needs no y */
-    const char *const *y_names, *const *y_rates; /* any other background: y_name' = y_rate, an */
-    size_t y_count;                              /* expression of t and all of them; f is NULL */
+    struct formula_bindings bindings;     /* the outer axes, and w where it is written out */
+    const struct formula *f;              /* y'' + f(t) y = 0; NULL when w needs no y */
+    const struct formula *const *y_rates; /* any other background: the derivative of each state, */
+    const char *const *y_names;           /* a function of t and all of them; f is NULL */
+    size_t y_count;
     double y_from, y_to, y_start[Y_VARIABLES_MAX];
 
-    const char *w; /* expression of t, y, dy; NULL when there is a table */
+    const struct formula *w; /* of t, y, dy; NULL when there is a table */
     double w_from, w_to;
     double period;         /* of w, u, v, damping; 0: none. w.t has one from times[0] on */
     bool period_defines_w; /* it is w.period: beyond it, w is its first period repeated */
@@ -71,12 +72,12 @@ struct sweep_spec {
     const double *breaks;
     size_t break_count; /* jumps and kinks of w, increasing */
 
-    const char *u, *v, *damping; /* expressions of t, y, dy; NULL: 0, 1, 0 */
-    const char *force[FORCES];   /* the same; NULL: 0. Their sum is on the right-hand side */
-    const char *ddz;        /* z'' as an expression of t, z, dz, a, q, w; NULL: the form above */
-    const char *general;    /* the same where there is that form, for what it does not pay for */
+    const struct formula *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
+    const struct formula *force[FORCES];   /* the same; NULL: 0. Their sum is on the right-hand side */
+    const struct formula *ddz; /* z'' as a function of t, z, dz, a, q, w; NULL: the form above */
+    const struct formula *general;    /* the same where there is that form, for what it does not pay for */
     const char *not_hill;   /* why there is a ddz; NULL: the equation has no other form */
-    const char *z_start[2]; /* z, z' at times[0]: expressions of a, q */
+    const struct formula *z_start[2]; /* z, z' at times[0]: functions of a, q */
     const double *times;
     size_t time_count;
 
@@ -84,7 +85,7 @@ struct sweep_spec {
     size_t q_count, a_count;
     struct sweep_label q_label, a_label;
 
-    const struct output_text *outputs;
+    const struct output_formula *outputs;
     size_t output_count;
     size_t lot_from, lot_to; /* slice_plan_create's own: see struct outputs_spec */
     double tolerance;

@@ -20,8 +20,8 @@ static int refuse_period(struct err *err, const char *text)
 
 static int init_grid(struct ivp *p, const struct sweep_spec *s, struct err *err)
 {
-    if (parameter_init(&p->q_parameter, &s->q_label, "q", s->q, s->q_count, s->names, err) != 0 ||
-        parameter_init(&p->a_parameter, &s->a_label, "a", s->a, s->a_count, s->names, err) != 0)
+    if (parameter_init(&p->q_parameter, s, VARIABLE_Q, err) != 0 ||
+        parameter_init(&p->a_parameter, s, VARIABLE_A, err) != 0)
         return -1;
     p->q = p->q_parameter.taken;
     p->a = p->a_parameter.taken;
@@ -148,7 +148,7 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->period_is_unstated = spec->period_is_unstated;
     p->not_hill = spec_not_hill(spec);
     if (init_grid(p, spec, err) != 0 ||
-        starts_compile(spec->z_start, outputs.parameter, spec->names, p->start, err) != 0 ||
+        starts_compile(spec->z_start, spec->bindings, p->start, err) != 0 ||
         outputs_init(&p->outputs, &outputs, err) != 0 || create_drive(p, spec, err) != 0)
         return -1;
     outputs.period_error = p->drive->period_error;

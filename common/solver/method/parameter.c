@@ -53,19 +53,24 @@ static int take_axis(struct parameter *p, struct err *err)
     return rc;
 }
 
-int parameter_init(struct parameter *p, const struct sweep_label *label, const char *name,
-                   const double *axis, size_t count, struct expr_names names, struct err *err)
+int parameter_init(struct parameter *p, const struct sweep_spec *spec, enum variable variable,
+                   struct err *err)
 {
+    bool is_a = variable == VARIABLE_A;
+    const struct sweep_label *label = is_a ? &spec->a_label : &spec->q_label;
+    const char *name = is_a ? "a" : "q";
+    const double *axis = is_a ? spec->a : spec->q;
+    size_t count = is_a ? spec->a_count : spec->q_count, input = variable;
     *p = (struct parameter){.name = mem_strdup(label->name != NULL ? label->name : name),
                             .axis = copy_values(axis, count),
                             .count = count,
                             .other = (double)NAN};
-    const char *const variable = p->name;
-    const struct expr_scope scope = {.variables = &variable, .variable_count = 1, .names = names};
+    const struct formula_context context = {
+        .input = &input, .input_count = 1, .bindings = spec->bindings};
     p->taken = p->axis;
     if (label->taken == NULL)
         return 0;
-    if (expr_compile(label->taken, &scope, &p->of, err) != 0)
+    if (formula_compile(label->taken, &context, &p->of, err) != 0)
         return -1;
     if (!label->is_range)
         return take_axis(p, err);

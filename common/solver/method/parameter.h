@@ -19,10 +19,10 @@ struct parameter {
     int has_gaps; /* there are such values on the grid */
 };
 
-/* `name` is what it is called where the label does not say. On failure err has the place in ddz,
- * from which labels come. */
-int parameter_init(struct parameter *p, const struct sweep_label *label, const char *name,
-                   const double *axis, size_t count, struct expr_names names, struct err *err);
+/* Initialises VARIABLE_A or VARIABLE_Q of the spec. On failure err has the place in ddz, from which
+ * labels come. */
+int parameter_init(struct parameter *p, const struct sweep_spec *spec, enum variable variable,
+                   struct err *err);
 void parameter_fini(struct parameter *p);
 
 /* What the equation takes for `count` values, borrowed from them or from `room`, which has as many

@@ -129,14 +129,19 @@ static void expand_legs(struct legs *l, const struct drive *d)
 
 static int create_nodes(const struct reducer_problem *problem, struct legs *l, struct err *err)
 {
-    static const struct output_text outputs[] = {{"z", "z"}, {"dz", "dz"}};
+    struct formula *z = formula_of_solution(SOLUTION_z, EXPR_EACH_TIME);
+    struct formula *dz = formula_of_solution(SOLUTION_dz, EXPR_EACH_TIME);
+    const struct output_formula outputs[] = {{"z", z}, {"dz", dz}};
     struct sweep_spec nodes = *problem->spec;
     nodes.times = l->time;
     nodes.time_count = l->count + 1;
     nodes.outputs = outputs;
     nodes.output_count = 2;
     nodes.method = SWEEP_POINT;
-    return slice_plan_create_nested(&nodes, problem->adopted, &l->nodes, err);
+    int rc = slice_plan_create_nested(&nodes, problem->adopted, &l->nodes, err);
+    formula_destroy(z);
+    formula_destroy(dz);
+    return rc;
 }
 
 static void destroy_legs(void *shared)

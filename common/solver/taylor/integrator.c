@@ -52,7 +52,7 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
 {
     bool is_coupled = spec->interpolation == SWEEP_COUPLED;
     const struct ode_spec equation = {
-        .names = spec->names,
+        .bindings = spec->bindings,
         .ddz = spec->ddz,
         .f = is_coupled || spec_has_coefficients(spec) ? spec->f : NULL,
         .w = is_coupled ? spec->w : NULL,

@@ -1,4 +1,4 @@
-/* See ode.h: the texts of the equation, and times at which steps end. */
+/* See ode.h: the code of the equation, and times at which steps end. */
 #include "common/solver/taylor/internal.h"
 
 #include "common/base/arena.h"
@@ -113,12 +113,13 @@ static void copy_times(struct ode *o, const struct ode_spec *spec)
 
 /* ---- life ---- */
 
-static int compile_text(const struct ode_spec *spec, const char *text, const char *const *variables,
-                        size_t count, const char *path, struct expr **out, struct err *err)
+static int compile_part(const struct ode_spec *spec, const struct formula *formula,
+                        const size_t *input, size_t count, const char *path, struct expr **out,
+                        struct err *err)
 {
-    struct expr_scope scope = {
-        .variables = variables, .variable_count = count, .names = spec->names};
-    if (text == NULL || expr_compile(text, &scope, out, err) == 0)
+    const struct formula_context context = {
+        .input = input, .input_count = count, .bindings = spec->bindings};
+    if (formula == NULL || formula_compile(formula, &context, out, err) == 0)
         return 0;
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "%s", path);
@@ -129,19 +130,19 @@ enum { DDZ_T, DDZ_Z, DDZ_DZ, DDZ_A, DDZ_Q, DDZ_W, DDZ_COUNT };
 
 static int compile_all(struct ode *o, const struct ode_spec *spec, struct err *err)
 {
-    const char *const general[DDZ_COUNT] = {
-        "t", "z", "dz", o->outputs->parameter[0], o->outputs->parameter[1], "w"};
-    static const char *const drive[] = {"t", "y", "dy"};
-    if (compile_text(spec, spec->ddz, general, DDZ_COUNT, "z.ddz", &o->ddz, err) != 0)
+    static const size_t general[DDZ_COUNT] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
+                                              VARIABLE_A, VARIABLE_Q, VARIABLE_W};
+    static const size_t drive[] = {VARIABLE_T, VARIABLE_Y, VARIABLE_Y + 1};
+    if (compile_part(spec, spec->ddz, general, DDZ_COUNT, "z.ddz", &o->ddz, err) != 0)
         return -1;
-    return compile_text(spec, spec->f, drive, 1, "y.f", &o->f, err) ||
-           compile_text(spec, spec->w, drive, 3, "w.is", &o->w, err) ||
-           compile_text(spec, spec->u, drive, 3, "z.u", &o->u, err) ||
-           compile_text(spec, spec->v, drive, 3, "z.v", &o->v, err) ||
-           compile_text(spec, spec->damping, drive, 3, "z.damping", &o->damping, err) ||
-           compile_text(spec, spec->force[0], drive, 3, "z.ddz", &o->force[0], err) ||
-           compile_text(spec, spec->force[1], drive, 3, "z.ddz", &o->force[1], err) ||
-           compile_text(spec, spec->force[2], drive, 3, "z.ddz", &o->force[2], err);
+    return compile_part(spec, spec->f, drive, 1, "y.f", &o->f, err) ||
+           compile_part(spec, spec->w, drive, 3, "w.is", &o->w, err) ||
+           compile_part(spec, spec->u, drive, 3, "z.u", &o->u, err) ||
+           compile_part(spec, spec->v, drive, 3, "z.v", &o->v, err) ||
+           compile_part(spec, spec->damping, drive, 3, "z.damping", &o->damping, err) ||
+           compile_part(spec, spec->force[0], drive, 3, "z.ddz", &o->force[0], err) ||
+           compile_part(spec, spec->force[1], drive, 3, "z.ddz", &o->force[1], err) ||
+           compile_part(spec, spec->force[2], drive, 3, "z.ddz", &o->force[2], err);
 }
 
 static int find_vectors(struct ode *o, struct err *err)

@@ -23,14 +23,14 @@
 #define ODE_STEPS 250000
 #define ODE_LARGE 1e150 /* the squares of errors are kept */
 
-/* All pointers are borrowed until ode_create returns. Texts are expressions (expr/expr.h). */
+/* All pointers are borrowed until ode_create returns. */
 struct ode_spec {
-    struct expr_names names;     /* known in all of them */
-    const char *ddz;             /* of t, z, dz, a, q, w; NULL: Hill's form */
-    const char *f;               /* of t; NULL where y is not carried along */
-    const char *w;               /* coupled: of t, y, dy; NULL: ode_take_drive gives it */
-    const char *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
-    const char *force[3];        /* the same; NULL: 0 */
+    struct formula_bindings bindings;
+    const struct formula *ddz;             /* of t, z, dz, a, q, w; NULL: Hill's form */
+    const struct formula *f;               /* of t; NULL where y is not carried along */
+    const struct formula *w;               /* coupled: of t, y, dy; NULL: ode_take_drive gives it */
+    const struct formula *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
+    const struct formula *force[3];        /* the same; NULL: 0 */
     double y_from, y_start[2];
     double from, tolerance;
     const double *breaks; /* times at which steps end, increasing */

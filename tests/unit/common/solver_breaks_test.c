@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/job/formulas.h"
 #include "common/solver/drive/breaks.h"
 #include <math.h>
 #include <stdio.h>
@@ -33,6 +34,14 @@ static const struct {
     {"1/(1 + ((t - 7)/1e-9)^2)", 10, 1, {7}},
 };
 
+static void compile(struct function *f, const char *text)
+{
+    struct formula *formula;
+    assert_int_equal(vocabulary_parse(&(struct vocabulary){0}, text, &formula, NULL), 0);
+    assert_int_equal(function_compile(f, formula, (struct formula_bindings){0}, "w.is", NULL), 0);
+    formula_destroy(formula);
+}
+
 static void expressions_show_their_breaks(void **state)
 {
     const struct y_solution none = {0};
@@ -43,8 +52,7 @@ static void expressions_show_their_breaks(void **state)
         struct function f = {.solution = &none};
         struct breaks b;
         breaks_init(&b, NULL, 0);
-        assert_int_equal(function_compile(&f, cases[i].text, (struct expr_names){0}, "w.is", NULL),
-                         0);
+        compile(&f, cases[i].text);
         breaks_find(&b, &f, &g, 0, cases[i].to, NULL);
         print_message("%s\n", cases[i].text);
         assert_int_equal(b.count, cases[i].count);
@@ -66,8 +74,7 @@ static void listed_ones_stay(void **state)
     (void)state;
     gauss_init(&g, GAUSS_MAX);
     breaks_init(&b, listed, 2);
-    assert_int_equal(
-        function_compile(&f, "abs(t - 5) + abs(t - 4)", (struct expr_names){0}, "w.is", NULL), 0);
+    compile(&f, "abs(t - 5) + abs(t - 4)");
     breaks_find(&b, &f, &g, 0, 10, NULL);
     assert_int_equal(b.count, 3);
     assert_true(b.t[0] == 2.5 && b.t[1] == 4 && b.t[2] == 5);

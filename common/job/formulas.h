@@ -1,0 +1,36 @@
+#ifndef COMMON_JOB_FORMULAS_H
+#define COMMON_JOB_FORMULAS_H
+
+#include "common/expr/scope.h"
+#include "common/job/job.h"
+#include "common/outputs/variables.h"
+
+/* The expressions of a job of the y/w/z form as formulas, which is how the solver receives them. */
+
+/* What the texts of a job call the variables (outputs/variables.h). All pointers are borrowed. */
+struct vocabulary {
+    const char *variable[VARIABLE_COUNT]; /* NULL: it has no name; built-in names are implied */
+    struct expr_names names;
+    const char *drive; /* the text that w stands for in a series, or NULL */
+};
+
+/* Parse a part of the equation, or an output. A NULL text gives a NULL formula. */
+int vocabulary_parse(const struct vocabulary *v, const char *text, struct formula **out,
+                     struct err *err);
+int vocabulary_parse_output(const struct vocabulary *v, const char *text, struct formula **out,
+                            struct err *err);
+
+/* Each member is NULL where the job has no such text. Transparent. */
+struct job_formulas {
+    struct formula *f, *y_rate[JOB_VARIABLES_MAX];
+    struct formula *w, *u, *v, *damping, *ddz, *start[2];
+    struct formula *a, *q; /* what these names mean, if the job has a form but no ddz */
+    struct formula *output[JOB_OUTPUTS_MAX];
+    struct formula *form_w, *form_u, *form_v, *form_damping, *form_force[3], *taken[2];
+};
+
+/* *out is returned owned. */
+int job_formulas_create(const struct job *job, struct job_formulas **out, struct err *err);
+void job_formulas_destroy(struct job_formulas *f);
+
+#endif
