@@ -51,7 +51,7 @@ function(isa_variants archive)
         target_sources(${archive} PRIVATE $<TARGET_OBJECTS:${archive}_${isa}>)
     endforeach()
 endfunction()
-isa_variants(common simd/exponential.c simd/trig.c)
+isa_variants(common expr/enclosure.c simd/exponential.c simd/trig.c)
 
 # What a leaf of a chart is expanded by, and what outputs ask for: a pure archive (no sockets, no
 # files, no clock). The worker's solver and the broker have it in common.

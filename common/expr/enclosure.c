@@ -1,6 +1,6 @@
 /* See enclosure.h. Each rule writes the error that the result inherits from its operands; rounding
  * is added afterwards. Arithmetic that is evidently exact adds none, so that floor(n/2) or
- * count - 1 of whole numbers stay exact. */
+ * count - 1 of whole numbers stay exact. This file is compiled once per instruction set. */
 #include "common/expr/enclosure.h"
 
 #include "common/base/extremes.h"
@@ -277,11 +277,10 @@ static bool is_accurate(double value, double error)
 static void finish_errors(size_t n, struct enclosure a, struct enclosure b, const double *f,
                           double *restrict error)
 {
-    double is_unusual = 0;
+    int64_t is_unusual = 0;
     for (size_t i = 0; i < n; i++) {
         error[i] *= INFLATION;
-        is_unusual =
-            ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? is_unusual : 1;
+        is_unusual |= ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? 0 : -1;
     }
     for (size_t i = 0; i < n && is_unusual != 0; i++) {
         if (isnan(f[i]))
@@ -295,7 +294,7 @@ static void finish_errors(size_t n, struct enclosure a, struct enclosure b, cons
     }
 }
 
-void enclosure_propagate(enum node_op op, size_t n, struct enclosure a, struct enclosure b,
+static void propagate(enum node_op op, size_t n, struct enclosure a, struct enclosure b,
                          const double *f, double *restrict error)
 {
     switch (op) {
@@ -334,3 +333,5 @@ void enclosure_propagate(enum node_op op, size_t n, struct enclosure a, struct e
     }
     finish_errors(n, a, b, f, error);
 }
+
+ISA_DEFINE(enclosure_kernel) = {propagate};

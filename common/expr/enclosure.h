@@ -2,6 +2,7 @@
 #define COMMON_EXPR_ENCLOSURE_H
 
 #include "common/expr/graph.h"
+#include "common/simd/isa.h"
 
 /* Error propagation through one operation, in midpoint-radius interval arithmetic. The error of a
  * result bounds its distance from the exact result of any operands within their errors. It covers
@@ -16,10 +17,19 @@ struct enclosure {
     const double *value, *error;
 };
 
+struct enclosure_kernel {
+    void (*propagate)(enum node_op op, size_t n, struct enclosure a, struct enclosure b,
+                      const double *f, double *restrict error);
+};
+ISA_DECLARE(enclosure_kernel)
+
 /* Writes the errors of f = op(a, b) for n <= ENCLOSURE_BLOCK values. `op` is one of
  * NODE_OPERATIONS; b is a if it has one operand. `error` may not overlap the inputs. */
-void enclosure_propagate(enum node_op op, size_t n, struct enclosure a, struct enclosure b,
-                         const double *f, double *restrict error);
+static inline void enclosure_propagate(enum node_op op, size_t n, struct enclosure a,
+                                       struct enclosure b, const double *f, double *restrict error)
+{
+    enclosure_kernel_for(isa_default())->propagate(op, n, a, b, f, error);
+}
 
 struct expr;
 
