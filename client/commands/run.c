@@ -277,15 +277,13 @@ static uint64_t count_unknown(struct source *from, size_t output)
     return found;
 }
 
-/* Equations that are not linear may be chaotic, and a chart does not show where its values are
- * noise. */
+/* The values alone do not show which of them are noise. */
 static void say_unknown(const struct run *run)
 {
     const struct job *job = run->job.job;
     struct source from;
     char text[TEXT_MAX];
-    if ((!job_has_equations(job) && (!job->ddz || job->form)) || !job->errors ||
-        run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
+    if (!job->errors || run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
         return;
     for (size_t k = 0; k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);

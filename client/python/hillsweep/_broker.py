@@ -23,10 +23,9 @@ from numpy.typing import NDArray
 from hillsweep import _core, _zmq
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_path, to_text
-from hillsweep._errors import warn
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
-from hillsweep._plan import PointsWarning, prepare
+from hillsweep._plan import prepare, warn_of_points
 
 _POLL_S = 0.2
 _STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
@@ -101,7 +100,9 @@ class Job(Future[Any]):
                 if self._download is None or self._download.has_failed():
                     self._download = _Download(self._broker, self.id)
             self._chart = self._download.wait(deadline)
-            self._warn_of_failures()
+            warn_of_points(
+                self._describe_failures(), self._chart.error.values(), self._chart.status
+            )
         return self._chart
 
     def partial(self) -> Chart:
@@ -130,10 +131,10 @@ class Job(Future[Any]):
         if self._refusal is not None:
             raise LookupError(self._refusal)
 
-    def _warn_of_failures(self) -> None:
-        if failed := self.status.get("points_failed"):
-            reason = f": {self.status['first_failure']}" if "first_failure" in self.status else ""
-            warn(f"{failed} of {self.progress[1]} points failed{reason}", PointsWarning)
+    def _describe_failures(self) -> str | None:
+        failed = self.status.get("points_failed")
+        reason = f": {self.status['first_failure']}" if "first_failure" in self.status else ""
+        return f"{failed} of {self.progress[1]} points failed{reason}" if failed else None
 
     @contextmanager
     def _lock_if_pending(self) -> Iterator[bool]:

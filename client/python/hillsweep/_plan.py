@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 import numpy as np
@@ -19,11 +19,13 @@ from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
 
+_LIMITED = 4  # the largest status
+
 Progress = Callable[[int, int], object] | bool | None
 
 
 class PointsWarning(UserWarning):
-    """Some points could not be solved; their values are NaN."""
+    """Some points could not be solved; their values are NaN, or have an infinite error."""
 
 
 def follow(progress: Progress) -> Callable[[int, int], object] | None:
@@ -78,6 +80,18 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
 
 
 def warn_of_failures(reason: str | None) -> None:
+    if reason:
+        warn(reason, PointsWarning)
+
+
+def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIMITED) -> None:
+    """Warn once: of failed points, and of values that are noise. Only limited points have any."""
+    is_limited = (status if isinstance(status, int) else status.max(initial=0)) == _LIMITED
+    count = sum(int(np.count_nonzero(np.isinf(x))) for x in errors) if is_limited else 0
+    if count > 0:
+        values = "1 value has" if count == 1 else f"{count:,} values have"
+        noise = f"{values} an infinite error and may be wrong in every digit, as in chaos"
+        reason = f"{reason}; {noise}" if reason else noise
     if reason:
         warn(reason, PointsWarning)
 
@@ -197,8 +211,8 @@ class Plan:
         is_plain = max(self._core.values) == 1
         if is_plain and all(type(x) is float or type(x) is int for x in at):
             values, errors, state, failed = self._core.point(*at)
-            if failed:
-                warn_of_failures(failed)
+            if failed or state == _LIMITED:
+                warn_of_points(failed, errors)
             return Points(
                 dict(zip(self.outputs, values, strict=True)),
                 dict(zip(self.outputs, errors, strict=True)),
@@ -216,7 +230,7 @@ class Plan:
             to_threads(threads),
             follow(progress),
         )
-        warn_of_failures(failed)
+        warn_of_points(failed, errors_of.values(), status)
         return Points(values_of, errors_of, status.reshape(shape))
 
     def curve(self, *, t: ArrayLike | None = None, **parameters: Any) -> Curve:
@@ -250,7 +264,7 @@ class Plan:
             derivatives, failure = solve_derivatives(self._source, self._core, at, times, names)
             curve._fill_jacobian(self._core.variables, derivatives)
             reason = reason or failure
-        warn_of_failures(reason)
+        warn_of_points(reason, [curve.error])
         return curve
 
 

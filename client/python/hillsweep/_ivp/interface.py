@@ -15,7 +15,7 @@ from hillsweep._ivp import dense
 from hillsweep._ivp.arguments import to_args, to_start
 from hillsweep._ivp.events import EventSolver, describe
 from hillsweep._ivp.problem import Floats, Form, Problem, Results
-from hillsweep._plan import to_threads, warn_of_failures
+from hillsweep._plan import to_threads, warn_of_points
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
 _TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
@@ -215,7 +215,7 @@ def odeint(
         results = problem.solve_series(times, full_output)
     else:
         results = _solve_at("t", lambda x: problem.solve_series(x, full_output), times, first)
-    warn_of_failures(results.reason)
+    warn_of_points(results.reason, [results.errors], results.status)
     y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
     return (y, _make_infodict(results, times)) if full_output else y
 
@@ -276,12 +276,12 @@ def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any
     status = np.where(has_failed, -1, np.where(is_stopped, 1, 0))
     y, error = (np.moveaxis(x, 0, -2) for x in results[:2])
     if status.ndim > 0:
-        warn_of_failures(results.reason)
+        warn_of_points(results.reason, [results.errors], results.status)
     elif has_failed:
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
-        warn_of_failures(results.reason)
+        warn_of_points(results.reason, [results.errors], results.status)
     reached = "The solver successfully reached the end of the integration interval."
     message = "A termination event occurred." if np.any(is_stopped) else reached
     result.update(t=times, y=y, error=error, status=status if status.ndim else int(status))
