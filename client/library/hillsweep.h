@@ -85,6 +85,12 @@ HILLSWEEP_API void hillsweep_plan_destroy(struct hillsweep_plan *plan);
  * text lives as long as the plan. */
 HILLSWEEP_API const char *hillsweep_plan_warning(const struct hillsweep_plan *plan);
 
+/* The samples that the job tabulates or has read from a file: those of the function `name` of its
+ * "data", or of its "w" if name is NULL. Returns their number, or 0 if there are none. Both arrays
+ * live as long as the plan. */
+HILLSWEEP_API size_t hillsweep_plan_samples(const struct hillsweep_plan *plan, const char *name,
+                                            const double **t, const double **w);
+
 struct hillsweep_axis {
     const char *name; /* of a parameter */
     size_t count;

@@ -2,6 +2,7 @@
 #include "client/library/internal.h"
 
 #include "common/json/json.h"
+#include "common/job/system.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -66,4 +67,23 @@ int result_count(const uint8_t *status, size_t count, const char *reason,
 const char *hillsweep_plan_warning(const struct hillsweep_plan *plan)
 {
     return plan->job->drive_warning;
+}
+
+static const struct job *find_samples(const struct job *job, const char *name)
+{
+    if (name == NULL)
+        return job;
+    for (size_t i = 0; job->system != NULL && i < job->system->data_count; i++)
+        if (strcmp(job->system->data[i].name, name) == 0)
+            return job->system->data[i].rows;
+    return NULL;
+}
+
+size_t hillsweep_plan_samples(const struct hillsweep_plan *plan, const char *name, const double **t,
+                              const double **w)
+{
+    const struct job *owner = find_samples(plan->job, name);
+    *t = owner != NULL ? owner->table_t : NULL;
+    *w = owner != NULL ? owner->table_w : NULL;
+    return owner != NULL ? owner->table_count : 0;
 }

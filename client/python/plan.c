@@ -230,6 +230,16 @@ static PyObject *plan_warning(PyObject *self, void *unused)
     return PyUnicode_DecodeUTF8(text, (Py_ssize_t)strlen(text), "replace");
 }
 
+static PyObject *plan_samples(PyObject *self, PyObject *args)
+{
+    const char *name;
+    const double *t, *w;
+    if (!PyArg_ParseTuple(args, "z", &name))
+        return NULL;
+    size_t count = hillsweep_plan_samples(((struct plan *)self)->plan, name, &t, &w);
+    return Py_BuildValue("(NN)", copy_doubles(t, count), copy_doubles(w, count));
+}
+
 /* ---- solving ---- */
 
 static PyObject *plan_solve(PyObject *self, PyObject *args)
@@ -533,6 +543,7 @@ static PyMethodDef plan_methods[] = {
     {"point", plan_point, METH_VARARGS, NULL}, {"curve", plan_curve, METH_VARARGS, NULL},
     {"span", plan_span, METH_O, NULL},         {"boundaries", plan_boundaries, METH_NOARGS, NULL},
     {"point_series", plan_point_series, METH_VARARGS, NULL},
+    {"samples", plan_samples, METH_VARARGS, NULL},
     {"trajectory", plan_trajectory, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL},
 };

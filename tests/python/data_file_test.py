@@ -1,4 +1,4 @@
-"""Data files in Python: the keyword `step`, and the warning about an ambiguous column."""
+"""Data files in Python: the keyword `step`, ambiguous columns, and their place in saved charts."""
 
 from __future__ import annotations
 
@@ -60,6 +60,20 @@ class DataFile(unittest.TestCase):
 
     def test_the_step_is_a_key_of_w(self) -> None:
         self.assertAlmostEqual(hs.solve(self.job("1\n3\n2\n", step=0.5))["area"], AREA)
+
+    def test_a_saved_chart_has_the_samples_that_were_solved(self) -> None:
+        columns = ["x-axis", {"name": "2"}]
+        for job in self.job(CHANNELS, columns=columns), self.job("1\n3\n2\n", step=0.5):
+            file = Path(job["w"]["file"])
+            system = {"equations": "x' = W(t)", "data": {"W": job["w"]}, "start": {"x": 0}, "t": 1}
+            charts = hs.solve(job), hs.solve(system, output="x(1)")
+            file.unlink()
+            for chart in charts:
+                for name in "folder", "chart.nc":
+                    with self.subTest(job=chart.job, name=name):
+                        chart.save(file.with_name(name))
+                        self.assertEqual(hs.solve(hs.load(file.with_name(name)).job), chart)
+            self.assertEqual(charts[0].job["w"], job["w"])
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 
 from hillsweep import _storage
 from hillsweep._errors import warn
+from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
 from hillsweep._page import Page, make_page
@@ -54,8 +55,11 @@ class Chart(Points):
         The times of time series. If they depend on parameters, they broadcast with the series, and
         ``axes["t"]`` holds their indices.
     job : dict
-        The job, in the format of a job file.
+        The job, in the format of a job file. Where it names a data file, `save` and `to_xarray`
+        store the samples that were read.
     """
+
+    _samples: Samples = {}
 
     def __init__(
         self,
@@ -72,6 +76,10 @@ class Chart(Points):
         if times is not None:
             self.axes["t"] = times if times.ndim == 1 else np.arange(times.shape[-1], dtype=float)
         self.job = job
+
+    def _complete_job(self) -> dict[str, Any]:
+        """The job with the contents of its data files."""
+        return embed_samples(self.job, self._samples)
 
     def __getitem__(self, name: str) -> Any:
         if name in self.axes and name not in self._values:
@@ -151,7 +159,7 @@ class Chart(Points):
         A notebook shows it; ``chart.explore().save("chart.html")`` writes it. It takes the program
         hillsweep.
         """
-        return make_page(self.job)
+        return make_page(self._complete_job())
 
     def to_xarray(self) -> xarray.Dataset:
         """All of it as an xarray.Dataset, with the names of a file of the command line."""
@@ -169,7 +177,7 @@ class Chart(Points):
             of = tuple(name for name in dims if sizes[name] > 1)
             times = self.times.reshape([sizes[name] for name in of])
             coordinates[_storage.name_times({*dims, *self})] = (of, times)
-        return xarray.Dataset(data, coordinates, {"job": json.dumps(self.job)})
+        return xarray.Dataset(data, coordinates, {"job": json.dumps(self._complete_job())})
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write a NetCDF file (a name that ends in .nc), or a folder like that of `hillsweep run`.
@@ -262,7 +270,9 @@ def solve(
     if core.series_times:
         shape, numbers = core.series_times
         times = np.frombuffer(numbers).reshape(*(shape if max(shape, default=1) > 1 else ()), -1)
-    return Chart(values, error, status, axes, written, times)
+    chart = Chart(values, error, status, axes, written, times)
+    chart._samples = copy_samples(written, core)
+    return chart
 
 
 def load(path: str | os.PathLike[str]) -> Chart:

@@ -35,6 +35,8 @@ class Plan:
     def warning(self) -> str | None: ...
     @property
     def series_times(self) -> tuple[tuple[int, ...], bytes] | None: ...
+    def samples(self, name: str | None, /) -> tuple[bytes, bytes]:
+        """Return the times and values of a function of `data`, or of `w` for None."""
     def solve(
         self,
         values: _Arrays,

@@ -389,7 +389,7 @@ class _Map:
         for name, x in self.view.axes.items():
             space = np.geomspace if _is_logarithmic(self.chart, name, x) else np.linspace
             grid[name] = space(x.min(), x.max(), _BOUNDARY_POINTS).tolist()
-        job = {key: value for key, value in self.chart.job.items() if key != "tiles"}
+        job = {key: value for key, value in self.chart._complete_job().items() if key != "tiles"}
         job["grid"] = {name: grid[name] for name in self.chart.axes if name != "t"}
         job["output"] = {"criterion": "stable" if _may_be_damped(self.chart) else "trace"}
         index = tuple(slice(None) if name in self.view.axes else 0 for name in job["grid"])

@@ -82,7 +82,7 @@ def _save_folder(chart: Chart, path: str) -> None:
     writers: dict[str, _folder.Writer] = {
         f"{name}.npy": functools.partial(np.save, arr=array) for name, array in arrays.items()
     }
-    writers[JOB_FILE] = lambda f: f.write(json.dumps(chart.job, indent=2).encode())
+    writers[JOB_FILE] = lambda f: f.write(json.dumps(chart._complete_job(), indent=2).encode())
     if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
         message = f"files in {folder} that may have been changed were kept as {', '.join(backups)}"
         warn(message, UserWarning)
