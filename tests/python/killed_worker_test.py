@@ -1,0 +1,64 @@
+"""Systems on a broker whose worker is killed half-way have the bytes of `run` and of hs.solve."""
+
+import sys
+import unittest
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+
+sys.path.append(str(Path(__file__).parents[1] / "system"))
+from house import HANGS_S, House, until
+
+FLOQUET = {
+    "equations": ["x'' + 0.01*x' + (1 + q*cos(Ω*t))*x = 0.3*y", "y'' + 2*y = 0.3*x"],
+    "grid": {"Ω": {"from": 1, "to": 4, "count": 250}, "q": {"from": 0, "to": 1, "count": 150}},
+    "output": {"mu": "mu", "stable": "stable", "angle": "arg(multiplier[1])"},
+    "tiles": [20, 3],  # they cut the cell, and its runs of 32 points
+}
+NONLINEAR = {
+    "equations": ["x'' + 0.1*x' + sin(x) = F*cos(Ω*t) + y", "y' = -y + 0.1*x'"],
+    "start": {"x": 0, "x'": 0, "y": 0},
+    "t": {"from": 0, "to": 60, "count": 4},
+    "grid": {"Ω": {"from": 0.5, "to": 2, "count": 40}, "F": {"from": 0, "to": 1, "count": 30}},
+    "output": {"x": "x", "peak": "max(y)"},
+    "tiles": [20, 2],
+}
+
+
+def list_arrays(chart):
+    arrays = {**chart, **{f"{name}.error": x for name, x in chart.error.items()}}
+    return {name: np.asarray(x).tobytes() for name, x in {**arrays, "status": chart.status}.items()}
+
+
+class KilledWorker(House):
+    def check(self, job):
+        self.client("run", self.write_job(job), "-o", "out", broker=False)
+        self.broker()
+        victim = self.worker("--limit", "3%")
+        self.worker("--limit", "3%")
+        number = self.submit(job)
+
+        def both_work():
+            status = self.status(number)
+            return status["points_done"] > 0 and status["workers"] == 2
+
+        until(both_work, "both workers solve the job", 2 * HANGS_S)
+        self.kill(victim)
+        self.assertNotEqual(self.status(number)["state"], "done", "it ended before the kill")
+        self.worker()
+        self.client("wait", number)
+        expected = list_arrays(hs.solve(job))
+        for folder in self.path("out"), Path(self.data, "jobs", number):
+            found = list_arrays(hs.load(folder))
+            self.assertEqual([name for name in expected if found[name] != expected[name]], [])
+
+    def test_a_floquet_chart(self):
+        self.check(FLOQUET)
+
+    def test_a_nonlinear_system(self):
+        self.check(NONLINEAR)
+
+
+if __name__ == "__main__":
+    unittest.main()
