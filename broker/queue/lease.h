@@ -39,7 +39,7 @@ struct lease {
     uint32_t results;
     int64_t out_ms;
     uint64_t points_done;
-    uint32_t cpu_ms, progress_cpu_ms;
+    uint32_t milestones, cpu_ms, progress_cpu_ms;
     uint8_t tile[]; /* enum lease_tile, | LEASE_CLAIMED during a HELLO */
 };
 

@@ -270,13 +270,15 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
 /* --- HEARTBEAT ------------------------------------------------------------------------------- */
 
 /* Renews a lease. False: it hangs, having used much processor time on each thread without finishing
- * a point. A worker that gets no processor time does not hang. */
+ * a point or passing a milestone. A worker that gets no processor time does not hang. */
 static bool renew_lease(const struct queue *q, struct lease *l, const struct wire_progress *p,
                         uint32_t busy_threads)
 {
     l->unnamed = 0;
     l->cpu_ms = p->cpu_ms;
-    if (p->points_done != l->points_done || p->cpu_ms < l->progress_cpu_ms) {
+    if (p->points_done != l->points_done || p->milestones != l->milestones ||
+        p->cpu_ms < l->progress_cpu_ms) {
+        l->milestones = p->milestones;
         l->points_done = p->points_done;
         l->progress_cpu_ms = p->cpu_ms;
     }

@@ -114,7 +114,8 @@ static void walk_holding(struct cursor *c, struct wire_holding *h)
 static void walk_progress(struct cursor *c, struct wire_progress *p)
 {
     cursor_token(c, &p->token);
-    cursor_u64(c, &p->points_done);
+    cursor_u32(c, &p->points_done);
+    cursor_u32(c, &p->milestones);
     cursor_u32(c, &p->cpu_ms);
 }
 

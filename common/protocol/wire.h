@@ -85,7 +85,8 @@ struct wire_holding {
 
 struct wire_progress {
     struct token token;
-    uint64_t points_done;
+    uint32_t points_done;
+    uint32_t milestones; /* of the running tasks: auxiliary trajectories, modulo 2^32 */
     uint32_t cpu_ms;
 };
 

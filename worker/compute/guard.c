@@ -25,6 +25,7 @@ static _Thread_local struct {
     struct guard_limits limits;
     size_t small_bytes; /* a task that holds less is never blamed for a lack of memory */
     size_t measured_bytes;
+    struct cancel_scope scope;
     bool has_timer;
     timer_t timer;
     /* Shared with the signal handler. */
@@ -133,15 +134,14 @@ void guard_close(void)
 
 int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, struct err *err)
 {
-    struct cancel_scope scope;
     guard.stalled_ms = guard.overdue_ms = 0;
     guard.measured_bytes = 0;
     guard.exceeded = ERR_NONE;
     guard.cancel = cancel;
-    cancel_begin(&scope, must_stop, NULL);
-    scope.may_allocate = may_allocate;
+    cancel_begin(&guard.scope, must_stop, NULL);
+    guard.scope.may_allocate = may_allocate;
     work(arg);
-    cancel_end(&scope);
+    cancel_end(&guard.scope);
     guard.cancel = NULL;
     if (guard.exceeded != ERR_TIMED_OUT)
         return guard.exceeded == ERR_NONE ? 0 : guard_explain_memory(err);
@@ -153,6 +153,11 @@ int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, str
 void guard_note_progress(void)
 {
     guard.stalled_ms = guard.overdue_ms = 0;
+}
+
+size_t guard_count_milestones(void)
+{
+    return guard.scope.milestones;
 }
 
 int guard_explain_memory(struct err *err)

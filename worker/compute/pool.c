@@ -141,6 +141,7 @@ static int on_yield(void *arg, size_t points_done)
     if (now >= s->member->look_ns) {
         int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
         atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
+        atomic_store_explicit(&s->task->milestones, guard_count_milestones(), memory_order_relaxed);
         yield_core(s->member, s->task);
         keep_limit(s->member, s->task);
         s->member->look_ns = clock_now_ns() + LOOK_NS;

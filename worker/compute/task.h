@@ -25,8 +25,8 @@ struct task {
     _Atomic uint64_t *first_failed; /* SOLVE: the job's, see explain.h; borrowed like the solver */
     struct point_failure failure;   /* SOLVE: of a failed point before it; else no reason */
 
-    atomic_bool cancel;                   /* set by pool_cancel */
-    _Atomic uint64_t points_done, cpu_ns; /* so far; read by anybody */
+    atomic_bool cancel;                               /* set by pool_cancel */
+    _Atomic uint64_t points_done, milestones, cpu_ns; /* so far; read by anybody */
 
     int failed;
     struct err err;    /* ERR_TIMED_OUT, ERR_NO_MEMORY: see guard.h */

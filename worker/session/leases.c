@@ -545,8 +545,9 @@ size_t leases_progress(const struct leases *all, struct wire_progress *out, uint
     size_t n = all->count < max ? all->count : max;
     for (size_t i = 0; i < n; i++) {
         const struct lease *l = &all->items[i];
-        out[i] =
-            (struct wire_progress){l->terms.token, l->points_done, (uint32_t)(l->cpu_us / 1000)};
+        out[i] = (struct wire_progress){.token = l->terms.token,
+                                        .points_done = (uint32_t)l->points_done,
+                                        .cpu_ms = (uint32_t)(l->cpu_us / 1000)};
         if (ids)
             ids[i] = make_id(l, 0);
     }

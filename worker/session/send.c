@@ -70,7 +70,9 @@ static void add_live(const struct session *s, struct wire_progress *progress, co
             if (!leases_same(ids[k], task->id))
                 continue;
             progress[k].points_done +=
-                atomic_load_explicit(&task->points_done, memory_order_relaxed);
+                (uint32_t)atomic_load_explicit(&task->points_done, memory_order_relaxed);
+            progress[k].milestones +=
+                (uint32_t)atomic_load_explicit(&task->milestones, memory_order_relaxed);
             progress[k].cpu_ms +=
                 (uint32_t)(atomic_load_explicit(&task->cpu_ns, memory_order_relaxed) / 1000000);
             break;

@@ -1,6 +1,7 @@
 /* See derived.h. */
 #include "common/solver/floquet/derived.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 
 /* Eigenvalues amplify the errors of the matrix, and interpolation needs smooth data. The local
@@ -101,16 +102,23 @@ void derived_work_fini(struct derived_work *w)
     *w = (struct derived_work){0};
 }
 
-static int yield_unchanged(void *arg, size_t points_done)
+struct relay {
+    const struct progress *outer;
+    size_t done; /* points of the derived model */
+};
+
+static int relay_progress(void *arg, size_t points_done)
 {
-    const struct progress *outer = arg;
-    (void)points_done;
-    return outer->yield != NULL ? outer->yield(outer->arg, outer->done) : 0;
+    struct relay *r = arg;
+    if (points_done != r->done)
+        cancel_note_milestone();
+    r->done = points_done;
+    return r->outer->yield != NULL ? r->outer->yield(r->outer->arg, r->outer->done) : 0;
 }
 
 int derived_solve(struct derived_work *w, const struct progress *progress)
 {
-    struct progress outer = *progress;
-    const struct progress inner = {yield_unchanged, &outer, 0};
+    const struct progress inner = {relay_progress, &(struct relay){progress, 0}, 0};
+    cancel_note_milestone();
     return w->derived->problem.integrator->solve(w->workspace, &w->table, &inner);
 }

@@ -160,8 +160,8 @@ static void on_heartbeat(struct model *m, const struct packet *p, int64_t now_ms
     struct buf frame = {0};
     struct err err;
     for (size_t i = 0; i < h->count; i++)
-        progress[i] = (struct wire_progress){h->leases[i].token,
-                                             (uint64_t)h->leases[i].solved * m->tile_points, 0};
+        progress[i] = (struct wire_progress){
+            h->leases[i].token, (uint32_t)(h->leases[i].solved * m->tile_points), 0, 0};
     out.heartbeat.hold_bytes = (uint32_t)p->number;
     out.heartbeat.sent_bytes = p->token.lo;
     out.heartbeat.progress = (struct wire_list){.count = (uint32_t)h->count, .items = progress};

@@ -175,14 +175,14 @@ struct wire_list farm_progress(struct farm *f, uint32_t worker, int64_t now_us)
     const struct machine *m = &f->machines[worker];
     uint32_t n = 0;
     for (const struct held_lease *l = m->leases; l; l = l->next) {
-        struct wire_progress p = {.token = l->token, .points_done = l->points_done};
+        struct wire_progress p = {.token = l->token, .points_done = (uint32_t)l->points_done};
         double cpu_us = l->cpu_us;
         for (const struct thread *t = m->threads; t < m->threads + w->threads; t++) {
             if (t->lease != l)
                 continue;
             cpu_us += (double)(now_us - t->from_us) * w->cpu_share;
             p.points_done +=
-                (uint64_t)(tile_points(f, l) * (now_us - t->from_us) / (t->to_us - t->from_us));
+                (uint32_t)(tile_points(f, l) * (now_us - t->from_us) / (t->to_us - t->from_us));
         }
         p.cpu_ms = (uint32_t)(cpu_us / 1000);
         f->progress = mem_resize(f->progress, n + 1, sizeof *f->progress);

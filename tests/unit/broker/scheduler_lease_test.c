@@ -14,7 +14,7 @@
 /* HEARTBEATs that name one token. */
 static void beat_for(struct world *w, size_t i, struct token token, int seconds)
 {
-    struct wire_progress p = {token, 0, 0};
+    struct wire_progress p = {token, 0, 0, 0};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};
     for (int k = 0; k < seconds; k++) {
@@ -162,15 +162,36 @@ static void test_a_job_fails_by_the_word_of_those_who_were_asked(void **state)
     assert_string_equal(world_info(w, job).reason, "no ?[31msolution");
 }
 
-static void beat_with(struct world *w, uint32_t cpu_ms)
+static void beat_at_milestone(struct world *w, uint32_t milestones, uint32_t cpu_ms)
 {
     struct world_worker *ww = &w->workers[0];
-    struct wire_progress p = {ww->held[0].token, 0, cpu_ms};
+    struct wire_progress p = {ww->held[0].token, 0, milestones, cpu_ms};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = 1 << 20;
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};
     scheduler_worker_heartbeat(w->q, w->now_ms, ww->number, &m);
     world_act(w);
+}
+
+static void beat_with(struct world *w, uint32_t cpu_ms)
+{
+    beat_at_milestone(w, 0, cpu_ms);
+}
+
+/* The nodes of an interpolation may take long before the first point is solved. */
+static void test_milestones_count_as_progress(void **state)
+{
+    struct world *w = *state;
+    world_job(w, 1, 1, 0);
+    world_hello(w, 0);
+    world_store(w, 0);
+    for (uint32_t second = 1; second <= 60; second++) {
+        world_advance(w, 1000);
+        beat_at_milestone(w, second, 1000 * second);
+    }
+    assert_int_equal(w->alarms, 0);
+    beat_at_milestone(w, 60, 64100);
+    assert_true(w->alarms > 0);
 }
 
 static void test_hung_is_judged_by_processor_time(void **state)
@@ -421,6 +442,7 @@ int main(void)
         SCENARIO(test_nonsense_is_held_by_nobody),
         SCENARIO(test_a_job_fails_by_the_word_of_those_who_were_asked),
         SCENARIO(test_hung_is_judged_by_processor_time),
+        SCENARIO(test_milestones_count_as_progress),
         SCENARIO(test_threads_at_several_tiles_use_time_together),
         SCENARIO(test_a_tile_that_kills_ends_as_one_failed_point),
         SCENARIO(test_a_cut_tile_may_be_durable_by_a_whole_result),
