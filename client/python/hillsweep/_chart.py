@@ -8,6 +8,7 @@ import io
 import json
 import os
 from collections.abc import Callable
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -59,7 +60,7 @@ class Chart(Points):
         store the samples that were read.
     """
 
-    _samples: Samples = {}
+    _samples: Samples = MappingProxyType({})
 
     def __init__(
         self,
