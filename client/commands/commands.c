@@ -106,7 +106,7 @@ static const struct option_spec PLOT[] = {
     {"log", 0, NULL, "logarithmic colour scale (default: chosen from the values)"},
     {"linear", 0, NULL, "linear colour scale"},
     {"range", 0, "LOW:HIGH", "the limits of the colour bar, or of a curve's vertical axis"},
-    {"colours", 0, "MAP", "viridis, cividis, blues-reds or stability (default: by the output)"},
+    {"colours", 0, "MAP", "viridis, cividis, blues-reds, stability, chaos (default: by output)"},
     {"boundaries", 0, NULL, "draw the exact stability boundaries (requires a period)"},
     {"title", 0, "TEXT", "the title (default: the job's name)"},
     {"xlabel", 0, "TEXT", "the label of the horizontal axis (default: its parameter)"},

@@ -1,6 +1,6 @@
 # A tour of hillsweep in Python: cells for a notebook (VS Code, or jupytext), or a program.
 
-# %% The question: how far does a driven mode grow, for every strength and frequency?
+# %% How much does a driven mode grow, for each drive strength q and squared frequency a?
 import os
 
 import hillsweep as hs
@@ -10,7 +10,7 @@ from scipy.optimize import curve_fit
 
 
 def by_scipy(q: float, a: float) -> float:
-    """One point as one would solve it by hand."""
+    """Solve one point with SciPy, for comparison."""
 
     def slope(t: float, state: np.ndarray) -> list[float]:
         return [state[1], -(a + q * np.cos(2 * t)) * state[0]]
@@ -19,18 +19,18 @@ def by_scipy(q: float, a: float) -> float:
     return float(1 + run.y[0, -1])
 
 
-# %% All of them at once, each with its error
+# %% The whole grid in one call, with an error for each value
 q, a = np.linspace(0, 4, 400), np.linspace(-2, 7, 300)
 chart = hs.solve(w="cos(2*t)", q=q, a=a, t=10, output={"F": "1 + z(10)"})
 print(chart)
 print("scipy:", by_scipy(q[120], a[200]), "hillsweep:", chart["F"][120, 200])
 assert abs(by_scipy(q[120], a[200]) - chart["F"][120, 200]) < 1e-7
 
-# %% Where solutions stay bounded: nothing but the period is needed
+# %% A stability chart needs only the period, and no initial conditions
 stable = hs.solve(w="cos(2*t)", period="pi", q=q, a=a, output=["mu", "stable"])
 print(f"{(stable['stable'] > 0).mean():.0%} of the chart is stable")
 
-# %% A fit: stiffness and damping of a swing that was measured
+# %% Fit the stiffness and damping of a pendulum to measured data
 swing = hs.plan(ddz="-c*dz - k*sin(z)", start=[1, 0], t=20, output={"x": "z(20)"})
 t = np.linspace(0.1, 20, 100)
 rng = np.random.default_rng(1)
@@ -49,7 +49,7 @@ print(f"F = {samples.mean():.3f} +- {samples.std():.3f}")
 curve = F.curve(q=1.2, a=3.0, t=np.linspace(0, 10, 101))
 print(f"largest |z|: {abs(curve.z).max():.3f}, known to {curve.error.max():.1e}")
 
-# %% The same chart by the lab's machines, if there is a broker
+# %% The same chart on a broker's workers, if one is configured
 if "HILLSWEEP_BROKER" in os.environ:
     with hs.connect() as broker:
         job = broker.submit(chart.job)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define COLOURS 256
+#define PALE    0.25 /* the part of the blues that the chaos map uses */
 
 /* clang-format off */
 static const uint32_t VIRIDIS[COLOURS] = {
@@ -74,7 +75,7 @@ static const uint32_t CIVIDIS[COLOURS] = {
 };
 /* clang-format on */
 
-static const char *const NAMES[] = {"viridis", "cividis", "blues-reds", "stability", NULL};
+static const char *const NAMES[] = {"viridis", "cividis", "blues-reds", "stability", "chaos", NULL};
 
 static uint8_t to_srgb(double linear)
 {
@@ -134,6 +135,8 @@ struct rgb colour_at(enum colour_map map, double x)
     x = fmin(fmax(x, 0), 1);
     if (map == COLOUR_BLUES_REDS)
         return blues_reds(x);
+    if (map == COLOUR_CHAOS)
+        return blues_reds(x < 0.5 ? 0.5 - PALE * (0.5 - x) : x);
     if (map == COLOUR_STABILITY)
         return stability(x);
     uint32_t c = (map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)];
@@ -150,7 +153,7 @@ int colour_parse_map(const char *name, enum colour_map *out, struct err *err)
     err_set(err, ERR_USAGE, "unknown colour map \"%.20s\"", name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near)
-                : err_hint(err, "use viridis, cividis, blues-reds or stability");
+                : err_hint(err, "use viridis, cividis, blues-reds, stability or chaos");
 }
 
 const char *colour_map_name(enum colour_map map)

@@ -12,9 +12,18 @@
  * 2020), along a blue and an orange-red that every kind of colour vision tells apart.
  *
  * The stability map colours unstable points. It is blue below its middle and red above, and each
- * of its colours has a luminance contrast of at least 3:1 with COLOUR_STABLE. */
+ * of its colours has a luminance contrast of at least 3:1 with COLOUR_STABLE.
+ *
+ * The chaos map is for Lyapunov exponents. It is blues-reds with pale blues only, so that regular
+ * motion is light and chaos is dark in greyscale too. */
 
-enum colour_map { COLOUR_VIRIDIS, COLOUR_CIVIDIS, COLOUR_BLUES_REDS, COLOUR_STABILITY };
+enum colour_map {
+    COLOUR_VIRIDIS,
+    COLOUR_CIVIDIS,
+    COLOUR_BLUES_REDS,
+    COLOUR_STABILITY,
+    COLOUR_CHAOS,
+};
 
 struct rgb {
     uint8_t r, g, b; /* sRGB */
@@ -33,7 +42,7 @@ struct rgb colour_at(enum colour_map map, double x);
  */
 struct rgb colour_of_flag(double x);
 
-/* "viridis", "cividis", "blues-reds", "stability". ERR_USAGE with a hint otherwise. */
+/* "viridis", "cividis", "blues-reds", "stability", "chaos". ERR_USAGE with a hint otherwise. */
 int colour_parse_map(const char *name, enum colour_map *out, struct err *err);
 const char *colour_map_name(enum colour_map map);
 

@@ -80,7 +80,7 @@ static int step_of(double x, int steps)
 
 static int sixteen_of(const struct shade *shade, double x)
 {
-    if (shade->map == COLOUR_BLUES_REDS)
+    if (shade->map == COLOUR_BLUES_REDS || shade->map == COLOUR_CHAOS)
         return SIXTEEN_ABOUT[step_of(x, sizeof SIXTEEN_ABOUT / sizeof SIXTEEN_ABOUT[0])];
     return SIXTEEN_UP[step_of(x, sizeof SIXTEEN_UP / sizeof SIXTEEN_UP[0])];
 }

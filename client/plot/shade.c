@@ -100,7 +100,7 @@ static enum colour_map choose_map(const struct shade *s, const struct shade_wish
     if (wish->has_map && wish->map != COLOUR_STABILITY)
         return wish->map;
     if (wish->criterion.is_centred && s->scale.kind != SCALE_LOG)
-        return COLOUR_BLUES_REDS;
+        return COLOUR_CHAOS;
     double smaller = fmin(-s->low, s->high), largest = fmax(fabs(s->low), fabs(s->high));
     double enough = s->scale.kind == SCALE_SYMLOG ? s->scale.linear : BOTH_SIGNS * largest;
     return smaller > enough ? COLOUR_BLUES_REDS : COLOUR_VIRIDIS;
@@ -128,8 +128,7 @@ void shade_choose(double *values, size_t n, const struct shade_wish *wish, struc
     if (s->kind == SCALE_SYMLOG && out->criterion.kind == CRITERION_TRACE)
         s->linear = 1; /* smaller values are stable and need no colours */
     out->map = choose_map(out, wish);
-    bool centred =
-        (out->map == COLOUR_BLUES_REDS || out->map == COLOUR_STABILITY) && s->kind != SCALE_LOG;
+    bool centred = out->map != COLOUR_VIRIDIS && out->map != COLOUR_CIVIDIS && s->kind != SCALE_LOG;
     s->lo = centred ? -largest : out->low;
     s->hi = centred ? largest : out->high;
     shade_fill(out);

@@ -127,7 +127,7 @@ class Dynamics(Case):
         job = {"equations": "x' = -a*x + b*sin(t)", "start": {"x": 1}, "t": 50,
                "grid": {"a": [1, 2], "b": [1, 2]}, "output": {"L": "lyapunov(t > 10)"}}  # fmt: skip
         np.testing.assert_allclose(self.solve(job)["L"], [[-1, -1], [-2, -2]], atol=0.01)
-        self.assertEqual(self.ask("plot", "out", "-o", "map.png")["colours"], "blues-reds")
+        self.assertEqual(self.ask("plot", "out", "-o", "map.png")["colours"], "chaos")
 
 
 class Broker(Case):

@@ -77,7 +77,8 @@ export function tellPicture(s, { busy, shade, clock: { fine, w, h } }) {
   for (const id of ["map", "scale"]) $(id).parentElement.hidden = s.mode === "curve";
   $("line").hidden = s.mode !== "map";
   if (!shade) return;
-  const map = ["viridis", "cividis", "blues-reds", "stability"][shade.map], scale = shade.kind ? "log" : "linear";
+  const map = ["viridis", "cividis", "blues-reds", "stability", "chaos"][shade.map];
+  const scale = shade.kind ? "log" : "linear";
   write($("map").options[0], s.map < 0 ? `automatic (${map})` : "automatic");
   write($("scale").options[0], s.scale < 0 ? `automatic (${scale})` : "automatic");
 }

@@ -133,7 +133,7 @@ class Chart(Points):
 
             title, xlabel, ylabel, clabel : str
                 The title and the labels of the axes and of the colour bar.
-            colours : {"viridis", "cividis", "blues-reds", "stability"}
+            colours : {"viridis", "cividis", "blues-reds", "stability", "chaos"}
                 The colour map; by default it is chosen from the output and its values.
             log : bool
                 Whether the scale of the values is logarithmic; by default it is chosen from them.

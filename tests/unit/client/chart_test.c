@@ -297,6 +297,9 @@ static void colours_follow_the_values(void **state)
     assert_near(s.scale.lo, -2, 0); /* 0 in the middle, the bar shows what there is */
     assert_near(s.low, -1, 0);
     assert_int_equal(chosen(hardly, 4, nothing).map, COLOUR_VIRIDIS);
+    s = chosen(both, 4, (struct shade_wish){.criterion.is_centred = true});
+    assert_int_equal(s.map, COLOUR_CHAOS);
+    assert_true(shade_at(&s, -2).g > 190 && shade_at(&s, 1).g < 130); /* light and dark in grey */
     s = chosen(wide, 6, nothing);
     assert_int_equal(s.scale.kind, SCALE_SYMLOG);
     assert_int_equal(s.map, COLOUR_BLUES_REDS);
