@@ -155,7 +155,8 @@ static int parse_options(int argc, char **argv, struct server_config *config, st
     if (about)
         return about;
     if (args.word_count > 0)
-        return err_set(err, ERR_USAGE, "\"%.100s\" is not an option (see --help)", args.words[0]);
+        return err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"; --help lists the options",
+                       args.words[0]);
     return read_config(&args, config, err);
 }
 

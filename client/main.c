@@ -26,7 +26,8 @@ static int check_words(const struct command *command, const struct args *args, s
 {
     /* --all stands in for the word that names a job */
     if (args->word_count + args_has(args, "all") < command->least_words)
-        err_set(err, ERR_USAGE, "%s needs %s", command->name, command->words);
+        err_set(err, ERR_USAGE, "an argument is missing; usage: hillsweep %s %s", command->name,
+                command->words);
     else if (args->word_count > command->most_words)
         err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args->words[command->most_words]);
     else

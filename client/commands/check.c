@@ -309,7 +309,7 @@ static void print_method(const struct plan_summary *plan)
         while (i + 1 < plan->rejected_count && strcmp(plan->rejected[i + 1].reason, reason) == 0)
             length += snprintf(names + length, sizeof names - (size_t)length, ", %s",
                                plan->rejected[++i].method);
-        line("", "not %s: %s", names, reason);
+        line("", "not %s, because %s", names, reason);
     }
 }
 

@@ -347,7 +347,7 @@ static void say_result(const struct export *x, const char *to)
         session_say(x->session, "%s of %s points failed (nan)", count_format(x->failed, failed),
                     count_format(x->done, points));
     if (x->failed && *x->source.view.first_failure)
-        session_say(x->session, "  the first: %s", x->source.view.first_failure);
+        session_say(x->session, "  first failed point: %s", x->source.view.first_failure);
     if (x->save.direct)
         return;
     bool has_one = x->format == FORMAT_NPY;

@@ -240,7 +240,7 @@ static void say_reason(const struct run *run)
     if (find_failed(&from, &point) == 0)
         failure_explain(from.job, point, reason, sizeof reason);
     if (*reason)
-        session_say(run->session, "  the first: %s", reason);
+        session_say(run->session, "  first failed point: %s", reason);
     source_close(&from);
 }
 
@@ -289,8 +289,8 @@ static void say_unknown(const struct run *run)
         uint64_t count = count_unknown(&from, k);
         if (count > 0)
             session_say(run->session,
-                        "%s values of %s may be wrong in every digit, as in chaos: "
-                        "their error is inf",
+                        "%s values of %s have an infinite error and may be wrong in every digit, "
+                        "as in chaos",
                         count_format(count, text), job->outputs[k].name);
     }
     source_close(&from);

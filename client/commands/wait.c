@@ -30,7 +30,7 @@ static void say_end(const struct session *s, const struct job_status *view)
                     view->state == JOB_CANCELLED ? "been cancelled" : "failed",
                     *view->reason ? ": " : "", view->reason);
     if (view->state == JOB_DONE && *view->first_failure)
-        session_say(s, "  the first: %s", view->first_failure);
+        session_say(s, "  first failed point: %s", view->first_failure);
 }
 
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)

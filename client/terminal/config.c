@@ -64,7 +64,8 @@ static int read_line(char *line, const char *file, int number, const bool *said,
             continue;
         if (said[i] || take(out, i, value, file))
             return 0;
-        return err_set(err, ERR_USAGE, "%.200s:%d: %s is %s", file, number, name, what_it_is(i));
+        return err_set(err, ERR_USAGE, "%.200s:%d: %s must be %s", file, number, name,
+                       what_it_is(i));
     }
     err_set(err, ERR_USAGE, "%.200s:%d: unknown setting \"%.40s\"", file, number, name);
     const char *near = expr_nearest(name, NAMES);
@@ -97,7 +98,7 @@ static int read_word(const char *value, int name, const char *from, bool empty, 
         return 0;
     if (take(out, name, value, from))
         return 0;
-    return err_set(err, ERR_USAGE, "%s is %s", from, what_it_is(name));
+    return err_set(err, ERR_USAGE, "%s must be %s", from, what_it_is(name));
 }
 
 int config_read(const struct config_places *p, struct config *out, struct err *err)

@@ -98,7 +98,7 @@ static int check_unknowns(struct builder *b, const struct model_text *text, cons
     mem_free(reached);
     if (has_unknown)
         return 0;
-    build_fail(b, text, "this equation contains the highest derivative of no variable");
+    build_fail(b, text, "this equation does not contain the highest derivative of any variable");
     return err_hint(b->parser.err, "constraints are not supported: differentiate it, or solve it "
                                    "for one variable and define that in \"let\"");
 }

@@ -73,7 +73,8 @@ static int parse_table(struct builder *b, struct expr_word w, size_t table, unsi
         return -1;
     if (x.node.im != NODE_NONE || (pair_uses(p->graph, x.node) & USES_STATE) != 0 ||
         !node_is_affine(p->graph, &x.node.re, 1, &time, 1)) {
-        parse_fail(p, w.at, "the argument of the table \"%.*s\" must be real and affine in t",
+        parse_fail(p, w.at,
+                   "the argument of the table \"%.*s\" must be a real linear function of t",
                    EXPR_SHOW(w));
         return err_hint(p->err, "write %.*s(t) or %.*s(a*t + b)", EXPR_SHOW(w), EXPR_SHOW(w));
     }
@@ -85,7 +86,7 @@ static int refuse_order(struct builder *b, struct expr_word w, const struct vari
 {
     struct expr_parser *p = &b->parser;
     if (v == NULL) {
-        parse_fail(p, w.at, "\"%.*s\" has a prime, but it is no variable of the equations",
+        parse_fail(p, w.at, "\"%.*s\" has a prime, but it is not a variable of the equations",
                    EXPR_SHOW(w));
         return err_hint(p->err, "write the derivative in terms of the variables, such as %s'",
                         b->variable[0].name);

@@ -11,7 +11,7 @@ static int require_output(struct builder *b, struct expr_word w)
 {
     if (b->stage == STAGE_OUTPUTS)
         return 0;
-    parse_fail(&b->parser, w.at, "\"%.*s\" is a result here, which only outputs can use",
+    parse_fail(&b->parser, w.at, "\"%.*s\" refers to a result, and can be used only in outputs",
                EXPR_SHOW(w));
     return err_hint(b->parser.err, "write the variables without a time argument; or, for a "
                                    "constant of this name, define it in \"let\"");

@@ -22,7 +22,7 @@ class FirstFailure(House):
         workers = [self.worker(), self.worker()]
         path = self.write_job(JOB)
         said = self.client("run", path, "-j", "1", broker=False, code=3).stderr
-        reason = said.split("the first: ")[1].splitlines()[0]
+        reason = said.split("first failed point: ")[1].splitlines()[0]
         self.assertRegex(reason, "cannot be continued .* c = 0.65")
         again = self.client("run", path, broker=False, code=3).stderr
         self.assertRegex(again, r"is already done: .*\n\d+ points failed")
@@ -50,7 +50,7 @@ class FirstFailure(House):
         self.client("wait", job, code=3)
         self.assertIn("leaves=1", said_by(broker))
         self.assertRegex(self.status()["first_failure"], "^output G is not a number at q = ")
-        self.assertIn(f"the first: {self.status()['first_failure']}\n", said)
+        self.assertIn(f"first failed point: {self.status()['first_failure']}\n", said)
 
 
 if __name__ == "__main__":

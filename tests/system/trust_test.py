@@ -60,7 +60,7 @@ class Trust(House):
         said = self.client("run", self.write_job(job), broker=False).stderr
         unknown = numpy.count_nonzero(numpy.isinf(numpy.load(self.path("job/A.error.npy"))))
         self.assertGreater(unknown, 0)
-        self.assertIn(f"\n{unknown} values of A may be wrong in every digit", said)
+        self.assertIn(f"\n{unknown} values of A have an infinite error", said)
         self.assertNotIn("values of B", said)
 
 

@@ -31,7 +31,7 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
     if not axes:
         raise ValueError("a figure needs an axis, but this chart is a single point")
     if "t" in options and "t" not in axes:
-        raise ValueError("this output is no series, it has no t")
+        raise ValueError("t cannot be selected, because this output is not a time series")
     given = {name: to_number(name, options.pop(name)) for name in axes if name in options}
     if "t" in axes and "t" not in given and len(axes) - len(given) > 2:
         given["t"] = axes["t"][-1]

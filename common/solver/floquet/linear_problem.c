@@ -24,7 +24,8 @@ static int note_periodic_state(struct linear_problem *p, size_t j, struct err *e
             return 0;
         }
     }
-    err_set(err, ERR_JOB_REFUSED, "%s is part of the background, which has no periodic start",
+    err_set(err, ERR_JOB_REFUSED,
+            "%s is a background variable, which \"start\": \"periodic\" cannot initialise",
             p->model->state[state].name);
     return err_hint(err, "give it an initial condition on a periodic orbit");
 }
