@@ -557,6 +557,7 @@ static void look_ahead(const struct taylor_rows *c, const struct taylor_errors *
     arrive(c, order, &step, i, 1, &a);
     make_propagators(c, &step, i, 1, &p);
     bring_errors(c, e, i, step, p, &a.z, &a.dz, to);
+    put(to->largest, i, get(e->largest, i));
     state[0] = a.z[k % WIDTH];
     state[1] = a.dz[k % WIDTH];
 }
