@@ -28,7 +28,7 @@ from hillsweep._plan import (
     make_arrays,
     prepare,
     to_threads,
-    warn_of_failures,
+    warn_of_points,
 )
 
 if TYPE_CHECKING:
@@ -266,7 +266,8 @@ def solve(
     status = np.empty(shape, dtype=np.uint8)
     errors = tuple(error.values()) if error else None
     control = to_threads(threads), follow(progress)
-    warn_of_failures(core.solve(tuple(values.values()), errors, status, *control))
+    reason = core.solve(tuple(values.values()), errors, status, *control)
+    warn_of_points(reason, error.values(), status)
     times = None
     if core.series_times:
         shape, numbers = core.series_times

@@ -79,11 +79,6 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
         raise job_error("", f"the shapes do not broadcast: {shapes}", hint) from None
 
 
-def warn_of_failures(reason: str | None) -> None:
-    if reason:
-        warn(reason, PointsWarning)
-
-
 def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIMITED) -> None:
     """Warn once: of failed points, and of values that are noise. Only limited points have any."""
     is_limited = (status if isinstance(status, int) else status.max(initial=0)) == _LIMITED
