@@ -176,21 +176,6 @@ static int read_output(struct builder *b, const struct model_text *text)
     return 0;
 }
 
-/* States that outputs have added would count as part of the system. */
-static int check_added_states(struct builder *b, const struct model *m)
-{
-    for (size_t i = 0; m->state_count > b->own_states && i < m->observable_count; i++)
-        if (m->observable[i].kind >= OBSERVE_LYAPUNOV) {
-            b->key = "output";
-            build_fail(b, NULL,
-                       "%s cannot be computed in one job with lyapunov, a Floquet output or a "
-                       "period that is found numerically",
-                       m->state[b->own_states].name);
-            return err_hint(b->parser.err, "split the outputs among two jobs");
-        }
-    return 0;
-}
-
 /* Definitions that nothing uses are checked too. */
 static int check_definitions(struct builder *b)
 {
@@ -262,8 +247,7 @@ static int run_pass(struct builder *b, struct model **out)
     model_compact(m, b->d->parameter_count);
     if (m->times.value == NULL)
         fix_times(m, b->d->times.value);
-    return check_definitions(b) || check_added_states(b, m) || conditions_check_start(b, m) ? -1
-                                                                                            : 0;
+    return check_definitions(b) || conditions_check_start(b, m) ? -1 : 0;
 }
 
 /* A constant such as 1/im(c) may be infinite only because the pass is not the last. So a pass is

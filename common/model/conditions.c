@@ -110,8 +110,10 @@ int conditions_check_start(struct builder *b, struct model *m)
     for (size_t i = 0; i < m->observable_count; i++)
         needs_all |= observable_needs_trajectory(&m->observable[i]);
     struct period_terms terms = {0};
-    if (!needs_all && m->observable_count > 0)
+    if (!needs_all && m->observable_count > 0) {
+        model_remove_auxiliaries(m); /* of definitions that no output uses */
         period_terms_init(&terms, m, b->d->starts_periodic);
+    }
     int status = 0;
     for (size_t i = 0; status == 0 && i < b->own_states; i++)
         if (m->state[i].initial == NODE_NONE &&

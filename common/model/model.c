@@ -87,6 +87,16 @@ void model_destroy(struct model *m)
     mem_free(m);
 }
 
+void model_remove_auxiliaries(struct model *m)
+{
+    while (m->state_count > 0 && m->state[m->state_count - 1].is_auxiliary)
+        mem_free(m->state[--m->state_count].name);
+    while (m->event_count > 0 && m->event[m->event_count - 1].is_auxiliary) {
+        mem_free(m->event[--m->event_count].name);
+        mem_free(m->event[m->event_count].reset);
+    }
+}
+
 node_id model_add_state(struct model *m, const char *name)
 {
     size_t index = m->state_count;

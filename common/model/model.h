@@ -26,6 +26,9 @@ struct model_state {
     node_id initial; /* a point node; NODE_NONE if no observable needs it */
     double atol;
     enum state_part { STATE_REAL, STATE_RE, STATE_IM } part; /* STATE_IM follows its STATE_RE */
+    /* It serves an output, as a sensitivity does, and is no part of the system. Such states come
+     * last, and the others do not depend on them. */
+    bool is_auxiliary;
 };
 
 /* A piecewise polynomial: on [breakpoint[i], breakpoint[i + 1]) it is the sum over k of
@@ -45,6 +48,7 @@ struct model_event {
     node_id condition;
     bool includes_zero; /* the condition also holds at 0, which matters at the initial time only */
     bool stops;
+    bool is_auxiliary; /* it resets auxiliary states only; such events come last */
     node_id *reset; /* [state_count] new values, NODE_NONE for unchanged states; NULL: no resets */
 };
 
@@ -137,6 +141,8 @@ struct model *model_create(void);
 /* Returns an owned copy, in which all node ids stay valid: the start of a transformation. */
 struct model *model_copy(const struct model *from);
 void model_destroy(struct model *m);
+/* Observables and outputs that use the removed states stay, and must not be evaluated. */
+void model_remove_auxiliaries(struct model *m);
 
 /* These copy the name and return the node of the new variable. A new state has no right-hand side
  * and no initial condition yet. */

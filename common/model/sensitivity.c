@@ -25,11 +25,6 @@ void sensitivity_refuse(struct variational *v, const char *fault, const char *re
     v->remedy = remedy != NULL ? remedy : difference;
 }
 
-bool sensitivity_is_own_event(const struct model_event *e)
-{
-    return strcmp(e->name, JUMP_EVENT) != 0;
-}
-
 /* ---- added states ---- */
 
 node_id sensitivity_find_state(struct variational *v, node_id parameter, size_t origin)
@@ -52,6 +47,7 @@ node_id sensitivity_add_state(struct variational *v, node_id parameter, size_t o
         buf_printf(&name, "diff(%s, %s)", m->state[origin].name,
                    m->parameter[m->graph.node[parameter].index]);
     node_id node = model_add_state(m, buf_text(&name));
+    m->state[added.state].is_auxiliary = true;
     buf_fini(&name);
     buf_add(&v->added, &added, sizeof added);
     return node;
@@ -247,7 +243,7 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
             continue;
         if (is_reset_by(m, e, condition))
             sensitivity_refuse(v, "the reset of an event can make another condition true", NULL);
-        if (own == NULL && sensitivity_is_own_event(e) &&
+        if (own == NULL && !e->is_auxiliary &&
             compare_signs(&m->graph, e->condition, condition) != 0)
             sensitivity_refuse(v, "a condition or a jump coincides with an event",
                                "use the name of the event, as in first(impact)");
@@ -266,7 +262,7 @@ static void add_jump_events(struct variational *v, node_id jump)
         return;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-        if (!sensitivity_is_own_event(e) && compare_signs(&m->graph, e->condition, x.a) != 0)
+        if (e->is_auxiliary && compare_signs(&m->graph, e->condition, x.a) != 0)
             return;
     sensitivity_check_crossing(v, x.a, NULL);
     node_id rate = sensitivity_rate(v, x.a), below = rate, above = rate;
@@ -275,8 +271,8 @@ static void add_jump_events(struct variational *v, node_id jump)
     if (below != above)
         sensitivity_refuse(v, "the solution may stick to a discontinuity, as in dry friction",
                            "smooth the jump, as in tanh(x'/0.001) for sign(x')");
-    model_add_event(m, JUMP_EVENT, x.a);
-    model_add_event(m, JUMP_EVENT, node_neg(&m->graph, x.a));
+    model_add_event(m, JUMP_EVENT, x.a)->is_auxiliary = true;
+    model_add_event(m, JUMP_EVENT, node_neg(&m->graph, x.a))->is_auxiliary = true;
 }
 
 /* ---- derivatives of functions ---- */
@@ -417,7 +413,7 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     varied[n] = e->condition;
     before[n] = sensitivity_rate(v, e->condition);
     vary_nodes(v, varied, n + 1, varied);
-    if (!sensitivity_is_own_event(e)) {
+    if (e->is_auxiliary) {
         take_side(g, before, n + 1, e->condition, -1);
         take_side(g, after, n, e->condition, 1);
     }
@@ -454,7 +450,7 @@ static void add_equations(struct variational *v, const struct group *s, const bo
     for (struct model_event *e = m->event; v->fault == NULL && e < m->event + m->event_count; e++) {
         if (e->stops)
             continue;
-        if (sensitivity_is_own_event(e) && e->reset != NULL)
+        if (!e->is_auxiliary && e->reset != NULL)
             sensitivity_check_crossing(v, e->condition, e);
         add_resets(v, s, rhs, e);
     }

@@ -37,7 +37,4 @@ bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving);
 void sensitivity_check_crossing(struct variational *v, node_id condition,
                                 const struct model_event *own);
 
-/* Whether the event belongs to the job, and was not added for a jump of the right-hand side. */
-bool sensitivity_is_own_event(const struct model_event *e);
-
 #endif

@@ -5,6 +5,14 @@
 #include "common/model/structure.h"
 #include <math.h>
 
+/* Returns the number of all states, which the caller must restore. */
+static size_t hide_auxiliary_states(struct builder *b)
+{
+    const size_t all = b->m->state_count;
+    b->m->state_count = b->own_states;
+    return all;
+}
+
 /* ---- the period ---- */
 
 static bool has_stroboscope(struct model_texts texts)
@@ -23,7 +31,10 @@ int spectrum_resolve_period(struct builder *b)
     if (b->has_period)
         return 0;
     b->has_period = true;
-    return period_resolve(b->m, with_forcing, &b->period, b->parser.err);
+    const size_t all = hide_auxiliary_states(b);
+    const int status = period_resolve(b->m, with_forcing, &b->period, b->parser.err);
+    b->m->state_count = all;
+    return status;
 }
 
 /* Gives a failure of period_resolve the place of w. */
@@ -73,7 +84,9 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
     struct expr_parser *p = &b->parser;
     struct observable o = observable_of(kind);
     struct structure s;
+    const size_t all = hide_auxiliary_states(b);
     structure_init(&s, b->m);
+    b->m->state_count = all;
     const size_t count = structure_count_multipliers(&s);
     const bool is_complex = s.is_complex;
     structure_fini(&s);
@@ -119,6 +132,7 @@ static int add_fundamental(struct builder *b, struct expr_word w, int k)
     b->fundamental[k] = m->state_count;
     for (int i = 0; i < 2; i++) {
         added[i] = model_add_state(m, names[k][i]);
+        m->state[m->state_count - 1].is_auxiliary = true;
         m->state[m->state_count - 1].initial = node_constant(&m->graph, i == k);
     }
     node_differentiate(&m->graph, &z->highest.re, 1, own, added, 2, &rate);

@@ -207,7 +207,7 @@ static node_id vary_extremum(struct variational *v, const struct observable *o, 
     bool has_corner = sensitivity_has_jump(v, smooth, is_fixed) ||
                       sensitivity_has_jump(v, sensitivity_rate(v, smooth), is_fixed);
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-        has_corner |= e->reset != NULL && sensitivity_is_own_event(e);
+        has_corner |= e->reset != NULL && !e->is_auxiliary;
     if (has_corner)
         sensitivity_refuse(v, "the extremum may lie at a corner, a jump or an event",
                            "use the value at a turning point, as in x(first(x' < 0))");

@@ -14,6 +14,8 @@ enum { METHODS = sizeof methods / sizeof *methods };
 
 struct model_plan {
     struct model_problem problem;
+    struct model *system; /* the model without its auxiliary states, if it has any */
+    struct model_problem floquet_problem;
     struct model_axis axis[MODEL_PARAMETERS_MAX];
     size_t count; /* of the methods that the model needs */
     const struct model_method *method[METHODS];
@@ -49,6 +51,18 @@ static int check_observables(const struct model *m, struct err *err)
     return 0;
 }
 
+/* Auxiliary states are no part of the monodromy matrix. */
+static const struct model_problem *pose_floquet_problem(struct model_plan *plan)
+{
+    const struct model *m = plan->problem.model;
+    if (m->state_count == 0 || !m->state[m->state_count - 1].is_auxiliary)
+        return &plan->problem;
+    plan->system = model_copy(m);
+    model_remove_auxiliaries(plan->system);
+    plan->floquet_problem = (struct model_problem){plan->system, plan->axis, &system_method};
+    return &plan->floquet_problem;
+}
+
 int model_plan_create(const struct model *m, const struct model_axis *axis, struct model_plan **out,
                       struct err *err)
 {
@@ -61,7 +75,9 @@ int model_plan_create(const struct model *m, const struct model_axis *axis, stru
     for (size_t k = 0; k < METHODS; k++) {
         if (!is_needed(methods[k], m))
             continue;
-        if (methods[k]->setup(&plan->problem, &plan->shared[plan->count], err) != 0) {
+        const struct model_problem *problem =
+            methods[k] == &floquet_method ? pose_floquet_problem(plan) : &plan->problem;
+        if (methods[k]->setup(problem, &plan->shared[plan->count], err) != 0) {
             model_plan_destroy(plan);
             return -1;
         }
@@ -75,6 +91,7 @@ void model_plan_destroy(struct model_plan *plan)
 {
     for (size_t k = 0; plan != NULL && k < plan->count; k++)
         plan->method[k]->destroy(plan->shared[k]);
+    model_destroy(plan != NULL ? plan->system : NULL);
     mem_free(plan);
 }
 

@@ -3,6 +3,14 @@
 
 #include "common/simd/elementary.h"
 #include <math.h>
+#include <string.h>
+
+/* The Lyapunov exponent is that of the system without its auxiliary states. */
+static void clear_auxiliary_growth(struct system_work *w)
+{
+    for (size_t i = w->state_count; i > 0 && w->system->model->state[i - 1].is_auxiliary; i--)
+        memset(tangent_of(w, w->error_tangents, i - 1), 0, w->lanes * sizeof(double));
+}
 
 /* The logarithm of the Euclidean norm of the growth tangent, including its renormalisations. */
 static void find_log_growth(struct system_work *w)
@@ -22,6 +30,8 @@ static void find_log_growth(struct system_work *w)
 uint32_t dense_show(struct system_work *w, uint32_t accepted)
 {
     bool needs_growth = w->tangent_count > w->error_tangents;
+    if (needs_growth)
+        clear_auxiliary_growth(w);
     w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
     w->observed &= accepted;
     if (w->observed == 0)

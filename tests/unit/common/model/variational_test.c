@@ -210,8 +210,6 @@ static void test_refusals(void **state)
     assert_refused(DUFFING "let E: x^2; out: diff(x(1), E)", "out", 12, "real constant", "x0");
     assert_refused(DUFFING "out: diff(x(1))", "out", 1, "takes 2 arguments", "diff(x(10), k)");
     assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "another result", "nesting");
-    assert_refused(DUFFING "to: 9; out: diff(x(1), a); out: lyapunov", "output", 0,
-                   "diff(x, a) cannot be computed in one job with lyapunov", "two jobs");
 }
 
 int main(void)
