@@ -42,6 +42,11 @@ class Case(unittest.TestCase):
 
 
 class NothingIsDropped(Case):
+    def test_events_of_the_second_order_form(self):
+        ground = {"ground": {"when": "z < 0", "stop": True}}
+        chart = hs.solve(ddz="-g", start=[1, 0], t=9, g=[2, 8], events=ground, output={"T": "end"})
+        np.testing.assert_allclose(chart["T"], [1, 0.5])
+
     def test_period_without_w(self):
         job = {"ddz": "-(a - 2*q*cos(2*t))*z", "a": [1.5], "q": [1], "output": ["trace"]}
         for base in {}, {"z": {"period": "pi"}}:

@@ -41,7 +41,7 @@ class ResponseWriter(Writer):
         for key in list(keywords):
             if key in _Z_KEYS:
                 self.z[key] = keywords.pop(key)
-            elif key in _JOB_KEYS:
+            elif key in _JOB_KEYS or (key == "events" and isinstance(keywords[key], dict)):
                 self.job[key] = keywords.pop(key)
         self._write_names(axes | keywords, options)
         if self.function is not None:
