@@ -172,6 +172,11 @@ class Pages(House):
                     if fragment:
                         self.assertIn(fragment, anchors(texts[target]))
 
+    def test_the_index_lists_every_chapter(self):
+        linked = set(re.findall(r"\]\(([\w-]+\.md)\)", pages()["client/docs/README.md"]))
+        chapters = {os.path.basename(path) for path in glob.glob(ROOT + "/client/docs/*.md")}
+        self.assertEqual(linked, chapters - {"README.md"})
+
 
 class Words(House):
     def test_a_finished_run_answers_alike(self):

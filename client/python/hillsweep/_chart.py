@@ -155,15 +155,14 @@ class Chart(Points):
         return _plot.plot(self, output, ax, options)
 
     def explore(self) -> Page:
-        """The chart as a page: it is solved anew as one moves in it, or changes the drive.
+        """Return a web page that solves the chart again as you pan, zoom or edit the equation.
 
-        A notebook shows it; ``chart.explore().save("chart.html")`` writes it. It takes the program
-        hillsweep.
+        A notebook displays it; ``chart.explore().save("chart.html")`` writes it to a file.
         """
         return make_page(self._complete_job())
 
     def to_xarray(self) -> xarray.Dataset:
-        """All of it as an xarray.Dataset, with the names of a file of the command line."""
+        """Return the chart as an xarray.Dataset, with the layout of a NetCDF export."""
         import xarray
 
         dims = tuple(self.axes)
