@@ -63,7 +63,7 @@ struct trajectory_request {
     float *const *error;    /* the same; may be NULL */
 };
 
-/* Needs a model plan. It takes 16 bytes per value beyond the results. If the job leaves initial
+/* Needs a job with a model. If the job leaves initial
  * conditions out, the first of them is 1 and the others are 0. Invalid times give ERR_USAGE. */
 int executor_variables(struct executor *e, const struct trajectory_request *request,
                        uint8_t *status, struct err *err);

@@ -1,18 +1,18 @@
 /* One point of a model plan over time. A copy of the model, whose observables are the wanted time
- * series, is solved in one pass. The copy and its plan are kept for later calls with the same
- * times. */
+ * series, is solved in one pass into the caller's arrays. The copy and its plan are kept for later
+ * calls with the same span and number of times. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
 #include <math.h>
 #include <string.h>
 
-enum { CACHED_VALUES_MAX = 1 << 20 }; /* a longer trajectory is freed after its call */
-
 struct model_trajectory {
     struct model *model;
     struct model_plan *plan;
-    struct model_batch batch;
+    struct model_solver *solver;
+    struct point_table table;
+    double span[2];
     size_t variable_count;
     size_t *variable, *observable; /* [variable_count] */
 };
@@ -24,13 +24,11 @@ static const struct model *plan_model(struct executor *e)
     return executor_find_model(e)->model;
 }
 
-static struct point_table *load_point(struct model_batch *b, const struct model_plan *plan,
-                                      const double *coordinates)
+static void solve_point(struct model_solver *solver, struct point_table *t, const double *coordinates)
 {
-    struct point_table *t = model_batch_begin(b, plan, 1);
     for (size_t i = 0; i < t->model->parameter_count; i++)
         t->parameter[i][0] = coordinates[i];
-    return t;
+    model_solver_run(solver, t, &(struct progress){executor_poll, NULL, 0});
 }
 
 /* The node must not use observables. */
@@ -64,9 +62,8 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
     for (size_t i = 0; i < m->observable_count; i++) {
         if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model(e)->plan == NULL)
             continue;
-        struct point_table *t =
-            load_point(&e->cache->batch, executor_find_model(e)->plan, coordinates);
-        model_solver_run(e->cache->batch.solver, t, &(struct progress){executor_poll, NULL, 0});
+        struct point_table *t = model_batch_begin(&e->cache->batch, executor_find_model(e)->plan, 1);
+        solve_point(e->cache->batch.solver, t, coordinates);
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
     return 0;
@@ -120,18 +117,14 @@ static void complete_initial_conditions(struct model *m)
         }
 }
 
-/* The times of the request, after the initial time unless they begin with it. */
-static void replace_times(struct model *m, const struct trajectory_request *r, double start)
+/* The times themselves are borrowed by the point table. */
+static void replace_times(struct model *m, size_t count, const double *span)
 {
-    size_t first = r->t[0] != start;
-    double *value = mem_alloc(first + r->count, sizeof *value);
-    value[0] = start;
-    memcpy(value + first, r->t, r->count * sizeof *value);
     mem_free(m->times.value);
     mem_free(m->times.node);
-    m->times = (struct model_times){.count = first + r->count, .value = value};
-    m->times.from = node_constant(&m->graph, start);
-    m->times.to = node_constant(&m->graph, r->t[r->count - 1]);
+    m->times = (struct model_times){.count = count};
+    m->times.from = node_constant(&m->graph, span[0]);
+    m->times.to = node_constant(&m->graph, span[1]);
 }
 
 static node_id find_node(struct model *m, size_t variable)
@@ -144,7 +137,8 @@ void model_trajectory_destroy(struct model_trajectory *d)
 {
     if (d == NULL)
         return;
-    model_batch_fini(&d->batch);
+    point_table_fini(&d->table);
+    model_solver_destroy(d->solver);
     model_plan_destroy(d->plan);
     model_destroy(d->model);
     mem_free(d->variable);
@@ -160,7 +154,9 @@ static struct model_trajectory *derive(struct executor *e, const struct trajecto
     struct model *m = d->model = model_copy(problem->model);
     drop_observables(m);
     complete_initial_conditions(m);
-    replace_times(m, r, start);
+    d->span[0] = start;
+    d->span[1] = r->t[r->count - 1];
+    replace_times(m, r->count, d->span);
     d->variable_count = r->variable_count;
     d->variable = mem_alloc(r->variable_count, sizeof *d->variable);
     d->observable = mem_alloc(r->variable_count, sizeof *d->observable);
@@ -172,20 +168,21 @@ static struct model_trajectory *derive(struct executor *e, const struct trajecto
         d->variable[k] = r->variable[k];
         d->observable[k] = m->graph.node[added].index;
     }
-    if (model_plan_create(m, problem->axis, &d->plan, err) == 0)
-        return d;
-    model_trajectory_destroy(d);
-    return NULL;
+    if (model_plan_create(m, problem->axis, &d->plan, err) != 0) {
+        model_trajectory_destroy(d);
+        return NULL;
+    }
+    d->solver = model_solver_create(d->plan, isa_default());
+    point_table_init_borrowing(&d->table, m);
+    return d;
 }
 
 static bool serves(const struct model_trajectory *d, const struct trajectory_request *r,
                    double start)
 {
-    size_t first = r->t[0] != start;
     return d != NULL && d->variable_count == r->variable_count &&
            memcmp(d->variable, r->variable, r->variable_count * sizeof *r->variable) == 0 &&
-           d->model->times.count == first + r->count && d->model->times.value[0] == start &&
-           memcmp(d->model->times.value + first, r->t, r->count * sizeof *r->t) == 0;
+           d->model->times.count == r->count && d->span[0] == start && d->span[1] == r->t[r->count - 1];
 }
 
 /* ---- solving ---- */
@@ -208,30 +205,37 @@ static int check_times(const struct trajectory_request *r, double start, struct 
     return 0;
 }
 
-static float round_up(double x)
+static void lend_arrays(struct model_trajectory *d, const struct trajectory_request *r)
 {
-    float rounded = (float)x;
-    return (double)rounded < x ? nextafterf(rounded, INFINITY) : rounded;
+    d->table.series->time = r->t;
+    for (size_t k = 0; k < r->variable_count; k++) {
+        d->table.observed[d->observable[k]].value = r->value[k];
+        d->table.series->error[d->observable[k]] = r->error != NULL ? r->error[k] : NULL;
+    }
 }
 
-static uint8_t store_results(const struct model_trajectory *d, const struct trajectory_request *r)
+/* A variable that was requested twice has been written once. */
+static void copy_duplicates(const struct model_trajectory *d, const struct trajectory_request *r)
 {
-    const struct point_table *t = &d->batch.table;
-    size_t first = d->model->times.count - r->count;
-    bool has_overflow = false, is_limited = t->is_limited[0];
     for (size_t k = 0; k < r->variable_count; k++) {
-        const struct observed *series = &t->observed[d->observable[k]];
-        for (size_t i = 0; i < r->count; i++) {
-            has_overflow |= isinf(series->value[first + i]) != 0;
-            is_limited |= isinf(series->error[first + i]) != 0;
-            r->value[k][i] = series->value[first + i];
-            if (r->error != NULL)
-                r->error[k][i] = round_up(series->error[first + i]);
-        }
+        const size_t j = d->observable[k];
+        if (d->table.observed[j].value == r->value[k])
+            continue;
+        memcpy(r->value[k], d->table.observed[j].value, r->count * sizeof **r->value);
+        if (r->error != NULL)
+            memcpy(r->error[k], d->table.series->error[j], r->count * sizeof **r->error);
     }
+}
+
+static uint8_t find_status(const struct point_table *t, const struct trajectory_request *r)
+{
+    bool has_overflow = false;
+    for (size_t k = 0; k < r->variable_count; k++)
+        for (size_t i = 0; i < r->count; i++)
+            has_overflow |= isinf(r->value[k][i]) != 0;
     if (t->has_failed[0])
         return POINT_FAILED;
-    return has_overflow ? POINT_OVERFLOW : is_limited ? POINT_LIMITED : POINT_DONE;
+    return has_overflow ? POINT_OVERFLOW : t->is_limited[0] ? POINT_LIMITED : POINT_DONE;
 }
 
 int model_trajectory_solve(struct executor *e, const struct trajectory_request *r, uint8_t *status,
@@ -248,13 +252,11 @@ int model_trajectory_solve(struct executor *e, const struct trajectory_request *
     struct model_trajectory *d = *cached;
     if (d == NULL)
         return -1;
-    struct point_table *t = load_point(&d->batch, d->plan, r->coordinates);
-    model_solver_run(d->batch.solver, t, &(struct progress){executor_poll, NULL, 0});
-    *status = store_results(d, r);
-    model_batch_note_failure(e, t);
-    if (r->count * (r->variable_count + 1) > CACHED_VALUES_MAX) {
-        model_trajectory_destroy(d);
-        *cached = NULL;
-    }
+    point_table_reset(&d->table, 1);
+    lend_arrays(d, r);
+    solve_point(d->solver, &d->table, r->coordinates);
+    copy_duplicates(d, r);
+    *status = find_status(&d->table, r);
+    model_batch_note_failure(e, &d->table);
     return 0;
 }

@@ -8,14 +8,22 @@
 #include <stdio.h>
 #include <string.h>
 
-void point_table_init(struct point_table *t, const struct model *m, size_t capacity)
+static bool is_borrowed(const struct point_table *t, size_t observable)
 {
-    *t = (struct point_table){.model = m, .capacity = capacity};
+    return t->series != NULL && t->model->observable[observable].kind == OBSERVE_SERIES;
+}
+
+static void allocate_columns(struct point_table *t)
+{
+    const struct model *m = t->model;
+    const size_t capacity = t->capacity;
     t->parameter = mem_alloc(m->parameter_count + 1, sizeof *t->parameter);
     for (size_t j = 0; j < m->parameter_count; j++)
         t->parameter[j] = mem_alloc(capacity, sizeof(double));
     t->observed = mem_alloc(m->observable_count + 1, sizeof *t->observed);
     for (size_t j = 0; j < m->observable_count; j++) {
+        if (is_borrowed(t, j))
+            continue;
         t->observed[j].value = mem_alloc(capacity, m->observable[j].length * sizeof(double));
         t->observed[j].error = mem_alloc(capacity, m->observable[j].length * sizeof(double));
     }
@@ -25,14 +33,29 @@ void point_table_init(struct point_table *t, const struct model *m, size_t capac
     t->inputs = mem_alloc(m->parameter_count + m->observable_count + 1, sizeof *t->inputs);
 }
 
+void point_table_init(struct point_table *t, const struct model *m, size_t capacity)
+{
+    *t = (struct point_table){.model = m, .capacity = capacity};
+    allocate_columns(t);
+}
+
+void point_table_init_borrowing(struct point_table *t, const struct model *m)
+{
+    *t = (struct point_table){.model = m, .capacity = 1, .series = mem_alloc(1, sizeof *t->series)};
+    t->series->error = mem_alloc(m->observable_count + 1, sizeof *t->series->error);
+    allocate_columns(t);
+}
+
 void point_table_fini(struct point_table *t)
 {
     for (size_t j = 0; t->parameter != NULL && j < t->model->parameter_count; j++)
         mem_free(t->parameter[j]);
     for (size_t j = 0; t->observed != NULL && j < t->model->observable_count; j++) {
-        mem_free(t->observed[j].value);
+        mem_free(is_borrowed(t, j) ? NULL : t->observed[j].value);
         mem_free(t->observed[j].error);
     }
+    mem_free(t->series != NULL ? t->series->error : NULL);
+    mem_free(t->series);
     mem_free(t->parameter);
     mem_free(t->observed);
     mem_free(t->grid_index);
@@ -52,7 +75,7 @@ void point_table_reset(struct point_table *t, size_t count)
     memset(t->is_limited, 0, count * sizeof *t->is_limited);
     memset(t->has_failed, 0, count * sizeof *t->has_failed);
     for (size_t j = 0; j < t->model->observable_count; j++)
-        for (size_t i = 0; t->model->observable[j].length == 1 && i < count; i++)
+        for (size_t i = 0; t->model->observable[j].length == 1 && !is_borrowed(t, j) && i < count; i++)
             t->observed[j].value[i] = t->observed[j].error[i] = NAN;
 }
 
@@ -76,6 +99,8 @@ struct evaluator_inputs point_table_inputs(const struct point_table *t, size_t f
         t->inputs[j] = (struct variable_values){t->parameter[j] + first, NULL, 1};
     for (size_t j = 0; j < m->observable_count; j++) {
         const size_t length = m->observable[j].length;
+        if (is_borrowed(t, j)) /* no node uses it, and its input stays zero */
+            continue;
         observable[j] = (struct variable_values){t->observed[j].value + first * length,
                                                  t->observed[j].error + first * length, length};
     }

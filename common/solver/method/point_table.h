@@ -17,6 +17,12 @@ struct observed {
     double *value, *error; /* [count][length of the observable] */
 };
 
+/* The series of one point in the caller's arrays, which may be too long to be copied. */
+struct borrowed_series {
+    const double *time; /* instead of the model's times; the first may follow the initial time */
+    float **error;      /* [observable_count][length], rounded up; NULL where they are not wanted */
+};
+
 struct point_table {
     const struct model *model; /* borrowed */
     size_t count, capacity;
@@ -29,9 +35,13 @@ struct point_table {
     size_t first_failure;            /* the failed point with the lowest index, and ... */
     char reason[POINT_REASON_BYTES]; /* ... why it failed; "" if none did */
     struct variable_values *inputs;  /* the storage of point_table_inputs */
+    struct borrowed_series *series;  /* NULL unless the table was made for that */
 };
 
 void point_table_init(struct point_table *t, const struct model *m, size_t capacity);
+/* A table of one point without room for series. Before it is solved, the caller sets t->series and
+ * the `value` of each observable of the kind OBSERVE_SERIES. */
+void point_table_init_borrowing(struct point_table *t, const struct model *m);
 void point_table_fini(struct point_table *t);
 
 /* Starts a batch of count <= capacity scattered points, none of them limited or failed. Observables

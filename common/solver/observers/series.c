@@ -4,6 +4,14 @@
  * The error of such a sample includes the jump, which is known at the step after the event. */
 #include "common/solver/observers/sampler.h"
 
+enum { CHUNK = 256 }; /* errors of a borrowed series that are rounded together */
+
+/* Where the samples of a lane go. Errors are doubles, rounded floats, or not wanted. */
+struct series_target {
+    double *value, *error;
+    float *rounded_error;
+};
+
 struct series_lane {
     const double *time, *time_error; /* time_error may be NULL */
     size_t next;
@@ -73,6 +81,30 @@ static bool start_series(struct observer *ob, size_t lane)
     return observer_extend(ob, lane, &last);
 }
 
+static struct series_target find_target(const struct observer *ob, size_t lane)
+{
+    const struct point_table *t = ob->owner->points;
+    const size_t j = ob->setup->observable;
+    if (t->series != NULL)
+        return (struct series_target){t->observed[j].value, NULL, t->series->error[j]};
+    const struct observed result = observer_result(ob, lane);
+    return (struct series_target){result.value, result.error, NULL};
+}
+
+/* The factor makes up for rounding to nearest, and the term for underflow. */
+static float round_up(double error)
+{
+    return (float)(error * (1 + 0x1p-23) + (error > 0 ? 0x1p-149 : 0));
+}
+
+static void add_error(const struct series_target *to, size_t k, double more)
+{
+    if (to->error != NULL)
+        to->error[k] += more;
+    else if (to->rounded_error != NULL)
+        to->rounded_error[k] = round_up((double)to->rounded_error[k] + more);
+}
+
 static bool is_near_event(const struct series_lane *l, size_t k)
 {
     const double own = l->time_error != NULL ? l->time_error[k] : 0;
@@ -85,16 +117,40 @@ static void include_jump(struct observer *ob, const struct dense_step *step, siz
 {
     struct series_workspace *w = ob->workspace;
     struct series_lane *l = &w->lane[lane];
-    double *error = observer_result(ob, lane).error;
+    const struct series_target to = find_target(ob, lane);
     if (isnan(l->jump)) {
         const struct uncertain start = {step->start[lane], 0};
         const double after = sampler_read_one(&w->sampler, ob->owner, step, lane, start).value;
         l->jump = isnan(after - l->before) ? INFINITY : fabs(after - l->before);
         for (size_t k = first; k > 0 && is_near_event(l, k - 1); k--)
-            error[k - 1] += l->jump;
+            add_error(&to, k - 1, l->jump);
     }
     for (size_t k = first; k < l->next && is_near_event(l, k); k++)
-        error[k] += l->jump;
+        add_error(&to, k, l->jump);
+}
+
+/* Reads the samples from the lane's next one up to `end`. */
+static void read_samples(struct observer *ob, const struct dense_step *step, size_t lane, size_t end)
+{
+    struct series_workspace *w = ob->workspace;
+    const struct series_lane *l = &w->lane[lane];
+    const struct series_target to = find_target(ob, lane);
+    double chunk[CHUNK];
+    for (size_t first = l->next; first < end;) {
+        size_t room = ob->what->length - first;
+        room = to.error == NULL && room > CHUNK ? CHUNK : room;
+        const struct sample_request request = {
+            .time = l->time + first,
+            .time_error = l->time_error != NULL ? l->time_error + first : NULL,
+            .count = end - first < room ? end - first : room,
+            .room = room,
+            .value = to.value + first,
+            .error = to.error != NULL ? to.error + first : chunk};
+        sampler_read(&w->sampler, ob->owner, step, lane, &request);
+        for (size_t k = 0; to.rounded_error != NULL && k < request.count; k++)
+            to.rounded_error[first + k] = round_up(request.error[k]);
+        first += request.count;
+    }
 }
 
 static void step_lane(struct observer *ob, const struct dense_step *step, size_t lane)
@@ -108,15 +164,7 @@ static void step_lane(struct observer *ob, const struct dense_step *step, size_t
         next += 8;
     while (next < length && direction * l->time[next] <= end)
         next++;
-    const struct observed result = observer_result(ob, lane);
-    const struct sample_request request = {.time = l->time + first,
-                                           .time_error =
-                                               l->time_error != NULL ? l->time_error + first : NULL,
-                                           .count = next - first,
-                                           .room = length - first,
-                                           .value = result.value + first,
-                                           .error = result.error + first};
-    sampler_read(&w->sampler, ob->owner, step, lane, &request);
+    read_samples(ob, step, lane, next);
     l->next = next;
     if (l->event_time.error > 0)
         include_jump(ob, step, lane, first);
@@ -153,11 +201,14 @@ static void note_reset(struct observer *ob, const struct dense_step *step, size_
 static void finish_series(struct observer *ob, size_t lane, enum trajectory_end end)
 {
     const struct series_workspace *w = ob->workspace;
-    const struct observed result = observer_result(ob, lane);
+    const struct series_target to = find_target(ob, lane);
     const struct uncertain missing = missing_value(end);
     for (size_t k = w->lane[lane].next; k < ob->what->length; k++) {
-        result.value[k] = missing.value;
-        result.error[k] = missing.error;
+        to.value[k] = missing.value;
+        if (to.error != NULL)
+            to.error[k] = missing.error;
+        else if (to.rounded_error != NULL)
+            to.rounded_error[k] = (float)missing.error;
     }
 }
 

@@ -115,7 +115,7 @@ static void look_at_phase(struct ode_work *w, size_t k, struct tape_phase *p)
 /* Whether the phases of lane k are looked at now: one that was taken out always is. */
 static int is_due(const struct ode_work *w, size_t k)
 {
-    int is_wanted = fmod(w->steps[k], STEPS_EACH) == 0;
+    int is_wanted = (int)w->steps[k] % STEPS_EACH == 0;
     for (size_t i = 0; i < w->phase_count; i++)
         is_wanted |= w->phases[i].keep[k] == 0;
     return is_wanted && w->steps[k] >= STEPS_LEAST && w->lane[k].point != NONE &&
@@ -127,7 +127,7 @@ static void look_at_lane(struct ode_work *w, size_t k)
     for (size_t i = 0; i < w->phase_count; i++) {
         if (w->phases[i].keep[k] == 0 && !(fabs(w->phases[i].rate[k]) >= w->slowest[k]))
             w->errors[0].method[0][k] = w->errors[0].method[2][k] = INFINITY;
-        else if (fmod(w->steps[k], STEPS_EACH) == 0)
+        else if ((int)w->steps[k] % STEPS_EACH == 0)
             look_at_phase(w, k, &w->phases[i]);
     }
 }
