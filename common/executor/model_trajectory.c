@@ -24,7 +24,8 @@ static const struct model *plan_model(struct executor *e)
     return executor_find_model(e)->model;
 }
 
-static void solve_point(struct model_solver *solver, struct point_table *t, const double *coordinates)
+static void solve_point(struct model_solver *solver, struct point_table *t,
+                        const double *coordinates)
 {
     for (size_t i = 0; i < t->model->parameter_count; i++)
         t->parameter[i][0] = coordinates[i];
@@ -62,7 +63,8 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
     for (size_t i = 0; i < m->observable_count; i++) {
         if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model(e)->plan == NULL)
             continue;
-        struct point_table *t = model_batch_begin(&e->cache->batch, executor_find_model(e)->plan, 1);
+        struct point_table *t =
+            model_batch_begin(&e->cache->batch, executor_find_model(e)->plan, 1);
         solve_point(e->cache->batch.solver, t, coordinates);
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
@@ -182,7 +184,8 @@ static bool serves(const struct model_trajectory *d, const struct trajectory_req
 {
     return d != NULL && d->variable_count == r->variable_count &&
            memcmp(d->variable, r->variable, r->variable_count * sizeof *r->variable) == 0 &&
-           d->model->times.count == r->count && d->span[0] == start && d->span[1] == r->t[r->count - 1];
+           d->model->times.count == r->count && d->span[0] == start &&
+           d->span[1] == r->t[r->count - 1];
 }
 
 /* ---- solving ---- */

@@ -75,7 +75,8 @@ void point_table_reset(struct point_table *t, size_t count)
     memset(t->is_limited, 0, count * sizeof *t->is_limited);
     memset(t->has_failed, 0, count * sizeof *t->has_failed);
     for (size_t j = 0; j < t->model->observable_count; j++)
-        for (size_t i = 0; t->model->observable[j].length == 1 && !is_borrowed(t, j) && i < count; i++)
+        for (size_t i = 0; t->model->observable[j].length == 1 && !is_borrowed(t, j) && i < count;
+             i++)
             t->observed[j].value[i] = t->observed[j].error[i] = NAN;
 }
 

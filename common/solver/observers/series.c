@@ -130,7 +130,8 @@ static void include_jump(struct observer *ob, const struct dense_step *step, siz
 }
 
 /* Reads the samples from the lane's next one up to `end`. */
-static void read_samples(struct observer *ob, const struct dense_step *step, size_t lane, size_t end)
+static void read_samples(struct observer *ob, const struct dense_step *step, size_t lane,
+                         size_t end)
 {
     struct series_workspace *w = ob->workspace;
     const struct series_lane *l = &w->lane[lane];

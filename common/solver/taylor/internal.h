@@ -116,6 +116,10 @@ struct passage {
     double rate;
 };
 
+/* The errors after these numbers of steps are extrapolated to the end of a long run. */
+#define FORECAST_EARLY 128
+#define FORECAST_LATE  512
+
 struct lane {
     size_t point;    /* NONE: idle */
     size_t stop;     /* the next one */
@@ -137,6 +141,7 @@ struct lane {
     double switched;                        /* when the last one was */
     double worst; /* stated error of the method over what is allowed, so far */
     double share; /* of the tolerance, for a step's error */
+    double early_error; /* of the method in z, after FORECAST_EARLY steps */
     int is_limited, has_ended;
     bool is_lost;    /* the linearisation has failed */
     bool has_result; /* the last attempt gave finite errors */

@@ -364,7 +364,7 @@ static void move_lanes(struct ode_work *w)
 
 /* ---- rounds ---- */
 
-/* Returns the lanes that have had all their steps. */
+/* Returns the lanes that have had all their steps, or whose errors are to be extrapolated. */
 static uint32_t count_steps(struct ode_work *w)
 {
     double most = 0;
@@ -377,8 +377,10 @@ static uint32_t count_steps(struct ode_work *w)
     for (size_t k = 0; k < LANES; k++)
         most = w->steps[k] > most ? w->steps[k] : most;
     w->most_steps = most;
-    for (size_t k = 0; most >= ODE_STEPS && k < LANES; k++)
-        lanes |= (uint32_t)(w->steps[k] >= ODE_STEPS) << k;
+    for (size_t k = 0; k < LANES; k++)
+        lanes |= (uint32_t)((w->steps[k] >= ODE_STEPS) | (w->steps[k] == FORECAST_EARLY) |
+                            (w->steps[k] == FORECAST_LATE))
+                 << k;
     return lanes;
 }
 

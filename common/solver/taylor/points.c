@@ -9,6 +9,9 @@
 
 #define TRIES       4
 #define SHARE_LEAST 1e-9    /* at a further try */
+#define FACTOR_LEAST 1e-6    /* from the share of one try to that of the next */
+#define ERROR_GOAL   0.3     /* of what is allowed, for a further try */
+#define TIGHT_STEPS  3       /* times the steps of the first try, at the smallest local tolerance */
 #define TERM_LEAST  0x1p-56 /* of the size: there is nothing below */
 #define Y_SHARE     1e-4    /* a y that is carried along is more exact than what it drives */
 #define DOUBTFUL    1e-2    /* of the size: an error that does not grow as one that is small */
@@ -214,9 +217,12 @@ double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k,
         stated = INFINITY;
         l->is_lost = true;
     }
-    if (!(counts <= l->worst * allowed))
-        l->worst = allowed > 0 ? counts / allowed : INFINITY;
-    l->is_limited |= !(error->rounding <= allowed);
+    l->is_limited |= !(error->rounding <= allowed) || l->is_lost;
+    /* Smaller steps do not reduce rounding errors, which chaos may have made as large as z. */
+    double reachable = fmax(allowed, error->rounding);
+    bool is_hopeless = l->is_lost && !(error->rounding <= DOUBTFUL * size);
+    if (!is_hopeless && !(counts <= l->worst * reachable))
+        l->worst = reachable > 0 ? counts / reachable : INFINITY;
     return stated;
 }
 
@@ -331,6 +337,43 @@ int points_overflow(struct ode_work *w, size_t k)
     return is_large;
 }
 
+/* Starts the point again, with the local tolerance times the factor. Returns false if the local
+ * tolerance is as small as it can be. */
+static bool repeat_point(struct ode_work *w, size_t k, double factor)
+{
+    struct lane *l = &w->lane[k];
+    double least = fmax(SHARE_LEAST, TERM_LEAST / w->o->tolerance);
+    if (l->tries == TRIES || (l->tries > 0 && l->share <= least))
+        return false;
+    l->tries++;
+    l->share = fmax(l->share * factor, least);
+    take_off(w, k);
+    return true;
+}
+
+/* Starts a long run again at once if its error is going to exceed the tolerance. The error is taken
+ * to be constant, linear or quadratic in time, as it has been so far. Returns whether it did. */
+static bool repeat_early(struct ode_work *w, size_t k)
+{
+    const struct ode *o = w->o;
+    const struct taylor_errors *e = &w->errors[o->count - 1];
+    struct lane *l = &w->lane[k];
+    double error = sqrt(e->method[0][k]);
+    if (w->steps[k] == FORECAST_EARLY)
+        l->early_error = error;
+    double ahead = (o->last - o->from) / (w->equation.t[k] - o->from);
+    if (w->steps[k] != FORECAST_LATE || l->tries > 0 || !(l->early_error > 0) || !(ahead > 3) ||
+        ahead * FORECAST_LATE * TIGHT_STEPS > ODE_STEPS || !(e->largest[k] < INFINITY))
+        return false;
+    double growth = error / l->early_error;
+    double excess = error / (o->tolerance * e->size[k]) *
+                    (growth > 8     ? ahead * ahead
+                     : growth > 2.5 ? ahead
+                                    : 1);
+    bool is_exponential = growth > 1e3; /* no local tolerance makes up for that */
+    return excess > 1 && !is_exponential && repeat_point(w, k, ERROR_GOAL / excess);
+}
+
 /* All records are there. Again, with smaller steps, if the error is too large and can be made
  * smaller; returns 1 when the lane goes on with this point. */
 static int judge_point(struct ode_work *w, size_t k)
@@ -342,15 +385,11 @@ static int judge_point(struct ode_work *w, size_t k)
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
-    if (!(l->worst <= 1) && l->tries < TRIES && l->share > SHARE_LEAST) {
-        l->tries++;
-        l->share = fmax(l->share * fmax(0.3 / l->worst, 1e-4), SHARE_LEAST);
-        bool has_result = !l->is_lost;
-        take_off(w, k);
-        l->has_result = has_result;
-        return 1;
-    }
-    return 0;
+    bool has_result = !l->is_lost;
+    if (l->worst <= 1 || !repeat_point(w, k, fmax(ERROR_GOAL / l->worst, FACTOR_LEAST)))
+        return 0;
+    l->has_result = has_result;
+    return 1;
 }
 
 void points_add_remainders(struct ode_work *w, size_t k)
@@ -391,7 +430,8 @@ void points_arrive(struct ode_work *w, size_t k)
     if (!l->has_ended && w->steps[k] >= ODE_STEPS)
         points_fail(w, k, "too many steps (stiff or rapidly oscillating): stopped at");
     if (!l->has_ended && l->record < w->o->record_count) {
-        find_next(w, k);
+        if (!repeat_early(w, k))
+            find_next(w, k);
         return;
     }
     if (l->has_ended || !judge_point(w, k)) {
