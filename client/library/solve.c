@@ -83,6 +83,23 @@ static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *
     return tally_result(&s->tally, s->out.status, error);
 }
 
+/* Joins tiles where each piece has a cost of its own: lanes that integrate point by point idle at
+ * its end, and it visits every slice that is interleaved with others. */
+static void choose_pieces(struct solve *s, unsigned threads)
+{
+    const struct plan *plan = s->plan->core;
+    bool is_pointwise = plan->grid == PLAN_MODEL || plan->slicing.is_general;
+    bool is_interleaved = plan->grid == PLAN_SLICES && plan->slices.are_interleaved;
+    size_t enough = threads == 1 || is_interleaved ? threads : (size_t)threads * BANDS_ENOUGH;
+    if (is_interleaved && threads > 1 && plan->slices.outer[plan->job->axis_count - 1] &&
+        s->columns / BANDS_EACH >= threads)
+        return; /* the columns divide the slices among the threads */
+    if (threads == 1 || s->bands / BANDS_EACH >= threads)
+        s->columns = 1;
+    if ((is_pointwise || is_interleaved) && s->bands > enough)
+        s->bands = enough;
+}
+
 int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, float *const *errors,
                     uint8_t *status, unsigned threads, hillsweep_progress *progress, void *arg,
                     struct hillsweep_error *error)
@@ -94,12 +111,7 @@ int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, fl
                       .bands = job->row_blocks,
                       .columns = job->column_blocks};
     threads = threads ? threads : crew_cores();
-    if (threads == 1 || job->row_blocks / BANDS_EACH >= threads)
-        s.columns = 1;
-    /* Lanes that integrate point by point idle at the end of each piece. */
-    size_t enough = threads == 1 ? 1 : (size_t)threads * BANDS_ENOUGH;
-    if (job_is_general(job) && s.bands > enough)
-        s.bands = enough;
+    choose_pieces(&s, threads);
     tally_init(&s.tally, plan->layout.points, progress, arg);
     return run_solve(&s, threads, error);
 }

@@ -89,25 +89,38 @@ static struct cached_slice *create_cached(const struct plan *plan, const double 
     return c;
 }
 
+/* Every tile visits interleaved slices in the same order. So a full cache keeps the first of them,
+ * and replaces the most recent one. */
+static void make_room(struct executor *e, size_t capacity)
+{
+    struct executor_cache *c = e->cache;
+    if (!e->plan->slices.are_interleaved) {
+        while (c->slice_count >= capacity)
+            destroy_cached(e, c->slices[--c->slice_count]);
+    } else if (c->slice_count == CACHED_SLICES_MAX ||
+               (c->slice_count >= capacity && e->arena.bytes > CACHED_BYTES)) {
+        destroy_cached(e, c->slices[0]);
+        c->slices[0] = c->slices[--c->slice_count];
+    }
+}
+
 struct cached_slice *executor_find_slice(struct executor *e, const double *point, size_t capacity)
 {
-    struct cached_slice **slices = e->cache->slices, *found = NULL;
+    struct executor_cache *c = e->cache;
     size_t place = 0;
-    for (; place < CACHED_SLICES && slices[place] != NULL && found == NULL; place++)
-        if (has_outer_values(&e->plan->slices, slices[place]->at, point))
-            found = slices[place];
-    if (found == NULL) {
-        for (size_t i = capacity - 1; i < CACHED_SLICES; i++) {
-            destroy_cached(e, slices[i]);
-            slices[i] = NULL;
-        }
-        found = create_cached(e->plan, point);
-        place = capacity;
+    while (place < c->slice_count &&
+           !has_outer_values(&e->plan->slices, c->slices[place]->at, point))
+        place++;
+    if (place == c->slice_count) {
+        make_room(e, capacity);
+        c->slices[c->slice_count] = create_cached(e->plan, point);
+        place = c->slice_count++;
     }
-    for (size_t i = place - 1; i > 0; i--)
-        slices[i] = slices[i - 1];
-    slices[0] = found;
-    e->cache->has_refused_slice |= found->slice == NULL;
+    struct cached_slice *found = c->slices[place];
+    for (; place > 0; place--)
+        c->slices[place] = c->slices[place - 1];
+    c->slices[0] = found;
+    c->has_refused_slice |= found->slice == NULL;
     return found;
 }
 

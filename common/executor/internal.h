@@ -10,6 +10,8 @@
 
 enum {
     CACHED_SLICES = 8,       /* for later calls with the same outer values */
+    CACHED_SLICES_MAX = 256, /* if they are interleaved, and fit into ... */
+    CACHED_BYTES = 32 << 20,
     CACHED_TRAJECTORIES = 8, /* of a slice, for later calls with the same times */
 };
 
@@ -46,10 +48,11 @@ struct model_batch {
 };
 
 struct executor_cache {
-    struct cached_slice *slices[CACHED_SLICES]; /* the most recently used first */
-    struct point_scratch *scratch;              /* points.c */
-    bool has_refused_slice;                     /* during this call */
-    struct planned_model *model;                /* if the plan has none, once it was needed */
+    struct cached_slice *slices[CACHED_SLICES_MAX]; /* the most recently used first */
+    size_t slice_count;
+    struct point_scratch *scratch; /* points.c */
+    bool has_refused_slice;        /* during this call */
+    struct planned_model *model;   /* if the plan has none, once it was needed */
     bool has_sought_model;
     struct router *router;
     struct model_batch batch;
@@ -60,7 +63,8 @@ struct executor_cache {
 int executor_run(struct executor *e, arena_work *work, void *arg, struct err *err);
 
 /* Returns the slice with the outer values of `point`, [axis]. Before it sets one up, it shrinks the
- * cache so that at most `capacity` slices are held. Borrowed until the next call. */
+ * cache so that at most `capacity` slices are held, unless the job's slices are interleaved.
+ * Borrowed until the next call. */
 struct cached_slice *executor_find_slice(struct executor *e, const double *point, size_t capacity);
 
 /* Returns the workspace for a range of a slice that was not refused, or NULL. */

@@ -153,8 +153,10 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
     struct slice *slice;
+    /* A stored drive table shows that slices have accepted the job: the fault is the table's. */
+    bool may_replace = r->options.table == NULL && (may_choose(r->job) || plan->hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
-        return may_choose(r->job) || plan->hill != NULL ? replace_slices(r, err) : -1;
+        return may_replace ? replace_slices(r, err) : -1;
     if (r->options.report != NULL)
         *r->options.report =
             (struct plan_report){.summary = slice_plan_summary(slice->grid),

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 enum { DRIVE_SAMPLES = 1024 };
+enum { MODEL_STEPS_MAX = 20000000 }; /* the solver's SYSTEM_STEPS_MAX */
 
 #define GOLDEN_RATIO   0.6180339887498949 /* its multiples modulo 1 alias with no period */
 #define STEP_PHASE_MAX 10.0 /* radians; no Taylor step covers as many, at any tolerance */
@@ -47,6 +48,12 @@ static double slowest_frequency(const struct job *job)
     return sqrt(fmax(0, a_min - (q_max > 0 ? q_max * sample_drive(job) : 0)));
 }
 
+static bool may_become_model(const struct job *job)
+{
+    return job->knots == 0 && job->interpolation != JOB_COUPLED &&
+           (job->solver == JOB_AUTO || job->solver == JOB_POINT);
+}
+
 int job_check_cost(const struct job *job, struct err *err)
 {
     if (!job->reduces || job->number_count > 0)
@@ -54,11 +61,12 @@ int job_check_cost(const struct job *job, struct err *err)
     double span = job->reduced_to - job->times.values[0];
     double periods = job->period > 0 ? span / job->period : 0;
     double steps = fmax(periods, span * slowest_frequency(job) / STEP_PHASE_MAX);
-    if (!(steps > JOB_STEPS_MAX))
+    int limit = may_become_model(job) ? MODEL_STEPS_MAX : JOB_STEPS_MAX;
+    if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,
             "a reduction up to t = %g needs at least %.0f steps for each point; the limit is %d",
-            job->reduced_to, ceil(steps), JOB_STEPS_MAX);
+            job->reduced_to, ceil(steps), limit);
     if (err)
         snprintf(err->path, sizeof err->path, "output");
     return err_hint(err, "shorten z.t, or ask for values at given times or for mu instead");

@@ -29,6 +29,8 @@ void slices_init(struct slices *s, const struct job *job)
         s->outer[i] = !is_inner(job, i);
         if (s->outer[i])
             s->count *= job->axis[i].values.count;
+        else if (s->count > 1 && job->axis[i].values.count > 1)
+            s->are_interleaved = true;
         if (i + 1 == job->axis_count)
             continue;
         s->step[i] = step;

@@ -16,6 +16,7 @@ struct slices {
     size_t step[JOB_AXES_MAX]; /* rows from one value of an axis to the next; of the last one 0 */
     bool outer[JOB_AXES_MAX];
     size_t count;
+    bool are_interleaved; /* an outer axis varies faster than an inner one */
 };
 
 void slices_init(struct slices *s, const struct job *job);

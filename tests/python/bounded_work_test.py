@@ -54,10 +54,10 @@ class Refusals(Bounded):
         self.assert_refused("too many jumps and kinks", w=w, solver="tile")
 
     def test_reductions_beyond_the_step_limit(self):
-        limit = "steps for each point; the limit is 250000"
+        limit = "steps for each point; the limit is 20000000"
         periodic = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 1e9}}
         self.assert_refused(limit, **periodic, output={"F": "max(z)"})
-        self.assert_refused(limit, grid={"q": [0, 1], "a": [1e12, 2e12]}, output={"F": "mean(z)"})
+        self.assert_refused(limit, grid={"q": [0, 1], "a": [1e16, 2e16]}, output={"F": "mean(z)"})
         early = hs.solve(JOB | periodic | {"output": {"F": "max(z, t < 10)", "G": "lnabs(1e9)"}})
         self.assertTrue(np.isfinite(early["F"]).all())
 

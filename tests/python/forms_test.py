@@ -1,5 +1,6 @@
 """The two forms of a job have the same outputs, and the same fast methods."""
 
+import os
 import unittest
 
 import hillsweep as hs
@@ -9,6 +10,32 @@ from scipy.special import mathieu_a, mathieu_b
 
 CHART = {"q": np.linspace(0, 2, 60), "a": np.linspace(-1, 7, 70)}
 MATHIEU = "x'' + (a - 2*q*cos(2*t))*x = 0"
+# The Keller-Miksis equation, over 1,088 cycles of the sound field.
+BUBBLE = {
+    "let": {
+        "rho": 997.0639504998557,
+        "Pi": 1e5,
+        "pv": 3166.775638952003,
+        "sg": 0.071977583160056,
+        "R0": 1e-5,
+        "cL": 1497.251785455527,
+        "vis": 0.0008902125058209557,
+        "PA": 1.5e5,
+        "pg": "(Pi - pv + 2*sg/R0)*(R0/R)^4.2",
+        "R": "z*R0",
+        "V": "dz*R0*f",
+        "ph": "2*pi*t",
+    },
+    "z": {
+        "ddz": "(((pg*(1 - 3.2*V/cL) - (Pi - pv + PA*sin(ph))*(1 + V/cL) - 2*sg/R - 4*vis*V/R"
+        " - R/cL*PA*2*pi*f*cos(ph))/rho - 1.5*(1 - V/(3*cL))*V^2)"
+        "/(R*(1 - V/cL) + 4*vis/(rho*cL)))/(R0*f^2)",
+        "start": [1, 0],
+        "t": 1088,
+    },
+    "grid": {"f": [2e4]},
+    "output": {"m": "max(z, t > 1024)"},
+}
 
 
 def assert_covered(chart, name, true, slack=1e-13):
@@ -99,6 +126,23 @@ class LongRuns(unittest.TestCase):
         ddz = "2*sin(0.85*t) - 0.02*dz - (1 + 0.6*sin(1.7*t))*z"
         chart = hs.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
         assert_allclose(chart["z"][-1], 7.39086175e11, rtol=1e-8)
+
+    def test_a_bilinear_spring(self):
+        ddz = "-(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
+        chart = hs.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})
+        assert_allclose(chart["x"], 3.00404487, atol=chart.error["x"] + 1e-8)
+
+    @unittest.skipUnless(os.environ.get("LONG_RUNS"), "takes seconds; set LONG_RUNS=1")
+    def test_a_collapsing_bubble(self):
+        assert_allclose(hs.solve(BUBBLE)["m"], 8.93955611559, rtol=1e-8)
+
+    def test_a_long_curve_with_a_reset_and_a_late_first_time(self):
+        events = {"wrap": {"when": "x > 1", "set": {"x": "x - 1"}}}
+        plan = hs.plan("x' = v", start={"x": 0}, t=1, events=events)
+        t = np.linspace(0.25, 3.25, 300_001)
+        curve = plan.curve(v=1, t=t)
+        np.testing.assert_array_less(abs(curve["x"] - t % 1), curve.errors["x"] + 1e-15)
+        self.assertLess(np.count_nonzero(curve.errors["x"] > 1e-12), 4)
 
 
 if __name__ == "__main__":

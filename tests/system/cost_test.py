@@ -43,7 +43,7 @@ class Cost(House):
         for command in ("check", "submit", "run"):
             with self.subTest(command):
                 answer = self.client(command, job, code=8, broker=command != "run")
-                self.assertIn("the limit is 250000", answer.stderr)
+                self.assertIn("the limit is 20000000", answer.stderr)
         self.assertFalse(Path(self.path("job")).exists())
 
     def test_predicted_memory_follows_the_job(self):
