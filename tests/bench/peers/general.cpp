@@ -18,6 +18,8 @@
 #include <sunnonlinsol/sunnonlinsol_fixedpoint.h>
 #include <vector>
 
+constexpr int RUNS = 3; // as for hillsweep; the shortest counts
+
 struct point {
     double q, a, z;
 };
@@ -31,6 +33,13 @@ static heyoka::expression sign(const heyoka::expression &x)
 {
     return heyoka::select(heyoka::gt(x, heyoka::expression{0.}), heyoka::expression{1.},
                           heyoka::expression{-1.});
+}
+
+// heyoka has a cheaper recurrence for a square than for a product.
+template <typename Value> static Value square(const Value &x)
+{
+    using std::pow;
+    return pow(x, 2.0);
 }
 
 template <typename Time, typename Value, typename Parameter>
@@ -54,17 +63,22 @@ static double now_us()
     return 1e6 * (double)t.tv_sec + 1e-3 * (double)t.tv_nsec;
 }
 
-// As many points at a time as a vector has doubles.
-static double by_heyoka(std::vector<point> &points, double tolerance)
+using batch_integrator = heyoka::taylor_adaptive_batch<double>;
+
+static batch_integrator make_heyoka(std::uint32_t width, double tolerance)
 {
-    const auto width = heyoka::recommended_simd_size<double>();
     const auto [z, dz] = heyoka::make_vars("z", "dz");
     const auto rate = ddz(heyoka::time, z, dz, heyoka::par[1], heyoka::par[0]);
-    heyoka::taylor_adaptive_batch<double> integrator{
-        {heyoka::prime(z) = dz, heyoka::prime(dz) = rate},
-        std::vector<double>(2 * width, 0.1),
-        width,
-        heyoka::kw::tol = tolerance};
+    return batch_integrator{{heyoka::prime(z) = dz, heyoka::prime(dz) = rate},
+                            std::vector<double>(2 * width, 0.1),
+                            width,
+                            heyoka::kw::tol = tolerance,
+                            heyoka::kw::fast_math = true};
+}
+
+static double run_heyoka(batch_integrator &integrator, std::vector<point> &points)
+{
+    const std::size_t width = integrator.get_batch_size();
     const std::vector<double> last(width, LAST);
     const bool has_a = integrator.get_pars().size() > width; // else only the start may depend on it
     const double begun = now_us();
@@ -84,6 +98,28 @@ static double by_heyoka(std::vector<point> &points, double tolerance)
             points[at + i].z = integrator.get_state()[i];
     }
     return now_us() - begun;
+}
+
+// The fastest batch size, of one, two or four vectors.
+static std::uint32_t choose_width(std::vector<point> points)
+{
+    const auto vector = heyoka::recommended_simd_size<double>();
+    std::uint32_t best = vector;
+    double best_us = INFINITY;
+    for (std::uint32_t width = vector; width <= 4 * vector; width *= 2) {
+        auto integrator = make_heyoka(width, 1e-10);
+        const double us = std::min(run_heyoka(integrator, points), run_heyoka(integrator, points));
+        best = us < best_us ? width : best;
+        best_us = std::min(us, best_us);
+    }
+    return best;
+}
+
+static double by_heyoka(std::vector<point> &points, double tolerance)
+{
+    static const std::uint32_t width = choose_width(points);
+    auto integrator = make_heyoka(width, tolerance);
+    return run_heyoka(integrator, points);
 }
 
 static double by_boost(std::vector<point> &points, double tolerance)
@@ -154,7 +190,10 @@ int main(int argc, char **argv)
     const std::string name = argv[1];
     auto *solve = name == "heyoka" ? by_heyoka : name == "boost" ? by_boost : by_cvode;
     for (int i = 2; i < argc; i++) {
-        std::printf("%.6g", solve(points, std::atof(argv[i])) / (double)points.size());
+        double us = INFINITY;
+        for (int run = 0; run < RUNS; run++)
+            us = std::min(us, solve(points, std::atof(argv[i])));
+        std::printf("%.6g", us / (double)points.size());
         for (const point &x : points)
             std::printf(" %.17g", x.z);
         std::printf("\n");

@@ -10,6 +10,8 @@ import time
 
 import numpy as np
 
+RUNS = 3  # as for hillsweep; the shortest counts
+
 
 def by_numbalsoda(points, ddz, z0, dz0, last):
     import math
@@ -20,9 +22,9 @@ def by_numbalsoda(points, ddz, z0, dz0, last):
     names = {"sin": math.sin, "cos": math.cos, "sign": np.sign}
     exec("def rate(t, z, dz, a, q): return " + ddz, names)
     exec("def start(a, q): return np.array([" + z0 + ", " + dz0 + ", 0.0])[:2]", {"np": np}, names)
-    rate, start = njit(names["rate"]), njit(names["start"])
+    rate, start = njit(names["rate"], fastmath=True), njit(names["start"])
 
-    @cfunc(lsoda_sig)
+    @cfunc(lsoda_sig, fastmath=True)
     def equation(t, u, du, p):
         du[0] = u[1]
         du[1] = rate(t, u[0], u[1], p[1], p[0])
@@ -72,9 +74,11 @@ def main():
     peer = {"numbalsoda": by_numbalsoda, "diffrax": by_diffrax}[name]
     solve = peer(points, ddz, z0, dz0, float(last))
     for tolerance in tolerances:
-        begun = time.process_time()
-        z = solve(points, float(tolerance))
-        spent = time.process_time() - begun
+        spent = float("inf")
+        for _ in range(RUNS):
+            begun = time.process_time()
+            z = solve(points, float(tolerance))
+            spent = min(spent, time.process_time() - begun)
         print(f"{1e6 * spent / len(points):.6g}", *map(float, z), flush=True)
 
 

@@ -2,23 +2,30 @@
 
     tests/bench/run workloads [NAME ...]
 
+A NAME is a row, or one of the further tables "spellings" and "predictions".
+
 Each row is measured at its full size and at a tenth of it. hillsweep has its default tolerance and
 states errors. heyoka is precompiled, with fast_math, batches of 8 and a tolerance of 1e-12, which
 is about the true error of hillsweep. Making a plan and compiling a peer are not timed. Both sides
-get the same number of alternating runs, and the shortest counts.
+get the same number of alternating runs, and the shortest counts. "MB" is hillsweep's peak memory
+beyond its inputs and results.
 """
 
 from __future__ import annotations
 
+import json
 import math
 import multiprocessing
+import os
 import re
-import resource
+import subprocess
 import sys
+import tempfile
 import time
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from multiprocessing.connection import Connection
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import heyoka as hy
@@ -33,6 +40,8 @@ AGREEMENT = 1e-6  # the largest difference allowed, relative to the largest valu
 RUNS_MAX, RUNS_SECONDS = 7, 1.0
 TIMEOUT_SECONDS = 120
 SEED = 1
+COMMAND = Path(__file__).resolve().parents[3] / "build/release/bin/hillsweep"
+VALUE_BYTES = 12  # with its error
 
 Values = Any  # an array, or a list of numbers
 Axes = Mapping[str, Values]
@@ -333,15 +342,87 @@ CASES: dict[str, Callable[[int], Pair]] = {  # n is 10 for the full size
 }
 
 
+# ---- the same problem, written in different ways ----
+
+Job = dict[str, Any]
+
+
+def ddz_job(ddz: str, end: float, axes: Axes, output: str | None = None, **rest: Any) -> Job:
+    job = {"ddz": ddz, "start": [1, 0], "t": end, "output": {"x": output or f"z({end})"}}
+    return {**job, **rest, **axes}
+
+
+def as_equations(job: Job) -> Job:
+    rest = {key: value for key, value in job.items() if key != "ddz"}
+    return rest | {"equations": "z'' = " + job["ddz"].replace("dz", "z'"), "start": START}
+
+
+def original_problem(side: int) -> tuple[Job, Job]:
+    axes = {"q": linspace(0, 4, side), "a": linspace(-2, 7, side)}
+    shared = {"t": linspace(0, 10, 201), "output": {"x": "1 + z(t[157])"}, **axes}
+    equations = ["y'' + (1 + 0.3*cos(1.7*t))*y = 0", "z'' + (a + q*y)*z = 0"]
+    return (
+        shared | {"y": {"f": "1 + 0.3*cos(1.7*t)", "start": [1, 0]}, "w": "y"},
+        shared | {"equations": equations, "start": START | {"y": 1, "y'": 0}},
+    )
+
+
+START = {"z": 1, "z'": 0}
+CHART = ddz_job(MATHIEU, 20, spread(k=300, b=300))
+FORCED = ddz_job("-0.1*dz - z + cos(Om*t)", 20, spread(Om=10000))
+SWING = ddz_job(PENDULUM, 20, spread(k=100, c=100))
+LONG = ddz_job(MATHIEU, 10000, spread(k=10, b=10))
+
+SPELLINGS: dict[str, Sequence[Job]] = {
+    "driven.json; as equations": original_problem(100),
+    "the same on 1000 x 1000": original_problem(1000),
+    "Mathieu; expanded; as equations": (
+        CHART,
+        CHART | {"ddz": "-z*k - cos(t + t)*z*b"},
+        as_equations(CHART),
+    ),
+    "pendulum; as equations": (SWING, as_equations(SWING)),
+    "a force in ddz; in w": (FORCED, FORCED | {"ddz": "-0.1*dz - z + w", "w": "cos(Om*t)"}),
+    "with its period; without": (LONG | {"period": "pi"}, LONG),
+    "axes c, k, b; k, c, b; k, b, c": (
+        ddz_job(DAMPED, 20, spread(c=20, k=200, b=200)),
+        ddz_job(DAMPED, 20, spread(k=200, c=20, b=200)),
+        ddz_job(DAMPED, 20, spread(k=200, b=200, c=20)),
+    ),
+    "axes c, Om, k, b; k, b, c, Om": (
+        ddz_job(PUMPED, 20, spread(c=10, Om=10, k=10, b=10)),
+        ddz_job(PUMPED, 20, spread(k=10, b=10, c=10, Om=10)),
+    ),
+}
+
+PREDICTED: dict[str, Job] = {
+    "k, c, b: 300 x 100 x 300": ddz_job(DAMPED, 20, spread(k=300, c=100, b=300)),
+    "c, k, b: 300 x 100 x 100": ddz_job(DAMPED, 20, spread(c=300, k=100, b=100)),
+    "Duffing, 6 axes": ddz_job(DUFFING, 20, spread(c=30, k=10, b=4, F=4, Om=4, ph=4)),
+    "frequencies": ddz_job("-0.1*dz - z + w", 200, spread(Om=30000), w="cos(Om*t)"),
+    "mean": ddz_job(MATHIEU, 50, spread(k=200, b=100), "mean(z^2)"),
+    "long pendulum": ddz_job("-k*sin(z)", 10000, spread(k=128)),
+    "series": ddz_job(PENDULUM, 50, spread(k=40, c=40), "z", t=linspace(0, 50, 4000)),
+    "stiff": ddz_job(VAN_DER_POL, 2000, {"k": linspace(1000, 1100, 400)}),
+}
+
+
 # ---- measuring ----
 
 
-def peak_megabytes() -> int:
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024
+def read_kilobytes(key: str) -> int:
+    return int(Path("/proc/self/status").read_text().split(key)[1].split()[0])
+
+
+def measure_megabytes(run: Callable[[], Values]) -> int:
+    Path("/proc/self/clear_refs").write_text("5")  # resets the peak
+    before = read_kilobytes("VmRSS:")
+    results = VALUE_BYTES * np.size(run())
+    return max(0, (1024 * (read_kilobytes("VmHWM:") - before) - results) >> 20)
 
 
 def time_pair(pair: Pair) -> Timing:
-    before = peak_megabytes()
+    megabytes = measure_megabytes(pair.own)
     seconds: tuple[list[float], list[float]] = ([], [])
     values: list[Values] = [None, None]
     while len(seconds[0]) < RUNS_MAX and sum(map(sum, seconds)) < RUNS_SECONDS:
@@ -350,7 +431,6 @@ def time_pair(pair: Pair) -> Timing:
             start = time.process_time()
             values[i] = run()
             seconds[i].append(time.process_time() - start)
-    megabytes = peak_megabytes() - before
     own, peer = map(np.ravel, values)
     difference = abs(own - peer).max() / abs(peer).max()
     return Timing(
@@ -381,14 +461,52 @@ def measure(name: str, size: int) -> Timing | None:
         child.join()
 
 
-def main(names: Sequence[str]) -> int:
-    unknown = [name for name in names if name not in CASES]
-    if unknown:
-        sys.exit(f"unknown workload {unknown[0]}; available: {' '.join(CASES)}")
+def print_spellings() -> None:
+    print("\n| the same problem | ms | slowest over fastest |\n| --- | ---: | ---: |")
+    for name, jobs in SPELLINGS.items():
+        best = [math.inf] * len(jobs)
+        for _ in range(RUNS_MAX):
+            for i, job in enumerate(jobs):
+                start = time.process_time()
+                hs.solve(threads=1, **job)
+                best[i] = min(best[i], time.process_time() - start)
+        times = "; ".join(f"{x * 1e3:.2f}" for x in best)
+        print(f"| {name} | {times} | {max(best) / min(best):.2f} |", flush=True)
+
+
+def run_with_one_thread(file: Path) -> tuple[float, float]:
+    """The processor seconds of `run` with its worker and broker, and the most bytes of any."""
+    script = (
+        "import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True); "
+        "u = resource.getrusage(resource.RUSAGE_CHILDREN); print(u.ru_utime + u.ru_stime, u.ru_maxrss)"
+    )
+    command = [COMMAND, "run", file, "-q", "-j", "1", "--full", "-o", file.with_suffix("")]
+    words = subprocess.check_output([sys.executable, "-S", "-c", script, *command]).split()
+    return float(words[-2]), 1024 * float(words[-1])
+
+
+def print_predictions() -> None:
+    print("\n| job | check, s | run, s | check, MB | run, MB |\n| --- | ---: | ---: | ---: | ---: |")
+    for name, job in PREDICTED.items():
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "job.json")
+            file.write_text(json.dumps(hs.solve(**job).job))
+            report = json.loads(subprocess.check_output([COMMAND, "check", file, "--json"]))
+            seconds, size = run_with_one_thread(file)
+        predicted = report["seconds"] * min(report["threads"], os.cpu_count())
+        memory = report["worker_memory_bytes"] + report["thread_memory_bytes"]
+        print(
+            f"| {name} | {predicted:.2f} | {seconds:.2f} | {memory / 1e6:.0f} | {size / 1e6:.0f} |",
+            flush=True,
+        )
+
+
+def print_rows(names: Sequence[str]) -> int:
+    """Returns the number of rows that failed."""
     print("| workload | hillsweep, ms | peer | peer, ms | time ratio | growth | MB | |")
     print("| --- | ---: | --- | ---: | ---: | ---: | ---: | --- |", flush=True)
     ratios, failures = [], 0
-    for name in names or CASES:
+    for name in names:
         small, full = measure(name, 1), measure(name, 10)
         if small is None or full is None or not full.difference <= AGREEMENT:
             failures += 1
@@ -405,6 +523,20 @@ def main(names: Sequence[str]) -> int:
     if ratios:
         mean = math.exp(np.mean(np.log(ratios)))
         print(f"\nGeometric mean of the {len(ratios)} rows with many trajectories: {mean:.2f}")
+    return failures
+
+
+def main(names: Sequence[str]) -> int:
+    tables = {"spellings": print_spellings, "predictions": print_predictions}
+    known = [*CASES, *tables]
+    unknown = [name for name in names if name not in known]
+    if unknown:
+        sys.exit(f"unknown workload {unknown[0]}; available: {' '.join(known)}")
+    rows = [name for name in names or CASES if name in CASES]
+    failures = print_rows(rows) if rows else 0
+    for name in names or tables:
+        if name in tables:
+            tables[name]()
     return 1 if failures else 0
 
 
