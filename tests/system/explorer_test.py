@@ -73,6 +73,23 @@ class Drawing(Page):
                 self.assertLessEqual({"stable", "unstable", label}, written)
         self.assertIn("automatic (stability)", self.text("map"))
 
+    def test_a_section_is_a_bifurcation_diagram(self):
+        job = {
+            "equations": "x'' = -x",
+            "start": {"x": "r", "x'": 0},
+            "t": 13,
+            "grid": {"r": [0, 1]},
+            "output": {"turns": "section(x, x*x' < 0, 6)"},  # r and -r in turn, after some padding
+        }
+        self.explore(job, *SMALL)
+        plot = pixels.find_plot(self.chart())
+        np.testing.assert_allclose(self.view(), (0, 1, -1.08, 1.08), atol=1e-3)
+        height, width, _ = plot.shape
+        rows, columns = np.nonzero(plot[..., 2] - plot[..., 0] > 60)
+        drawn = 1.08 * (1 - 2 * (rows + 0.5) / height)
+        np.testing.assert_allclose(abs(drawn), (columns + 0.5) / width, atol=0.04)
+        self.assertGreater(min(len(set(columns[drawn > 0])), len(set(columns[drawn < 0]))), 0.9 * width)
+
     def test_one_parameter_gives_a_curve_or_a_series(self):
         job = {
             "z": {"ddz": "-Om^2*z", "t": {"from": 0, "to": 2, "count": 5}},

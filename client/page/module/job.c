@@ -83,12 +83,13 @@ static void put_times(struct json_out *o, const struct job *job)
                   job_has_period(job) && job->slot[0].axis == 0 && job->slot[1].axis == 1);
 }
 
-/* For each output: how it decides stability, and whether it is a series at fixed, increasing
- * times. */
+/* For each output: how it decides stability, whether it is a series at fixed, increasing times,
+ * and its length if it is a section. */
 static void put_outputs(struct json_out *o, const struct job *job)
 {
     struct json_out *criteria = json_put_array(o, "criteria");
     struct json_out *series = json_put_array(o, "series");
+    struct json_out *sections = json_put_array(o, "sections");
     bool is_forward = job->times.values[job->times.count - 1] >= job->times.values[0];
     for (size_t k = 0; k < job->output_count; k++) {
         struct criterion c = criterion_of_output(job, k);
@@ -99,6 +100,7 @@ static void put_outputs(struct json_out *o, const struct job *job)
                                       : CRITERION_NONE);
         json_put_number(criterion, "level", c.level);
         json_add_number(series, (job->series >> k & 1) && job->time_axes == 0 && is_forward);
+        json_add_number(sections, (double)job->outputs[k].section_length);
     }
     json_put_bool(o, "linear", !job_has_equations(job) && (!job->ddz || job->form));
 }

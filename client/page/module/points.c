@@ -38,6 +38,17 @@ EXPORT const double *page_points(struct page *p, size_t count, const double *q, 
     return rc ? NULL : p->answer;
 }
 
+/* All values of the only output at the points q[i] of the only axis. */
+EXPORT const double *page_section(struct page *p, size_t count, const double *q)
+{
+    size_t length = hillsweep_plan_layout(p->job)->outputs[0].values;
+    uint8_t *status = mem_alloc(count, 1);
+    p->answer = mem_resize(p->answer, count * length, sizeof *p->answer);
+    int rc = hillsweep_points(p->job, count, &q, &p->answer, NULL, status, &p->error);
+    free(status);
+    return rc ? NULL : p->answer;
+}
+
 /* A curve of z is asked for in parts: what all curves at the same times share costs as the square
  * of their number, and is kept for the next point, but not for more than ENGINE_CURVES parts
  * (engine.h). */

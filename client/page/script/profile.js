@@ -1,6 +1,6 @@
 import { valueAt } from "./axis.js";
 
-/** An output as a curve over the only parameter of a job. */
+/** An output as a curve over the only parameter of a job, or a section as a bifurcation diagram. */
 
 const COUNTS = [24, 120]; // points of the coarse passes
 const CHUNK = 24; // points that a worker solves before it can turn to another view
@@ -12,20 +12,25 @@ export const countsOf = width => [...COUNTS.filter(count => 2 * count < width), 
 /** Solves equidistant points of the view. Resolves with null if `isStale` becomes true first.
  * @param {Hand[]} hands @param {Wish} wish @param {number} count @param {() => boolean} isStale
  * @returns {Promise<Profile | null>} */
-export async function solveProfile(hands, { job, view, log, output }, count, isStale) {
+export async function solveProfile(hands, { job, facts, view, log, output }, count, isStale) {
   const json = JSON.stringify({ ...job, output: { [output]: job.output[output] } });
   const q = Float64Array.from({ length: count }, (_, i) => valueAt(log.q, view.q0, view.q1, i / (count - 1)));
-  const values = new Float64Array(count), errors = new Float64Array(count);
+  const section = facts.sections[facts.outputs.indexOf(output)];
+  const values = new Float64Array(count * (section || 1)), errors = new Float64Array(count);
   let next = 0;
   await Promise.all(hands.map(async hand => {
     while (next < count && !isStale()) {
       const from = next, part = q.slice(from, next += CHUNK);
+      if (section) {
+        values.set(await hand.call("sectionOf", json, part, section), from * section);
+        continue;
+      }
       const solved = await hand.call("pointsOf", json, part, part);
       values.set(solved.values[0], from);
       errors.set(solved.errors[0], from);
     }
   }));
-  return next < count ? null : { output, q, values, errors };
+  return next < count ? null : { output, q, section, values, errors };
 }
 
 /** The range of the vertical axis that shows all finite values.
@@ -33,15 +38,25 @@ export async function solveProfile(hands, { job, view, log, output }, count, isS
 export function rangeOf({ values }) {
   const finite = values.filter(isFinite);
   if (!finite.length) return { a0: 0, a1: 1 };
-  const low = Math.min(...finite), high = Math.max(...finite), size = Math.max(-low, high);
+  const low = finite.reduce((x, y) => Math.min(x, y)), high = finite.reduce((x, y) => Math.max(x, y));
+  const size = Math.max(-low, high);
   const margin = high - low > 1e-9 * size ? 0.04 * (high - low) : size / 2 || 1;
   return { a0: low - margin, a1: high + margin };
 }
 
-/** Draws the curve on top of its error bars.
+/** Draws the dots of a section, or the curve on top of its error bars.
  * @param {Pen} pen @param {Profile} profile @param {string} colour
  * @param {(q: number) => number} x @param {(value: number) => number} y */
-export function drawProfile(pen, { q, values, errors }, colour, x, y) {
+export function drawProfile(pen, { q, section, values, errors }, colour, x, y) {
+  if (section) {
+    const DOT = 1.5; // pixels
+    pen.fillStyle = colour;
+    q.forEach((at, i) => { // a periodic orbit has many values in one dot
+      const rows = new Set(values.subarray(i * section, (i + 1) * section).map(value => Math.round(2 * y(value)) / 2));
+      for (const row of rows) pen.fillRect(x(at) - DOT / 2, row - DOT / 2, DOT, DOT);
+    });
+    return;
+  }
   const FAR = 1e5; // pixels: a canvas ignores infinite coordinates
   const clamped = (/** @type {number} */ value) => Math.max(-FAR, Math.min(FAR, y(value)));
   pen.strokeStyle = colour;

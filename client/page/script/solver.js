@@ -127,13 +127,23 @@ export class Solver {
     return { values, errors, status: part(2 * this.outputs) };
   }
 
-  /** Points of another job; the current one stays.
-   * @param {string} json @param {Float64Array} q @param {Float64Array} a */
-  pointsOf(json, q, a) {
+  /** Solves another job; the current one stays.
+   * @template T @param {string} json @param {() => T} solve */
+  withJob(json, solve) {
     const current = this.json;
-    if (json === current) return this.points(q, a);
+    if (json === current) return solve();
     this.job(json);
-    try { return this.points(q, a); } finally { if (current) this.job(current); }
+    try { return solve(); } finally { if (current) this.job(current); }
+  }
+
+  /** @param {string} json @param {Float64Array} q @param {Float64Array} a */
+  pointsOf(json, q, a) { return this.withJob(json, () => this.points(q, a)); }
+
+  /** The values of a job's only output, a section of that length, point by point.
+   * @param {string} json @param {Float64Array} q @param {number} length */
+  sectionOf(json, q, length) {
+    return this.withJob(json, () => this.lend(new Uint8Array(q.buffer), at =>
+      this.doubles(this.need(this.x.page_section(this.page, q.length, at)), q.length * length)));
   }
 
   /** @param {Point} p @param {number} from @param {number} to @param {number} count @returns {Curve} */

@@ -35,6 +35,8 @@ interface Criterion {
 interface Profile {
   output: string;
   q: Float64Array;
+  /** The length of a section, which has that many values for each q and no errors; otherwise 0. */
+  section: number;
   values: Float64Array;
   errors: Float64Array;
 }
@@ -53,6 +55,8 @@ interface Facts {
   criteria: Criterion[];
   /** For each output: 1 if it is a series whose times depend on no parameter. */
   series: number[];
+  /** For each output: its length if it is a section, otherwise 0. */
+  sections: number[];
   /** Whether the job has "equations". */
   system: boolean;
   /** The name of the variable that is drawn over time. */
