@@ -1,6 +1,5 @@
 /* One point over time. A smooth trajectory is interpolated from a few times (smooth.h). Any other
- * is solved in chunks of times, each from the initial time, by a plan whose outputs are z and z' at
- * those times. */
+ * is solved in chunks of times, each from the initial time, by a plan for the series z and z'. */
 #include "common/executor/internal.h"
 
 #include "common/job/convert.h"
@@ -8,7 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { CHUNK_TIMES = 500 }; /* the work of a plan grows with the square of its times */
+/* These bound the memory of a plan. The second-order Taylor method needs much more for each time.
+ */
+enum { CHUNK_TIMES = 8192, GENERAL_CHUNK_TIMES = 500 };
 
 /* Interpolation amplifies the errors at its nodes, so these get a tighter tolerance. */
 #define NODE_TIGHTENING    64
@@ -25,38 +26,27 @@ struct trajectory_call {
     unsigned range;
 };
 
-/* Returns the outputs z and then dz at each of the times. The list and its formulas are owned. */
-static struct output_formula *list_outputs(const double *times, size_t count)
-{
-    struct output_formula *outputs = mem_alloc(2 * count, sizeof *outputs);
-    for (size_t k = 0; k < count; k++) {
-        outputs[k] = (struct output_formula){"z", formula_of_solution(SOLUTION_z, times[k])};
-        outputs[count + k] =
-            (struct output_formula){"dz", formula_of_solution(SOLUTION_dz, times[k])};
-    }
-    return outputs;
-}
-
 static int create_plan(const struct slice *slice, struct trajectory_solver *s, struct err *err)
 {
     struct sweep_spec spec = slice->problem.spec;
     size_t first = s->times[0] > spec.times[0]; /* 1 if the initial time has to be added */
     double *times = mem_alloc(s->time_count + 1, sizeof *times), last = s->times[s->time_count - 1];
-    struct output_formula *outputs = list_outputs(s->times, s->time_count);
+    struct formula *z = formula_of_solution(SOLUTION_z, EXPR_EACH_TIME);
+    struct formula *dz = formula_of_solution(SOLUTION_dz, EXPR_EACH_TIME);
+    const struct output_formula outputs[] = {{"z", z}, {"dz", dz}};
     times[0] = spec.times[0];
     memcpy(times + first, s->times, s->time_count * sizeof *times);
     spec.times = times;
     spec.time_count = first + s->time_count;
     spec.outputs = outputs;
-    spec.output_count = 2 * s->time_count;
+    spec.output_count = 2;
     spec.tolerance = s->tolerance;
     /* A formula is defined beyond w.t, which ends where the job's own outputs do. */
     if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
         spec.w_to = last;
     int rc = slice_create_plan(slice, &spec, s->range, &s->plan, err);
-    for (size_t k = 0; k < spec.output_count; k++)
-        formula_destroy((struct formula *)outputs[k].formula);
-    mem_free(outputs);
+    formula_destroy(z);
+    formula_destroy(dz);
     mem_free(times);
     return rc;
 }
@@ -87,26 +77,30 @@ static struct solver *find_solver(const struct trajectory_call *call, size_t cou
     return s->solver;
 }
 
-/* Solves at t[0..count), count <= CHUNK_TIMES, into the places of `out` from `first` on. Returns
+/* Solves at t[0..count) into the places of `out` from `first` on. Returns
  * the solver, which has the reason of a failure, or NULL if the times are refused. */
 static const struct solver *solve_chunk(struct trajectory_call *call, size_t count, const double *t,
                                         double tolerance, const struct smooth_values *out,
                                         size_t first, struct err *err)
 {
-    double unwanted, *value[2 * CHUNK_TIMES];
-    float unwanted_error, *error[2 * CHUNK_TIMES];
     cancel_poll();
     struct solver *solver = find_solver(call, count, t, tolerance, err);
     if (solver == NULL)
         return NULL;
-    for (size_t i = 0; i < count; i++) {
-        value[i] = &out->z[first + i];
-        value[count + i] = out->dz != NULL ? &out->dz[first + i] : &unwanted;
-        error[i] = out->error != NULL ? &out->error[first + i] : &unwanted_error;
-        error[count + i] = out->error != NULL ? &out->dz_error[first + i] : &unwanted_error;
+    size_t added = t[0] > call->cached->slice->problem.spec.times[0], length = added + count;
+    double *value = mem_alloc(2 * length, sizeof *value);
+    float *error = mem_alloc(2 * length, sizeof *error);
+    solver_points(solver, 1, &call->value[0], &call->value[1], (double *[]){value, value + length},
+                  (float *[]){error, error + length}, &call->status, NULL, NULL);
+    memcpy(out->z + first, value + added, count * sizeof *value);
+    if (out->dz != NULL)
+        memcpy(out->dz + first, value + length + added, count * sizeof *value);
+    if (out->error != NULL) {
+        memcpy(out->error + first, error + added, count * sizeof *error);
+        memcpy(out->dz_error + first, error + length + added, count * sizeof *error);
     }
-    solver_points(solver, 1, &call->value[0], &call->value[1], value, error, &call->status, NULL,
-                  NULL);
+    mem_free(value);
+    mem_free(error);
     return solver;
 }
 
@@ -123,8 +117,9 @@ static bool solve_nodes(void *arg, size_t count, const double *t, const struct s
 static int solve_chunks(struct trajectory_call *call, struct err *err)
 {
     struct executor *e = call->executor;
-    for (size_t first = 0; first < call->count; first += CHUNK_TIMES) {
-        size_t count = call->count - first < CHUNK_TIMES ? call->count - first : CHUNK_TIMES;
+    size_t most = e->plan->slicing.is_general ? GENERAL_CHUNK_TIMES : CHUNK_TIMES;
+    for (size_t first = 0; first < call->count; first += most) {
+        size_t count = call->count - first < most ? call->count - first : most;
         const struct solver *solver = solve_chunk(call, count, call->t + first,
                                                   e->plan->job->tolerance, call->out, first, err);
         if (solver == NULL)

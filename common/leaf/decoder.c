@@ -290,6 +290,7 @@ static void expand_strip(struct leaf_decoder *e, const double *a, size_t column,
     uint16_t unused[STRIP];
     strip->count = count;
     strip->column = column;
+    strip->stride = STRIP;
     strip->q = q;
     strip->a = a;
     strip->value = e->reader->value;
@@ -307,6 +308,7 @@ static void expand_strip(struct leaf_decoder *e, const double *a, size_t column,
                                              isfinite(strip->start[1][0]),
                             .value = strip->value,
                             .error = strip->error,
+                            .stride = STRIP,
                             .limited = strip->limited};
     fields_put(e->reader->fields, &points, &e->to, offset);
 }
@@ -363,7 +365,7 @@ static size_t count_values(const struct outputs *o)
 {
     size_t values = 0;
     for (size_t k = 0; k < o->count; k++)
-        values += o->output[k].all;
+        values += o->output[k].values;
     return values;
 }
 
@@ -388,8 +390,8 @@ static int take_exceptions(struct leaf_decoder *e, size_t count, struct bytes *i
             return err_set(err, ERR_OTHER, "point %u of a tile of %zu is out of order", at, points);
         before = (size_t)at + 1;
         size_t to = at / width * e->stride + at % width;
-        for (size_t k = 0, earlier = 0; k < o->count; earlier += o->output[k++].all) {
-            size_t n = o->output[k].all, from = earlier * count + i * n;
+        for (size_t k = 0, earlier = 0; k < o->count; earlier += o->output[k++].values) {
+            size_t n = o->output[k].values, from = earlier * count + i * n;
             memcpy(&e->to.fields[k][to * n], value + from * sizeof(double), n * sizeof(double));
             if (e->to.errors != NULL)
                 memcpy(&e->to.errors[k][to * n], error + from * sizeof(float), n * sizeof(float));
@@ -424,7 +426,7 @@ static const struct output *find_nan_output(const struct leaf_decoder *e, size_t
 {
     const struct outputs *o = &e->reader->outputs;
     for (size_t k = 0; k + 1 < o->count; k++)
-        for (size_t i = 0, n = o->output[k].all; i < n; i++)
+        for (size_t i = 0, n = o->output[k].values; i < n; i++)
             if (isnan(e->to.fields[k][place * n + i]))
                 return &o->output[k];
     return &o->output[o->count - 1];
@@ -458,7 +460,7 @@ int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const 
 {
     struct bytes in = {data, len};
     e->tile = *at;
-    e->to = (struct target){to->fields, to->errors, to->status, 0};
+    e->to = (struct target){to->fields, to->errors, to->status};
     e->stride = to->stride;
     for (size_t q = 0; q < at->q1 - at->q0; q++)
         memset(to->status + q * to->stride, POINT_OPEN, at->a1 - at->a0);

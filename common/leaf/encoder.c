@@ -128,10 +128,10 @@ void leaf_encoder_end(struct leaf_encoder *out, const uint32_t *point, size_t co
     for (size_t i = 0; i < count; i++)
         put32(out, point[i]);
     for (size_t k = 0; k < o->count; k++)
-        for (size_t i = 0, n = o->output[k].all; i < count; i++)
+        for (size_t i = 0, n = o->output[k].values; i < count; i++)
             put(out, &field[k][point[i] * n], n * sizeof(double));
     for (size_t k = 0; errors != NULL && k < o->count; k++)
-        for (size_t i = 0, n = o->output[k].all; i < count; i++)
+        for (size_t i = 0, n = o->output[k].values; i < count; i++)
             put(out, &errors[k][point[i] * n], n * sizeof(float));
     for (size_t i = 0; i < count; i++)
         put8(out, status[point[i]]);

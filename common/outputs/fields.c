@@ -29,7 +29,7 @@ struct fields {
 /* Whether the output is one of the solution's numbers, moved. */
 static bool is_shift(const struct output *o, struct expr_shift *shift)
 {
-    return o->values > 0 && expr_is_shift(o->expr, shift) && shift->input >= 2 &&
+    return expr_is_shift(o->expr, shift) && shift->input >= 2 &&
            o->quantity[shift->input - 2] < QUANTITY_PHASE;
 }
 
@@ -105,8 +105,7 @@ static const size_t *column_quantities(const struct fields *f, const struct colu
 static void repeat_time(struct fields *f, const struct column *c, size_t i, size_t count)
 {
     const struct outputs *o = f->outputs;
-    size_t kind = QUANTITY_TIME - column_quantities(f, c)[i],
-           at = o->output[c->output].first + c->value;
+    size_t kind = QUANTITY_TIME - column_quantities(f, c)[i], at = c->value;
     double time = o->times[kind][at], error = time != o->times[0][at] ? DBL_EPSILON : 0;
     for (size_t p = 0; p < count; p++) {
         f->time[kind][p] = time;
@@ -125,8 +124,8 @@ static void set_inputs(struct fields *f, const struct column *c, const struct po
     for (size_t i = 0; i < f->outputs->output[c->output].quantity_count; i++) {
         f->in[2 + i] = f->error_of[2 + i] = NULL;
         if (quantity[i] < QUANTITY_PHASE) {
-            f->in[2 + i] = points->value + quantity[i] * STRIP;
-            f->error_of[2 + i] = points->error + quantity[i] * STRIP;
+            f->in[2 + i] = points->value + quantity[i] * points->stride;
+            f->error_of[2 + i] = points->error + quantity[i] * points->stride;
         } else if (quantity[i] != NO_QUANTITY) {
             repeat_time(f, c, i, points->count);
         }
@@ -151,7 +150,7 @@ static int evaluate(struct fields *f, const struct column *c, const struct point
     double error[STRIP];
     const struct expr_shift *shift = &f->shift[c->output];
     if (f->is_shift[c->output]) { /* like 1 + z(T), which most are */
-        size_t quantity = column_quantities(f, c)[shift->input - 2], at = quantity * STRIP;
+        size_t quantity = column_quantities(f, c)[shift->input - 2], at = quantity * points->stride;
         if (f->outputs->quantity[quantity].kind != QUANTITY_VALUE)
             mark_unbounded(points, points->error + at, status);
         return f->kernel->deliver(points->value + at, points->error + at, shift->sign,
@@ -185,7 +184,7 @@ static int is_absent(const struct fields *f, const struct points *p, const struc
     for (size_t j = 0; j < f->outputs->output[c->output].quantity_count; j++) {
         size_t q = column_quantities(f, c)[j];
         if (q < QUANTITY_PHASE && f->outputs->quantity[q].kind == QUANTITY_REDUCED &&
-            isnan(p->value[q * STRIP + i]) && p->error[q * STRIP + i] == 0)
+            isnan(p->value[q * p->stride + i]) && p->error[q * p->stride + i] == 0)
             return 1;
     }
     return 0;
@@ -234,14 +233,36 @@ static void check(struct fields *f, const struct column *c, const struct points 
     }
 }
 
+/* Stores a series such as 1 + z directly. Returns false if put_series has to look at it. */
+static bool put_shifted_series(const struct fields *f, size_t k, const struct points *p,
+                               const struct target *to, size_t offset)
+{
+    const struct output *o = &f->outputs->output[k];
+    if (!f->is_shift[k] || o->values < TOGETHER || p->stride % TOGETHER != 0)
+        return false;
+    const struct series_delivery delivery = {
+        .points = p->count,
+        .times = o->values,
+        .value = p->value,
+        .error = p->error,
+        .stride = p->stride,
+        .quantity = o->quantity + (f->shift[k].input - 2),
+        .quantity_stride = o->quantity_count,
+        .sign = f->shift[k].sign,
+        .constant = f->shift[k].constant,
+        .field = to->fields[k] + offset * o->values,
+        .errors = to->errors != NULL ? to->errors[k] + offset * o->values : NULL};
+    return f->kernel->deliver_series(&delivery);
+}
+
 /* Columns of a series become stretches of its points. */
 static void put_series(struct fields *f, size_t k, const struct points *p, int starts_finite,
                        const struct target *to, size_t offset)
 {
-    const struct output *o = &f->outputs->output[k];
-    size_t values = o->values, step = to->packed ? values : o->all;
-    size_t at = offset * step + (to->packed ? 0 : o->first);
+    size_t values = f->outputs->output[k].values, at = offset * values;
     uint8_t *status = to->status + offset;
+    if (starts_finite && put_shifted_series(f, k, p, to, offset))
+        return;
     for (size_t first = 0; first < values; first += TOGETHER) {
         size_t n = values - first < TOGETHER ? values - first : TOGETHER;
         for (size_t j = 0; j < n; j++) {
@@ -251,10 +272,10 @@ static void put_series(struct fields *f, size_t k, const struct points *p, int s
         }
         for (size_t i = 0; i < p->count; i++)
             for (size_t j = 0; j < n; j++)
-                to->fields[k][at + i * step + first + j] = f->value[j][i];
+                to->fields[k][at + i * values + first + j] = f->value[j][i];
         for (size_t i = 0; to->errors != NULL && i < p->count; i++)
             for (size_t j = 0; j < n; j++)
-                to->errors[k][at + i * step + first + j] = f->error[j][i];
+                to->errors[k][at + i * values + first + j] = f->error[j][i];
     }
 }
 
@@ -269,9 +290,9 @@ void fields_put(struct fields *f, const struct points *p, const struct target *t
         struct column c = {k, 0, to->fields[k] + offset,
                            to->errors != NULL ? to->errors[k] + offset : NULL};
         const struct output *o = &f->outputs->output[k];
-        if (o->all > 1)
+        if (o->values > 1)
             put_series(f, k, p, starts_finite, to, offset);
-        else if (o->values > 0 && (!evaluate(f, &c, p, status) || !starts_finite))
+        else if (!evaluate(f, &c, p, status) || !starts_finite)
             check(f, &c, p, status);
     }
 }

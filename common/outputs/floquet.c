@@ -120,10 +120,10 @@ static const double *get_lanes(const double *from, const struct places *p, doubl
 static void take_quantity(struct entry *e, const struct strip *strip, size_t j,
                           const struct places *p)
 {
-    e->value = get_lanes(strip->value + j * STRIP, p, e->room[0]);
-    e->error = get_lanes(strip->error + j * STRIP, p, e->room[1]);
+    e->value = get_lanes(strip->value + j * strip->stride, p, e->room[0]);
+    e->error = get_lanes(strip->error + j * strip->stride, p, e->room[1]);
     if (strip->has_exponents)
-        gather_lanes(strip->exponent + j * STRIP, p, e->exponent);
+        gather_lanes(strip->exponent + j * strip->stride, p, e->exponent);
 }
 
 /* All exponents of the chunk before are forgotten. */
@@ -161,7 +161,7 @@ static void take_chunk(struct floquet *f, const struct strip *strip, const struc
         take_quantity(&f->entry[i], strip, o->entry[i], p);
     take_doubt(f, strip, p);
     if (o->zeros != NO_QUANTITY)
-        gather_lanes(strip->value + o->zeros * STRIP, p, f->zeros);
+        gather_lanes(strip->value + o->zeros * strip->stride, p, f->zeros);
     f->m.scaled = strip->has_exponents || (f->may_be_large && f->kernel->large(f->entry));
     if (f->m.scaled)
         monodromy_balance(f->entry, f->m.exponent);
@@ -498,7 +498,8 @@ static int mark_rough(const struct floquet *f, size_t n, unsigned char *rough)
 static int derive_number(struct floquet *f, const struct derived *d, const struct strip *strip,
                          const struct places *p, unsigned char *rough)
 {
-    double *value = strip->value + d->quantity * STRIP, *error = strip->error + d->quantity * STRIP;
+    double *value = strip->value + d->quantity * strip->stride,
+           *error = strip->error + d->quantity * strip->stride;
     f->value = p->run ? value + p->at[0] : f->value_room;
     f->error = p->run ? error + p->at[0] : f->error_room;
     f->scale = ONES;

@@ -105,6 +105,85 @@ static int deliver(const double *value, const double *error, double sign, double
     return found == 0;
 }
 
+/* A series is transposed in blocks of four points and four times, whatever the vector width. */
+enum { BLOCK = 4 };
+typedef double block_row __attribute__((vector_size(BLOCK * sizeof(double)), aligned(8)));
+typedef int64_t block_bits __attribute__((vector_size(BLOCK * sizeof(double)), aligned(8)));
+typedef float block_floats __attribute__((vector_size(BLOCK * sizeof(float)), aligned(4)));
+
+#define INLINE static inline __attribute__((always_inline))
+
+/* Loads four points from each of four rows, and returns them point by point. */
+INLINE void load_block(const double *from, const size_t row[BLOCK], block_row out[BLOCK])
+{
+    block_row in[BLOCK];
+#pragma GCC unroll 4
+    for (size_t k = 0; k < BLOCK; k++)
+        in[k] = *(const block_row *)(const void *)(from + row[k]);
+    const block_row even[] = {__builtin_shufflevector(in[0], in[1], 0, 4, 2, 6),
+                              __builtin_shufflevector(in[2], in[3], 0, 4, 2, 6)};
+    const block_row odd[] = {__builtin_shufflevector(in[0], in[1], 1, 5, 3, 7),
+                             __builtin_shufflevector(in[2], in[3], 1, 5, 3, 7)};
+    out[0] = __builtin_shufflevector(even[0], even[1], 0, 1, 4, 5);
+    out[1] = __builtin_shufflevector(odd[0], odd[1], 0, 1, 4, 5);
+    out[2] = __builtin_shufflevector(even[0], even[1], 2, 3, 6, 7);
+    out[3] = __builtin_shufflevector(odd[0], odd[1], 2, 3, 6, 7);
+}
+
+/* As deliver_vector, for `count` points. Their errors, which include a part of their values, are
+ * added to *sum. */
+INLINE void deliver_block(const struct series_delivery *d, size_t point, size_t count, size_t time,
+                          block_row *sum)
+{
+    block_row value[BLOCK], error[BLOCK];
+    const block_row zero = {0};
+    size_t row[BLOCK];
+#pragma GCC unroll 4
+    for (size_t k = 0; k < BLOCK; k++)
+        row[k] = d->quantity[(time + k) * d->quantity_stride] * d->stride + point;
+    load_block(d->value, row, value);
+    load_block(d->error, row, error);
+#pragma GCC unroll 4
+    for (size_t i = 0; i < count; i++) {
+        size_t at = (point + i) * d->times + time;
+        block_row y = value[i] * d->sign + d->constant;
+        block_row e = (block_row)((block_bits)y & INT64_MAX) * (0x1p-53 * (1 + 0x1p-40)) + error[i];
+        *(block_row *)(void *)(d->field + at) = y;
+        *sum += e;
+        if (d->errors == NULL)
+            continue;
+        e = e * (1 + 0x1p-23) + (block_row)((e > zero) & (block_bits)(zero + 0x1p-149));
+        *(block_floats *)(void *)(d->errors + at) = __builtin_convertvector(e, block_floats);
+    }
+}
+
+/* The hardware does not foresee writes to eight short rows. */
+INLINE void prefetch_block(const struct series_delivery *d, size_t at)
+{
+    __builtin_prefetch(d->field + at, 1);
+    __builtin_prefetch(d->field + at + BLOCK * BLOCK / 2, 1);
+    if (d->errors != NULL)
+        __builtin_prefetch(d->errors + at, 1);
+}
+
+/* The last block of times overlaps the one before it. */
+static bool deliver_series(const struct series_delivery *delivery)
+{
+    const struct series_delivery d = *delivery;
+    block_row sum = {0};
+    for (size_t point = 0; point < d.points; point += BLOCK)
+        for (size_t next = 0; next < d.times; next += BLOCK) {
+            size_t time = next + BLOCK <= d.times ? next : d.times - BLOCK;
+            if (point + 2 * (size_t)BLOCK <= d.points)
+                prefetch_block(&d, (point + BLOCK) * d.times + time * BLOCK);
+            if (point + BLOCK <= d.points)
+                deliver_block(&d, point, BLOCK, time, &sum);
+            else
+                deliver_block(&d, point, d.points - point, time, &sum);
+        }
+    return isfinite(sum[0] + sum[1] + sum[2] + sum[3]);
+}
+
 static bool store_values(const double *value, const double *error, size_t n, double *field,
                          float *errors)
 {
@@ -127,4 +206,4 @@ static bool store_values(const double *value, const double *error, size_t n, dou
     return are_finite;
 }
 
-ISA_DEFINE(leaf_kernel) = {evaluate, weigh, spread, deliver, store_values};
+ISA_DEFINE(leaf_kernel) = {evaluate, weigh, spread, deliver, deliver_series, store_values};

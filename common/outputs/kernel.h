@@ -10,6 +10,18 @@
 
 #define KERNEL_KNOT 8 /* points between two given bounds */
 
+/* A time series that is sign * a quantity + constant, on its way from a strip to the results. */
+struct series_delivery {
+    size_t points, times;        /* at least 4 times */
+    const double *value, *error; /* [quantity][stride], readable up to a multiple of 4 points */
+    size_t stride;
+    const size_t *quantity; /* that of time k is quantity[k * quantity_stride] */
+    size_t quantity_stride;
+    double sign, constant;
+    double *field; /* [points][times] */
+    float *errors; /* the same, or NULL */
+};
+
 struct leaf_kernel {
     /* value[n] = polynomial of degree na at x[n], n a multiple of 64. */
     void (*evaluate)(const double *row, int na, const double *x, size_t n, double *value);
@@ -24,6 +36,8 @@ struct leaf_kernel {
      * field[n], errors[n] (NULL: not wanted). Returns whether all of field is finite. */
     int (*deliver)(const double *value, const double *error, double sign, double constant, size_t n,
                    double *field, float *errors);
+    /* The same for a series. Returns whether all values and errors are finite. */
+    bool (*deliver_series)(const struct series_delivery *d);
     /* Copies n values, and their errors as floats that are not smaller. Returns whether all of both
      * are finite. */
     bool (*store)(const double *value, const double *error, size_t n, double *field, float *errors);

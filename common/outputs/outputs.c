@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Outputs share the late values of series up to this length; the search is quadratic. */
+enum { SHARED_TIMES_MAX = 64 };
+
 double outputs_period_end(const struct outputs_spec *spec)
 {
     return fmin(spec->times[0] + spec->period, spec->w_to);
@@ -56,11 +59,7 @@ static int compile(struct output *o, const struct output_formula *source,
         .time_count = spec->time_count};
     o->name = mem_strdup(source->name);
     if (formula_compile(source->formula, &context, &o->expr, err) == 0) {
-        bool is_series = expr_is_series(o->expr);
-        size_t to = spec->lot_to > 0 ? spec->lot_to : spec->time_count;
-        o->all = is_series ? spec->time_count : 1;
-        o->first = is_series ? spec->lot_from : 0;
-        o->values = is_series ? to - o->first : spec->lot_from == 0;
+        o->values = expr_is_series(o->expr) ? spec->time_count : 1;
         return 0;
     }
     if (err != NULL)
@@ -83,6 +82,7 @@ struct demand {
     size_t solution;
     double t;
     const struct expr_reduction *reduction; /* instead of these, or NULL */
+    bool is_series;
     int is_time;                            /* nothing but that, or that of the drive */
 };
 
@@ -94,7 +94,8 @@ static struct demand demand_of(const struct output *o, const struct outputs_spec
     expr_solution(o->expr, i, &d.solution, &d.t);
     if (d.reduction != NULL || d.t != EXPR_EACH_TIME)
         return d;
-    d.t = spec->times[o->first + k];
+    d.t = spec->times[k];
+    d.is_series = true;
     d.is_time = d.solution >= QUANTITIES_SOLUTIONS;
     return d;
 }
@@ -122,10 +123,9 @@ static int survey(struct outputs *o, const struct outputs_spec *spec, struct err
         const struct output *out = &o->output[k];
         if (survey_output(o, out, spec, err) != 0)
             return -1;
-        for (size_t i = 0; with_period && out->values > 0 && i < DERIVED_LATE; i++)
+        for (size_t i = 0; with_period && i < DERIVED_LATE; i++)
             o->has_monodromy |= expr_uses(out->expr, QUANTITIES_GRID + i);
-        o->counts_zeros |=
-            with_period && out->values > 0 && expr_uses(out->expr, QUANTITIES_GRID + DERIVED_NU);
+        o->counts_zeros |= with_period && expr_uses(out->expr, QUANTITIES_GRID + DERIVED_NU);
     }
     return 0;
 }
@@ -228,7 +228,8 @@ static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
                         const struct demand *want, uint64_t periods, double within)
 {
     const struct quantity_of_time *of = &quantities_of_time[want->solution];
-    for (size_t i = 0; i < o->derived_count; i++) {
+    bool may_share = !want->is_series || spec->time_count <= SHARED_TIMES_MAX;
+    for (size_t i = 0; may_share && i < o->derived_count; i++) {
         const struct derived *d = &o->derived[i];
         if (d->kind == DERIVED_LATE && d->time == want->t && d->vector == of->vector &&
             d->row == of->row && d->is_log == of->is_log)
@@ -322,7 +323,7 @@ static void number_value(struct outputs *o, const struct outputs_spec *spec, str
         memcpy(quantity, out->quantity, out->quantity_count * sizeof *quantity);
     for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
         struct demand want = demand_of(out, spec, k, i);
-        if (k == 0 || want.reduction == NULL)
+        if (k == 0 || want.is_series)
             quantity[derived + i] = find_demand(o, spec, &want);
         if (want.is_time && o->times[0] == NULL)
             list_times(o, spec);
@@ -341,7 +342,7 @@ void outputs_number(struct outputs *o, const struct outputs_spec *spec, int half
         struct output *out = &o->output[k];
         out->quantity_count = derived + expr_solution_count(out->expr);
         out->quantity = mem_alloc(out->values * out->quantity_count + 1, sizeof *out->quantity);
-        for (size_t i = 0; out->values > 0 && i < derived; i++)
+        for (size_t i = 0; i < derived; i++)
             out->quantity[i] = expr_uses(out->expr, QUANTITIES_GRID + i)
                                    ? find_derived(o, (enum derived_kind)i)
                                    : NO_QUANTITY;

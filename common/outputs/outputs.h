@@ -45,8 +45,7 @@ struct quantity {
 struct output {
     char *name;
     struct expr *expr;
-    size_t all;           /* values of a point: 1, of a series one for each time; ... */
-    size_t first, values; /* ... those of the lot at hand, so many from one on */
+    size_t values;    /* of a point: 1, or for a series one for each time */
     size_t *quantity; /* [values][quantity_count]: of the expression's inputs after a and q; ... */
     size_t quantity_count; /* ... NO_QUANTITY: not used */
 };
@@ -104,8 +103,6 @@ struct outputs {
     char *parameter[2]; /* names of a and q, for messages */
 };
 
-#define OUTPUTS_LOT 64 /* times of series that are solved together */
-
 struct output_formula {
     const char *name;
     const struct formula *formula;
@@ -121,9 +118,6 @@ struct outputs_spec {
     double w_to, period, period_error;
     struct formula_bindings bindings;
     const char *parameter[2]; /* what a and q are called; NULL: that */
-    /* The times [lot_from, lot_to) of series that are wanted; 0: all of them. What is no series
-     * belongs to the first lot. */
-    size_t lot_from, lot_to;
     int is_forced; /* z is; z1 and z2 never are */
 };
 

@@ -27,7 +27,7 @@ void strip_log(double *v, double *e, int exponent)
 void strip_put(struct strip *strip, size_t j, const double *value, const double *error,
                enum quantity_kind kind)
 {
-    double *v = strip->value + j * STRIP, *e = strip->error + j * STRIP;
+    double *v = strip->value + j * strip->stride, *e = strip->error + j * strip->stride;
     if (kind != QUANTITY_LOG) {
         memcpy(v, value, strip->count * sizeof *v);
         memcpy(e, error, strip->count * sizeof *e);

@@ -120,8 +120,8 @@ static void *create_workspace(const void *shared, enum isa isa)
     w->ivp = r->ivp;
     w->point.problem = &r->problem;
     w->point.accumulators = mem_alloc(o->reduction_count + 1, sizeof *w->point.accumulators);
-    w->point.value = mem_alloc((o->quantity_count + 1) * STRIP, sizeof(double));
-    w->point.error = mem_alloc((o->quantity_count + 1) * STRIP, sizeof(double));
+    w->point.value = mem_alloc(o->quantity_count + 1, sizeof(double));
+    w->point.error = mem_alloc(o->quantity_count + 1, sizeof(double));
     return w;
 }
 
@@ -171,6 +171,7 @@ static void store_point(const struct reference_point *p, const struct results *r
                                  .start = {&p->start[0], &p->start[1]},
                                  .value = p->value,
                                  .error = p->error,
+                                 .stride = 1,
                                  .limited = &is_limited,
                                  .fault = &p->fault};
     fields_put(results->fields, &point, &results->target, i);

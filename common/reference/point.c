@@ -31,8 +31,8 @@ bool reference_needs_integral(const struct reduction *r)
 
 static void put_quantity(struct reference_point *p, size_t quantity, double value, double error)
 {
-    p->value[quantity * STRIP] = value;
-    p->error[quantity * STRIP] = error;
+    p->value[quantity] = value;
+    p->error[quantity] = error;
 }
 
 /* ---- stepping ---- */

@@ -36,7 +36,7 @@ struct reference_point {
     bool is_stopped; /* by yield */
 
     double a, q, start[2];
-    double *value, *error;   /* [quantity][STRIP], of which the first of each row is used */
+    double *value, *error;   /* [quantity] */
     char fault[FAULT_BYTES]; /* why some quantities are NaN, or "" */
 };
 

@@ -441,7 +441,7 @@ static void travelling_job(struct solver_job *j, enum sweep_interpolation kind)
 /* The bytes of another machine: the last bit of some numbers differs. */
 static void flip_low_bits(struct solver_job *other)
 {
-    struct drive *d = other->sweep->chunks[0].ivp.drive;
+    struct drive *d = other->sweep->ivp.drive;
     if (d->knot_count != 0)
         for (size_t i = 0; i < d->knot_count; i += 3)
             d->knot_w[i] = nextafter(d->knot_w[i], 9);

@@ -199,7 +199,7 @@ static void test_fast(void **state)
         j[i].spec.output_count = i == 0 ? 4 : 5;
         j[i].spec.method = i == 0 ? SWEEP_PHASE : SWEEP_AUTO;
         job_run(&j[i]);
-        assert_int_equal(j[i].sweep->chunks[0].method == &phase_method, i == 0);
+        assert_int_equal(j[i].sweep->method == &phase_method, i == 0);
     }
     for (size_t at = 0; at < 240; at++) {
         for (size_t k = 0; k < 4; k++)

@@ -73,7 +73,7 @@ static inline void job_create(struct solver_job *j)
     }
     size_t n = j->spec.q_count * j->spec.a_count;
     for (size_t k = 0; k < j->spec.output_count; k++) {
-        size_t values = n * j->sweep->chunks[0].ivp.outputs.output[k].all;
+        size_t values = n * j->sweep->ivp.outputs.output[k].values;
         j->field[k] = malloc(values * sizeof(double));
         j->error[k] = malloc(values * sizeof(float));
     }

@@ -273,7 +273,7 @@ static double cost(double a, double q, double tolerance)
     job_init(&j, 0, q, 21, a / 2, a, 21);
     j.spec.tolerance = tolerance;
     job_create(&j);
-    assert_ptr_equal(j.sweep->chunks[0].method, &phase_method);
+    assert_ptr_equal(j.sweep->method, &phase_method);
     double ns = slice_plan_point_cost_ns(j.sweep);
     job_fini(&j);
     return ns;

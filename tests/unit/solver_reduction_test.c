@@ -80,8 +80,8 @@ static void turns_are_those_of_the_whole_course(void **state)
         struct solver_job by_turns, by_course;
         solve_chart(&by_turns, &charts[i], of_z, side, times);
         solve_chart(&by_course, &charts[i], of_twice_z, side, times);
-        assert_ptr_equal(by_turns.sweep->chunks[0].reducers.reducer[0], &extrema_reducer);
-        assert_ptr_not_equal(by_course.sweep->chunks[0].reducers.reducer[0], &extrema_reducer);
+        assert_ptr_equal(by_turns.sweep->reducers.reducer[0], &extrema_reducer);
+        assert_ptr_not_equal(by_course.sweep->reducers.reducer[0], &extrema_reducer);
         apart += count_apart(&by_turns, &by_course, side * side, 0.5);
         job_fini(&by_turns);
         job_fini(&by_course);
@@ -105,8 +105,8 @@ static void turns_suffice_for_an_ion_trap(void **state)
     struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, SIDE, 0, SIDE};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
-    assert_non_null(s->chunks[0].reducers.workspace[0]);
-    assert_null(s->chunks[0].reducers.workspace[1]); /* no point was left to the Taylor method */
+    assert_non_null(s->reducers.workspace[0]);
+    assert_null(s->reducers.workspace[1]); /* no point was left to the Taylor method */
     solver_destroy(s);
     job_fini(&j);
 }
@@ -202,8 +202,7 @@ static void poles_have_errors_in_any_unit(void **state)
     }
 }
 
-/* The table of a machine whose libm rounds otherwise, for so long a way that its times are solved
- * in lots. */
+/* The table of a machine whose libm rounds otherwise, over a long time. */
 static void backgrounds_travel(void **state)
 {
     static const char *const rates[] = {"-s", "y"};
@@ -214,7 +213,7 @@ static void backgrounds_travel(void **state)
     (void)state;
     start_beside_cosine(&here, rates, "y^2 + s^2", times[0], 200);
     start_beside_cosine(&there, rates, "y^2 + s^2", times[1], 200);
-    struct curve *u = &there.sweep->chunks[0].ivp.drive->u;
+    struct curve *u = &there.sweep->ivp.drive->u;
     for (size_t i = 0; i < u->coef_count; i += 3)
         u->coef[i] = nextafter(u->coef[i], 9);
     unsigned char *table = job_encode_drive(&there, &len);

@@ -107,7 +107,7 @@ static void square_wave(size_t break_count)
     }
     /* Announced jumps cost nothing but a joint. */
     if (break_count > 0)
-        assert_true(j.sweep->chunks[0].ivp.drive->w.count == 12);
+        assert_true(j.sweep->ivp.drive->w.count == 12);
     job_fini(&j);
 }
 

@@ -91,7 +91,7 @@ static size_t compare(const struct solver_job *j, const struct solver_job *judge
     size_t n = j->spec.q_count * j->spec.a_count, uncovered = 0;
     for (size_t i = 0; i < n; i++) {
         double a = j->a[i % j->spec.a_count], q = j->q[i / j->spec.a_count];
-        double omega = ivp_omega(&j->sweep->chunks[0].ivp, a, q);
+        double omega = ivp_omega(&j->sweep->ivp, a, q);
         double size = 1 + hypot(judge->field[0][i], judge->field[1][i] / omega);
         for (size_t k = 0; k < 3; k++) {
             double off = fabs(j->field[k][i] - judge->field[k][i]);
@@ -264,7 +264,7 @@ static void count_leaves(double span, size_t forms[3])
     struct leaf tile, *leaves = calloc(LEAVES_MAX, sizeof *leaves);
     unsigned char *seen = calloc(150 * 300, 1);
     for (size_t a = 0; a < 300; a = tile.a1) {
-        const struct hill *h = j.sweep->chunks[0].shared;
+        const struct hill *h = j.sweep->shared;
         tile = hill_find_tile(h->ivp, 0, a);
         size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, leaves);
         for (size_t k = 0; k < n; k++) {

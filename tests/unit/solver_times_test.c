@@ -90,7 +90,7 @@ static int note(void *arg, size_t points_done)
     return 0;
 }
 
-static void test_long_series_are_solved_in_lots(void **state)
+static void test_a_long_series_reports_progress(void **state)
 {
     (void)state;
     static const size_t at[] = {0, 49, 50, 157, 200};
@@ -107,7 +107,6 @@ static void test_long_series_are_solved_in_lots(void **state)
     for (size_t k = 0; k < 5; k++)
         single.outputs[k] = (struct output_text){"F", text[k]};
     job_create(&series);
-    assert_true(series.sweep->chunk_count > 1);
     struct solver *s = solver_create(series.sweep, isa_default());
     assert_int_equal(
         solver_block(s, &all, series.field, series.error, series.status, note, &progress), 0);
@@ -163,7 +162,7 @@ static void test_a_late_time_may_fail(void **state)
     job_fini(&j);
 }
 
-static void test_tables_of_all_lots_travel(void **state)
+static void test_a_truncated_table_is_refused(void **state)
 {
     (void)state;
     struct solver_job j;
@@ -184,10 +183,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_bytes_of_single_times),
-        cmocka_unit_test(test_long_series_are_solved_in_lots),
+        cmocka_unit_test(test_a_long_series_reports_progress),
         cmocka_unit_test(test_a_drive_repeats_itself),
         cmocka_unit_test(test_a_late_time_may_fail),
-        cmocka_unit_test(test_tables_of_all_lots_travel),
+        cmocka_unit_test(test_a_truncated_table_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

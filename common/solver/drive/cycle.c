@@ -17,8 +17,6 @@ struct outputs_spec cycle_outputs(const struct sweep_spec *spec)
                                  .period = spec->period,
                                  .bindings = spec->bindings,
                                  .parameter = {spec->a_label.name, spec->q_label.name},
-                                 .lot_from = spec->lot_from,
-                                 .lot_to = spec->lot_to,
                                  .is_forced = spec_is_forced(spec)};
 }
 

@@ -87,7 +87,6 @@ struct sweep_spec {
 
     const struct output_formula *outputs;
     size_t output_count;
-    size_t lot_from, lot_to; /* slice_plan_create's own: see struct outputs_spec */
     double tolerance;
 
     enum sweep_method method;

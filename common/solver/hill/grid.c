@@ -137,9 +137,9 @@ static int solve_leaf(struct hill_workspace *w, const struct block *b, const str
         lanes_take_leaf(w->lanes, products_parts(tile_products(w->tile)), tile_margin(w->tile));
     for (size_t q = part.q0; q < part.q1; q++) {
         prepare_row(w, form, q, part.q0, part.q1);
-        for (size_t a = part.a0; a < part.a1; a += STRIP) {
+        for (size_t a = part.a0; a < part.a1; a += w->strip.stride) {
             hill_load_row(w, w->ivp->q_parameter.axis[q], w->ivp->a_parameter.axis + a,
-                          part.a1 - a < STRIP ? part.a1 - a : STRIP);
+                          hill_fit_strip(w, part.a1 - a));
             w->strip.column = a - leaf->a0;
             if (form == LEAF_PRODUCTS)
                 lanes_take_strip(w->lanes, &w->strip);

@@ -21,6 +21,7 @@
 struct hill {
     const struct ivp *ivp;
     struct levels *levels;         /* the propagator at two accuracy levels */
+    size_t strip_points;           /* the capacity of a strip */
     struct phase *phase;           /* NULL: single points use the propagator */
     double phase_point_ns;         /* on the reference machine */
     struct cost_model *cost_model; /* for dividing tiles; NULL: no tile interpolation */
@@ -70,6 +71,12 @@ double hill_point_cost_ns(const void *shared);
 
 void *hill_workspace_create(const void *shared, enum isa isa);
 void hill_workspace_destroy(void *workspace);
+
+/* How many of `count` points the next strip takes. */
+static inline size_t hill_fit_strip(const struct hill_workspace *w, size_t count)
+{
+    return count < w->strip.stride ? count : w->strip.stride;
+}
 
 /* Loads `count` points of one row. LANES more values of a may be read. */
 void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t count);

@@ -3,11 +3,13 @@
 #include "common/solver/hill/methods.h"
 
 #include "common/base/buf.h"
+#include "common/leaf/decoder.h"
 #include "common/solver/hill/internal.h"
 #include <math.h>
 
 #define COARSE_SETUP_NS 80e3  /* to compute the polynomials of one subinterval, coarse level */
 #define FINE_SETUP_NS   150e3 /* the same at the fine level */
+#define DENSE_SETUP_NS  10e3  /* the same for dense output */
 #define TILE_FRACTION   0.5   /* of the cost of single points that interpolation needs at most */
 #define PHASE_MARGIN    0.7
 
@@ -16,7 +18,9 @@
 
 enum {
     TILE_SUBINTERVALS_MAX = PARTS_MAX / 4,
-    TILE_TIMES_MAX = 4 * OUTPUTS_LOT, /* of a series: interpolants take memory for every time */
+    WIDE_QUANTITIES_MAX = 64,      /* of a strip of STRIP points that stays in the cache */
+    NARROW_QUANTITIES_MIN = 16384, /* from here on, memory matters more than full lanes */
+    NARROW_STRIP = 8,
 };
 
 static struct subdivision subdivide_coarse(const struct ivp *ivp)
@@ -30,8 +34,19 @@ static size_t count_series_times(const struct ivp *ivp)
 {
     size_t times = 0;
     for (size_t k = 0; k < ivp->outputs.count; k++)
-        times = ivp->outputs.output[k].all > times ? ivp->outputs.output[k].all : times;
+        times = ivp->outputs.output[k].values > times ? ivp->outputs.output[k].values : times;
     return times;
+}
+
+static bool exceeds_limit(const struct ivp *ivp, const struct subdivision *s)
+{
+    return s->count > PARTS_MAX + (double)ivp->outputs.record_count;
+}
+
+/* Whether a few operations per output time are all that a point needs. */
+static bool is_mostly_dense(const struct ivp *ivp, double subintervals)
+{
+    return ivp_has_many_times(ivp) && subintervals < 2 * (double)ivp->outputs.record_count;
 }
 
 /* ---- estimates ---- */
@@ -44,8 +59,8 @@ static struct estimate estimate_propagator(const struct ivp *ivp, const struct e
     if (ivp->not_hill != NULL)
         return estimate_declined(ivp->not_hill);
     struct subdivision s = subdivide_coarse(ivp);
-    return (struct estimate){.setup_ns =
-                                 s.count > PARTS_MAX ? (double)INFINITY : s.count * COARSE_SETUP_NS,
+    double setup_ns = (s.count - s.dense) * COARSE_SETUP_NS + s.dense * DENSE_SETUP_NS;
+    return (struct estimate){.setup_ns = exceeds_limit(ivp, &s) ? (double)INFINITY : setup_ns,
                              .point_ns = s.point_ns};
 }
 
@@ -62,9 +77,9 @@ static const char *why_not_phase(const struct ivp *ivp)
     struct subdivision s = subdivide_coarse(ivp);
     if (ivp->requested == SWEEP_TILE && s.count < TILE_SUBINTERVALS_MAX)
         return "the job asks for tile interpolation";
-    if (ivp->requested == SWEEP_PHASE || s.count > PARTS_MAX)
+    if (ivp->requested == SWEEP_PHASE || exceeds_limit(ivp, &s))
         return NULL;
-    if (!(s.count >= PHASE_SUBINTERVALS_MIN))
+    if (!(s.count >= PHASE_SUBINTERVALS_MIN) || is_mostly_dense(ivp, s.count))
         return "the solution has too few oscillations";
     double segments = (double)(d->w.count + d->u.count + d->v.count + d->damping.count);
     if (!(s.count * s.reach >= PHASE_RADIANS_MIN * segments))
@@ -94,10 +109,12 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
         return estimate_declined("nu counts the zeros of a solution");
     if (ivp->requested == SWEEP_POINT || ivp->requested == SWEEP_PHASE)
         return estimate_declined("the job asks for single points");
-    if (ivp->requested == SWEEP_AUTO && count_series_times(ivp) > TILE_TIMES_MAX)
+    if (count_series_times(ivp) > OUTPUTS_LOT)
         return estimate_declined("the time series is too long");
     double count = parts_estimate(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
                                   PARTS_REACH_FINE);
+    if (ivp->requested == SWEEP_AUTO && is_mostly_dense(ivp, count))
+        return estimate_declined("the output times are too close together");
     if (!(count > 0))
         return estimate_declined("no output needs the solution at a later time");
     if (!(count < TILE_SUBINTERVALS_MAX))
@@ -137,6 +154,15 @@ static struct cost_model *create_cost_model(const struct hill *h, double point_n
     return cost_model_create(&spec);
 }
 
+/* Tile interpolation has loops of its own over whole strips. */
+static size_t choose_strip_points(const struct ivp *ivp, bool has_tiles)
+{
+    size_t quantities = ivp->outputs.quantity_count;
+    if (has_tiles || (quantities <= WIDE_QUANTITIES_MAX && !ivp_has_many_times(ivp)))
+        return STRIP;
+    return quantities < NARROW_QUANTITIES_MIN ? LANES : NARROW_STRIP;
+}
+
 static void destroy_shared(void *shared)
 {
     struct hill *h = shared;
@@ -157,7 +183,9 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
     struct hill *h = mem_alloc(1, sizeof *h);
     (void)spec;
     h->ivp = ivp;
-    h->levels = levels_create(ivp, subdivide_coarse(ivp).reach);
+    h->strip_points = choose_strip_points(ivp, has_tiles);
+    h->levels =
+        levels_create(ivp, subdivide_coarse(ivp).reach, !has_tiles && ivp_has_many_times(ivp));
     if (for_points == &phase_method) {
         h->phase = phase_create(ivp);
         h->phase_point_ns = point_ns;

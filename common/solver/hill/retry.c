@@ -12,8 +12,7 @@ static void scatter_results(struct hill_workspace *w, const struct block *b,
     for (size_t i = 0; i < w->strip.count; i++) {
         size_t at = points[i].row * (b->a1 - b->a0) + points[i].column;
         for (size_t k = 0; k < w->ivp->outputs.count; k++) {
-            const struct output *o = &w->ivp->outputs.output[k];
-            size_t n = o->values, first = at * o->all + o->first;
+            size_t n = w->ivp->outputs.output[k].values, first = at * n;
             memcpy(&to->fields[k][first], &w->retry_field[k][i * n], n * sizeof(double));
             if (to->errors != NULL)
                 memcpy(&to->errors[k][first], &w->retry_error[k][i * n], n * sizeof(float));
@@ -29,7 +28,7 @@ static int solve_strip(struct hill_workspace *w, const struct block *b,
     uint8_t status[STRIP];
     struct point_list all;
     const struct target packed = {
-        w->retry_field, w->results->target.errors != NULL ? w->retry_error : NULL, status, 1};
+        w->retry_field, w->results->target.errors != NULL ? w->retry_error : NULL, status};
     for (size_t i = 0; i < count; i++)
         w->gathered_a[i] = w->ivp->a_parameter.axis[b->a0 + points[i].column];
     hill_load_row(w, w->ivp->q_parameter.axis[b->q0 + points->row], w->gathered_a, count);
@@ -63,8 +62,8 @@ int hill_solve_retries(struct hill_workspace *w, const struct block *b)
         size_t first = list->row_start[row], end = list->row_start[row + 1];
         if (row >= prepared && first < end)
             prepared = prepare_rows(w, b, row);
-        for (size_t i = first; i < end; i += STRIP)
-            if (solve_strip(w, b, list->sorted + i, end - i < STRIP ? end - i : STRIP) != 0)
+        for (size_t i = first; i < end; i += w->strip.stride)
+            if (solve_strip(w, b, list->sorted + i, hill_fit_strip(w, end - i)) != 0)
                 return -1;
     }
     return 0;

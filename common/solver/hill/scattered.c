@@ -12,7 +12,7 @@ static bool needs_rows(const struct hill_workspace *w)
 /* Loads as many of the points as fit a strip. */
 static void load_strip(struct hill_workspace *w, const double *q, const double *a, size_t count)
 {
-    size_t n = count < STRIP ? count : STRIP;
+    size_t n = hill_fit_strip(w, count);
     for (size_t i = 1; needs_rows(w) && i < n; i++)
         if (q[i] != q[0])
             n = i;

@@ -41,15 +41,16 @@ static void load_initial_conditions(struct hill_workspace *w, size_t count)
 static void allocate_results(struct hill_workspace *w)
 {
     const struct outputs *o = &w->ivp->outputs;
-    w->strip.value = lanes_array(o->quantity_count * STRIP);
-    w->strip.error = lanes_array(o->quantity_count * STRIP);
+    const size_t stride = w->strip.stride = w->hill->strip_points;
+    w->strip.value = lanes_array((o->quantity_count + 1) * stride); /* dense.h needs a spare row */
+    w->strip.error = lanes_array((o->quantity_count + 1) * stride);
     if (o->derived_count > 0)
-        w->strip.exponent = mem_alloc(o->quantity_count * STRIP, sizeof(double));
+        w->strip.exponent = mem_alloc(o->quantity_count * stride, sizeof(double));
     w->retry_field = mem_alloc(o->count + 1, sizeof *w->retry_field);
     w->retry_error = mem_alloc(o->count + 1, sizeof *w->retry_error);
     for (size_t k = 0; k < o->count; k++) {
-        w->retry_field[k] = mem_alloc(STRIP * o->output[k].values, sizeof(double));
-        w->retry_error[k] = mem_alloc(STRIP * o->output[k].values, sizeof(float));
+        w->retry_field[k] = mem_alloc(stride * o->output[k].values, sizeof(double));
+        w->retry_error[k] = mem_alloc(stride * o->output[k].values, sizeof(float));
     }
 }
 
@@ -104,7 +105,8 @@ static void load_strip(struct hill_workspace *w, const double *a, size_t count)
 {
     w->strip.count = count;
     if (w->strip.has_exponents)
-        memset(w->strip.exponent, 0, w->ivp->outputs.quantity_count * STRIP * sizeof(double));
+        memset(w->strip.exponent, 0,
+               w->ivp->outputs.quantity_count * w->strip.stride * sizeof(double));
     w->strip.has_exponents = 0;
     w->a = a;
     w->strip.a = parameter_take(&w->ivp->a_parameter, a, count, w->coefficient[1]);
@@ -152,7 +154,7 @@ static void fail_undefined_points(struct hill_workspace *w)
             continue;
         snprintf(w->fault[i], sizeof w->fault[i], "z.ddz: the coefficient of z is not finite");
         for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
-            strip->value[j * STRIP + i] = strip->error[j * STRIP + i] = (double)NAN;
+            strip->value[j * strip->stride + i] = strip->error[j * strip->stride + i] = (double)NAN;
     }
 }
 
@@ -169,6 +171,7 @@ void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const
                                                    isfinite(strip->start[1][0]),
                                   .value = strip->value,
                                   .error = strip->error,
+                                  .stride = strip->stride,
                                   .limited = strip->limited,
                                   .fault = (const char(*)[FAULT_BYTES])w->fault,
                                   .later = is_retried};

@@ -197,11 +197,3 @@ double ivp_omega(const struct ivp *p, double a, double q)
 {
     return fmax(p->slowest, sqrt(p->u_bound + fabs(a) * p->v_bound + fabs(q) * p->w_bound));
 }
-
-bool ivp_has_series(const struct ivp *p)
-{
-    for (size_t k = 0; k < p->outputs.count; k++)
-        if (p->outputs.output[k].all > 1)
-            return true;
-    return false;
-}

@@ -51,7 +51,12 @@ int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *
 /* Returns omega of the error contract (README.md) at a point. */
 double ivp_omega(const struct ivp *p, double a, double q);
 
-/* Returns whether any output is a time series. */
-bool ivp_has_series(const struct ivp *p);
+/* Whether the Hill methods carry error bounds forwards. For fewer values, one backward pass for
+ * each gives tighter bounds at about the same cost. */
+static inline bool ivp_has_many_times(const struct ivp *p)
+{
+    enum { ADJOINTS_MAX = 32 };
+    return p->outputs.probe_count > ADJOINTS_MAX;
+}
 
 #endif

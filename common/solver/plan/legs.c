@@ -4,7 +4,6 @@
 #include "common/base/buf.h"
 #include "common/solver/course/course.h"
 #include "common/solver/drive/powers.h"
-#include "common/solver/plan/internal.h"
 #include "common/solver/plan/solver.h"
 #include <float.h>
 #include <math.h>
@@ -138,7 +137,7 @@ static int create_nodes(const struct reducer_problem *problem, struct legs *l, s
     nodes.outputs = outputs;
     nodes.output_count = 2;
     nodes.method = SWEEP_POINT;
-    int rc = slice_plan_create_nested(&nodes, problem->adopted, &l->nodes, err);
+    int rc = slice_plan_create(&nodes, problem->adopted, &l->nodes, err);
     formula_destroy(z);
     formula_destroy(dz);
     return rc;
@@ -323,7 +322,7 @@ static void follow_leg(struct legs_work *w, size_t n, size_t k, double q, double
 static void put_reduction(const struct legs_work *w, struct strip *strip, size_t at, size_t k,
                           size_t i, int is_cut)
 {
-    size_t to = w->legs->outputs->reduction[i].quantity * STRIP + at;
+    size_t to = w->legs->outputs->reduction[i].quantity * strip->stride + at;
     if (is_cut)
         course_read_cut(w->course, k, i, &strip->value[to], &strip->error[to]);
     else

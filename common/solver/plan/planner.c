@@ -201,12 +201,3 @@ size_t planner_formulations(const struct sweep_spec *spec,
         out[count++] = *spec;
     return count;
 }
-
-/* The Hill methods bound the error at each output time by a pass back to the initial time, so their
- * cost grows with the square of the number of times. */
-size_t planner_time_chunks(const struct sweep_spec *spec)
-{
-    if (spec->reference != NULL || spec_not_hill(spec) != NULL)
-        return 1;
-    return (spec->time_count + OUTPUTS_LOT - 1) / OUTPUTS_LOT;
-}

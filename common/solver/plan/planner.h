@@ -31,7 +31,4 @@ enum { PLANNER_FORMULATIONS = 3 };
 size_t planner_formulations(const struct sweep_spec *spec,
                             struct sweep_spec out[PLANNER_FORMULATIONS]);
 
-/* Returns into how many chunks the output times of a series are split. */
-size_t planner_time_chunks(const struct sweep_spec *spec);
-
 #endif

@@ -80,6 +80,7 @@ static void store_points(const struct integrator_workspace *w, const struct resu
                                       .start = {b->start[0] + first, b->start[1] + first},
                                       .value = b->value + at,
                                       .error = b->error + at,
+                                      .stride = STRIP,
                                       .limited = b->limited + first,
                                       .fault = b->fault + first};
         fields_put(results->fields, &points, &results->target, offset + first);

@@ -69,7 +69,7 @@ static void store_reductions(const struct integrator_workspace *w, struct reduct
     const struct ode_batch *solved = w->batch;
     struct strip *strip = batch->strip;
     for (size_t r = 0; r < all->reduction_count; r++) {
-        size_t to = all->reduction[r].quantity * STRIP, from = ode_batch_at(solved, r, 0);
+        size_t to = all->reduction[r].quantity * strip->stride, from = ode_batch_at(solved, r, 0);
         for (size_t i = 0; i < batch->count; i++) {
             strip->value[to + batch->index[i]] = solved->value[from + i];
             strip->error[to + batch->index[i]] = solved->error[from + i];

@@ -70,7 +70,7 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
 struct phase_pack {
     double (*entry)[PHASE_ENTRIES][LANES]; /* [n], lane k has count[k] of them */
     size_t cap, count[LANES], most;        /* most: of the counts */
-    size_t *record;                        /* [record][32]: stretches before it */
+    size_t *record;                        /* [record][32]: stretches before it; NULL in one pass */
 };
 
 #define PHASE_PACKS (STRIP / LANES)
@@ -88,6 +88,7 @@ struct phase_work {
     double (
         *state)[3][LANES]; /* z, z' and exponent of a pack before each stretch, and at the end */
     size_t state_cap;
+    struct phase_forward *forward;          /* [pack][vector], instead of the states, in one pass */
     struct phase_lane *lane;                /* one for each lane of a strip */
     double phases, leaves, visits;          /* of lanes; visits are stretches that were tried */
     double limit;                           /* of visits: the walk is broken off */
@@ -97,6 +98,9 @@ struct phase_work {
 
 /* Crosses all stretches for the lanes' a. */
 void phase_subdivide(struct phase_work *w);
+
+/* Empties the packs, and crosses the stretches that lead to one record. */
+void phase_subdivide_record(struct phase_work *w, size_t record);
 
 /* The next entry of a lane: column i of what the kernel gave. */
 void phase_subdivide_append(struct phase_work *w, size_t lane, double (*out)[LANES], size_t i,

@@ -1,6 +1,6 @@
 /* From the propagators of all stretches to the numbers of a point, their errors, and what is said
  * about them (states_kernel.c goes the way itself). */
-#include "common/solver/hill/phase/internal.h"
+#include "common/solver/hill/phase/forward.h"
 
 #include <float.h>
 #include <limits.h>
@@ -19,20 +19,27 @@ static double power_of_two(double e)
 struct reader {
     struct phase_work *w;
     const struct phase_pack *pack;
+    struct phase_forward *forward; /* [vector] in one pass, else NULL */
     size_t lanes;
     const double *a;
-    double start[2][LANES];
     struct strip *strip;
     const uint16_t *at;
     unsigned char coarse[LANES];
 };
 
+/* The initial z (row 0) or z' (row 1) of a lane. The last point fills up the pack. */
+static double read_start(const struct reader *r, enum vector_kind vector, int row, size_t k)
+{
+    if (vector == VECTOR_START)
+        return r->strip->start[row][r->at[k < r->lanes ? k : r->lanes - 1]];
+    return vector == (row == 0 ? VECTOR_ONE : VECTOR_TWO);
+}
+
 static void forwards(const struct reader *r, enum vector_kind vector)
 {
     double(*state)[3][LANES] = r->w->state;
     for (size_t k = 0; k < LANES; k++) {
-        double z = vector == VECTOR_START ? r->start[0][k] : vector == VECTOR_ONE;
-        double dz = vector == VECTOR_START ? r->start[1][k] : vector == VECTOR_TWO;
+        double z = read_start(r, vector, 0, k), dz = read_start(r, vector, 1, k);
         double size = fmax(fabs(z), fabs(dz));
         int e = 0;
         if (size > 0 && isfinite(size) && !(size < MODERATE && size > 1 / MODERATE))
@@ -89,12 +96,12 @@ static void judge(struct reader *r, const struct probe *probe, size_t k,
 static void put(struct strip *strip, size_t j, size_t at, double value, double error,
                 double exponent, enum quantity_kind kind)
 {
-    double *v = &strip->value[j * STRIP + at], *e = &strip->error[j * STRIP + at];
+    double *v = &strip->value[j * strip->stride + at], *e = &strip->error[j * strip->stride + at];
     int power = (int)fmax(-5000, fmin(5000, exponent));
     if (kind == QUANTITY_SCALED) {
         *v = value;
         *e = error;
-        strip->exponent[j * STRIP + at] = exponent;
+        strip->exponent[j * strip->stride + at] = exponent;
         strip->has_exponents |= exponent != 0;
     } else if (kind == QUANTITY_LOG) {
         *v = value;
@@ -110,7 +117,10 @@ static void read_probe(struct reader *r, size_t index)
 {
     const struct outputs *o = &r->w->p->ivp->outputs;
     struct phase_arrival x;
-    backwards(r, &o->probe[index], &x);
+    if (r->forward != NULL)
+        phase_forward_read(&r->forward[o->probe[index].vector], r->lanes, o->probe[index].row, &x);
+    else
+        backwards(r, &o->probe[index], &x);
     for (size_t k = 0; k < r->lanes; k++) {
         /* Roundings of different stretches on the way there are independent and half cancel. */
         double share = fmax(0.25, fmin(1, 3.5 / sqrt(x.last[k])));
@@ -125,13 +135,6 @@ static void read_probe(struct reader *r, size_t index)
 static void read_pack(struct reader *r)
 {
     const struct outputs *o = &r->w->p->ivp->outputs;
-    for (size_t k = 0; k < LANES; k++) {
-        size_t i = r->at[k < r->lanes ? k : r->lanes - 1];
-        r->start[0][k] = r->strip->start[0][i];
-        r->start[1][k] = r->strip->start[1][i];
-    }
-    for (size_t k = 0; k < r->lanes; k++)
-        r->strip->limited[r->at[k]] = 0;
     for (int v = 0; v < VECTOR_COUNT; v++) {
         if (!o->uses[v])
             continue;
@@ -171,28 +174,69 @@ static void make_states(struct phase_work *w)
     w->state = (double(*)[3][LANES])(void *)lanes_array(w->state_cap * 3 * LANES);
 }
 
+static void solve_with_adjoints(struct phase_work *w, struct reader *reader, size_t packs)
+{
+    phase_subdivide(w);
+    make_states(w);
+    for (size_t i = 0; i < packs; i++)
+        read_pack(&reader[i]);
+}
+
+/* Crosses the stretches in a reader's pack, which lead to a record, and reads its probes. */
+static void read_record(struct reader *r, size_t record)
+{
+    const struct outputs *o = &r->w->p->ivp->outputs;
+    for (int v = 0; v < VECTOR_COUNT; v++)
+        if (o->uses[v])
+            phase_forward_cross(&r->forward[v], r->pack, r->lanes);
+    for (size_t i = o->of_record[record]; i != NO_PROBE; i = o->probe[i].next)
+        read_probe(r, i);
+}
+
+static void solve_in_one_pass(struct phase_work *w, struct reader *reader, size_t packs)
+{
+    if (w->forward == NULL)
+        w->forward = mem_alloc((size_t)PHASE_PACKS * VECTOR_COUNT, sizeof *w->forward);
+    for (size_t i = 0; i < packs; i++) {
+        struct reader *r = &reader[i];
+        r->forward = w->forward + i * VECTOR_COUNT;
+        for (enum vector_kind v = 0; v < VECTOR_COUNT; v++)
+            for (size_t k = 0; k < r->lanes; k++)
+                phase_forward_start(&r->forward[v].lane[k], read_start(r, v, 0, k),
+                                    read_start(r, v, 1, k));
+    }
+    for (size_t record = 0; record < w->p->ivp->outputs.record_count; record++) {
+        phase_subdivide_record(w, record);
+        for (size_t i = 0; i < packs; i++)
+            read_record(&reader[i], record);
+    }
+}
+
 size_t phase_solve(struct phase_work *w, struct strip *strip, const uint16_t *at, size_t n,
                    int level, uint16_t *again)
 {
-    size_t count = 0;
+    struct reader reader[PHASE_PACKS];
+    size_t packs = 0, count = 0;
     w->lanes = n;
     w->q = strip->q;
     w->target = phase_target(w->p, level);
-    for (size_t k = 0; k < n; k++)
+    for (size_t k = 0; k < n; k++) {
         w->a[k] = strip->a[at[k]];
-    phase_subdivide(w);
-    make_states(w);
-    for (size_t from = 0; from < n; from += LANES) {
-        struct reader r = {.w = w,
-                           .pack = &w->pack[from / LANES],
-                           .lanes = n - from < LANES ? n - from : LANES,
-                           .a = w->a + from,
-                           .strip = strip,
-                           .at = at + from};
-        read_pack(&r);
-        for (size_t k = 0; k < r.lanes; k++)
-            if (r.coarse[k])
-                again[count++] = at[from + k];
+        strip->limited[at[k]] = 0;
     }
+    for (size_t from = 0; from < n; from += LANES, packs++)
+        reader[packs] = (struct reader){.w = w,
+                                        .pack = &w->pack[packs],
+                                        .lanes = n - from < LANES ? n - from : LANES,
+                                        .a = w->a + from,
+                                        .strip = strip,
+                                        .at = at + from};
+    if (ivp_has_many_times(w->p->ivp))
+        solve_in_one_pass(w, reader, packs);
+    else
+        solve_with_adjoints(w, reader, packs);
+    for (size_t k = 0; k < n; k++)
+        if (reader[k / LANES].coarse[k % LANES])
+            again[count++] = at[k];
     return count;
 }

@@ -29,7 +29,7 @@ struct phase_work *phase_work_create(const struct phase *p, enum isa isa)
     w->lane = mem_alloc(STRIP, sizeof *w->lane);
     w->limit = INFINITY;
     w->a = lanes_array(STRIP);
-    for (int i = 0; i < PHASE_PACKS; i++)
+    for (int i = 0; !ivp_has_many_times(p->ivp) && i < PHASE_PACKS; i++)
         w->pack[i].record = mem_alloc((p->ivp->outputs.record_count + 1) * LANES, sizeof(size_t));
     return w;
 }
@@ -45,6 +45,7 @@ void phase_work_destroy(struct phase_work *w)
     mem_free(w->a);
     mem_free(w->lane);
     mem_free(w->state);
+    mem_free(w->forward);
     mem_free(w);
 }
 
@@ -226,20 +227,34 @@ static void pad(struct phase_pack *pack, size_t lanes)
     }
 }
 
+static void empty_packs(struct phase_work *w)
+{
+    for (size_t i = 0; i * LANES < w->lanes; i++)
+        memset(w->pack[i].count, 0, sizeof w->pack[i].count);
+}
+
+static void cross_to_record(struct phase_work *w, size_t record)
+{
+    const size_t root = w->p->root[record];
+    uint16_t lane[STRIP];
+    if (root == PHASE_NONE)
+        return;
+    for (size_t k = 0; k < w->lanes; k++)
+        lane[k] = (uint16_t)k;
+    cross(w, &(struct place){w->p->span[root].t0, w->p->span[root].t1, root, 0}, lane, w->lanes);
+}
+
+void phase_subdivide_record(struct phase_work *w, size_t record)
+{
+    empty_packs(w);
+    cross_to_record(w, record);
+}
+
 void phase_subdivide(struct phase_work *w)
 {
-    const struct phase *p = w->p;
-    uint16_t lane[STRIP];
-    for (int i = 0; i < PHASE_PACKS; i++)
-        memset(w->pack[i].count, 0, sizeof w->pack[i].count);
-    for (size_t k = 0; k < STRIP; k++)
-        lane[k] = (uint16_t)k;
-    for (size_t r = 0; r < p->ivp->outputs.record_count; r++) {
-        if (p->root[r] != PHASE_NONE) {
-            const struct phase_span *span = &p->span[p->root[r]];
-            struct place place = {span->t0, span->t1, p->root[r], 0};
-            cross(w, &place, lane, w->lanes);
-        }
+    empty_packs(w);
+    for (size_t r = 0; r < w->p->ivp->outputs.record_count; r++) {
+        cross_to_record(w, r);
         for (size_t i = 0; i * LANES < w->lanes; i++)
             memcpy(w->pack[i].record + r * LANES, w->pack[i].count, sizeof w->pack[i].count);
     }
@@ -255,6 +270,8 @@ void phase_subdivide(struct phase_work *w)
 #define NS_ENTRY 2   /* forwards, or backwards for a probe */
 #define NS_POINT 120 /* and whatever else a point takes */
 
+#define FORWARD_PASSES 20 /* a stretch with its error ellipses, in units of NS_ENTRY */
+
 static double sample_of_axis(const double *x, size_t n, size_t i)
 {
     return x[i * (n - 1) / (SAMPLES - 1)];
@@ -264,15 +281,17 @@ static double sample_of_axis(const double *x, size_t n, size_t i)
 static double walk_samples(struct phase_work *w, double *stretches)
 {
     const struct ivp *ivp = w->p->ivp;
-    double passes = (double)ivp->outputs.probe_count, ns = 0;
+    const bool is_one_pass = ivp_has_many_times(ivp);
+    double passes = is_one_pass ? 0 : (double)ivp->outputs.probe_count, ns = 0;
     *stretches = 0;
     for (int v = 0; v < VECTOR_COUNT; v++)
-        passes += ivp->outputs.uses[v] != 0;
+        passes += ivp->outputs.uses[v] * (is_one_pass ? FORWARD_PASSES : 1);
     for (size_t i = 0; i < SAMPLES && ns < INFINITY; i++) {
         w->q = sample_of_axis(ivp->q, ivp->q_count, i);
         w->phases = w->leaves = w->visits = 0;
-        w->limit = (double)SAMPLES * PHASE_MOST;
-        phase_subdivide(w);
+        w->limit = (double)SAMPLES * (PHASE_MOST + (double)ivp->outputs.record_count);
+        for (size_t r = 0; r < ivp->outputs.record_count && !(w->visits > w->limit); r++)
+            phase_subdivide_record(w, r);
         *stretches += (w->phases + w->leaves) / (SAMPLES * SAMPLES);
         ns += w->visits > w->limit ? INFINITY
                                    : NS_PHASE * (w->visits - w->leaves) + NS_LEAF * w->leaves +

@@ -54,6 +54,8 @@ struct filler {
         int level; /* 2^level steps */
     } stack[STACK];
     int depth;
+    struct series *folded[2][2]; /* products of the stack for dense output, and their forces */
+    size_t start;                /* the node at which the part at hand begins */
     double terms; /* of the largest step of the part at hand, their sum */
     entry_terms chebyshev[4];
     /* Of a force: */
@@ -274,13 +276,11 @@ static const struct gauss *rule_for(const struct filler *s, uint32_t terms, doub
     return terms <= 4 && reach <= STEP_REACH_8 && bent <= STEP_BEND_8 ? &s->gauss8 : &s->gauss16;
 }
 
-/* Carries the series from t0 to t1; n is the part's degree. */
-static int cross_part(struct filler *s, double t0, double t1, int n)
+/* Pushes the steps from t0 to t1; n is the part's degree. */
+static int push_steps(struct filler *s, double t0, double t1, int n)
 {
     const struct drive *d = s->frame->drive;
     double t = t0;
-    s->depth = 0;
-    s->terms = s->pushed = 0;
     while (t < t1) {
         uint32_t terms = 0;
         double end = joint(&d->w, t, t1, &terms);
@@ -311,9 +311,30 @@ static int cross_part(struct filler *s, double t0, double t1, int n)
         }
         t = end;
     }
-    while (s->depth > 1)
-        merge(s, n);
     return 0;
+}
+
+/* The propagator of a part, and the response to the force. */
+struct part_series {
+    const struct series *matrix, *force;
+};
+
+/* Multiplies the entries of the stack to at least degree n, and leaves the stack as it is. */
+static struct part_series fold_stack(struct filler *s, int n)
+{
+    struct part_series late = {s->stack[s->depth - 1].series, s->stack[s->depth - 1].force};
+    for (int i = s->depth - 2; i >= 0; i--) {
+        const struct series *early = s->stack[i].series;
+        struct series **to = s->folded[i % 2];
+        n = n > late.matrix->n ? n : late.matrix->n;
+        n = n > early->n ? n : early->n;
+        series_carry(make_scratch(&to[0]), n, late.matrix, early, late.matrix);
+        if (s->is_forced)
+            series_carry(make_scratch(&to[1]), n + s->is_factor, late.matrix, s->stack[i].force,
+                         late.force);
+        late = (struct part_series){to[0], to[1]};
+    }
+    return late;
 }
 
 /* Four entries up to a degree in all, and `nq` in q. What they are off by is measured by `unit`. */
@@ -410,11 +431,13 @@ static void put_part(struct filler *s, struct parts *to, struct part *part,
     *off = *off + dropped + truncated;
 }
 
-/* Roundings of part k, in units of 2^-53. Those of different parts on the way to a time half
- * cancel, but not where K is much the same in them. */
-static double count_roundings(size_t k)
+/* Roundings of the part at hand, in units of 2^-53. Those of different steps half cancel, but not
+ * where K is much the same in them. With dense output, short steps are often exactly the same. */
+static double count_roundings(const struct filler *s)
 {
-    return ROUNDING * fmax(0.75, fmin(1, 3.5 / sqrt((double)k + 1)));
+    if (s->parts->has_dense_output)
+        return 2 * ROUNDING;
+    return ROUNDING * fmax(0.75, fmin(1, 3.5 / sqrt((double)s->start + 1)));
 }
 
 static void weigh(struct filler *s, size_t k, double error, double size)
@@ -425,10 +448,11 @@ static void weigh(struct filler *s, size_t k, double error, double size)
     double h = part->t1 - part->t0;
     double rest = h / p->omega * (b.u_error + s->frame->a_most * b.v_error) + h * b.d_error;
     /* Each of four entries may be off by the error: the matrix is by twice as much. */
-    p->cross[k] = 2 * error + count_roundings(k) * UNIT * fmax(size, OF_TERMS * s->terms);
-    for (size_t node = k; node <= k + 1; node++) {
-        p->node[node] += SAFETY_W * 0.5 * rest;
-        p->node_q[node] += SAFETY_W * 0.5 * h / p->omega * b.w_error;
+    p->cross[k] = 2 * error + count_roundings(s) * UNIT * fmax(size, OF_TERMS * s->terms);
+    const size_t ends[] = {k + 1, s->start};
+    for (size_t i = 0; i < (part->is_dense ? 1 : 2); i++) {
+        p->node[ends[i]] += SAFETY_W * 0.5 * rest;
+        p->node_q[ends[i]] += SAFETY_W * 0.5 * h / p->omega * b.w_error;
     }
 }
 
@@ -470,11 +494,11 @@ static void put_pair(struct filler *s, size_t first, size_t count)
 }
 
 /* What the force adds in part k, whose propagator is there; rest and size are those of that. */
-static void take_column(struct filler *s, size_t k, int n, double rest, double size)
+static void take_column(struct filler *s, size_t k, const struct series *column, int n, double rest,
+                        double size)
 {
     struct pair *pair = &s->pair;
     const struct part *part = &s->parts->part[k];
-    const struct series *column = s->stack[0].force;
     double mean, error, h = part->t1 - part->t0, x = s->frame->a_radius / s->frame->a_scale;
     size_t i = k % 2;
     if (i == 0)
@@ -487,7 +511,7 @@ static void take_column(struct filler *s, size_t k, int n, double rest, double s
     measure_force(s, k, &mean, &error);
     pair->impulse[i] = h / s->parts->omega * mean;
     pair->rest[i] = rest;
-    pair->rounding[i] = count_roundings(k) * UNIT;
+    pair->rounding[i] = count_roundings(s) * UNIT;
     pair->pushed[i] = s->pushed * fmax(size, OF_TERMS * s->terms);
     s->parts->force->drive[k] = SAFETY_W * 0.5 * h / s->parts->omega * error;
     if (i == 1 || k + 1 == s->parts->count)
@@ -513,33 +537,59 @@ static void make_forces(struct filler *s)
 
 /* ---- parts ---- */
 
-static int fill_part(struct filler *s, size_t k, struct err *err)
+/* Sets the degree of part k. Its truncation error is kept in cross[k] until it is weighed. */
+static int choose_degree(struct filler *s, size_t k)
+{
+    struct parts *p = s->parts;
+    struct part *part = &p->part[k];
+    struct curve_bounds b = bounds_over(s->frame->drive, part->t0, part->t1);
+    struct majorant m = majorant(p, s->frame, &b, part->t0, part->t1 - part->t0);
+    part->degree = degree(s, &m, 0.25 * s->frame->target, &p->cross[k]);
+    return part->degree;
+}
+
+static void fill_part(struct filler *s, size_t k, struct part_series whole)
 {
     struct parts *p = s->parts;
     const struct frame *f = s->frame;
     struct part *part = &p->part[k];
-    double h = part->t1 - part->t0, rest, off, most[4], size = 0;
-    struct curve_bounds b = bounds_over(f->drive, part->t0, part->t1);
-    struct majorant m = majorant(p, f, &b, part->t0, h);
-    struct polynomials matrix = {.terms = s->chebyshev, .unit = {1, 1, 1, 1}};
-    int n = degree(s, &m, 0.25 * f->target, &rest);
-    if (cross_part(s, part->t0, part->t1, n) != 0)
-        return err_set(err, ERR_JOB_REFUSED, "the coefficients are too large near t = %.9g",
-                       part->t0);
-    const struct series *whole = s->stack[0].series;
+    double rest = p->cross[k], off = rest, most[4], size = 0;
+    int n = part->degree;
+    struct polynomials matrix = {.terms = s->chebyshev, .unit = {1, 1, 1, 1}, .n = n};
     for (int e = 0; e < 4; e++)
-        expand_entry(whole, e / 2, e % 2, n, f->a_radius / f->a_scale, s->chebyshev[e]);
+        expand_entry(whole.matrix, e / 2, e % 2, n, f->a_radius / f->a_scale, s->chebyshev[e]);
     s->chebyshev[0][0][0] += 1;
     s->chebyshev[3][0][0] += 1;
-    matrix.n = n;
-    matrix.nq = whole->q < n ? whole->q : n;
-    off = rest;
+    matrix.nq = whole.matrix->q < n ? whole.matrix->q : n;
     put_part(s, p, part, &matrix, &off, most);
     for (int e = 0; e < 4; e++)
         size = fmax(size, most[e]);
     weigh(s, k, off, size);
     if (s->is_forced)
-        take_column(s, k, n, rest, size);
+        take_column(s, k, whole.force, n, rest, size);
+}
+
+/* Fills the parts that begin at the node s->start: those of dense output, and one more. */
+static int fill_step(struct filler *s, struct err *err)
+{
+    const struct part *part = s->parts->part;
+    size_t last = s->start;
+    int n = choose_degree(s, last);
+    while (part[last].is_dense) {
+        int next = choose_degree(s, ++last);
+        n = next > n ? next : n;
+    }
+    s->depth = 0;
+    s->terms = s->pushed = 0;
+    for (size_t k = s->start; k <= last; k++) {
+        if (push_steps(s, k > s->start ? part[k - 1].t1 : part[k].t0, part[k].t1, n) != 0)
+            return err_set(err, ERR_JOB_REFUSED, "the coefficients are too large near t = %.9g",
+                           part[k].t0);
+        while (k == last && s->depth > 1)
+            merge(s, n);
+        fill_part(s, k, fold_stack(s, part[k].degree));
+    }
+    s->start = last + 1;
     return 0;
 }
 
@@ -558,8 +608,10 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
     /* The start values are rounded, too. */
     p->node[0] = 2 * DBL_EPSILON;
     make_forces(s);
-    for (size_t k = 0; rc == 0 && k < p->count; k++)
-        rc = fill_part(s, k, err);
+    while (rc == 0 && s->start < p->count)
+        rc = fill_step(s, err);
+    for (int i = 0; i < 4; i++)
+        mem_free(s->folded[i / 2][i % 2]);
     for (int i = 0; i < STACK; i++) {
         mem_free(s->stack[i].series);
         mem_free(s->stack[i].force);

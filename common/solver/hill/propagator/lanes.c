@@ -8,6 +8,7 @@
 #include "common/solver/hill/propagator/lanes.h"
 
 #include "common/base/buf.h"
+#include "common/solver/hill/propagator/dense.h"
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
@@ -20,6 +21,7 @@ struct lanes_work {
     struct levels *levels;
     const struct kernel *kernel;
     struct workspace level[LEVELS], *now;
+    struct dense *dense[LEVELS]; /* of the levels with dense output */
     const struct margin *margin; /* of LEVEL_LEAF */
     double *stated, *doubt;      /* of it, [probe][BOUNDS] of the strip at hand, from ... */
     size_t lead;                 /* ... this place on */
@@ -83,8 +85,10 @@ void lanes_destroy(struct lanes_work *w)
 {
     if (w == NULL)
         return;
-    for (int l = 0; l < LEVELS; l++)
+    for (int l = 0; l < LEVELS; l++) {
         workspace_fini(&w->level[l]);
+        dense_destroy(w->dense[l]);
+    }
     mem_free(w->x);
     mem_free(w->sum);
     mem_free(w->kappa);
@@ -110,6 +114,8 @@ static int has_level(struct lanes_work *w, enum level level)
     const struct parts *p = l->parts != NULL ? l->parts : levels_parts(w->levels, level);
     if (p != NULL && l->parts == NULL)
         workspace_set_parts(l, p);
+    if (p != NULL && p->has_dense_output && w->dense[level] == NULL)
+        w->dense[level] = dense_create(w->ivp, p, w->kernel);
     return p != NULL;
 }
 
@@ -284,34 +290,6 @@ static int any_exponent(const struct lanes_work *w)
     return any != 0;
 }
 
-/* The numbers of one probe become those of quantity j. */
-static void put(struct strip *strip, size_t j, const uint16_t *at, size_t n,
-                enum quantity_kind kind, const struct reading *r)
-{
-    double *value = strip->value + j * STRIP, *error = strip->error + j * STRIP;
-    for (size_t k = 0; k < n; k++) {
-        value[at[k]] = r->value[k];
-        error[at[k]] = r->error[k];
-    }
-    if (kind == QUANTITY_SCALED) {
-        strip->has_exponents |= r->has_exponents;
-        for (size_t k = 0; strip->has_exponents && k < n; k++)
-            strip->exponent[j * STRIP + at[k]] = r->has_exponents ? r->exponent[k] : 0;
-        return;
-    }
-    if (kind != QUANTITY_LOG && !r->has_exponents)
-        return;
-    for (size_t k = 0; k < n; k++) {
-        double *v = &value[at[k]], *e = &error[at[k]];
-        if (kind == QUANTITY_LOG) {
-            strip_log(v, e, r->exponent[k]);
-        } else {
-            *v = ldexp(*v, r->exponent[k]);
-            *e = ldexp(*e, r->exponent[k]);
-        }
-    }
-}
-
 void lanes_take_strip(struct lanes_work *w, const struct strip *strip)
 {
     w->lead = strip->column % KERNEL_KNOT;
@@ -338,18 +316,9 @@ static void count_zeros(const struct lanes_work *w, size_t node, size_t j, struc
             count[k] += (before[k] < 0) != (after[k] < 0);
     }
     for (size_t k = 0; k < n; k++) {
-        strip->value[j * STRIP + at[k]] = count[k];
-        strip->error[j * STRIP + at[k]] = 0;
+        strip->value[j * strip->stride + at[k]] = count[k];
+        strip->error[j * strip->stride + at[k]] = 0;
     }
-}
-
-/* On a short way the drive's errors do not cancel as on a long one. Returns by how much more of
- * them is stated. The exponents of a period are made of its way alone, and know what they lack. */
-static double count_driven(const struct parts *p, const struct probe *probe)
-{
-    enum { SHORT = 10 };
-    double parts = (double)p->record[probe->record] + 1;
-    return probe->vector == VECTOR_START ? 1 + fmin(1, SHORT / parts) : 1;
 }
 
 /* Says how a probe is read, and where to. Where the numbers can go straight to a quantity of the
@@ -360,12 +329,15 @@ static struct reading aim_reading(struct lanes_work *w, size_t index, struct str
     const struct ivp *ivp = w->ivp;
     const struct parts *p = w->now->parts;
     const struct probe *probe = &ivp->outputs.probe[index];
+    /* The Floquet outputs allow for a short period themselves. */
+    double driven =
+        probe->vector == VECTOR_START ? parts_drive_factor(p->record[probe->record]) : 1;
     struct reading r = {.row = probe->row,
                         .unit = probe->row == 0 ? 1 : p->omega,
                         .slope = p->omega / w->now->omega,
                         .tolerance = ivp->tolerance,
                         .one = parts_unit(ivp, p, probe),
-                        .driven = count_driven(p, probe),
+                        .driven = driven,
                         .value = w->value,
                         .error = w->error,
                         .size = w->size,
@@ -382,8 +354,8 @@ static struct reading aim_reading(struct lanes_work *w, size_t index, struct str
     r.least = w->margin->probe[index].least;
     *straight = outputs_only_quantity(&ivp->outputs, index);
     if (*straight < ivp->outputs.quantity_count) {
-        r.value = strip->value + *straight * STRIP + at[0];
-        r.error = strip->error + *straight * STRIP + at[0];
+        r.value = strip->value + *straight * strip->stride + at[0];
+        r.error = strip->error + *straight * strip->stride + at[0];
     }
     return r;
 }
@@ -414,12 +386,13 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
     for (size_t k = 0; (any || r.has_exponents) && k < n; k++)
         if (r.has_exponents || r.doubtful[k])
             judge(w, p, probe, k, &r, &coarse[k], &strip->limited[at[k]]);
+    const struct lane_values values = {r.value, r.error, r.has_exponents ? r.exponent : NULL};
     for (size_t j = probe->first; j != NO_QUANTITY; j = ivp->outputs.quantity[j].next) {
         enum quantity_kind kind = ivp->outputs.quantity[j].kind;
         if (kind == QUANTITY_ZEROS)
             count_zeros(w, node, j, strip, at, n);
         else if (j != straight || r.has_exponents || strip->has_exponents)
-            put(strip, j, at, n, kind, &r);
+            workspace_store(strip, j, kind, at, n, &values);
     }
     return any || r.has_exponents;
 }
@@ -435,24 +408,17 @@ static int carry(struct lanes_work *w, const struct parts *p, size_t n, enum vec
     return w->kernel->forward_forced(p, to->matrix, to->column, n, to->state, to->scale, to->one);
 }
 
-size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at, size_t n,
-                   uint16_t *again)
+/* Solves the gathered points with one backward pass for each probe. Returns whether any may have
+ * been marked as coarse. */
+static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const uint16_t *at,
+                               size_t n, unsigned char *coarse)
 {
     const struct outputs *o = &w->ivp->outputs;
     const struct parts *p = w->now->parts;
-    unsigned char coarse[LANES] = {0};
-    size_t count = 0;
     int any = 0;
-    double *restrict x = w->x, a0 = p->a0, a_inverse = p->a_inverse;
-    gather(w, strip, at, n);
-    for (size_t k = 0; k < LANES; k++)
-        x[k] = (w->a[k] - a0) * a_inverse;
     for (size_t k = 0; k < n; k++)
         strip->limited[at[k]] = 0;
     if (w->q != NULL) {
-        for (size_t k = 0; k < LANES; k++)
-            w->own_q[k] = w->q[at[k < n ? k : n - 1]];
-        parts_weights_each(p, w->own_q, w->weight);
         w->kernel->propagate_each(p, w->weight, w->x, n, w->now->matrix);
         if (p->force != NULL)
             w->kernel->propagate_each(&p->force->pairs, w->weight, w->x, n, w->now->column);
@@ -470,7 +436,45 @@ size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at
             if ((int)o->probe[i].vector == v)
                 any |= read_probe(w, i, strip, at, n, coarse);
     }
-    for (size_t k = 0; any && k < n; k++)
+    return any;
+}
+
+static void solve_in_one_pass(struct lanes_work *w, struct strip *strip, const uint16_t *at,
+                              size_t n, unsigned char *coarse)
+{
+    for (size_t k = 0; w->q == NULL && k < n; k++)
+        w->own_q[k] = w->now->q;
+    const struct dense_points points = {.strip = strip,
+                                        .at = at,
+                                        .count = n,
+                                        .a = w->a,
+                                        .q = w->own_q,
+                                        .x = w->x,
+                                        .weight = w->q != NULL ? w->weight : NULL,
+                                        .is_finest = is_finest(w)};
+    dense_solve(w->dense[w->now - w->level], w->now, &points, coarse);
+}
+
+size_t lanes_sweep(struct lanes_work *w, struct strip *strip, const uint16_t *at, size_t n,
+                   uint16_t *again)
+{
+    const struct parts *p = w->now->parts;
+    unsigned char coarse[LANES] = {0};
+    size_t count = 0;
+    double *restrict x = w->x, a0 = p->a0, a_inverse = p->a_inverse;
+    gather(w, strip, at, n);
+    for (size_t k = 0; k < LANES; k++)
+        x[k] = (w->a[k] - a0) * a_inverse;
+    if (w->q != NULL) {
+        for (size_t k = 0; k < LANES; k++)
+            w->own_q[k] = w->q[at[k < n ? k : n - 1]];
+        parts_weights_each(p, w->own_q, w->weight);
+    }
+    if (p->has_dense_output)
+        solve_in_one_pass(w, strip, at, n, coarse);
+    else if (!solve_with_adjoints(w, strip, at, n, coarse))
+        return 0;
+    for (size_t k = 0; k < n; k++)
         if (coarse[k])
             again[count++] = at[k];
     return count;

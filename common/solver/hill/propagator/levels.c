@@ -8,14 +8,19 @@
 
 #define FINEST 0x1p-57 /* what rounding leaves of an entry of a part */
 
+/* Of the tolerance, for each part. Dense output has short steps, and looser error bounds. */
+#define SHARE       3e-4
+#define DENSE_SHARE 3e-5
+
 /* The coarse level has much less than the tolerance for each part, because an error made on the way
  * can grow faster than the solution does; the fine one has what rounding leaves. */
-struct levels *levels_create(const struct ivp *p, double reach)
+struct levels *levels_create(const struct ivp *p, double reach, bool has_dense_output)
 {
     struct levels *l = mem_alloc(1, sizeof *l);
     l->ivp = p;
-    l->target = fmax(3e-4 * p->tolerance, FINEST);
+    l->target = fmax((has_dense_output ? DENSE_SHARE : SHARE) * p->tolerance, FINEST);
     l->reach = reach;
+    l->has_dense_output = has_dense_output;
     l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * FINEST);
     return l;
 }
@@ -35,8 +40,11 @@ static int create_parts(const struct levels *l, enum level level, struct parts *
     const struct ivp *p = l->ivp;
     const struct outputs *o = &p->outputs;
     int fine = level == LEVEL_FINE;
-    return parts_create(p->drive, &p->grid, p->from, o->record, o->record_count,
-                        fine ? PARTS_REACH_FINE : l->reach, fine ? FINEST : l->target, out, err);
+    double reach = fine ? PARTS_REACH_FINE : l->reach, target = fine ? FINEST : l->target;
+    if (l->has_dense_output)
+        return parts_create_dense(p, reach, target, out, err);
+    return parts_create(p->drive, &p->grid, p->from, o->record, o->record_count, reach, target, out,
+                        err);
 }
 
 int levels_make(struct levels *l, enum level level, struct err *err)

@@ -15,12 +15,13 @@ enum level { LEVEL_COARSE, LEVEL_FINE, LEVEL_LEAF, LEVELS };
 struct levels {
     const struct ivp *ivp;
     double reach, target; /* of the coarse level */
-    int fine_is_coarse;   /* the coarse level has every digit already */
+    bool has_dense_output;
+    int fine_is_coarse; /* the coarse level has every digit already */
     _Atomic(struct parts *) parts[LEVEL_LEAF];
 };
 
 /* reach: of the coarse level (parts_subdivide). Borrows p; returns owned. */
-struct levels *levels_create(const struct ivp *p, double reach);
+struct levels *levels_create(const struct ivp *p, double reach, bool has_dense_output);
 void levels_destroy(struct levels *l);
 
 /* Makes a level before there are other threads. Returns -1 with err set when the job cannot be

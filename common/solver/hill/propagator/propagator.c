@@ -11,6 +11,10 @@
 
 #define CELLS 64 /* resolution at which lengths of parts follow w */
 
+/* Limits of a step with dense output. A longer one raises the degree at all its output times. */
+#define DENSE_REACH 1.0
+enum { DENSE_PARTS_MAX = 128 };
+
 struct curve_bounds bounds_over(const struct drive *d, double t0, double t1)
 {
     struct curve_bounds b;
@@ -42,6 +46,14 @@ static double measure(const struct drive *d, const struct grid *g, double t0, do
     return sum;
 }
 
+/* A bound of the same integrand over the whole time. */
+static double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
+{
+    double a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
+    struct curve_bounds b = bounds_over(d, t0, t1);
+    return sqrt(b.u + a * b.v + q * b.w) + b.d;
+}
+
 static double parts_needed(double sum, double reach)
 {
     double n = ceil(sum / reach);
@@ -59,11 +71,11 @@ static void add_part(struct parts *p, size_t *cap, double t0, double t1)
 
 /* Cuts [t0, t1] where the integral passes equal shares. */
 static int cut_interval(struct parts *p, size_t *cap, const struct drive *d, const struct grid *g,
-                        double t0, double t1)
+                        double t0, double t1, size_t count_max)
 {
     double cell[CELLS], sum = measure(d, g, t0, t1, cell), passed = 0, t = t0;
     double n = parts_needed(sum, p->reach), k = 1;
-    if (!(n + (double)p->count <= PARTS_MAX))
+    if (!(n + (double)p->count <= (double)count_max))
         return -1;
     for (int i = 0; i < CELLS && k < n; i++) {
         for (; k < n && passed + cell[i] > sum / n * k; k++) {
@@ -97,11 +109,22 @@ static int refuse_cut(const struct drive *d, struct err *err)
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,
                const double *record, size_t record_count, struct err *err)
 {
-    size_t cap = 0;
-    double t = from;
+    size_t cap = 0, in_step = 0; /* parts of the last step, if it may have dense output */
+    double t = from, longest = -1;
+    if (p->has_dense_output)
+        longest = DENSE_REACH / bound_rate(d, g, from, record[record_count - 1]);
     for (size_t k = 0; k < record_count; k++) {
-        if (record[k] > t && cut_interval(p, &cap, d, g, t, record[k]) != 0) {
-            return refuse_cut(d, err);
+        if (in_step > 0 && in_step < DENSE_PARTS_MAX &&
+            record[k] - p->part[p->count - 1].t0 <= longest) {
+            p->part[p->count - 1].is_dense = true;
+            add_part(p, &cap, p->part[p->count - 1].t0, record[k]);
+            in_step++;
+        } else if (record[k] > t) {
+            in_step = record[k] - t <= longest;
+            if (in_step > 0)
+                add_part(p, &cap, t, record[k]);
+            else if (cut_interval(p, &cap, d, g, t, record[k], PARTS_MAX + k) != 0)
+                return refuse_cut(d, err);
         }
         t = record[k];
         p->record[k] = p->count;
@@ -130,14 +153,15 @@ static void centre(struct parts *p, const struct grid *g, struct frame *f)
     f->a_most = largest(g->a_min, g->a_max);
 }
 
-int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
-                 size_t record_count, double reach, double target, struct parts **out,
-                 struct err *err)
+/* `wanted` has the reach, the target and has_dense_output. */
+static int build_parts(const struct drive *d, const struct grid *g, double from,
+                       const double *record, size_t record_count, const struct parts *wanted,
+                       struct parts **out, struct err *err)
 {
     struct parts *p = mem_alloc(1, sizeof *p);
     double last = record_count > 0 ? record[record_count - 1] : from;
-    struct frame f = {.drive = d, .target = target};
-    p->reach = reach;
+    struct frame f = {.drive = d, .target = wanted->target};
+    *p = *wanted;
     p->record = mem_alloc(record_count + 1, sizeof *p->record);
     centre(p, g, &f);
     double slowest = last > from ? 1 / (last - from) : 1;
@@ -146,13 +170,30 @@ int parts_create(const struct drive *d, const struct grid *g, double from, const
     p->rate = fmin(p->omega, power_of_two(fmax(1, slowest)));
     /* A part multiplies by less than e^reach times a few; states are kept between 2^-300 and 2^300.
      */
-    p->every = (size_t)(200 / (reach + 3));
+    p->every = (size_t)(200 / (p->reach + 3));
     if (cut(p, d, g, from, record, record_count, err) != 0 || parts_fill(p, &f, err) != 0) {
         parts_destroy(p);
         return -1;
     }
     *out = p;
     return 0;
+}
+
+int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
+                 size_t record_count, double reach, double target, struct parts **out,
+                 struct err *err)
+{
+    const struct parts wanted = {.reach = reach, .target = target};
+    return build_parts(d, g, from, record, record_count, &wanted, out, err);
+}
+
+int parts_create_dense(const struct ivp *ivp, double reach, double target, struct parts **out,
+                       struct err *err)
+{
+    const struct outputs *o = &ivp->outputs;
+    const struct parts wanted = {.reach = reach, .target = target, .has_dense_output = true};
+    return build_parts(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count, &wanted, out,
+                       err);
 }
 
 void parts_destroy(struct parts *p)
@@ -263,16 +304,21 @@ static int degree(double r, double target)
 }
 
 /* Adds, for each of n reaches, the number of parts, and finds the longest of them by that measure.
- */
-static void count_parts(const struct drive *d, const struct grid *g, double from,
-                        const double *record, size_t record_count, size_t n, const double *reach,
-                        double *parts, double *longest)
+ * Returns the number of intervals that are short enough for dense output. */
+static double count_parts(const struct drive *d, const struct grid *g, double from,
+                          const double *record, size_t record_count, size_t n, const double *reach,
+                          double *parts, double *longest)
 {
-    double cell[CELLS], t = from;
+    double cell[CELLS], t = from, dense = 0;
+    double rate = record_count > 0 ? bound_rate(d, g, from, record[record_count - 1]) : 0;
     for (size_t k = 0; k < record_count; k++) {
         if (!(record[k] > t))
             continue;
-        double sum = measure(d, g, t, record[k], cell);
+        double sum = (record[k] - t) * rate;
+        if (sum <= DENSE_REACH)
+            dense++;
+        else
+            sum = measure(d, g, t, record[k], cell);
         for (size_t i = 0; i < n; i++) {
             double needed = parts_needed(sum, reach[i]);
             parts[i] += needed;
@@ -280,6 +326,7 @@ static void count_parts(const struct drive *d, const struct grid *g, double from
         }
         t = record[k];
     }
+    return dense;
 }
 
 double parts_estimate(const struct drive *d, const struct grid *g, double from,
@@ -299,8 +346,8 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
     enum { CHOICES = 8 };
     static const double reach[CHOICES] = {2, 2.5, 3, 4, 5, 6, 8, 10};
     double parts[CHOICES] = {0}, longest[CHOICES] = {0}, best_cost = INFINITY;
-    count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
-    struct subdivision best = {reach[0], parts[0], POINT_NS};
+    double dense = count_parts(d, g, from, record, record_count, CHOICES, reach, parts, longest);
+    struct subdivision best = {reach[0], parts[0], dense, POINT_NS};
     for (size_t c = 0; c < CHOICES; c++) {
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
@@ -310,7 +357,7 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;
-            best = (struct subdivision){reach[c], parts[c],
+            best = (struct subdivision){reach[c], parts[c], dense,
                                         POINT_NS + OPERATION_NS * parts[c] * (4 * n + 20)};
         }
     }

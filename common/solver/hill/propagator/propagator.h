@@ -14,12 +14,17 @@
  * an output asks for the solution. Only + - * / sqrt: the bits are the same on every machine.
  *
  * A force adds a column to each matrix, what it makes of (0, 0). That is a polynomial, too, of one
- * degree more where a or q is a factor of the force. */
+ * degree more where a or q is a factor of the force.
+ *
+ * With dense output, output times that are close together share a step. The parts that end at them
+ * all begin where the step does, and only the last one advances the solution. Errors thus
+ * accumulate with the number of steps, not of output times. */
 
 struct part {
     double t0, t1;
     int na, nq; /* degrees in a and q; terms beyond `degree` in all are zeros */
     int degree;
+    bool is_dense;    /* the next part has the same t0 */
     size_t width;     /* of a row, [na + 1][4] and zeros up to a multiple of 8 */
     size_t coef, row; /* where parts.coef has [nq + 1][width], and a row [width] */
 };
@@ -27,6 +32,8 @@ struct part {
 struct parts {
     int chebyshev; /* coefficients are of Chebyshev polynomials in q, else of powers */
     double reach;  /* largest sqrt(max |K|) * length of a part */
+    double target; /* of the truncation error of each entry */
+    bool has_dense_output;
     struct part *part;
     size_t count;
     double *coef; /* entries in the order zz, zp, pz, pp; innermost; aligned to 64 bytes */
@@ -62,17 +69,28 @@ static inline int parts_force(const struct parts *p, enum vector_kind vector)
  * to by then, so that the unit of z does not matter. */
 double parts_unit(const struct ivp *p, const struct parts *parts, const struct probe *probe);
 
+/* Errors of the drive cancel less over a few steps than over many. Returns the factor for that. */
+static inline double parts_drive_factor(size_t steps)
+{
+    enum { FEW = 10 };
+    return steps < FEW ? 2 : 1 + FEW / ((double)steps + 1);
+}
+
 /* One plan with parts of the given reach, each entry of each part to `target`. `record` has
  * increasing times from drive->t0 on; `from` is where the solution starts. */
 int parts_create(const struct drive *d, const struct grid *g, double from, const double *record,
                  size_t record_count, double reach, double target, struct parts **out,
                  struct err *err);
+/* The same with dense output, for dense.h. */
+int parts_create_dense(const struct ivp *ivp, double reach, double target, struct parts **out,
+                       struct err *err);
 void parts_destroy(struct parts *p);
 
 /* The subdivision that solves the grid at the least estimated cost for this tolerance. */
 struct subdivision {
     double reach;    /* the phase of one subinterval, in radians */
     double count;    /* of subintervals */
+    double dense;    /* how many of them are short enough for dense output */
     double point_ns; /* on the reference machine */
 };
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
@@ -97,6 +115,6 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight);
 double parts_operations(const struct parts *p);
 
 #define PARTS_REACH_FINE 3.0 /* parts as short as this lose no digits */
-#define PARTS_MAX        32768
+#define PARTS_MAX        32768 /* besides one for each output time */
 
 #endif

@@ -45,6 +45,10 @@ void workspace_set_parts(struct workspace *w, const struct parts *p)
     for (size_t i = 0; p->row_count > w->row_cap && i < WORKSPACE_ROWS; i++)
         resize_array(&w->rows[i], p->row_count);
     w->row_cap = p->row_count > w->row_cap ? p->row_count : w->row_cap;
+    if (p->force != NULL)
+        make_room_for_force(w, p->force);
+    if (p->has_dense_output) /* which keeps nothing for each node */
+        return;
     if (p->count + 1 > w->node_cap) {
         w->node_cap = p->count + 1;
         resize_array(&w->node, w->node_cap);
@@ -58,8 +62,6 @@ void workspace_set_parts(struct workspace *w, const struct parts *p)
         if (p->force != NULL)
             resize_array(&w->one, scales);
     }
-    if (p->force != NULL)
-        make_room_for_force(w, p->force);
 }
 
 static void contract_rows(const struct kernel *kernel, const struct parts *p,
@@ -92,7 +94,7 @@ static void weigh_errors(struct workspace *w, const struct ivp *ivp, double q)
 {
     const struct parts *p = w->parts;
     w->omega = ivp_omega(ivp, fmax(fabs(ivp->grid.a_min), fabs(ivp->grid.a_max)), q);
-    for (size_t n = 0; n <= p->count; n++)
+    for (size_t n = 0; !p->has_dense_output && n <= p->count; n++)
         w->node[n] = p->node[n] + fabs(q) * p->node_q[n];
 }
 
@@ -118,4 +120,28 @@ void workspace_turn(struct workspace *w, const struct ivp *ivp, const struct ker
     w->row = w->rows[i];
     w->force_row = w->force_rows[i];
     weigh_errors(w, ivp, q);
+}
+
+void workspace_store(struct strip *strip, size_t j, enum quantity_kind kind, const uint16_t *at,
+                     size_t n, const struct lane_values *from)
+{
+    double *value = strip->value + j * strip->stride, *error = strip->error + j * strip->stride;
+    const int *exponent = from->exponent;
+    for (size_t k = 0; k < n; k++) {
+        value[at[k]] = from->value[k];
+        error[at[k]] = from->error[k];
+    }
+    if (kind == QUANTITY_SCALED) {
+        strip->has_exponents |= exponent != NULL;
+        for (size_t k = 0; strip->has_exponents && k < n; k++)
+            strip->exponent[j * strip->stride + at[k]] = exponent != NULL ? exponent[k] : 0;
+    } else if (kind == QUANTITY_LOG) {
+        for (size_t k = 0; k < n; k++)
+            strip_log(&value[at[k]], &error[at[k]], exponent != NULL ? exponent[k] : 0);
+    } else if (exponent != NULL) {
+        for (size_t k = 0; k < n; k++) {
+            value[at[k]] = ldexp(value[at[k]], exponent[k]);
+            error[at[k]] = ldexp(error[at[k]], exponent[k]);
+        }
+    }
 }

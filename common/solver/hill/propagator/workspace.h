@@ -41,4 +41,14 @@ void workspace_turn_each(struct workspace *w, const struct ivp *ivp);
 void workspace_turn(struct workspace *w, const struct ivp *ivp, const struct kernel *kernel,
                     double q);
 
+/* Numbers of up to 32 lanes. */
+struct lane_values {
+    const double *value, *error;
+    const int *exponent; /* both are to be multiplied by 2^exponent; NULL: 0 */
+};
+
+/* Stores them as quantity j of the strip's points at[0..n). */
+void workspace_store(struct strip *strip, size_t j, enum quantity_kind kind, const uint16_t *at,
+                     size_t n, const struct lane_values *from);
+
 #endif

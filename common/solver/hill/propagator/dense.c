@@ -1,0 +1,329 @@
+/* See dense.h. The parts are taken in windows, so that their matrices stay in the cache. As a rule
+ * the kernel writes straight into the strip. Logarithms, rescaled solutions and selections of
+ * points go through buffers. */
+#include "common/solver/hill/propagator/dense.h"
+
+#include "common/base/arena.h"
+#include "common/solver/hill/propagator/dense_kernel.h"
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+/* A window multiplies a state by less than 2^300, and the ellipses hold squares. Its length is even
+ * because the columns of a forcing term come in pairs. */
+enum { WINDOW = 16 };
+#define MODERATE 0x1p100
+
+#define ROW_NORM     M_SQRT2 /* the weights of the parts are for 1-norms of the adjoint row */
+#define DENSE_GROWTH 3.0     /* of the state within a part that has dense output */
+
+/* One of the solutions z, z1 and z2. */
+struct solution {
+    struct dense_state state;
+    int exponent[LANES];
+    bool has_exponents;
+    bool is_plain;        /* each probe is one quantity, without a logarithm */
+    uint32_t (*row)[2];   /* [node]: the quantities of z and z', or the spare row */
+    double zeros[LANES];  /* the number of sign changes of z so far */
+    double last_z[LANES]; /* for counting them */
+};
+
+struct dense {
+    _Alignas(64) double matrix[WINDOW][4][LANES];
+    double column[WINDOW][2][LANES];
+    double value[WINDOW][2][LANES], error[WINDOW][2][LANES];
+    struct dense_lanes lanes;
+    struct solution solution[VECTOR_COUNT];
+    uint32_t buffer_row[WINDOW][2];
+    const struct ivp *ivp;
+    const struct parts *parts;
+    const struct kernel *kernel;
+    struct dense_step *step; /* [node]: of the part before it; the first rounds the initial state */
+};
+
+/* ---- setup ---- */
+
+/* Returns the smallest weight of a step's own error. */
+static double weigh_steps(struct dense *d)
+{
+    const struct parts *p = d->parts;
+    const struct force_parts *force = p->force;
+    double least = INFINITY;
+    for (size_t n = 0, start = 0, steps = 0; n <= p->count; n++) {
+        struct dense_step *s = &d->step[n];
+        s->is_dense = n > 0 && p->part[n - 1].is_dense;
+        double growth = s->is_dense ? ROW_NORM * DENSE_GROWTH : ROW_NORM;
+        s->own = ROW_NORM * fmax(n > 0 ? p->cross[n - 1] : 0, p->target / 4);
+        s->drive = growth * p->node[n];
+        s->drive_q = growth * p->node_q[n];
+        s->drive_factor = parts_drive_factor(steps);
+        s->least_size = force != NULL ? fmin(1, fmax(d->ivp->start_size, force->size[n])) : 1;
+        if (force != NULL && n > 0) {
+            s->force_own = ROW_NORM * force->own[n - 1];
+            s->force_drive = growth * force->drive[n - 1];
+            d->step[start].force_drive += s->is_dense ? 0 : s->force_drive;
+        }
+        if (s->is_dense)
+            continue;
+        least = n > 0 ? fmin(least, s->own) : least;
+        start = n;
+        steps++;
+    }
+    return least;
+}
+
+static void assign_rows(struct dense *d, enum vector_kind vector)
+{
+    const struct outputs *o = &d->ivp->outputs;
+    struct solution *s = &d->solution[vector];
+    s->row = mem_alloc(d->parts->count + 1, sizeof *s->row);
+    s->is_plain = true;
+    for (size_t n = 0; n <= d->parts->count; n++)
+        s->row[n][0] = s->row[n][1] = (uint32_t)o->quantity_count;
+    for (size_t i = 0; i < o->probe_count; i++) {
+        const struct probe *probe = &o->probe[i];
+        if (probe->vector != vector)
+            continue;
+        size_t node = d->parts->record[probe->record], quantity = outputs_only_quantity(o, i);
+        s->row[node][probe->row] = (uint32_t)quantity;
+        s->is_plain = s->is_plain && quantity < o->quantity_count;
+        d->lanes.judges_derivative |= probe->row == 1;
+    }
+}
+
+struct dense *dense_create(const struct ivp *ivp, const struct parts *parts,
+                           const struct kernel *kernel)
+{
+    struct dense *d = mem_alloc_aligned(64, sizeof *d);
+    d->ivp = ivp;
+    d->parts = parts;
+    d->kernel = kernel;
+    d->step = mem_alloc(parts->count + 1, sizeof *d->step);
+    d->lanes.omega = parts->omega;
+    d->lanes.rate = parts->rate;
+    d->lanes.tolerance = ivp->tolerance;
+    d->lanes.promised = ivp->promised;
+    d->lanes.rounding_per_error = 8 * DBL_EPSILON * (parts->omega / parts->rate) / weigh_steps(d);
+    for (size_t r = 0; r < ivp->outputs.record_count; r++)
+        d->step[parts->record[r]].is_output = true;
+    d->step[0].is_output = true; /* dense output starts from the errors there */
+    for (int v = 0; v < VECTOR_COUNT; v++)
+        if (ivp->outputs.uses[v])
+            assign_rows(d, (enum vector_kind)v);
+    for (uint32_t i = 0; i < 2 * WINDOW; i++)
+        d->buffer_row[i / 2][i % 2] = i;
+    return d;
+}
+
+void dense_destroy(struct dense *d)
+{
+    if (d == NULL)
+        return;
+    for (int v = 0; v < VECTOR_COUNT; v++)
+        mem_free(d->solution[v].row);
+    mem_free(d->step);
+    mem_free(d);
+}
+
+/* ---- one pass ---- */
+
+/* The nodes [first, first + count) of a pass. */
+struct pass {
+    struct dense *dense;
+    const struct dense_points *points;
+    bool is_in_order; /* lane k is point k of the strip */
+    size_t first, count;
+    size_t record; /* the first one that is not before these nodes */
+};
+
+static void start_solution(const struct pass *pass, enum vector_kind vector)
+{
+    const struct dense_points *points = pass->points;
+    struct solution *s = &pass->dense->solution[vector];
+    double inverse = 1 / pass->dense->parts->omega;
+    memset(&s->state, 0, sizeof s->state);
+    memset(s->exponent, 0, sizeof s->exponent);
+    memset(s->zeros, 0, sizeof s->zeros);
+    s->has_exponents = false;
+    for (size_t k = 0; k < points->count; k++) {
+        bool is_given = vector == VECTOR_START;
+        double z = is_given ? points->strip->start[0][points->at[k]] : vector == VECTOR_ONE;
+        double dz = is_given ? points->strip->start[1][points->at[k]] : vector == VECTOR_TWO;
+        s->state.z[k] = s->last_z[k] = z;
+        s->state.p[k] = dz * inverse;
+        s->state.unit[k] = 1;
+    }
+}
+
+static void rescale_lane(struct solution *s, size_t k, double size)
+{
+    struct dense_state *x = &s->state;
+    double *const linear[] = {x->z, x->p, x->error[0], x->error[1]};
+    int shift;
+    frexp(size, &shift);
+    for (size_t i = 0; i < sizeof linear / sizeof *linear; i++)
+        linear[i][k] = ldexp(linear[i][k], -shift);
+    for (size_t i = 0; i < 3; i++) {
+        x->own[i][k] = ldexp(x->own[i][k], -2 * shift);
+        x->drive[i][k] = ldexp(x->drive[i][k], -2 * shift);
+        x->kappa[i][k] = ldexp(x->kappa[i][k], -2 * shift);
+    }
+    s->exponent[k] += shift;
+    x->unit[k] = fmin(ldexp(1, -s->exponent[k]), DBL_MAX);
+    s->has_exponents = true;
+}
+
+/* `forced` is the size of the response to the forcing term. */
+static void rescale_solution(struct solution *s, size_t lanes, double forced)
+{
+    for (size_t k = 0; k < lanes; k++) {
+        double size = fabs(s->state.z[k]) + fabs(s->state.p[k]) + forced * s->state.unit[k];
+        if ((size > MODERATE || size < 1 / MODERATE) && size > 0 && size <= DBL_MAX)
+            rescale_lane(s, k, size);
+    }
+}
+
+/* Evaluates the polynomials of `count` parts from `first` on. */
+static void evaluate_parts(const struct pass *pass, const struct parts *all, const double *row,
+                           size_t first, size_t count, double *out)
+{
+    const struct dense_points *points = pass->points;
+    const struct kernel *kernel = pass->dense->kernel;
+    const struct parts some = {.part = all->part + first, .count = count, .coef = all->coef};
+    if (points->weight != NULL)
+        kernel->propagate_each(&some, points->weight, points->x, points->count, out);
+    else
+        kernel->propagate(&some, row, points->x, points->count, out);
+}
+
+/* The first window is the initial time alone, which is reached by the identity. */
+static void evaluate_window(const struct pass *pass, const struct workspace *w)
+{
+    struct dense *d = pass->dense;
+    if (pass->first == 0) {
+        memset(d->column[0], 0, sizeof d->column[0]);
+        for (size_t k = 0; k < LANES; k++) {
+            d->matrix[0][0][k] = d->matrix[0][3][k] = 1;
+            d->matrix[0][1][k] = d->matrix[0][2][k] = 0;
+        }
+        return;
+    }
+    evaluate_parts(pass, d->parts, w->row, pass->first - 1, pass->count, d->matrix[0][0]);
+    if (d->parts->force != NULL)
+        evaluate_parts(pass, &d->parts->force->pairs, w->force_row, (pass->first - 1) / 2,
+                       (pass->count + 1) / 2, d->column[0][0]);
+}
+
+static void store_probe(const struct pass *pass, const struct probe *probe, size_t n)
+{
+    const struct dense *d = pass->dense;
+    const struct dense_points *points = pass->points;
+    const struct quantity *quantity = d->ivp->outputs.quantity;
+    const struct solution *s = &d->solution[probe->vector];
+    static const double exact[LANES];
+    for (size_t j = probe->first; j != NO_QUANTITY; j = quantity[j].next) {
+        bool is_count = quantity[j].kind == QUANTITY_ZEROS;
+        const struct lane_values from = {.value = is_count ? s->zeros : d->value[n][probe->row],
+                                         .error = is_count ? exact : d->error[n][probe->row],
+                                         .exponent =
+                                             s->has_exponents && !is_count ? s->exponent : NULL};
+        workspace_store(points->strip, j, quantity[j].kind, points->at, points->count, &from);
+    }
+}
+
+/* No interval between two records has two zeros (cycle_nodes). */
+static void count_zeros(struct solution *s, const double *z)
+{
+    for (size_t k = 0; k < LANES; k++) {
+        s->zeros[k] += (s->last_z[k] < 0) != (z[k] < 0);
+        s->last_z[k] = z[k];
+    }
+}
+
+static void store_buffers(const struct pass *pass, enum vector_kind vector)
+{
+    struct dense *d = pass->dense;
+    const struct outputs *o = &d->ivp->outputs;
+    const size_t *node = d->parts->record;
+    for (size_t r = pass->record; r < o->record_count && node[r] < pass->first + pass->count; r++) {
+        if (o->counts_zeros && vector == VECTOR_TWO)
+            count_zeros(&d->solution[vector], d->value[node[r] - pass->first][0]);
+        for (size_t i = o->of_record[r]; i != NO_PROBE; i = o->probe[i].next)
+            if (o->probe[i].vector == vector)
+                store_probe(pass, &o->probe[i], node[r] - pass->first);
+    }
+}
+
+static void advance_solution(const struct pass *pass, enum vector_kind vector)
+{
+    struct dense *d = pass->dense;
+    struct solution *s = &d->solution[vector];
+    const struct strip *strip = pass->points->strip;
+    bool is_forced = parts_force(d->parts, vector);
+    size_t last = pass->first + pass->count - 1;
+    rescale_solution(s, d->lanes.count, is_forced ? d->parts->force->size[last] : 0);
+    bool is_direct = pass->is_in_order && s->is_plain && !s->has_exponents && !strip->has_exponents;
+    const struct dense_window window = {
+        .count = pass->count,
+        .step = d->step + pass->first,
+        .matrix = d->matrix[0][0],
+        .column = is_forced ? d->column[0][0] : NULL,
+        .row = (const uint32_t(*)[2])(is_direct ? s->row + pass->first : d->buffer_row),
+        .value = is_direct ? strip->value : d->value[0][0],
+        .error = is_direct ? strip->error : d->error[0][0],
+        .stride = is_direct ? strip->stride : LANES};
+    dense_kernel_for(d->kernel->isa)->advance(&window, &s->state, &d->lanes);
+    if (!is_direct)
+        store_buffers(pass, vector);
+}
+
+static void run_pass(struct dense *d, const struct workspace *w, const struct dense_points *points)
+{
+    const struct outputs *o = &d->ivp->outputs;
+    struct pass pass = {d, points, .is_in_order = points->count == points->strip->count,
+                        .count = 1};
+    for (size_t k = 0; k < points->count; k++)
+        pass.is_in_order = pass.is_in_order && points->at[k] == k;
+    for (int v = 0; v < VECTOR_COUNT; v++)
+        if (o->uses[v])
+            start_solution(&pass, (enum vector_kind)v);
+    while (pass.count > 0) {
+        cancel_poll();
+        evaluate_window(&pass, w);
+        for (int v = 0; v < VECTOR_COUNT; v++)
+            if (o->uses[v])
+                advance_solution(&pass, (enum vector_kind)v);
+        pass.first += pass.count;
+        size_t left = d->parts->count + 1 - pass.first;
+        pass.count = left < WINDOW ? left : WINDOW;
+        while (pass.record < o->record_count && d->parts->record[pass.record] < pass.first)
+            pass.record++;
+    }
+}
+
+/* A second pass computes kappa if it may decide. */
+void dense_solve(struct dense *d, const struct workspace *w, const struct dense_points *points,
+                 unsigned char is_inaccurate[LANES])
+{
+    struct dense_lanes *lanes = &d->lanes;
+    lanes->count = points->count;
+    lanes->computes_kappa = false;
+    for (size_t k = 0; k < points->count; k++) {
+        lanes->q_size[k] = fabs(points->q[k]);
+        lanes->slope[k] = lanes->omega / ivp_omega(d->ivp, points->a[k], points->q[k]);
+        lanes->is_inaccurate[k] = lanes->may_be_limited[k] = lanes->is_limited[k] = 0;
+    }
+    run_pass(d, w, points);
+    for (size_t k = 0; k < points->count; k++)
+        lanes->computes_kappa |= lanes->may_be_limited[k] != 0;
+    if (lanes->computes_kappa)
+        run_pass(d, w, points);
+    /* Where the forcing term cancels the solution, kappa does not show the loss. */
+    bool is_final_if_forced = points->is_finest && d->parts->force != NULL;
+    for (size_t k = 0; k < points->count; k++) {
+        is_inaccurate[k] = lanes->is_inaccurate[k] != 0;
+        points->strip->limited[points->at[k]] =
+            (lanes->may_be_limited[k] && lanes->is_limited[k]) ||
+            (is_final_if_forced && is_inaccurate[k]);
+    }
+}
