@@ -4,6 +4,10 @@
 
 #include "common/leaf/encoder.h"
 
+/* Long series are copied band by band, while they are in the cache. Other results are not, because
+ * tile interpolation would repeat its fits. */
+enum { BANDED_POINT_BYTES_MIN = 1024, BAND_BYTES = 1 << 20, BAND_ROWS_MIN = 4 };
+
 struct block_call {
     struct executor *executor;
     const struct job_tile *rectangle;
@@ -29,26 +33,40 @@ static int solve_part(const struct block_call *call, const struct slices_part *p
     if (c->slice == NULL) {
         arrays_fail(to, e->plan->job, count_points(part));
         executor_note_failure(e, c, c->refusal.text);
-        return 0;
+    } else {
+        struct solver *solver = executor_find_solver(c, 0, NULL);
+        if (solver_tile(solver, &b, to->value, to->error[0] != NULL ? to->error : NULL, to->status,
+                        call->leaves, executor_yield, call->progress) != 0)
+            return -1;
+        executor_note_failure(e, c, solver_reason(solver));
     }
-    struct solver *solver = executor_find_solver(c, 0, NULL);
-    if (solver_tile(solver, &b, to->value, to->error[0] != NULL ? to->error : NULL, to->status,
-                    call->leaves, executor_yield, call->progress) != 0)
-        return -1;
-    executor_note_failure(e, c, solver_reason(solver));
+    call->progress->done += count_points(part);
     return 0;
+}
+
+static size_t choose_band_rows(const struct job *job, const struct slices_part *part)
+{
+    size_t rows = part->q1 - part->q0, point_bytes = job_point_bytes(job);
+    size_t groups = 1 + BAND_BYTES / BAND_ROWS_MIN / point_bytes / (part->a1 - part->a0);
+    bool is_banded = point_bytes >= BANDED_POINT_BYTES_MIN && groups * BAND_ROWS_MIN < rows;
+    return is_banded ? groups * BAND_ROWS_MIN : rows;
 }
 
 static int solve_strided_part(const struct block_call *call, const struct slices_part *part)
 {
     const struct job *job = call->executor->plan->job;
-    size_t width = part->a1 - part->a0, count = count_points(part);
+    size_t width = part->a1 - part->a0, rows = choose_band_rows(job, part);
+    struct slices_part band = *part;
     struct arrays temporary;
-    arrays_init(&temporary, job, count, call->out->error[0] != NULL);
-    int rc = solve_part(call, part, &temporary);
-    for (size_t i = 0; rc == 0 && i < count; i++)
-        arrays_copy(job, &temporary, i, 1, call->out,
-                    part->place + i / width * part->down + i % width * part->right);
+    int rc = 0;
+    arrays_init(&temporary, job, rows * width, call->out->error[0] != NULL);
+    for (; rc == 0 && band.q0 < part->q1; band.q0 += rows, band.place += rows * part->down) {
+        band.q1 = band.q0 + rows < part->q1 ? band.q0 + rows : part->q1;
+        rc = solve_part(call, &band, &temporary);
+        for (size_t i = 0; rc == 0 && i < count_points(&band); i++)
+            arrays_copy(job, &temporary, i, 1, call->out,
+                        band.place + i / width * part->down + i % width * part->right);
+    }
     arrays_fini(&temporary);
     return rc;
 }
@@ -60,10 +78,7 @@ static int visit_part(void *arg, const struct slices_part *part)
     size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
     bool is_contiguous = (width == 1 || part->right == 1) && (rows == 1 || part->down == width);
     const struct arrays in_place = arrays_from(call->out, plan->job, part->place);
-    if ((is_contiguous ? solve_part(call, part, &in_place) : solve_strided_part(call, part)) != 0)
-        return -1;
-    call->progress->done += rows * width;
-    return 0;
+    return is_contiguous ? solve_part(call, part, &in_place) : solve_strided_part(call, part);
 }
 
 static int solve_block(void *arg, struct err *err)

@@ -205,12 +205,18 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
     return rc;
 }
 
+/* A point is taken to share its slice if that is the job's only one. */
 static bool prefers_model(const struct points_call *call, size_t i)
 {
+    const struct plan *plan = call->executor->plan;
     double point[JOB_AXES_MAX];
-    for (size_t axis = 0; axis < call->executor->plan->job->axis_count; axis++)
+    bool shares_slice = plan->slices.count == 1;
+    for (size_t axis = 0; axis < plan->job->axis_count; axis++) {
         point[axis] = call->points->coordinate[axis][point_set_index(call->points, i)];
-    return router_prefers_model(executor_find_router(call->executor), point);
+        if (plan->slices.outer[axis] && point[axis] != plan->job->axis[axis].values.values[0])
+            shares_slice = false;
+    }
+    return router_prefers_model(executor_find_router(call->executor), point, shares_slice);
 }
 
 static int solve_either_way(const struct points_call *call, struct err *err)

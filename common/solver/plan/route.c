@@ -13,6 +13,11 @@
 #define MARGIN           1.2
 #define SLICE_POINTS_MIN 2000 /* a Hill slice of this many points repays any setup */
 
+/* A plan is made to be called many times. Its single points may count on that to repay a setup, as
+ * long as the first call hardly notices. */
+#define EXPECTED_CALLS      200
+#define SHARED_SETUP_MAX_NS 30e6
+
 #define STEP_PHASE  1.2 /* radians per Taylor step, ... */
 #define STEP_DECAY  6.0 /* ... or e-folds of a decay that limits it */
 #define STEPS_MIN   4
@@ -36,8 +41,10 @@
 #define HILL_SETUP_NS      400e3
 #define HILL_STEP_SETUP_NS 20e3
 #define HILL_STEP_NS       6
-#define HILL_TIME_SETUP_NS 100e3 /* an output time ends a subinterval */
-#define HILL_VALUE_NS      100
+#define HILL_TIME_SETUP_NS 10e3
+#define HILL_VALUE_NS      8
+#define HILL_NARROW        8   /* as MODEL_NARROW */
+#define HILL_LATE_VALUE_NS 100 /* after the first period */
 #define HILL_PIECE_NS      3e3 /* of a table */
 #define PHASE_STEPS_MIN    500 /* from here on the phase function may apply, ... */
 #define PHASE_SEPARATION   10  /* ... if z oscillates this much faster than the drive */
@@ -315,16 +322,15 @@ static double estimate_hill_ns(const struct route *r, const struct work *w)
     double span = find_span(w), period = w->scale[SCALE_PERIOD];
     double solved = period > 0 ? fmin(span, period) : span, steps = count_steps(w, solved);
     double segments = 1 + solved * w->scale[SCALE_DRIVE] / STEP_PHASE + r->pieces;
-    double chunks = 1 + w->times / 128; /* each starts from the initial time */
     double setup = HILL_STEP_SETUP_NS * steps, point = HILL_STEP_NS * steps;
     if (!r->slicing.is_forced && steps > PHASE_STEPS_MIN &&
         w->scale[SCALE_FREQUENCY] > PHASE_SEPARATION * w->scale[SCALE_DRIVE]) {
         setup = fmin(setup, HILL_STEP_SETUP_NS * segments);
         point = fmin(point, PHASE_SEGMENT_NS * segments);
     }
-    setup = chunks * (HILL_SETUP_NS + setup + HILL_PIECE_NS * r->pieces) +
-            HILL_TIME_SETUP_NS * w->times;
-    point = chunks * point + HILL_VALUE_NS * w->times;
+    setup += HILL_SETUP_NS + HILL_PIECE_NS * r->pieces + HILL_TIME_SETUP_NS * w->times;
+    point += w->times * (span > solved ? HILL_LATE_VALUE_NS : HILL_VALUE_NS);
+    point *= fmax(1, HILL_NARROW * w->slices / w->points);
     if (w->has_step_reducer)
         point += REDUCER_STEP_NS * (count_steps(w, span) + r->pieces);
     return w->slices * setup + w->points * point;
@@ -388,11 +394,15 @@ bool route_is_affordable(const struct route *r, const struct model_axis *axis)
     return is_affordable;
 }
 
-bool router_prefers_model(struct router *r, const double *point)
+bool router_prefers_model(struct router *r, const double *point, bool shares_slice)
 {
     struct work w = describe_job(r->route, 1, 1);
     evaluate_scales(r, point, w.scale);
-    return estimate_model_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
+    double model_ns = estimate_model_ns(r->route, &w), slices_ns = estimate_slices_ns(r->route, &w);
+    if (!shares_slice || r->route->slicing.is_general || !(slices_ns < SHARED_SETUP_MAX_NS))
+        return model_ns < slices_ns;
+    w.points = EXPECTED_CALLS * HILL_NARROW;
+    return EXPECTED_CALLS * model_ns < estimate_slices_ns(r->route, &w);
 }
 
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end)

@@ -45,8 +45,9 @@ struct router;
 struct router *router_create(const struct route *r);
 void router_destroy(struct router *r);
 
-/* Returns whether the model plan solves a point that shares its slice with no other one sooner. */
-bool router_prefers_model(struct router *r, const double *point);
+/* Returns whether the model plan solves a point sooner. `shares_slice`: other points, also of later
+ * calls, are likely to lie in its slice. */
+bool router_prefers_model(struct router *r, const double *point, bool shares_slice);
 
 /* The same for the trajectory of a point at `count` times up to `end`. */
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end);
