@@ -3,6 +3,7 @@
 
 #include "common/protocol/wire.h"
 #include "common/net/endpoint.h"
+#include "common/system/system.h"
 #include <string.h>
 #include <zmq.h>
 
@@ -32,6 +33,13 @@ static bool set_int(void *socket, int option, int value)
            options_keep(socket, option, value);
 }
 
+/* Other systems run only clients, whose heartbeats detect a lost broker. libzmq drops every
+ * connection on a system that refuses this option, as Wine does. */
+static bool limit_retransmission(void *s)
+{
+    return !SYSTEM_IS_LINUX || set_int(s, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS);
+}
+
 bool options_set_limits(void *s, const char *endpoint)
 {
     int64_t max = WIRE_FRAME_MAX + CURVE_ENVELOPE, kept = 0;
@@ -41,8 +49,7 @@ bool options_set_limits(void *s, const char *endpoint)
            set_int(s, ZMQ_HANDSHAKE_IVL, OPTIONS_HANDSHAKE_MS) && set_int(s, ZMQ_LINGER, 0) &&
            set_int(s, ZMQ_RECONNECT_IVL, strncmp(endpoint, "ipc:", 4) == 0 ? 10 : 50) &&
            set_int(s, ZMQ_RECONNECT_IVL_MAX, 1000) && set_int(s, ZMQ_IMMEDIATE, 1) &&
-           set_int(s, ZMQ_CONNECT_TIMEOUT, CONNECT_MS) &&
-           set_int(s, ZMQ_TCP_MAXRT, UNACKNOWLEDGED_MS) &&
+           set_int(s, ZMQ_CONNECT_TIMEOUT, CONNECT_MS) && limit_retransmission(s) &&
            options_set_ipv6(s, strpbrk(endpoint, "[*") != NULL);
 }
 

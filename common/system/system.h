@@ -10,12 +10,15 @@
 #include <stdbool.h>
 
 #if defined _WIN32
+#define SYSTEM_IS_LINUX       false
 #define SYSTEM_ZMQ_LIBRARY    "libzmq.dll"
 #define SYSTEM_HAS_FILE_MODES false /* access is controlled by lists, which we do not check */
 #elif defined __APPLE__
+#define SYSTEM_IS_LINUX       false
 #define SYSTEM_ZMQ_LIBRARY    "libzmq.5.dylib"
 #define SYSTEM_HAS_FILE_MODES true
 #else
+#define SYSTEM_IS_LINUX       true
 #define SYSTEM_ZMQ_LIBRARY    "libzmq.so.5"
 #define SYSTEM_HAS_FILE_MODES true
 #endif

@@ -17,7 +17,7 @@ class Manager(BaseManager):
     pass
 
 
-Manager.register("start", subprocess.Popen)
+Manager.register("spawn", subprocess.Popen)
 
 
 @contextlib.contextmanager
@@ -43,7 +43,7 @@ class RemoteProcess:
         kept = {k: to_linux(v) for k, v in (env or {}).items() if re.match("HOME$|HILLSWEEP_", k)}
         self.args = [to_linux(word) for word in args]
         kept["PATH"] = f"{self.args[0].rpartition('/')[0]}:/usr/bin:/bin"
-        self._process = manager.start(
+        self._process = manager.spawn(
             self.args, cwd=to_linux(cwd or Path.cwd()), env=kept, **options
         )
 

@@ -9,6 +9,7 @@ import functools
 import json
 import os
 import re
+import signal
 import subprocess
 import traceback
 import zipfile
@@ -22,6 +23,15 @@ HERE = ROOT / "tests/foreign"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache"), "hillsweep")
 RELEASE = ROOT / "build/release"
 TIMEOUT_S = 3600
+ENDLESS = """
+import hillsweep as hs, numpy as np
+axis = np.linspace(0.1, 1, 2000)
+try:
+    hs.solve("x'' + a*x' + q*sin(x) = cos(t)", start={"x": 1, "x'": 0}, t=2e3, output="x(2e3)",
+             q=axis, a=axis, threads=3, progress=lambda *_: print("running", flush=True))
+except KeyboardInterrupt:
+    print("interrupted")
+"""
 
 
 class Target(NamedTuple):
@@ -98,20 +108,22 @@ class Trial:
         (file,) = self.folder.glob("*.whl")
         return file
 
-    def run_python(self, *arguments, env=None, check=True):
-        """Run the target's Python, which sees the installed wheel."""
+    def prepare_python(self):
+        """Return the command and the environment of the target's Python, which sees the wheel."""
         home = CACHE / self.target.name
-        env = {"PYTHONPATH": str(self.site), "OPENBLAS_NUM_THREADS": "1", **(env or {})}
+        env = {"PYTHONPATH": str(self.site), "OPENBLAS_NUM_THREADS": "1"}
         if self.target.name == "windows-x86_64":
-            env |= self.wine | {"PYTHONPATH": f"Z:{self.site}"}
-            return self.run("wine", home / "python.exe", *arguments, env=env, check=check)
+            return ["wine", home / "python.exe"], env | self.wine | {"PYTHONPATH": f"Z:{self.site}"}
         (system,) = home.glob("*-conda-linux-gnu/sysroot")
         (loader,) = system.glob("lib64/ld-linux-*")
         command = [loader, "--library-path", f"{system}/lib64:{system}/usr/lib64:{home}/lib"]
         if self.target.name == "linux-aarch64":
             command = ["qemu-aarch64", "-cpu", "cortex-a72", *command]
-        env["PYTHONHOME"] = str(home)
-        return self.run(*command, home / "bin/python3.12", *arguments, env=env, check=check)
+        return [*command, home / "bin/python3.12"], env | {"PYTHONHOME": str(home)}
+
+    def run_python(self, *arguments, env=None, check=True):
+        command, base = self.prepare_python()
+        return self.run(*command, *arguments, env=base | (env or {}), check=check)
 
 
 @contextlib.contextmanager
@@ -120,7 +132,9 @@ def start_wine():
     env = {
         "WINEPREFIX": str(CACHE / "wine"),
         "WINEDEBUG": "-all",
-        "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml=",  # Microsoft's C library; no add-ons
+        # Microsoft's C library. No add-ons; no debugger, which turns a crash into exit code 0;
+        # no WMI, in which Wine 8 crashes when Python's `platform` asks for the version.
+        "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,wbemprox=",
         "LC_ALL": "C.UTF-8",
         "PYTHONIOENCODING": "utf-8",
     }
@@ -132,7 +146,7 @@ def start_wine():
     Path(env["WINEPREFIX"]).mkdir(exist_ok=True)
     control("wineserver", "--persistent")
     try:
-        control("wine", "wineboot")
+        control("wine", "winecfg", "-v", "win10")  # also creates the prefix
         yield env
     finally:
         control("wineserver", "--kill")
@@ -169,6 +183,26 @@ def inspect_binary(trial, file, exports, tolerated=frozenset()):
     assert found == exports, f"the exports of {file.name} differ by {found ^ exports}"
 
 
+def check_unbound(names):
+    """The linker lets any undefined symbol pass, but only Python's can be found at run time."""
+    others = [name for name in names if not re.match("_*Py", name)]
+    assert names and not others, f"no library defines {others}"
+
+
+def inspect_macos(trial, module):
+    text = trial.run("llvm-objdump", "--macho", "--private-headers", module)
+    assert re.search(r"minos 11\.0\b", text) and "LC_CODE_SIGNATURE" in text
+    text = trial.run("llvm-objdump", "--macho", "--bind", "--lazy-bind", module)
+    check_unbound(re.findall(r"flat-namespace +(\S+)", text))
+
+
+def inspect_linux(trial, module):
+    text = trial.run("llvm-nm", "--dynamic", "--undefined-only", module)
+    newest = max(map(int, re.findall(r"@GLIBC_2\.(\d+)", text)))
+    assert newest <= 28, f"the module needs glibc 2.{newest}"
+    check_unbound(re.findall(r" U (\w+)$", text, re.MULTILINE))
+
+
 def inspect(trial):
     """Check the tags, and install the wheel as pip would on its platform."""
     tag = f"cp311-abi3-{trial.target.tag}"
@@ -183,16 +217,14 @@ def inspect(trial):
     assert "@JOB@" in (package / "page.html").read_text()
     header = (ROOT / "client/library/hillsweep.h").read_text()
     api = set(re.findall(r"^HILLSWEEP_API[^(;]*\b(hillsweep_\w+)\(", header, re.MULTILINE))
-    inspect_binary(trial, package / trial.target.module, {"PyInit__core"}, tolerated=api)
+    module = package / trial.target.module
+    inspect_binary(trial, module, {"PyInit__core"}, tolerated=api)
     if trial.target.library:
         inspect_binary(trial, ROOT / "build/wheel" / trial.target.name / trial.target.library, api)
     if trial.target.format.startswith("Mach-O"):
-        text = trial.run("llvm-objdump", "--macho", "--private-headers", package / "_core.abi3.so")
-        assert re.search(r"minos 11\.0\b", text) and "LC_CODE_SIGNATURE" in text
-        # The linker lets any undefined symbol pass, but only Python's can be found at run time.
-        text = trial.run("llvm-nm", "-m", "-u", package / "_core.abi3.so")
-        late = re.findall(r"(\S+) \(dynamically looked up\)", text)
-        assert late and all(re.match("__?Py", name) for name in late), late
+        inspect_macos(trial, module)
+    if trial.target.format.startswith("elf"):
+        inspect_linux(trial, module)
     return "tags, exports and linked libraries"
 
 
@@ -216,7 +248,25 @@ def compare_examples(trial):
 
 
 def check_truth(trial):
-    return trial.run_python(HERE / "truth_tables.py").strip()
+    summary = trial.run_python(HERE / "truth_tables.py").strip()
+    assert re.fullmatch(r"\d+ tables, \d+ points, on .*", summary), summary
+    return summary
+
+
+def press_ctrl_c(trial):
+    """Wine turns SIGINT into the event that a console sends for Ctrl-C."""
+    command, env = trial.prepare_python()
+    pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen([*command, "-c", ENDLESS], env=os.environ | env, **pipes) as python:
+        try:
+            first = python.stdout.readline()
+            python.send_signal(signal.SIGINT)
+            text = (first + python.communicate(timeout=300)[0]).decode()
+        finally:
+            python.kill()
+    print(text, file=trial.log)
+    assert text.split()[-1:] == ["interrupted"], text
+    return "it stops a job on three threads"
 
 
 def run_suites(trial):
@@ -240,7 +290,7 @@ def run_suites(trial):
 BUILD = [("build", build), ("inspect", inspect)]
 RUN = [("truth tables", check_truth), ("same bytes", compare_examples)]
 STEPS = {
-    "windows": [*BUILD, *RUN, ("package tests", run_suites)],
+    "windows": [*BUILD, *RUN, ("Ctrl-C", press_ctrl_c), ("package tests", run_suites)],
     "macos": BUILD,
     "linux-x86_64": BUILD + RUN,
     "linux-aarch64": BUILD + RUN,

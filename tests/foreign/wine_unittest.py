@@ -2,14 +2,17 @@
 
     wine_unittest.py FILE [CASE...]
 
-A case is skipped, and named, if it calls what only POSIX has or if NEEDS_LINUX lists it.
+The signals and timers of POSIX are imitated. A case that NEEDS_LINUX lists is skipped, and named.
 """
 
+import _winapi
 import importlib
 import os
 import signal
 import sys
 import tempfile
+import threading
+import time
 import unittest
 from pathlib import Path
 
@@ -21,17 +24,50 @@ NEEDS_LINUX = {
     "test_close_releases_descriptors_and_threads": "reads /proc",
     "test_running_out_of_descriptors_is_an_error": "limits its descriptors",
     "test_a_forked_child_reconnects": "forks",
+    "test_result_times_out_while_the_broker_is_stopped": "waits for a process to stop",
     "test_a_submission_gives_it_too": "uses ipc://",
+    "test_a_decimal_comma": "runs localedef; portability_test has a case for Windows",
 }
-POSIX_CALLS = [(os, "fork"), (signal, "pthread_kill"), (signal, "setitimer")]
 LINUX_SIGNALS = {"SIGKILL": 9, "SIGCONT": 18, "SIGSTOP": 19}  # for the Linux programs
 
 
-def make_skip(name):
-    def skip(*_):
-        raise unittest.SkipTest(f"calls {name}")
+class ProfilingTimer:
+    """signal.setitimer for ITIMER_PROF. ITIMER_VIRTUAL, which ends hung tests, is ignored."""
 
-    return skip
+    def __init__(self):
+        self.cancelled = threading.Event()
+
+    def set(self, timer, seconds):
+        if timer != signal.ITIMER_PROF:
+            return
+        self.cancelled.set()
+        self.cancelled = threading.Event()
+        if seconds > 0:
+            deadline = time.process_time() + seconds
+            threading.Thread(target=self.wait, args=(deadline, self.cancelled)).start()
+
+    @staticmethod
+    def wait(deadline, cancelled):
+        while not cancelled.wait(0.005):
+            if time.process_time() >= deadline:
+                signal.raise_signal(signal.SIGPROF)
+                return
+
+
+def skip_fork():
+    raise unittest.SkipTest("forks")
+
+
+def imitate_posix():
+    vars(signal).update(
+        LINUX_SIGNALS,
+        SIGPROF=signal.SIGBREAK,
+        ITIMER_VIRTUAL=1,
+        ITIMER_PROF=2,
+        setitimer=ProfilingTimer().set,
+        pthread_kill=lambda _, number: signal.raise_signal(number),
+    )
+    os.fork = skip_fork
 
 
 def list_cases(suite):
@@ -46,11 +82,10 @@ def main():
         return
     sys.path[:0] = [str(file.parent), str(Path(__file__).parents[1] / "system")]
     tempfile.tempdir = os.path.abspath(os.environ["SHARED_TMPDIR"])  # the Linux programs see it too
+    del _winapi.CopyFile2  # Wine 8 lacks it, and shutil can do without
     linux_programs.install()
     module = importlib.import_module(file.stem)
-    for owner, name in POSIX_CALLS:
-        setattr(owner, name, make_skip(name))
-    vars(signal).update(LINUX_SIGNALS)
+    imitate_posix()  # after the imports, because other packages would believe it
 
     loader = unittest.defaultTestLoader
     names = sys.argv[2:]

@@ -4,6 +4,7 @@ import _thread
 import json
 import locale
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -120,7 +121,8 @@ class Pages(Case):
         page = (self.folder / "page.html").read_bytes()
         command = [BIN / "hillsweep", "explore", "-", "-o", "-"]
         done = subprocess.run(command, input=json.dumps(chart.job).encode(), capture_output=True)
-        self.assertTrue(done.stdout.startswith(page), done.stderr)
+        solver = re.compile(rb"H4sI[\w+/=]{1000,}")  # two builds may differ in source paths
+        self.assertTrue(solver.sub(b"", done.stdout).startswith(solver.sub(b"", page)), done.stderr)
         self.assertEqual(read_job_of(page.decode()), chart.job)
 
     def test_a_data_file_is_embedded(self):

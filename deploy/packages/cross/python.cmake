@@ -11,6 +11,9 @@ target_include_directories(Python::Module INTERFACE ${folder})
 
 if(APPLE)
     target_link_options(Python::Module INTERFACE LINKER:-undefined,dynamic_lookup)
+    set(CMAKE_SHARED_LIBRARY_RUNTIME_C_FLAG -Wl,-rpath,) # CMake asks the host whether @rpath exists
+    # zig cannot link a bundle. Python loads a dynamic library just as well.
+    set(CMAKE_SHARED_MODULE_CREATE_C_FLAGS "-shared -install_name @rpath/_core.abi3.so")
 elseif(WIN32) # an import library for python3.dll, with every name that the public headers declare
     set(exports "LIBRARY python3.dll\nEXPORTS\n")
     file(GLOB headers ${folder}/*.h)
