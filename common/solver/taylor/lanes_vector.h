@@ -17,10 +17,16 @@
 #define MANY (VECTORS < 8 ? VECTORS : 8) /* ... or only one */
 
 /* Without the pragma GCC turns a loop of stores into a copy through the stack, in halves of vectors
- * that later loads have to wait for. */
+ * that later loads have to wait for. Clang needs none, and would unroll before it knows the count.
+ */
+#ifdef __clang__
+#define UNROLL
+#else
+#define UNROLL _Pragma("GCC unroll 8")
+#endif
+
 // NOLINTNEXTLINE(bugprone-macro-parentheses): g is declared
-#define UNROLLED(g, count)                                                                         \
-    _Pragma("GCC unroll 8") for (__typeof__((count) + 0) g = 0; g < (count); g++)
+#define UNROLLED(g, count) UNROLL for (__typeof__((count) + 0) g = 0; g < (count); g++)
 
 #define EACH   UNROLLED (g, FLIGHT)
 #define GROUPS for (int at = 0; at < VECTORS; at += FLIGHT)

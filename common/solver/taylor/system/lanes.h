@@ -8,6 +8,14 @@
 
 typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
 
+/* A function that is compiled again for each constant loop count that it is called with. With
+ * sanitizers that would take minutes. */
+#ifdef SANITIZED
+#define SPECIALISED static __attribute__((noinline))
+#else
+#define SPECIALISED static inline __attribute__((always_inline))
+#endif
+
 #define VECTOR_LANES ((1U << WIDTH) - 1)
 
 /* Loops over the vectors that have a lane of the set. */

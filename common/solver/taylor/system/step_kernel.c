@@ -40,9 +40,8 @@ static vector limit_from_rest(const double *series, size_t lanes, int last, vect
 
 /* Returns log2 of the step that one series allows. `floor` is added to its value. The term before
  * the last may be four times as large. */
-static inline __attribute__((always_inline)) vector limit_by_series(const double *series,
-                                                                    size_t lanes, int last,
-                                                                    vector tolerance, double floor)
+SPECIALISED vector limit_by_series(const double *series, size_t lanes, int last, vector tolerance,
+                                   double floor)
 {
     vector c0 = absolute(load(series, 0)) + floor, c1 = absolute(load(series, lanes));
     vector c2 = absolute(load(series, 2 * lanes)), sum = c1 + c2, limit = all(INFINITY);
@@ -202,9 +201,8 @@ static inline void find_powers(vector step, int order, vector *power)
 }
 
 /* Sums the series of a state and of its derivative by Horner's rule, on `count` vectors. */
-static inline __attribute__((always_inline)) void sum_state(const double *series, size_t lanes,
-                                                            int order, const vector *step,
-                                                            int count, vector *sum, vector *slope)
+SPECIALISED void sum_state(const double *series, size_t lanes, int order, const vector *step,
+                           int count, vector *sum, vector *slope)
 {
     const double *term = series + (size_t)order * lanes;
     UNROLLED (g, count)
@@ -235,8 +233,7 @@ static inline vector raise_to(vector x, int power)
     return result;
 }
 
-static inline __attribute__((always_inline)) void advance_group(struct system_work *w, size_t at,
-                                                                int count)
+SPECIALISED void advance_group(struct system_work *w, size_t at, int count)
 {
     const size_t lanes = w->lanes, before = (size_t)(w->program.order - 1) * lanes;
     vector step[GROUP_MAX], power[GROUP_MAX], sum[GROUP_MAX], slope[GROUP_MAX];

@@ -51,9 +51,8 @@ struct error_matrix {
     vector row[COVARIANCE_MAX][2 * COVARIANCE_MAX], scale[COVARIANCE_MAX];
 };
 
-static inline __attribute__((always_inline)) void load_matrix(const double *tangent,
-                                                              const double *local, size_t lanes,
-                                                              size_t n, struct error_matrix *a)
+SPECIALISED void load_matrix(const double *tangent, const double *local, size_t lanes, size_t n,
+                             struct error_matrix *a)
 {
     UNROLLED (i, n) {
         vector own = load(local, i * lanes), size = own;
@@ -69,8 +68,8 @@ static inline __attribute__((always_inline)) void load_matrix(const double *tang
 
 /* Stores column i of the triangular factor, and removes row i from the later rows. Their entries
  * in column n + i are zero until then. */
-static inline __attribute__((always_inline)) void
-eliminate_row(struct error_matrix *a, size_t n, size_t i, double *column, size_t lanes)
+SPECIALISED void eliminate_row(struct error_matrix *a, size_t n, size_t i, double *column,
+                               size_t lanes)
 {
     const vector *pivot = a->row[i];
     vector square = dot(pivot, pivot, n + i + 1) + 0x1p-200;
@@ -92,8 +91,7 @@ eliminate_row(struct error_matrix *a, size_t n, size_t i, double *column, size_t
  * holds the local errors: the LQ factorisation of [L D], by modified Gram-Schmidt. Cholesky's
  * method would lose the short axes of a long and thin ellipsoid. The vectors of a group take turns,
  * which hides the latency of the roots. */
-static inline __attribute__((always_inline)) void inject_into_covariance(struct system_work *w,
-                                                                         size_t at, size_t n)
+SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
 {
     struct error_matrix a[GROUP_MAX];
     size_t lanes = w->lanes, count = group_size(w);

@@ -82,10 +82,8 @@ static inline vector find_shrink(const struct system_work *w, const struct tange
     return b->first < w->error_tangents ? load(w->tangent_shrink, at) : all(1);
 }
 
-static inline __attribute__((always_inline)) void load_block(const struct system_work *w,
-                                                             const struct expansion *x,
-                                                             const struct tangent_block *b,
-                                                             size_t count, size_t pair)
+SPECIALISED void load_block(const struct system_work *w, const struct expansion *x,
+                            const struct tangent_block *b, size_t count, size_t pair)
 {
     size_t lanes = w->lanes, next = w->state_count * lanes;
     const double *first = tangent_of(w, b->first, 0);
@@ -106,9 +104,9 @@ static inline __attribute__((always_inline)) void load_block(const struct system
 /* Adds order k of the product of one row of the Jacobian and the tangents to `sum`. The terms with
  * the newest coefficients come last, so that the others need not wait for them. Returns the next
  * row of the Jacobian. */
-static inline __attribute__((always_inline)) const pack *
-multiply_row(const struct function *f, const pack *entry, const pack *order_k, size_t terms,
-             size_t k, size_t count, size_t pair, pack *sum)
+SPECIALISED const pack *multiply_row(const struct function *f, const pack *entry,
+                                     const pack *order_k, size_t terms, size_t k, size_t count,
+                                     size_t pair, pack *sum)
 {
     const size_t size = count * pair;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
@@ -129,10 +127,8 @@ multiply_row(const struct function *f, const pack *entry, const pack *order_k, s
     return entry;
 }
 
-static inline __attribute__((always_inline)) void expand_block(const struct system_work *w,
-                                                               const struct expansion *x,
-                                                               const struct tangent_block *b,
-                                                               size_t count, size_t pair)
+SPECIALISED void expand_block(const struct system_work *w, const struct expansion *x,
+                              const struct tangent_block *b, size_t count, size_t pair)
 {
     const struct function *rhs = w->program.rhs, *end = rhs + w->state_count;
     const size_t terms = x->terms, size = count * pair;
@@ -176,8 +172,7 @@ struct term_sizes {
     pack value, slope, last;
 };
 
-static inline __attribute__((always_inline)) pack add_magnitudes(const pack *v, size_t count,
-                                                                 size_t pair)
+SPECIALISED pack add_magnitudes(const pack *v, size_t count, size_t pair)
 {
     pack sum = pack_absolute(v[0]);
     UNROLLED (m, count - 1)
@@ -186,9 +181,9 @@ static inline __attribute__((always_inline)) pack add_magnitudes(const pack *v, 
 }
 
 /* Each state is measured against its own amplitude. */
-static inline __attribute__((always_inline)) struct term_sizes
-measure_terms(const struct system_work *w, const struct expansion *x, const struct tangent_block *b,
-              size_t u, size_t count, size_t pair)
+SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const struct expansion *x,
+                                            const struct tangent_block *b, size_t u, size_t count,
+                                            size_t pair)
 {
     const struct pack_lanes *s = &x->place[u];
     const size_t size = count * pair, lowest = (size_t)w->tangent_order_min;
@@ -249,8 +244,8 @@ static uint32_t shorten_steps(struct system_work *w, size_t at, uint32_t *lanes)
 
 /* ---- the sums ---- */
 
-static inline __attribute__((always_inline)) void
-sum_series(const pack *series, size_t terms, size_t count, size_t pair, const pack *step, pack *sum)
+SPECIALISED void sum_series(const pack *series, size_t terms, size_t count, size_t pair,
+                            const pack *step, pack *sum)
 {
     const pack *term = series + (terms - 1) * count * pair;
     UNROLLED (j, count * pair)
@@ -270,10 +265,8 @@ static inline void store_result(double *row, const struct pack_lanes *s, int j, 
 }
 
 /* Stores the tangents at the end of the step. */
-static inline __attribute__((always_inline)) void sum_block(struct system_work *w,
-                                                            const struct expansion *x,
-                                                            const struct tangent_block *b,
-                                                            size_t count, size_t pair)
+SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
+                           const struct tangent_block *b, size_t count, size_t pair)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
     size_t lanes = w->lanes, next = w->state_count * lanes, terms = x->terms;
@@ -343,9 +336,9 @@ static void find_step_errors(struct system_work *w, const struct expansion *x, s
 
 enum stage { STAGE_EXPAND, STAGE_SUM };
 
-static inline __attribute__((always_inline)) void
-run_stage(struct system_work *w, const struct expansion *x, const struct tangent_block *b,
-          enum stage stage, size_t count, size_t pair)
+SPECIALISED void run_stage(struct system_work *w, const struct expansion *x,
+                           const struct tangent_block *b, enum stage stage, size_t count,
+                           size_t pair)
 {
     if (stage == STAGE_SUM) {
         sum_block(w, x, b, count, pair);
@@ -360,10 +353,8 @@ run_stage(struct system_work *w, const struct expansion *x, const struct tangent
     }
 }
 
-static inline __attribute__((always_inline)) void run_with_pair(struct system_work *w,
-                                                                const struct expansion *x,
-                                                                const struct tangent_block *b,
-                                                                enum stage stage, size_t pair)
+SPECIALISED void run_with_pair(struct system_work *w, const struct expansion *x,
+                               const struct tangent_block *b, enum stage stage, size_t pair)
 {
     if (b->count == 1)
         run_stage(w, x, b, stage, 1, pair);
