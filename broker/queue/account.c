@@ -10,7 +10,7 @@ enum {
 };
 
 /* A tile's first points may be its most expensive, so less progress than this counts as this. */
-#define LEAST_PROGRESS 0.4
+#define LEAST_PROGRESS 0.25
 
 static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
 {
@@ -74,14 +74,22 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
     update_charges(q, j, l, count_use(q, w, l, l->results_ns));
 }
 
+/* Returns the solved points of the pending tiles, in tiles. */
+static double count_solved_tiles(const struct lease *l)
+{
+    uint64_t arrived = l->points - l->pending_points;
+    if (l->points_done <= arrived)
+        return 0;
+    return (double)(l->points_done - arrived) * l->pending / (double)l->pending_points;
+}
+
 /* Returns the cost of a tile as extrapolated from the lease's tiles in progress, of which a part of
  * the points is solved. Without a solved point it is a lower bound. */
 static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
 {
-    uint64_t arrived = l->points - l->pending_points;
-    double tiles = l->pending < w->threads ? l->pending : w->threads;
-    if (l->points_done > arrived)
-        tiles = (double)(l->points_done - arrived) * l->pending / (double)l->pending_points;
+    double tiles = count_solved_tiles(l);
+    if (tiles <= 0)
+        tiles = l->pending < w->threads ? l->pending : w->threads;
     return (l->used_ns - l->results_ns) / (tiles > LEAST_PROGRESS ? tiles : LEAST_PROGRESS);
 }
 
@@ -99,7 +107,7 @@ void account_progress(struct queue *q, struct job_entry *j, struct worker *w, st
         return;
     double ns = count_use(q, w, l, limit_ns(q, w, l, l->cpu_ms * 1e6));
     double tile_ns = extrapolate_tile_ns(w, l);
-    if (tile_ns > l->tile_ns) {
+    if (tile_ns > l->tile_ns || (l->pending == 1 && count_solved_tiles(l) >= LEAST_PROGRESS)) {
         l->tile_ns = tile_ns;
         if (j->costs && !l->count)
             cost_map_note_progress(j->costs, first_pending(l), tile_ns);

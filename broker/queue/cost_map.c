@@ -5,9 +5,10 @@
  *
  * Samples follow a two-dimensional Kronecker sequence. It covers the square evenly, and also each
  * axis alone, for the same reason. The last tile precedes the sequence, because a cost that grows
- * along an axis has its peak at the edge, beyond all other samples. Further samples are spread
- * over the rows that remain, so the resolution keeps pace as these shrink. The samples do not
- * depend on measured costs: refining around expensive samples biases the total low wherever
+ * along an axis has its peak at the edge, beyond all other samples. Such a peak is not typical of
+ * its region, so in the total it falls geometrically to the nearest other sample. Further samples
+ * are spread over the rows that remain, so the resolution keeps pace as these shrink. The samples
+ * do not depend on measured costs: refining around expensive samples biases the total low wherever
  * neighbouring tiles differ. An expensive region between all samples is unknown until the sweep
  * reaches it. */
 #include "broker/queue/cost_map.h"
@@ -99,6 +100,16 @@ static uint32_t count_first_samples(uint32_t tiles)
 static double cell_ns(const struct cost_map *m, const struct cell *c)
 {
     return m->measured > 0 ? (double)m->cells[c->nearest].mean_ns : m->spec.prior_ns;
+}
+
+/* Returns the squared distance between two cells. */
+static float measure_gap(const struct cost_map *m, uint32_t a, uint32_t b)
+{
+    const uint32_t row[] = {a / m->columns, b / m->columns};
+    float down = ((float)row[0] - (float)row[1]) * m->metric.rows / (float)m->rows;
+    float across =
+        ((float)(a % m->columns) - (float)(b % m->columns)) * m->metric.columns / (float)m->columns;
+    return down * down + across * across;
 }
 
 /* Assigns to a newly measured cell all cells for which it is the nearest one. */
@@ -273,6 +284,36 @@ static double interpolation_weight(const struct cost_map *m)
     return m->measured > 0 && m->measured < enough ? (double)m->measured / enough : 1;
 }
 
+/* The cost between a peak at one end of the sweep and the nearest other measured cell. */
+struct slope {
+    uint32_t peak; /* a cell */
+    double rate;   /* of the logarithm of the cost, per distance; not positive */
+    double least_ns;
+};
+
+static struct slope find_slope(const struct cost_map *m, uint32_t peak)
+{
+    struct slope slope = {peak, 0, 0};
+    float least = FAR;
+    for (uint32_t i = 0; m->cells[peak].gap <= 0 && i < m->rows * m->columns; i++) {
+        if (i == peak || m->cells[i].gap > 0 || measure_gap(m, i, peak) >= least)
+            continue;
+        least = measure_gap(m, i, peak);
+        slope.least_ns = fmin(cell_ns(m, &m->cells[i]), cell_ns(m, &m->cells[peak]));
+        slope.rate = log(slope.least_ns / cell_ns(m, &m->cells[peak])) / sqrt((double)least);
+    }
+    return slope;
+}
+
+static double interpolate_ns(const struct cost_map *m, const struct slope ends[2], uint32_t cell)
+{
+    const struct cell *c = &m->cells[cell];
+    for (const struct slope *s = ends; s < ends + 2; s++)
+        if (c->nearest == s->peak && s->rate < 0)
+            return fmax(cell_ns(m, c) * exp(s->rate * sqrt((double)c->gap)), s->least_ns);
+    return cell_ns(m, c);
+}
+
 struct cost_left cost_map_left(struct cost_map *m)
 {
     if (m->left_is_current)
@@ -280,8 +321,9 @@ struct cost_left cost_map_left(struct cost_map *m)
     struct cost_left left = {0};
     const double weight = interpolation_weight(m);
     const double other_ns = weight < 1 ? (1 - weight) * typical_ns(m) : 0;
+    const struct slope ends[] = {find_slope(m, 0), find_slope(m, m->rows * m->columns - 1)};
     for (uint32_t i = 0; i < m->rows * m->columns; i++) {
-        double ns = cell_ns(m, &m->cells[i]);
+        double ns = interpolate_ns(m, ends, i);
         left.total_ns += (weight * ns + other_ns) * m->cells[i].left;
         if (m->cells[i].left > 0 && ns > left.largest_ns)
             left.largest_ns = ns;

@@ -107,7 +107,7 @@ def work(seeds, calls_of, pipe):
     warnings.simplefilter("ignore")
     for seed in seeds:
         # Various budgets make the signal arrive in various phases of the work.
-        budget_s = 0.5 if seed % 64 == 63 else 0.01 * 2 ** (seed % 4)
+        budget_s = 0.5 if seed % 256 == 63 else 0.005 * 2 ** (seed % 4)
         for name, call in calls_of(seed):
             print(json.dumps([seed, name]), file=pipe, flush=True)
             print(json.dumps(try_call(call, budget_s)), file=pipe, flush=True)

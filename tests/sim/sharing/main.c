@@ -5,15 +5,17 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define URGENT_MOST_S  2.0
 #define SHARE_LEAST    0.8
 #define SHARE_MOST     1.2
 #define ETA_GOOD_LEAST 0.95
 
-static const char usage[] = "usage: sharing SEEDS [FIRST]\n"
-                            "Plays SEEDS scenarios from seed FIRST (default 1). A single scenario "
-                            "is shown job by job.\n";
+static const char usage[] =
+    "usage: sharing [steep] SEEDS [FIRST]\n"
+    "Plays SEEDS scenarios from seed FIRST (default 1). A single scenario "
+    "is shown job by job.\nsteep: a small job in which a few tiles have most of the cost.\n";
 
 static bool parse_count(const char *text, uint64_t *count)
 {
@@ -22,10 +24,10 @@ static bool parse_count(const char *text, uint64_t *count)
     return *text >= '1' && *text <= '9' && *end == '\0';
 }
 
-static struct outcome play_seed(uint64_t seed, bool verbose)
+static struct outcome play_seed(uint64_t seed, bool is_steep, bool verbose)
 {
     struct scenario s;
-    scenario_init(&s, seed);
+    (is_steep ? scenario_init_steep : scenario_init)(&s, seed);
     const struct outcome o = play_scenario(&s, verbose);
     printf("seed %" PRIu64 ": %4u workers, %2u owners, %7" PRIu64 " tiles: urgent %.2f s, shares "
            "%3.0f to %3.0f %%, ETA %5.1f %%, abandoned %.2f %%\n",
@@ -44,6 +46,9 @@ static const char *verdict(bool kept)
 int main(int argc, char **argv)
 {
     uint64_t seeds, first = 1;
+    const bool is_steep = argc > 1 && strcmp(argv[1], "steep") == 0;
+    argc -= is_steep;
+    argv += is_steep;
     if (argc < 2 || argc > 3 || !parse_count(argv[1], &seeds) ||
         (argc == 3 && !parse_count(argv[2], &first))) {
         fputs(usage, stderr);
@@ -51,7 +56,7 @@ int main(int argc, char **argv)
     }
     struct outcome all = {.share_least = 1, .share_most = 1};
     for (uint64_t seed = first; seed < first + seeds; seed++) {
-        const struct outcome o = play_seed(seed, seeds == 1);
+        const struct outcome o = play_seed(seed, is_steep, seeds == 1);
         all.urgent_s = fmax(all.urgent_s, o.urgent_s);
         all.share_least = fmin(all.share_least, o.share_least);
         all.share_most = fmax(all.share_most, o.share_most);

@@ -187,6 +187,30 @@ void scenario_init(struct scenario *s, uint64_t seed)
         add_urgent_job(s, k);
 }
 
+void scenario_init_steep(struct scenario *s, uint64_t seed)
+{
+    *s = (struct scenario){.random = seed, .owner_count = 1, .job_count = 1};
+    s->random = scenario_random(s);
+    s->worker_count = between(s, 1, 2);
+    s->workers = mem_alloc(s->worker_count, sizeof *s->workers);
+    for (uint32_t i = 0; i < s->worker_count; i++)
+        s->workers[i] = (struct planned_worker){between(s, 1, 2), 1, uniform(s, 0.3, 1)};
+    struct planned_job *j = s->jobs;
+    *j = (struct planned_job){.column_blocks = between(s, 1, 2), .side = 16};
+    j->row_blocks = between(s, 24, 64) / j->column_blocks;
+    j->profile = seed % 2 == 0 ? "rising" : "falling";
+    const uint32_t tiles = j->row_blocks * j->column_blocks;
+    const double peak_us = log_uniform(s, 1e6, 3e6), floor_us = peak_us / log_uniform(s, 30, 1000);
+    const double ratio = uniform(s, 0.3, 0.8); /* between neighbouring rows */
+    j->tile_us = mem_alloc(tiles, sizeof *j->tile_us);
+    for (uint32_t t = 0; t < tiles; t++) {
+        uint32_t distance = (seed % 2 == 0 ? tiles - 1 - t : t) / j->column_blocks;
+        j->tile_us[t] = (float)((floor_us + peak_us * pow(ratio, distance)) * uniform(s, 0.9, 1.1));
+        j->total_us += (double)j->tile_us[t];
+    }
+    j->prior_us = j->total_us / tiles * log_uniform(s, 0.2, 5);
+}
+
 void scenario_fini(struct scenario *s)
 {
     for (uint32_t i = 0; i < s->job_count; i++)

@@ -44,6 +44,8 @@ struct scenario {
 };
 
 void scenario_init(struct scenario *s, uint64_t seed);
+/* One small job on a few workers. Its cost rises steeply towards one end of the sweep. */
+void scenario_init_steep(struct scenario *s, uint64_t seed);
 void scenario_fini(struct scenario *s);
 uint64_t scenario_random(void *scenario);
 

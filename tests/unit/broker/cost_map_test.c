@@ -136,6 +136,24 @@ static void a_peak_at_either_end_of_a_small_job_is_found(void **state)
     }
 }
 
+/* The cost halves from tile to tile, so all others together cost as much as the peak. */
+static void a_peak_at_an_end_does_not_stand_for_its_region(void **state)
+{
+    (void)state;
+    enum { TILES = 32 };
+    for (uint32_t peak = 0; peak < TILES; peak += TILES - 1) {
+        const uint32_t other = peak == 0 ? 16 : 15;
+        struct grid g;
+        grid_init(&g, TILES, 1, 1, 0);
+        lease_tile(&g, peak);
+        lease_tile(&g, other);
+        cost_map_note_cost(g.map, peak, 1e9);
+        cost_map_note_cost(g.map, other, 1e9 / 65536);
+        assert_true(fabs(cost_map_left(g.map).total_ns / 1e9 - 1) < 0.02);
+        grid_fini(&g);
+    }
+}
+
 static void a_result_replaces_the_estimate_from_progress(void **state)
 {
     (void)state;
@@ -175,6 +193,7 @@ int main(void)
         cmocka_unit_test(the_first_samples_find_the_total),
         cmocka_unit_test(a_cost_that_depends_on_one_axis_is_spread_along_the_other),
         cmocka_unit_test(a_peak_at_either_end_of_a_small_job_is_found),
+        cmocka_unit_test(a_peak_at_an_end_does_not_stand_for_its_region),
         cmocka_unit_test(a_result_replaces_the_estimate_from_progress),
         cmocka_unit_test(short_jobs_and_jobs_limited_by_the_disk_stay_in_order),
     };
