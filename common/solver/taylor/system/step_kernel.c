@@ -425,6 +425,8 @@ static inline vector find_signal_error(const struct system_work *w, const struct
 static void write_dense(struct system_work *w)
 {
     size_t lanes = w->lanes, terms = (size_t)w->program.order + 1;
+    if (w->system->observers.signal_count == 0)
+        return;
     FOR_VECTORS (at, w, w->observed) {
         vector power[TAPE_ORDER_MOST + 1];
         bits is_regular = ~lane_mask(w->bridging | w->standing, at);
