@@ -1,38 +1,60 @@
-/* Scattered points, in pieces that threads take one after the other. If slices solve them, a
- * piece has points of one slice only. */
+/* Scattered points, in pieces that threads take one after the other. Points that share a slice
+ * with enough others form a run, and no piece crosses the end of a run. */
 #include "client/library/internal.h"
 
 #include "client/library/crew.h"
 #include "client/library/entry.h"
 #include "client/library/tally.h"
+#include <stdlib.h>
 
 enum {
     PIECE_MIN = 1024, /* fewer points of one slice are not worth a second thread */
     PIECE_MAX = 4096,
     PIECES_PER_THREAD = 4, /* at least, given enough points, so that threads finish together */
+    RUN_MIN = 32, /* fewer points never repay the setup of a slice, if a model can solve them */
+};
+
+/* Points of one slice, in the order of the request. */
+struct run {
+    size_t first, count;
 };
 
 struct request {
     const struct hillsweep_plan *plan;
     struct point_set points;
     struct arrays out;
-    size_t piece_size;
+    struct run *runs; /* ascending */
+    size_t run_count, piece_size;
     atomic_size_t next; /* the first point that no thread has taken */
     struct tally tally;
 };
 
-static bool take_piece(struct request *r, struct point_set *piece)
+/* Returns the first run that ends after the point, or an empty one after all points. */
+static struct run find_run(const struct request *r, size_t point)
+{
+    size_t low = 0, high = r->run_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (r->runs[middle].first + r->runs[middle].count <= point)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < r->run_count ? r->runs[low] : (struct run){r->points.count, 0};
+}
+
+/* *total is the length of the piece's run, or 0 if it lies between runs. */
+static bool take_piece(struct request *r, struct point_set *piece, size_t *total)
 {
     size_t first = atomic_load(&r->next);
     do {
         if (first >= r->points.count || atomic_load(&r->tally.stop))
             return false;
-        size_t left = r->points.count - first;
-        if (plan_sorts_points(r->plan->core))
-            *piece = point_set_next_run(&r->points, &r->plan->core->slices, first, r->piece_size);
-        else
-            *piece = (struct point_set){r->points.coordinate, NULL, first,
-                                        left < r->piece_size ? left : r->piece_size};
+        const struct run run = find_run(r, first);
+        *total = run.first <= first ? run.count : 0;
+        size_t left = run.first + *total - first;
+        *piece = (struct point_set){r->points.coordinate, r->points.order, first,
+                                    left < r->piece_size ? left : r->piece_size};
     } while (!atomic_compare_exchange_strong(&r->next, &first, first + piece->count));
     return true;
 }
@@ -41,9 +63,11 @@ static int solve_pieces(struct request *r, struct executor *e, unsigned thread, 
 {
     struct tally_piece counter = {&r->tally, thread, 0};
     struct point_set piece;
-    while (take_piece(r, &piece)) {
-        if (executor_points(e, &piece, &r->out, &(struct progress){tally_yield, &counter, 0},
-                            err) != 0)
+    size_t total;
+    while (take_piece(r, &piece, &total)) {
+        struct progress progress = {tally_yield, &counter, 0};
+        if ((total > 0 ? executor_slice_points(e, &piece, total, &r->out, &progress, err)
+                       : executor_points(e, &piece, &r->out, &progress, err)) != 0)
             return -1;
         tally_end(&counter, point_set_index(&piece, 0), piece.count, e->reason);
     }
@@ -71,6 +95,29 @@ static int prepare_for_threads(const struct request *r, struct err *err)
     return rc;
 }
 
+/* Finds the runs of at least `least` points. Sorts the points if that makes any; *order is then
+ * returned owned. Returns false if memory runs out. */
+static bool find_runs(struct request *r, size_t least, size_t **order)
+{
+    const struct slices *slices = &r->plan->core->slices;
+    const size_t count = r->points.count;
+    if (point_set_next_run(&r->points, slices, 0, count).count < count) {
+        r->points.order = *order = point_set_sort(r->points.coordinate, count, slices);
+        if (*order == NULL)
+            return false;
+    }
+    r->runs = calloc(*order != NULL ? count / least : 1, sizeof *r->runs);
+    for (size_t first = 0; r->runs != NULL && first < count;) {
+        size_t length = point_set_next_run(&r->points, slices, first, count).count;
+        if (length >= least)
+            r->runs[r->run_count++] = (struct run){first, length};
+        first += length;
+    }
+    if (r->run_count == 0)
+        r->points.order = NULL;
+    return r->runs != NULL;
+}
+
 /* With outer axes every point may need a slice of its own, which is worth a thread. */
 static int solve_request(struct request *r, unsigned threads, struct err *err)
 {
@@ -85,14 +132,13 @@ static int solve_request(struct request *r, unsigned threads, struct err *err)
     r->piece_size = share < PIECE_MIN ? PIECE_MIN : share < PIECE_MAX ? share : PIECE_MAX;
     if (threads > 1 && prepare_for_threads(r, err) != 0)
         return -1;
-    if (plan_sorts_points(core)) {
-        r->points.order = order = point_set_sort(r->points.coordinate, count, &core->slices);
-        if (order == NULL)
-            return arena_no_memory(err);
-    }
-    crew_run(threads, run_thread, r, tally_ask, &r->tally);
+    size_t least = plan_sorts_points(core) ? 1 : RUN_MIN;
+    bool has_memory = !core->has_slices || count < least || find_runs(r, least, &order);
+    if (has_memory)
+        crew_run(threads, run_thread, r, tally_ask, &r->tally);
+    mem_free(r->runs);
     mem_free(order);
-    return 0;
+    return has_memory ? 0 : arena_no_memory(err);
 }
 
 int hillsweep_solve_points(const struct hillsweep_plan *plan, size_t count,

@@ -138,6 +138,36 @@ struct solver *executor_find_solver(struct cached_slice *c, unsigned range, stru
     return added->solver;
 }
 
+struct preparation {
+    struct executor *executor;
+    struct progress *progress;
+};
+
+static int prepare_slices(void *arg, struct err *err)
+{
+    const struct preparation *p = arg;
+    struct executor *e = p->executor;
+    for (size_t i = 0;
+         i < e->plan->slices.count && i < CACHED_SLICES_MAX && e->arena.bytes <= CACHED_BYTES;
+         i++) {
+        double at[JOB_AXES_MAX];
+        if (executor_yield(p->progress, 0) != 0)
+            return executor_stopped(err);
+        slices_values(&e->plan->slices, i, at);
+        struct cached_slice *c = executor_find_slice(e, at, 1);
+        if (c->slice != NULL)
+            executor_find_solver(c, 0, NULL);
+    }
+    return 0;
+}
+
+int executor_prepare_slices(struct executor *e, struct progress *progress, struct err *err)
+{
+    if (e->plan->grid != PLAN_SLICES || !e->plan->slices.are_interleaved)
+        return 0;
+    return executor_run(e, prepare_slices, &(struct preparation){e, progress}, err);
+}
+
 const struct planned_model *executor_find_model(struct executor *e)
 {
     if (e->plan->model != NULL)

@@ -12,10 +12,10 @@
  * slices, caches them with their workspaces, and puts results into the job's layout. It starts no
  * threads: a caller with several has one executor for each.
  *
- * Every number depends on the job and the point alone. The points of a slice that cannot be set up
- * have status POINT_FAILED. A call returns -1 with ERR_CANCELLED if progress->yield or the thread's
- * cancel scope stopped it, or with ERR_NO_MEMORY; the results are then undefined, and the executor
- * remains usable. No call takes a NULL err. */
+ * Every number depends on the job and the point, but not on how calls divide the points. The points
+ * of a slice that cannot be set up have status POINT_FAILED. A call returns -1 with ERR_CANCELLED
+ * if progress->yield or the thread's cancel scope stopped it, or with ERR_NO_MEMORY; the results
+ * are then undefined, and the executor remains usable. No call takes a NULL err. */
 
 struct executor {
     const struct plan *plan; /* borrowed */
@@ -40,6 +40,14 @@ int executor_block(struct executor *e, const struct job_tile *rectangle, const s
  * point that no method can reach refuses the call (ERR_JOB_REFUSED). */
 int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
                     struct progress *progress, struct err *err);
+
+/* The same for some of `total` points of one slice. The more there are, the better they repay its
+ * setup, so the method and the last bits may depend on `total`. */
+int executor_slice_points(struct executor *e, const struct point_set *points, size_t total,
+                          const struct arrays *out, struct progress *progress, struct err *err);
+
+/* Sets up the interleaved slices of a grid that executor_block would keep, until yield stops it. */
+int executor_prepare_slices(struct executor *e, struct progress *progress, struct err *err);
 
 /* Sets up what executor_points would for a plan without outer axes, and refuses what it would. A
  * caller with several threads does this first, so that they do not all set up the same. */

@@ -22,6 +22,7 @@ struct points_call {
     const struct arrays *out;
     struct progress *progress;
     bool may_refuse; /* a point that no method can reach refuses the call */
+    size_t total;    /* of the points that are known to share the slice of these */
 };
 
 /* Finds the slice of a run and, unless that was refused, the range of each point. */
@@ -177,7 +178,7 @@ int sliced_points_solve(struct executor *e, const struct point_set *points,
 {
     size_t *order = sort_by_slice(points, &e->plan->slices);
     const struct point_set sorted = {points->coordinate, order, 0, points->count};
-    int rc = visit_runs(&(struct points_call){e, &sorted, out, progress, false}, err);
+    int rc = visit_runs(&(struct points_call){e, &sorted, out, progress, false, 1}, err);
     mem_free(order);
     return rc;
 }
@@ -195,7 +196,7 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
         memcpy(earlier, e->reason, sizeof earlier);
     if (way == PLAN_MODEL)
         rc = model_batch_points(e, points, call->out, call->progress, err);
-    else if (e->plan->points == PLAN_EITHER)
+    else if (e->plan->points == PLAN_EITHER && call->total == 1)
         rc = sliced_points_solve(e, points, call->out, call->progress, err);
     else
         rc = visit_runs((void *)call, err);
@@ -216,7 +217,8 @@ static bool prefers_model(const struct points_call *call, size_t i)
         if (plan->slices.outer[axis] && point[axis] != plan->job->axis[axis].values.values[0])
             shares_slice = false;
     }
-    return router_prefers_model(executor_find_router(call->executor), point, shares_slice);
+    return router_prefers_model(executor_find_router(call->executor), point, shares_slice,
+                                call->total);
 }
 
 static int solve_either_way(const struct points_call *call, struct err *err)
@@ -244,22 +246,32 @@ static int solve_either_way(const struct points_call *call, struct err *err)
 static int solve_points(void *arg, struct err *err)
 {
     const struct points_call *call = arg;
-    enum plan_way way = call->executor->plan->points;
+    const struct plan *plan = call->executor->plan;
+    enum plan_way way = plan->points;
+    if (way == PLAN_EITHER && !route_needs_model_for(&plan->slicing, (double)call->total))
+        way = PLAN_SLICES;
     return way == PLAN_EITHER ? solve_either_way(call, err)
                               : solve_one_way(call, call->points, way, err);
+}
+
+int executor_slice_points(struct executor *e, const struct point_set *points, size_t total,
+                          const struct arrays *out, struct progress *progress, struct err *err)
+{
+    const struct plan *plan = e->plan;
+    bool may_refuse = plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->hill == NULL;
+    return executor_run(e, solve_points,
+                        &(struct points_call){e, points, out, progress, may_refuse, total}, err);
 }
 
 int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
                     struct progress *progress, struct err *err)
 {
-    bool may_refuse = !e->plan->has_outer_axes && e->plan->hill == NULL;
-    return executor_run(e, solve_points,
-                        &(struct points_call){e, points, out, progress, may_refuse}, err);
+    return executor_slice_points(e, points, 1, out, progress, err);
 }
 
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
 {
     if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->hill != NULL)
         return 0;
-    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL, true}, err);
+    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL, true, 1}, err);
 }

@@ -223,11 +223,20 @@ static void time_scattered_points(struct estimate *s)
         mem_free(axes[axis]);
 }
 
+/* A thread sets up interleaved slices once, not in every tile. Returns the milliseconds. */
+static double prepare_slices(struct estimate *s)
+{
+    struct err err;
+    int64_t start = clock_cpu_ns();
+    s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
+    executor_prepare_slices(&s->executor, &(struct progress){on_yield, s, 0}, &err);
+    return (double)(clock_cpu_ns() - start) * 1e-6;
+}
+
 static void sample_all(struct estimate *s)
 {
     int64_t start = clock_cpu_ns();
     uint32_t tiles = job_tile_count(s->job);
-    s->last_ns = clock_now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
     uint32_t samples = tiles < SAMPLES ? tiles : SAMPLES;
     for (uint32_t i = 0; i < samples; i++) {
         s->end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS * (i + 1) / samples;
@@ -378,14 +387,16 @@ int probe_run(const struct job *job, unsigned threads, double cores, struct prob
     static const struct worst unknown = {
         .error = -1, .stated = (double)NAN, .exact_stated = (double)NAN};
     struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
-    int64_t start = clock_now_ns();
+    int64_t start = clock_cpu_ns();
     if (plan_create(job, &(struct plan_options){&reference_method, NULL, &s.planned}, &s.plan,
                     err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)
         s.is_statistical[k] = expr_mentions(job->outputs[k].text, "lyapunov");
-    double setup_ms = (double)(clock_now_ns() - start) * 1e-6;
+    double setup_ms = (double)(clock_cpu_ns() - start) * 1e-6;
+    s.last_ns = clock_now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
+    setup_ms += prepare_slices(&s);
     sample_all(&s);
     weigh_limited(&s);
     compare_with_exact(&s);

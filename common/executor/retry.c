@@ -1,6 +1,6 @@
 /* Points that failed by slices are tried by the model plan, and the other way round: each has
  * limits that the other lacks. A point that fails both ways keeps the result of the job's own form.
- */
+ * Points that overflow in the model plan are retried too, because the Hill methods rescale z. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
@@ -64,20 +64,28 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, &again, &waiting, err)
                                    : sliced_points_solve(e, &points, &again, &waiting, err);
     for (size_t i = 0; rc == 0 && i < f->count; i++) {
-        failed += again.status[i] == POINT_FAILED;
         if (again.status[i] != POINT_FAILED || is_own_form)
             arrays_copy(job, &again, i, 1, s->out, f->place[i]);
+        failed += s->out->status[f->place[i]] == POINT_FAILED;
     }
     arrays_fini(&again);
     return rc == 0 ? failed : -1;
 }
 
-static size_t find_failure(const struct solved_points *s, size_t from)
+static bool retries_overflow(const struct plan *plan, enum plan_way way)
 {
-    while (from < s->count &&
-           s->out->status[s->points != NULL ? point_set_index(s->points, from) : from] !=
-               POINT_FAILED)
-        from++;
+    return way == PLAN_MODEL && plan->has_slices && !plan->slicing.is_general;
+}
+
+static size_t find_failure(const struct plan *plan, const struct solved_points *s, size_t from)
+{
+    const uint8_t other = retries_overflow(plan, s->way) ? POINT_OVERFLOW : POINT_FAILED;
+    for (; from < s->count; from++) {
+        uint8_t status =
+            s->out->status[s->points != NULL ? point_set_index(s->points, from) : from];
+        if (status == POINT_FAILED || status == other)
+            break;
+    }
     return from;
 }
 
@@ -88,8 +96,9 @@ static int retry_failures(struct executor *e, const struct solved_points *s, str
     bool any_failed = false;
     memcpy(first_reason, e->reason, sizeof first_reason);
     e->reason[0] = '\0';
-    for (size_t i = find_failure(s, 0); i < s->count;) {
-        for (f->count = 0; i < s->count && f->count < f->capacity; i = find_failure(s, i + 1))
+    for (size_t i = find_failure(e->plan, s, 0); i < s->count;) {
+        for (f->count = 0; i < s->count && f->count < f->capacity;
+             i = find_failure(e->plan, s, i + 1))
             add_failure(f, e->plan->job, s, i);
         int failed = solve_again(e, s, f, progress, err);
         if (failed < 0)
@@ -99,7 +108,9 @@ static int retry_failures(struct executor *e, const struct solved_points *s, str
     size_t first =
         s->points != NULL ? point_set_index(s->points, s->first_failure) : s->first_failure;
     bool is_own_form = job_has_equations(e->plan->job) == (s->way == PLAN_MODEL);
-    if (any_failed && is_own_form && s->out->status[first] == POINT_FAILED)
+    if (!any_failed)
+        e->reason[0] = '\0';
+    else if (is_own_form && s->out->status[first] == POINT_FAILED)
         memcpy(e->reason, first_reason, sizeof first_reason);
     return 0;
 }
@@ -108,11 +119,12 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
                    struct err *err)
 {
     const struct job *job = e->plan->job;
-    if (e->reason[0] == '\0' || !may_help(e, solved.way))
+    if ((e->reason[0] == '\0' && !retries_overflow(e->plan, solved.way)) ||
+        !may_help(e, solved.way))
         return 0;
     size_t fitting = 1 + RETRY_BYTES / job_point_bytes(job);
     struct failures f = {.capacity = fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX};
-    solved.first_failure = find_failure(&solved, 0);
+    solved.first_failure = find_failure(e->plan, &solved, 0);
     if (solved.first_failure == solved.count)
         return 0;
     f.place = mem_alloc(f.capacity, sizeof *f.place);

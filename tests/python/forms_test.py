@@ -116,6 +116,44 @@ class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
         assert_covered(chart, "top", [0.826250547, 0.801464747], 1e-9)
 
 
+class EitherWay(unittest.TestCase):
+    def test_a_logarithm_beyond_overflow(self):
+        y = {"ddy": "-sin(y)", "start": ["y0", 0]}
+        job = {"y": y, "ddz": "(400 + 1e-12*y)*z", "t": 50, "output": {"L": "lnabs(50)"}}
+        chart = hs.solve(y0=np.linspace(0.1, 1, 8), **job)
+        assert_covered(chart, "L", np.full(8, 1000 - np.log(2)), 1e-9)
+
+    def test_conditions_at_rest_keep_their_errors(self):
+        job = {
+            "ddz": "-c*sign(dz) - k*z",
+            "start": [1, 0],
+            "t": 20,
+            "output": {"T": "last(dz > 0)"},
+        }
+        chart = hs.solve(c=np.linspace(0.126, 0.14, 20), k=np.ones(20), **job)
+        assert_array_equal(chart.status, 1)
+        np.testing.assert_array_less(abs(chart["T"] - 4 * np.pi), chart.error["T"])
+
+    def test_points_that_share_slices_and_others(self):
+        plan = hs.plan(ddz="-2*c*dz - (k + c^2 + b*cos(f*t))*z", t=3, output={"x": "z(3)"})
+        random = np.random.default_rng(1)
+        c = random.permutation(np.r_[np.full(2500, 0.1), np.full(300, 0.2), random.random(200)])
+        k = random.uniform(1, 2, c.size)
+        true = np.exp(-3 * c) * (np.cos(3 * k**0.5) + c * np.sin(3 * k**0.5) / k**0.5)
+        one, three = (plan(c=c, k=k, b=0, f=1, threads=n) for n in (1, 3))
+        assert_covered(one, "x", true)
+        self.assertEqual(one, three)
+        self.assertIsInstance(plan(c=c[0], k=k[0], b=0, f=1)["x"], float)
+
+    def test_axis_orders_agree(self):
+        axes = {"k": np.linspace(1, 3, 60), "c": [0, 0.1, 0.2], "b": np.linspace(0, 1, 50)}
+        job = {"ddz": "-c*dz - (k + b*cos(2*t))*z", "t": 10, "output": {"x": "z(10)"}}
+        middle = hs.solve(threads=1, **job, **axes)
+        self.assertEqual(middle, hs.solve(threads=3, **job, **axes))
+        last = hs.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
+        assert_covered(middle, "x", last["x"].swapaxes(1, 2), last.error["x"].swapaxes(1, 2))
+
+
 class LongRuns(unittest.TestCase):
     def test_more_oscillations_than_the_drive_has_segments(self):
         w = "cos(t) + cos(pi*t)"

@@ -20,6 +20,7 @@ from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
 
 _LIMITED = 4  # the largest status
+_SCALARS = frozenset((float, int, np.float64, np.float32, np.int64))
 
 Progress = Callable[[int, int], object] | bool | None
 
@@ -204,7 +205,7 @@ class Plan:
         """
         at = self._order(parameters)
         is_plain = max(self._core.values) == 1
-        if is_plain and all(type(x) is float or type(x) is int for x in at):
+        if is_plain and all(type(x) in _SCALARS for x in at):
             values, errors, state, failed = self._core.point(*at)
             if failed or state == _LIMITED:
                 warn_of_points(failed, errors)

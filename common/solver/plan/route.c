@@ -25,7 +25,7 @@
 
 #define MODEL_POINT_NS   300
 #define MODEL_STEP_NS    110
-#define MODEL_NARROW     4 /* that many points cost as much as one */
+#define MODEL_NARROW     10 /* that many points cost as much as one */
 #define MODEL_VALUE_NS   15
 #define MODEL_STEPS_MAX  20e6
 #define MODEL_FLOQUET_NS 2000
@@ -43,11 +43,12 @@
 #define HILL_STEP_NS       6
 #define HILL_TIME_SETUP_NS 10e3
 #define HILL_VALUE_NS      8
-#define HILL_NARROW        8   /* as MODEL_NARROW */
-#define HILL_LATE_VALUE_NS 100 /* after the first period */
-#define HILL_PIECE_NS      3e3 /* of a table */
-#define PHASE_STEPS_MIN    500 /* from here on the phase function may apply, ... */
-#define PHASE_SEPARATION   10  /* ... if z oscillates this much faster than the drive */
+#define HILL_NARROW        8    /* as MODEL_NARROW */
+#define HILL_LATE_VALUE_NS 100  /* after the first period */
+#define HILL_PIECE_NS      3e3  /* of a table */
+#define HILL_PHASE_MAX     50e3 /* radians of the drive, about the limit on its segments */
+#define PHASE_STEPS_MIN    500  /* from here on the phase function may apply, ... */
+#define PHASE_SEPARATION   10   /* ... if z oscillates this much faster than the drive */
 #define PHASE_SEGMENT_NS   5e3
 
 enum scale {
@@ -66,6 +67,7 @@ struct route {
     struct slicing slicing;
     double pieces; /* of all tables */
     bool has_trajectory, has_floquet;
+    bool has_period; /* stated, or needed by an output; any other is only a last resort */
 };
 
 struct router {
@@ -83,6 +85,12 @@ bool route_needs_model(const struct slicing *s)
 {
     return route_chooses_per_point(s) ||
            s->points < (s->is_general ? GENERAL_LANES : SLICE_POINTS_MIN);
+}
+
+bool route_needs_model_for(const struct slicing *s, double points)
+{
+    return s->has_series || (s->has_reductions && !s->has_fast_reducer) ||
+           points < SLICE_POINTS_MIN;
 }
 
 const char *route_explain(const struct slicing *s)
@@ -205,14 +213,34 @@ static void find_scales(struct route *r)
     mem_free(rhs);
 }
 
+/* Where a solution sticks to a discontinuity, a condition such as z' > 0 stays at its threshold.
+ * Only the second-order Taylor method decides such conditions. */
+static bool may_stick_at_threshold(const struct model *m)
+{
+    bool has_condition = false, has_jump = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        has_condition |= m->observable[i].trigger.kind != TRIGGER_NONE;
+    bool *is_used = node_reachable(&m->graph, &m->state[1].rhs, 1);
+    for (size_t n = 0; n < m->graph.count; n++) {
+        const struct expr_node *x = &m->graph.node[n];
+        has_jump |=
+            is_used[n] && (x->op == NODE_SIGN || x->op == NODE_STEP) && (x->uses & USES_STATE) != 0;
+    }
+    mem_free(is_used);
+    return has_condition && has_jump;
+}
+
 /* A period that must be found numerically is found once per slice, but otherwise once per point. */
 struct route *route_create(const struct model *m, const struct slicing *s)
 {
     for (size_t i = 0; i < m->observable_count; i++)
         if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
             return NULL;
+    if (s->is_general && may_stick_at_threshold(m))
+        return NULL;
     struct route *r = mem_alloc(1, sizeof *r);
-    *r = (struct route){.model = model_copy(m), .slicing = *s};
+    *r =
+        (struct route){.model = model_copy(m), .slicing = *s, .has_period = m->period != NODE_NONE};
     for (size_t i = 0; i < m->observable_count; i++) {
         r->has_trajectory |= observable_needs_trajectory(&m->observable[i]);
         r->has_floquet |= !observable_needs_trajectory(&m->observable[i]);
@@ -320,11 +348,14 @@ static double estimate_general_ns(const struct route *r, const struct work *w)
 static double estimate_hill_ns(const struct route *r, const struct work *w)
 {
     double span = find_span(w), period = w->scale[SCALE_PERIOD];
-    double solved = period > 0 ? fmin(span, period) : span, steps = count_steps(w, solved);
+    bool is_periodic =
+        period > 0 && (r->has_period || span * w->scale[SCALE_DRIVE] > HILL_PHASE_MAX);
+    double solved = is_periodic ? fmin(span, period) : span, steps = count_steps(w, solved);
     double segments = 1 + solved * w->scale[SCALE_DRIVE] / STEP_PHASE + r->pieces;
     double setup = HILL_STEP_SETUP_NS * steps, point = HILL_STEP_NS * steps;
     if (!r->slicing.is_forced && steps > PHASE_STEPS_MIN &&
-        w->scale[SCALE_FREQUENCY] > PHASE_SEPARATION * w->scale[SCALE_DRIVE]) {
+        w->scale[SCALE_FREQUENCY] >
+            PHASE_SEPARATION * fmax(w->scale[SCALE_DRIVE], w->scale[SCALE_DECAY])) {
         setup = fmin(setup, HILL_STEP_SETUP_NS * segments);
         point = fmin(point, PHASE_SEGMENT_NS * segments);
     }
@@ -394,15 +425,16 @@ bool route_is_affordable(const struct route *r, const struct model_axis *axis)
     return is_affordable;
 }
 
-bool router_prefers_model(struct router *r, const double *point, bool shares_slice)
+bool router_prefers_model(struct router *r, const double *point, bool shares_slice, size_t total)
 {
-    struct work w = describe_job(r->route, 1, 1);
+    struct work w = describe_job(r->route, 1, (double)total);
     evaluate_scales(r, point, w.scale);
     double model_ns = estimate_model_ns(r->route, &w), slices_ns = estimate_slices_ns(r->route, &w);
-    if (!shares_slice || r->route->slicing.is_general || !(slices_ns < SHARED_SETUP_MAX_NS))
+    if (!shares_slice || total >= EXPECTED_CALLS * HILL_NARROW || r->route->slicing.is_general ||
+        !(slices_ns < SHARED_SETUP_MAX_NS))
         return model_ns < slices_ns;
     w.points = EXPECTED_CALLS * HILL_NARROW;
-    return EXPECTED_CALLS * model_ns < estimate_slices_ns(r->route, &w);
+    return model_ns < slices_ns && EXPECTED_CALLS * model_ns < estimate_slices_ns(r->route, &w);
 }
 
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end)

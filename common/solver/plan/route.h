@@ -22,6 +22,9 @@ struct slicing {
 /* Returns false if slices are known to be the better choice for the grid, without a model. */
 bool route_needs_model(const struct slicing *s);
 
+/* The same for that many scattered points of one slice. */
+bool route_needs_model_for(const struct slicing *s, double points);
+
 /* Returns whether scattered points should each choose. Otherwise they share their slice. */
 bool route_chooses_per_point(const struct slicing *s);
 
@@ -46,8 +49,8 @@ struct router *router_create(const struct route *r);
 void router_destroy(struct router *r);
 
 /* Returns whether the model plan solves a point sooner. `shares_slice`: other points, also of later
- * calls, are likely to lie in its slice. */
-bool router_prefers_model(struct router *r, const double *point, bool shares_slice);
+ * calls, are likely to lie in its slice. `total` points are known to. */
+bool router_prefers_model(struct router *r, const double *point, bool shares_slice, size_t total);
 
 /* The same for the trajectory of a point at `count` times up to `end`. */
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end);

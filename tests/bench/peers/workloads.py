@@ -396,7 +396,7 @@ SPELLINGS: dict[str, Sequence[Job]] = {
 }
 
 PREDICTED: dict[str, Job] = {
-    "k, c, b: 300 x 100 x 300": ddz_job(DAMPED, 20, spread(k=300, c=100, b=300)),
+    "k, c, b: 300 x 30 x 300": ddz_job(DAMPED, 20, spread(k=300, c=30, b=300)),
     "c, k, b: 300 x 100 x 100": ddz_job(DAMPED, 20, spread(c=300, k=100, b=100)),
     "Duffing, 6 axes": ddz_job(DUFFING, 20, spread(c=30, k=10, b=4, F=4, Om=4, ph=4)),
     "frequencies": ddz_job("-0.1*dz - z + w", 200, spread(Om=30000), w="cos(Om*t)"),
