@@ -30,6 +30,7 @@ static void copy_table(struct model_table *t)
     t->breakpoint = copy_array(t->breakpoint, t->pieces + 1, sizeof *t->breakpoint);
     t->coefficient = copy_array(t->coefficient, t->pieces * t->terms, sizeof *t->coefficient);
     t->error = copy_array(t->error, t->pieces, sizeof *t->error);
+    t->ripple = copy_array(t->ripple, t->pieces, sizeof *t->ripple);
 }
 
 struct model *model_copy(const struct model *from)
@@ -72,6 +73,7 @@ void model_destroy(struct model *m)
         mem_free(m->table[i].breakpoint);
         mem_free(m->table[i].coefficient);
         mem_free(m->table[i].error);
+        mem_free(m->table[i].ripple);
     }
     for (size_t i = 0; i < m->event_count; i++) {
         mem_free(m->event[i].name);

@@ -38,7 +38,8 @@ struct model_table {
     char *name;
     size_t pieces, terms;
     double *breakpoint, *coefficient;
-    double *error; /* [pieces] bounds on the distance from the true function; NULL: 0 */
+    double *error;  /* [pieces] bounds on the distance from the true function; NULL: 0 */
+    double *ripple; /* [pieces] bounds on the integral of that difference; NULL: none are known */
     enum table_outside { TABLE_ERROR, TABLE_CONSTANT, TABLE_EXTRAPOLATE } outside;
 };
 

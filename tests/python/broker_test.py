@@ -146,19 +146,27 @@ class Brokers(unittest.TestCase):
         self.assertEqual(curves["z"].shape, (2, 100, 201))
 
     def test_workers_solve_a_traced_function(self) -> None:
-        knots = np.linspace(0, 5, 51)
+        knots, fine = np.linspace(0, 5, 51), np.linspace(0, 5, 2001)
 
         def fun(y: Any, t: Any, a: Any, q: Any) -> Any:
             drive = np.interp(t, knots, np.cos(2 * knots))
             return [y[1], -(a + q * drive) * np.sin(y[0]) - (0.1 if y[1] > 0 else 0.3) * y[1]]
 
+        def hill(y: Any, t: Any, a: Any, q: Any) -> Any:
+            return [y[1], -(a + q * np.interp(t, fine, np.cos(2 * fine))) * y[0]]
+
+        def smoothed(y: Any, t: Any, a: Any, q: Any) -> Any:
+            return hill([np.sin(y[0]), y[1]], t, a, q)
+
         self.start_worker()
-        job: dict[str, Any] = {"start": [1, 0], "t": knots, "q": [0, 1, 2], "a": knots}
-        job["output"] = {"series": "y0", "peak": "max(y1)"}
-        chart, wanted = self.connect().submit(fun, **job).result(60), hs.solve(fun, **job)
-        for name in wanted:
-            self.assertEqual(chart[name].tobytes(), wanted[name].tobytes())
-            self.assertEqual(chart.error[name].tobytes(), wanted.error[name].tobytes())
+        job: dict[str, Any] = {"start": [1, 0], "t": fine[::10], "q": knots[:9], "a": knots}
+        job |= {"output": {"series": "y0", "peak": "max(y1)"}, "tolerance": 1e-4}
+        for f, changes in (fun, {}), (hill, {"output": "y0"}), (smoothed, {}):
+            chart = self.connect().submit(f, **job | changes).result(60)
+            wanted = hs.solve(f, **job | changes)
+            for name in wanted:
+                self.assertEqual(chart[name].tobytes(), wanted[name].tobytes())
+                self.assertEqual(chart.error[name].tobytes(), wanted.error[name].tobytes())
 
     def test_workers_solve_a_sampled_function(self) -> None:
         self.start_worker()

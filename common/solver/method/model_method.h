@@ -45,4 +45,18 @@ struct model_method {
     int (*solve)(void *workspace, struct point_table *points, const struct progress *progress);
 };
 
+static inline int progress_repeat(void *arg, size_t points_done)
+{
+    const struct progress *progress = arg;
+    (void)points_done;
+    return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
+}
+
+/* For work that completes no point: it yields to `progress`, which it borrows, without advancing.
+ */
+static inline struct progress progress_waiting(const struct progress *progress)
+{
+    return (struct progress){progress_repeat, (void *)progress, 0};
+}
+
 #endif

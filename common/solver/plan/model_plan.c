@@ -2,6 +2,7 @@
 #include "common/solver/plan/model_plan.h"
 
 #include "common/solver/floquet/method.h"
+#include "common/solver/smoothing/method.h"
 #include "common/solver/taylor/system/method.h"
 #include <string.h>
 
@@ -63,6 +64,22 @@ static const struct model_problem *pose_floquet_problem(struct model_plan *plan)
     return &plan->floquet_problem;
 }
 
+/* Trajectories are integrated with smoothed tables, if the model has any that gain by it. */
+static int add_method(struct model_plan *plan, const struct model_method *method, struct err *err)
+{
+    const struct model_problem *problem =
+        method == &floquet_method ? pose_floquet_problem(plan) : &plan->problem;
+    void **shared = &plan->shared[plan->count];
+    if (method == &system_method && smoothing_method.setup(problem, shared, err) != 0)
+        return -1;
+    if (*shared != NULL)
+        method = &smoothing_method;
+    else if (method->setup(problem, shared, err) != 0)
+        return -1;
+    plan->method[plan->count++] = method;
+    return 0;
+}
+
 int model_plan_create(const struct model *m, const struct model_axis *axis, struct model_plan **out,
                       struct err *err)
 {
@@ -75,13 +92,10 @@ int model_plan_create(const struct model *m, const struct model_axis *axis, stru
     for (size_t k = 0; k < METHODS; k++) {
         if (!is_needed(methods[k], m))
             continue;
-        const struct model_problem *problem =
-            methods[k] == &floquet_method ? pose_floquet_problem(plan) : &plan->problem;
-        if (methods[k]->setup(problem, &plan->shared[plan->count], err) != 0) {
+        if (add_method(plan, methods[k], err) != 0) {
             model_plan_destroy(plan);
             return -1;
         }
-        plan->method[plan->count++] = methods[k];
     }
     *out = plan;
     return 0;
@@ -132,19 +146,11 @@ void model_solver_destroy(struct model_solver *s)
     mem_free(s);
 }
 
-/* No point is complete before the last method has run. */
-static int yield_without_progress(void *arg, size_t points_done)
-{
-    const struct progress *progress = arg;
-    (void)points_done;
-    return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
-}
-
 int model_solver_run(struct model_solver *s, struct point_table *points,
                      const struct progress *progress)
 {
     const struct model_plan *plan = s->plan;
-    const struct progress waiting = {yield_without_progress, (void *)progress, 0};
+    const struct progress waiting = progress_waiting(progress); /* until the last method has run */
     for (size_t k = 0; k < plan->count; k++)
         if (plan->method[k]->solve(s->workspace[k], points,
                                    k + 1 < plan->count ? &waiting : progress) != 0)

@@ -376,6 +376,17 @@ static uint32_t accept_steps(struct system_work *w, uint32_t accepted)
 
 /* ---- tables ---- */
 
+/* An error that oscillates much faster than the solution acts only through its integral, the
+ * ripple: by partial integration, a few times per step. An implicit step is long beside the decay
+ * time of the solution, which may then follow the error itself. */
+static vector find_table_error(const struct system_work *w, const struct table_rows *rows,
+                               size_t at, vector slope)
+{
+    vector step = smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
+    vector error = load(rows->error, at), averaged = 4 * load(rows->ripple, at) / step;
+    return choose(lane_mask(w->implicit, at), error, smaller(averaged, error));
+}
+
 /* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
 static void expand_table(struct system_work *w, size_t index, size_t at)
 {
@@ -399,7 +410,7 @@ static void expand_table(struct system_work *w, size_t index, size_t at)
     vector x_error = load(w->point_error, first) * absolute(time) +
                      load(w->point_error, first + lanes) +
                      UNIT_ROUNDOFF * (2 * absolute(slope * time) + absolute(offset));
-    vector error = load(rows->error, at) + absolute(c[1]) * x_error;
+    vector error = find_table_error(w, rows, at, slope) + absolute(c[1]) * x_error;
     store(input->noise, at, 2 * size + error * (1 / UNIT_ROUNDOFF));
 }
 

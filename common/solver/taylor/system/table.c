@@ -81,6 +81,8 @@ static void load_piece(struct system_work *w, size_t index, size_t k, const stru
     }
     rows->origin[k] = t->breakpoint[inner];
     rows->error[k] = t->error != NULL && order == 0 ? t->error[inner] : 0;
+    rows->ripple[k] = t->ripple != NULL ? t->ripple[inner] : INFINITY;
+    rows->length[k] = t->breakpoint[inner + 1] - t->breakpoint[inner];
     ptrdiff_t next = rows->piece[k] + (a->direction > 0);
     rows->end[k] = a->direction != 0 && next >= 0 && (size_t)next <= t->pieces
                        ? (find_boundary(t, (size_t)next) - a->offset) / a->slope

@@ -76,8 +76,9 @@ struct lane {
 struct table_rows {
     _Alignas(64) tape_row coefficient[MODEL_TABLE_TERMS]; /* powers of x - origin */
     tape_row origin, error;
-    tape_row end;           /* the time at which the piece ends */
-    ptrdiff_t piece[LANES]; /* -1 and `pieces` are outside the table */
+    tape_row ripple, length; /* of the piece; an infinite ripple is unknown */
+    tape_row end;            /* the time at which the piece ends */
+    ptrdiff_t piece[LANES];  /* -1 and `pieces` are outside the table */
 };
 
 struct system_work {

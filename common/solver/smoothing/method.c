@@ -1,0 +1,239 @@
+/* See method.h. */
+#include "common/solver/smoothing/method.h"
+
+#include "common/base/buf.h"
+#include "common/solver/smoothing/table_fit.h"
+#include <string.h>
+
+/* Of the tolerance. The rest is for the growth of the errors, and the number of steps in a run. */
+#define RIPPLE_SHARE 0x1p-11
+
+enum { SMOOTHED, ORIGINAL, VARIANTS };
+enum { RETRY_POINTS = 256, RETRY_VALUES = 1 << 19 }; /* limits of a batch */
+
+struct shared {
+    const struct model_method *integrator;
+    struct model *smoothed;
+    struct model_problem problem[VARIANTS];
+    void *shared[VARIANTS];
+};
+
+struct workspace {
+    const struct shared *shared;
+    enum isa isa;
+    void *integrator[VARIANTS]; /* the second, like the table, is created for the first retry */
+    struct point_table retried;
+    size_t place[RETRY_POINTS]; /* of those points in the batch */
+};
+
+/* ---- setup ---- */
+
+/* Returns the owned flags of the nodes that events and observables use. */
+static bool *find_observed_nodes(const struct model *m)
+{
+    struct buf roots = {0};
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const node_id used[] = {m->observable[i].node, m->observable[i].trigger.node};
+        buf_add(&roots, used, sizeof used);
+    }
+    for (size_t e = 0; e < m->event_count; e++) {
+        buf_add(&roots, &m->event[e].condition, sizeof(node_id));
+        if (m->event[e].reset != NULL)
+            buf_add(&roots, m->event[e].reset, m->state_count * sizeof(node_id));
+    }
+    bool *flags = node_reachable(&m->graph, (void *)roots.data, roots.len / sizeof(node_id));
+    buf_fini(&roots);
+    return flags;
+}
+
+/* Whether the right-hand sides are affine in the given nodes. */
+static bool enters_linearly(const struct model *original, const node_id *node, size_t count)
+{
+    struct model *m = model_copy(original);
+    node_id *rhs = mem_alloc(m->state_count + count, sizeof *rhs), *marker = rhs + m->state_count;
+    for (size_t i = 0; i < m->state_count; i++)
+        rhs[i] = m->state[i].rhs;
+    for (size_t i = 0; i < count; i++)
+        marker[i] = node_variable(&m->graph, NODE_PARAMETER, m->parameter_count + i);
+    node_substitute(&m->graph, rhs, m->state_count, node, marker, count, rhs);
+    bool is_affine = node_is_affine(&m->graph, rhs, m->state_count, marker, count);
+    mem_free(rhs);
+    model_destroy(m);
+    return is_affine;
+}
+
+/* A ripple averages out only if tables are integrated over time, and are not multiplied by each
+ * other. Returns the owned flags of the tables for which that holds. */
+static bool *find_integrated_tables(const struct model *m)
+{
+    bool *is_observed = find_observed_nodes(m), *is_integrated = mem_alloc(m->table_count, 1);
+    node_id *node = mem_alloc(m->graph.count, sizeof *node);
+    size_t count = 0;
+    memset(is_integrated, true, m->table_count);
+    for (size_t n = 0; n < m->graph.count; n++) {
+        const struct expr_node *x = &m->graph.node[n];
+        if (x->op != NODE_TABLE)
+            continue;
+        node[count++] = (node_id)n;
+        if (is_observed[n] || x->order > 0 || (x->uses & USES_TIME) == 0)
+            is_integrated[x->index] = false;
+    }
+    if (!enters_linearly(m, node, count))
+        memset(is_integrated, false, m->table_count);
+    mem_free(node);
+    mem_free(is_observed);
+    return is_integrated;
+}
+
+/* Returns owned, or NULL if nothing changes. A retry would discard what other methods found. */
+static struct model *smooth_tables(const struct model *original)
+{
+    for (size_t i = 0; i < original->observable_count; i++)
+        if (!observable_needs_trajectory(&original->observable[i]))
+            return NULL;
+    if (original->table_count == 0)
+        return NULL;
+    struct model *m = model_copy(original);
+    bool *is_integrated = find_integrated_tables(m), has_changed = false;
+    for (size_t i = 0; i < m->table_count; i++)
+        has_changed |=
+            is_integrated[i] && table_fit_runs(&m->table[i], RIPPLE_SHARE * m->tolerance);
+    mem_free(is_integrated);
+    if (has_changed)
+        return m;
+    model_destroy(m);
+    return NULL;
+}
+
+static void destroy_shared(void *shared)
+{
+    struct shared *s = shared;
+    for (size_t i = 0; i < VARIANTS; i++)
+        if (s->shared[i] != NULL)
+            s->integrator->destroy(s->shared[i]);
+    model_destroy(s->smoothed);
+    mem_free(s);
+}
+
+static int set_up(const struct model_problem *problem, void **shared, struct err *err)
+{
+    struct model *smoothed = smooth_tables(problem->model);
+    *shared = NULL;
+    if (smoothed == NULL)
+        return 0;
+    struct shared *s = mem_alloc(1, sizeof *s);
+    *s = (struct shared){problem->integrator, smoothed, .problem = {*problem, *problem}};
+    s->problem[SMOOTHED].model = smoothed;
+    for (size_t i = 0; i < VARIANTS; i++)
+        if (s->integrator->setup(&s->problem[i], &s->shared[i], err) != 0) {
+            destroy_shared(s);
+            return -1;
+        }
+    *shared = s;
+    return 0;
+}
+
+/* Assumes that a tenth of the points is solved again. */
+static double predict_cost_ns(const void *shared)
+{
+    const struct shared *s = shared;
+    return s->integrator->point_cost_ns(s->shared[SMOOTHED]) +
+           0.1 * s->integrator->point_cost_ns(s->shared[ORIGINAL]);
+}
+
+/* ---- a thread's work ---- */
+
+static void *create_workspace(const void *shared, enum isa isa)
+{
+    struct workspace *w = mem_alloc(1, sizeof *w);
+    w->shared = shared;
+    w->isa = isa;
+    w->integrator[SMOOTHED] =
+        w->shared->integrator->workspace_create(w->shared->shared[SMOOTHED], isa);
+    return w;
+}
+
+static void destroy_workspace(void *workspace)
+{
+    struct workspace *w = workspace;
+    for (size_t i = 0; i < VARIANTS; i++)
+        if (w->integrator[i] != NULL)
+            w->shared->integrator->workspace_destroy(w->integrator[i]);
+    point_table_fini(&w->retried);
+    mem_free(w);
+}
+
+static void prepare_retries(struct workspace *w)
+{
+    const struct model *m = w->shared->problem[ORIGINAL].model;
+    size_t values = 1;
+    for (size_t j = 0; j < m->observable_count; j++)
+        values += m->observable[j].length;
+    size_t fitting = 1 + RETRY_VALUES / values;
+    point_table_init(&w->retried, m, fitting < RETRY_POINTS ? fitting : RETRY_POINTS);
+    w->integrator[ORIGINAL] =
+        w->shared->integrator->workspace_create(w->shared->shared[ORIGINAL], w->isa);
+}
+
+static void copy_results(const struct point_table *from, size_t i, struct point_table *to, size_t k)
+{
+    to->is_limited[k] = from->is_limited[i];
+    to->has_failed[k] = from->has_failed[i];
+    for (size_t j = 0; j < from->model->observable_count; j++) {
+        const size_t n = from->model->observable[j].length, bytes = n * sizeof(double);
+        memcpy(to->observed[j].value + k * n, from->observed[j].value + i * n, bytes);
+        memcpy(to->observed[j].error + k * n, from->observed[j].error + i * n, bytes);
+    }
+}
+
+/* Solves the points w->place[0..count) with the original tables. */
+static int retry_points(struct workspace *w, struct point_table *points, size_t count,
+                        const struct progress *progress)
+{
+    struct point_table *t = &w->retried;
+    point_table_reset(t, count);
+    for (size_t k = 0; k < count; k++)
+        for (size_t j = 0; j < t->model->parameter_count; j++)
+            t->parameter[j][k] = points->parameter[j][w->place[k]];
+    if (w->shared->integrator->solve(w->integrator[ORIGINAL], t, progress) != 0)
+        return -1;
+    for (size_t k = 0; k < count; k++)
+        copy_results(t, k, points, w->place[k]);
+    if (t->reason[0] != '\0')
+        point_table_fail(points, w->place[t->first_failure], "%s", t->reason);
+    return 0;
+}
+
+static int solve_points(void *workspace, struct point_table *points,
+                        const struct progress *progress)
+{
+    struct workspace *w = workspace;
+    const struct progress waiting = progress_waiting(progress);
+    size_t count = 0;
+    if (w->shared->integrator->solve(w->integrator[SMOOTHED], points, &waiting) != 0)
+        return -1;
+    points->reason[0] = '\0';
+    for (size_t i = 0; i < points->count; i++) {
+        if (points->is_limited[i] || points->has_failed[i])
+            w->place[count++] = i;
+        if (count > 0 && w->integrator[ORIGINAL] == NULL)
+            prepare_retries(w);
+        if (count == 0 || (count < w->retried.capacity && i + 1 < points->count))
+            continue;
+        if (retry_points(w, points, count, &waiting) != 0)
+            return -1;
+        count = 0;
+    }
+    return 0;
+}
+
+const struct model_method smoothing_method = {
+    .name = "Taylor series for systems, with smoothed tables",
+    .computes = observable_needs_trajectory,
+    .setup = set_up,
+    .destroy = destroy_shared,
+    .point_cost_ns = predict_cost_ns,
+    .workspace_create = create_workspace,
+    .workspace_destroy = destroy_workspace,
+    .solve = solve_points,
+};

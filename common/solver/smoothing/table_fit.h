@@ -1,0 +1,16 @@
+#ifndef COMMON_SOLVER_SMOOTHING_TABLE_FIT_H
+#define COMMON_SOLVER_SMOOTHING_TABLE_FIT_H
+
+#include "common/model/model.h"
+
+/* Replaces runs of pieces of a table by their least-squares polynomials. The residual of such a fit
+ * oscillates about zero, so its integral is far smaller than the residual times the length of the
+ * run. The new table records bounds of both, as `error` and `ripple`.
+ *
+ * A run is accepted if its ripple is at most `share` times its length times its largest value. The
+ * first and the last piece are kept, and with them the values outside the table. */
+
+/* Returns false, and leaves the table as it is, unless that saves most of the pieces. */
+bool table_fit_runs(struct model_table *table, double share);
+
+#endif
