@@ -5,10 +5,8 @@
   W has 2,001 samples, and is interp1d ("linear") or UnivariateSpline ("spline").
 
   tests/bench/run odeint [TOOL ...] [linear] [spline] [z] [sin]
-  PYTHONPATH=build/release/python ENVIRONMENT/bin/python tests/bench/odeint.py
 
-The second form is for an environment with the peers: numba, CyRK, diffrax, heyoka, jitcode and
-numbalsoda. A tool that is not installed is reported and skipped.
+The first run installs the peers. A tool that is not installed is reported and skipped.
 
 Each tool runs in a process of its own, on one core; times are processor time. "first" is the first
 call, with any compilation. Each method runs at its loosest setting whose true error is at most GOAL,

@@ -95,12 +95,18 @@ def by_hillsweep(sweep):
                          rtol=tol, atol=tol, threads=1)
         return y[..., 0]
 
+    def transposed(q, a, tol):
+        q, a = (QS, AS) if q.size > 1 else (q, a)
+        y, _ = hs.odeint(fun, [1, 0], T, (hs.axis(a), hs.axis(q)), full_output=True, rtol=tol, atol=tol, threads=1)
+        return y[..., 0].swapaxes(0, 1)
+
     def one_point(q, a, tol):
         return hs.odeint(fun, [1, 0], T, (a, q), full_output=True, rtol=tol, atol=tol)[0][:, 0]
 
     yield Method("loop", loop(one_point), TOLERANCES[::2], 200)
     yield Method("loop, unchanged", loop(lambda q, a, _: hs.odeint(fun, [1, 0], T, args=(a, q))[:, 0]), [1.49e-8], 200)
     yield Method("one call", one_call, TOLERANCES[::2], 0)
+    yield Method("one call, a before q", transposed, TOLERANCES[::2], 0)
     yield Method("one call, default tolerance", one_call, [1.49e-8], 0)
 
 
