@@ -4,13 +4,14 @@
   tests/bench/run dynamics [--only ROW]... [--rounds N] [--scale S]
 
 The sweeps are the examples duffing, doubling and lifetime. --scale 0.2 takes a fifth of the values
-of the first axis. heyoka runs at a tolerance of 1e-10 with its best batch size, a single column of
+of the first axis. heyoka has its best batch size, a single column of
 its variational equations, its own output grid and its own events; a stopped lane is refilled. It
 states no errors. Its compilation and the Python code around it are not counted.
 
 hillsweep has the loosest tolerance at which the median of its true errors is no larger than that of
-heyoka. True errors are against heyoka at machine precision, on a sample of the points. The error of
-a Lyapunov exponent is statistical, so that row is matched on the state at an early time.
+heyoka, which runs at 1e-10, or at 1e-6 for Lyapunov exponents. True errors are against heyoka at
+machine precision, on a sample of the points. Lyapunov exponents are matched over a short time, before
+chaos separates the solutions.
 
 The fit finds four parameters of a Duffing oscillator from 200 noisy samples, by curve_fit. SciPy's
 odeint has its default tolerance, and curve_fit takes differences of it with a step that suits that
@@ -25,6 +26,7 @@ import importlib.util
 import math
 import sys
 import time
+import warnings
 from collections.abc import Callable
 from typing import Any
 
@@ -32,7 +34,6 @@ import hillsweep as hs
 import numpy as np
 from systems import Array, find_least, make_points, restart_with_heyoka, time_call
 
-PEER_TOLERANCE = 1e-10
 BATCH_SIZES = (4, 8, 16, 32)
 SAMPLE_POINTS = 256
 
@@ -63,6 +64,7 @@ class Sweep:
     a: Array
     b: Array
     start: tuple[float, ...]
+    peer_tolerance = 1e-10
 
     def __init__(self) -> None:
         self.hy: Any = importlib.import_module("heyoka")
@@ -96,7 +98,8 @@ def split(points: Array, size: int) -> list[Array]:
 class LyapunovMap(Sweep):
     TRANSIENT, END, RENORMALISATION = 200, 1000, 25
     a, b = np.linspace(0.4, 1.8, 200), np.linspace(0.1, 0.8, 200)
-    start: tuple[float, ...] = (1, 0, 1, 0)
+    start = (1, 0, 1.3**-0.5, 2.3**-0.5)  # with the tangent that hillsweep starts from
+    peer_tolerance = 1e-6
     job = {  # noqa: RUF012
         "equations": "x'' + 0.25*x' - x + x^3 = b*cos(a*t)",
         "start": {"x": 1, "x'": 0},
@@ -130,11 +133,11 @@ class LyapunovMap(Sweep):
             self.load_batch(integrator, batch)
             integrator.state[2:] *= 1e-3
             integrator.propagate_until(float(self.RENORMALISATION))
-            values.append(integrator.state[0, : len(batch)].copy())
+            values.append(np.log(np.hypot(*integrator.state[2:, : len(batch)]) * 1e3) / self.RENORMALISATION)
         return np.concatenate(values)
 
     def job_for_matching(self) -> dict[str, Any]:
-        return self.job | {"t": self.RENORMALISATION, "output": {"F": f"x({self.RENORMALISATION})"}}
+        return self.job | {"t": self.RENORMALISATION, "output": {"F": "lyapunov"}}
 
 
 class BifurcationDiagram(Sweep):
@@ -231,7 +234,7 @@ def choose_integrator(sweep: Sweep, points: Array) -> Any:
     """The fastest batch size, on runs of neighbouring points."""
     runs = split(points, max(BATCH_SIZES))
     sample = np.concatenate(runs[:: max(1, len(points) // SAMPLE_POINTS)])
-    integrators = [sweep.compile(size, PEER_TOLERANCE) for size in BATCH_SIZES]
+    integrators = [sweep.compile(size, sweep.peer_tolerance) for size in BATCH_SIZES]
     timers: list[Callable[[], float]] = [functools.partial(time_peer, sweep, x, sample) for x in integrators]
     return integrators[int(find_least(timers, 2).argmin())]
 
@@ -243,7 +246,7 @@ def match_tolerance(sweep: Sweep, integrator: Any) -> tuple[float, float, float]
     points = make_points(a, b)
     truth = sweep.solve_for_matching(sweep.compile(4, np.finfo(float).eps), points)
     target = float(np.nanmedian(abs(sweep.solve_for_matching(integrator, points) - truth)))
-    for tolerance in 2.0 ** -np.arange(14, 47):
+    for tolerance in 2.0 ** -np.arange(10, 47):
         job = sweep.job_for_matching() | {"grid": {"a": a, "b": b}, "tolerance": tolerance}
         values = hs.solve(job, threads=1)["F"].reshape(truth.shape)
         if (error := float(np.nanmedian(abs(values - truth)))) <= target:
@@ -322,6 +325,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--scale", type=float, default=1)
     arguments = parser.parse_args()
+    warnings.simplefilter("ignore", hs.PointsWarning)  # some points are chaotic
     chosen = arguments.only or ["fit", *SWEEPS]
     if "fit" in chosen:
         measure_fit(arguments.rounds)
