@@ -6,6 +6,7 @@
 #include "common/simd/bits.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
+#include <string.h>
 
 #define REARM_STEPS 16 /* minimum steps within which an event is armed again without a step */
 
@@ -142,16 +143,24 @@ struct search {
     uint32_t found;
 };
 
-/* The error of an event's condition, with a margin for its growth during the step. */
-static double find_clearance(const struct system_work *w, const struct function *f, size_t k)
+/* The error of an event's condition on all lanes, with a margin for its growth during the step. */
+static void find_clearances(const struct system_work *w, const struct function *f,
+                            double *restrict error)
 {
-    double error = f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
+    const size_t lanes = w->lanes;
+    for (size_t k = 0; k < lanes; k++)
+        error[k] = f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        const double *x = w->program.state[d->state] + k;
-        double local = w->local_tolerance[k] * (fabs(x[0]) + fabs(x[w->lanes]) * w->step[k]);
-        error += fabs(d->series[k]) * (row_of(w, w->error, d->state)[k] + local);
+        const double *x = w->program.state[d->state], *global = row_of(w, w->error, d->state);
+        for (size_t k = 0; k < lanes; k++) {
+            double local = w->local_tolerance[k] * (fabs(x[k]) + fabs(x[lanes + k]) * w->step[k]);
+            error[k] += fabs(d->series[k]) * (global[k] + local);
+        }
     }
-    return error < INFINITY && (w->unreliable & lane_bit(k)) == 0 ? 3 * error : 0;
+    for (size_t k = 0; k < lanes; k++)
+        error[k] = error[k] < INFINITY ? 3 * error[k] : 0;
+    FOR_LANES (k, w->unreliable)
+        error[k] = 0;
 }
 
 static struct margin make_margin(const struct system_work *w, const struct monitor *m,
@@ -256,10 +265,13 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         struct bound bound = margin_bound(m->kind, m->argument.series[k], side, upper);
         s->monitor.sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
         s->monitor.level[k] = bound.level;
-        s->monitor.clearance[k] = m->event != NO_INDEX ? find_clearance(w, &m->argument, k) : 0;
         if (m->kind == GRAPH_SIGN && side == 0 && !is_held(m, k))
             leave_zero(w, index, s, k);
     }
+    if (m->event != NO_INDEX)
+        find_clearances(w, &m->argument, s->monitor.clearance);
+    else
+        memset(s->monitor.clearance, 0, sizeof s->monitor.clearance);
     w->crossing_kernel->search(w, &m->argument, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];

@@ -37,7 +37,8 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     if (w->observed == 0)
         return 0;
     _Alignas(64) tape_row end_error = {0};
-    w->step_kernel->write_dense_errors(w);
+    if (w->error_tangents + w->system->observers.signal_count > 0)
+        w->step_kernel->write_dense_errors(w);
     if (needs_growth)
         find_log_growth(w);
     FOR_LANES (k, w->crosses & w->observed)
