@@ -111,7 +111,7 @@ static struct uncertain find_peak_time(const struct observer *ob, const struct a
     const int degree = scanner_polynomial(&w->scanner, ob, arcs, c);
     const double length = fabs(arcs->step->end[arcs->lane] - arcs->step->start[arcs->lane]);
     struct uncertain time = {step_time(arcs->step, arcs->lane, k->s), k->time_error};
-    time.error += 0x1p-52 * fabs(time.value);
+    time.error += step_time_rounding(arcs->step, arcs->lane, k->s);
     if (degree < 2 || length == 0)
         return time;
     polynomial_differentiate(c, degree, first);

@@ -188,6 +188,13 @@ static inline double step_time(const struct dense_step *step, size_t lane, doubl
     return s == 1 ? step->end[lane] : step->start[lane] + s * (step->end[lane] - step->start[lane]);
 }
 
+/* The rounding error of that time, and of an s that was computed from a time. */
+static inline double step_time_rounding(const struct dense_step *step, size_t lane, double s)
+{
+    const double elapsed = s * fabs(step->end[lane] - step->start[lane]);
+    return s > 0 ? 0x1p-51 * (fabs(step_time(step, lane, s)) + elapsed) : 0;
+}
+
 /* The exponent is limited to a range beyond which every number overflows or underflows. */
 static inline int step_exponent(const struct dense_step *step, size_t lane)
 {

@@ -192,7 +192,7 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     if (p->knot == arcs->knot) { /* a jump, or the beginning of the window */
         t.time.value = step_time(arcs->step, arcs->lane, p->knot->s);
         t.time.error = p->knot->time_error + (fabs(p->d) <= p->error ? find_reach(ob, p) : 0) +
-                       (p->knot->s > 0 ? 0x1p-51 * fabs(t.time.value) : 0);
+                       step_time_rounding(arcs->step, arcs->lane, p->knot->s);
     } else if (l->is_exact) {
         t.time.value = step_time(arcs->step, arcs->lane, p->knot[-1].s);
         t.time.error = fabs(t.time.value - l->zone_from) + arcs->knot->time_error;
