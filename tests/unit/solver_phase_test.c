@@ -90,6 +90,7 @@ static void check_table(const char *name, const struct truth *truth, double tole
                  ratio[truth->count / 2]);
     solver_destroy(solver);
     slice_plan_destroy(sweep);
+    problem_fini(&p);
     job_destroy(job);
 }
 

@@ -63,6 +63,7 @@ static void end(struct bench *b)
     }
     free(b->out.data);
     slice_plan_destroy(b->sweep);
+    problem_fini(&b->problem);
     job_destroy(b->job);
 }
 
