@@ -43,9 +43,7 @@ static double *format_values(const struct job_values *v)
 static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
 {
     struct output_formula outputs[JOB_OUTPUTS_MAX];
-    struct job_formulas *formulas;
-    if (job_formulas_create(job, &formulas, err) != 0)
-        return NULL;
+    const struct job_formulas *formulas = job->formulas;
     for (size_t i = 0; i < job->output_count; i++)
         outputs[i] = (struct output_formula){job->outputs[i].name, formulas->output[i]};
     double *q = format_values(&job->axis[0].values), *a = format_values(&job->axis[1].values),
@@ -71,7 +69,6 @@ static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
     free(q);
     free(a);
     free(times);
-    job_formulas_destroy(formulas);
     return e;
 }
 

@@ -19,8 +19,8 @@ static bool takes_leaves(const struct server *s, uint32_t worker, uint32_t id, u
     if (which == SERVER_LEAVES_NONE || !job || !expand_is_possible(job->job))
         return false;
     /* A tile that is computed again to verify comes as points, so that the expansion is verified,
-     * too, unless its last bits depend on the C library. */
-    if (flags & WIRE_LEASE_VERIFY && !job->job->monodromy && !job->job->libm)
+     * too. */
+    if (flags & WIRE_LEASE_VERIFY)
         return false;
     return which == SERVER_LEAVES_ALL || !job->job->monodromy || routes_far(s->routes, worker);
 }

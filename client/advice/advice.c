@@ -3,7 +3,7 @@
 
 #include "common/outputs/quantities.h"
 #include "common/base/number.h"
-#include "common/expr/expr.h"
+#include "common/expr/scope.h"
 #include "client/terminal/text.h"
 
 #include "common/problem/problem.h"

@@ -1,6 +1,7 @@
 /* See criterion.h. */
 #include "client/plot/criterion.h"
 
+#include "common/job/formulas.h"
 #include "common/job/job.h"
 
 #include <string.h>
@@ -58,9 +59,11 @@ struct criterion criterion_of(const char *expression, bool damped)
 
 struct criterion criterion_of_output(const struct job *job, size_t output)
 {
-    const char *damping = job->form ? job->form->damping : job->damping;
-    struct criterion c =
-        criterion_of(job->outputs[output].text, damping && strcmp(damping, "0") != 0);
+    const struct formula *damping = job->form       ? job->form->damping
+                                    : job->formulas ? job->formulas->damping
+                                                    : NULL;
+    bool is_damped = damping && formula_evaluate(damping, (struct formula_bindings){0}) != 0;
+    struct criterion c = criterion_of(job->outputs[output].text, is_damped);
     if (job_has_equations(job) && c.kind == CRITERION_TRACE)
         return (struct criterion){.kind = CRITERION_NONE}; /* it decides nothing for a system */
     return c;

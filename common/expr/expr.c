@@ -71,11 +71,6 @@ int expr_is_constant(const struct expr *e)
     return e->result.kind == EXPR_CONSTANT;
 }
 
-int expr_calls_libm(const struct expr *e)
-{
-    return e->calls_libm;
-}
-
 static bool is_exact_constant(const struct expr *e, struct expr_ref ref)
 {
     return ref.kind == EXPR_CONSTANT && e->constants[ref.index].rounding[0] == 0;

@@ -6,9 +6,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Compiled expressions: "1 + 0.3*cos(1.7*t)", "y^2", "1 + z(t[157])". The parser's graph becomes
- * bytecode that is evaluated for one value, for a vector, or with derivatives. It owns its code and
- * nothing else: no global state, no allocation while evaluating, safe to share between threads.
+/* Compiled expressions: "1 + 0.3*cos(1.7*t)", "y^2", "1 + z(t[157])". A formula (formula.h)
+ * becomes bytecode that is evaluated for one value, for a vector, or with derivatives. It owns its
+ * code: no global state, no allocation while evaluating, safe to share between threads.
  *
  * parse.c has the grammar, and builtin.c the functions and constants. A constant integer power of
  * up to 64 is multiplications and ^0.5 is sqrt. Constant parts are folded (without changing a bit)
@@ -18,39 +18,8 @@
  * (solution, time) used, such as z(7.85), and for each reduction, such as max(abs(z)); the caller
  * supplies their values. A time is a constant expression in which t[k] is times[k]. */
 
-/* A name of one's own: another expression, which may use whatever is known there, or a value. */
-struct expr_name {
-    const char *name;
-    const char *text; /* NULL: it is the value */
-    double value, error;
-};
-struct expr_names {
-    const struct expr_name *list; /* without circles */
-    size_t count;
-};
-
-struct expr_scope {
-    const char *const *variables;
-    size_t variable_count;
-    const char *const *functions; /* what reductions see, t first; NULL: there are none */
-    size_t function_count;
-    const char *const *solutions; /* names that take one time: "z", "dz"; may be NULL */
-    size_t solution_count;
-    const double *times; /* what t[k] means; NULL where t[k] is not allowed */
-    size_t time_count;
-    const char *drive; /* what w is in a series, an expression of t; NULL: it is not known there */
-    struct expr_names names; /* come before all others */
-    /* Values of the variables where a constant is needed, as in z(2*pi/k); NaN: this one is none.
-     * NULL: none is. */
-    const double *values;
-};
-
 struct expr;
 
-/* Compiles text. On failure err has code ERR_JOB_REFUSED, column from 1 within text, a sentence
- * and a hint ("did you mean cos?"). *out is returned owned. */
-int expr_compile(const char *text, const struct expr_scope *scope, struct expr **out,
-                 struct err *err);
 void expr_destroy(struct expr *e);
 
 size_t expr_input_count(const struct expr *e);    /* variables + distinct solutions + reductions */
@@ -83,9 +52,6 @@ int expr_uses(const struct expr *e, size_t input); /* whether its value can matt
 /* Whether a constant was made with the value of the variable. */
 int expr_fixes(const struct expr *e, size_t variable);
 int expr_is_constant(const struct expr *e);
-/* Whether evaluation calls libm's transcendental functions (bits may then differ between machines).
- */
-int expr_calls_libm(const struct expr *e);
 
 /* One value; in[input]. A NaN is always the same NaN, here and below. */
 double expr_eval(const struct expr *e, const double *in);
@@ -99,7 +65,7 @@ void expr_eval_batch(const struct expr *e, size_t n, const double *const *in, do
  * grad[input][i] = d out[i] / d in[input][i] for each input whose grad pointer is not NULL (grad
  * itself may be NULL). At a kink it is the derivative to the right, across a jump it is 0.
  * Also bounds what the evaluation itself rounds away: rounding[i] >= the first-order effect on
- * out[i] of one relative error of 2^-53 in each operation (libm's calls count as 4 of them); may be
+ * out[i] of one relative error of 2^-53 in each operation (elementary functions count as 4); may be
  * NULL. */
 void expr_eval_grad(const struct expr *e, size_t n, const double *const *in, double *out,
                     double *const *grad, double *rounding);

@@ -45,6 +45,12 @@ struct formula *formula_of_variable(size_t variable)
     return formula_take_graph(&g, root);
 }
 
+struct formula *formula_copy(const struct formula *f)
+{
+    assert(f->term_count == 0);
+    return formula_create(&(struct expr_graph){.node = f->node, .count = f->node_count}, f->root);
+}
+
 struct formula *formula_of_solution(size_t solution, double time)
 {
     struct expr_graph g = {0};
@@ -77,6 +83,13 @@ node_id formula_insert(struct expr_graph *g, const struct formula *f)
     node_transfer(g, &view, &f->root, 1, image, &root);
     mem_free(image);
     return root;
+}
+
+void formula_rename(struct formula *f, size_t from, size_t to)
+{
+    for (size_t n = 0; f != NULL && n < f->node_count; n++)
+        if (f->node[n].op == NODE_PARAMETER && f->node[n].index == from)
+            f->node[n].index = (uint32_t)to;
 }
 
 bool formula_uses(const struct formula *f, size_t variable)

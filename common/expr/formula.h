@@ -46,12 +46,19 @@ struct formula *formula_take_graph(struct expr_graph *g, node_id root);
 /* These return an owned formula without terms. */
 struct formula *formula_create(const struct expr_graph *g, node_id root);
 struct formula *formula_of_variable(size_t variable);
+struct formula *formula_copy(const struct formula *f);
 /* Returns an owned formula for a solution at a time, which may be EXPR_EACH_TIME. */
 struct formula *formula_of_solution(size_t solution, double time);
 void formula_destroy(struct formula *f);
 
 /* Copies a formula without terms into a graph, and returns its root there. */
 node_id formula_insert(struct expr_graph *g, const struct formula *f);
+
+/* Whether the node is small enough to be compiled. Shared operands count each time they appear. */
+bool formula_fits(const struct expr_graph *g, node_id root);
+
+/* Gives a variable another number, which must be unused. f may be NULL. */
+void formula_rename(struct formula *f, size_t from, size_t to);
 
 /* Whether the variable appears in the formula, which may be NULL. */
 bool formula_uses(const struct formula *f, size_t variable);
@@ -89,5 +96,8 @@ struct formula_context {
  * context lacks, or a constant that is not finite; err then has the column in the original text. */
 int formula_compile(const struct formula *f, const struct formula_context *context,
                     struct expr **out, struct err *err);
+
+/* Returns the value of a formula that has no variables but those of the bindings, else NaN. */
+double formula_evaluate(const struct formula *f, struct formula_bindings bindings);
 
 #endif

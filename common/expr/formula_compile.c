@@ -259,6 +259,17 @@ int formula_compile(const struct formula *f, const struct formula_context *conte
     return 0;
 }
 
+double formula_evaluate(const struct formula *f, struct formula_bindings bindings)
+{
+    const struct formula_context context = {.bindings = bindings};
+    struct expr *e;
+    if (formula_compile(f, &context, &e, NULL) != 0)
+        return (double)NAN;
+    double value = expr_eval(e, NULL);
+    expr_destroy(e);
+    return value;
+}
+
 struct formula_binding *formula_bindings_prepend(struct formula_binding first,
                                                  struct formula_bindings others)
 {

@@ -117,6 +117,14 @@ static struct expr_ref generate_node(struct generator *w, node_id n)
     return emit(w, node_op_row(x->op), ref[0], ref[x->b != NODE_NONE]);
 }
 
+bool formula_fits(const struct expr_graph *g, node_id root)
+{
+    size_t *size = measure_trees(g, root);
+    bool fits = size[root] <= TREE_MAX;
+    mem_free(size);
+    return fits;
+}
+
 struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t input_count,
                            struct err *err)
 {
@@ -131,7 +139,6 @@ struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t inpu
     }
     struct expr *e = mem_alloc(1, sizeof *e);
     e->variable_count = input_count;
-    e->calls_libm = g->calls_libm;
     e->used = mem_alloc(input_count, 1);
     e->code = mem_alloc(size[root], sizeof *e->code); /* where() has 3 steps and 3 operands */
     struct generator w = {.graph = g, .size = size, .e = e};

@@ -223,7 +223,6 @@ node_id node_apply(struct expr_graph *g, enum node_op op, node_id a, node_id b)
         return g->node[b].value > 0 ? root : node_div(g, node_constant(g, 1), root);
     }
     op = op == NODE_POW ? node_power_op(g, b) : op;
-    g->calls_libm |= expr_op_calls_libm(node_op_row(op));
     bool folds = is_constant(g, a) && (b == NODE_NONE || is_constant(g, b));
     node_id folded = folds ? fold_constants(g, op, a, b) : NODE_NONE;
     if (folds && !isfinite(g->node[folded].value))

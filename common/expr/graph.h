@@ -65,7 +65,6 @@ struct expr_graph {
     size_t count, capacity;
     node_id *slot;   /* hash table of 2 capacity ids */
     bool is_literal; /* set by the owner: operations with 0 and 1 are kept */
-    bool calls_libm; /* a transcendental function has been applied, if only to a constant */
 };
 
 void expr_graph_copy(struct expr_graph *to, const struct expr_graph *from);

@@ -67,7 +67,6 @@ struct expr_op {
 
 const struct expr_op *expr_op(int number);
 const struct expr_op *expr_op_find(const char *name, size_t len); /* a function's, or NULL */
-bool expr_op_calls_libm(const struct expr_op *op);
 
 /* Chain rule: out = fa da + fb db, where a zero derivative beats an infinite slope. A da, db, ra or
  * rb that is NULL stands for zeros. */
@@ -111,7 +110,6 @@ struct expr {
     struct expr_block *constants;
     unsigned char *used; /* per input */
     struct expr_ref result;
-    bool calls_libm;
     uint64_t fixed; /* bits: variables whose values are in constants */
 };
 

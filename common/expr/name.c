@@ -14,7 +14,6 @@ struct compiler {
     struct formula parsed; /* its terms and places so far */
     bool defers_constants; /* variables and t[k] stay symbolic where a constant is needed */
     uint64_t fixed;
-    bool calls_libm;
     const char *constant;       /* what must be constant here, "a time", or NULL */
     struct expr_word reduction; /* the one whose argument this is; its length is 0 outside */
     bool in_drive;              /* in what w stands for */
@@ -420,7 +419,6 @@ static struct formula *parse_formula(struct compiler *c, const char *text, struc
     struct expr_value x = value_real(NODE_NONE);
     c->parser = (struct expr_parser){.dialect = &dialect, .graph = &graph, .context = c, .err = err};
     int rc = parse_text(&c->parser, text, &x);
-    c->calls_libm = graph.calls_libm;
     struct formula *f = formula_take_graph(&graph, x.node.re);
     c->parser.graph = NULL;
     f->term = c->parsed.term;
@@ -458,10 +456,8 @@ int expr_compile(const char *text, const struct expr_scope *scope, struct expr *
                                             .function = identity,
                                             .function_count = scope->function_count};
     int rc = formula_compile(f, &context, out, err);
-    if (rc == 0) {
+    if (rc == 0)
         (*out)->fixed = c.fixed;
-        (*out)->calls_libm = c.calls_libm;
-    }
     mem_free(identity);
     formula_destroy(f);
     return rc;

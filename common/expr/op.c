@@ -251,11 +251,6 @@ const struct expr_op *expr_op_find(const char *name, size_t len)
     return NULL;
 }
 
-bool expr_op_calls_libm(const struct expr_op *op)
-{
-    return op->units > 1;
-}
-
 const char *const *expr_function_names(void)
 {
     return function_names;

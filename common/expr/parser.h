@@ -3,10 +3,10 @@
 
 #include "common/base/err.h"
 #include "common/expr/complex.h"
-#include "common/expr/expr.h"
+#include "common/expr/scope.h"
 
 /* The one parser of expressions, which turns text into nodes of a graph. It knows the operators and
- * the built-in functions; its user says what names mean. There are two users: expr_compile, and the
+ * the built-in functions; its user says what names mean. There are two users: scope.h, and the
  * builder of models.
  *
  * Functions that return an int return 0, or -1 after filling the parser's err with the code

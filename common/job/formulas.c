@@ -61,19 +61,17 @@ static struct vocabulary list_vocabulary(const struct job *job)
                            .drive = job->interpolation == JOB_EXACT ? job->w_is : NULL};
     for (size_t i = 0; i < job->y_count; i++)
         v.variable[VARIABLE_Y + i] = job->y_names[i];
-    for (int i = 0; i < (int)job->axis_count; i++)
-        v.variable[i == job->slot[0].axis   ? VARIABLE_Q
-                   : i == job->slot[1].axis ? VARIABLE_A
-                                            : VARIABLE_AXIS + i] = job->axis[i].name;
+    for (size_t i = 0; i < job->axis_count; i++)
+        v.variable[VARIABLE_AXIS + i] = job->axis[i].name;
     return v;
 }
 
-static int parse_all(const struct job *job, struct job_formulas *f, struct err *err)
+int job_formulas_parse_equation(struct job *job, struct err *err)
 {
-    static const struct job_form none;
-    const struct job_form *form = job->form != NULL ? job->form : &none;
+    if (job->formulas != NULL)
+        return 0;
     const struct vocabulary v = list_vocabulary(job);
-    bool names_parameters = job->form != NULL && job->ddz == NULL;
+    struct job_formulas *f = job->formulas = mem_alloc(1, sizeof *f);
     const struct {
         const char *text;
         struct formula **formula;
@@ -84,58 +82,71 @@ static int parse_all(const struct job *job, struct job_formulas *f, struct err *
         {job->v, &f->v},
         {job->damping, &f->damping},
         {job->ddz, &f->ddz},
-        {job->z_start[0], &f->start[0]},
-        {job->z_start[1], &f->start[1]},
-        {names_parameters ? "a" : NULL, &f->a},
-        {names_parameters ? "q" : NULL, &f->q},
-        {form->w, &f->form_w},
-        {form->u, &f->form_u},
-        {form->v, &f->form_v},
-        {form->damping, &f->form_damping},
-        {form->force[0], &f->form_force[0]},
-        {form->force[1], &f->form_force[1]},
-        {form->force[2], &f->form_force[2]},
-        {job->slot[0].taken, &f->taken[0]},
-        {job->slot[1].taken, &f->taken[1]},
+        {job->ddz == NULL ? "a" : NULL, &f->a},
+        {job->ddz == NULL ? "q" : NULL, &f->q},
     };
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < sizeof parts / sizeof *parts; i++)
         rc = vocabulary_parse(&v, parts[i].text, parts[i].formula, err);
     for (size_t i = 0; rc == 0 && i < job->y_count; i++)
         rc = vocabulary_parse(&v, job->y_rates[i], &f->y_rate[i], err);
-    for (size_t i = 0; rc == 0 && i < job->output_count; i++)
-        rc = vocabulary_parse_output(&v, job->outputs[i].text, &f->output[i], err);
     return rc;
 }
 
-int job_formulas_create(const struct job *job, struct job_formulas **out, struct err *err)
+int job_formulas_parse_rest(struct job *job, struct err *err)
 {
-    *out = mem_alloc(1, sizeof **out);
-    if (parse_all(job, *out, err) == 0)
-        return 0;
-    job_formulas_destroy(*out);
-    *out = NULL;
-    return -1;
+    const struct vocabulary v = list_vocabulary(job);
+    struct job_formulas *f = job->formulas;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < 2; i++)
+        rc = vocabulary_parse(&v, job->z_start[i], &f->start[i], err);
+    for (size_t i = 0; rc == 0 && i < job->output_count; i++)
+        rc = vocabulary_parse_output(&v, job->outputs[i].text, &f->output[i], err);
+    for (size_t i = 0; rc == 0 && i < job->number_count; i++)
+        rc = vocabulary_parse(&v, job->numbers[i].text, &job->numbers[i].formula, err);
+    job_formulas_name_slots(job);
+    return rc;
 }
 
-static void destroy_list(struct formula *const *list, size_t count)
+enum { FORMULAS_MAX = 10 + JOB_VARIABLES_MAX + JOB_OUTPUTS_MAX };
+
+static void list_formulas(const struct job_formulas *f, struct formula *list[FORMULAS_MAX])
 {
-    for (size_t i = 0; i < count; i++)
-        formula_destroy(list[i]);
+    struct formula *const single[] = {f->f,   f->w,        f->u,        f->v, f->damping,
+                                      f->ddz, f->start[0], f->start[1], f->a, f->q};
+    size_t count = 0;
+    for (size_t i = 0; i < sizeof single / sizeof(struct formula *); i++)
+        list[count++] = single[i];
+    for (size_t i = 0; i < JOB_VARIABLES_MAX; i++)
+        list[count++] = f->y_rate[i];
+    for (size_t i = 0; i < JOB_OUTPUTS_MAX; i++)
+        list[count++] = f->output[i];
+    assert(count == FORMULAS_MAX);
+}
+
+/* The formulas of Hill's form and of numbers have outer axes only. */
+void job_formulas_name_slots(struct job *job)
+{
+    struct formula *list[FORMULAS_MAX];
+    list_formulas(job->formulas, list);
+    for (size_t k = 0; k < 2; k++) {
+        const struct job_slot *slot = &job->slot[k];
+        if (slot->axis < 0)
+            continue;
+        size_t from = VARIABLE_AXIS + (size_t)slot->axis, to = k == 0 ? VARIABLE_Q : VARIABLE_A;
+        formula_rename(slot->taken, from, to);
+        for (size_t i = 0; i < FORMULAS_MAX; i++)
+            formula_rename(list[i], from, to);
+    }
 }
 
 void job_formulas_destroy(struct job_formulas *f)
 {
+    struct formula *list[FORMULAS_MAX];
     if (f == NULL)
         return;
-    struct formula *const single[] = {f->f,       f->w,      f->u,      f->v,
-                                      f->damping, f->ddz,    f->a,      f->q,
-                                      f->form_w,  f->form_u, f->form_v, f->form_damping};
-    destroy_list(single, sizeof single / sizeof(struct formula *));
-    destroy_list(f->y_rate, JOB_VARIABLES_MAX);
-    destroy_list(f->start, 2);
-    destroy_list(f->output, JOB_OUTPUTS_MAX);
-    destroy_list(f->form_force, 3);
-    destroy_list(f->taken, 2);
+    list_formulas(f, list);
+    for (size_t i = 0; i < FORMULAS_MAX; i++)
+        formula_destroy(list[i]);
     mem_free(f);
 }

@@ -20,17 +20,23 @@ int vocabulary_parse(const struct vocabulary *v, const char *text, struct formul
 int vocabulary_parse_output(const struct vocabulary *v, const char *text, struct formula **out,
                             struct err *err);
 
-/* Each member is NULL where the job has no such text. Transparent. */
+/* Each member is NULL where the job has no such expression. Transparent. */
 struct job_formulas {
     struct formula *f, *y_rate[JOB_VARIABLES_MAX];
     struct formula *w, *u, *v, *damping, *ddz, *start[2];
-    struct formula *a, *q; /* what these names mean, if the job has a form but no ddz */
+    struct formula *a, *q; /* what these names mean, in a job without ddz */
     struct formula *output[JOB_OUTPUTS_MAX];
-    struct formula *form_w, *form_u, *form_v, *form_damping, *form_force[3], *taken[2];
 };
 
-/* *out is returned owned. */
-int job_formulas_create(const struct job *job, struct job_formulas **out, struct err *err);
+/* The steps of reading a job. The first parses what job_form_find needs, unless it has done so. The
+ * second parses all else, and ends with job_formulas_name_slots. */
+int job_formulas_parse_equation(struct job *job, struct err *err);
+int job_formulas_parse_rest(struct job *job, struct err *err);
+
+/* Makes the axes of the job's slots VARIABLE_Q and VARIABLE_A in all formulas. Until then, axis i
+ * is VARIABLE_AXIS + i. */
+void job_formulas_name_slots(struct job *job);
+
 void job_formulas_destroy(struct job_formulas *f);
 
 #endif

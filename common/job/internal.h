@@ -162,19 +162,15 @@ struct expr_scope job_output_scope(struct job_reader *r, bool with_period);
 
 /* ---- form.c ---- */
 
-enum { DDZ_T, DDZ_Z, DDZ_DZ, DDZ_W, DDZ_Y }; /* and what there is of a background */
-
-#define JOB_EQUATION_NAMES (DDZ_Y + JOB_VARIABLES_MAX)
-
-/* What ddz may be made of beside the axes. Returns how many. */
-size_t job_equation_names(const struct job *job, const char *names[JOB_EQUATION_NAMES]);
-
-/* Sets job->form and job->slot; the job has all but its outputs. needs_form: these, or a period,
- * are nothing without Hill's form. */
+/* Sets job->form and job->slot from the formulas of the equation. needs_form: the outputs, or a
+ * period, require Hill's form. */
 void job_form_find(struct job *job, bool needs_form);
 void job_form_destroy(struct job_form *f);
 
 /* ---- values.c ---- */
+
+/* Whether job_values_write can fill in a range of from, to and count. */
+bool job_range_is_valid(const struct job_values *v);
 
 /* A list of numbers, or its placeholder in a document. *values is returned owned. */
 int job_read_list(struct job_reader *r, const struct json *v, double **values, size_t *count);

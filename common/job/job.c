@@ -2,6 +2,7 @@
  * drive.c, how it is written in format.c, how its tiles are cut in tiles.c. */
 #include "common/job/system.h"
 
+#include "common/job/formulas.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,8 +39,9 @@ void job_destroy(struct job *job)
     free(job->damping);
     free(job->ddz);
     job_form_destroy(job->form);
-    free(job->slot[0].taken);
-    free(job->slot[1].taken);
+    job_formulas_destroy(job->formulas);
+    formula_destroy(job->slot[0].taken);
+    formula_destroy(job->slot[1].taken);
     free(job->z_start[0]);
     free(job->z_start[1]);
     free(job->times.values);
@@ -48,6 +50,7 @@ void job_destroy(struct job *job)
     for (size_t i = 0; i < job->number_count; i++) {
         free(job->numbers[i].path);
         free(job->numbers[i].text);
+        formula_destroy(job->numbers[i].formula);
     }
     free(job->numbers);
     for (size_t i = 0; i < job->output_count; i++)

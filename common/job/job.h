@@ -3,7 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
-#include "common/expr/expr.h"
+#include "common/expr/scope.h"
 #include "common/model/model.h"
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -94,26 +94,27 @@ struct job_axis {
     struct job_values values;
 };
 
-/* Hill's form of an equation that is linear in z and z', where it is not the job's own. */
+/* Hill's form of an equation that is linear in z and z', where it is not the job's own. Its
+ * formulas are functions of t, the background and the outer axes. */
 struct job_form {
-    char *w, *u, *v, *damping; /* expressions of t, y, dy and the names; NULL: 0, 0, 1, 0 */
-    char *force[3];            /* on the right-hand side: by itself, by a, by q; NULL: 0 */
-    bool is_forced;            /* there is one */
-    struct expr_names names;   /* the job's, and w, where it is an expression */
-    bool keeps_w;              /* w is the job's own */
+    struct formula *w, *u, *v, *damping; /* NULL: 0, 0, 1, 0 */
+    struct formula *force[3];            /* on the right-hand side: alone, by a, by q; NULL: 0 */
+    bool is_forced;                      /* there is one */
+    bool keeps_w;                        /* w is the job's own */
+    bool uses_w;                         /* the job's w appears in another way */
 };
 
 /* A number in y, w or z that depends on an axis: its place ("w.period", "z.t[1]") and text. */
 struct job_number {
     char *path, *text;
+    struct formula *formula;
 };
 
-/* A parameter of the solver's sweeps, which have two. An axis that is none of these is outer: a
- * sweep is made for each of its values. */
+/* One of the two parameters of a slice. An axis that is neither is outer: each of its values has a
+ * slice of its own. */
 struct job_slot {
-    int axis; /* whose values it has; -1: none, it is one number */
-    char
-        *taken; /* what Hill's form takes of these for q or a, as an expression; NULL: themselves */
+    int axis;              /* whose values it has; -1: none, it is one number */
+    struct formula *taken; /* q or a of Hill's form, as a function of them; NULL: the axis itself */
 };
 
 struct job_output {
@@ -131,6 +132,10 @@ struct job {
     bool needs_model;          /* the y/w/z form has events or outputs that no slice computes */
     struct model_event_text *events;
     size_t event_count;
+
+    /* The expressions of the y/w/z form, parsed (formulas.h); NULL with "equations". */
+    struct job_formulas *formulas;
+    bool is_derived; /* by job_to_hill: it has formulas, but no texts */
 
     char *y_f; /* y'' + f y = 0; NULL: no y, or another background, */
     char *y_names[JOB_VARIABLES_MAX], *y_rates[JOB_VARIABLES_MAX]; /* y_name' = y_rate(t, ...) */
@@ -164,7 +169,7 @@ struct job {
     size_t axis_count;                  /* 0: one point */
     struct job_number
         *numbers;        /* these have the values here that they take at the last values of */
-    size_t number_count; /* all axes, for checks and sizes; job_decode_at has the others */
+    size_t number_count; /* all axes, for checks and sizes; instance.h has the others */
     uint32_t outer;      /* bits: axes on which a number depends */
     bool y_t_left_out, w_t_left_out; /* then they follow from what may depend on axes */
     struct job_output *outputs;
@@ -176,7 +181,6 @@ struct job {
     bool reduces;       /* one asks for what happens on the way: max(abs(z)), first(z > 1) */
     double reduced_to;  /* the latest time that such a reduction covers */
     bool monodromy;     /* one asks for trace, mu, nu, stable, or for a time after that period */
-    bool libm; /* one calls the C library, or takes lnabs: its last bits may be the machine's */
 
     double tolerance; /* default 1e-9 */
     enum job_method solver;

@@ -1,6 +1,6 @@
 /* See internal.h: numbers. In y, w and z they may depend on axes. Such a number has the value that
  * it takes at the last values of all axes, which is good enough to check the job and to know its
- * size; its text stays with the job, and job_decode_at evaluates it where the axes are numbers. */
+ * size; its text stays with the job, and instance.c evaluates it for each slice. */
 #include "common/job/internal.h"
 
 #include <math.h>
@@ -36,7 +36,7 @@ static void keep_text(struct job *job, const char *path, char *text)
         i++;
     if (i == job->number_count) {
         job->numbers = mem_resize(job->numbers, ++job->number_count, sizeof *job->numbers);
-        job->numbers[i].path = mem_strdup(path);
+        job->numbers[i] = (struct job_number){.path = mem_strdup(path)};
     } else {
         mem_free(job->numbers[i].text);
     }

@@ -176,7 +176,6 @@ static int check_solution(struct job_reader *r, const struct json *v, const char
         return err_hint(r->err, "use z and dz, with the initial conditions in z.start");
     }
     t = is_each ? job->times.values[job->times.count - 1] : t;
-    job->libm |= of->is_log;
     job->last_time = t > job->last_time ? t : job->last_time;
     job->stop_count += is_each ? job->times.count : 1;
     if (job->finds_period)
@@ -240,7 +239,6 @@ static int read_field(struct job_reader *r, const struct json *v)
     job_note_axes(job, e, of_period, expr_fixes);
     for (size_t i = 0; rc == 0 && i < of_period; i++)
         job->monodromy |= expr_uses(e, i) != 0;
-    job->libm |= expr_calls_libm(e) != 0;
     expr_destroy(e);
     return rc;
 }

@@ -3,6 +3,7 @@
  * before output. */
 #include "common/job/system.h"
 
+#include "common/job/formulas.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -257,6 +258,8 @@ static int read_all(struct job_reader *r, const struct json *root)
     if (r->data_used != r->data_count)
         return job_refuse(r, root, "%zu of the document's %zu numbers belong to no list",
                           r->data_count - r->data_used, r->data_count);
+    if (!r->job->system && !r->job->needs_model && job_formulas_parse_rest(r->job, r->err))
+        return -1;
     if (r->job->row_blocks == 0)
         job_cut_tiles(r->job);
     return r->fixed.count > 0 ? 0 : check_size(r, root);

@@ -23,6 +23,7 @@
 #include "common/job/system.h"
 
 #include "common/job/convert.h"
+#include "common/job/formulas.h"
 #include <math.h>
 #include <string.h>
 
@@ -188,7 +189,8 @@ double job_point_cost_ns(const struct job *job)
           (job->monodromy ? MONODROMY_NS : 0);
     for (size_t i = 0; i < job->output_count; i++)
         ns += (double)job_output_values(job, i) * OUTPUT_NS +
-              2 * (double)strlen(job->outputs[i].text);
+              2 * (double)(job->is_derived ? job->formulas->output[i]->node_count
+                                           : strlen(job->outputs[i].text));
     ns *= job->errors ? ERRORS_SHARE : 1;
     if (job->solver == JOB_GSL) /* it follows every oscillation, over all periods */
         ns += GSL_POINT_NS +

@@ -122,6 +122,13 @@ double job_first_value(const struct job_values *v)
     return v->listed ? v->values[0] : v->from;
 }
 
+bool job_range_is_valid(const struct job_values *v)
+{
+    double ratio = v->to / v->from;
+    return isfinite(v->to - v->from) &&
+           (!v->log || (ratio <= LOG_SPAN_MAX && ratio >= 1 / LOG_SPAN_MAX));
+}
+
 static int read_from(struct job_reader *r, const struct json *v)
 {
     return job_read_number(r, v, &r->values->from);

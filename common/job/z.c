@@ -2,6 +2,7 @@
  * to bottom; w stands above it. */
 #include "common/job/internal.h"
 
+#include "common/job/formulas.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,6 +162,20 @@ static int read_damping(struct job_reader *r, const struct json *v)
 
 /* ---- z'' as an expression ---- */
 
+enum { DDZ_T, DDZ_Z, DDZ_DZ, DDZ_W, DDZ_Y, DDZ_NAMES_MAX = DDZ_Y + JOB_VARIABLES_MAX };
+
+/* Lists what ddz may use beside the axes, the background last. Returns how many there are. */
+static size_t list_ddz_names(const struct job *job, const char *names[DDZ_NAMES_MAX])
+{
+    static const char *const known[] = {
+        [DDZ_T] = "t", [DDZ_Z] = "z", [DDZ_DZ] = "dz", [DDZ_W] = "w"};
+    const char *drive[JOB_DRIVE_NAMES];
+    size_t count = job_drive_names(job, drive);
+    memcpy(names, known, sizeof known);
+    memcpy(names + DDZ_Y, drive + 1, (count - 1) * sizeof *names);
+    return DDZ_Y + count - 1;
+}
+
 /* u, v and damping are the form's that ddz takes the place of. */
 static int refuse_form(struct job_reader *r, const struct json *z)
 {
@@ -190,8 +205,8 @@ static bool uses_background(const struct expr *e, size_t names)
 static int check_general(struct job_reader *r, const struct json *root)
 {
     const struct json *period = json_get(json_get(root, "w"), "period");
-    const char *names[JOB_EQUATION_NAMES];
-    size_t count = job_equation_names(r->job, names);
+    const char *names[DDZ_NAMES_MAX];
+    size_t count = list_ddz_names(r->job, names);
     const struct expr_scope scope = job_scope(r, names, count);
     struct expr *e;
     if (expr_compile(r->job->ddz, &scope, &e, r->err))
@@ -229,8 +244,8 @@ static int check_ddz(struct job_reader *r, const struct json *v, const struct ex
 /* ddz may go without w; then its span is that of the times. */
 static int read_ddz(struct job_reader *r, const struct json *v)
 {
-    const char *names[JOB_EQUATION_NAMES];
-    size_t count = job_equation_names(r->job, names);
+    const char *names[DDZ_NAMES_MAX];
+    size_t count = list_ddz_names(r->job, names);
     const struct expr_scope scope = job_scope(r, names, count);
     struct expr *e;
     if (refuse_form(r, json_parent(v)) || job_read_expr(r, v, &scope, &r->job->ddz, &e))
@@ -333,6 +348,8 @@ static bool asks_for_solutions(const struct job *job, const struct json *output)
 int job_settle_z(struct job_reader *r, const struct json *root)
 {
     const struct job *job = r->job;
+    if (job_formulas_parse_equation(r->job, r->err))
+        return -1;
     job_form_find(r->job, job_has_period(job) || asks_for_solutions(job, json_get(root, "output")));
     if (job->ddz && !job->form && check_general(r, root))
         return -1;
@@ -341,6 +358,8 @@ int job_settle_z(struct job_reader *r, const struct json *root)
 
 int job_settle_start(struct job_reader *r, const struct json *root)
 {
+    if (job_formulas_parse_equation(r->job, r->err))
+        return -1;
     job_form_find(r->job, true);
     return make_start(r, json_get(root, "z"));
 }

@@ -1,6 +1,10 @@
 /* See quantities.h. */
 #include "common/outputs/quantities.h"
 
+#include "common/expr/scope.h"
+#include "common/outputs/outputs.h"
+
+#define VARIABLE(name, kind)            VARIABLE_FLOQUET + (kind),
 #define NAME(name, ...)                 #name,
 #define OF_TIME(name, vector, row, log) {vector, row, log},
 
@@ -24,4 +28,19 @@ struct expr_scope quantities_scope(int with_period, const double *times, size_t 
         .times = times,
         .time_count = time_count,
         .names = names};
+}
+
+struct formula_context quantities_context(bool with_period, const double *times, size_t time_count,
+                                          struct formula_bindings bindings)
+{
+    static const size_t input[] = {VARIABLE_A, VARIABLE_Q, QUANTITIES_OF_PERIOD(VARIABLE)};
+    static const size_t function[FUNCTION_COUNT] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
+                                                    VARIABLE_A, VARIABLE_Q, VARIABLE_W};
+    return (struct formula_context){.input = input,
+                                    .input_count = with_period ? QUANTITIES_VARIABLES : QUANTITIES_GRID,
+                                    .function = function,
+                                    .function_count = FUNCTION_COUNT,
+                                    .bindings = bindings,
+                                    .times = times,
+                                    .time_count = time_count};
 }

@@ -1,7 +1,8 @@
 #ifndef COMMON_OUTPUTS_QUANTITIES_H
 #define COMMON_OUTPUTS_QUANTITIES_H
 
-#include "common/expr/expr.h"
+#include "common/expr/formula.h"
+#include "common/outputs/variables.h"
 #include <stddef.h>
 
 /* What an output may be made of beside a and q. A new quantity is one line in one of the lists and,
@@ -50,7 +51,12 @@ enum {
     QUANTITIES_GRID = 2,      /* variables before those of a period */
     QUANTITIES_VARIABLES = 6, /* with these */
 };
+struct expr_names;
 struct expr_scope quantities_scope(int with_period, const double *times, size_t time_count,
                                    struct expr_names names);
+
+/* The inputs of a compiled output, in that same order. Borrows the times and the bindings. */
+struct formula_context quantities_context(bool with_period, const double *times, size_t time_count,
+                                          struct formula_bindings bindings);
 
 #endif

@@ -37,24 +37,24 @@ int problem_read_plan(const void *text, size_t len, const char *folder, struct j
 /* The formulas of Hill's form may use the job's w, which then is not the w of that form. */
 static void take_form(struct problem *p, const struct job *job)
 {
-    const struct job_formulas *f = p->formulas;
+    const struct job_formulas *f = job->formulas;
+    const struct job_form *form = job->form;
     struct sweep_spec *spec = &p->spec;
-    bool uses_w = job->form->names.count > job->names.count;
-    if (f->w != NULL && (uses_w || !job->form->keeps_w))
+    if (f->w != NULL && (form->uses_w || !form->keeps_w))
         p->bindings[spec->bindings.count++] =
             (struct formula_binding){.variable = VARIABLE_W, .formula = f->w};
     p->as_written.a_label.taken = f->a;
     p->as_written.q_label.taken = f->q;
     spec->general = spec->ddz;
     spec->ddz = NULL;
-    spec->u = f->form_u;
-    spec->v = f->form_v;
-    spec->damping = f->form_damping;
+    spec->u = form->u;
+    spec->v = form->v;
+    spec->damping = form->damping;
     for (int i = 0; i < FORCES; i++)
-        spec->force[i] = f->form_force[i];
-    if (job->form->keeps_w)
+        spec->force[i] = form->force[i];
+    if (form->keeps_w)
         return;
-    spec->w = f->form_w != NULL ? f->form_w : &formula_zero;
+    spec->w = form->w != NULL ? form->w : &formula_zero;
     spec->interpolation = SWEEP_EXACT;
     spec->knots = spec->table_count = 0;
 }
@@ -80,42 +80,15 @@ static struct sweep_label take_slot(struct problem *p, const struct job *job,
     const struct job_axis *axis = slot->axis >= 0 ? &job->axis[slot->axis] : NULL;
     *values = axis ? axis->values.values : &p->number;
     *count = axis ? axis->values.count : 1;
-    return (struct sweep_label){.name = axis ? axis->name : "", .taken = p->formulas->taken[slot - job->slot]};
+    return (struct sweep_label){.name = axis ? axis->name : "", .taken = slot->taken};
 }
 
-static struct formula_bindings bind_outer_axes(struct problem *p, const struct job *job,
-                                               const double *at)
+static void take_job(struct problem *p, const struct job *job)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < job->axis_count; i++)
-        if (job->slot[0].axis != (int)i && job->slot[1].axis != (int)i)
-            p->bindings[count++] = (struct formula_binding){
-                .variable = VARIABLE_AXIS + i, .value = at ? at[i] : job->axis[i].values.values[0]};
-    return (struct formula_bindings){p->bindings, count};
-}
-
-/* Numbers of y, w and z may depend on outer axes. */
-static int find_numbers(struct problem *p, const struct job *job, struct formula_bindings outer,
-                        struct err *err)
-{
-    struct expr_name names[JOB_AXES_MAX];
-    struct buf document = {0};
-    if (job->number_count == 0)
-        return 0;
-    for (size_t i = 0; i < outer.count; i++)
-        names[i] = (struct expr_name){.name = job->axis[outer.list[i].variable - VARIABLE_AXIS].name,
-                                      .value = outer.list[i].value};
-    job_encode(job, &document);
-    int rc = job_decode_at(document.data, document.len, (struct expr_names){names, outer.count},
-                           &p->numbers, err);
-    buf_fini(&document);
-    return rc;
-}
-
-static void take_job(struct problem *p, const struct job *job, const struct job *numbers)
-{
-    const struct job_formulas *f = p->formulas;
+    const struct job_formulas *f = job->formulas;
+    const struct job_instance *numbers = &p->instance;
     p->spec = (struct sweep_spec){
+        .bindings = {p->bindings, numbers->axis_count},
         .f = f->f,
         .y_from = numbers->y_from,
         .y_to = numbers->y_to,
@@ -148,25 +121,19 @@ static void take_job(struct problem *p, const struct job *job, const struct job 
         .tolerance = job->tolerance,
         .method = methods[job->solver],
     };
+    memcpy(p->bindings, numbers->axis, sizeof numbers->axis);
     memcpy(p->spec.y_start, numbers->y_start, sizeof numbers->y_start);
 }
 
 int problem_init(struct problem *p, const struct job *job, const double *at, struct err *err)
 {
     struct sweep_spec *spec = &p->spec;
-    const struct formula_bindings outer = bind_outer_axes(p, job, at);
-    p->numbers = NULL;
-    p->formulas = NULL;
-    if (find_numbers(p, job, outer, err) != 0 || job_formulas_create(job, &p->formulas, err) != 0) {
-        job_destroy(p->numbers);
-        p->numbers = NULL;
+    if (job_instance_init(&p->instance, job, at, err) != 0)
         return -1;
-    }
     p->number = 0;
     for (size_t i = 0; i < job->output_count; i++)
-        p->outputs[i] = (struct output_formula){job->outputs[i].name, p->formulas->output[i]};
-    take_job(p, job, p->numbers ? p->numbers : job);
-    spec->bindings = outer;
+        p->outputs[i] = (struct output_formula){job->outputs[i].name, job->formulas->output[i]};
+    take_job(p, job);
     spec->q_label = take_slot(p, job, &job->slot[0], &spec->q, &spec->q_count);
     spec->a_label = take_slot(p, job, &job->slot[1], &spec->a, &spec->a_count);
     cut_sweep(job, spec);
@@ -179,6 +146,5 @@ int problem_init(struct problem *p, const struct job *job, const double *at, str
 
 void problem_fini(struct problem *p)
 {
-    job_formulas_destroy(p->formulas);
-    job_destroy(p->numbers);
+    job_instance_fini(&p->instance);
 }

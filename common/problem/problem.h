@@ -1,7 +1,7 @@
 #ifndef COMMON_PROBLEM_PROBLEM_H
 #define COMMON_PROBLEM_PROBLEM_H
 
-#include "common/job/formulas.h"
+#include "common/job/instance.h"
 #include "common/solver/drive/spec.h"
 
 /* A job in the solver's terms: what the worker, the library and the commands that solve by
@@ -19,8 +19,7 @@ int problem_read_plan(const void *text, size_t len, const char *folder, struct j
 struct problem {
     struct sweep_spec spec;
     struct sweep_spec as_written; /* spec before the equation was brought into Hill's form */
-    struct job *numbers; /* the job at these values, where its numbers depend on them; else NULL */
-    struct job_formulas *formulas;
+    struct job_instance instance;
     struct output_formula outputs[JOB_OUTPUTS_MAX];
     struct formula_binding bindings[JOB_AXES_MAX + 1];
     double number; /* of a parameter that is no axis */

@@ -1,7 +1,7 @@
 /* Any text as an expression. Evaluation of one value and of a batch give the same bits. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/expr/expr.h"
+#include "common/expr/scope.h"
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 #include "tests/unit/ode_reference.h"
 
+#include "common/expr/scope.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

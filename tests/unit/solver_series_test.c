@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/expr/scope.h"
 #include "common/simd/elementary.h"
 #include "common/solver/taylor/tape_kernel.h"
 #include <math.h>

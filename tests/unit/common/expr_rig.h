@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "common/expr/expr.h"
+#include "common/expr/scope.h"
 #include "common/simd/include/math.h" /* expected values use the functions of the solver */
 
 #include <stdbool.h>

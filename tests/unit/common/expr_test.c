@@ -166,34 +166,6 @@ static void test_integer_powers(void **state)
     assert_value("a^q", pow(a, -0.75));
 }
 
-static void test_calls_libm(void **state)
-{
-    (void)state;
-    static const struct {
-        const char *text;
-        int libm;
-    } cases[] = {
-        {"1 + a*q/3 - a^64", 0},
-        {"sqrt(a^2 + q^2)", 0},
-        {"floor(abs(min(a, q)))", 0},
-        {"a^0.5", 0},
-        {"a^-3", 0},
-        {"sin(a)", 1},
-        {"sin(1)*a", 1},
-        {"a^1.5", 1},
-        {"a^65", 1},
-        {"2^q", 1},
-        {"hypot(a, q)", 1},
-        {"mod(a, q)", 0},
-    };
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct expr *e = compile(cases[i].text, &bare);
-        if (!expr_calls_libm(e) != !cases[i].libm)
-            fail_msg("%s: calls libm is %d", cases[i].text, expr_calls_libm(e));
-        expr_destroy(e);
-    }
-}
-
 /* ---- inputs ---- */
 
 static void assert_solution(const struct expr *e, size_t i, size_t solution, double time)
@@ -409,7 +381,6 @@ int main(void)
         cmocka_unit_test(test_pieces),
         cmocka_unit_test(test_nan),
         cmocka_unit_test(test_integer_powers),
-        cmocka_unit_test(test_calls_libm),
         cmocka_unit_test(test_solutions),
         cmocka_unit_test(test_times_are_constants_everywhere),
         cmocka_unit_test(test_constants),

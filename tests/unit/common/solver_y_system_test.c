@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/expr/scope.h"
 #include "common/solver/drive/y_system.h"
 #include <float.h>
 #include <math.h>

@@ -1,0 +1,65 @@
+#!/usr/bin/python3
+"""The rules of `layers` for the solver fire on small trees that break them, by an include and by a symbol."""
+
+import os
+import pathlib
+import runpy
+import subprocess
+import tempfile
+import unittest
+
+LAYERS = runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "layers"))
+METHODS = ["hill", "hill/tile", "taylor", "taylor/system", "floquet"]
+
+
+def judge(files):
+    """Writes the files below common/, compiles those that are C, and returns the violations."""
+    with tempfile.TemporaryDirectory() as root:
+        for name, text in files.items():
+            path = pathlib.Path(root, "common", name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+            if name.endswith(".c") and "#include" not in text:
+                subprocess.run(["cc", "-c", path, "-o", f"{path}.o"], check=True)
+        found = [*LAYERS["read_includes"](root), *LAYERS["read_calls"](root, root)]
+    return [*LAYERS["check_methods"](LAYERS["gather"](found)), *LAYERS["check_parser"](found)]
+
+
+def include(user, header):
+    return judge({user: f'#include "common/{header}"\n'})
+
+
+def call(user, definition):
+    return judge({user: "int f(void); int g(void) { return f(); }", definition: "int f(void) { return 1; }"})
+
+
+class Layers(unittest.TestCase):
+    def test_parser_is_refused_in_the_solver(self):
+        for user in "solver/drive/x.c", "solver/taylor/system/x.c", "outputs/x.c", "leaf/x.c", "reference/x.c":
+            for header in "expr/scope.h", "expr/parser.h", "model/build.h", "job/job.h":
+                self.assertRegex(*include(user, header), "may not parse")
+            self.assertEqual(include(user, "expr/formula.h"), [])
+
+    def test_parser_is_refused_by_its_symbols(self):
+        self.assertRegex(*call("solver/drive/x.c", "expr/name.c"), "refers to f, but the solver may not parse")
+        self.assertEqual(call("solver/drive/x.c", "expr/formula_compile.c"), [])
+
+    def test_parser_is_refused_behind_another_header(self):
+        files = {"solver/plan/x.c": '#include "common/model/x.h"', "model/x.h": '#include "common/expr/scope.h"'}
+        self.assertRegex(*judge(files), "x.c includes common/model/x.h, but")
+
+    def test_method_is_refused_outside_itself(self):
+        for method in METHODS:
+            for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c":
+                self.assertRegex(*include(user, f"solver/{method}/x.h"), "and the planner alone")
+        for user, method in ("floquet", "taylor/system"), ("taylor", "taylor/system"), ("hill", "floquet"):
+            self.assertRegex(*include(f"solver/{user}/x.c", f"solver/{method}/x.h"), "and the planner alone")
+        self.assertRegex(*call("executor/x.c", "solver/floquet/x.c"), "refers to f, which is for")
+
+    def test_planner_sees_only_the_top_of_a_method(self):
+        for method in METHODS:
+            self.assertEqual(len(include("solver/plan/x.c", f"solver/{method}/x.h")), method == "hill/tile")
+
+
+if __name__ == "__main__":
+    unittest.main()
