@@ -2,7 +2,7 @@
 
     readme_examples.py PAGE.html
 
-The example that needs a broker is replaced by a check that ZeroMQ is there to look for one.
+It also checks that ZeroMQ is there, by asking a socket that never answers for a job.
 """
 
 import os
@@ -18,11 +18,9 @@ os.environ["MPLBACKEND"] = "agg"
 os.chdir(ROOT / "client/examples")
 
 for readme in "README.md", "client/python/README.md":
-    names = {}
-    for block in re.findall(r"^```python\n(.*?)^```", (ROOT / readme).read_text(), re.S | re.M):
-        if "hs.connect" not in block:
-            exec(re.sub(r"(?m)^chart\.explore\(\).*", "", block), names)
-    assert "chart" in names, f"{readme} has no example"
+    blocks = re.findall(r"^```python\n(.*?)^```", (ROOT / readme).read_text(), re.S | re.M)
+    assert blocks, f"{readme} has no example"
+    exec("".join(blocks), {})
 
 with socket.create_server(("127.0.0.1", 0)) as silent:
     try:

@@ -24,7 +24,9 @@ NEEDS_LINUX = {
     "test_close_releases_descriptors_and_threads": "reads /proc",
     "test_running_out_of_descriptors_is_an_error": "limits its descriptors",
     "test_a_forked_child_reconnects": "forks",
+    "test_plans_are_shared_and_sent": "forks",
     "test_result_times_out_while_the_broker_is_stopped": "waits for a process to stop",
+    "test_run_reads_the_same_manifest": "compares file times to the nanosecond",
     "test_a_submission_gives_it_too": "uses ipc://",
     "test_a_decimal_comma": "runs localedef; portability_test has a case for Windows",
 }
@@ -54,10 +56,6 @@ class ProfilingTimer:
                 return
 
 
-def skip_fork():
-    raise unittest.SkipTest("forks")
-
-
 def imitate_posix():
     vars(signal).update(
         LINUX_SIGNALS,
@@ -67,7 +65,6 @@ def imitate_posix():
         setitimer=ProfilingTimer().set,
         pthread_kill=lambda _, number: signal.raise_signal(number),
     )
-    os.fork = skip_fork
 
 
 def list_cases(suite):

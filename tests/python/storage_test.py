@@ -139,21 +139,23 @@ class Save(Folder):
 
     def test_an_array_never_overwrites_another_on_a_case_insensitive_disk(self) -> None:
         chart, open_file = hs.solve(job("A")), Path.open
+        ignores_case = self.root.with_name(self.root.name.upper()).exists()
 
         def open_ignoring_case(file: Path, *args: Any, **options: Any) -> Any:
             opened = open_file(file, *args, **options)
-            if file.name == "A.npy" and args == ("xb",):
+            if file.name == "A.npy" and args == ("xb",) and not ignores_case:
                 file.with_name("a.npy").hardlink_to(file)
             return opened
 
         with mock.patch.object(Path, "open", open_ignoring_case):
             self.assertRaisesRegex(FileExistsError, "ignores case", chart.save, self.out)
         self.assertFalse(self.out.exists())
-        chart.save(self.out)
-        np.testing.assert_array_equal(hs.load(self.out)["A"], chart["A"])
+        if not ignores_case:
+            chart.save(self.out)
+            np.testing.assert_array_equal(hs.load(self.out)["A"], chart["A"])
 
     def test_a_missing_folder_is_named(self) -> None:
-        with self.assertRaisesRegex(FileNotFoundError, "missing/x does not exist"):
+        with self.assertRaisesRegex(FileNotFoundError, "missing.x does not exist"):
             hs.solve(job()).save(self.root / "missing/x/c.nc")
 
 

@@ -184,7 +184,7 @@ class Refusals(unittest.TestCase):
         self.assert_refused(caught, "numerical value", 2)
 
     def test_compiled_code(self):
-        cos = ctypes.CDLL(ctypes.util.find_library("m")).cos
+        cos = ctypes.CDLL(ctypes.util.find_library("m") or "ucrtbase").cos
         cos.argtypes, cos.restype = [ctypes.c_double], ctypes.c_double
         self.assert_refused(lambda y, t: cos(y[0]), "cos cannot be traced", 0)
         self.assert_refused(lambda y, t: scipy.special.j0(y), "j0 cannot be traced", 0)

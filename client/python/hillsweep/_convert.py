@@ -77,7 +77,7 @@ def to_finite_floats(path: str, value: Any) -> NDArray[np.float64]:
         index = np.argwhere(~np.isfinite(array))[0] if array.ndim else ()
         element = path + "".join(f"[{i}]" for i in index)
         raise job_error(path, f"numbers must be finite, but {element} is {array[tuple(index)]}")
-    return array
+    return array.view(np.float64)  # where longdouble has 64 bits, a conversion keeps that type
 
 
 def _has_text(values: Any) -> bool:
