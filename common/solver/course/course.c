@@ -207,6 +207,7 @@ static inline double fit_series(struct course *c, size_t lane, const struct expr
     double least = fmax(REST_LEAST * c->tolerance, ROUNDINGS * UNIT) * size + c->negligible;
     allowed[0] = fmax(fmax(REST_SHARE * p->error, noise), least);
     allowed[1] = least;
+    p->error += size < VALUE_MAX ? TERMS * UNIT * size : 0; /* rounding of the series itself */
     return rest;
 }
 

@@ -214,6 +214,27 @@ static void judge_family(void **state)
     assert_true(t.without_reference <= t.points / 100 + 1);
 }
 
+static void judge_known_hard_jobs(void **state)
+{
+    static const struct {
+        const char *family;
+        size_t seed;
+    } jobs[] = {
+        {"events", 50159},    /* a reset makes the stop condition true */
+        {"extremes", 200307}, /* the maximum is the initial value 0 */
+    };
+    struct tally t = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
+        size_t family = 0;
+        while (strcmp(random_family_name(family), jobs[i].family) != 0)
+            family++;
+        judge_job(&t, family, jobs[i].seed);
+    }
+    assert_int_equal(t.points, t.jobs * RANDOM_POINTS);
+    assert_int_equal(t.failed + t.uncovered, 0);
+}
+
 int main(void)
 {
     enum { FAMILIES_MAX = 16 };
@@ -232,5 +253,7 @@ int main(void)
             (struct CMUnitTest){random_family_name(i), judge_family, NULL, NULL, &family[count]};
         count++;
     }
+    if (only == NULL)
+        tests[count++] = (struct CMUnitTest)cmocka_unit_test(judge_known_hard_jobs);
     return count > 0 ? _cmocka_run_group_tests("systems", tests, count, NULL, NULL) : 1;
 }
