@@ -19,9 +19,9 @@ struct job_instance {
 
 /* at[i] is the value of axis i; NULL stands for the first values. Fails, with nothing to free, if
  * the job is invalid there. */
-int job_instance_init(struct job_instance *instance, const struct job *job, const double *at,
+int job_instance_init(struct job_instance *x, const struct job *job, const double *at,
                       struct err *err);
-void job_instance_fini(struct job_instance *instance);
+void job_instance_fini(struct job_instance *x);
 
 /* What the outputs ask of the solution; see the members of struct job with these names. */
 struct job_demands {
@@ -32,7 +32,7 @@ struct job_demands {
 };
 
 /* Returns false if an output asks for a time at which the instance has no solution. */
-bool job_instance_survey(const struct job_instance *instance, const struct job *job,
+bool job_instance_survey(const struct job_instance *x, const struct job *job,
                          struct job_demands *out);
 
 #endif

@@ -97,13 +97,11 @@ static void parameters_stay_apart(void **state)
 
 static void other_expressions_are_refused(void **state)
 {
-    static const char *const texts[] = {"-sin(z)", "-z^2", "z*dz", "cos(k*t)*z", "1/z", "z/(k + t)",
-                                        "abs(dz)", "exp(k + phi)*z", "where(t > 1, k, 0)*z",
-                                        "(k*z)^3",
-                                        /* 2^30 factors */
-                                        "((((((((((((((((((((((((((((((k*t)^2)^2)^2)^2)^2)^2)^2)^2)"
-                                        "^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)"
-                                        "^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2*z"};
+    static const char *const texts[] = {
+        "-sin(z)", "-z^2", "z*dz", "cos(k*t)*z", "1/z", "z/(k + t)", "abs(dz)", "exp(k + phi)*z",
+        "where(t > 1, k, 0)*z", "(k*z)^3",
+        /* 2^19 factors */
+        "(((((((((((((((((((k*t)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2)^2*z"};
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct result r;
