@@ -43,6 +43,7 @@
 #define HILL_STEP_NS       6
 #define HILL_TIME_SETUP_NS 10e3
 #define HILL_VALUE_NS      8
+#define HILL_ROW_VALUE_NS  1e3  /* the polynomials of each time are contracted for each row */
 #define HILL_NARROW        8    /* as MODEL_NARROW */
 #define HILL_LATE_VALUE_NS 100  /* after the first period */
 #define HILL_PIECE_NS      3e3  /* of a table */
@@ -292,6 +293,7 @@ static void evaluate_scales(struct router *r, const double *point, double *scale
 struct work {
     double scale[SCALES];
     double slices, points;
+    double rows;  /* of a slice of the grid; 0 for scattered points */
     double times; /* of series; 0 without */
     bool has_step_reducer;
 };
@@ -360,6 +362,7 @@ static double estimate_hill_ns(const struct route *r, const struct work *w)
         point = fmin(point, PHASE_SEGMENT_NS * segments);
     }
     setup += HILL_SETUP_NS + HILL_PIECE_NS * r->pieces + HILL_TIME_SETUP_NS * w->times;
+    setup += HILL_ROW_VALUE_NS * w->rows * w->times;
     point += w->times * (span > solved ? HILL_LATE_VALUE_NS : HILL_VALUE_NS);
     point *= fmax(1, HILL_NARROW * w->slices / w->points);
     if (w->has_step_reducer)
@@ -403,6 +406,7 @@ bool route_prefers_model(const struct route *r, const struct model_axis *axis)
     struct router *router = router_create(r);
     struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
     double model_ns = 0, slices_ns = 0;
+    w.rows = sqrt(w.points / w.slices);
     for (size_t i = 0; i < GRID_SAMPLES; i++) {
         sample_grid(router, axis, i, w.scale);
         model_ns += estimate_model_ns(r, &w) / GRID_SAMPLES;
