@@ -30,7 +30,7 @@
 #define MODEL_STEPS_MAX  20e6
 #define MODEL_FLOQUET_NS 2000
 
-#define GENERAL_SETUP_NS   300e3
+#define GENERAL_SETUP_NS   1e6 /* with its trial points */
 #define GENERAL_STEP_NS    75
 #define GENERAL_LANES      32
 #define GENERAL_VALUE_NS   200
