@@ -96,6 +96,12 @@ class Refusals(Bounded):
         self.assert_refused(pole, w="1/t^2", z={"t": 10, "start": [0, 1]})
         self.assert_refused(pole, z={"t": 10, "start": [0, 1], "damping": "1/t"})
 
+    def test_results_beyond_the_address_space(self):
+        plan = hs.plan(ddz="-k*z", t=np.linspace(0, 1, 100_000))
+        with self.assertRaisesRegex(hs.JobError, "do not fit into memory") as caught:
+            plan(k=np.broadcast_to(1.0, 10**12))
+        self.assertIsInstance(caught.exception, MemoryError)
+
     def test_poles_that_have_a_solution(self):
         coulomb = hs.solve(JOB | {"w": "1/t", "z": {"t": 10, "start": [0, 1]}})
         later = hs.solve(JOB | {"w": "1/t", "z": {"t": [1e-9, 10], "start": [1e-9, 1]}})

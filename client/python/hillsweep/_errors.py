@@ -8,6 +8,10 @@ import warnings
 from hillsweep._core import JobError
 
 
+class JobMemoryError(JobError, MemoryError):
+    """The results of a job do not fit into memory."""
+
+
 class JobTypeError(JobError, TypeError):
     """An argument has a type that a job cannot hold."""
 

@@ -14,7 +14,7 @@ from hillsweep import _core
 from hillsweep._convert import check_signature, is_array, to_floats, to_integer
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
 from hillsweep._curve import solve_curve
-from hillsweep._errors import JobTypeError, job_error, type_error, warn
+from hillsweep._errors import JobMemoryError, JobTypeError, job_error, type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
@@ -107,10 +107,16 @@ def make_arrays(
     shapes = {
         name: shape + (n,) * (n > 1) for name, n in zip(core.outputs, core.values, strict=True)
     }
-    return (
-        {name: np.empty(x) for name, x in shapes.items()},
-        {name: np.empty(x, dtype=np.float32) for name, x in shapes.items()},
-    )
+    try:
+        return (
+            {name: np.empty(x) for name, x in shapes.items()},
+            {name: np.empty(x, dtype=np.float32) for name, x in shapes.items()},
+        )
+    except MemoryError:
+        gigabytes = 12e-9 * sum(map(math.prod, shapes.values()))
+        text = f"the results need {gigabytes:.3g} GB, which do not fit into memory"
+        hint = "use fewer points or times, or write them to disk with hillsweep run"
+        raise job_error("", text, hint, JobMemoryError) from None
 
 
 class Points(Mapping[str, Any]):
