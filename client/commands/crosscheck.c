@@ -153,11 +153,6 @@ static int check_source(const struct session *s, struct source *source, long cou
     struct selection sample = {0};
     struct report r = {.job = source->job, .sample = &sample};
     int rc = -1;
-    if (job_has_equations(source->job)) {
-        err_set(err, ERR_JOB_REFUSED,
-                "the reference method does not solve jobs with \"equations\"");
-        return err_hint(err, "run the job again with a smaller tolerance, and compare the results");
-    }
     if (points_choose(&all, source, s->args, SIZE_MAX, err) == 0 &&
         points_open(&all, NULL, err) == 0 &&
         selection_read(&sample, &all, (size_t)count, (uint64_t)seed, err) == 0 &&

@@ -154,7 +154,8 @@ static int choose_slices(const struct plan_request *r, struct err *err)
     struct plan *plan = r->result;
     struct slice *slice;
     /* A stored drive table shows that slices have accepted the job: the fault is the table's. */
-    bool may_replace = r->options.table == NULL && (may_choose(r->job) || plan->hill != NULL);
+    bool may_replace = r->options.table == NULL && plan->reference == NULL &&
+                       (may_choose(r->job) || plan->hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
     if (r->options.report != NULL)
@@ -174,7 +175,9 @@ static int choose_ways(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
     if (!plan->has_slices) {
-        plan->model = planned_model_create(r->job, NULL, err);
+        plan->model = plan->reference != NULL
+                          ? planned_model_create_with(r->job, plan->reference->for_models, err)
+                          : planned_model_create(r->job, NULL, err);
         return plan->model->plan != NULL ? choose_model(r) : -1;
     }
     if (may_choose(r->job) && route_needs_model(&plan->slicing))

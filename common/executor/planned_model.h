@@ -18,6 +18,11 @@ struct planned_model {
  * no model. `refusal`, which may be NULL, is set if it has a model but no plan. */
 struct planned_model *planned_model_create(const struct job *job, const struct slicing *slicing,
                                            struct err *refusal);
+/* The same for a job that has a model, whose trajectories `integrator` solves at the tolerance of
+ * the job, which may differ from that of its model. */
+struct planned_model *planned_model_create_with(const struct job *job,
+                                                const struct model_method *integrator,
+                                                struct err *refusal);
 void planned_model_destroy(struct planned_model *m);
 
 #endif

@@ -1,6 +1,7 @@
 #include "common/reference/method.h"
 
 #include "common/base/arena.h"
+#include "common/reference/integrator.h"
 #include "common/reference/point.h"
 #include "common/solver/method/method.h"
 #include <gsl/gsl_errno.h>
@@ -10,7 +11,6 @@
 
 #define LOCAL_FRACTION      0.01 /* of the job's tolerance: the local tolerance */
 #define LOCAL_TOLERANCE_MIN 1e-14
-#define POINT_NS            1e6 /* a rough figure; `check` measures the cost */
 
 struct reference {
     const struct ivp *ivp;
@@ -26,7 +26,7 @@ static struct estimate estimate_cost(const struct ivp *ivp, const struct estimat
 {
     (void)ivp;
     (void)best;
-    return (struct estimate){.is_requested = true, .point_ns = POINT_NS};
+    return (struct estimate){.is_requested = true, .point_ns = REFERENCE_POINT_NS};
 }
 
 static int compare_demands(const void *left, const void *right)
@@ -74,24 +74,33 @@ static void destroy_shared(void *shared)
     mem_free(r);
 }
 
-/* GSL's default handler aborts the process. */
+double reference_local_tolerance(double job_tolerance)
+{
+    return fmax(LOCAL_FRACTION * job_tolerance, LOCAL_TOLERANCE_MIN);
+}
+
 static void disable_error_handler(void)
 {
     gsl_set_error_handler_off();
 }
 
+void reference_disable_abort(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, disable_error_handler);
+}
+
 static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
                   const struct estimate *estimate, void **shared, struct err *err)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     struct reference *r = mem_alloc(1, sizeof *r);
     struct reference_problem *p = &r->problem;
     (void)estimate;
-    pthread_once(&once, disable_error_handler);
+    reference_disable_abort();
     r->ivp = ivp;
     p->outputs = &ivp->outputs;
     p->from = ivp->from;
-    p->tolerance = fmax(LOCAL_FRACTION * spec->tolerance, LOCAL_TOLERANCE_MIN);
+    p->tolerance = reference_local_tolerance(spec->tolerance);
     if (reference_equation_init(&p->equation, spec, err) != 0 ||
         check_integrals(p->outputs, err) != 0) {
         destroy_shared(r);
@@ -108,7 +117,7 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
 static double predict_cost_ns(const void *shared)
 {
     (void)shared;
-    return POINT_NS;
+    return REFERENCE_POINT_NS;
 }
 
 static void *create_workspace(const void *shared, enum isa isa)
@@ -204,6 +213,7 @@ const struct method reference_method = {
     .margin = 1,
     .computes_reductions = true,
     .is_unbounded = true,
+    .for_models = &reference_integrator,
     .estimate = estimate_cost,
     .setup = set_up,
     .destroy = destroy_shared,

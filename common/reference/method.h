@@ -13,4 +13,13 @@ struct method; /* common/solver/method/method.h */
  * times the scale of each number: what the method cannot be expected to resolve. */
 extern const struct method reference_method;
 
+/* ---- shared with integrator.h ---- */
+
+#define REFERENCE_POINT_NS 1e6 /* a rough figure; `check` measures the cost */
+
+double reference_local_tolerance(double job_tolerance);
+
+/* Turns off GSL's default error handler, which aborts the process. */
+void reference_disable_abort(void);
+
 #endif

@@ -59,8 +59,6 @@ class Results(Case):
         text = self.client("results", "out", "--format", "csv", "-f", "φ", broker=False).stdout
         self.assertEqual(text.splitlines()[0], "Ω,w,φ")
         self.assertEqual(self.ask("plot", "out", "Ω=0.5", "-o", "x.png")["points"], 3 * 5000)
-        refusal = self.client("crosscheck", "out", broker=False, code=8).stderr
-        self.assertIn('does not solve jobs with "equations"', refusal)
 
     def test_a_long_series_of_the_other_form(self):
         data = self.solve({"z": {"ddz": "-z", "t": {"from": 0, "to": 50, "count": 5000}}, "output": {"z": "z"}})

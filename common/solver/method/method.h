@@ -42,6 +42,7 @@ struct method {
     double margin;
     bool computes_reductions; /* such as max(z); otherwise it calls results->reducers */
     bool is_unbounded;        /* points may lie outside the ranges of the grid */
+    const struct model_method *for_models; /* of the reference method: its counterpart */
 
     /* `best` is the best estimate of the methods before this one in the planner's table, or NULL.
      */

@@ -60,7 +60,8 @@ static const struct model_problem *pose_floquet_problem(struct model_plan *plan)
         return &plan->problem;
     plan->system = model_copy(m);
     model_remove_auxiliaries(plan->system);
-    plan->floquet_problem = (struct model_problem){plan->system, plan->axis, &system_method};
+    plan->floquet_problem =
+        (struct model_problem){plan->system, plan->axis, plan->problem.integrator};
     return &plan->floquet_problem;
 }
 
@@ -83,16 +84,25 @@ static int add_method(struct model_plan *plan, const struct model_method *method
 int model_plan_create(const struct model *m, const struct model_axis *axis, struct model_plan **out,
                       struct err *err)
 {
+    return model_plan_create_with(&(struct model_problem){m, axis, &system_method}, out, err);
+}
+
+int model_plan_create_with(const struct model_problem *problem, struct model_plan **out,
+                           struct err *err)
+{
+    const struct model *m = problem->model;
     *out = NULL;
     if (check_observables(m, err) != 0)
         return -1;
     struct model_plan *plan = mem_alloc(1, sizeof *plan);
-    memcpy(plan->axis, axis, m->parameter_count * sizeof *axis);
-    plan->problem = (struct model_problem){m, plan->axis, &system_method};
+    memcpy(plan->axis, problem->axis, m->parameter_count * sizeof *plan->axis);
+    plan->problem = (struct model_problem){m, plan->axis, problem->integrator};
     for (size_t k = 0; k < METHODS; k++) {
-        if (!is_needed(methods[k], m))
+        const struct model_method *method =
+            methods[k] == &system_method ? problem->integrator : methods[k];
+        if (!is_needed(method, m))
             continue;
-        if (add_method(plan, methods[k], err) != 0) {
+        if (add_method(plan, method, err) != 0) {
             model_plan_destroy(plan);
             return -1;
         }

@@ -14,6 +14,9 @@ struct model_plan;
  * borrows. Errors are ERR_JOB_REFUSED. *out is returned owned. */
 int model_plan_create(const struct model *m, const struct model_axis *axis, struct model_plan **out,
                       struct err *err);
+/* The same, with another method in place of the Taylor method for all trajectories. */
+int model_plan_create_with(const struct model_problem *problem, struct model_plan **out,
+                           struct err *err);
 void model_plan_destroy(struct model_plan *plan);
 
 const struct model_problem *model_plan_problem(const struct model_plan *plan);
