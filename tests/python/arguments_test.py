@@ -8,6 +8,7 @@ import contextlib
 import io
 import os
 import random
+import subprocess
 import tempfile
 import traceback
 import unittest
@@ -15,6 +16,7 @@ import warnings
 from decimal import Decimal
 from fractions import Fraction
 from pathlib import Path
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
@@ -24,6 +26,7 @@ from matplotlib import pyplot
 
 pyplot.switch_backend("agg")
 
+BIN = Path(os.environ.get("HILLSWEEP_BIN", Path(__file__).parents[2] / "build/release/bin"))
 FIRST = int(os.environ.get("ARGUMENT_FIRST", "0"))
 SEEDS = int(os.environ.get("ARGUMENT_SEEDS", "2000"))
 
@@ -50,7 +53,9 @@ SYSTEM = {"equations": ["x' = -k*x + W(t)"], "start": {"x": 1}, "t": [0, 1], "ou
 SYSTEM |= {"k": [1, 2], "W": ([0, 0.5, 1], [1, 2, 0])}
 SYSTEM_KEYS = "name grid let tolerance atol period solver errors tiles data events"
 FUNCTION = {"job": decay, "start": [1], "t": 1, "output": "y0(1)", "k": [1, 2]}
-ODEINT_KEYS = "Dfun full_output rtol atol tcrit hmax mxstep tfirst threads"
+ODEINT_KEYS = "Dfun col_deriv full_output ml mu rtol atol tcrit h0 hmax hmin ixpr mxstep mxhnil"
+ODEINT_KEYS += " mxordn mxords printmessg tfirst threads"
+IVP_KEYS = "method t_eval dense_output vectorized args rtol atol max_step threads first_step jac"
 IVP = {"fun": lambda t, y: -y, "t_span": (0, 1), "y0": [1], "events": [lambda t, y: y[0] - 0.5]}
 SYSTEM_PLAN = hs.plan(**SYSTEM)
 PLAN = hs.plan(ddz="-k*z - c*dz", t=1)
@@ -82,26 +87,35 @@ CALLS = [
     (by_position(hs.solve), SYSTEM, f"job {SYSTEM_KEYS}"),
     (by_position(hs.solve), FUNCTION, f"tfirst {SYSTEM_KEYS}"),
     (by_position(hs.plan), FUNCTION, "let grid"),
-    (SYSTEM_PLAN.curve, {"k": 1, "t": [0, 1]}, ""),
+    (SYSTEM_PLAN.curve, {"k": 1, "t": [0, 1], "wrt": ["k"]}, ""),
     (hs.odeint, {"func": decay, "y0": [1.0], "t": [0, 1], "args": (1.0,)}, ODEINT_KEYS),
     (hs.odeint, {"func": decay, "y0": [hs.axis([1, 2])], "t": [0, 1], "args": (1,)}, "threads"),
-    (hs.solve_ivp, IVP, "method t_eval dense_output vectorized rtol atol max_step threads jac"),
+    (hs.solve_ivp, IVP, IVP_KEYS),
+    (hs.solve_ivp(**IVP, dense_output=True).sol, {"t": [0.5]}, ""),
     (hs.axis, {"values": [1, 2]}, ""),
     (hs.load, {"path": "missing"}, ""),
     (CHART.save, {"path": "saved"}, ""),
+    (CHART.save, {"path": "saved.nc"}, ""),
+    (CHART.__getitem__, {"name": "F"}, ""),
+    (PLAN.curve(k=1, c=0).__getitem__, {"name": "z"}, ""),
+    (hs.boundaries(**HILL, period="pi").__getitem__, {"name": "a_1"}, ""),
 ]
-PLOT = plot, {"output": "F"}, "ax a title colours log range boundaries transpose size figsize dpi"
+PLOT = (
+    plot,
+    {"output": "F"},
+    "ax a title xlabel ylabel clabel colours log range boundaries transpose size figsize dpi",
+)
 
 
-def spoil(chance, valid):
+def spoil(chance, valid, values):
     """A wrong value, alone or in place of an element of the valid one."""
-    wrong = chance.choice(WRONG)
+    wrong = chance.choice(values)
     if isinstance(valid, dict) and chance.random() < 0.5:
         key = chance.choice(list(valid))
-        return valid | {key: spoil(chance, valid[key])}
+        return valid | {key: spoil(chance, valid[key], values)}
     if isinstance(valid, list | tuple) and chance.random() < 0.5:
         i = chance.randrange(len(valid))
-        return type(valid)([*valid[:i], spoil(chance, valid[i]), *valid[i + 1 :]])
+        return type(valid)([*valid[:i], spoil(chance, valid[i], values), *valid[i + 1 :]])
     return chance.choice([wrong, wrong, wrong, [wrong], (wrong, wrong), {"x": wrong}])
 
 
@@ -112,32 +126,76 @@ def is_own(error):
     _, *frames, last = traceback.extract_tb(error.__traceback__)
     if any(frame.name == "decay" for frame in (*frames, last)):
         return True
-    return last.filename == __file__ or last.line.startswith('raise KeyError(f"unknown output')
+    return last.filename == __file__ or last.line.startswith('raise KeyError(f"unknown ')
 
 
 class WrongArguments(unittest.TestCase):
-    def test_random_calls(self):
-        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.enterContext(contextlib.chdir(self.folder))
         self.enterContext(warnings.catch_warnings(action="ignore"))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+
+    def check_calls(self, choose_call, count, values=WRONG, own=()):
+        """`own` are further exceptions with hillsweep's messages."""
         refused, foreign = 0, {}
-        for seed in range(FIRST, FIRST + SEEDS):
+        for seed in range(FIRST, FIRST + count):
             chance = random.Random(seed)
-            function, valid, others = PLOT if seed % 50 == 0 else chance.choice(CALLS)
+            function, valid, others = choose_call(chance, seed)
             names = chance.choices([*valid, *others.split()], k=chance.choice([1, 1, 2]))
-            changes = {name: spoil(chance, valid.get(name)) for name in names}
+            changes = {name: spoil(chance, valid.get(name), values) for name in names}
             try:
                 function(**valid | changes)
             except Exception as error:
                 refused += 1
-                if not is_own(error):
+                if not is_own(error) and type(error) not in own:
                     frames = traceback.extract_tb(error.__traceback__)
-                    last = [x for x in frames if "hillsweep" in Path(x.filename).parts][-1]
-                    place = f"{Path(last.filename).name}:{last.lineno} {type(error).__name__}"
+                    last = [x for x in frames if "hillsweep" in Path(x.filename).parts] or frames
+                    place = f"{Path(last[-1].filename).name}:{last[-1].lineno} {type(error)}"
                     foreign.setdefault(place, f"seed {seed}: {error}; {changes!a:.120}")
         self.assertFalse(foreign, "".join(f"\n{key} {text}" for key, text in foreign.items()))
-        self.assertGreater(refused, SEEDS // 2)
+        self.assertGreater(refused, count // 2)
+
+    def start(self, program, *arguments):
+        process = subprocess.Popen([BIN / program, *arguments], stderr=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+
+    def start_broker(self):
+        """Returns its endpoint, which also becomes the default."""
+        endpoint = f"ipc://{self.folder}/broker"
+        settings = {"HOME": self.folder, "PATH": f"{BIN}:{os.environ['PATH']}"}
+        self.enterContext(mock.patch.dict(os.environ, settings, clear=True))
+        self.start("hillsweep-broker", "--data", "data", "--listen", endpoint)
+        os.environ["HILLSWEEP_BROKER"] = endpoint
+        return endpoint
+
+    def test_local_calls(self):
+        self.check_calls(lambda chance, seed: chance.choice(CALLS) if seed % 50 else PLOT, SEEDS)
+
+    def test_connect(self):
+        """No valid text is tried as an endpoint: it could be the name of another host."""
+        call = lambda **x: hs.connect(**x).close(), {"endpoint": self.start_broker()}, "keys"
+        values = [x for x in WRONG if not isinstance(x, str)] + ["a\0b", "\ud800"]
+        self.check_calls(lambda *_: call, SEEDS // 10, values)
+
+    def test_calls_of_a_broker(self):
+        broker = self.enterContext(hs.connect(self.start_broker()))
+        self.start("hillsweep-worker", "--threads", "1", "--full")
+        finished = broker.submit(**HILL)
+        page = finished.result(600).explore()
+        calls = [
+            (by_position(broker.submit), HILL, f"job priority {HILL_KEYS}"),
+            (by_position(broker.submit), SYSTEM, f"priority {SYSTEM_KEYS}"),
+            (by_position(broker.submit), FUNCTION, "priority tfirst"),
+            (broker.job, {"name": 1}, ""),
+            (finished.set_priority, {"priority": 1}, ""),
+            (finished.result, {"timeout": 1}, ""),
+            (finished.exception, {"timeout": 1}, ""),
+            (page.save, {"path": "page.html"}, ""),
+        ]
+        self.check_calls(lambda chance, _: chance.choice(calls), SEEDS // 5, own=(LookupError,))
 
 
 if __name__ == "__main__":

@@ -137,6 +137,19 @@ class Loops(unittest.TestCase):
                 assert_allclose(y[:, 0], k * np.cos(np.sqrt(k) * T), atol=1e-7)
         self.assertEqual(created.call_count, 1)
 
+    def test_hills_equation_in_a_loop_and_on_axes(self):
+        knots, t = np.linspace(0, 10, 501), np.linspace(0, 10, 101)
+        a, q = np.linspace(-2, 7, 40), np.linspace(0, 4, 30)
+
+        def fun(y, t, a, q):
+            return [y[1], -(a + q * np.interp(t, knots, np.cos(2 * knots))) * y[0]]
+
+        y, info = hs.odeint(fun, [1, 0], t, (hs.axis(a), hs.axis(q)), full_output=True)
+        for i, j, start in (0, 0, 1.0), (39, 29, 1.0), (17, 5, 1.0), (17, 5, 2.0):
+            one, own = hs.odeint(fun, [start, 0], t, (a[i], q[j]), full_output=True)
+            allowed = own["error"] + start * info["error"][i, j]
+            self.assertTrue((abs(one - start * y[i, j]) <= allowed).all())
+
     def test_changes_between_calls_are_noticed(self):
         self.addCleanup(globals().update, STIFFNESS=STIFFNESS)
         values = np.ones(T.size)

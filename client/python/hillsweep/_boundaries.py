@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep._convert import to_key
 from hillsweep._errors import job_error
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
@@ -52,7 +53,7 @@ class Boundaries(Mapping[str, Floats]):
         self.period = period
 
     def __getitem__(self, name: str) -> Floats:
-        if name not in self._curves:
+        if to_key(name) not in self._curves:
             raise KeyError(f"unknown curve {name!r}; available: {', '.join(self) or 'none'}")
         return self._curves[name]
 

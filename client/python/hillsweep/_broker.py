@@ -22,7 +22,7 @@ from numpy.typing import NDArray
 
 from hillsweep import _core, _zmq
 from hillsweep._chart import Chart, make_chart
-from hillsweep._convert import to_integer, to_path, to_text
+from hillsweep._convert import to_integer, to_number, to_path, to_text
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
 from hillsweep._plan import prepare, warn_of_points
@@ -93,6 +93,7 @@ class Job(Future[Any]):
         Raises TimeoutError after `timeout` seconds, unless the download is making progress. A
         later call continues the download.
         """
+        timeout = _to_timeout(timeout)
         deadline = math.inf if timeout is None else time.monotonic() + timeout
         super().result(timeout)
         if self._chart is None:
@@ -104,6 +105,10 @@ class Job(Future[Any]):
                 self._describe_failures(), self._chart.error.values(), self._chart.status
             )
         return self._chart
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        """Wait until the job has ended, and return why it failed, or None."""
+        return super().exception(_to_timeout(timeout))
 
     def partial(self) -> Chart:
         """The points that are finished so far, without waiting; also of a cancelled job.
@@ -271,7 +276,11 @@ class Broker:
         and `set_priority` raise LookupError.
         """
         self._check_open()
-        key = name if isinstance(name, str) else to_integer("job", name, -(2**63), 2**63)
+        key: int | str = (
+            to_text("job", name)
+            if isinstance(name, str)
+            else to_integer("job", name, -(2**63), 2**63)
+        )
         try:
             return self._follow(self._ask("status", key, to_change=True))
         except LookupError as e:
@@ -413,6 +422,14 @@ def _reset_after_fork() -> None:
 
 if sys.platform != "win32":
     os.register_at_fork(after_in_child=_reset_after_fork)
+
+
+def _to_timeout(value: object) -> float | None:
+    """Seconds; None for a time that is longer than a thread can wait."""
+    if value is None or (isinstance(value, float) and value == math.inf):
+        return None
+    seconds = to_number("timeout", value)
+    return seconds if seconds < threading.TIMEOUT_MAX / 2 else None
 
 
 def _to_priority(value: object) -> int:

@@ -83,7 +83,7 @@ class Chart(Points):
         return embed_samples(self.job, self._samples)
 
     def __getitem__(self, name: str) -> Any:
-        if name in self.axes and name not in self._values:
+        if isinstance(name, str) and name in self.axes and name not in self._values:
             raise KeyError(f"{name} is an axis, not an output; use axes[{name!r}]")
         return super().__getitem__(name)
 

@@ -179,6 +179,15 @@ def to_text(path: str, value: object, expected: str = "text") -> str:
     return value
 
 
+def to_key(value: Any) -> Any:
+    """A name to be looked up. Any hashable value passes, since mappings answer it with KeyError."""
+    try:
+        hash(value)
+    except TypeError:
+        raise type_error("name", "text", value) from None
+    return value
+
+
 def to_path(path: str, value: object, expected: str = "a path") -> str:
     if isinstance(value, bytes | os.PathLike):
         value = os.fsdecode(value)

@@ -8,6 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _core
+from hillsweep._convert import to_key
 
 Floats = NDArray[np.float64]
 
@@ -64,7 +65,7 @@ class Curve:
         self.jacobian = {name: _join(derivatives, rows) for name, rows in parts.items()}
 
     def __getitem__(self, name: str) -> Any:
-        if name not in self._values:
+        if to_key(name) not in self._values:
             raise KeyError(f"unknown variable {name!r}; available: {', '.join(self._values)}")
         return self._values[name]
 

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from hillsweep import _core
+from hillsweep._convert import to_path
 from hillsweep._storage import list_axes
 
 _TEMPLATE = Path(_core.__file__).with_name("page.html")
@@ -31,7 +32,7 @@ class Page:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the page, to be opened in any browser, mailed, or put beside a paper."""
-        Path(path).write_text(self.text, encoding="utf-8", newline="\n")
+        Path(to_path("path", path)).write_text(self.text, encoding="utf-8", newline="\n")
 
 
 def make_page(job: dict[str, Any]) -> Page:

@@ -11,7 +11,7 @@ import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from hillsweep import _core
-from hillsweep._convert import check_signature, is_array, to_floats, to_integer
+from hillsweep._convert import check_signature, is_array, to_floats, to_integer, to_key
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
 from hillsweep._curve import solve_curve
 from hillsweep._errors import JobMemoryError, JobTypeError, job_error, type_error, warn
@@ -136,7 +136,7 @@ class Points(Mapping[str, Any]):
         self.status = status
 
     def __getitem__(self, name: str) -> Any:
-        if name not in self._values:
+        if to_key(name) not in self._values:
             raise KeyError(f"unknown output {name!r}; available: {', '.join(self)}")
         return self._values[name]
 
