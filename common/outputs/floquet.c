@@ -367,7 +367,10 @@ static void find_log(struct floquet *f)
     const struct carry *c = &f->carry;
     for (size_t k = 0; k < LANES; k++) {
         f->value[k] = log(fabs(c->value[k])) + c->exponent[k] * M_LN2;
-        f->error[k] = c->error[k] / fabs(c->value[k]) * c->log_loss[k] +
+        double relative = c->error[k] / fabs(c->value[k]);
+        /* The growth of an unstable solution may be known even if its digits are not. */
+        bool may_vanish = relative >= 1 && c->loss[k] < INFINITY;
+        f->error[k] = (may_vanish ? INFINITY : relative * c->log_loss[k]) +
                       LIBM * UNIT * (fabs(f->value[k]) + fabs(c->exponent[k]));
     }
 }

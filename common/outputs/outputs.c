@@ -13,6 +13,9 @@
 /* Outputs share the late values of series up to this length; the search is quadratic. */
 enum { SHARED_TIMES_MAX = 64 };
 
+/* Rounding errors of the methods cover this relative error of the time since the start. */
+#define TIME_ROUNDING (1.501 * DBL_EPSILON)
+
 double outputs_period_end(const struct outputs_spec *spec)
 {
     return fmin(spec->times[0] + spec->period, spec->w_to);
@@ -41,7 +44,46 @@ static const char *name_parameter(const char *const parameter[2], int i)
     return parameter[i] != NULL ? parameter[i] : usual[i];
 }
 
-static int compile(struct output *o, const struct output_formula *source,
+static void note_inexact_times(struct outputs *o, const struct formula *f,
+                               const struct formula_context *context)
+{
+    for (size_t i = 0; i < f->term_count; i++) {
+        struct formula time = *f;
+        struct expr *e;
+        time.root = f->term[i].argument;
+        time.term_count = i;
+        if (f->term[i].kind != FORMULA_SOLUTION || time.root == NODE_NONE ||
+            f->node[time.root].op == NODE_OBSERVABLE ||
+            formula_compile(&time, context, &e, NULL) != 0)
+            continue;
+        const struct expr_part result = expr_result(e);
+        expr_destroy(e);
+        if (!(result.rounding > 0))
+            continue;
+        o->inexact_time =
+            mem_resize(o->inexact_time, o->inexact_time_count + 1, sizeof *o->inexact_time);
+        o->inexact_time[o->inexact_time_count++] =
+            (struct inexact_time){result.value, result.rounding};
+    }
+}
+
+static double find_time_rounding(const struct outputs *o, double t)
+{
+    double error = 0;
+    for (size_t i = 0; i < o->inexact_time_count; i++)
+        error = o->inexact_time[i].time == t ? fmax(error, o->inexact_time[i].error) : error;
+    return error;
+}
+
+/* The same if the methods do not cover it; otherwise 0. */
+static double find_large_rounding(const struct outputs *o, const struct outputs_spec *spec,
+                                  double t)
+{
+    double error = find_time_rounding(o, t);
+    return error > TIME_ROUNDING * (t - spec->times[0]) ? error : 0;
+}
+
+static int compile(struct outputs *all, struct output *o, const struct output_formula *source,
                    const struct outputs_spec *spec, struct err *err)
 {
     static const size_t functions[FUNCTION_COUNT] = {VARIABLE_T, VARIABLE_Z, VARIABLE_DZ,
@@ -59,6 +101,7 @@ static int compile(struct output *o, const struct output_formula *source,
         .time_count = spec->time_count};
     o->name = mem_strdup(source->name);
     if (formula_compile(source->formula, &context, &o->expr, err) == 0) {
+        note_inexact_times(all, source->formula, &context);
         o->values = expr_is_series(o->expr) ? spec->time_count : 1;
         return 0;
     }
@@ -172,6 +215,9 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
     o->of_record = mem_alloc(distinct, sizeof *o->of_record);
     for (size_t i = 0; i < distinct; i++)
         o->of_record[i] = NO_PROBE;
+    bool may_be_sensitive = spec->has_start_error || o->inexact_time_count > 0;
+    total *= may_be_sensitive ? 4 : 1;
+    o->sensitivity = may_be_sensitive ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
     o->quantity = mem_alloc(4 * total + 11, sizeof *o->quantity);
     o->probe = mem_alloc(3 * total + 7, sizeof *o->probe);
     o->derived = mem_alloc(total + 4, sizeof *o->derived);
@@ -189,8 +235,9 @@ static size_t find_probe(struct outputs *o, enum vector_kind vector, int row, si
     for (size_t i = o->of_record[record]; i != NO_PROBE; i = o->probe[i].next)
         if (o->probe[i].vector == vector && o->probe[i].row == row)
             return i;
+    double time_error = find_time_rounding(o, o->record[record]);
     o->probe[o->probe_count] =
-        (struct probe){vector, row, record, NO_QUANTITY, o->of_record[record]};
+        (struct probe){vector, row, record, NO_QUANTITY, o->of_record[record], time_error};
     o->uses[vector] = 1;
     return o->of_record[record] = o->probe_count++;
 }
@@ -225,9 +272,9 @@ static double time_error(const struct outputs_spec *spec, double t, double withi
 
 /* z(T) after whole periods. */
 static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
-                        const struct demand *want, uint64_t periods, double within)
+                        const struct quantity_of_time *of, const struct demand *want,
+                        uint64_t periods, double within)
 {
-    const struct quantity_of_time *of = &quantities_of_time[want->solution];
     bool may_share = !want->is_series || spec->time_count <= SHARED_TIMES_MAX;
     for (size_t i = 0; may_share && i < o->derived_count; i++) {
         const struct derived *d = &o->derived[i];
@@ -252,7 +299,7 @@ static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
     d->row = of->row;
     d->is_log = of->is_log;
     d->periods = periods;
-    d->time_error = time_error(spec, want->t, within);
+    d->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t);
     memcpy(d->entry, entry, sizeof entry);
     memcpy(d->end, end, sizeof end);
     d->own = own;
@@ -278,20 +325,49 @@ static size_t add_reduction(struct outputs *o, const struct outputs_spec *spec,
     return o->quantity_count++;
 }
 
+static size_t find_solution(struct outputs *o, const struct outputs_spec *spec,
+                            const struct quantity_of_time *of, const struct demand *want)
+{
+    double within;
+    uint64_t periods = period_split(spec, want->t, &within);
+    if (periods > 0)
+        return find_late(o, spec, of, want, periods, within);
+    return find_quantity(o, of->vector, of->row, within,
+                         of->is_log ? QUANTITY_LOG : QUANTITY_VALUE);
+}
+
+static void add_sensitivity(struct outputs *o, const struct outputs_spec *spec,
+                            const struct demand *want, struct sensitivity *s)
+{
+    const struct quantity_of_time *of = &quantities_of_time[want->solution];
+    struct quantity_of_time other = *of;
+    s->row = of->row;
+    s->is_log = of->is_log;
+    s->has_start_error = spec->has_start_error && of->vector == VECTOR_START;
+    if (period_split(spec, want->t, NULL) == 0) /* later ones have it in struct derived */
+        s->time_error = find_large_rounding(o, spec, want->t);
+    for (int i = 0; s->has_start_error && i < 2; i++) {
+        other.vector = i == 0 ? VECTOR_ONE : VECTOR_TWO;
+        s->fundamental[i] = find_solution(o, spec, &other, want);
+    }
+    other.vector = of->vector;
+    other.row = 1 - of->row;
+    if (s->time_error > 0)
+        s->other_row = find_solution(o, spec, &other, want);
+    o->has_sensitivities |= s->has_start_error || s->time_error > 0;
+}
+
 static size_t find_demand(struct outputs *o, const struct outputs_spec *spec,
                           const struct demand *want)
 {
-    double within;
     if (want->reduction != NULL)
         return add_reduction(o, spec, want->reduction);
     if (want->is_time)
         return QUANTITY_TIME - (want->solution - QUANTITIES_SOLUTIONS);
-    uint64_t periods = period_split(spec, want->t, &within);
-    if (periods > 0)
-        return find_late(o, spec, want, periods, within);
-    const struct quantity_of_time *of = &quantities_of_time[want->solution];
-    return find_quantity(o, of->vector, of->row, within,
-                         of->is_log ? QUANTITY_LOG : QUANTITY_VALUE);
+    size_t quantity = find_solution(o, spec, &quantities_of_time[want->solution], want);
+    if (o->sensitivity != NULL)
+        add_sensitivity(o, spec, want, &o->sensitivity[quantity]);
+    return quantity;
 }
 
 static void number_monodromy(struct outputs *o, const struct outputs_spec *spec)
@@ -358,7 +434,7 @@ static int compile_all(struct outputs *o, const struct outputs_spec *spec, struc
     o->output = mem_alloc(spec->output_count + 1, sizeof *o->output);
     for (size_t k = 0; k < spec->output_count; k++) {
         o->count = k + 1;
-        if (compile(&o->output[k], &spec->outputs[k], spec, err) != 0)
+        if (compile(o, &o->output[k], &spec->outputs[k], spec, err) != 0)
             return -1;
     }
     return survey(o, spec, err);
@@ -367,7 +443,9 @@ static int compile_all(struct outputs *o, const struct outputs_spec *spec, struc
 int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err *err)
 {
     const struct formula_binding period = {
-        .variable = VARIABLE_PERIOD, .value = spec->period, .error = spec->period_error};
+        .variable = VARIABLE_PERIOD,
+        .value = spec->period,
+        .error = fmax(spec->period_error, DBL_EPSILON * spec->period)};
     struct formula_binding *list = formula_bindings_prepend(period, spec->bindings);
     struct outputs_spec bound = *spec;
     if (spec->period > 0)
@@ -396,6 +474,8 @@ void outputs_fini(struct outputs *o)
     mem_free(o->times[1]);
     mem_free(o->derived);
     mem_free(o->reduction);
+    mem_free(o->inexact_time);
+    mem_free(o->sensitivity);
     memset(o, 0, sizeof *o);
 }
 

@@ -19,6 +19,7 @@ struct probe {
     size_t record;
     size_t first; /* quantity that is of it; NO_QUANTITY: none */
     size_t next;  /* probe of this record; NO_PROBE: there is no other */
+    double time_error; /* rounding error of the expression that gives the time */
 };
 
 #define NO_PROBE    SIZE_MAX
@@ -80,6 +81,20 @@ struct reduction {
     size_t quantity;
 };
 
+/* The quantities through which rounding errors of the inputs reach a value of the solution
+ * (solver/method/input_errors.h). They are logarithms if the value is one. */
+struct sensitivity {
+    int row;
+    bool is_log, has_start_error;
+    size_t fundamental[2]; /* z1 and z2 in the same row */
+    double time_error;     /* 0 if it is within the methods' own rounding errors */
+    size_t other_row;
+};
+
+struct inexact_time {
+    double time, error;
+};
+
 struct outputs {
     struct output *output;
     size_t count;
@@ -96,6 +111,10 @@ struct outputs {
     size_t derived_count;
     struct reduction *reduction;
     size_t reduction_count;
+    struct inexact_time *inexact_time;
+    size_t inexact_time_count;
+    struct sensitivity *sensitivity; /* [quantity], or NULL */
+    bool has_sensitivities;
     size_t entry[4], zeros; /* quantities: z1, z1', z2, z2' and the zeros of z2, that ... */
     int half;               /* ... belong to half a period; they come before all others */
     uint64_t most_periods;
@@ -118,6 +137,7 @@ struct outputs_spec {
     double w_to, period, period_error;
     struct formula_bindings bindings;
     const char *parameter[2]; /* what a and q are called; NULL: that */
+    bool has_start_error; /* it needs sensitivities */
     int is_forced; /* z is; z1 and z2 never are */
 };
 

@@ -344,6 +344,7 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
              build_curve(&b, &d->v, spec->v, "z.v", err) ||
              build_curve(&b, &d->damping, spec->damping, "z.damping", err) ||
              build_forces(&b, err) || check_period(&b, err);
+    d->background_lost = spec->y_count > 0 ? y_solution_find_loss(&b.solution) : (double)INFINITY;
     y_solution_fini(&b.solution);
     breaks_fini(&b.breaks);
     if (rc != 0) {

@@ -264,12 +264,15 @@ static double judge_period(struct search *s, double period, double span, double 
         double most = 0, size = fabs(value_at(s, k, s->from + span + period)) + t.range;
         if (!(t.range > STILL * size))
             continue;
+        double error = 0;
+        for (size_t i = 0; s->has_errors && i < c->count; i++)
+            error = fmax(error, c->segments[i].error);
         for (int i = 0; i < PLACES; i++) {
             most = fmax(most, fabs(t.shift[i]));
             above -= t.shift[i] * t.slope[i] / (size * size); /* its noise goes with its size */
             below += t.slope[i] * t.slope[i] / (size * size);
         }
-        most = (most - NOISE * size - 4 * c->segments[c->count - 1].error) / t.range;
+        most = (most - NOISE * size - 4 * error) / t.range;
         variable = most > worst ? k : variable;
         worst = fmax(most, worst);
     }

@@ -3,6 +3,7 @@
  * time with shorter steps, whose points, and so whose roundings of f, are others. */
 #include "common/solver/drive/y_solution.h"
 
+#include "common/base/buf.h"
 #include "common/solver/drive/series_check.h"
 #include <float.h>
 #include <math.h>
@@ -10,6 +11,11 @@
 #define REACH     6.0   /* largest h^2 |f| of a step: 16 points resolve that to rounding */
 #define CHECK     0.7   /* the same for the second integration */
 #define NEGLECTED 2e-17 /* h^2 times the tail of f that does no harm */
+
+#define LINEAR_MAX 1e-3 /* relative error up to which an error decays with its variable */
+#define LOST       0.25 /* of a variable's peak: a larger error cannot be linearised */
+#define AT_REST    1e-9 /* of the largest variable: a smaller one may be rounding noise */
+#define MEMORY     2    /* segments by which that decay lags */
 
 struct state {
     double y, dy;
@@ -134,12 +140,26 @@ static int integrate(struct y_solution *s, const struct y_equation *equation, do
     return 0;
 }
 
+/* Returns owned: for each segment, the largest size from a few segments before it to the end. */
+static double *find_envelope(const struct curve *c)
+{
+    double *envelope = mem_alloc(c->count + 1, sizeof *envelope);
+    for (size_t k = c->count; k-- > 0;) {
+        envelope[k] = envelope[k + 1];
+        for (size_t j = k > MEMORY ? k - MEMORY : 0; j <= k; j++)
+            envelope[k] = fmax(envelope[k], c->segments[j].bound);
+    }
+    return envelope;
+}
+
 static void compare(struct curve *a, const struct curve *b, const struct gauss *g, double times)
 {
-    double most = 0;
+    double most = 0, *envelope = find_envelope(a);
     size_t hint = 0;
     for (size_t k = 0; k < a->count; k++) {
         struct segment *s = &a->segments[k];
+        if (k > 0 && envelope[k] < envelope[k - 1] && most < LINEAR_MAX * envelope[k - 1])
+            most *= envelope[k] / envelope[k - 1];
         for (int i = 0; i < g->n; i++) {
             double t = s->t0 + g->x[i] * (s->t1 - s->t0);
             hint = curve_find(b, t, hint);
@@ -147,6 +167,7 @@ static void compare(struct curve *a, const struct curve *b, const struct gauss *
         }
         s->error = times * most + 0.5 * DBL_EPSILON * s->bound;
     }
+    mem_free(envelope);
 }
 
 void y_solution_compare(struct y_solution *s, const struct y_solution *check,
@@ -154,6 +175,28 @@ void y_solution_compare(struct y_solution *s, const struct y_solution *check,
 {
     for (size_t i = 0; i < s->count; i++)
         compare(&s->curves[i], &check->curves[i], gauss, times);
+}
+
+static double find_peak(const struct curve *c)
+{
+    double peak = 0;
+    for (size_t k = 0; k < c->count; k++)
+        peak = fmax(peak, c->segments[k].bound);
+    return peak;
+}
+
+double y_solution_find_loss(const struct y_solution *s)
+{
+    double loss = INFINITY, largest_peak = 0;
+    for (size_t i = 0; i < s->count; i++)
+        largest_peak = fmax(largest_peak, find_peak(&s->curves[i]));
+    for (size_t i = 0; i < s->count; i++) {
+        const struct curve *c = &s->curves[i];
+        const double limit = LOST * fmax(find_peak(c), AT_REST * largest_peak);
+        for (size_t k = 0; k < c->count && c->segments[k].t0 < loss; k++)
+            loss = c->segments[k].error > limit ? c->segments[k].t0 : loss;
+    }
+    return loss;
 }
 
 int y_solution_build(struct y_solution *s, const struct y_equation *equation, struct err *err)

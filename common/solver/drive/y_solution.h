@@ -32,8 +32,12 @@ int y_solution_build(struct y_solution *s, const struct y_equation *equation, st
 void y_solution_fini(struct y_solution *s);
 
 /* Errors of each curve from its distance to that of a second, independent integration: some times
- * the largest so far, for errors do not heal. */
+ * the largest so far, which shrinks only in proportion to a variable that decays for good. */
 void y_solution_compare(struct y_solution *s, const struct y_solution *check,
                         const struct gauss *gauss, double times);
+
+/* Returns the first time at which the error of a variable is comparable to its range, so that a
+ * nonlinear background may be anywhere from then on; or infinity. */
+double y_solution_find_loss(const struct y_solution *s);
 
 #endif

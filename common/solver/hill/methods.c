@@ -128,6 +128,13 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
 
 /* ---- setup ---- */
 
+/* A surface has no place for the errors of input_errors.h. */
+static bool allows_surfaces(const struct ivp *ivp)
+{
+    return (starts_alike(ivp->start) || !ivp->outputs.uses[VECTOR_START]) &&
+           !ivp->outputs.has_sensitivities && ivp->drive->background_lost == INFINITY;
+}
+
 /* The nodes of a product fit resolve each interval, but not the combined effect of an error of w,
  * which peaks between the nodes. Rounding errors are small enough for that; an interpolation error
  * is not, so products need an exact drive. */
@@ -141,7 +148,7 @@ static struct cost_model *create_cost_model(const struct hill *h, double point_n
                                    .record = fine->record,
                                    .record_count = o->record_count,
                                    .probes = o->probe_count,
-                                   .surfaces = starts_alike(ivp->start) || !o->uses[VECTOR_START],
+                                   .surfaces = allows_surfaces(ivp),
                                    .products = drive_is_exact(ivp->drive),
                                    .always = ivp->requested == SWEEP_TILE,
                                    .entries = drive_is_forced(ivp->drive) ? 6 : 4,

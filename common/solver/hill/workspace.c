@@ -2,6 +2,7 @@
 #include "common/solver/hill/internal.h"
 
 #include "common/base/buf.h"
+#include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -175,6 +176,7 @@ void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const
                                   .limited = strip->limited,
                                   .fault = (const char(*)[FAULT_BYTES])w->fault,
                                   .later = is_retried};
+    input_errors_add(w->ivp, w->a, w->q, &w->strip);
     if (w->may_have_gaps)
         fail_undefined_points(w);
     fields_put(w->results->fields, &points, to, offset);

@@ -2,6 +2,7 @@
 
 #include "common/base/buf.h"
 #include "common/leaf/nodes.h"
+#include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <stdio.h>
 
@@ -85,6 +86,7 @@ static void measure_bounds(struct ivp *p)
     drive_bounds(&d->w, p->from, p->last, 0, &p->w_bound, &unused);
     drive_bounds(&d->u, p->from, p->last, 0, &p->u_bound, &unused);
     drive_bounds(&d->v, p->from, p->last, 1, &p->v_bound, &unused);
+    p->has_inexact_drive = input_errors_may_dominate(d);
     p->force_bound = 0;
     for (int i = 0; i < FORCES; i++) {
         drive_bounds(&d->force[i], p->from, p->last, 0, &bound, &unused);
@@ -163,6 +165,8 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     if (p->outputs.has_monodromy && p->not_hill != NULL)
         return refuse_period(
             err, "Floquet outputs require Hill's form with a drive that is not coupled");
+    p->has_start_error = input_errors_affect_start(p);
+    outputs.has_start_error = p->has_start_error && p->not_hill == NULL;
     if (number_outputs(p, &outputs, err) != 0)
         return -1;
     if (p->outputs.record_count > 0)

@@ -2,6 +2,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/course/course.h"
+#include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <string.h>
 
@@ -64,6 +65,7 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
         .y_start = {spec->y_start[0], spec->y_start[1]},
         .from = spec->times[0],
         .tolerance = spec->tolerance,
+        .background_lost = ivp->drive->background_lost,
         .breaks = spec->breaks,
         .break_count = spec->break_count,
     };
@@ -148,11 +150,10 @@ int integrator_solve(struct integrator_workspace *w, size_t count, const struct 
 {
     const struct ivp *ivp = w->integrator->ivp;
     struct ode_batch *b = w->batch;
-    const double *parameters[] = {w->a, w->q};
     b->count = count;
     memmove(b->q, parameter_take(&ivp->q_parameter, w->q, count, b->q), count * sizeof *b->q);
     memmove(b->a, parameter_take(&ivp->a_parameter, w->a, count, b->a), count * sizeof *b->a);
-    for (int i = 0; i < 2; i++)
-        expr_eval_batch(ivp->start[i], count, parameters, b->start[i]);
+    input_errors_evaluate_start(ivp, count, w->a, w->q, (double *const[]){b->start[0], b->start[1]},
+                                (double *const[]){b->start_error[0], b->start_error[1]});
     return ode_work_solve(w->work, b, progress->yield, progress->arg, progress->done);
 }

@@ -59,6 +59,7 @@ struct ode {
     double *record;             /* outputs', and the end of what reductions look at */
     size_t record_count;
     double from, last, tolerance;
+    double background_lost; /* in the job's unit of time */
     double *breaks;
     size_t break_count;
     struct stop *stops;

@@ -33,6 +33,7 @@ struct ode_spec {
     const struct formula *force[3];        /* the same; NULL: 0 */
     double y_from, y_start[2];
     double from, tolerance;
+    double background_lost; /* see struct drive */
     const double *breaks; /* times at which steps end, increasing */
     size_t break_count;
 };
@@ -62,7 +63,7 @@ void ode_take_drive(struct ode *o, const struct ode_segment *segments, size_t co
  * are at ode_batch_at(b, j, i): each STRIP points together. */
 struct ode_batch {
     size_t count, quantities;
-    double q[ODE_BATCH], a[ODE_BATCH], start[2][ODE_BATCH];
+    double q[ODE_BATCH], a[ODE_BATCH], start[2][ODE_BATCH], start_error[2][ODE_BATCH];
     const double *seen[2]; /* a and q as outputs see them; borrowed */
     double *value, *error;
     size_t capacity; /* points that these two have room for */

@@ -46,6 +46,7 @@ static void start_component(struct ode_work *w, int c, size_t k, size_t point)
     const struct ode *o = w->o;
     const struct taylor_rows *r = &w->equation.component[c];
     struct taylor_errors *e = &w->errors[c];
+    double error[2] = {0, 0};
     clear_errors(e, k);
     if (c < o->first) {
         r->z[k] = o->y_start[0];
@@ -54,13 +55,15 @@ static void start_component(struct ode_work *w, int c, size_t k, size_t point)
     } else if (o->vector[c] == VECTOR_START) {
         r->z[k] = w->batch->start[0][point];
         r->dz[k] = w->batch->start[1][point] * o->unit;
+        error[0] = w->batch->start_error[0][point];
+        error[1] = w->batch->start_error[1][point] * o->unit;
     } else {
         r->z[k] = o->vector[c] == VECTOR_ONE;
         r->dz[k] = o->vector[c] == VECTOR_TWO ? o->unit : 0;
     }
     /* Expressions of a and q, or an earlier solution: rounded. */
-    e->rounding[0][k] = 4 * UNIT * UNIT * r->z[k] * r->z[k];
-    e->rounding[2][k] = 4 * UNIT * UNIT * r->dz[k] * r->dz[k];
+    e->rounding[0][k] = 4 * UNIT * UNIT * r->z[k] * r->z[k] + 2 * error[0] * error[0];
+    e->rounding[2][k] = 4 * UNIT * UNIT * r->dz[k] * r->dz[k] + 2 * error[1] * error[1];
     e->size[k] = find_greater(fabs(r->z[k]), DBL_MIN);
     e->speed[k] = find_greater(fabs(r->dz[k]), DBL_MIN);
     double share = w->lane[k].share * (c < o->first ? Y_SHARE : 1);
@@ -182,6 +185,16 @@ static double last_rounding(const struct ode_work *w, size_t k, const struct sam
                    r->since * (2 * fabs(rate) + noise * (row == 0 ? r->since : 1)));
 }
 
+/* |z'| (row 0) or |z''| where a record is read, from the series of the step. */
+static double find_rate(const struct ode_work *w, size_t k, const struct sample *r, int row)
+{
+    const double *dz = w->equation.component[r->component].dz + k;
+    double sum = 0;
+    for (size_t i = (size_t)w->equation.order; row == 1 && i > 0; i--)
+        sum = sum * r->since + (double)i * dz[i * LANES];
+    return fabs(row == 0 ? r->state[1] : sum);
+}
+
 static void put_quantity(struct ode_work *w, size_t quantity, size_t k, double value, double error)
 {
     size_t at = ode_batch_at(w->batch, quantity, w->lane[k].point);
@@ -217,7 +230,10 @@ double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k,
         stated = INFINITY;
         l->is_lost = true;
     }
-    l->is_limited |= !(error->rounding <= allowed) || l->is_lost;
+    bool is_background_lost = (w->equation.t[k] + w->h[k]) * w->o->unit > w->o->background_lost;
+    l->is_limited |= !(error->rounding <= allowed) || l->is_lost || is_background_lost ||
+                     error->drive > (1 + size) * (row == 0 ? 1 : omega);
+    stated = is_background_lost ? INFINITY : stated;
     /* Smaller steps do not reduce rounding errors, which chaos may have made as large as z. */
     double reachable = fmax(allowed, error->rounding);
     bool is_hopeless = l->is_lost && !(error->rounding <= DOUBTFUL * size);
@@ -236,6 +252,8 @@ static void read_probe(struct ode_work *w, size_t index, size_t k, const struct 
         .method = sqrt(e->method[2 * row][k]) + r->remainder[row] + w->blur[row][k],
         .rounding = sqrt(steps * e->rounding[2 * row][k]) + last_rounding(w, k, r, row),
         .drive = sqrt(steps * e->drive[2 * row][k])};
+    if (o->probe[index].time_error > 0)
+        error.rounding += o->probe[index].time_error / w->o->unit * find_rate(w, k, r, row);
     double stated = points_judge(w, e, k, row, r->state, &error);
     double size = fabs(r->state[0]) + fabs(r->state[1]);
     bool underflows = size < SIZE_LEAST && (size > 0 || e->size[k] > DBL_MIN);

@@ -240,7 +240,7 @@ static int is_simple(const struct ivp *ivp, const struct outputs *o)
 {
     const struct drive *d = ivp->drive;
     if (d->u.count > 0 || d->v.count > 0 || d->damping.count > 0 || drive_is_forced(d) ||
-        ivp->grid.points < POINTS_MOST)
+        ivp->has_start_error || ivp->grid.points < POINTS_MOST)
         return 0;
     for (size_t i = 0; i < o->reduction_count; i++)
         if (!(o->reduction[i].to <= d->t1) || !turns_takes(o->reduction[i].what))

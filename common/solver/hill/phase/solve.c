@@ -113,6 +113,16 @@ static void put(struct strip *strip, size_t j, size_t at, double value, double e
     }
 }
 
+/* The phase is far more accurate than a rounded output time. */
+static double find_time_rounding(const struct reader *r, const struct probe *probe, size_t k,
+                                 const struct phase_arrival *x)
+{
+    if (probe->time_error == 0)
+        return 0;
+    double omega = ivp_omega(r->w->p->ivp, r->a[k], r->w->q);
+    return probe->time_error * fabs(x->other[k]) * (probe->row == 0 ? 1 : omega * omega);
+}
+
 static void read_probe(struct reader *r, size_t index)
 {
     const struct outputs *o = &r->w->p->ivp->outputs;
@@ -124,7 +134,8 @@ static void read_probe(struct reader *r, size_t index)
     for (size_t k = 0; k < r->lanes; k++) {
         /* Roundings of different stretches on the way there are independent and half cancel. */
         double share = fmax(0.25, fmin(1, 3.5 / sqrt(x.last[k])));
-        double rounding = share * x.rounding[k], error = x.method[k] + rounding + x.drive[k];
+        double rounding = share * x.rounding[k] + find_time_rounding(r, &o->probe[index], k, &x);
+        double error = x.method[k] + rounding + x.drive[k];
         judge(r, &o->probe[index], k, &x, rounding);
         error = isnan(error) ? INFINITY : error;
         for (size_t j = o->probe[index].first; j != NO_QUANTITY; j = o->quantity[j].next)

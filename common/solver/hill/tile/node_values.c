@@ -117,6 +117,8 @@ static int read_probe(struct node_values *s, const struct tile_nodes *nodes, siz
         to->size[at + k] = size;
         bounds->stated[at + k] = eighth_root(BETWEEN * (sum[k] + sum[LANES + k]) * unit);
         bounds->doubt[at + k] = BETWEEN * fmax(sum[k] * unit, 8 * DBL_EPSILON * kappa);
+        if ((sum[k] + sum[LANES + k]) * unit > size) /* these points are limited by the drive */
+            bounds->doubt[at + k] = size;
         bounds->least = fmin(bounds->least, BETWEEN_S * size);
         if (!isfinite(size) || !isfinite(kappa) || !isfinite(bounds->stated[at + k]))
             return -1;
