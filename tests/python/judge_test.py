@@ -1,0 +1,209 @@
+"""Solves random jobs of the y/w/z form through the Python API, and compares every number with a
+long double reference. A stated error must cover the true one, and no point may fail.
+
+Each job is also solved in a variant that must agree with it within the stated errors. See
+tests/README.md for the variables that select longer runs."""
+
+import copy
+import dataclasses
+import os
+import re
+import sys
+import time
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import job_families
+from job_families import TOLERANCES, Draw
+
+FAILED, LIMITED = 2, 4
+REFERENCE_ROUNDING = 2e-18
+
+
+def solve(job):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        return hs.solve({key: job[key] for key in job if key != "w"}, w=job.get("w"), threads=1)
+
+
+def substitute(text, z, dz):
+    return re.sub(r"\b(d?)z\b", lambda match: dz if match[1] else z, text)
+
+
+def change_tolerance(job, draw):
+    job["tolerance"] = draw.choice(*set(TOLERANCES) - {job["tolerance"]})
+
+
+def change_method(job, draw):
+    has_tiles = not re.search(r"sin\(z\)|z\^3|q\*w$", job["z"]["ddz"])
+    job["solver"] = draw.choice("point", "tile") if has_tiles else "point"
+
+
+def add_output(job, draw):
+    job["output"]["added"] = draw.choice("z(t[1])", "lnabs(t[1])", "dz(t[0])")
+
+
+def change_spelling(job, draw):
+    ddz = job["z"]["ddz"].replace("^", "**").replace("cos(", draw.choice("np.cos(", "Cos("))
+    job["let"], job["z"]["ddz"] = {"force": ddz}, "force"
+
+
+def transform_variable(job, draw):
+    """Solves for scale * z + shift. Powers of two keep the coefficients exact."""
+    has_period, texts = "growth" in job["output"], job["output"]
+    scale, shift = 2.0 ** draw.choice(-20, -3, 5, 30), 0 if has_period else draw.choice(0, 1)
+    shift = 0 if "n" in job["grid"] else shift * scale  # a forcing term excludes the phase method
+    z, dz = f"((z - {shift})/{scale})" if shift else f"(z/{scale})", f"(dz/{scale})"
+    job["z"]["ddz"] = f"{scale}*({substitute(job['z']['ddz'], z, dz)})"
+    job["z"]["start"] = [
+        f"{scale}*({x}) + {y}" for x, y in zip(job["z"]["start"], (shift, 0), strict=True)
+    ]
+    argument = r"(\((?:[^()]|\([^()]*\))*\))?"
+    for name, text in texts.items():
+        text = re.sub(r"lnabs" + argument, r"log(abs(z\1))", text)
+        text = re.sub(r"\bz\b" + argument, rf"((z\1 - {shift})/{scale})", text)
+        texts[name] = re.sub(r"\bdz\b" + argument, rf"(dz\1/{scale})", text)
+
+
+VARIANTS = [change_tolerance, change_method, add_output, change_spelling, transform_variable]
+
+
+@dataclasses.dataclass
+class Tally:
+    jobs: int = 0
+    failed: int = 0  # points; a refused job counts as one
+    numbers: int = 0
+    uncovered: int = 0
+    infinite: int = 0
+    tight: int = 0  # at most 1,000 times the true error, or below the tolerance
+    disagreements: int = 0
+    worst: float = 0  # the largest true error over the stated one
+    ratios: list = dataclasses.field(default_factory=list)
+
+    def __str__(self):
+        median = np.median(np.concatenate(self.ratios))
+        return (
+            f"{self.jobs} jobs, {self.failed} points failed; {self.numbers} numbers: "
+            f"{self.uncovered} uncovered, {self.disagreements} differ in a variant, "
+            f"{self.infinite / self.numbers:.1%} infinite, {self.tight / self.numbers:.1%} tight; "
+            f"median stated/true {median:.0f}, largest true/stated {self.worst:.2g}"
+        )
+
+
+def find_misses(value, other, allowed):
+    """Where two values differ by more than is allowed. NaN is a time at which nothing happens."""
+    agree = (abs(value - other) <= allowed) | (value == other) | (np.isnan(value) & np.isnan(other))
+    return np.flatnonzero(~agree & ~np.isinf(allowed))
+
+
+def describe(name, misses, value, error, other):
+    i = misses[0]
+    return f"{len(misses)} of {name}: [{i}] is {value[i]!r} +- {error[i]:.3g}, not {other[i]!r}"
+
+
+def compare_truth(tally, job, chart, truth):
+    """Yields the faults."""
+    for name, true in truth.items():
+        value, error, true = chart[name].ravel(), chart.error[name].ravel(), np.ravel(true)
+        doubt = REFERENCE_ROUNDING * (1 + np.nan_to_num(abs(true)))
+        misses = find_misses(value, true, error + doubt)
+        unmarked = np.isinf(error).reshape(chart.status.size, -1) & (
+            chart.status.reshape(-1, 1) == 1
+        )
+        if len(misses) > 0:
+            yield describe(name, misses, value, error, true)
+        if unmarked.any():
+            yield f"{name} has an infinite error at a point that is not limited"
+        miss = (abs(value - true) - doubt).astype(float)
+        counts = (miss > 0) & (error > 0) & np.isfinite(error)
+        tally.numbers += value.size
+        tally.uncovered += len(misses)
+        tally.infinite += np.isinf(error).sum()
+        tight = np.fmax(1000 * miss, job["tolerance"] * (1 + abs(value)))
+        tally.tight += ((error <= tight) | (error == 0)).sum()
+        tally.ratios.append(error[counts] / miss[counts])
+        tally.worst = max(tally.worst, np.max(1 / tally.ratios[-1], initial=0))
+
+
+def compare_variant(tally, chart, other, names):
+    for name in names:
+        value, error = other[name].ravel(), other.error[name].ravel().astype(float)
+        misses = find_misses(value, chart[name].ravel(), error + chart.error[name].ravel())
+        tally.disagreements += len(misses)
+        if len(misses) > 0:
+            yield "in the variant, " + describe(name, misses, value, error, chart[name].ravel())
+
+
+def draw_job(family, seed):
+    """Returns a job, its true outputs and its variant."""
+    draw = Draw(job_families.FAMILIES.index(family), seed)
+    job, truth = family(draw)
+    job["tolerance"] = draw.choice(*TOLERANCES)
+    variant = copy.deepcopy(job)
+    VARIANTS[seed % len(VARIANTS)](variant, draw)
+    return job, truth, variant
+
+
+@np.errstate(all="ignore")
+def judge_job(tally, family, seed):
+    """Yields the faults."""
+    job, truth, variant = draw_job(family, seed)
+    tally.jobs += 1
+    try:
+        charts = solve(job), solve(variant)
+    except hs.JobError as error:
+        tally.failed += 1
+        yield f"refused: {error}"
+        return
+    failed = sum(np.count_nonzero(chart.status == FAILED) for chart in charts)
+    tally.failed += failed
+    if failed > 0:
+        yield f"{failed} points failed"
+    yield from compare_truth(tally, job, charts[0], truth)
+    yield from compare_variant(tally, *charts, truth)
+
+
+@unittest.skipIf(np.finfo(np.longdouble).nmant < 63, "the reference needs a wider long double")
+class Judge(unittest.TestCase):
+    def judge(self, family, jobs, infinite_max=0.02):
+        first = int(os.environ.get("JUDGE_SEED", 1))
+        jobs = int(os.environ.get("JUDGE_JOBS", jobs))
+        numbers = int(os.environ.get("JUDGE_NUMBERS", 0))
+        tally, faults, began = Tally(), [], time.process_time()
+        while tally.jobs < jobs or tally.numbers < numbers:
+            seed = first + tally.jobs
+            faults += [f"seed {seed}: {fault}" for fault in judge_job(tally, family, seed)]
+        print(f"{family.__name__}: {tally}; {time.process_time() - began:.0f} s", file=sys.stderr)
+        if faults:
+            self.fail("\n".join(faults))
+        self.assertGreater(tally.tight, tally.numbers / 2)
+        self.assertLessEqual(tally.infinite, infinite_max * tally.numbers)
+
+    def test_periods(self):
+        self.judge(job_families.periods, 2)
+
+    def test_backgrounds(self):
+        self.judge(job_families.backgrounds, 2)
+
+    def test_reductions(self):
+        self.judge(job_families.reductions, 1)
+
+    def test_outputs(self):
+        self.judge(job_families.outputs, 5, infinite_max=0.1)
+
+    def test_callables(self):
+        self.judge(job_families.callables, 2)
+
+    def test_chaos(self):
+        self.judge(job_families.chaos, 1, infinite_max=0.4)
+
+    def test_phase(self):
+        self.judge(job_families.phase, 10)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,80 @@
+"""Jobs that invite a wrong number with a small error, or a needless failure.
+
+Each case of tests/truth/pitfalls.json has a job, an output and its true values by flat index. They
+come from closed forms, or from Taylor integration in at least quadruple precision, and are right
+to their last digit. Optional keys:
+
+useful      the largest acceptable error, relative to 1 + |value|
+unknowable  indices of values that double precision cannot determine
+largest     a bound on the size of the solution, where no true value is known
+refusal     part of the message with which the job is refused"""
+
+import decimal
+import json
+import pathlib
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+
+CASES = json.loads((pathlib.Path(__file__).parents[1] / "truth/pitfalls.json").read_text())
+LIMITED = 4
+
+
+def solve(*job, **keywords):
+    """Returns the chart and the texts of its warnings."""
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        chart = hs.solve(*job, threads=1, **keywords)
+    return chart, [str(warning.message) for warning in caught]
+
+
+class Pitfalls(unittest.TestCase):
+    def assert_covers(self, chart, output, index, true, useful=1e-6):
+        value, error = chart[output].flat[index], float(chart.error[output].flat[index])
+        digits = decimal.Decimal(true).as_tuple()
+        last_digit = 10.0**digits.exponent if len(digits.digits) > 6 else 0  # or it is exact
+        said = f"{output}[{index}] is {value!r} +- {error:.3g}, not {true}"
+        miss = abs(decimal.Decimal(value) - decimal.Decimal(true))
+        self.assertLessEqual(float(miss), error + last_digit, said)
+        self.assertLessEqual(error, useful * (1 + abs(value)), said)
+
+    def check_case(self, case):
+        if "refusal" in case:
+            self.assertRaisesRegex(hs.JobError, case["refusal"], solve, case["job"])
+            return
+        (chart, said), output = solve(case["job"]), case["output"]
+        unknowable = case.get("unknowable", [])
+        for index, true in case["true"].items():
+            if int(index) not in unknowable:
+                self.assert_covers(chart, output, int(index), true, case.get("useful", 1e-6))
+        for index in unknowable:
+            self.assertEqual(chart.error[output].flat[index], np.inf)
+            self.assertEqual(chart.status.flat[index], LIMITED)
+            self.assertLess(abs(chart[output].flat[index]), case.get("largest", np.inf))
+        self.assertEqual(len(said), 1 if unknowable else 0, said)
+
+    def test_jobs(self):
+        for name, case in CASES.items():
+            with self.subTest(name):
+                self.check_case(case)
+
+    def test_a_function_that_equidistant_samples_alias(self):
+        for w in (lambda t: np.cos(2 * np.pi * t), "cos(2*pi*t)"):
+            chart, _ = solve(w=w, a=[9.5], q=[1], t=64, output={"x": "z(64)"})
+            self.assert_covers(chart, "x", 0, "16.522398656905715")
+
+    def test_the_period_keyword_without_w(self):
+        ddz = "-(a - 2*q*cos(2*t))*z"
+        chart, _ = solve(ddz=ddz, a=[1.5], q=[1], period="2*pi", output=["trace"])
+        self.assert_covers(chart, "trace", 0, "7.78116831981411")
+
+    def test_times_as_expressions(self):
+        chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
+        for index in range(2):
+            self.assert_covers(chart, "x", index, "1")
+
+
+if __name__ == "__main__":
+    unittest.main()
