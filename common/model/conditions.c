@@ -150,16 +150,23 @@ static int read_resets(struct builder *b, struct model_texts set, struct model_e
     return 0;
 }
 
+static int refuse_condition(struct builder *b, const struct model_text *text)
+{
+    build_fail(b, text, "the condition of an event must be an inequality");
+    return err_hint(b->parser.err, "write x < 0 or x > 0; for both directions, use two events");
+}
+
 static int read_event(struct builder *b, const struct model_event_text *text)
 {
     struct expr_value when;
-    if (build_read(b, &text->when, NULL, 0, &when))
-        return -1;
-    if (when.condition == CONDITION_NONE || when.condition == CONDITION_ZERO ||
-        when.margin == NODE_NONE) {
-        build_fail(b, &text->when, "the condition of an event must be an inequality");
-        return err_hint(b->parser.err, "write x < 0 or x > 0; for both directions, use two events");
+    if (build_read(b, &text->when, NULL, 0, &when)) {
+        /* The parser stops at a single "=" and suggests "==", which an event cannot use either. */
+        const bool is_equation = b->parser.text == text->when.text && *b->parser.at == '=';
+        return is_equation ? refuse_condition(b, &text->when) : -1;
     }
+    if (when.condition == CONDITION_NONE || when.condition == CONDITION_ZERO ||
+        when.margin == NODE_NONE)
+        return refuse_condition(b, &text->when);
     if (b->m->graph.node[when.margin].uses & USES_OBSERVABLE)
         return refuse_found_period(b, &text->when);
     struct model_event *event = model_add_event(b->m, text->when.name, when.margin);

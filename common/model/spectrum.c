@@ -93,7 +93,10 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
     if (count == 0 || b->d->event_count > 0) {
         parse_fail(p, w.at, "\"%.*s\" requires a linear system without events, but this one %s",
                    EXPR_SHOW(w), count == 0 ? "is nonlinear" : "has events");
-        return err_hint(p->err, "linearise the equations, or use lyapunov");
+        if (b->d->event_count == 0)
+            return err_hint(p->err, "linearise the equations, or use lyapunov");
+        return err_hint(p->err, "remove the events%s, or use lyapunov",
+                        count == 0 ? " and linearise the equations" : "");
     }
     if (resolve_period_at(b, w))
         return -1;

@@ -77,6 +77,43 @@ class Text(unittest.TestCase):
             with self.subTest(words), self.assertRaisesRegex(hs.JobError, words):
                 hs.solve("x'' = -x", **{"start": START, "t": 1, "output": "x(1)"} | changes)
 
+    def test_text_that_is_taken_for_a_file_name(self):
+        for text in "ẍ+(a-2*q*cos(2*t))*x=0", "d2x/dt2+x=0", "x'' + x", "ẍ = " + "x + " * 99 + "1":
+            with self.subTest(text), self.assertRaisesRegex(OSError, "x'' \\+ a\\*x = 0") as caught:
+                hs.solve(text, output="mu")
+            self.assertEqual(caught.exception.filename, text)
+        for name in "missing", "a=1.json":
+            with self.assertRaisesRegex(FileNotFoundError, "directory: "):
+                hs.solve(name)
+
+    def test_the_interpolation_belongs_to_the_function(self):
+        job = {"start": {"x": 0}, "t": 2, "output": "x(2)"}
+        t, v = [0, 1, 2], [0, 1, 0]
+        with self.assertRaises(hs.JobError) as caught:
+            hs.solve("x' = G(t)", G=(t, v), interpolation="linear", **job)
+        hint = 'write G={"table": {"t": t, "w": v}, "interpolation": "linear"}'
+        self.assertEqual(caught.exception.hint, hint)
+        table = {"table": {"t": t, "w": v}, "interpolation": "linear"}
+        assert_allclose(hs.solve("x' = G(t)", G=table, **job)["F"], 1)
+
+    def test_hints_about_events(self):
+        for when, output, words in (
+            ("x = 0", "end", "must be an inequality\nhint: write x < 0 or x > 0"),
+            ("x < 0", "mu", "has events\nhint: remove the events, or"),
+        ):
+            events = {"ground": {"when": when, "stop": True}}
+            with self.subTest(when), self.assertRaisesRegex(hs.JobError, words):
+                hs.solve("x'' = -x", start=START, t=9, events=events, output=output)
+
+    def test_a_table_with_nan(self):
+        f = interp1d([0, 5, 10, 15], [1, 1, 1, np.nan])
+        for rate in f, lambda t: np.interp(t, f.x, f.y):
+            assert_allclose(hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 4])[-1], 4)
+            with self.assertRaisesRegex(hs.JobError, "the table of .* holds NaN"):
+                hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 14])
+            with self.assertRaisesRegex(hs.JobError, "(?s)holds NaN.*hint: remove those samples"):
+                hs.odeint(lambda y, t, g=rate: g(y[0]), 0, [0, 14])
+
 
 class Symbolic(unittest.TestCase):
     def test_equations_and_initial_conditions(self):

@@ -192,7 +192,7 @@ class Keywords(unittest.TestCase):
             (lambda: chart["G"], KeyError, "'G'; available: F"),
             (lambda: chart["q"], KeyError, "axes['q']"),
             (lambda: chart.save("F.csv"), ValueError, "to_csv"),
-            (lambda: chart.plot(q=1), ValueError, "all of them have a value"),
+            (lambda: chart.plot(q=1), ValueError, "nothing to plot against"),
             (lambda: chart.save("F.png"), ValueError, "savefig"),
             (lambda: hs.load(DRIVEN), ValueError, "solve takes a job"),
         ]

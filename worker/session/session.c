@@ -347,7 +347,9 @@ static void open_job(struct session *s, uint32_t job, const struct job_solver *s
 {
     size_t misfits = leases_open(s->leases, job, job_solver_job(solver));
     if (misfits > 0)
-        log_warnx("leases of tiles that the job does not have job=%u leases=%zu", job, misfits);
+        log_warnx("dropped work that the broker assigned, because it lies outside the job's grid "
+                  "job=%u leases=%zu",
+                  job, misfits);
 }
 
 static void perform_action(struct session *s, struct jobs_action *a)

@@ -31,6 +31,7 @@ from hillsweep._writer import Writer, find_names
 
 # These are parameters instead if the equations use their names.
 _KEYS = ("name", "tolerance", "atol", "period", "solver", "errors", "tiles", "data", "events")
+_DATA_KEYS = {"interpolation": '"linear"', "breaks": "[...]", "columns": "[...]", "step": "0.01"}
 _RELEASED_KEYS = {"ddz": "equations", "z": "start and t", "w": "data", "y": "equations"}
 
 
@@ -74,6 +75,7 @@ class EquationsWriter(Writer):
         super().__init__(job, source, free)
         self.function: RightHandSide | None = None
         self.name_variable: Any = str  # converts a key of `start`
+        self.data: dict[str, Any] = {}  # the tabulated functions, as they were given
 
     def write(self, keywords: dict[str, Any], options: tuple[str, ...]) -> None:
         self.let |= to_dict("let", keywords.pop("let", {}))
@@ -87,11 +89,11 @@ class EquationsWriter(Writer):
         for key in _KEYS:
             if key in keywords and key not in defined and (value := keywords.pop(key)) is not None:
                 self.job[key] = value
-        data = to_dict("data", self.job.pop("data", {})) | self._take_data(keywords)
+        self.data = to_dict("data", self.job.pop("data", {})) | self._take_data(keywords)
         constants = self.function.take_constants(keywords) if self.function else {}
         self._write_names({key: _write_complex(key, x) for key, x in keywords.items()}, options)
-        if data:
-            self.job["data"] = {name: self._convert_data(name, x) for name, x in data.items()}
+        if self.data:
+            self.job["data"] = {name: self._convert_data(name, x) for name, x in self.data.items()}
         if self.function is not None:
             self._trace(self.function, constants)
         self.source.text = json.dumps(self._assemble())
@@ -121,7 +123,20 @@ class EquationsWriter(Writer):
             return job_error(
                 name, "this keyword does not apply to equations", f"use {_RELEASED_KEYS[name]}"
             )
+        if name in _DATA_KEYS and self.data:
+            return job_error(
+                name, "this setting belongs to a function of t", self._show_setting(name)
+            )
         return super()._refuse_keyword(name, options, unset)
+
+    def _show_setting(self, key: str) -> str:
+        """A hint that shows where a key of a tabulated function is written."""
+        name, value = next(iter(self.data.items()))
+        has_file = isinstance(value, os.PathLike) or key in ("columns", "step")
+        source = '"file": path' if has_file else '"table": {"t": t, "w": v}'
+        if key == "breaks" and is_function(value):
+            source = '"is": f'
+        return f'write {name}={{{source}, "{key}": {_DATA_KEYS[key]}}}'
 
     def _default_output(self) -> list[str]:
         start = self.job.get("start")

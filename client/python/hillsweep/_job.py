@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
+import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -17,6 +19,11 @@ from hillsweep._writer import find_names
 JobLike = str | os.PathLike[str] | Mapping[str, Any] | Sequence[Any] | Callable[..., Any] | None
 
 _BOM = "\ufeff"
+_EQUATION_SIGNS = re.compile("[='*+^\u2032\u2033]")
+_EQUATION_HINT = (
+    "if this is an equation, write both sides with =, and derivatives with primes: "
+    "\"x'' + a*x = 0\""
+)
 
 
 def read(
@@ -65,3 +72,12 @@ def _find(job: object) -> Source:
             return Source(f.read(), os.path.dirname(path) or ".", path)
     except UnicodeDecodeError:
         raise job_error("job", f"{path} is not UTF-8 text", "save it as UTF-8") from None
+    except OSError as e:
+        is_no_file = e.errno in (errno.ENOENT, errno.ENAMETOOLONG)
+        if is_no_file and isinstance(job, str) and _resembles_equation(job):
+            e.strerror = f"{e.strerror} ({_EQUATION_HINT})"
+        raise
+
+
+def _resembles_equation(text: str) -> bool:
+    return bool(_EQUATION_SIGNS.search(text)) and not text.lower().endswith(".json")

@@ -37,7 +37,10 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
         given["t"] = axes["t"][-1]
     free = sorted((name for name in axes if name not in given), key=lambda name: -axes[name].size)
     if not free:
-        raise ValueError("a figure needs an axis, but all of them have a value")
+        raise ValueError(
+            "every axis is fixed at one value, so there is nothing to plot against; "
+            f"omit one of these keywords: {', '.join(given)}"
+        )
     drawn, fixed = set(free[:2]), {}
     places: list[Any] = []
     for name, x in axes.items():

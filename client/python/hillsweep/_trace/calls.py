@@ -12,7 +12,7 @@ from hillsweep._trace import tables
 from hillsweep._trace.errors import is_library
 from hillsweep._trace.functions import Conversion, find_replacement, get_package
 from hillsweep._trace.guards import Guards, is_plain_function, summarise_array
-from hillsweep._trace.sampling import SamplingRecorder, depends_on_time_alone
+from hillsweep._trace.sampling import FILL_GAPS, SamplingRecorder, depends_on_time_alone
 from hillsweep._trace.symbol import elementwise, has_symbols, to_numbers
 
 Function = Callable[..., Any]
@@ -116,10 +116,14 @@ class Library:
     ) -> Any:
         """Calls the replacement. If it fails for arguments of time alone, samples `function`."""
         recorder = self._recorder
+        has_gaps = False  # sampling still succeeds if the gaps lie outside the time span
         if replacement is not None:
             try:
                 return replacement(*arguments, **options)
             except Exception as error:
+                has_gaps = isinstance(error, tables.NotFiniteError)
+                if has_gaps and not depends_on_time_alone((arguments, options)):
+                    recorder.fail(str(error), FILL_GAPS)
                 is_user_code = not is_library(getattr(function, "__module__", None) or "numpy")
                 if recorder.is_hopeless or not depends_on_time_alone((arguments, options)):
                     raise
@@ -128,13 +132,16 @@ class Library:
                 recorder.failure = None
                 self._guards.is_complete &= not is_user_code
         plain, plain_options = self._unwrap((arguments, options))
-        return recorder.sample(function, plain, plain_options, (_describe(function), function))
+        identity = _describe(function), function
+        return recorder.sample(function, plain, plain_options, identity, has_gaps)
 
     # ---- interpolants ----
 
     def _share(self, table: tables.Table) -> tables.Table:
+        if not table.is_finite():
+            raise tables.NotFiniteError("the table of the interpolant holds NaN or infinity")
         if not table.is_valid():
-            raise ValueError("the interpolant is not a finite piecewise polynomial")
+            raise ValueError("the interpolant is not a piecewise polynomial of degree 15 or less")
         key = summarise_array(table.breakpoints), summarise_array(table.coefficients), table.outside
         return self._tables.setdefault(key, table)
 

@@ -18,6 +18,8 @@ from hillsweep._trace.branches import Recorder
 from hillsweep._trace.errors import find_running_place, trace_error
 from hillsweep._trace.symbol import Symbol, find_symbols, to_traced
 
+FILL_GAPS = "remove those samples, or replace them with finite numbers"
+
 
 @dataclass(frozen=True)
 class Span:
@@ -60,12 +62,18 @@ def _make_key(value: Any) -> Hashable:
 
 
 class Sampled:
-    """One real component of a function of time, on the interval in which it is called."""
+    """One real component of a function of time, on the interval in which it is called.
 
-    def __init__(self, function: Callable[[Any], Any], span: Span, name: str) -> None:
+    `has_gaps` means that the function interpolates a table with NaN or infinity.
+    """
+
+    def __init__(
+        self, function: Callable[[Any], Any], span: Span, name: str, has_gaps: bool
+    ) -> None:
         self._function = function
         self._span = span
         self._name = name
+        self._has_gaps = has_gaps
         self._place = find_running_place()
 
     @contextmanager
@@ -76,6 +84,9 @@ class Sampled:
             cause = e.text if isinstance(e, JobError) else f"{type(e).__name__}: {e}"
             text = f"{self._name} cannot be traced or sampled: {cause}"
             hint = "compute its values beforehand, and interpolate them"
+            if self._has_gaps:
+                text = f"the table of {self._name} holds NaN or infinity: {cause}"
+                hint = FILL_GAPS
             raise trace_error(text, hint, self._place) from e
 
     def __call__(self, t: Any) -> Any:
@@ -111,7 +122,12 @@ class SamplingRecorder(Recorder):
         return Span(first, last, self._span.tolerance, self._span.breaks)
 
     def sample(
-        self, function: Any, arguments: Any, options: dict[str, Any], identity: tuple[str, Any]
+        self,
+        function: Any,
+        arguments: Any,
+        options: dict[str, Any],
+        identity: tuple[str, Any],
+        has_gaps: bool = False,
     ) -> Any:
         """The result of a call as data. `identity` is a name for messages, and a key."""
         name = identity[0]
@@ -129,13 +145,13 @@ class SamplingRecorder(Recorder):
             return np.asarray(result) + 0.0
 
         if key not in self._sampled:
-            self._sampled[key] = self._tabulate(call, span, name)
+            self._sampled[key] = self._tabulate(call, span, name, has_gaps)
         result = self._sampled[key]
         return to_traced(result.copy()) if result.ndim else result.item()
 
-    def _tabulate(self, call: Callable[[Any], Any], span: Span, name: str) -> Any:
+    def _tabulate(self, call: Callable[[Any], Any], span: Span, name: str, has_gaps: bool) -> Any:
         def add(index: tuple[int, ...], part: Callable[[Any], Any]) -> Symbol:
-            component = Sampled(lambda t: part(call(t)[index]), span, name)
+            component = Sampled(lambda t: part(call(t)[index]), span, name, has_gaps)
             return Symbol(self, self.graph.data(component, self.time))
 
         example = call(span.first + (span.last - span.first) / math.e)

@@ -18,6 +18,10 @@ _EXPANDED_MAX = 64  # pieces of a table whose argument is not affine in t
 _DENSE_DEGREES = {"Rk": 4, "Dop853": 7, "Radau": 3, "Bdf": 5, "Lsoda": 12}
 
 
+class NotFiniteError(ValueError):
+    """The data of an interpolant contain NaN or infinity."""
+
+
 class Table:
     """A piecewise polynomial: coefficients[i, k] multiplies (x - breakpoints[i])^k.
 
@@ -31,10 +35,12 @@ class Table:
         self.outside = outside
         self._parts: dict[Any, Table] = {}
 
+    def is_finite(self) -> bool:
+        return bool(np.isfinite(self.breakpoints).all() and np.isfinite(self.coefficients).all())
+
     def is_valid(self) -> bool:
-        is_finite = np.isfinite(self.breakpoints).all() and np.isfinite(self.coefficients).all()
         has_pieces = len(self.coefficients) > 0 and (np.diff(self.breakpoints) > 0).all()
-        return bool(is_finite and has_pieces and self.coefficients.shape[1] <= _TERMS_MAX)
+        return bool(self.is_finite() and has_pieces and self.coefficients.shape[1] <= _TERMS_MAX)
 
     def is_storable(self) -> bool:
         """Whether `to_json` applies."""
