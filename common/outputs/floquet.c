@@ -5,6 +5,7 @@
 #include "common/base/buf.h"
 #include "common/outputs/forced.h"
 #include "common/outputs/monodromy.h"
+#include "common/simd/elementary.h"
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
@@ -219,12 +220,17 @@ static void find_mu(struct floquet *f)
 {
     const struct monodromy *m = &f->m;
     double inverse = 1 / f->facts.period, own = f->damping_error;
+    double growth[LANES]; /* find_growth where it needs no scaling, for all lanes at once */
+    for (size_t k = 0; k < LANES; k++)
+        growth[k] = sqrt(fabs(m->d[k])) * f->decay;
+    elementary_asinh(LANES, growth, growth);
     for (size_t k = 0; k < LANES; k++) {
         double d = m->d[k], e = m->d_error[k];
         f->value[k] = -f->damping;
         f->error[k] = own;
         if (d > e) {
-            double at = find_growth(f, d, m->exponent[k]);
+            bool is_unscaled = m->exponent[k] == 0 && f->damping < 300;
+            double at = is_unscaled ? growth[k] : find_growth(f, d, m->exponent[k]);
             f->value[k] = at - f->damping;
             f->error[k] = growth_error(f, at, d, e, m->exponent[k]) + 2 * own +
                           LIBM * UNIT * (at + f->damping);
@@ -365,8 +371,11 @@ static void take_late(struct floquet *f, const struct derived *d, const struct s
 static void find_log(struct floquet *f)
 {
     const struct carry *c = &f->carry;
+    for (size_t k = 0; k < LANES; k++)
+        f->value[k] = fabs(c->value[k]);
+    elementary_log(LANES, f->value, f->value);
     for (size_t k = 0; k < LANES; k++) {
-        f->value[k] = log(fabs(c->value[k])) + c->exponent[k] * M_LN2;
+        f->value[k] += c->exponent[k] * M_LN2;
         double relative = c->error[k] / fabs(c->value[k]);
         /* The growth of an unstable solution may be known even if its digits are not. */
         bool may_vanish = relative >= 1 && c->loss[k] < INFINITY;
