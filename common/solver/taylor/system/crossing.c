@@ -8,7 +8,8 @@
 #include <math.h>
 #include <string.h>
 
-#define REARM_STEPS 16 /* minimum steps within which an event is armed again without a step */
+#define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
+#define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
 /* ---- sides ---- */
 
@@ -197,6 +198,9 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
         margin->c[0] = 0; /* it leaves slowly, from 0 but for errors */
         return margin_exit(margin, MARGIN_SOON * w->step[k], w->step[k]);
     }
+    bool is_double_root = margin->terms > 2 && margin->c[0] == 0 && margin->c[1] == 0;
+    if (w->program.monitor[index].event != NO_INDEX && is_double_root && margin->c[2] < 0)
+        return 0; /* bisection would find it only where the margin exceeds its rounding error */
     double at = margin_next_exit(margin, w->step[k]);
     bool is_instant = w->step[k] * fabs(w->program.unit[k]) < INSTANT_STEPS * round_min_step(w, k);
     bool is_entering = margin->c[0] < 0 && margin->c[1] > 0;
@@ -231,12 +235,24 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
         w->grazed |= lane_bit(k);
 }
 
+/* Whether a reset has left the solution on the surface of its event, which it does not cross until
+ * a force pulls it back. The exact solution then fires again, even if its rebound is smaller than
+ * the rounding error of the computed one. */
+static bool rebounds(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const double *c = m->argument.series + k;
+    return row_of(w, w->last_firing, m->event)[k] == w->program.time[k] &&
+           w->system->model->event[m->event].reset != NULL && m->argument.terms > 2 &&
+           fabs(c[0]) <= row_of(w, w->firing_residual, m->event)[k] && c[w->lanes] <= 0 &&
+           c[2 * w->lanes] > REBOUND_CURVATURE * fabs(c[0]);
+}
+
 /* An event whose condition is about to become false, as after an impact, needs no step for that. */
 static void rearm_event(const struct system_work *w, const struct monitor *m, size_t k)
 {
     double value = m->argument.series[k], rate = m->argument.series[w->lanes + k];
     double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
-    if (m->side[k] > 0 && rate < 0 && value + soon * rate <= 0)
+    if (m->side[k] > 0 && ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k)))
         m->side[k] = -1;
 }
 

@@ -152,6 +152,7 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
         return false;
     }
     *last = time;
+    row_of(w, w->firing_residual, event)[k] = fabs(w->program.monitor[event].argument.series[k]);
     w->program.monitor[event].side[k] = 1;
     w->due[event] &= ~lane_bit(k);
     if (e->reset != NULL)

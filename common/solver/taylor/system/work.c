@@ -61,6 +61,7 @@ static void allocate_rows(struct system_work *w)
         {&w->point_error, s->point_node_count},
         {&w->old_argument, w->program.monitor_count},
         {&w->last_firing, s->model->event_count},
+        {&w->firing_residual, s->model->event_count},
         {&w->dense, signals * ((size_t)s->order + 1)},
         {&w->dense_error, signals},
         {&w->signal_peak, signals},

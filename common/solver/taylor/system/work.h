@@ -124,6 +124,7 @@ struct system_work {
     double *point_value, *point_error; /* [point node] */
     double *old_argument;              /* [monitor] before a discontinuity */
     double *last_firing;               /* [event] its time */
+    double *firing_residual;           /* [event] the magnitude of its condition then */
     double *dense, *dense_error;       /* see struct dense_step */
     double *signal_peak;               /* [signal] */
     double *tangent_scratch;

@@ -271,6 +271,17 @@ static void test_failures_name_their_cause(void **state)
     expect_failure(OSCILLATOR "out: x(1e12)", "steps");
 }
 
+/* The rebound is smaller than the rounding error of the impact, or there is none. */
+static void test_inelastic_ball_does_not_pass_the_floor(void **state)
+{
+    (void)state;
+#define FALL "x'' = -1; start x: 1; start x': 0; out: x(20); "
+    expect_failure(FALL "when hit: x < 0; set x': -1e-8*x'", "infinitely often");
+    expect_failure(FALL "when hit: x < 0; set x': 0", "infinitely often");
+    expect_failure(FALL "when hit: x < 0.1; set x': 0; set x: 0.1", "infinitely often");
+    expect(FALL "when hit: x < 0; set x': 0.5*x'", sqrt(2) * 10 - 200, 1e-8);
+}
+
 static void test_overflow(void **state)
 {
     struct solution s = solve("x' = a*x; start x: 1; out: x(1000)");
@@ -335,6 +346,7 @@ int main(void)
         cmocka_unit_test(test_stiff_systems_with_other_features),
         cmocka_unit_test(test_lyapunov_exponent_of_a_decay),
         cmocka_unit_test(test_failures_name_their_cause),
+        cmocka_unit_test(test_inelastic_ball_does_not_pass_the_floor),
         cmocka_unit_test(test_overflow),
         cmocka_unit_test(test_error_stays_infinite_after_transient_chaos),
         cmocka_unit_test(test_bits_depend_on_the_point_alone),
