@@ -62,10 +62,6 @@ static int read_solver(struct job_reader *r, const struct json *v)
         return -1;
     r->job->solver = (enum job_method)picked;
     r->job->errors = r->job->solver != JOB_GSL;
-    if (r->job->system && r->job->solver == JOB_GSL) {
-        job_refuse(r, v, "the solver \"gsl\" does not solve jobs with \"equations\"");
-        return err_hint(r->err, "remove \"solver\"");
-    }
     if (r->job->system || !job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
     job_refuse(r, v, "%s is solved point by point", r->job->ddz ? "z.ddz" : "a coupled drive");

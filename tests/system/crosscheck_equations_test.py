@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""crosscheck for jobs with "equations"."""
+"""crosscheck and "solver": "gsl" for jobs with "equations"."""
 
 import json
 import shutil
@@ -70,6 +70,13 @@ class Systems(House):
         self.assertIn("no reductions", answer["gsl_failure"])
         self.solve(job | {"events": {"kick": {"when": "t > 1", "set": {"u": "2*u"}}}})
         self.check(code=13)
+
+    def test_gsl_solves_a_whole_job(self):
+        rotation = {"equations": ["u' = i*k*u", "s' = abs(u)^2"], "start": {"u": 1, "s": 0}}
+        job = {"t": 5, "grid": {"k": [1, 2]}, "output": {"F": "re(u(5)) + s(2)"}, "solver": "gsl"}
+        self.solve(rotation | job)
+        np.testing.assert_allclose(np.load(self.path("out/F.npy")), np.cos([5, 10]) + 2, rtol=1e-9)
+        self.assertIn("GSL", self.client("check", "job.json", broker=False).stdout)
 
 
 if __name__ == "__main__":
