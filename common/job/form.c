@@ -275,7 +275,7 @@ static node_id insert_hill_equation(struct expr_graph *g, const struct job_formu
 
 /* Release 0.2.0 did not separate an equation with a constant that has lost many digits. The drive
  * tables of its unfinished jobs belong to the form that it chose. */
-static bool is_separated(const struct job *job, const struct equation *e)
+static bool has_accurate_constants(const struct equation *e)
 {
     bool *is_used = node_reachable(&e->graph, &e->root, 1), is_accurate = true;
     for (size_t n = 0; n < e->graph.count; n++) {
@@ -283,7 +283,12 @@ static bool is_separated(const struct job *job, const struct equation *e)
         is_accurate &= !is_used[n] || x->rounding <= ROUNDINGS_MAX * 0x1p-53 * fabs(x->value);
     }
     mem_free(is_used);
-    return (is_accurate || job->is_derived) && formula_fits(&e->graph, e->root);
+    return is_accurate;
+}
+
+static bool is_separated(const struct equation *e, bool is_new)
+{
+    return (is_new || has_accurate_constants(e)) && formula_fits(&e->graph, e->root);
 }
 
 /* w is first taken as a function of time. Then it is written out, so that its axes may be inner. */
@@ -295,14 +300,17 @@ static struct choice find_linear(const struct job *job)
     if (job->interpolation == JOB_COUPLED)
         return best;
     e.root = f->ddz != NULL ? formula_insert(&e.graph, f->ddz) : insert_hill_equation(&e.graph, f);
-    if (is_separated(job, &e))
+    /* With a period, 0.2.0 refused a ddz that it did not separate. */
+    bool is_new =
+        job->is_derived || (f->ddz != NULL && job_has_period(job) && !has_accurate_constants(&e));
+    if (is_separated(&e, is_new))
         best = find_best(job, &e);
     if (has_exact_w(job)) {
         node_id from = variable_node(&e.graph, VARIABLE_W), to = formula_insert(&e.graph, f->w);
         node_substitute(&e.graph, &e.root, 1, &from, &to, 1, &e.root);
         e.has_w = true;
     }
-    if (e.has_w && is_separated(job, &e))
+    if (e.has_w && is_separated(&e, is_new))
         keep_better(&best, find_best(job, &e));
     expr_graph_fini(&e.graph);
     return best;
