@@ -27,8 +27,8 @@ bool expand_is_due(const struct job *job, const struct result *result)
 
 bool expand_is_possible(const struct job *job)
 {
-    bool has_lots = job->series && job->times.count > OUTPUTS_LOT;
-    return job_is_plain(job) && !has_lots && !job->finds_period && !job_is_general(job) &&
+    bool is_long = job->series && job->times.count > LEAF_TIMES_MAX;
+    return job_is_plain(job) && !is_long && !job->finds_period && !job_is_general(job) &&
            job_may_interpolate(job) && job_rows(job) <= AXIS_MAX && job_columns(job) <= AXIS_MAX;
 }
 

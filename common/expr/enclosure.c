@@ -280,7 +280,8 @@ static void finish_errors(size_t n, struct enclosure a, struct enclosure b, cons
     int64_t is_unusual = 0;
     for (size_t i = 0; i < n; i++) {
         error[i] *= INFLATION;
-        is_unusual |= ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? 0 : -1;
+        is_unusual |=
+            ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? 0 : -1;
     }
     for (size_t i = 0; i < n && is_unusual != 0; i++) {
         if (isnan(f[i]))
@@ -295,7 +296,7 @@ static void finish_errors(size_t n, struct enclosure a, struct enclosure b, cons
 }
 
 static void propagate(enum node_op op, size_t n, struct enclosure a, struct enclosure b,
-                         const double *f, double *restrict error)
+                      const double *f, double *restrict error)
 {
     switch (op) {
     case NODE_ADD:

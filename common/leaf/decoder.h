@@ -46,6 +46,6 @@ int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const 
 const char *leaf_decoder_take_failure(struct leaf_decoder *e, uint64_t *point);
 
 /* A longer time series is never interpolated, and so never travels as leaves. */
-#define OUTPUTS_LOT 64
+#define LEAF_TIMES_MAX 64
 
 #endif

@@ -109,7 +109,7 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
         return estimate_declined("nu counts the zeros of a solution");
     if (ivp->requested == SWEEP_POINT || ivp->requested == SWEEP_PHASE)
         return estimate_declined("the job asks for single points");
-    if (count_series_times(ivp) > OUTPUTS_LOT)
+    if (count_series_times(ivp) > LEAF_TIMES_MAX)
         return estimate_declined("the time series is too long");
     double count = parts_estimate(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
                                   PARTS_REACH_FINE);

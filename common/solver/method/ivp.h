@@ -28,7 +28,7 @@ struct ivp {
     struct expr *start[2];   /* the initial conditions z and z', as expressions of (a, q) */
     struct outputs outputs;
     bool has_start_error, has_inexact_drive; /* see input_errors.h */
-    double from, last; /* the initial time and the last output time */
+    double from, last;                       /* the initial time and the last output time */
 
     double promised;  /* the job's tolerance */
     double tolerance; /* of the integration: tighter where powers of a matrix amplify errors */

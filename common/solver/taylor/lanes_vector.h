@@ -26,9 +26,9 @@
 #endif
 
 // NOLINTNEXTLINE(bugprone-macro-parentheses): g is declared
-#define UNROLLED(g, count) UNROLL for (__typeof__((count) + 0) g = 0; g < (count); g++)
+#define FOR_EACH(g, count) UNROLL for (__typeof__((count) + 0) g = 0; g < (count); g++)
 
-#define EACH   UNROLLED (g, FLIGHT)
+#define EACH   FOR_EACH (g, FLIGHT)
 #define GROUPS for (int at = 0; at < VECTORS; at += FLIGHT)
 
 static inline vector get(const double *row, int g)

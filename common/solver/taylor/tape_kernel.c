@@ -21,32 +21,32 @@ static inline void run_sum(const struct tape_code *c, const struct tape_term *te
         vector s[MANY];
         const struct tape_term *t = term;
         if (t == end)
-            UNROLLED (g, MANY)
+            FOR_EACH (g, MANY)
                 s[g] = all(0);
         else if (t->by == NULL)
-            UNROLLED (g, MANY)
+            FOR_EACH (g, MANY)
                 s[g] = get(t->row, at + g) * t->factor;
         else
-            UNROLLED (g, MANY)
+            FOR_EACH (g, MANY)
                 s[g] = get(t->row, at + g) * get(t->by, at + g);
         for (t++; t < end; t++)
             if (t->by == NULL)
-                UNROLLED (g, MANY)
+                FOR_EACH (g, MANY)
                     s[g] += get(t->row, at + g) * t->factor;
             else
-                UNROLLED (g, MANY)
+                FOR_EACH (g, MANY)
                     s[g] += get(t->row, at + g) * get(t->by, at + g);
         if (a == NULL) {
-            UNROLLED (g, MANY)
+            FOR_EACH (g, MANY)
                 put(to, at + g, s[g] *= scale);
             if (to2 != NULL)
-                UNROLLED (g, MANY)
+                FOR_EACH (g, MANY)
                     put(to2, at + g, s[g] * scale2);
         } else {
-            UNROLLED (g, MANY)
+            FOR_EACH (g, MANY)
                 put(to, at + g, s[g] *= scale * get(a, at + g));
             if (to2 != NULL)
-                UNROLLED (g, MANY)
+                FOR_EACH (g, MANY)
                     put(to2, at + g, s[g] * (scale2 * get(a, at + g)));
         }
     }
@@ -321,7 +321,7 @@ static void turn_pair(const struct tape_code *c)
     for (int at = 0; at < VECTORS; at += FEW) {
         vector x[FEW], y[FEW], x2[FEW], y2[FEW], e[FEW];
         const double *d = c->b, *oj = o, *sj = s;
-        UNROLLED (g, FEW) {
+        FOR_EACH (g, FEW) {
             x[g] = y[g] = x2[g] = y2[g] = all(0);
             e[g] = get(d, at + g);
         }
@@ -329,7 +329,7 @@ static void turn_pair(const struct tape_code *c)
             d += ROW;
             oj -= ROW;
             sj -= ROW;
-            UNROLLED (g, FEW) {
+            FOR_EACH (g, FEW) {
                 vector cosine = get(oj, at + g), sine = get(sj, at + g);
                 x[g] += e[g] * cosine;
                 y[g] += e[g] * sine;
@@ -338,7 +338,7 @@ static void turn_pair(const struct tape_code *c)
                 y2[g] += e[g] * sine;
             }
         }
-        UNROLLED (g, FEW) {
+        FOR_EACH (g, FEW) {
             put(s, at + g, (x[g] + e[g] * get(c->to2, at + g)) * c->scale);
             put(o, at + g, (y[g] + e[g] * get(c->to, at + g)) * -c->scale);
             put(s + ROW, at + g, x2[g]);

@@ -205,10 +205,10 @@ SPECIALISED void sum_state(const double *series, size_t lanes, int order, const 
                            int count, vector *sum, vector *slope)
 {
     const double *term = series + (size_t)order * lanes;
-    UNROLLED (g, count)
+    FOR_EACH (g, count)
         sum[g] = slope[g] = get(term, g) * step[g];
     while ((term -= lanes) > series)
-        UNROLLED (g, count) {
+        FOR_EACH (g, count) {
             sum[g] = (sum[g] + get(term, g)) * step[g];
             slope[g] = slope[g] * step[g] + sum[g]; /* term k enters k partial sums */
         }
@@ -220,7 +220,7 @@ static inline vector find_variation(const double *series, size_t lanes, vector s
                                     vector slope)
 {
     vector first = all(0);
-    UNROLLED (k, 4)
+    FOR_EACH (k, 4)
         first = (first + absolute(load(series, (size_t)(4 - k) * lanes))) * step;
     return larger(larger(absolute(sum), 0.125 * absolute(slope)), first);
 }
@@ -237,7 +237,7 @@ SPECIALISED void advance_group(struct system_work *w, size_t at, int count)
 {
     const size_t lanes = w->lanes, before = (size_t)(w->program.order - 1) * lanes;
     vector step[GROUP_MAX], power[GROUP_MAX], sum[GROUP_MAX], slope[GROUP_MAX];
-    UNROLLED (g, count) {
+    FOR_EACH (g, count) {
         step[g] = get(w->step + at, g);
         power[g] = raise_to(step[g], w->program.order - 1);
     }
@@ -245,7 +245,7 @@ SPECIALISED void advance_group(struct system_work *w, size_t at, int count)
         double *series = w->program.state[i] + at;
         const double *noise = w->program.rhs[i].noise;
         sum_state(series, lanes, w->program.order, step, count, sum, slope);
-        UNROLLED (g, count) {
+        FOR_EACH (g, count) {
             vector start = get(series, g), end = start + sum[g];
             vector last = absolute(get(series + before + lanes, g)) * step[g] +
                           0.25 * absolute(get(series + before, g));

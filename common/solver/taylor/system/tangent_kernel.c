@@ -25,7 +25,7 @@ static void inject_into_probes(struct system_work *w, size_t at)
             for (size_t first = 0; first < count; first += 4) {
                 double *v = w->tangent + first * next + place;
                 state = draw_bits(state);
-                UNROLLED (m, 4) {
+                FOR_EACH (m, 4) {
                     vector factor = (vector)(state << 16 * m >> 12 | 0x3ff0000000000000) - 1.5;
                     store(v, (size_t)m * next, load(v, (size_t)m * next) + local * factor);
                 }
@@ -39,7 +39,7 @@ static void inject_into_probes(struct system_work *w, size_t at)
 static inline vector dot(const vector *x, const vector *y, size_t count)
 {
     vector even = all(0), odd = all(0);
-    UNROLLED (c, count) {
+    FOR_EACH (c, count) {
         vector *sum = c % 2 == 0 ? &even : &odd;
         *sum = c < 2 ? x[c] * y[c] : *sum + x[c] * y[c];
     }
@@ -54,13 +54,13 @@ struct error_matrix {
 SPECIALISED void load_matrix(const double *tangent, const double *local, size_t lanes, size_t n,
                              struct error_matrix *a)
 {
-    UNROLLED (i, n) {
+    FOR_EACH (i, n) {
         vector own = load(local, i * lanes), size = own;
-        UNROLLED (m, n)
+        FOR_EACH (m, n)
             size += absolute(load(tangent, (m * n + i) * lanes));
         vector shrink = rough_reciprocal(size);
         a->scale[i] = reciprocal_binade(shrink);
-        UNROLLED (m, n)
+        FOR_EACH (m, n)
             a->row[i][m] = load(tangent, (m * n + i) * lanes) * shrink;
         a->row[i][n + i] = own * shrink;
     }
@@ -74,11 +74,11 @@ SPECIALISED void eliminate_row(struct error_matrix *a, size_t n, size_t i, doubl
     const vector *pivot = a->row[i];
     vector square = dot(pivot, pivot, n + i + 1) + 0x1p-200;
     vector norm = root(square), inverse = 1 / square;
-    UNROLLED (r, n) {
+    FOR_EACH (r, n) {
         vector entry = r == i ? keep(square > 0x1p-200, norm * a->scale[i]) : all(0);
         if (r > i) {
             vector share = dot(a->row[r], pivot, n + i) * inverse;
-            UNROLLED (c, n + i)
+            FOR_EACH (c, n + i)
                 a->row[r][c] -= share * pivot[c];
             a->row[r][n + i] = -share * pivot[n + i];
             entry = share * norm * a->scale[r];
@@ -98,7 +98,7 @@ SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t
     double *tangent = w->tangent + at;
     for (size_t u = 0; u < count; u++)
         load_matrix(tangent + u * WIDTH, w->local + at + u * WIDTH, lanes, n, &a[u]);
-    UNROLLED (i, n)
+    FOR_EACH (i, n)
         for (size_t u = 0; u < count; u++)
             eliminate_row(&a[u], n, i, tangent + i * n * lanes + u * WIDTH, lanes);
 }

@@ -16,7 +16,7 @@ struct pack_lanes {
     uint32_t lanes; /* those of both packs that are to be propagated */
 };
 
-#define FOR_PARTS(j) UNROLLED (j, PARTS)
+#define FOR_PARTS(j) FOR_EACH (j, PARTS)
 
 static inline pack load_pack(const double *row, const struct pack_lanes *s)
 {
@@ -87,14 +87,14 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
 {
     size_t lanes = w->lanes, next = w->state_count * lanes;
     const double *first = tangent_of(w, b->first, 0);
-    UNROLLED (u, pair) {
+    FOR_EACH (u, pair) {
         const struct pack_lanes s = x->place[u];
         pack *to = b->series + u;
         vector shrink[PARTS];
         FOR_PARTS (j)
             shrink[j] = find_shrink(w, b, s.at[j]);
         for (const double *row = first; row < first + next; row += lanes) {
-            UNROLLED (m, count)
+            FOR_EACH (m, count)
                 to[m * pair] = load_scaled(row + m * next, &s, shrink);
             to += x->terms * count * pair;
         }
@@ -117,10 +117,10 @@ SPECIALISED const pack *multiply_row(const struct function *f, const pack *entry
             size_t last = own <= k ? own - 1 : k;
             const pack *earlier = v - last * size;
             for (const pack *e = entry + last * pair; e > entry; e -= pair, earlier += size)
-                UNROLLED (j, count * pair)
+                FOR_EACH (j, count * pair)
                     sum[j] += e[j % pair] * earlier[j];
         }
-        UNROLLED (j, count * pair)
+        FOR_EACH (j, count * pair)
             sum[j] += entry[j % pair] * v[j];
         entry += own * pair;
     }
@@ -141,10 +141,10 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
         pack *to = order_k + size;
         for (const struct function *f = rhs; f < end; f++, to += terms * size) {
             pack sum[2 * TANGENT_BLOCK];
-            UNROLLED (j, count * pair)
+            FOR_EACH (j, count * pair)
                 sum[j] = (pack){0};
             entry = multiply_row(f, entry, order_k, terms, k, count, pair, sum);
-            UNROLLED (j, count * pair)
+            FOR_EACH (j, count * pair)
                 to[j] = sum[j] * factor;
         }
     }
@@ -175,7 +175,7 @@ struct term_sizes {
 SPECIALISED pack add_magnitudes(const pack *v, size_t count, size_t pair)
 {
     pack sum = pack_absolute(v[0]);
-    UNROLLED (m, count - 1)
+    FOR_EACH (m, count - 1)
         sum += pack_absolute(v[(m + 1) * pair]);
     return sum;
 }
@@ -248,11 +248,11 @@ SPECIALISED void sum_series(const pack *series, size_t terms, size_t count, size
                             const pack *step, pack *sum)
 {
     const pack *term = series + (terms - 1) * count * pair;
-    UNROLLED (j, count * pair)
+    FOR_EACH (j, count * pair)
         sum[j] = term[j];
     while (term > series) {
         term -= count * pair;
-        UNROLLED (j, count * pair)
+        FOR_EACH (j, count * pair)
             sum[j] = sum[j] * step[j % pair] + term[j];
     }
 }
@@ -274,7 +274,7 @@ SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
     const pack *series = b->series;
     vector scale[2][PARTS];
     pack step[2];
-    UNROLLED (u, pair) {
+    FOR_EACH (u, pair) {
         step[u] = load_pack(w->step, &place[u]);
         FOR_PARTS (j)
             scale[u][j] = reciprocal_binade(find_shrink(w, b, place[u].at[j]));
@@ -283,7 +283,7 @@ SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
         pack end[2 * TANGENT_BLOCK];
         sum_series(series, terms, count, pair, step, end);
         series += terms * count * pair;
-        UNROLLED (i, count * pair) {
+        FOR_EACH (i, count * pair) {
             vector part[PARTS];
             unpack(end[i], part);
             FOR_PARTS (j)
