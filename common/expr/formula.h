@@ -99,5 +99,7 @@ int formula_compile(const struct formula *f, const struct formula_context *conte
 
 /* Returns the value of a formula that has no variables but those of the bindings, else NaN. */
 double formula_evaluate(const struct formula *f, struct formula_bindings bindings);
+/* Returns a bound on the rounding error of that value. */
+double formula_rounding(const struct formula *f, struct formula_bindings bindings);
 
 #endif

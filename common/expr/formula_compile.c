@@ -270,6 +270,18 @@ double formula_evaluate(const struct formula *f, struct formula_bindings binding
     return value;
 }
 
+double formula_rounding(const struct formula *f, struct formula_bindings bindings)
+{
+    const struct formula_context context = {.bindings = bindings};
+    struct expr *e;
+    double value, rounding;
+    if (formula_compile(f, &context, &e, NULL) != 0)
+        return (double)NAN;
+    expr_eval_grad(e, 1, NULL, &value, NULL, &rounding);
+    expr_destroy(e);
+    return rounding;
+}
+
 struct formula_binding *formula_bindings_prepend(struct formula_binding first,
                                                  struct formula_bindings others)
 {

@@ -100,6 +100,8 @@ static bool evaluate_numbers(struct job_instance *x, const struct job *job)
         *number = formula_evaluate(job->numbers[i].formula, axes);
         if (isnan(*number))
             return false;
+        if (skip_prefix(job->numbers[i].path, "y.start") != NULL)
+            x->y_start_error[number - x->y_start] = formula_rounding(job->numbers[i].formula, axes);
     }
     if (!job->times.listed) {
         x->times.values = NULL;

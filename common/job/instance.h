@@ -10,6 +10,7 @@ struct job_instance {
     struct formula_binding axis[JOB_AXES_MAX]; /* the outer axes */
     size_t axis_count;
     double y_from, y_to, y_start[JOB_VARIABLES_MAX], w_from, w_to, period;
+    double y_start_error[JOB_VARIABLES_MAX]; /* from rounding, if it depends on axes */
     struct job_values times;
     const double *table_t, *table_w, *table_error, *breaks;
 

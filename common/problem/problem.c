@@ -123,6 +123,7 @@ static void take_job(struct problem *p, const struct job *job)
     };
     memcpy(p->bindings, numbers->axis, sizeof numbers->axis);
     memcpy(p->spec.y_start, numbers->y_start, sizeof numbers->y_start);
+    memcpy(p->spec.y_start_error, numbers->y_start_error, sizeof numbers->y_start_error);
 }
 
 int problem_init(struct problem *p, const struct job *job, const double *at, struct err *err)

@@ -79,6 +79,7 @@ static int integrate_system(struct builder *b, struct err *err)
     const char *path = strcmp(spec->y_names[0], "y") == 0 ? "y.ddy" : "y.system";
     int rc = 0;
     memcpy(system.start, spec->y_start, sizeof system.start);
+    memcpy(system.start_error, spec->y_start_error, sizeof system.start_error);
     y->count = spec->y_count;
     for (size_t i = 0; i < y->count; i++)
         y->names[i] = spec->y_names[i];
@@ -124,6 +125,7 @@ static int integrate_y(struct builder *b, struct err *err)
                                   .from = spec->y_from,
                                   .to = spec->w_to,
                                   .start = {spec->y_start[0], spec->y_start[1]},
+                                  .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
                                   .stops = b->breaks.t,
                                   .stop_count = b->breaks.count};
     if (rc == 0)

@@ -54,6 +54,7 @@ struct sweep_spec {
     const char *const *y_names;           /* a function of t and all of them; f is NULL */
     size_t y_count;
     double y_from, y_to, y_start[Y_VARIABLES_MAX];
+    double y_start_error[Y_VARIABLES_MAX]; /* rounding of the expressions of y_start */
 
     const struct formula *w; /* of t, y, dy; NULL when there is a table */
     double w_from, w_to;

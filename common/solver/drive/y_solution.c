@@ -202,12 +202,15 @@ double y_solution_find_loss(const struct y_solution *s)
 int y_solution_build(struct y_solution *s, const struct y_equation *equation, struct err *err)
 {
     struct y_solution check = {0};
+    struct y_equation perturbed = *equation;
+    for (int i = 0; i < 2; i++)
+        perturbed.start[i] += equation->start_error[i];
     s->count = 2;
     s->names[0] = "y";
     s->names[1] = "dy";
     int rc = integrate(s, equation, REACH, err);
     if (rc == 0)
-        rc = integrate(&check, equation, CHECK, err);
+        rc = integrate(&check, &perturbed, CHECK, err);
     if (rc == 0)
         y_solution_compare(s, &check, equation->gauss, 2);
     y_solution_fini(&check);

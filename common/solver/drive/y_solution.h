@@ -23,6 +23,7 @@ struct y_equation {
     void *arg;
     double from, to;
     double start[2];     /* y, y' at `from` */
+    double start_error[2];
     const double *stops; /* jumps and kinks of f; see curve_build */
     size_t stop_count;
 };

@@ -432,6 +432,8 @@ static int integrate_once(struct y_solution *s, const struct y_system *system, e
                     .near = 4 * DBL_EPSILON * fmax(fabs(system->from), fabs(system->to)),
                     .breaks = breaks};
     memcpy(r.now, system->start, sizeof r.now);
+    for (size_t k = 0; purpose == CHECK && k < s->count; k++)
+        r.low[k] = system->start_error[k];
     for (int i = 0; i < GAUSS_MAX; i++)
         for (int j = 0; j < GAUSS_MAX; j++)
             r.once[j][i] = system->gauss->once[i][j];

@@ -14,7 +14,7 @@
 struct y_system {
     const struct gauss *gauss;           /* 16 points */
     struct expr *rates[Y_VARIABLES_MAX]; /* of t and the variables */
-    double start[Y_VARIABLES_MAX];
+    double start[Y_VARIABLES_MAX], start_error[Y_VARIABLES_MAX];
     double from, to;
     struct breaks *breaks; /* where steps end; crossings are added */
     size_t segments_most;  /* of a draft, after ... */

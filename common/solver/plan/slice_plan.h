@@ -20,7 +20,7 @@ struct slice_plan;
  * `table` may be NULL. Otherwise it is the result of slice_plan_encode_drive on another machine,
  * and replaces the drive so that both machines compute the same bits. A table that is damaged, or
  * differs from this machine's drive by more than its error, gives ERR_OTHER. */
-int slice_plan_create(const struct sweep_spec *spec, const struct drive_table *table,
+int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
                       struct slice_plan **out, struct err *err);
 void slice_plan_destroy(struct slice_plan *plan);
 

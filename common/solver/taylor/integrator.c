@@ -63,6 +63,7 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
         .force = {spec->force[0], spec->force[1], spec->force[2]},
         .y_from = spec->y_from,
         .y_start = {spec->y_start[0], spec->y_start[1]},
+        .y_start_error = {spec->y_start_error[0], spec->y_start_error[1]},
         .from = spec->times[0],
         .tolerance = spec->tolerance,
         .background_lost = ivp->drive->background_lost,

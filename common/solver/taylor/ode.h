@@ -31,7 +31,7 @@ struct ode_spec {
     const struct formula *w;               /* coupled: of t, y, dy; NULL: ode_take_drive gives it */
     const struct formula *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
     const struct formula *force[3];        /* the same; NULL: 0 */
-    double y_from, y_start[2];
+    double y_from, y_start[2], y_start_error[2];
     double from, tolerance;
     double background_lost; /* see struct drive */
     const double *breaks; /* times at which steps end, increasing */

@@ -50,6 +50,7 @@ static int bring_y(struct flow *f, struct ode *o, const struct ode_spec *spec, s
     long steps = 0;
     r->z[0] = spec->y_start[0];
     r->dz[0] = spec->y_start[1] * o->unit;
+    ode_work_add_error(f->errors, 0, spec->y_start_error[0], spec->y_start_error[1] * o->unit);
     f->errors->size[0] = fmax(fabs(r->z[0]), DBL_MIN);
     f->errors->share[0] = 0x1p-56;
     f->errors->speed[0] = fmax(fabs(r->dz[0]), DBL_MIN);
