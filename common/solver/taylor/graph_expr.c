@@ -389,14 +389,32 @@ static int whole_power(struct graph *g, int x, int power)
 /* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
  * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
  */
+static void mark_rise(struct graph *g, int x, int d, int twice_n)
+{
+    int sum = graph_add(g, add_square(g, x), d), one = graph_constant(g, 1);
+    int log = add_function(g, elementary_log, sum, graph_divide(g, one, sum));
+    add_mark(g, GRAPH_RISE, graph_multiply(g, twice_n, log));
+}
+
 static void mark_power(struct graph *g, int x, double n)
 {
     if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
-    int sum = graph_add(g, add_square(g, x), add_constant(g, exp(-2 * POWER_LESS / n)));
-    int one = graph_constant(g, 1);
-    int log = add_function(g, elementary_log, sum, graph_divide(g, one, sum));
-    add_mark(g, GRAPH_RISE, graph_multiply(g, add_constant(g, 2 * n), log));
+    int d = add_constant(g, exp(-2 * POWER_LESS / n));
+    mark_rise(g, x, d, add_constant(g, 2 * n));
+}
+
+/* The same for an exponent that differs between points. The mark is 0 where that is low. */
+static void mark_variable_power(struct graph *g, int x, int n)
+{
+    if (g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+        return;
+    int lowest = graph_constant(g, POWER_SEEN), excess = graph_subtract(g, n, lowest);
+    int is_high = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
+    int limited = graph_add(g, lowest, graph_multiply(g, is_high, excess));
+    int d = make_exp(g, graph_divide(g, graph_constant(g, -2 * POWER_LESS), limited), GRAPH_NONE);
+    int twice_n = graph_add(g, n, n);
+    mark_rise(g, x, d, graph_multiply(g, is_high, twice_n));
 }
 
 static int make_powi(struct graph *g, int x, int y)
@@ -413,6 +431,8 @@ static int make_pow(struct graph *g, int x, int y)
     double twice = 2 * n.value;
     if (n.op == GRAPH_CONSTANT)
         mark_power(g, x, n.value);
+    else if (n.degree == 0)
+        mark_variable_power(g, x, y);
     if (n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice)) {
         int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
         if (power != fabs(n.value))
