@@ -70,6 +70,14 @@ class Pitfalls(unittest.TestCase):
         chart, _ = solve(ddz=ddz, a=[1.5], q=[1], period="2*pi", output=["trace"])
         self.assert_covers(chart, "trace", 0, "7.78116831981411")
 
+    def test_a_function_without_the_declared_period(self):
+        job = {"W": np.cos, "q": [0.5], "a": [0.25], "output": "mu"}
+        with self.assertRaisesRegex(hs.JobError, "not periodic"):
+            solve("x'' = -(a + q*W(t))*x", period=np.pi, **job)
+        chart, said = solve("x'' = -(a + q*W(t))*x", period=2 * np.pi, **job)
+        self.assertAlmostEqual(chart["mu"].item(), 0.226727, 5)
+        self.assertEqual(said, [])
+
     def test_times_as_expressions(self):
         chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
         for index in range(2):

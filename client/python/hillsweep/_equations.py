@@ -179,6 +179,14 @@ class EquationsWriter(Writer):
         elif start is not None:
             raise type_error("start", "a dictionary", start, 'write start={"x": 1, "x\'": 0}')
 
+    def _covers_one_period(self) -> bool:
+        """Whether the job has no times, and the same period at all points."""
+        first, last = self._find_range("t", self.job.get("t", [0]))
+        if first != last or self.job.get("period", "find") == "find":
+            return False
+        shortest, longest = self._evaluate("period", self.job["period"])
+        return shortest == longest
+
     def _find_sampling_span(self) -> Span:
         """The times that the job covers, or one period if it has no times."""
         first, last = sorted(self._find_range("t", self.job.get("t", [0])))
@@ -237,6 +245,7 @@ class EquationsWriter(Writer):
         if not is_function(drive.get("is")):
             return drive
         check_signature(path, drive["is"], "t")
+        is_one_period = "t" not in drive and self._covers_one_period()
         if "t" in drive:
             first, last = self._find_range(f"{path}.t", drive.pop("t"))
             span = Span(
@@ -245,6 +254,6 @@ class EquationsWriter(Writer):
         else:
             span = self._find_sampling_span()
         try:
-            return sample_drive(drive, span.first, span.last, span.tolerance, False)
+            return sample_drive(drive, span.first, span.last, span.tolerance, is_one_period)
         except JobError as e:
             raise job_error(path, e.text, e.hint) from None
