@@ -29,6 +29,7 @@
 #define MODEL_VALUE_NS   15
 #define MODEL_STEPS_MAX  20e6
 #define MODEL_FLOQUET_NS 2000
+#define MODEL_STEP_ERROR 5e-15 /* the least that a step adds to the stated relative error */
 
 #define GENERAL_SETUP_NS   1e6 /* with its trial points */
 #define GENERAL_STEP_NS    75
@@ -390,6 +391,14 @@ static struct work describe_job(const struct route *r, double slices, double poi
 
 enum { GRID_SAMPLES = 8 };
 
+/* The Hill methods have smaller rounding errors, so they keep a job whose tolerance the model plan
+ * cannot reach. */
+static double estimate_alternative_ns(const struct route *r, const struct work *w)
+{
+    bool is_too_tight = MODEL_STEP_ERROR * count_taylor_steps(r, w) > r->model->tolerance;
+    return is_too_tight && !r->slicing.is_general ? (double)INFINITY : estimate_model_ns(r, w);
+}
+
 /* The first and the last point, and others on a lattice with irrational steps. */
 static void sample_grid(struct router *r, const struct model_axis *axis, size_t i, double *scale)
 {
@@ -409,7 +418,7 @@ bool route_prefers_model(const struct route *r, const struct model_axis *axis)
     w.rows = sqrt(w.points / w.slices);
     for (size_t i = 0; i < GRID_SAMPLES; i++) {
         sample_grid(router, axis, i, w.scale);
-        model_ns += estimate_model_ns(r, &w) / GRID_SAMPLES;
+        model_ns += estimate_alternative_ns(r, &w) / GRID_SAMPLES;
         slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
     }
     router_destroy(router);
@@ -433,7 +442,8 @@ bool router_prefers_model(struct router *r, const double *point, bool shares_sli
 {
     struct work w = describe_job(r->route, 1, (double)total);
     evaluate_scales(r, point, w.scale);
-    double model_ns = estimate_model_ns(r->route, &w), slices_ns = estimate_slices_ns(r->route, &w);
+    double model_ns = estimate_alternative_ns(r->route, &w);
+    double slices_ns = estimate_slices_ns(r->route, &w);
     if (!shares_slice || total >= EXPECTED_CALLS * HILL_NARROW || r->route->slicing.is_general ||
         !(slices_ns < SHARED_SETUP_MAX_NS))
         return model_ns < slices_ns;
@@ -446,5 +456,5 @@ bool router_prefers_model_curve(struct router *r, const double *point, size_t co
     struct work w = {.slices = 1, .points = 1, .times = (double)count};
     evaluate_scales(r, point, w.scale);
     w.scale[SCALE_END] = end;
-    return estimate_model_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
+    return estimate_alternative_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
 }
