@@ -7,7 +7,7 @@
  *
  * Up to two axes can be these parameters. Each value of any other axis has a slice of its own. The
  * equation is separated for each choice of two axes, and the choice with the most points per slice
- * is kept. Stored jobs rely on that choice: it decides job_is_plain. */
+ * is kept. */
 #include "common/job/internal.h"
 
 #include "common/job/formulas.h"

@@ -135,11 +135,13 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
     size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
     if (start > len)
         return err_set(err, ERR_OTHER, "the job's drive table is truncated");
-    if (s->plan->grid == PLAN_MODEL) /* it needs none, but an earlier version may have stored one */
-        return 0;
     if (!s->plan->shared || job_has_equations(s->job))
-        return len == sizeof count ? 0 : err_set(err, ERR_OTHER, "the job has no drive table");
-    return make_plan(s, &(struct drive_table){bytes + start, len - start}, err);
+        return 0;
+    struct err misfit = {0};
+    if (make_plan(s, &(struct drive_table){bytes + start, len - start}, &misfit) == 0 ||
+        (misfit.code != ERR_NO_MEMORY && misfit.code != ERR_CANCELLED))
+        return 0;
+    return err_set(err, misfit.code, "%s", misfit.text);
 }
 
 /* A piece that begins or ends within a row of its tile is up to three rectangles. */

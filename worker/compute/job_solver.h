@@ -30,8 +30,9 @@ const struct job *job_solver_job(const struct job_solver *s); /* NULL before it 
 const struct buf *
 job_solver_table(const struct job_solver *s); /* the drive table of PROTOCOL.md, section 7 */
 
-/* Takes the values of the job's own table. -1 when it is malformed or differs by more than its
- * error (ERR_OTHER). */
+/* Takes the drive from the job's stored table. A table that does not fit this plan is ignored: an
+ * earlier release may have written the equation in another form, and all workers of one release
+ * compute the same drive. Returns -1 if the table is truncated (ERR_OTHER). */
 int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct err *err);
 
 enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
