@@ -8,12 +8,15 @@
 
 #define LOG_TOLERANCE_MIN  (-53.0)
 #define LOG_MARK_TOLERANCE (-20.0)
-#define LOG_SHORT_RUN      4.0    /* log2 of the steps for which log_tolerance is meant */
-#define RUN_EXPONENT       1.5    /* the global error grows as this power of the number of steps */
-#define LOG_DIAGONAL_MAX   2.5    /* of the step times a diagonal entry of the Jacobian */
-#define LOG_LAST_TERM      (-7.0) /* of the tangents; it is also at most 1 / (4 steps) */
-#define LOG_SINGLE_STEPS   12     /* longer runs amplify the rounding errors of single precision */
-#define SINGLE_STEP_MAX    16     /* time units; in longer steps the last terms could underflow */
+#define LOG_SHORT_RUN      4.0     /* log2 of the steps for which log_tolerance is meant */
+#define RUN_EXPONENT       1.5     /* the global error grows as this power of the number of steps */
+#define LOG_RUN_MAX        32.0    /* log2 of more steps than any run may take */
+#define RUN_MEMORY         16      /* steps over which the length of a run is averaged */
+#define LOG_LONG_STEPS     (-36.0) /* log2 of the local tolerance above which steps are long */
+#define LOG_DIAGONAL_MAX   2.5     /* of the step times a diagonal entry of the Jacobian */
+#define LOG_LAST_TERM      (-7.0)  /* of the tangents; it is also at most 1 / (4 steps) */
+#define LOG_SINGLE_STEPS   12      /* longer runs amplify the rounding errors of single precision */
+#define SINGLE_STEP_MAX    16      /* time units; in longer steps the last terms could underflow */
 #define STATE_MAX          1e290
 
 /* ---- step size ---- */
@@ -99,13 +102,27 @@ static void find_log_step(struct system_work *w, size_t at)
 }
 
 /* The truncation error of the tangents accumulates, so longer runs need a higher order. So
- * does a linear system, whose steps span more radians. */
-static vector choose_tangent_order(const struct system_work *w, vector log_steps)
+ * does a linear system, whose steps span more radians. The tangent of a Lyapunov exponent needs
+ * more digits, and would shorten the long steps of a loose tolerance if its order were low. */
+static vector choose_tangent_order(const struct system_work *w, vector log_steps, vector tolerance)
 {
-    vector order = all(w->tangent_count > w->error_tangents ? 12 : w->program.is_linear ? 10 : 8);
+    vector order = all(w->program.is_linear ? 10 : 8);
+    if (w->tangent_count > w->error_tangents)
+        order = choose(tolerance > LOG_LONG_STEPS, all(18), all(12));
     order = choose(log_steps > 9, larger(order, all(12)), order);
-    order = choose(log_steps > 12, all(16), order);
+    order = choose(log_steps > 13, larger(order, all(16)), order);
     return smaller(choose(log_steps > 15, all(20), order), all(w->program.order - 2));
+}
+
+/* Updates log2 of the expected number of steps, as a moving average. A single short step thus
+ * changes neither the tolerance nor the order, which all lanes would have to compute. */
+static void estimate_run(struct system_work *w, size_t at)
+{
+    vector span = load(w->span, at) * reciprocal_binade(load(w->program.unit, at));
+    vector now = rough_log2(span) - load(w->natural_step, at), mean = load(w->log_steps, at);
+    now = smaller(larger(now, all(0)), all(LOG_RUN_MAX));
+    store(w->log_steps, at,
+          choose(load(w->steps, at) < RUN_MEMORY, now, mean + (now - mean) * (1.0 / RUN_MEMORY)));
 }
 
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
@@ -113,19 +130,18 @@ static vector choose_tangent_order(const struct system_work *w, vector log_steps
 static void adapt_to_run(struct system_work *w, size_t at)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
-    vector span = load(w->span, at) * reciprocal_binade(load(w->program.unit, at));
-    vector log_steps = rough_log2(span) - log_step;
+    vector log_steps = load(w->log_steps, at);
     vector excess = keep(~lane_mask(w->untracked, at), larger(log_steps - LOG_SHORT_RUN, all(0)));
     vector tolerance = larger(base - RUN_EXPONENT * excess, all(LOG_TOLERANCE_MIN));
     log_step += (tolerance - base) * reciprocal[w->program.order - 1];
     store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
     store(w->local_tolerance, at, rough_exp2(tolerance));
-    vector order = choose_tangent_order(w, log_steps);
+    vector order = choose_tangent_order(w, log_steps, tolerance);
     store(w->tangent_order, at, order);
     store(w->log_last_term, at,
           larger(smaller(all(LOG_LAST_TERM), -2 - log_steps), 2 - 1.5 * order));
     vector steps = load(w->steps, at);
-    bits is_long = (log_steps > LOG_SINGLE_STEPS) | (steps > 1 << LOG_SINGLE_STEPS);
+    bits is_long = (log_steps > LOG_SINGLE_STEPS + 1) | (steps > 1 << LOG_SINGLE_STEPS);
     w->fit_single &= ~(find_lanes(is_long) << at);
     w->unchecked |= find_lanes(steps >= load(w->stiffness_check, at)) << at;
 }
@@ -172,6 +188,8 @@ static uint32_t choose_steps(struct system_work *w)
     w->unchecked = 0;
     FOR_VECTORS (at, w, w->live)
         find_log_step(w, at);
+    FOR_VECTORS (at, w, w->live)
+        estimate_run(w, at);
     FOR_VECTORS (at, w, w->live)
         adapt_to_run(w, at);
     FOR_VECTORS (at, w, w->live)

@@ -412,7 +412,7 @@ static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, ui
     FOR_VECTORS (vector_at, w, own)
         shortened |= shorten_steps(w, vector_at, lanes);
     run_blocks(w, &x, STAGE_SUM);
-    for (size_t u = 0; u < x.pair; u++)
+    for (size_t u = 0; w->error_tangents > 0 && u < x.pair; u++)
         if (((w->observed & own) >> x.place[u].at[0] & ((1U << PARTS * WIDTH) - 1)) != 0)
             find_step_errors(w, &x, u);
     return shortened;

@@ -90,6 +90,7 @@ struct system_work {
     tape_row end_error;       /* of the time of the last discontinuity */
     tape_row stop;            /* the next breakpoint, or the final time */
     tape_row span, steps;     /* the length of the integration, and the steps so far */
+    tape_row log_steps;       /* log2 of the expected number of all steps */
     tape_row log_tolerance;   /* log2 of the relative local tolerance for a short run, ... */
     tape_row local_tolerance; /* ... and that of this step */
     tape_row tangent_order;
