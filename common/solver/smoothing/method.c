@@ -5,9 +5,6 @@
 #include "common/solver/smoothing/table_fit.h"
 #include <string.h>
 
-/* Of the tolerance. The rest is for the growth of the errors, and the number of steps in a run. */
-#define RIPPLE_SHARE 0x1p-11
-
 enum { SMOOTHED, ORIGINAL, VARIANTS };
 enum { RETRY_POINTS = 256, RETRY_VALUES = 1 << 19 }; /* limits of a batch */
 
@@ -96,8 +93,7 @@ static struct model *smooth_tables(const struct model *original)
     struct model *m = model_copy(original);
     bool *is_integrated = find_integrated_tables(m), has_changed = false;
     for (size_t i = 0; i < m->table_count; i++)
-        has_changed |=
-            is_integrated[i] && table_fit_runs(&m->table[i], RIPPLE_SHARE * m->tolerance);
+        has_changed |= is_integrated[i] && table_fit_runs(&m->table[i], m->tolerance);
     mem_free(is_integrated);
     if (has_changed)
         return m;

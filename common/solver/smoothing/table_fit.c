@@ -23,6 +23,9 @@ static_assert(TERMS == GAUSS_MAX, "one term for each Gauss point");
 /* The largest residual of a piece, and of its integral, over the largest at the samples. */
 #define BETWEEN_SAMPLES 2.0
 
+/* Of the tolerance. The rest is for the growth of the errors, and the number of steps in a run. */
+#define RIPPLE_SHARE 0x1p-11
+
 #define COMFORTABLE 0x1p-8 /* of the largest ripple */
 
 struct fitter {
@@ -222,8 +225,9 @@ static bool fit_table(struct fitter *f)
     return true;
 }
 
-bool table_fit_runs(struct model_table *table, double share)
+bool table_fit_runs(struct model_table *table, double tolerance)
 {
+    const double share = RIPPLE_SHARE * tolerance;
     struct fitter f = {table, *table, .capacity = table->pieces / SAVING_MIN, .share = share};
     if (table->pieces < 2 * (size_t)RUN_MIN || table->terms > SAMPLES)
         return false;

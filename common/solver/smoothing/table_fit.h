@@ -7,10 +7,10 @@
  * oscillates about zero, so its integral is far smaller than the residual times the length of the
  * run. The new table records bounds of both, as `error` and `ripple`.
  *
- * A run is accepted if its ripple is at most `share` times its length times its largest value. The
- * first and the last piece are kept, and with them the values outside the table. */
+ * A run is accepted if its ripple is small beside the tolerance times its length times its largest
+ * value. The first and the last piece are kept, and with them the values outside the table. */
 
 /* Returns false, and leaves the table as it is, unless that saves most of the pieces. */
-bool table_fit_runs(struct model_table *table, double share);
+bool table_fit_runs(struct model_table *table, double tolerance);
 
 #endif
