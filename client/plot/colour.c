@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define COLOURS 256
-#define PALE    0.25 /* the part of the blues that the chaos map uses */
+#define PALE    0.25 /* how far the chaos map's blues darken, relative to its reds */
 
 /* clang-format off */
 static const uint32_t VIRIDIS[COLOURS] = {
@@ -96,11 +96,22 @@ static struct rgb of_oklab(double light, double a, double b)
     };
 }
 
-/* The chroma is a cubic that stays inside sRGB for both hues. */
+/* Lightness falls linearly from end to end. The chroma rises steeply from the neutral middle, so
+ * that small values show their sign, and falls toward the ends to stay inside sRGB. */
 static struct rgb blues_reds(double x)
 {
-    const double pi = 3.14159265358979323846, middle = 0.97, end = 0.32;
+    const double pi = 3.14159265358979323846, lightest = 0.92, darkest = 0.3, rise = 0.15;
     double side = 2 * x - 1, s = fabs(side);
+    double chroma = tanh(s / rise) * (side < 0 ? 0.13 - 0.09 * s * s : 0.16 - 0.06 * s);
+    double hue = (side < 0 ? 240 : 36) * pi / 180;
+    return of_oklab(lightest + (darkest - lightest) * x, chroma * cos(hue), chroma * sin(hue));
+}
+
+/* Pale blues below the middle, darkening reds above. The chroma is a cubic inside sRGB. */
+static struct rgb chaos(double x)
+{
+    const double pi = 3.14159265358979323846, middle = 0.97, end = 0.32;
+    double side = 2 * x - 1, s = side < 0 ? -PALE * side : side;
     double chroma = s * (0.36 + s * (0.018 - 0.284 * s));
     double hue = (side < 0 ? 255 : 36) * pi / 180;
     return of_oklab(middle + (end - middle) * s, chroma * cos(hue), chroma * sin(hue));
@@ -136,7 +147,7 @@ struct rgb colour_at(enum colour_map map, double x)
     if (map == COLOUR_BLUES_REDS)
         return blues_reds(x);
     if (map == COLOUR_CHAOS)
-        return blues_reds(x < 0.5 ? 0.5 - PALE * (0.5 - x) : x);
+        return chaos(x);
     if (map == COLOUR_STABILITY)
         return stability(x);
     uint32_t c = (map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)];

@@ -8,14 +8,15 @@
  *
  * viridis (van der Walt and Smith 2015) and cividis (Nunez, Anderton and Renslow 2018, PLoS ONE 13
  * e0199239) are matplotlib's tables (CC0), for values of one sign. blues-reds is for values about a
- * middle: neutral there, its lightness falls linearly and alike on both sides (Oklab, Ottosson
- * 2020), along a blue and an orange-red that every kind of colour vision tells apart.
+ * middle: it runs from a light blue through a neutral grey to a dark red, hues that every kind of
+ * colour vision tells apart. Its lightness falls linearly (Oklab, Ottosson 2020), so the sign of a
+ * value survives in greyscale.
  *
  * The stability map colours unstable points. It is blue below its middle and red above, and each
  * of its colours has a luminance contrast of at least 3:1 with COLOUR_STABLE.
  *
- * The chaos map is for Lyapunov exponents. It is blues-reds with pale blues only, so that regular
- * motion is light and chaos is dark in greyscale too. */
+ * The chaos map is for Lyapunov exponents. It is white in the middle and has only pale blues, so
+ * that regular motion is light and chaos is dark in greyscale too. */
 
 enum colour_map {
     COLOUR_VIRIDIS,

@@ -9,6 +9,7 @@
 #define BOTH_SIGNS   0.04 /* the smaller side over the larger one */
 #define LARGE_TRACE  20   /* over its stable level: beyond it a trace is logarithmic */
 #define DEEPEST      1e-4 /* the lower end of a logarithmic scale, of the lowest quarter's size */
+#define STABLE_PART  0.25 /* the most negative growth rate on the bar, over the largest one */
 
 static int by_size(const void *a, const void *b)
 {
@@ -117,6 +118,9 @@ void shade_choose(double *values, size_t n, const struct shade_wish *wish, struc
         out->low = -1;
         out->high = 1;
     }
+    /* All negative growth rates have one colour, so they get only a short part of the bar. */
+    if (out->criterion.kind == CRITERION_GROWTH && !wish->has_range && out->high > 0)
+        out->low = fmax(out->low, -STABLE_PART * out->high);
     open_up(&out->low, &out->high);
     struct scale *s = &out->scale;
     s->kind = is_flag ? SCALE_LINEAR : kind_of(out, &l, wish);

@@ -306,6 +306,11 @@ static void colours_follow_the_values(void **state)
     assert_near(s.scale.linear, 1, 1e-12);
     s = chosen(rates, 6, nothing);
     assert_int_equal(s.scale.kind, SCALE_LINEAR);
+    double damped[] = {-9, -5, -3, 1, 2, 4};
+    const struct criterion mu = {.kind = CRITERION_GROWTH, .decisive = true};
+    s = chosen(damped, 6, (struct shade_wish){.criterion = mu});
+    assert_near(s.scale.hi, 4, 0); /* the fastest growth is darkest, however fast the decay */
+    assert_near(s.low, -1, 0);
     s = chosen(grown, 5, nothing);
     assert_int_equal(s.scale.kind, SCALE_LOG);
     s = chosen(grown, 5, (struct shade_wish){.has_scale = true, .scale = SCALE_LINEAR});

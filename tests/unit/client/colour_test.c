@@ -50,18 +50,17 @@ static void sequential_maps_rise_evenly(void **state)
     }
 }
 
-static void the_diverging_map_is_even_on_both_sides(void **state)
+static void the_diverging_map_keeps_the_sign_in_grey(void **state)
 {
     (void)state;
-    double middle = light_at(COLOUR_BLUES_REDS, 0.5);
     struct rgb neutral = colour_at(COLOUR_BLUES_REDS, 0.5);
-    assert_true(middle > 94 && neutral.r == neutral.g && neutral.g == neutral.b);
-    for (int i = 1; i <= 16; i++) {
-        double x = i / 32.0, below = light_at(COLOUR_BLUES_REDS, 0.5 - x);
-        double above = light_at(COLOUR_BLUES_REDS, 0.5 + x);
-        assert_true(fabs(below - above) < 5);
-        assert_true(below < light_at(COLOUR_BLUES_REDS, 0.5 - x + 1 / 32.0));
-        assert_true(above < light_at(COLOUR_BLUES_REDS, 0.5 + x - 1 / 32.0));
+    assert_true(neutral.r == neutral.g && neutral.g == neutral.b);
+    double first = light_at(COLOUR_BLUES_REDS, 0), all = first - light_at(COLOUR_BLUES_REDS, 1);
+    assert_true(all > 60);
+    for (int i = 1; i <= 32; i++) {
+        double light = light_at(COLOUR_BLUES_REDS, i / 32.0);
+        assert_true(light < light_at(COLOUR_BLUES_REDS, (i - 1) / 32.0));
+        assert_true(fabs(light - (first - all * i / 32)) < 5);
     }
 }
 
@@ -126,7 +125,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sequential_maps_rise_evenly),
-        cmocka_unit_test(the_diverging_map_is_even_on_both_sides),
+        cmocka_unit_test(the_diverging_map_keeps_the_sign_in_grey),
         cmocka_unit_test(both_signs_differ_for_every_vision),
         cmocka_unit_test(ends_and_what_is_no_number),
         cmocka_unit_test(names),
