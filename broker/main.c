@@ -23,8 +23,9 @@ static const struct option_spec OPTIONS[] = {
      "refuse jobs that would take more processor hours than this (default 100000)"},
     {"keep", 0, "TIME", "delete jobs and their results this long after they have ended: 30d, 12h"},
     {"leaves", 0, "auto|all|none",
-     "which results workers may send as polynomials (default auto: where that is cheaper)"},
-    {"log", 0, "warn|info|debug", "the level of the log on standard error (default info)"},
+     "which results workers may send compressed as polynomials (default auto: where that is "
+     "cheaper)"},
+    {"log", 0, "warn|info|debug", "how much to log on standard error (default info)"},
     {"results", 0, "DIR",
      "serve a single job and store its results in DIR (used by `hillsweep run`)"},
     {"guest", 0, NULL, "run at low priority (nice)"},

@@ -114,7 +114,7 @@ static const struct option_spec OPTIONS[] = {
      "fail a job after this much processor time without progress (default 60s)"},
     {"no-sandbox", 0, NULL, "disable the system call filter (for debuggers)"},
     {"lifeline", 0, "FD", "exit when this pipe is closed"},
-    {"log", 0, "warn|info|debug", "the level of the log on standard error (default info)"},
+    {"log", 0, "warn|info|debug", "how much to log on standard error (default info)"},
     {"probe", 0, NULL, "read a job from standard input and estimate its cost on this machine"},
     {"boundaries", 0, NULL, "read a job from standard input and print its stability boundaries"},
     {"help", 'h', NULL, "show this help"},
@@ -212,7 +212,7 @@ static int probe(const struct settings *s, struct err *err)
     struct job *job = NULL;
     if (isatty(STDIN_FILENO)) {
         const char *option = s->boundaries ? "boundaries" : "probe";
-        err_set(err, ERR_USAGE, "--%s reads a job on standard input", option);
+        err_set(err, ERR_USAGE, "--%s needs a job file on standard input", option);
         return err_hint(err, "hillsweep-worker --%s < job.json", option);
     }
     int rc = read_all(&text, err);

@@ -75,7 +75,7 @@ static int fill_database(struct database *d, struct err *err)
              SCHEMA_VERSION);
     uint64_t id;
     if (getrandom(&id, sizeof id, 0) != (ssize_t)sizeof id)
-        return err_errno(err, ERR_OTHER, "no random numbers");
+        return err_errno(err, ERR_OTHER, "cannot obtain random numbers from the operating system");
     if (connect_db(d, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, err) != 0 ||
         execute_sql(d, "PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; BEGIN", err) != 0 ||
         execute_sql(d, SCHEMA, err) != 0 || execute_sql(d, sql, err) != 0 ||

@@ -148,20 +148,23 @@ static size_t check_plane(const struct wire_msg *m, const struct assembly_shape 
         err_set(err, ERR_OTHER, "unknown coding %u", coding);
     } else if (as_leaves != (plane == WIRE_LEAVES_PLANE(shape->job->output_count)) ||
                (!as_leaves && !tile_has_plane(shape->job, plane))) {
-        err_set(err, ERR_OTHER, "plane %u does not exist in this job", plane);
+        err_set(err, ERR_OTHER, "a worker sent result array %u, which this job does not have",
+                plane);
     } else if (as_leaves) {
         if (m->result.first == 0 && m->result.count == shape->tile_points && claimed > 0 &&
             claimed <= expected)
             return claimed;
-        err_set(err, ERR_OTHER, "%zu bytes of leaves for points %u + %u of a tile of %u", claimed,
-                m->result.first, m->result.count, shape->tile_points);
+        err_set(err, ERR_OTHER,
+                "a worker sent %zu bytes of polynomials that do not fit their tile (first point "
+                "%u, count %u, tile size %u)",
+                claimed, m->result.first, m->result.count, shape->tile_points);
     } else {
         expected = coding == WIRE_SAME ? tile_element(shape->job, plane)
                                        : tile_point_bytes(shape->job, plane) * m->result.count;
         if (claimed == expected)
             return expected;
-        err_set(err, ERR_OTHER, "%zu bytes of a %s plane of %zu", claimed,
-                plane == tile_status_plane(shape->job) ? "status" : "field", expected);
+        err_set(err, ERR_OTHER, "a worker announced %zu bytes for a %s array that must have %zu",
+                claimed, plane == tile_status_plane(shape->job) ? "status" : "field", expected);
     }
     return 0;
 }
@@ -171,8 +174,10 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
 {
     uint32_t first = m->result.first, count = m->result.count;
     if (count == 0 || first >= shape->tile_points || count > shape->tile_points - first)
-        return err_set(err, ERR_OTHER, "points %u + %u of a tile of %u", first, count,
-                       shape->tile_points);
+        return err_set(err, ERR_OTHER,
+                       "a worker sent points that do not fit their tile (first point %u, count %u, "
+                       "tile size %u)",
+                       first, count, shape->tile_points);
     size_t expected = check_plane(m, shape, err);
     if (expected == 0)
         return -1;
@@ -181,7 +186,10 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
     size_t len = m->result.data.len, offset = m->result.offset;
     if (len == 0 || len > WIRE_PART_MAX || offset > expected || len > expected - offset ||
         offset % element || len % element)
-        return err_set(err, ERR_OTHER, "a part of %zu bytes at %zu of %zu", len, offset, expected);
+        return err_set(
+            err, ERR_OTHER,
+            "a worker sent %zu bytes at offset %zu, which do not fit a result array of %zu bytes",
+            len, offset, expected);
     if (m->result.data_crc != m->result.crc)
         return err_set(err, ERR_OTHER, "checksum mismatch in a part of a result");
     return 0;
@@ -279,7 +287,8 @@ enum assembly_added assembly_add(struct assembly *a, uint32_t worker, const stru
         return ASSEMBLY_BAD;
     struct pending *p = get_pending(a, worker, m, shape);
     if (p->leaf_bytes != (m->result.coding == WIRE_LEAVES ? m->result.plane_bytes : 0)) {
-        err_set(err, ERR_OTHER, "part of an answer comes as leaves, part of it as planes");
+        err_set(err, ERR_OTHER,
+                "a worker sent one result partly as polynomials and partly as values");
         return ASSEMBLY_BAD;
     }
     uint32_t *reached = &p->reached[m->result.plane];
@@ -371,20 +380,22 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
 {
     size_t need = 0;
     if (in->data.len > WIRE_WHOLE_MAX)
-        return err_set(err, ERR_OTHER, "%zu bytes: RESULTS carries answers of at most %u",
+        return err_set(err, ERR_OTHER,
+                       "a worker sent a result of %zu bytes in a RESULTS message; the limit is %u",
                        in->data.len, WIRE_WHOLE_MAX);
     if (is_in_leaves(in) && in->data.len > 0 && in->data.len <= count_raw_bytes(shape))
         return 0;
     if (in->planes != count_planes(shape))
-        return err_set(err, ERR_OTHER, "%u planes of a result of %u", in->planes,
-                       count_planes(shape));
+        return err_set(err, ERR_OTHER, "a worker sent %u arrays for a result that must have %u",
+                       in->planes, count_planes(shape));
     for (uint32_t i = 0; i < in->planes; i++) {
         if (in->codings[i] > WIRE_SAME)
             return err_set(err, ERR_OTHER, "unknown coding %u", in->codings[i]);
         need += count_plane_bytes(shape, get_plane(shape, i), in->codings[i]);
     }
     if (need != in->data.len)
-        return err_set(err, ERR_OTHER, "%zu bytes of a result of %zu", in->data.len, need);
+        return err_set(err, ERR_OTHER, "a worker sent %zu bytes for a result that must have %zu",
+                       in->data.len, need);
     return 0;
 }
 

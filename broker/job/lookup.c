@@ -139,9 +139,10 @@ static struct catalogue_job *find_by_prefix(const struct catalogue *c, const str
         return refuse_unknown(c, l, err);
     if (!l->to_change)
         return e;
-    err_set(err, ERR_NO_SUCH_JOB,
-            "no job \"%s\" of yours, and a prefix cannot select another user's job for a change",
-            l->word);
+    err_set(
+        err, ERR_NO_SUCH_JOB,
+        "no job \"%s\" of yours exists; to change another user's job, give its number or full name",
+        l->word);
     return suggest(e, l, err);
 }
 

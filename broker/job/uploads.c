@@ -92,14 +92,17 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
 {
     *complete = false;
     if (total == 0 || total > WIRE_BLOB_MAX)
-        return err_set(err, ERR_OTHER, "an upload of %u bytes (at most %u)", total, WIRE_BLOB_MAX);
+        return err_set(err, ERR_OTHER, "the upload has %u bytes; the limit is %u", total,
+                       WIRE_BLOB_MAX);
     uint32_t expected = total - offset < WIRE_PART_MAX ? total - offset : WIRE_PART_MAX;
     if (offset >= total || offset % WIRE_PART_MAX || data.len != expected)
-        return err_set(err, ERR_OTHER, "an upload's part of %zu bytes at %u of %u", data.len,
-                       offset, total);
+        return err_set(err, ERR_OTHER,
+                       "a part of %zu bytes at offset %u does not fit an upload of %u bytes",
+                       data.len, offset, total);
     struct upload *set = find_set(u, key);
     if (set && set->total != total)
-        return err_set(err, ERR_OTHER, "an upload of %u bytes that began with %u", total,
+        return err_set(err, ERR_OTHER,
+                       "the upload's size is now given as %u bytes, but was %u at its start", total,
                        set->total);
     if (!set && !(set = make_set(u, user, key, total, now_ms)))
         return err_set(err, ERR_OTHER, "too many uploads are in progress");

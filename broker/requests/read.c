@@ -26,8 +26,10 @@ int read_begin(struct server *s, struct reading *r, const struct route *from, st
         own += route_equals(&x->route, from);
     }
     if (own >= READINGS_OF_ONE) {
-        err_set(err, ERR_OTHER, "more than %d pages are requested at once", READINGS_OF_ONE);
-        return err_hint(err, "wait for a page before requesting the next");
+        err_set(err, ERR_OTHER,
+                "more than %d requests for results are in progress on this connection",
+                READINGS_OF_ONE);
+        return err_hint(err, "wait for an answer before sending the next request");
     }
     if (all >= READINGS_MAX)
         return 1;
@@ -157,7 +159,7 @@ void read_page(struct server *s, const struct route *from, const struct wire_msg
     p->length = msg->fetch.length < WIRE_PART_MAX ? msg->fetch.length : WIRE_PART_MAX;
     if (find_file(s, p, msg) || uv_queue_work(&s->loop, &p->work, load_page, answer_page)) {
         if (!p->err.code)
-            err_set(&p->err, ERR_OTHER, "cannot start reading");
+            err_set(&p->err, ERR_OTHER, "the broker cannot start reading the result file");
         reply_error(s, from, msg->tag, &p->err);
         read_end(s, &p->reading);
         free(p);
@@ -310,7 +312,7 @@ int read_snapshot(struct server *s, const struct route *from, uint64_t tag,
                           sizeof p->status, &final))
         rc = err_set(err, ERR_USAGE, "job %u has no output \"%.40s\"", job->id, field);
     else if (uv_queue_work(&s->loop, &p->work, load_snapshot, answer_snapshot))
-        rc = err_set(err, ERR_OTHER, "cannot start reading");
+        rc = err_set(err, ERR_OTHER, "the broker cannot start reading the result file");
     if (rc) {
         read_end(s, &p->reading);
         free(p);

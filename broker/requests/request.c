@@ -36,7 +36,7 @@ static struct catalogue_job *find_job(struct request *r, bool to_change)
         word = number;
     }
     if (!word) {
-        err_set(&r->err, ERR_USAGE, "the request names no job");
+        err_set(&r->err, ERR_USAGE, "the request does not say which job it refers to");
         return NULL;
     }
     char user[KEY_NAME_MAX + 1];
@@ -216,7 +216,8 @@ static int op_delete(struct request *r)
         return err_hint(&r->err, "cancel it first: hillsweep cancel %u", job->id);
     }
     if (r->s->config->results)
-        return err_set(&r->err, ERR_USAGE, "the job of a private broker cannot be deleted");
+        return err_set(&r->err, ERR_USAGE,
+                       "this broker belongs to hillsweep run, so its job cannot be deleted");
     answer_change(r, job);
     log_info("job deleted job=%u", job->id);
     delete_job(r->s, job);
@@ -276,7 +277,8 @@ static int op_snapshot(struct request *r)
     const char *field = message_get_string(r->args, "field", "");
     int64_t q = message_get_integer(r->args, "q", 0), a = message_get_integer(r->args, "a", 0);
     if (q < 1 || a < 1 || q > SNAPSHOT_CELLS_MAX || a > SNAPSHOT_CELLS_MAX / q)
-        return err_set(&r->err, ERR_USAGE, "a snapshot must have 1 to %d cells",
+        return err_set(&r->err, ERR_USAGE,
+                       "a request for a chart preview must ask for 1 to %d cells",
                        SNAPSHOT_CELLS_MAX);
     return read_snapshot(r->s, r->from, r->tag, job, field, (uint32_t)q, (uint32_t)a, &r->err);
 }
@@ -290,7 +292,8 @@ static int op_pick(struct request *r)
     int64_t length = message_get_integer(r->args, "length", 0),
             count = message_get_integer(r->args, "count", 0);
     if (length < 1 || count < 1 || count > WIRE_PICKS_MAX || length > WIRE_PART_MAX / count)
-        return err_set(&r->err, ERR_USAGE, "a page must have 1 to %d pieces and at most %u bytes",
+        return err_set(&r->err, ERR_USAGE,
+                       "a request for results must ask for 1 to %d pieces and at most %u bytes",
                        WIRE_PICKS_MAX, WIRE_PART_MAX);
     struct wire_msg m = {.tag = r->tag};
     m.fetch.job = job->id;
@@ -312,7 +315,8 @@ static int op_verify(struct request *r)
     if (!job)
         return -1;
     if (key == 0 || scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info) != 0)
-        return err_set(&r->err, ERR_OTHER, "the verification has no key");
+        return err_set(&r->err, ERR_OTHER,
+                       "the request to verify a job lacks its identifier, \"key\"");
     struct verification *v =
         verifications_get(r->s->verifications, r->s->now_ms, key, job->id, &fresh);
     if (fresh)

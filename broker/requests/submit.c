@@ -56,10 +56,12 @@ int submit_run(struct request *r)
     struct server *s = r->s;
     uint64_t key = strtoull(message_get_string(r->args, "key", "0"), NULL, 16);
     if (key == 0)
-        return err_set(&r->err, ERR_OTHER, "the submission has no key");
+        return err_set(&r->err, ERR_OTHER,
+                       "the request to submit a job lacks its identifier, \"key\"");
     struct catalogue_job *known = catalogue_get_by_key(s->catalogue, key);
     if (known && !access_owns_job(s, r->from, known))
-        return err_set(&r->err, ERR_OTHER, "another submission has this key");
+        return err_set(&r->err, ERR_OTHER,
+                       "another submission already uses this request identifier, \"key\"");
     if (known) { /* repeated: the first one counts */
         if (known->stage == CATALOGUE_READY)
             reply_json(s, r->from, r->tag, job_status_format(s, known));
@@ -74,7 +76,8 @@ int submit_run(struct request *r)
                         "submit it again once the disk works; hillsweep delete frees space");
     }
     if (s->config->results && catalogue_at(s->catalogue, 0))
-        return err_set(&r->err, ERR_JOB_REFUSED, "this private broker holds a job already");
+        return err_set(&r->err, ERR_JOB_REFUSED,
+                       "this broker belongs to hillsweep run, and accepts only that one job");
     int64_t priority;
     if (request_get_priority(r, 0, &priority))
         return -1;

@@ -206,7 +206,7 @@ static void check_name(void *arg, const char *name)
     if (look->rc != 0 || access(path, F_OK) != 0)
         return;
     look->rc = err_set(look->err, ERR_STORAGE, "%s exists already", path);
-    err_hint(look->err, "the folder holds other results: move them away or choose another one");
+    err_hint(look->err, "the folder holds other results: move them away, or choose another folder");
 }
 
 int create_check_names(const struct result_folder *f, struct err *err)

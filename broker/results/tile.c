@@ -55,22 +55,23 @@ int tile_fits(const struct job *job, const struct result *result, uint32_t *send
     uint32_t nobody, *who = sender ? sender : &nobody;
     *who = result->worker;
     if (result->tile >= job_tile_count(job))
-        return err_set(err, ERR_OTHER, "there is no tile %u", result->tile);
+        return err_set(err, ERR_OTHER, "a result refers to tile %u, which the job does not have",
+                       result->tile);
     size_t points = job_tile_points(job, result->tile);
     uint64_t covered[2 * JOB_OUTPUTS_MAX + 1] = {0};
     for (size_t i = 0; i < result->part_count; i++) {
         const struct result_part *p = &result->parts[i];
         if (!part_fits(job, p, points)) {
             *who = p->worker ? p->worker : result->worker;
-            return err_set(err, ERR_OTHER, "a part of plane %u does not fit tile %u", p->plane,
-                           result->tile);
+            return err_set(err, ERR_OTHER, "a part of result array %u does not fit tile %u",
+                           p->plane, result->tile);
         }
         covered[p->plane] +=
             p->coding == WIRE_SAME ? p->count * tile_point_bytes(job, p->plane) : p->len;
     }
     for (unsigned plane = 0; plane <= tile_status_plane(job); plane++)
         if (tile_has_plane(job, plane) && covered[plane] != points * tile_point_bytes(job, plane))
-            return err_set(err, ERR_OTHER, "plane %u of tile %u is not complete", plane,
+            return err_set(err, ERR_OTHER, "result array %u of tile %u is incomplete", plane,
                            result->tile);
     return 0;
 }

@@ -39,7 +39,7 @@ static void submit_job(struct storage *s, const struct order *o)
     struct storage_event event = {.type = STORAGE_SUBMITTED, .job = o->job};
     int rc = -1;
     if (jobs_find(s, o->job)) {
-        err_set(&event.err, ERR_OTHER, "there is a job %u already", o->job);
+        err_set(&event.err, ERR_OTHER, "job %u already exists", o->job);
     } else {
         struct storage_job *j = jobs_add(s, o->job, job_share(o->spec));
         j->durable = mem_alloc(j->open_tiles, 1);

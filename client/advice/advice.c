@@ -333,8 +333,8 @@ static void advise_on_knots(const struct job *job, const struct probe_samples *s
     double needed = advice_knots(job->interpolation, oscillations, job->tolerance);
     if (s->w_turns > 0 && (double)job->knots < needed)
         advice_add(list, "knots",
-                   "%zu knots give %.3g per oscillation of w, but at this tolerance %s needs about "
-                   "%.0f knots; \"interpolation\": \"exact\" needs none",
+                   "%zu knots are only %.3g per oscillation of w; at this tolerance %s needs about "
+                   "%.0f knots, and \"interpolation\": \"exact\" needs none",
                    job->knots, (double)job->knots / oscillations,
                    job_interpolation_name(job->interpolation), needed);
     else if (s->worst_error > 1 && isnan(s->exact_stated))
@@ -355,14 +355,14 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
     char text[TEXT_MAX];
     advise_on_knots(job, s, list);
     if (s->worst_error > 1 && !(s->exact_stated < s->worst_stated / 2))
-        advice_add(list, "error",
-                   "the stated error of some samples is %.3g times the tolerance, mainly due to %s",
-                   s->worst_error,
-                   job_has_equations(job)       ? "the sensitivity of the solution or the output"
-                   : 2 * s->limited > s->points ? "round-off"
-                   : is_interpolated(job)
-                       ? "the interpolation of w"
-                       : "the sensitivity of the output to the errors of z and z'");
+        advice_add(
+            list, "error",
+            "the stated error at some sample points is %.3g times the tolerance, mainly due to %s",
+            s->worst_error,
+            job_has_equations(job)       ? "the sensitivity of the solution or the output"
+            : 2 * s->limited > s->points ? "round-off"
+            : is_interpolated(job)       ? "the interpolation of w"
+                                   : "the sensitivity of the output to the errors of z and z'");
     if (s->failed)
         advice_add(list, "failed", "%s of %lld sample points failed: %s",
                    count_format((uint64_t)s->failed, text), (long long)s->points, s->failed_reason);

@@ -79,7 +79,7 @@ static void fix_others(const struct request *r, const struct job *job, size_t x,
             place_add(&first, job->axis[i].name, at[i]);
         }
     if (first.len)
-        session_say(r->session, "no value given; using %s", buf_text(&first));
+        session_say(r->session, "not all parameters were given; using %s", buf_text(&first));
     buf_fini(&first);
 }
 
@@ -154,8 +154,9 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
                     "instability tongue m",
                     e->count);
     else
-        session_say(r->session, "%zu curves: a_m even, b_m odd about t = %.6g", e->count,
-                    e->even_about);
+        session_say(r->session,
+                    "%zu curves: the solution is even about t = %.6g on a_m, and odd on b_m",
+                    e->count, e->even_about);
     if (!r->session->json || strcmp(r->file, "-") == 0)
         return;
     size_t values = 0;

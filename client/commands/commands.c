@@ -34,8 +34,8 @@ static const struct option_spec RUN[] = {
 
 static const struct option_spec SUBMIT[] = {
     {"wait", 'w', NULL, "wait until the job ends; exit codes as for wait"},
-    {"watch", 0, NULL, "as --wait, with a live chart"},
-    {"priority", 'p', "N", "-1000 to 1000, higher runs first (default 0)"},
+    {"watch", 0, NULL, "like --wait, and show a live chart"},
+    {"priority", 'p', "N", "from -1000 to 1000; a higher priority runs first (default 0)"},
     {NULL, 0, NULL, NULL},
 };
 
@@ -129,28 +129,28 @@ static const struct option_spec EXPLORE[] = {
 
 static const struct option_spec BOUNDARIES[] = {
     {"output", 'o', "FILE", "curves.csv, .json or .txt (default -, standard output)"},
-    {"q", 0, "FROM:TO:COUNT", "these values of q (default: those of the grid)"},
+    {"q", 0, "FROM:TO:COUNT", "the values of q to use (default: those of the grid)"},
     {"format", 0, "FORMAT", "csv, json or txt (default: by the file extension, else txt)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec CROSSCHECK[] = {
     {"points", 0, "N", "the number of random points (default 50)"},
-    {"seed", 0, "N", "selects other random points (default 0)"},
+    {"seed", 0, "N", "the seed for the choice of random points (default 0)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec CURVE[] = {
     {"output", 'o', "FILE",
      "z.csv, .nc, .json, .txt, .png, .svg or .pdf (default -, standard output)"},
-    {"t", 't', "FROM:TO:COUNT", "these times (default: those of the job)"},
+    {"t", 't', "FROM:TO:COUNT", "the output times (default: those of the job)"},
     {"variable", 0, "NAME", "only this variable of a job with \"equations\"; may be repeated"},
     {"format", 0, "FORMAT", "csv, nc, json, txt, png, svg or pdf (default: by the extension)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec KEYS[] = {
-    {"prepare", 0, NULL, "with rotate: only create and pin the broker's next key"},
+    {"prepare", 0, NULL, "with rotate: create the broker's next key, but do not switch to it yet"},
     {NULL, 0, NULL, NULL},
 };
 
@@ -158,7 +158,7 @@ static const struct option_spec KEYS[] = {
     "JOB is a number, a range of numbers such as 5-8, last, a name, or a unique prefix of a "      \
     "name. If one JOB selects nothing, the command does nothing.\n"
 #define CHANGE_JOBS                                                                                \
-    SELECT_JOBS "If the command fails for one job, it still treats the others, and exits with "    \
+    SELECT_JOBS "If the command fails for one job, it still processes the others, and exits with " \
                 "the code of the first failure.\n"
 
 static const struct command COMMANDS[] = {
@@ -212,22 +212,23 @@ static const struct command COMMANDS[] = {
      "  hillsweep why last\n"
      "  hillsweep why 7 --json\n",
      "Lists the causes, the most important first: no workers, a pause, a full disk, jobs of higher "
-     "priority, or stragglers. For a running job it names the bottleneck: solver, network, disk or "
-     "machines.\n",
+     "priority, or a few slow tiles at the end. For a running job it names the bottleneck: the "
+     "solver, the network, the disk, or other programs on the workers' machines.\n",
      NULL, 0, 1, command_why},
     {"list", "", "list the broker's jobs",
      "  hillsweep list\n"
      "  hillsweep list --mine --state queued,running\n"
      "  hillsweep list --owner ann --name 'scan*' --json\n",
-     "The states are queued, running, paused, done, failed and cancelled. A job must pass all\n"
-     "filters.\n",
+     "The states are queued, running, paused, done, failed and cancelled. A job is listed only if\n"
+     "it matches all filters.\n",
      LIST, 0, 0, command_list},
     {"top", "", "show all jobs and workers live on one screen",
      "  hillsweep top\n"
-     "  hillsweep top --json                      the present state, once\n",
+     "  hillsweep top --json                      print the current state once\n",
      "Shows each job's owner, progress, rate and ETA, which worker runs which job, and why a\n"
      "worker is idle. When there are more workers than lines, those with the same state and job\n"
-     "share a line. It waits for a broker that is restarted; q quits. Without a terminal it prints "
+     "share a line. If the broker restarts, the command waits for it. Press q to quit. Without a "
+     "terminal it prints "
      "once.\n",
      NULL, 0, 0, command_top},
     {"usage", "", "show each user's disk usage on the broker",
@@ -263,7 +264,7 @@ static const struct command COMMANDS[] = {
      "  hillsweep results out -o F.dat            for gnuplot: splot \"F.dat\"\n"
      "  hillsweep results last | head             rows \"q a F\"; streamed while the job runs\n",
      "Numbers are written with the fewest digits that read back as the same double. Failed points "
-     "are nan. Write a DIR that could be mistaken for a job with a slash (./7).\n\n"
+     "are nan. If a folder could be mistaken for a job, write it with a slash: ./7.\n\n"
      "An interrupted download leaves FILE.XXXXXXXX.part, and the same command resumes it.\n",
      RESULTS, 1, 2, command_results},
     {"plot", "JOB|DIR|JOB.json [NAME=NUMBER ...]", "draw a chart as .png, .svg or .pdf",
@@ -272,11 +273,11 @@ static const struct command COMMANDS[] = {
      "  hillsweep plot last -o chart.pdf          also while the job runs\n"
      "  hillsweep plot driven --size 85x64mm      for a column of a paper\n"
      "  hillsweep plot driven q=1.2               a curve over a\n"
-     "  hillsweep plot beats t=30                 a series at that time\n",
+     "  hillsweep plot beats t=30                 a time series at t = 30\n",
      "The horizontal axis is q and the vertical axis is a. With more parameters, the two longest "
-     "axes are drawn in their order; the others are fixed at NAME=NUMBER, or else at their first "
-     "value. A pixel is the mean of its points. Unsolved points are hatched and failed points are "
-     "magenta.\n\n"
+     "axes are drawn in their order; each other axis is held at the value given as NAME=NUMBER, or "
+     "else at its first value. A pixel shows the mean of the points that it covers. Unsolved "
+     "points are hatched and failed points are magenta.\n\n"
      "If trace, stable or mu is an output, stability boundaries are interpolated from the grid. "
      "With --boundaries the solver traces them instead.\n\n"
      "A sweep of one parameter is drawn as a curve, with pale error bars where they are large "
@@ -290,7 +291,7 @@ static const struct command COMMANDS[] = {
      "  hillsweep explore driven.json -o page.html --no-open\n",
      "The page is a single file that contains the solver. It needs no server and no network, so it "
      "can be sent by mail or published with a paper. Pan and zoom the chart, edit the equation, or "
-     "click a point to see z(t).\n",
+     "click a point to see its solution over time.\n",
      EXPLORE, 1, 1, command_explore},
     {"boundaries", "JOB.json|JOB|DIR [NAME=RANGE] [NAME=NUMBER ...]",
      "trace the stability boundaries as curves a(q)",
@@ -324,9 +325,9 @@ static const struct command COMMANDS[] = {
      "  hillsweep verify last\n"
      "  hillsweep verify out/                     the folder of a run\n"
      "  hillsweep verify 7 --json\n",
-     "Data that follow from the job (file headers, axes, job.json, w, statuses, tile records) are "
-     "rewritten at once. Damaged tiles, and only those, are solved again in place. Exit code 0 "
-     "means that the results are intact now, 11 that data are lost.\n",
+     "Damaged data that can be derived from the job (file headers, axes, job.json, w, statuses, "
+     "checksums) are rewritten at once. Damaged blocks of results are solved again in place. Exit "
+     "code 0 means that the results are intact now, 11 that data are lost.\n",
      VERIFY, 1, 1, command_verify},
     {"crosscheck", "JOB|DIR|JOB.json", "compare results with an independent solver",
      "  hillsweep crosscheck out/                 the folder of a run\n"
@@ -450,7 +451,8 @@ static const struct manual *manual(void)
                 "authorised,\n"
                 "5 no such job, 6 wait timed out, 7 broker unreachable, 8 job refused, 9 version "
                 "mismatch,\n"
-                "10 cancelled, 11 storage, 12 and 13 see crosscheck, 130 interrupted.\n",
+                "10 cancelled, 11 storage error, 12 crosscheck disagrees, 13 nothing checked, 130 "
+                "interrupted.\n",
     };
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
         commands[i] = (struct manual_command){

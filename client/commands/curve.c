@@ -89,7 +89,7 @@ static int choose_point(struct curve *c, struct err *err)
         place_add(&place, names[i], c->at[i]);
     }
     if (first.len)
-        session_say(c->session, "no value given; using %s", buf_text(&first));
+        session_say(c->session, "not all parameters were given; using %s", buf_text(&first));
     snprintf(c->place, sizeof c->place, "%s", buf_text(&place));
     buf_fini(&place);
     buf_fini(&first);
@@ -264,7 +264,7 @@ static void say_limits(const struct curve *c)
     if (i < c->t.count && job_has_equations(c->job) && isnan(c->values[i]))
         session_say(c->session, "an event stops the solution before t = %.6g", c->t.values[i]);
     else if (i < c->t.count)
-        session_say(c->session, "%s is beyond the range of a double from t = %.6g on", c->names[0],
+        session_say(c->session, "%s overflows the range of a double from t = %.6g on", c->names[0],
                     c->t.values[i]);
     else if (!c->listed && !is_smooth(c))
         session_say(c->session,

@@ -162,8 +162,10 @@ static int write_body(struct export *x, struct batch *b, struct err *err)
             return 0;
         bool late = x->done < durable; /* only status.npy is missing */
         if (late && x->source.final && ++lates > LATES_MAX)
-            return err_set(err, ERR_STORAGE, "status.npy of %s marks solved points as unsolved",
-                           x->source.label);
+            return err_set(
+                err, ERR_STORAGE,
+                "the file status.npy of %s is damaged: it marks solved points as unsolved",
+                x->source.label);
         if (!late && status_ended(&x->source.view))
             return will_not_come(x, err);
         if (!x->on_screen)

@@ -313,7 +313,7 @@ static int report_end(const struct run *run, struct err *err)
                             "repeat the command to resume",
                             run->folder.path);
         return err_hint(err,
-                        "the same command tries the remaining points again; to start afresh, "
+                        "repeat the command to retry the remaining points; to start from scratch, "
                         "remove the results in %s",
                         run->folder.path);
     }
@@ -464,7 +464,9 @@ int command_run(struct session *s, struct err *err)
     const char *file = s->args->words[0], *to = args_value(s->args, "output");
     s->file = file;
     if (strcmp(file, "-") == 0 && !to)
-        return err_set(err, ERR_USAGE, "a job from standard input needs -o DIR");
+        return err_set(
+            err, ERR_USAGE,
+            "a job that is read from standard input needs a folder for its results: add -o DIR");
     struct run *run = mem_alloc(1, sizeof *run);
     run->session = s;
     run->started_ms = clock_now_ms();

@@ -146,7 +146,8 @@ static void judge_share(const struct facts *f, long long beside)
     if (own > 0)
         snprintf(with_jobs, sizeof with_jobs, "%lld other job%s%s", own, plural(own),
                  owners > 0 ? " of its owner" : "");
-    advise(find(f, "shared", "its share of the workers at its priority is 1/%lld, beside %s%s",
+    advise(find(f, "shared",
+                "it gets 1/%lld of the workers' time at its priority, which it shares with %s%s",
                 (owners + 1) * (own + 1), with_owners, with_jobs),
            "hillsweep priority %u %d", v->id, v->priority + 1);
 }
@@ -161,7 +162,8 @@ static void judge_others(const struct facts *f)
     if (worker_fact(f, "connected") == 0)
         return;
     if (before > 0)
-        advise(find(f, "priority", "job %lld%s goes first: its priority is %lld, this one's %d",
+        advise(find(f, "priority",
+                    "job %lld%s goes first: its priority is %lld, and this job's is %d",
                     (long long)message_get_integer(f->all, "job_before", 0),
                     before > 1 ? ", among others," : "", above, v->priority),
                "hillsweep priority %u %lld", v->id, above < 1000 ? above + 1 : 1000);
@@ -181,8 +183,8 @@ static void judge_restart(const struct facts *f)
     long long held = tile_fact(f, "held");
     if (held > 0)
         find(f, "restart",
-             "the broker was restarted, and waits with %lld tile%s up to %s for the previous "
-             "workers to reconnect",
+             "the broker was restarted, and holds back %lld tile%s for up to %s so that their "
+             "workers can reconnect",
              held, plural(held), duration_format(message_get_number(f->all, "hold_s", 0), text));
 }
 
@@ -274,7 +276,7 @@ int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct 
                       out};
     out->count = 0;
     if (!status || status_read(status, &out->view, err))
-        return err_set(err, ERR_OTHER, "the broker's answer is not about a job");
+        return err_set(err, ERR_OTHER, "the broker's answer lacks the status of the job");
     if (status_ended(&out->view))
         judge_ended(&f);
     else

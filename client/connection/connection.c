@@ -146,8 +146,8 @@ int connection_unreachable(const struct connection *connection, struct err *err)
     if (connection->met)
         return err_hint(err, "it was reachable earlier; check its log, then try again");
     return err_hint(err,
-                    "start one with: hillsweep-broker --listen %s; or solve here without "
-                    "one: hillsweep run JOB.json",
+                    "start one with: hillsweep-broker --listen %s; or solve locally with: "
+                    "hillsweep run JOB.json",
                     connection->endpoint);
 }
 

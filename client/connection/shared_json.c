@@ -22,7 +22,7 @@ int shared_json_read_job(const struct buf *json, uint32_t *id, enum job_state *s
     *state = job_state_parse(json_get_string(root, "state", ""));
     json_destroy(root);
     if (number < 1 || number > UINT32_MAX || *state == JOB_UNKNOWN)
-        return err_set(err, ERR_OTHER, "the broker's answer is not a job's status");
+        return err_set(err, ERR_OTHER, "the broker's answer lacks the status of the job");
     return 0;
 }
 
@@ -39,7 +39,7 @@ int shared_json_read_error(const char *json, size_t len, int code, struct err *e
         return -1;
     json_parse(json, len, &LIMITS, &root, NULL); /* without a tree, every key has its fallback */
     err_set(err, (enum err_code)code, "%s",
-            json_get_string(root, "message", "the broker refused without a reason"));
+            json_get_string(root, "message", "the broker refused the request, and gave no reason"));
     err_hint(err, "%s", json_get_string(root, "hint", ""));
     err->line = get_position(root, "line");
     err->column = get_position(root, "column");

@@ -10,10 +10,12 @@ static int check_times(const double *t, size_t count, double first, struct err *
         return err_set(err, ERR_USAGE, "a curve needs at least one time");
     for (size_t i = 0; i < count; i++) {
         if (!isfinite(t[i]))
-            return err_set(err, ERR_USAGE, "time %zu is not a finite number", i);
+            return err_set(err, ERR_USAGE, "element %zu of the times is not a finite number", i);
         if (i > 0 && !(t[i] > t[i - 1]))
-            return err_set(err, ERR_USAGE, "time %zu, %g, is not after the one before it, %g", i,
-                           t[i], t[i - 1]);
+            return err_set(
+                err, ERR_USAGE,
+                "the times must increase, but element %zu is %g and the previous one is %g", i,
+                t[i], t[i - 1]);
     }
     if (t[0] >= first)
         return 0;
@@ -81,7 +83,9 @@ static int check_variables(const struct job *job, const struct trajectory_reques
         if (request->variable[k] >= job->model->state_count)
             return err_set(err, ERR_USAGE, "there is no variable %zu; the job has %zu",
                            request->variable[k], job->model->state_count);
-    return request->variable_count > 0 ? 0 : err_set(err, ERR_USAGE, "no variable is requested");
+    return request->variable_count > 0
+               ? 0
+               : err_set(err, ERR_USAGE, "the call must request at least one variable");
 }
 
 int hillsweep_trajectory(const struct hillsweep_plan *plan, const double *coordinates, size_t count,

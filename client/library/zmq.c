@@ -41,11 +41,14 @@ int zmq_load(const char *path, struct err *err)
         return 0;
     void *library = dlopen(path ? path : SYSTEM_ZMQ_LIBRARY, RTLD_NOW | RTLD_LOCAL);
     if (!library) {
-        err_set(err, ERR_OTHER, "a broker is reached by ZeroMQ, which is not here: %s", dlerror());
+        err_set(err, ERR_OTHER,
+                "connecting to a broker requires the ZeroMQ library, which cannot be loaded: %s",
+                dlerror());
         return err_hint(err, "install " SYSTEM_ZMQ_LIBRARY " (on Debian: apt install libzmq5)");
     }
     if (!find_functions(library, &found))
-        return err_set(err, ERR_OTHER, "ZeroMQ is here without its keys, or too old");
+        return err_set(err, ERR_OTHER,
+                       "the installed ZeroMQ library is too old, or lacks CURVE encryption");
     struct zmq_functions *kept = malloc(sizeof *kept);
     if (!kept)
         return arena_no_memory(err);

@@ -58,7 +58,7 @@ static void say_place(const struct session *s, const struct job *job, const doub
     if (nearest.len)
         session_say(s, "using the nearest grid value: %s", buf_text(&nearest));
     if (first.len)
-        session_say(s, "no value given; using %s", buf_text(&first));
+        session_say(s, "not all parameters were given; using %s", buf_text(&first));
     buf_fini(&first);
     buf_fini(&nearest);
 }

@@ -44,7 +44,7 @@ static void *take_view(struct views *v, PyObject *array, size_t count, size_t it
     v->count++;
     if ((size_t)view->len == count * item)
         return view->buf;
-    PyErr_Format(PyExc_ValueError, "an array has %zd bytes, %zu are needed", view->len,
+    PyErr_Format(PyExc_ValueError, "an array has %zd bytes, but must have %zu", view->len,
                  count * item);
     return NULL;
 }
@@ -351,7 +351,9 @@ static PyObject *plan_point(PyObject *self, PyObject *args)
         values[k] = &value[k];
         bounds[k] = &bound[k];
         if (p->layout->outputs[k].values > 1)
-            return PyErr_Format(PyExc_TypeError, "a series needs an array");
+            return PyErr_Format(
+                PyExc_TypeError,
+                "an output that is a time series needs an array to hold its values");
     }
     struct listener listener;
     begin_call(&listener);

@@ -106,7 +106,8 @@ int source_read(struct source *s, const char *file, uint64_t offset, size_t leng
         return -1;
     if (out->len - start == length)
         return 0;
-    return err_set(err, ERR_STORAGE, "%s of %s is too short: %zu bytes are missing at %llu", file,
+    return err_set(err, ERR_STORAGE,
+                   "the file %s of %s is too short: %zu bytes are missing at offset %llu", file,
                    s->label, length - (out->len - start), (unsigned long long)offset);
 }
 
@@ -122,7 +123,7 @@ static int pick_pieces(struct source *s, const char *file, uint64_t offset, uint
     message_put_integer(args, "count", (int64_t)count);
     int rc = call_send(s->connection, "pick", args, &answer, err);
     if (rc == 0 && answer.len != count * length)
-        rc = err_set(err, ERR_STORAGE, "%s of %s is too short", file, s->label);
+        rc = err_set(err, ERR_STORAGE, "the file %s of %s is too short", file, s->label);
     if (rc == 0)
         buf_add(out, answer.data, answer.len);
     buf_fini(&answer);
@@ -188,8 +189,8 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
     if (rc == 0 && (npy.kind != kind || npy.item_bytes != item_bytes ||
                     !has_shape(&npy, s->whole ? s->whole : s->job, values)))
         rc = err_set(err, ERR_STORAGE,
-                     "%s of %s does not have the shape and type that its job specifies", file,
-                     s->label);
+                     "the file %s of %s does not have the shape and type that its job specifies",
+                     file, s->label);
     if (rc == 0) {
         *data_offset = npy.data_offset;
         if (head)

@@ -9,7 +9,8 @@ int point_set_check(const struct point_set *p, const struct job *job, struct err
         size_t point = point_set_index(p, i);
         for (size_t axis = 0; axis < job->axis_count; axis++)
             if (!isfinite(p->coordinate[axis][point]))
-                return err_set(err, ERR_USAGE, "%s of point %zu is not a finite number",
+                return err_set(err, ERR_USAGE,
+                               "the parameter %s of point %zu is not a finite number",
                                job->axis[axis].name, point);
     }
     return 0;

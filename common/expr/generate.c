@@ -132,7 +132,7 @@ struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t inpu
     if (size[root] > TREE_MAX) {
         mem_free(size);
         err_set(err, ERR_JOB_REFUSED,
-                "the expression is too long once its comparisons are written out");
+                "the expression is too long, because nested comparisons repeat their operands");
         expr_locate_error(err, 1);
         err_hint(err, "do not nest comparisons in each other");
         return NULL;

@@ -80,7 +80,7 @@ static const struct {
     {"\xc3\xb7", "/ for a quotient"},
     {"\xe2\x88\x9a", "sqrt(...)"},
     {"=", "only the right-hand side of the equation"},
-    {"''", "only the right-hand side of z'' = or y'' ="},
+    {"''", "only the right-hand side of the equation, without z'' = or y'' ="},
     {"'", "dz for z', dy for y'"},
     {"|", "abs(...)"},
     {"[", "parentheses, ( )"},
@@ -238,7 +238,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     mem_free(names);
 
     if (!meant && bracket == '[' && scope->time_count > 0)
-        err_hint(err, "the solution at time k is z(t[k])");
+        err_hint(err, "for the solution at the job's k-th time, write z(t[k])");
     else if (!meant)
         list_names(err, scope, word, bracket == '(' || bracket == '[');
     else if (bracket == '[')

@@ -207,7 +207,8 @@ static int parse_plain(struct compiler *c, struct expr_word w, struct expr_value
     if (is_times(c, w)) {
         if (parse_series(c, s->solution_count + c->in_drive, out))
             return 0;
-        parse_fail(&c->parser, w.at, "\"t\" is the list of times here");
+        parse_fail(&c->parser, w.at,
+                   "in an output, \"t\" is the whole list of times, not a single time");
         return err_hint(c->parser.err, "write t[k] for a single time, with k counted from 0%s",
                         s->functions ? "; for a time series, write z instead of z(t)" : "");
     }
@@ -313,16 +314,17 @@ static int not_a_function(struct compiler *c, struct expr_word w, const char *wh
     if (is_times(c, w))
         return err_hint(p->err, "write t[k]");
     if (take_time_argument(p))
-        return err_hint(p->err, "write %.*s, which is %.*s(t)", EXPR_SHOW(w), EXPR_SHOW(w));
+        return err_hint(p->err, "write %.*s instead of %.*s(t)", EXPR_SHOW(w), EXPR_SHOW(w));
     return err_hint(p->err, "for a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
 /* z(3), where z is what it is all the time. */
 static int takes_no_time(struct compiler *c, struct expr_word w)
 {
-    parse_fail(&c->parser, w.at,
-               "\"%.*s\" runs over all times, so \"%.*s\" takes no time argument inside it",
-               EXPR_SHOW(c->reduction), EXPR_SHOW(w));
+    parse_fail(
+        &c->parser, w.at,
+        "\"%.*s\" is taken over all times, so \"%.*s\" must not have a time argument inside it",
+        EXPR_SHOW(c->reduction), EXPR_SHOW(w));
     return err_hint(c->parser.err,
                     "write %.*s; a single value such as %.*s(1) can be used outside %.*s(...)",
                     EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(c->reduction));

@@ -69,7 +69,8 @@ static int read_coefficients(struct job_reader *r, const struct json *v)
     size_t pieces = d->breakpoint_count - 1, terms = d->coefficient_count / pieces;
     if (terms >= 1 && terms <= MODEL_TABLE_TERMS && terms * pieces == d->coefficient_count)
         return 0;
-    job_refuse(r, v, "%zu coefficients do not fit %zu pieces", d->coefficient_count, pieces);
+    job_refuse(r, v, "%zu coefficients cannot be divided equally among %zu polynomial pieces",
+               d->coefficient_count, pieces);
     return err_hint(r->err, "give the same number of coefficients, 1 to %d, for each piece",
                     MODEL_TABLE_TERMS);
 }
@@ -123,7 +124,10 @@ static int read_function(struct job_reader *r, const struct json *v)
     }
     bool is_polynomial = json_get(v, "breakpoints") || json_get(v, "coefficients");
     if (!is_polynomial && !json_get(v, "table") && !json_get(v, "file")) {
-        job_refuse(r, v, "\"%s\" has neither a file, a table nor breakpoints", json_key(v));
+        job_refuse(
+            r, v,
+            "the function \"%s\" has no data: it needs \"file\", \"table\" or \"breakpoints\"",
+            json_key(v));
         return err_hint(r->err, "write {\"file\": \"scope.csv\"}, or {\"table\": {\"t\": [0, 1, "
                                 "2], \"w\": [1, 0, 1]}}");
     }

@@ -29,7 +29,7 @@ int job_read_drive_expr(struct job_reader *r, const struct json *v, char **text)
     expr_destroy(e);
     if (!uses_y || job_has_y(r->job))
         return 0;
-    job_refuse(r, v, "the expression uses y, but the job has no y");
+    job_refuse(r, v, "the expression uses y, but the job has no key \"y\" that defines it");
     return err_hint(r->err, "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}, or use "
                             "an expression in t only");
 }
@@ -201,7 +201,9 @@ static int check_pieces(struct job_reader *r, const struct json *source)
         while (row < job->table_count && (job->table_t[row] < to || to == last))
             row++;
         if (row == first_row || row - first_row > JOB_PIECE_ROWS_MAX) {
-            job_refuse(r, source, "the piece from t = %s to %s has %zu rows; it must have 1 to %d",
+            job_refuse(r, source,
+                       "the table has a piece from t = %s to %s with %zu rows, but \"piecewise\" "
+                       "allows 1 to %d",
                        JOB_SHOW(from), JOB_SHOW(to), row - first_row, JOB_PIECE_ROWS_MAX);
             return err_hint(r->err, "list the ends of the pieces in w.breaks, or use \"cspline\"");
         }
@@ -261,7 +263,7 @@ static int check_expression(struct job_reader *r, const struct json *w)
         return err_hint(r->err, "remove it: a formula needs no interpolation");
     }
     if (!has_knots(job->interpolation) && knots) {
-        job_refuse_key(r, knots, "\"%s\" has no knots", kind);
+        job_refuse_key(r, knots, "the interpolation \"%s\" does not use knots", kind);
         return err_hint(r->err, "remove \"knots\", or add \"interpolation\": \"cspline\"");
     }
     if (has_knots(job->interpolation) && !knots) {
@@ -269,9 +271,10 @@ static int check_expression(struct job_reader *r, const struct json *w)
         return err_hint(r->err, "add \"knots\": 2401, or use \"exact\"");
     }
     if (job->interpolation == JOB_COUPLED && !job->y_f) {
-        job_refuse(r, json_get(w, "interpolation"),
-                   "\"coupled\" integrates y along with z, but the job has no y%s",
-                   job_has_y(job) ? " with an f" : "");
+        job_refuse(
+            r, json_get(w, "interpolation"),
+            "the interpolation \"coupled\" integrates y along with z, but the job has no y%s",
+            job_has_y(job) ? " with an f" : "");
         return err_hint(r->err, "remove \"interpolation\": w is evaluated exactly");
     }
     size_t fewest = fewest_knots(job->interpolation);
@@ -297,13 +300,13 @@ static int check_period(struct job_reader *r, const struct json *w)
     if (!period || job->finds_period)
         return 0;
     if (job->interpolation == JOB_COUPLED) {
-        job_refuse_key(r, period, "\"coupled\" integrates y along with z and cannot use a period");
+        job_refuse_key(r, period, "the interpolation \"coupled\" cannot be combined with a period");
         return err_hint(r->err, "remove \"period\", or use \"interpolation\": \"exact\"");
     }
     if (job_spans_period(job, job->w_from))
         return 0;
-    job_refuse(r, period, "the period %s is longer than w.t, [%s, %s]", JOB_SHOW(job->period),
-               JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
+    job_refuse(r, period, "the period %s is longer than the time span of the drive, w.t = [%s, %s]",
+               JOB_SHOW(job->period), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     return err_hint(r->err,
                     job->w_is ? "extend w.t to %s"
                               : "extend the table to %s; its last row must repeat the first value",
@@ -317,7 +320,8 @@ static int check_breaks(struct job_reader *r, const struct json *w)
         double t = job->breaks[i];
         if (t >= job->w_from && t <= job->w_to)
             continue;
-        job_refuse_at(r, json_get(w, "breaks"), i, "the break at %s is outside w.t, [%s, %s]",
+        job_refuse_at(r, json_get(w, "breaks"), i,
+                      "the break at %s is outside the time span of the drive, w.t = [%s, %s]",
                       JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
         return err_hint(r->err, "remove the break");
     }
@@ -335,7 +339,9 @@ static int check_y_covers(struct job_reader *r, const struct json *w)
     const struct json *y = json_get(json_parent(w), "y"), *y_t = json_get(y, "t");
     bool early = job->y_from > job->w_from;
     if (!y_t)
-        job_refuse_missing(r, y, "t", "\"t\" is required, because w begins before z and before 0");
+        job_refuse_missing(
+            r, y, "t",
+            "the time span \"t\" of y is required, because w.t begins before both z.t and 0");
     else
         job_refuse_at(
             r, y_t, early ? 0 : 1, "y is solved from %s to %s, but w is needed from %s to %s",

@@ -149,7 +149,9 @@ int job_file_read(struct job_reader *r, const struct json *v)
     struct table_request request = {
         .name = json_string(v), .step = r->step, .from = 1, .rows_max = JOB_LISTED_MAX / 2};
     if (!r->folder) {
-        job_refuse(r, v, "only the client reads files; a submitted job must contain its table");
+        job_refuse(
+            r, v,
+            "a broker or worker cannot read a data file; the job must contain the table itself");
         return err_hint(r->err, "submit the job with hillsweep submit or hillsweep run");
     }
     if (r->job->table_t)

@@ -93,7 +93,8 @@ static bool hint_equation(struct job_reader *r, const struct json *root)
             return false;
     }
     err_hint(r->err,
-             "axes other than q and a require an equation in z: \"ddz\": \"-(%s + %s*w)*z\"",
+             "name the axes q and a, or use your names in an equation: \"z\": {\"ddz\": \"-(%s + "
+             "%s*w)*z\"}",
              names[1], names[0]);
     return true;
 }

@@ -104,8 +104,10 @@ static int check_times_table(struct job_reader *r, const struct json *v)
     const struct job *job = r->job;
     if (job_times_count(job) <= JOB_TIMES_TABLE_MAX)
         return 0;
-    job_refuse(r, v, "%s depends on axes and has %zu times in total over their values",
-               job->system ? "t" : "z.t", job_times_count(job));
+    job_refuse(
+        r, v,
+        "%s depends on axes, and its lists of times for all their values have %zu entries in total",
+        job->system ? "t" : "z.t", job_times_count(job));
     return err_hint(r->err, "the limit is %u; use fewer times", JOB_TIMES_TABLE_MAX);
 }
 
@@ -140,20 +142,20 @@ static int check_time(struct job_reader *r, const struct json *v, const char *na
     const struct job *job = r->job;
     double first = job->times.values[0];
     if (t < first) {
-        job_refuse(r, v, "%s(%s) is before the first time of z, %s", name, JOB_SHOW(t),
-                   JOB_SHOW(first));
+        job_refuse(r, v, "%s(%s) cannot be computed, because the initial time is %s", name,
+                   JOB_SHOW(t), JOB_SHOW(first));
         return err_hint(r->err, "use a time from %s to %s", JOB_SHOW(first), JOB_SHOW(job->w_to));
     }
     if (job->period > 0 && !((t - first) / job->period <= JOB_PERIODS_MAX)) {
-        job_refuse(r, v, "%s(%s) is more than %g periods after the first time of z", name,
-                   JOB_SHOW(t), JOB_PERIODS_MAX);
+        job_refuse(r, v, "%s(%s) is more than %g periods after the initial time", name, JOB_SHOW(t),
+                   JOB_PERIODS_MAX);
         return err_hint(r->err,
                         "use an earlier time; trace, mu and nu describe the long-term behaviour");
     }
     if (job->period == 0 && !(t <= job->w_to)) {
         const char *times = job->w_t_left_out ? "z.t" : "w.t"; /* which says how far z is known */
-        job_refuse(r, v, "%s(%s) is after the end of %s, %s", name, JOB_SHOW(t), times,
-                   JOB_SHOW(job->w_to));
+        job_refuse(r, v, "%s(%s) cannot be computed, because the time span %s ends at %s", name,
+                   JOB_SHOW(t), times, JOB_SHOW(job->w_to));
         /* An integer just past the end is a time that a half-open range left out, not an index. */
         double step = (job->w_to - first) / fmax(1, (double)job->times.count - 1);
         if (t == floor(t) && t < (double)job->times.count && t > job->w_to + 1.5 * step)

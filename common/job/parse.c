@@ -64,7 +64,8 @@ static int read_solver(struct job_reader *r, const struct json *v)
     r->job->errors = r->job->solver != JOB_GSL;
     if (r->job->system || !job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
-    job_refuse(r, v, "%s is solved point by point", r->job->ddz ? "z.ddz" : "a coupled drive");
+    job_refuse(r, v, "the solver \"tile\" does not apply, because %s is solved point by point",
+               r->job->ddz ? "z.ddz" : "a coupled drive");
     return err_hint(r->err, "remove \"solver\"");
 }
 
@@ -88,7 +89,7 @@ static int read_blocks(struct job_reader *r, const struct json *v, const char *w
         *blocks = (uint32_t)x;
         return 0;
     }
-    job_refuse(r, v, "cannot make %s blocks of %zu %s", JOB_SHOW(x), count, what);
+    job_refuse(r, v, "cannot make %s blocks from the grid's %zu %s", JOB_SHOW(x), count, what);
     return err_hint(r->err, "use an integer from %zu to %zu, or remove \"tiles\"", fewest, count);
 }
 
@@ -238,21 +239,23 @@ static int check_size(struct job_reader *r, const struct json *root)
     buf_fini(&document);
     if (bytes <= JOB_JSON_MAX)
         return 0;
-    job_refuse(r, root, "the job has %zu bytes without its lists; the limit is %u", bytes,
-               JOB_JSON_MAX);
+    job_refuse(r, root,
+               "the job has %zu bytes of text, not counting lists of numbers; the limit is %u",
+               bytes, JOB_JSON_MAX);
     return err_hint(r->err, "shorten the expressions, or spread the outputs over several jobs");
 }
 
 static int read_all(struct job_reader *r, const struct json *root)
 {
     if (json_type(root) != JSON_OBJECT) {
-        job_refuse(r, root, "a job must be an object, not %s", json_type_name(json_type(root)));
-        return err_hint(r->err, "write {\"w\": ..., \"z\": ..., \"grid\": ..., \"output\": ...}");
+        job_refuse(r, root, "a job must be a JSON object, not %s", json_type_name(json_type(root)));
+        return err_hint(r->err, "write {\"equations\": ..., \"grid\": ..., \"output\": ...}");
     }
     if (read_keys(r, root))
         return -1;
     if (r->data_used != r->data_count)
-        return job_refuse(r, root, "%zu of the document's %zu numbers belong to no list",
+        return job_refuse(r, root,
+                          "the job document is damaged: %zu of its %zu numbers belong to no list",
                           r->data_count - r->data_used, r->data_count);
     if (!r->job->system && !r->job->needs_model && job_formulas_parse_rest(r->job, r->err))
         return -1;

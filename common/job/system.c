@@ -92,7 +92,7 @@ int job_read_equations(struct job_reader *r, const struct json *v)
         return -1;
     if (s->equations.count > 0)
         return 0;
-    job_refuse(r, v, "the list has no equation");
+    job_refuse(r, v, "the list of equations is empty");
     return err_hint(r->err, "write \"equations\": [\"x'' + x = 0\"]");
 }
 

@@ -265,7 +265,7 @@ static bool complete_job(struct writer *w, const struct job *from, const char **
     job->outer = w->translation.outer;
     job_form_find(job, job_has_period(job) || is_complex);
     if (job->form == NULL) {
-        *why_not = "the equation is not linear with separate terms for the axes";
+        *why_not = "the equation is nonlinear, or its axes do not enter as in Hill's equation";
         return false;
     }
     job_formulas_name_slots(job);
@@ -293,7 +293,7 @@ static struct job *write_job(struct writer *w, const struct job *from, const cha
     write_outputs(w);
     write_drive(w);
     write_settings(w, from);
-    *why_not = "they cannot take these outputs, times, tables or tolerances";
+    *why_not = "they do not support these outputs, times, tables or tolerances";
     if (complete_job(w, from, why_not))
         return job;
     job_destroy(job);

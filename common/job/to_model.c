@@ -108,7 +108,7 @@ static const char *find_obstacle(const struct job *job)
     bool has_start_time =
         !has_varying(job, "z.t[0]") && !has_varying(job, "z.t.from") && !has_varying(job, "y.t[0]");
     if (job->knots > 0 || job->interpolation == JOB_COUPLED)
-        return "w.interpolation of a formula";
+        return "an interpolated formula for w";
     if (job->solver == JOB_GSL)
         return "the solver \"gsl\"";
     if (has_varying(job, "w.table") || has_varying(job, "w.breaks"))
@@ -139,7 +139,10 @@ static bool keeps_period(const struct job *job, const struct model *m)
 
 static int refuse(const char *obstacle, struct err *err)
 {
-    err_set(err, ERR_JOB_REFUSED, "events and these outputs cannot be combined with %s", obstacle);
+    err_set(err, ERR_JOB_REFUSED,
+            "events, sections, multipliers, lyapunov, diff and values at computed times cannot be "
+            "combined with %s",
+            obstacle);
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "output");
     return err_hint(err, "write the job with \"equations\"");
@@ -301,7 +304,7 @@ int job_build_model(const struct job *job, struct model **out, struct model_text
         return 0;
     model_destroy(*out);
     *out = NULL;
-    return refuse("a period that the formulas of w and z do not have", err);
+    return refuse("a stated period that the formulas of w and z do not have", err);
 }
 
 struct model *job_to_model(const struct job *job)

@@ -268,9 +268,12 @@ int job_count_listed(struct job_reader *r, const struct json *v, size_t count)
 {
     r->listed += count;
     if (r->listed > JOB_LISTED_MAX) {
-        job_refuse(r, v, "the lists of the job exceed the limit of %d numbers in total",
+        job_refuse(r, v,
+                   "the job's lists and tables hold too many numbers; the limit is %d in total",
                    JOB_LISTED_MAX);
-        return err_hint(r->err, "shorten the list, or write from/to/count");
+        return err_hint(
+            r->err,
+            "shorten the list, or write a range such as {\"from\": 0, \"to\": 1, \"count\": 11}");
     }
     return 0;
 }
@@ -279,8 +282,8 @@ int job_read_pair(struct job_reader *r, const struct json *v, double out[2])
 {
     if (json_length(v) != 2) {
         job_refuse(r, v, "%s must have two numbers, but has %zu", json_key(v), json_length(v));
-        return err_hint(r->err, "write \"%s\": [0, 1], with your numbers%s", json_key(v),
-                        json_length(v) > 2 ? " and decimal points" : "");
+        return err_hint(r->err, "write two numbers, as in \"%s\": [0, 1]%s", json_key(v),
+                        json_length(v) > 2 ? "; a decimal mark must be a point, not a comma" : "");
     }
     return read_elements(r, v, out);
 }
@@ -291,7 +294,7 @@ int job_read_span(struct job_reader *r, const struct json *v, double *from, doub
     if (json_type(v) == JSON_ARRAY ? job_read_pair(r, v, pair) : job_read_number(r, v, &pair[1]))
         return -1;
     if (!(pair[0] < pair[1])) {
-        job_refuse_at(r, v, 1, "the span ends at %s, which is not after its start, %s",
+        job_refuse_at(r, v, 1, "the time span ends at %s, which is not after its start, %s",
                       JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
         return pair[0] == pair[1]
                    ? err_hint(r->err, "make the second number larger than the first")
@@ -300,7 +303,7 @@ int job_read_span(struct job_reader *r, const struct json *v, double *from, doub
                               JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
     }
     if (!isfinite(pair[1] - pair[0])) {
-        job_refuse_at(r, v, 1, "the length of the span overflows a double");
+        job_refuse_at(r, v, 1, "the length of the time span overflows a double");
         return err_hint(r->err, "narrow the range");
     }
     *from = pair[0];
@@ -322,7 +325,9 @@ int job_read_values(struct job_reader *r, const struct json *v, size_t most, str
     out->listed = true;
     if (out->count == 0) {
         job_refuse(r, v, "the list is empty");
-        return err_hint(r->err, "write at least one value, or from/to/count");
+        return err_hint(
+            r->err,
+            "write at least one value, or a range such as {\"from\": 0, \"to\": 1, \"count\": 11}");
     }
     return 0;
 }

@@ -49,10 +49,11 @@ static int check_first_period(struct job_reader *r, const struct json *v)
     if (job_spans_period(job, t))
         return 0;
     snprintf(text, sizeof text,
-             "the period that starts at the first time, %s, is not within w.t, [%s, %s]",
+             "one period from the initial time %s does not fit into the time span of the drive, "
+             "w.t = [%s, %s]",
              JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     refuse_time(r, v, 0, text);
-    return err_hint(r->err, "begin at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
+    return err_hint(r->err, "let z.t begin at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
                     JOB_SHOW(t), JOB_SHOW(t + job->period));
 }
 
@@ -67,10 +68,11 @@ static int check_times_in_w(struct job_reader *r, const struct json *v)
             continue;
         bool early = t[k] < job->w_from;
         size_t at = early || job->times.listed ? k : job->times.count - 1;
-        snprintf(text, sizeof text, "the time %s is %s w.t, [%s, %s]", JOB_SHOW(t[at]),
-                 early ? "before" : "after", JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
+        snprintf(text, sizeof text, "the time %s is %s the time span of the drive, w.t = [%s, %s]",
+                 JOB_SHOW(t[at]), early ? "before" : "after", JOB_SHOW(job->w_from),
+                 JOB_SHOW(job->w_to));
         refuse_time(r, v, at, text);
-        return err_hint(r->err, "%s at %s, or make w.t %s %s", early ? "begin" : "end",
+        return err_hint(r->err, "let z.t %s at %s, or make w.t %s %s", early ? "begin" : "end",
                         JOB_SHOW(early ? job->w_from : job->w_to), early ? "begin at" : "reach",
                         JOB_SHOW(t[at]));
     }
@@ -135,7 +137,8 @@ static int read_z_t(struct job_reader *r, const struct json *v)
     for (size_t k = 1; k < x->count; k++)
         if (!(x->values[k] > x->values[k - 1])) {
             char text[128];
-            snprintf(text, sizeof text, "%zu times from %s to %s do not increase", x->count,
+            snprintf(text, sizeof text,
+                     "the times must increase, but %zu times from %s to %s are requested", x->count,
                      JOB_SHOW(x->from), JOB_SHOW(x->to));
             refuse_time(r, v, x->count - 1, text);
             return err_hint(r->err, "make \"to\" greater than \"from\", or use \"count\": 1");
@@ -215,13 +218,13 @@ static int check_general(struct job_reader *r, const struct json *root)
     expr_destroy(e);
     if (uses_y) {
         job_refuse(r, json_get(json_get(root, "z"), "ddz"),
-                   "ddz may use y only if it is linear in z, with a and q as factors");
+                   "ddz may use y only if it is Hill's equation, such as -(a + q*y)*z");
         return err_hint(r->err, "define w as the required function of y, and use w in ddz");
     }
     if (!period)
         return 0;
     job_refuse_key(r, period,
-                   "a period requires a ddz that is linear in z, with a and q as factors");
+                   "a period requires a ddz that is Hill's equation, such as -(a + q*w)*z");
     return err_hint(r->err, "for mu, trace, nu or stable, linearise the equation; otherwise remove "
                             "\"period\" and make w.t cover z.t");
 }
@@ -231,11 +234,13 @@ static int check_ddz(struct job_reader *r, const struct json *v, const struct ex
     struct job *job = r->job;
     const struct json *root = json_parent(json_parent(v));
     if (expr_uses(e, DDZ_W) && !job->w_is && !job->table_t) {
-        job_refuse_missing(r, root, "w", "ddz uses w, but the job has no w");
+        job_refuse_missing(r, root, "w",
+                           "ddz uses w, but the job has no key \"w\" that defines it");
         return err_hint(r->err, "add \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
     }
     if (uses_background(e, names) && !job_has_y(job)) {
-        job_refuse_missing(r, root, "y", "ddz uses y, but the job has no y");
+        job_refuse_missing(r, root, "y",
+                           "ddz uses y, but the job has no key \"y\" that defines it");
         return err_hint(r->err, "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}");
     }
     return 0;

@@ -35,12 +35,12 @@ static const struct slip {
     {"```", "unexpected Markdown code fence", "remove the lines that begin with ```"},
     {"\u2212", "unexpected typographic minus sign", "write an ASCII minus sign, -"},
     {"\u2013", "unexpected dash", "write an ASCII minus sign, -"},
-    {"\u201C", "unexpected typographic quotes", "write \""},
-    {"\u201D", "unexpected typographic quotes", "write \""},
-    {"\u201E", "unexpected typographic quotes", "write \""},
-    {"\u00AB", "unexpected typographic quotes", "write \""},
-    {"\u2018", "unexpected typographic quotes", "write \""},
-    {"\u2019", "unexpected typographic quotes", "write \""},
+    {"\u201C", "unexpected typographic quotes", "use straight quotes: \"...\""},
+    {"\u201D", "unexpected typographic quotes", "use straight quotes: \"...\""},
+    {"\u201E", "unexpected typographic quotes", "use straight quotes: \"...\""},
+    {"\u00AB", "unexpected typographic quotes", "use straight quotes: \"...\""},
+    {"\u2018", "unexpected typographic quotes", "use straight quotes: \"...\""},
+    {"\u2019", "unexpected typographic quotes", "use straight quotes: \"...\""},
     {"\u00A0", "unexpected no-break space", "write an ordinary space"},
 };
 
@@ -203,11 +203,13 @@ static int scan_escape(struct json_reader *s)
     if (unit == 0)
         return json_scan_fail(s, s->at, NULL, "\\u0000 is not accepted in a string");
     if (unit >= 0xDC00 && unit <= 0xDFFF)
-        return json_scan_fail(s, s->at, NULL, "incomplete surrogate pair");
+        return json_scan_fail(s, s->at, NULL,
+                              "a \\u escape is an incomplete Unicode surrogate pair");
     if (unit >= 0xD800 && unit <= 0xDBFF) {
         int second = hex4(s, s->at + 6);
         if (second < 0xDC00 || second > 0xDFFF)
-            return json_scan_fail(s, s->at, NULL, "incomplete surrogate pair");
+            return json_scan_fail(s, s->at, NULL,
+                                  "a \\u escape is an incomplete Unicode surrogate pair");
         s->at += 6;
     }
     s->at += 6;

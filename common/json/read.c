@@ -14,7 +14,8 @@ static int new_node(struct json_reader *s, enum json_type type, size_t *index)
 {
     struct json_document *d = s->d;
     if (d->node_count >= s->limits->values)
-        return json_scan_fail(s, s->at, NULL, "more than %zu values", s->limits->values);
+        return json_scan_fail(s, s->at, NULL, "the JSON text has more than %zu values",
+                              s->limits->values);
     if (d->node_count == d->node_cap) {
         d->node_cap = d->node_cap ? 2 * d->node_cap : 64;
         d->nodes = mem_resize(d->nodes, d->node_cap, sizeof d->nodes[0]);
@@ -28,7 +29,8 @@ static int push_number(struct json_reader *s, double value)
 {
     struct json_document *d = s->d;
     if (d->number_count >= s->limits->numbers)
-        return json_scan_fail(s, s->at, NULL, "more than %zu numbers in lists", s->limits->numbers);
+        return json_scan_fail(s, s->at, NULL, "the JSON text has more than %zu numbers in lists",
+                              s->limits->numbers);
     if (d->number_count == d->number_cap) {
         d->number_cap = d->number_cap ? 2 * d->number_cap : 64;
         d->numbers = mem_resize(d->numbers, d->number_cap, sizeof d->numbers[0]);
@@ -53,7 +55,9 @@ static int read_string(struct json_reader *s, const char **out)
 static int enter(struct json_reader *s, bool array)
 {
     if (s->depth == JSON_DEPTH_MAX)
-        return json_scan_fail(s, s->at, NULL, "more than %d levels of [ and {", JSON_DEPTH_MAX);
+        return json_scan_fail(s, s->at, NULL,
+                              "lists and objects are nested more than %d levels deep",
+                              JSON_DEPTH_MAX);
     s->frames[s->depth++] = (struct json_frame){.array = array};
     s->at++;
     json_scan_blanks(s);
@@ -237,7 +241,7 @@ int json_scan(struct json_document *document, const struct json_limits *limits, 
         return -1;
     json_scan_blanks(&s);
     if (s.at < s.len)
-        return json_scan_unexpected(&s, "the end of the text",
+        return json_scan_unexpected(&s, "the end of the JSON text",
                                     "remove the text after the first JSON value");
     return 0;
 }

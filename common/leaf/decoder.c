@@ -114,7 +114,9 @@ static int create_readers(struct leaf_decoder *e, struct err *err)
     if ((e->readers[0] = reader_create(e, 0, err)) == NULL)
         return -1;
     if (e->readers[0]->outputs.counts_zeros)
-        return err_set(err, ERR_OTHER, "the job asks for nu, which is solved by points");
+        return err_set(
+            err, ERR_OTHER,
+            "a result was sent as polynomials, but the output nu must be sent point by point");
     if (!e->readers[0]->outputs.has_monodromy)
         return 0;
     return (e->readers[1] = reader_create(e, 1, err)) != NULL ? 0 : -1;
@@ -179,7 +181,7 @@ static int take_into(struct bytes *in, void *out, size_t n)
 
 static int cut_short(struct err *err)
 {
-    return err_set(err, ERR_OTHER, "leaves are cut short");
+    return err_set(err, ERR_OTHER, "the polynomials of a result are truncated");
 }
 
 struct head {
@@ -196,9 +198,12 @@ static int head_check(const struct leaf_decoder *e, const struct head *h, struct
     unsigned known = LEAVES_ERRORS | LEAVES_FACTS | LEAVES_HALF | LEAVES_DAMPED;
     unsigned wanted = e->spec.errors || derives ? LEAVES_ERRORS : 0;
     if (h->magic != LEAVES_MAGIC || h->zero != 0 || (h->flags & ~known) != 0)
-        return err_set(err, ERR_OTHER, "these are no leaves that this version knows");
+        return err_set(err, ERR_OTHER,
+                       "the polynomials of a result have a format that this version cannot read");
     if ((h->flags & LEAVES_ERRORS) != wanted || !(h->flags & LEAVES_FACTS) != !derives)
-        return err_set(err, ERR_OTHER, "leaves of another job: flags %u", h->flags);
+        return err_set(err, ERR_OTHER,
+                       "the polynomials of a result do not match the job's outputs (flags %u)",
+                       h->flags);
     return 0;
 }
 
@@ -210,7 +215,8 @@ static int take_facts(struct leaf_decoder *e, struct bytes *in, struct err *err)
         return cut_short(err);
     for (size_t i = 0; i < 8; i++)
         if (!isfinite(given[i]) || (i > 0 && given[i] < 0))
-            return err_set(err, ERR_OTHER, "what is known of the period is no number");
+            return err_set(err, ERR_OTHER,
+                           "a result contains data about the period that are not finite");
     struct floquet_facts facts = {.period = e->spec.outputs.period,
                                   .damping = given[0],
                                   .damping_error = given[1],
@@ -236,8 +242,10 @@ static int take_sheet(struct leaf_decoder *e, size_t i, const struct nodes *node
     if (take_into(in, degree, sizeof degree) != 0)
         return cut_short(err);
     if (degree[0] >= nodes->in_a.n || degree[1] >= nodes->in_q.n)
-        return err_set(err, ERR_OTHER, "a polynomial of degrees %u, %u at %d x %d nodes", degree[0],
-                       degree[1], nodes->in_a.n, nodes->in_q.n);
+        return err_set(
+            err, ERR_OTHER,
+            "a result has a polynomial whose degrees %u, %u do not fit its %d x %d nodes",
+            degree[0], degree[1], nodes->in_a.n, nodes->in_q.n);
     s->na = degree[0];
     s->nq = degree[1];
     size_t terms = (size_t)(s->na + 1) * (size_t)(s->nq + 1);
@@ -265,12 +273,16 @@ static int take_place(struct leaf_decoder *e, struct bytes *in, struct leaf_bloc
         return cut_short(err);
     *b = (struct leaf_block){side[0], side[1], side[2], side[3]};
     if (b->q0 >= b->q1 || b->a0 >= b->a1 || b->q1 > rows || b->a1 > columns)
-        return err_set(err, ERR_OTHER, "a leaf [%u, %u) x [%u, %u) of a tile of %zu x %zu", side[0],
-                       side[1], side[2], side[3], rows, columns);
+        return err_set(err, ERR_OTHER,
+                       "a result has a block [%u, %u) x [%u, %u) that does not fit its tile of %zu "
+                       "x %zu points",
+                       side[0], side[1], side[2], side[3], rows, columns);
     if (degree[0] >= CHEBYSHEV_MAX || degree[1] >= CHEBYSHEV_MAX ||
         !leaf_encoder_fits(b, degree[0], degree[1]))
-        return err_set(err, ERR_OTHER, "a leaf of %zu x %zu points has %u x %u nodes",
-                       b->q1 - b->q0, b->a1 - b->a0, degree[0] + 1u, degree[1] + 1u);
+        return err_set(
+            err, ERR_OTHER,
+            "a result has a block of %zu x %zu points with too many interpolation nodes, %u x %u",
+            b->q1 - b->q0, b->a1 - b->a0, degree[0] + 1u, degree[1] + 1u);
     struct nodes_range range;
     const double *q = e->axis_q + e->tile.q0, *a = e->axis_a + e->tile.a0;
     axis_range(q, b->q0, b->q1, &range.q_low, &range.q_high);
@@ -327,7 +339,7 @@ static int expand_leaf(struct leaf_decoder *e, const struct leaf_block *b, struc
     for (size_t q = b->q0; q < b->q1; q++) {
         double at = e->axis_q[e->tile.q0 + q];
         if (!is_open(e->to.status + q * e->stride + b->a0, b->a1 - b->a0))
-            return err_set(err, ERR_OTHER, "leaves overlap");
+            return err_set(err, ERR_OTHER, "the blocks of a result overlap");
         for (size_t i = 0; i < STRIP; i++)
             e->q[i] = at;
         surface_row(e->reader->surface, at);
@@ -356,7 +368,8 @@ static int expand_leaves(struct leaf_decoder *e, size_t count, struct bytes *in,
         covered += (b.q1 - b.q0) * (b.a1 - b.a0);
     }
     if (covered != points)
-        return err_set(err, ERR_OTHER, "leaves cover %zu of %zu points", covered, points);
+        return err_set(err, ERR_OTHER, "a result covers only %zu of the %zu points of its tile",
+                       covered, points);
     return 0;
 }
 
@@ -387,7 +400,9 @@ static int take_exceptions(struct leaf_decoder *e, size_t count, struct bytes *i
         uint32_t at;
         memcpy(&at, place + i * sizeof at, sizeof at);
         if (at >= points || at < before)
-            return err_set(err, ERR_OTHER, "point %u of a tile of %zu is out of order", at, points);
+            return err_set(err, ERR_OTHER,
+                           "a result lists point %u out of order, in a tile of %zu points", at,
+                           points);
         before = (size_t)at + 1;
         size_t to = at / width * e->stride + at % width;
         for (size_t k = 0, earlier = 0; k < o->count; earlier += o->output[k++].values) {
@@ -417,7 +432,8 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
         take_exceptions(e, head.exceptions, in, err) != 0)
         return -1;
     if (in->left > 0)
-        return err_set(err, ERR_OTHER, "%zu bytes after the leaves", in->left);
+        return err_set(err, ERR_OTHER, "a result has %zu unexpected bytes after its polynomials",
+                       in->left);
     return 0;
 }
 

@@ -22,7 +22,7 @@ static struct variable *find_state(struct builder *b, const struct model_text *t
         for (unsigned k = 0; k < b->variable[i].order; k++)
             buf_printf(&names, " %s%.*s", b->variable[i].name, (int)k, "'''");
     build_fail(b, text,
-               v != NULL ? "%.64s follows from the equations, and is not a state"
+               v != NULL ? "%.64s is determined by the equations, so it cannot be given a value"
                          : "\"%.64s\" is not a state of the equations",
                text->name);
     err_hint(b->parser.err, "the states are:%s", buf_text(&names));

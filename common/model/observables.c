@@ -11,7 +11,8 @@ static int require_output(struct builder *b, struct expr_word w)
 {
     if (b->stage == STAGE_OUTPUTS)
         return 0;
-    parse_fail(&b->parser, w.at, "\"%.*s\" refers to a result, and can be used only in outputs",
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" is computed from the solution, so it can be used only in outputs",
                EXPR_SHOW(w));
     return err_hint(b->parser.err, "write the variables without a time argument; or, for a "
                                    "constant of this name, define it in \"let\"");
@@ -82,7 +83,9 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
     if (require_output(b, w))
         return -1;
     if (!sample_is_point_node(m, time) && !sample_is_found_time(m, time)) {
-        parse_fail(p, w.at, "\"%.*s\" cannot be evaluated at this computed time", EXPR_SHOW(w));
+        parse_fail(p, w.at,
+                   "\"%.*s\" cannot be evaluated at a time that is an expression of other results",
+                   EXPR_SHOW(w));
         return err_hint(p->err, "write first(...), last(...) or end as the whole argument");
     }
     const struct expr_node *t = find_constant(b, time), *from = find_constant(b, m->times.from);
@@ -116,7 +119,9 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
     if (find_dimension(b, w.at, x->node, &dimension))
         return -1;
     if (dimension != NULL) {
-        parse_fail(p, w.at, "\"%.*s\" is a list of values, and takes no time", EXPR_SHOW(w));
+        parse_fail(p, w.at,
+                   "\"%.*s\" is already a time series or a section, so it takes no time argument",
+                   EXPR_SHOW(w));
         return err_hint(p->err, "write the time in its definition, as in diff(x(10), k)");
     }
     if (!is_time_change(p->graph, x->node, t) && check_time(b, w, t))
@@ -177,7 +182,8 @@ static int check_signal(struct builder *b, struct expr_word w, node_id n)
     if (n == NODE_NONE || (b->m->graph.node[n].uses & USES_OBSERVABLE) == 0)
         return 0;
     parse_fail(&b->parser, w.at,
-               "\"%.*s\" runs over all times, so its argument cannot contain another result",
+               "\"%.*s\" is taken over all times, so its argument cannot contain a value such as "
+               "x(0) or mean(x)",
                EXPR_SHOW(w));
     return err_hint(b->parser.err, "combine results without nesting, as in max(x) - x(0)");
 }
@@ -193,7 +199,7 @@ static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
     o->to = bound[1];
     for (int i = 0; i < 2; i++)
         if (bound[i] != NODE_NONE && !sample_is_point_node(b->m, bound[i])) {
-            parse_fail(p, w.at, "the time window of \"%.*s\" depends on another result",
+            parse_fail(p, w.at, "the time window of \"%.*s\" must not depend on the solution",
                        EXPR_SHOW(w));
             return err_hint(p->err, "write its bounds as numbers or expressions of parameters");
         }

@@ -15,7 +15,7 @@
 #define JUMP_EVENT     "jump of the right-hand side"
 #define TABLE_JUMP_MIN 1e-9 /* of the table's largest value: less is a rounding error */
 
-static const char difference[] = "take the difference of two points of the grid instead";
+static const char difference[] = "use a finite difference between two points of the grid instead";
 
 void sensitivity_refuse(struct variational *v, const char *fault, const char *remedy)
 {

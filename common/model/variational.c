@@ -78,8 +78,9 @@ static node_id vary_times(struct variational *v)
         node_differentiate(g, t.node, t.count, &v->parameter, &one, 1, shift);
         for (size_t k = 0; k < t.count; k++)
             if (shift[k] != shift[0] || (g->node[t.node[k]].uses & USES_OBSERVABLE) != 0)
-                sensitivity_refuse(v, "the listed times of a series depend on the parameter",
-                                   "write the times with from, to and count");
+                sensitivity_refuse(
+                    v, "the times of a time series are a list that depends on the parameter",
+                    "write the times with from, to and count");
         mem_free(shift);
     }
     node_id shift = interpolate(v, at, ends, is_logarithmic);
@@ -245,7 +246,7 @@ static node_id vary_observable(struct variational *v, size_t index)
     case OBSERVE_VALUE_AT:
         if (sample_is_found_time(m, node_variable(g, NODE_OBSERVABLE, o.index)))
             return vary_value(v, o.node, node_variable(g, NODE_OBSERVABLE, o.index));
-        sensitivity_refuse(v, "an extremum has no second derivative here", NULL);
+        sensitivity_refuse(v, "second derivatives of max and min are not supported", NULL);
         return self;
     case OBSERVE_SERIES:
         return vary_value(v, o.node, NODE_NONE);

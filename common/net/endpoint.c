@@ -57,8 +57,10 @@ int endpoint_kind(const char *endpoint, enum endpoint_kind *kind, struct err *er
     if (strncmp(endpoint, "ipc://", 6) == 0) {
         size_t len = strlen(endpoint + 6);
         if (len == 0 || endpoint[6] == '@')
-            return err_set(err, ERR_USAGE, "%s: an ipc endpoint needs the path of a file",
-                           endpoint);
+            return err_set(
+                err, ERR_USAGE,
+                "the endpoint %s lacks the path of a socket file, as in ipc:///run/broker",
+                endpoint);
         if (len > IPC_PATH_MAX)
             return err_set(err, ERR_USAGE, "%s: the path has %zu characters; the limit is %d",
                            endpoint, len, IPC_PATH_MAX);

@@ -114,7 +114,8 @@ int endpoint_self_test(void *zmq_ctx, void *socket, const struct key *key, struc
     if (with == CONNECTOR_REFUSED && without == CONNECTOR_KEYLESS)
         return 0;
     if (with == CONNECTOR_IN || without == CONNECTOR_IN)
-        return err_set(err, ERR_OTHER, "this libzmq admits %s, so the broker cannot start safely",
+        return err_set(err, ERR_OTHER,
+                       "the installed ZeroMQ library accepts %s, so the broker cannot start safely",
                        with == CONNECTOR_IN ? "an unknown key" : "a peer without a key");
     err_set(err, ERR_OTHER, "cannot verify that %s refuses unknown keys", endpoint);
     return err_hint(err, "check that the firewall lets this machine connect to itself");

@@ -184,7 +184,7 @@ int key_folder_broker(const char *folder, struct key *key, struct err *err)
     if (path_in(folder, "broker", ".key", path, err))
         return -1;
     if (access(path, F_OK)) {
-        err_set(err, ERR_NOT_AUTHORISED, "%s has no broker.key", folder);
+        err_set(err, ERR_NOT_AUTHORISED, "the folder of keys %s has no file broker.key", folder);
         return err_hint(err, "make the first key: hillsweep keys new admin NAME --keys %.150s",
                         folder);
     }

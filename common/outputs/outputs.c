@@ -113,8 +113,8 @@ static int compile(struct outputs *all, struct output *o, const struct output_fo
 static int refuse_time(const struct output *o, double t, const struct outputs_spec *spec,
                        struct err *err)
 {
-    err_set(err, ERR_JOB_REFUSED, "the time %.9g is outside [%.9g, %.9g]", t, spec->times[0],
-            spec->w_to);
+    err_set(err, ERR_JOB_REFUSED, "the time %.9g is outside the job's time span, [%.9g, %.9g]", t,
+            spec->times[0], spec->w_to);
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "output.%.100s", o->name);
     return -1;

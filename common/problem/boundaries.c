@@ -190,7 +190,8 @@ static int trace_drive(struct boundaries *e, const struct problem *p, const stru
         err_set(err, ERR_JOB_REFUSED,
                 "the coefficient that depends on %s is not monotonic between %.6g and %.6g",
                 a->name, low, high);
-        return err_hint(err, "start or end the axis at the turning point, such as k = 0 for k^2");
+        return err_hint(
+            err, "start or end the axis at the coefficient's extremum, such as k = 0 for k^2");
     }
     if (boundary_trace(&wanted, &boundary, err) != 0)
         return -1;
@@ -251,7 +252,8 @@ static int trace_job(const struct job *job, const struct job *named, struct boun
         return -1;
     if (y < 0)
         return refuse_job(err, "grid", "use an axis as a coefficient of z, such as a or k^2",
-                          "stability boundaries require an axis that shifts the natural frequency");
+                          "stability boundaries require an axis that changes the natural "
+                          "frequency, like a in Hill's equation");
     *out = (struct boundaries){.axis = {x < 0 ? "" : named->axis[x].name, named->axis[y].name},
                                .x = x < 0 ? &nothing : named->axis[x].values.values,
                                .x_count = x < 0 ? 1 : job->axis[x].values.count};

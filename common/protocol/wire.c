@@ -478,19 +478,23 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
 {
     memset(msg, 0, sizeof *msg);
     if (len < WIRE_HEADER || len > WIRE_FRAME_MAX)
-        return err_set(err, ERR_OTHER, "a frame of %zu bytes", len);
+        return err_set(err, ERR_OTHER, "a message of %zu bytes is too short or too long", len);
     struct header h;
     struct cursor c = {.in = frame, .left = len};
     walk_header(&c, &h);
     if (h.magic != WIRE_MAGIC)
-        return err_set(err, ERR_OTHER, "not a hillsweep message");
+        return err_set(err, ERR_OTHER, "the data received are not a hillsweep message");
     msg->sender = h.sender;
     msg->tag = h.tag;
     if (h.version != WIRE_VERSION)
-        return err_set(err, ERR_VERSION, "the peer speaks protocol version %u, this side %u",
+        return err_set(err, ERR_VERSION,
+                       "the other program uses protocol version %u, but this one uses version %u",
                        h.version, WIRE_VERSION);
     if (h.len != len - WIRE_HEADER)
-        return err_set(err, ERR_OTHER, "a body of %u bytes in a frame of %zu", h.len, len);
+        return err_set(
+            err, ERR_OTHER,
+            "a message announces a body of %u bytes, which does not match its total of %zu", h.len,
+            len);
     msg->type = (enum wire_type)h.type;
     bool known = walk_body(&c, msg);
     if (h.crc != decoded_crc(frame, len, msg)) {
@@ -500,7 +504,7 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
     if (!known)
         return err_set(err, ERR_OTHER, "unknown message type %u", h.type);
     if (c.bad || c.left > 0)
-        return err_set(err, ERR_OTHER, "%s: the body does not fit its fields",
+        return err_set(err, ERR_OTHER, "a %s message has the wrong length for its fields",
                        wire_type_name(msg->type));
     return 0;
 }

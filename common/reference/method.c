@@ -61,7 +61,9 @@ static int check_integrals(const struct outputs *o, struct err *err)
         count += reference_needs_integral(&o->reduction[i]);
     if (count <= INTEGRALS_MAX)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "GSL takes at most %d reductions that are means or use t or w",
+    err_set(err, ERR_JOB_REFUSED,
+            "GSL can compute at most %d outputs that are means, or extrema and crossings that use "
+            "t or w",
             INTEGRALS_MAX);
     return err_hint(err, "split the outputs between two jobs");
 }

@@ -87,15 +87,15 @@ static int choose_columns(struct table_reader *r, const struct array *a, size_t 
     if (a->columns == 0)
         return table_refuse(r, 0, "save two columns, t and w", "the file contains no numbers");
     if (has_times && (a->columns == 1 || (request->columns[1] && !request->columns[0])))
-        return table_refuse(r, 0, "add \"step\" to w with the time between samples",
-                            "there is only one column of numbers, so t is missing");
+        return table_refuse(r, 0, "add \"step\" with the time between samples",
+                            "the file has only one column of numbers, so the times t are missing");
     if (a->columns > 1 + (uint64_t)has_times && !request->columns[1])
         return table_refuse(
             r, 0,
             has_times
-                ? "add the columns of t and w to w, for example \"columns\": [1, 2]"
+                ? "select the columns of times and values, for example with \"columns\": [1, 2]"
                 : "select it with \"columns\": [N], or remove \"step\" if a column holds times",
-            "there are %llu columns: which %s w?", (unsigned long long)a->columns,
+            "there are %llu columns, and it is unclear which %s w", (unsigned long long)a->columns,
             has_times ? "are t and" : "of them is");
     return 0;
 }

@@ -193,7 +193,7 @@ static int ask_for_step(struct table_reader *r, const struct candidates *c)
         err_hint(r->err, "if these are evenly sampled columns, select w as in \"columns\": [%s]%s",
                  buf_text(&w), has_step ? "" : ", and add \"step\" with the time between rows");
     else
-        err_hint(r->err, "if the values are consecutive samples, add \"step\" to w with the time "
+        err_hint(r->err, "if the values are consecutive samples, add \"step\" with the time "
                          "between them; if they are separate columns, also add \"columns\": [N]");
     buf_fini(&w);
     return -1;
@@ -207,19 +207,20 @@ static int ask_for_columns(struct table_reader *r, const struct candidates *c, b
             r, l->first_line,
             "if the lines are t and w, transpose them: numpy.savetxt(\"w.txt\", "
             "numpy.loadtxt(\"old.txt\").T); if they are consecutive samples, add \"step\"",
-            "the data are in lines of %zu numbers, but columns are needed", c->count);
+            "the data are in rows of %zu numbers, but times and values must be in columns",
+            c->count);
     size_t t = propose_time(l, c);
     if (t == COLUMN_NONE || is_wrapped(l, c))
         return ask_for_step(r, c);
     struct buf text = {0};
     list_columns(l, c, &text);
-    table_refuse(r, 0, NULL, "there are %zu columns, %s: which %s w?", c->count, buf_text(&text),
-                 time_is_named ? "of them is" : "are t and");
+    table_refuse(r, 0, NULL, "there are %zu columns, %s, and it is unclear which %s w", c->count,
+                 buf_text(&text), time_is_named ? "of them is" : "are t and");
     buf_clear(&text);
     selector_format(l, t, &text);
     buf_str(&text, ", ");
     selector_format(l, propose_drive(l, c, t), &text);
-    err_hint(r->err, "add the columns of t and w to w, for example \"columns\": [%s]%s",
+    err_hint(r->err, "select the columns of times and values, for example with \"columns\": [%s]%s",
              buf_text(&text),
              l->columns[t].name[0] ? "" : "; if the file has no times, add \"step\" instead");
     buf_fini(&text);
@@ -281,14 +282,14 @@ static int check_commas(struct table_reader *r)
     bool like_step = !c.signs && head_find_steps(&r->sample, l->first).has_decimal_comma;
     if (l->column_count == 2 && (c.zero || like_step || (c.wanders && c.width > 0)))
         return table_refuse(r, l->first_line,
-                            "add \"step\" to w with the time between samples, or add a column of "
+                            "add \"step\" with the time between samples, or add a column of "
                             "times separated by a semicolon or tab",
                             "\"%.*s\" is one number with a decimal comma: t is missing", shown,
                             c.first.at);
     if (l->column_count == 2 && c.width > 1 && c.rows > 1 && c.rows < LONG)
         return table_refuse(r, l->first_line,
                             "if these are two columns, write the header t,w above them; if they "
-                            "are one, add \"step\" to w with the time between samples",
+                            "are one, add \"step\" with the time between samples",
                             "\"%.*s\" may be t and w, or one number with a decimal comma", shown,
                             c.first.at);
     return 0;
@@ -324,10 +325,11 @@ static int choose_alone(struct table_reader *r, size_t column)
     if (unit)
         return table_refuse(r, r->layout.first_line, "move the units to the header",
                             "\"%.*s\" is not a plain number", CELL_SHOW(unit));
-    return table_refuse(r, r->layout.first_line,
-                        "add \"step\" to w with the time between samples, or add a column of times",
-                        r->layout.chosen ? "\"columns\" selects only w, so t is missing"
-                                         : "there is only one column of numbers, so t is missing");
+    return table_refuse(
+        r, r->layout.first_line,
+        "add \"step\" with the time between samples, or add a column of times",
+        r->layout.chosen ? "\"columns\" selects only w, so t is missing"
+                         : "the file has only one column of numbers, so the times t are missing");
 }
 
 /* ---- the choice ---- */

@@ -168,11 +168,12 @@ static bool has_labels(const struct table_reader *r)
 static int refuse_labels(struct table_reader *r)
 {
     const struct line *line = &r->sample.lines[r->layout.first];
-    return table_refuse(r, r->layout.first_line,
-                        "remove the line if it is a header; if it is data, write its numbers with "
-                        "decimals, such as 0.0",
-                        "\"%.*s\" looks like the numbers of the columns, but may also be data",
-                        (int)(line->len < 24 ? line->len : 24), line->at);
+    return table_refuse(
+        r, r->layout.first_line,
+        "remove the line if it is a header; if it is data, write its numbers with "
+        "decimals, such as 0.0",
+        "the line \"%.*s\" is ambiguous: it may be a header that numbers the columns, or data",
+        (int)(line->len < 24 ? line->len : 24), line->at);
 }
 
 /* Whether a line above the first whole row is a row that lacks something. Below the names it is one
@@ -217,8 +218,8 @@ static void warn_of_dash(struct table_reader *r)
     cells_cut(&r->sample.lines[l->first], l->separator, &cells);
     if (l->w < cells.count && cell_is(&cells.all[l->w], "-"))
         table_warn(r,
-                   "the \"-\" on line %zu was read as a missing sample, which takes a step; remove "
-                   "the line if it states a unit",
+                   "the \"-\" on line %zu was read as a missing sample, which delays the others by "
+                   "one step; remove the line if it is a header",
                    l->first_line);
 }
 

@@ -179,7 +179,9 @@ static int check_columns(const struct record *x)
         return table_refuse(x->reader, s->first_line - 1,
                             "select the column of w with \"columns\": [N]; or, if each line holds "
                             "consecutive samples, remove this line",
-                            "this line seems to name %zu columns", s->width);
+                            "this line looks like a header of %zu columns, but \"step\" would read "
+                            "each row as consecutive samples",
+                            s->width);
     table_warn(x->reader,
                "the %zu values on each line were read as consecutive samples; if they are "
                "separate columns, select the column of w with \"columns\": [N]",

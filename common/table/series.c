@@ -75,14 +75,15 @@ static int refuse_order(const struct series *s, double t, double before, size_t 
 {
     bool falls = s->direction < 0 && t > before;
     const char *hint = "if this column is t, sort the rows by t; if the file has no times, add "
-                       "\"step\" to w with the time between samples";
+                       "\"step\" with the time between samples";
     if (t == before)
         hint = "write t with more digits, or keep one row for each t";
     else if (s->reader->request->columns[0])
         hint = "check that \"columns\" lists t first; if it does, sort the rows by t";
     else if (s->reader->out->rows == 2 && line_before == s->before_line && before == floor(before))
         hint = "if the earlier line is a header, start it with #; otherwise sort the rows by t";
-    return table_refuse(s->reader, line, hint, "t = %s is not %s t = %s of line %zu", SHOW(t),
+    return table_refuse(s->reader, line, hint,
+                        "the times are out of order: t = %s is not %s t = %s of line %zu", SHOW(t),
                         falls ? "before" : "after", SHOW(before), line_before);
 }
 
@@ -133,7 +134,8 @@ int series_finish(struct series *s)
         return table_refuse(s->reader, 0, "write two columns, t and w",
                             "the file contains no numbers");
     if (s->full) {
-        table_refuse(s->reader, 0, NULL, "%llu of its %llu rows are needed, but the limit is %zu",
+        table_refuse(s->reader, 0, NULL,
+                     "the job needs %llu of the file's %llu rows, but the limit is %zu",
                      (unsigned long long)s->needed, (unsigned long long)table->rows,
                      s->reader->request->rows_max);
         return err_hint(s->reader->err, "set w.t to a shorter interval, or keep one row in %llu",

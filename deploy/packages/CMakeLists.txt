@@ -143,7 +143,7 @@ set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_DEPENDS "python3 (>= 3.11), python3-n
 set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_RECOMMENDS libzmq5)
 set(CPACK_DEBIAN_PYTHON3-HILLSWEEP_PACKAGE_SUGGESTS "python3-matplotlib, python3-xarray")
 set(CPACK_COMPONENT_LIBHILLSWEEP-DEV_DESCRIPTION
-    "The solver of hillsweep behind one header, for C, C++ and whatever calls them:
+    "The solver of hillsweep for C, C++ and languages that can call them. It solves
 whole grids, single points and curves over time, each number with its error.
 .
 This package has the library, shared and static, and what CMake and pkg-config
@@ -152,20 +152,20 @@ set(CPACK_COMPONENT_PYTHON3-HILLSWEEP_DESCRIPTION
     "The solver of hillsweep as a Python module: stability charts as numpy arrays,
 and functions of the parameters that broadcast like those of numpy.")
 set(CPACK_COMPONENT_HILLSWEEP_DESCRIPTION
-    "Solves Hill's equation z'' + [a + q w(t)] z = 0 for every (q, a) of a grid, on
-this machine or on every spare one, with an error bound for every number: the
-stability charts of ion traps, parametric resonance and beam dynamics.
+    "Solves ordinary differential equations at every point of a parameter grid, on
+one machine or many. It computes stability charts, Floquet and Lyapunov
+exponents or any function of the solution, each with an error bound or estimate.
 .
-This package has the command hillsweep, which solves a job here or hands it to
-a broker, follows it, fetches and draws the results.")
+This package has the command hillsweep, which solves a job locally or submits it
+to a broker, and exports and plots the results.")
 set(CPACK_COMPONENT_HILLSWEEP-BROKER_DESCRIPTION
-    "The broker holds the grids of jobs as a durable queue of tiles, leases them to
-workers and writes the results, which are the same whatever fails meanwhile.
+    "The broker keeps a durable queue of jobs, distributes them to workers and
+stores the results. Crashes of workers or of the broker do not change them.
 .
 The service is not started by itself: systemctl enable --now hillsweep-broker")
 set(CPACK_COMPONENT_HILLSWEEP-WORKER_DESCRIPTION
-    "The worker lends the time of a machine that nobody else wants to a broker, as a
-guest that its owner does not notice.
+    "The worker solves a broker's jobs with the idle processor time of its machine,
+and gives way to other programs.
 .
 The service is not started by itself: systemctl enable --now hillsweep-worker")
 include(CPack)

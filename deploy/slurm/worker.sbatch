@@ -1,6 +1,6 @@
 #!/bin/sh
-# Workers as a Slurm array job: each task is one worker on its cores, for as long as its time lasts. See
-# ../README.md; deploy/slurm/sweep does all of it for one job. By hand, with a broker that runs already:
+# Workers as a Slurm array job: each task runs one worker until its time limit (see ../README.md).
+# deploy/slurm/sweep automates this for one job. To add workers to a broker that is already running:
 #
 #   export HILLSWEEP_BROKER=tcp://login1:7117 HILLSWEEP_KEYS=$HOME/cluster.key
 #   sbatch --array=1-200%20 --cpus-per-task=32 --time=1:00:00 deploy/slurm/worker.sbatch
@@ -12,7 +12,7 @@
 #SBATCH --requeue
 #SBATCH --open-mode=append
 # A minute before the time is up, and when it is cancelled or preempted, Slurm sends SIGTERM: the worker
-# hands back what it has begun within a second, and the next task of the array carries on.
+# returns its unfinished tiles within a second, and the next task of the array continues.
 #SBATCH --signal=TERM@60
 set -eu
 : "${HILLSWEEP_BROKER:?where is the broker? export HILLSWEEP_BROKER=tcp://host:port}"

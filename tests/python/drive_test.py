@@ -190,8 +190,8 @@ class Refusals(unittest.TestCase):
             (lambda t: np.array([t, t]), "2 values per time"),
             (lambda t: np.where(t < 5, 1, np.nan), "not finite at t = "),
             (lambda t: None, "not finite"),
-            (lambda t: 1 / t, "unbounded at t = 0"),
-            (np.tan, "unbounded at t = 1.5707963"),
+            (lambda t: 1 / t, "singularity at t = 0"),
+            (np.tan, "singularity at t = 1.5707963"),
             (lambda t: np.cos(1e8 * t), "too many oscillations"),
         ]
         for function, words in cases:
@@ -228,8 +228,8 @@ class Tables(unittest.TestCase):
         t = list(range(20))
         table, piecewise = {"t": t, "w": t}, {"interpolation": "piecewise"}
         cases = [
-            ({"table": table} | piecewise, "from t = 0 to 19 has 20 rows"),
-            ({"table": table, "breaks": [9.1, 9.2]} | piecewise, "9.1 to 9.2 has 0 rows"),
+            ({"table": table} | piecewise, "from t = 0 to 19 with 20 rows"),
+            ({"table": table, "breaks": [9.1, 9.2]} | piecewise, "9.1 to 9.2 with 0 rows"),
             ({"is": "t"} | piecewise, "requires a table"),
             ({"table": table | {"error": [1]}}, "error has 1 values"),
             ({"table": table | {"error": [-1] * 20}}, "must not be negative"),

@@ -143,7 +143,7 @@ class Functions(unittest.TestCase):
         common = {"start": [1], "t": 1, "output": "y0(1)"}
         assert_allclose(hs.solve(lambda time, u: -u, **common)["F"], np.exp(-1))
         assert_allclose(hs.solve(lambda s, u: -u, tfirst=True, **common)["F"], np.exp(-1))
-        with self.assertRaisesRegex(hs.JobError, "^tfirst: is s or u the time"):
+        with self.assertRaisesRegex(hs.JobError, "^tfirst: .* s or u is the time"):
             hs.solve(lambda s, u: -u, **common)
 
     def test_arguments_that_are_no_parameters(self):

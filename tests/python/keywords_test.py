@@ -139,7 +139,7 @@ class Objects(Case):
         self.assert_refused({"grid": 1}, "grid", "expected a dictionary, got int")
         self.assert_refused({"a": object()}, "a", "got object")
         self.assert_refused({"a": {1, 2}}, "a", "got set")
-        self.assert_refused({"q": [[1], [1, 2]]}, "q", "regular array")
+        self.assert_refused({"q": [[1], [1, 2]]}, "q", "rows have equal length")
         self.assert_refused({"q": np.ones((2, 2))}, "q", "hs.plan")
         self.assert_refused({"q": np.array([1, 1j])}, "q", "complex")
         self.assert_refused({"q": np.ma.masked_equal([1, 2], 2)}, "q", "q[1] is nan")

@@ -185,10 +185,10 @@ class Keywords(unittest.TestCase):
             (lambda: hs.solve(**job, b=3), hs.JobError, "nothing in the equation"),
             (lambda: hs.solve(**without_a, A=3), ValueError, "did you mean a?"),
             (lambda: hs.solve(**{**job, "a": [1, np.nan]}), ValueError, "a[1] is nan"),
-            (lambda: hs.solve(ddz=np.sin, t=1, output="z"), TypeError, "this cannot be a function"),
+            (lambda: hs.solve(ddz=np.sin, t=1, output="z"), TypeError, "not allowed here"),
             (lambda: swing(c=1), TypeError, "missing parameter k"),
             (lambda: swing(c=1, K=1), TypeError, "unknown parameter K"),
-            (lambda: swing.curve(c=1, k=np.ones(2)), ValueError, "one point"),  # type: ignore[arg-type]
+            (lambda: swing.curve(c=1, k=np.ones(2)), ValueError, "single"),  # type: ignore[arg-type]
             (lambda: chart["G"], KeyError, "'G'; available: F"),
             (lambda: chart["q"], KeyError, "axes['q']"),
             (lambda: chart.save("F.csv"), ValueError, "to_csv"),
@@ -295,7 +295,7 @@ class Keywords(unittest.TestCase):
             plan(q=[1, 2], a=[1, 2, 3])
         with self.assertRaisesRegex(TypeError, "unknown parameter b\n.*: q, a"):
             plan(q=1, b=2)
-        with self.assertRaisesRegex(ValueError, "is not after the one before it"):
+        with self.assertRaisesRegex(ValueError, "the times must increase"):
             plan.curve(q=1, a=2, t=[1, 3, 2])
         with self.assertRaises(hs.JobError):
             hs.solve(q=np.linspace(0, 1, 10**6), a=np.linspace(0, 1, 10**6), **MATHIEU)

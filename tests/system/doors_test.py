@@ -337,7 +337,7 @@ class Jobs(Doors):
         if SLOW == 1:  # a sanitized broker reads one question in the time it answers one
             self.assertGreater(len(refused), 0)
         for body in refused:
-            self.assertIn("requested at once", json.loads(body[2:])["message"])
+            self.assertIn("requests for results are in progress", json.loads(body[2:])["message"])
         self.assertEqual(anna.ask("status", job=1)[0], 0)
 
 

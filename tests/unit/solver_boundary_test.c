@@ -394,12 +394,12 @@ static void test_refused(void **state)
     check_refused(&t, "e^-1571 per period");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0.5 + cos(2*t)";
-    check_refused(&t, "v changes sign, from -0.");
+    check_refused(&t, "changes sign from -0.");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0";
     check_refused(&t, "v is identically 0");
     t = mathieu(0, 1, 100000, 0, 50);
-    check_refused(&t, "more than 5 curves");
+    check_refused(&t, "more than 5 stability boundaries");
     t = mathieu(0, 1, 2, 0, 1e12);
     check_refused(&t, "too fast");
 }

@@ -176,7 +176,7 @@ class Job(Future[Any]):
         """Only the parent polls a pending job, and only the parent runs its callbacks."""
         Future.__init__(self)
         self._lock = threading.RLock()
-        text = f"job {self.id} was pending at a fork; use broker.job({self.id}) in the child"
+        text = f"job {self.id} was unfinished when the process forked; use broker.job({self.id})"
         self._fail(ConnectionError(text))
 
 

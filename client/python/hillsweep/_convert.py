@@ -63,7 +63,7 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
             return np.where(value.mask, np.nan, floats) if np.ma.is_masked(value) else floats
     except (TypeError, ValueError, OverflowError):
         if is_array(value):
-            text = "expected a regular array of real numbers"
+            text = "expected an array of real numbers whose rows have equal length"
             raise job_error(path, text, kind=JobTypeError) from None
         raise type_error(path, "a real number or an array", value) from None
     if array.imag.any():
@@ -114,7 +114,7 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         return _from_sympy(path, value)
     if callable(value):
         hint = "pass a function of t as w or in data, and a right-hand side as the first argument"
-        raise job_error(path, "this cannot be a function", hint, JobTypeError)
+        raise job_error(path, "a Python function is not allowed here", hint, JobTypeError)
     if not is_array(value):
         return _scalar_to_json(path, value)
     if hasattr(value, "__array__") and not _has_text(value):

@@ -28,7 +28,7 @@ def _to_table(path: str, data: Any) -> dict[str, Any]:
     if hasattr(data, "columns"):
         names = [str(name).lower() for name in data.columns]
         if len(names) != 2:
-            text = f"expected two columns, got {len(names)}"
+            text = f"a table must have two columns, times and values, but has {len(names)}"
             raise job_error(path, text, "select the times and values: w=(df.t, df.w)")
         data = to_floats(path, data).T[:: -1 if names[1] in ("t", "time") else 1]
     elif len(data) != 2:
@@ -134,14 +134,14 @@ def sample_drive(
     for key in ("table", "file", "interpolation", "knots"):
         if key in drive:
             hint = "remove it: a function is sampled adaptively"
-            raise job_error(f"w.{key}", "this option does not apply to a function", hint)
+            raise job_error(f"w.{key}", "this option does not apply to a Python function", hint)
     check_signature("w", drive["is"], "t")
     function = Function(drive.pop("is"), first, last)
     breaks = np.unique(to_finite_floats("breaks", drive.get("breaks", [])))
     try:
         table = _sample.sample(function, first, last, breaks, tolerance)
     except _sample.PoleError as pole:
-        text = f"the function and its integral are unbounded at t = {pole.args[0]:.9g}"
+        text = f"the function has a non-integrable singularity at t = {pole.args[0]:.9g}"
         raise job_error("w", text, "choose a time span that excludes the pole") from None
     except _sample.UnresolvedError:
         text = "the function is noisy, or has too many oscillations, jumps and kinks to sample"

@@ -125,7 +125,9 @@ class EquationsWriter(Writer):
             )
         if name in _DATA_KEYS and self.data:
             return job_error(
-                name, "this setting belongs to a function of t", self._show_setting(name)
+                name,
+                "this setting belongs in the dictionary of a tabulated function",
+                self._show_setting(name),
             )
         return super()._refuse_keyword(name, options, unset)
 
@@ -167,9 +169,11 @@ class EquationsWriter(Writer):
             self.job["start"] = (earlier if isinstance(earlier, dict) else {}) | named
         elif self.function is not None:
             if start is None or isinstance(start, str):
-                hint = 'pass them, even if no output needs them: start={"x": 1, "v": 0}'
+                hint = 'pass them even if no output needs them: start={"x": 1, "v": 0}'
                 raise job_error(
-                    "start", "a function needs initial conditions, which name its variables", hint
+                    "start",
+                    "a Python function needs initial conditions, one for each variable",
+                    hint,
                 )
             self.job["start"] = {
                 f"y{k}": x for k, x in enumerate(start if is_array(start) else [start])
@@ -239,7 +243,7 @@ class EquationsWriter(Writer):
         if table is not None and table.is_storable():
             return table.to_json()
         if isinstance(value, str):
-            hint = f'a formula belongs in let: {name}="cos(t)", used without (t); a file is a Path'
+            hint = f'for a formula, pass {name}="cos(t)" and omit (t); for a file, pass a Path'
             raise job_error(path, "expected a function, a table or a path, got text", hint)
         drive = to_drive(value, path)
         if not is_function(drive.get("is")):

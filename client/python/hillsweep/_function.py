@@ -69,7 +69,7 @@ class RightHandSide:
             )
         is_time = [x.name in _TIME_NAMES for x in named[:2]]
         if tfirst is None and sum(is_time) != 1:
-            text = f"is {named[0].name} or {named[1].name} the time?"
+            text = f"cannot tell whether {named[0].name} or {named[1].name} is the time"
             raise job_error("tfirst", text, "call the time t, or pass tfirst=True or tfirst=False")
         if not isinstance(tfirst, bool | np.bool_ | int | None):
             raise job_error("tfirst", "expected True or False", kind=JobTypeError)

@@ -67,7 +67,7 @@ def unknown_keyword(name: str, keywords: Iterable[str], unset: Iterable[str]) ->
     meant += difflib.get_close_matches(name, known, 1, 0.75)
     hint = "remove it: nothing in the equation or the outputs has this name"
     if name in ("f", "ddy", "system") and "y" in known:
-        hint = f'it belongs to the background: y={{"{name}": ...}}'
+        hint = f'pass it as part of the background: y={{"{name}": ...}}'
     elif name == "args":
         hint = "pass each parameter by its name: a=a, q=q"
     elif name in ("threads", "progress"):

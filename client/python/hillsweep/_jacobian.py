@@ -50,7 +50,7 @@ def solve_derivatives(
     states = core.variables
     if not states:
         hint = """write the job as equations: hs.plan("z'' = -k*z", start={"z": 1, "z'": 0}, ...)"""
-        raise job_error("wrt", "derivatives are not available for ddz or Hill's equation", hint)
+        raise job_error("wrt", "derivatives are not available for a job in the y/w/z form", hint)
     first, last = core.span(at)
     skipped = int(t[0] != first)  # a series begins at the initial time, and has at least two
     later = t[1 - skipped :] if skipped or t.size > 1 else np.array([last])

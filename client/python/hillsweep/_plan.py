@@ -77,7 +77,9 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
     except ValueError:
         shapes = ", ".join(f"{name} {x.shape}" for name, x in arrays.items())
         hint = "for all combinations, give each parameter a dimension of its own: x[:, None]"
-        raise job_error("", f"the shapes do not broadcast: {shapes}", hint) from None
+        raise job_error(
+            "", f"the parameters cannot be broadcast together: {shapes}", hint
+        ) from None
 
 
 def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIMITED) -> None:
@@ -253,7 +255,11 @@ class Plan:
         numbers = {name: to_floats(name, x) for name, x in parameters.items()}
         for name, x in numbers.items():
             if x.ndim > 0:
-                raise job_error(name, "a curve is for one point", "pass a number, not an array")
+                raise job_error(
+                    name,
+                    "a curve needs a single value of each parameter",
+                    "pass a number, not an array",
+                )
         at = tuple(float(x) for x in self._order(numbers))
         times = np.frombuffer(self._core.times) if t is None else to_floats("t", t)
         if times.ndim > 1:

@@ -96,7 +96,7 @@ def _take_options(given: dict[str, Any], artist: type) -> _Options:
             raise type_error(name, "True or False", given[name])
     if given.pop("linear", False):
         if given.get("log"):
-            raise ValueError("log and linear exclude each other")
+            raise ValueError("log and linear cannot both be true")
         given["log"] = False
     options = _Options(**{name: given.pop(name) for name in names if name in given})
     _convert_options(options)
@@ -440,7 +440,7 @@ def plot(chart: Chart, output: str | None, ax: Axes | None, given: dict[str, Any
     view = select(chart, chart[name].ndim, given)
     options = _take_options(given, Line2D if len(view.axes) == 1 else QuadMesh)
     if ax is not None and (options.size or options.figsize or options.dpi):
-        raise ValueError("size, figsize and dpi apply to a new figure; omit them or ax")
+        raise ValueError("size, figsize and dpi cannot be combined with ax; omit either")
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
     title = "\n".join(line for line in (heading, view.caption) if line)
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()

@@ -70,7 +70,7 @@ def _save_netcdf(chart: Chart, file: str) -> None:
 def _save_folder(chart: Chart, path: str) -> None:
     folder = Path(path)
     if not path:
-        raise FileNotFoundError('the name of the folder is empty; "." is the current folder')
+        raise FileNotFoundError('the name of the folder is empty; use "." for the current folder')
     if os.path.lexists(folder) and not folder.is_dir():
         raise FileExistsError(f"{folder} exists and is not a folder; save under another name")
     if any((folder / name).exists() for name in _SIGNS_OF_A_RUN):
@@ -118,7 +118,7 @@ def load(path: str | os.PathLike[str]) -> Contents:
     try:
         return read_arrays(job, functools.partial(_map_array, folder))
     except FileNotFoundError as e:
-        raise FileNotFoundError(f"{folder} is not finished: {e}") from None
+        raise FileNotFoundError(f"the run in {folder} is not finished: {e}") from None
 
 
 def _read_job(folder: Path) -> dict[str, Any]:

@@ -138,7 +138,7 @@ class Writer(abc.ABC):
             hint = 'state the time span to sample: w={"is": f, "t": [0, 10]}'
             raise job_error(path, e.text, hint if self.free else e.hint) from None
         if plan.values != (1,):
-            raise job_error(path, f'"{number}" depends on time', "pass a constant")
+            raise job_error(path, f'"{number}" must not depend on time', "pass a constant")
         values = np.empty([len(x) // 8 for _, x in plan.axes])
         plan.solve((values,), None, np.empty(values.shape, np.uint8), 1, None)
         return float(values.min()), float(values.max())

@@ -111,8 +111,9 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     size_t passed = SEARCH_FIRST(first, stop_count, i, !(stops[i] > t)) - first;
     if (curve_is_stalled(c)) {
         err_set(err, ERR_JOB_REFUSED,
-                "the function cannot be resolved near t = %.9g with %d segments", t,
-                CURVE_SEGMENTS_MAX);
+                "the function varies too fast near t = %.9g to be approximated by %d polynomial "
+                "segments",
+                t, CURVE_SEGMENTS_MAX);
         return err_hint(err, "if it is singular there, exclude that time from w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,

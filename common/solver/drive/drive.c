@@ -242,7 +242,9 @@ static int build_knots(struct builder *b, struct err *err)
     if (d->interpolation == SWEEP_PERIODIC) {
         double gap = fabs(d->knot_w[n - 1] - d->knot_w[0]);
         if (gap > 1e-9 * (1 + fabs(d->knot_w[0]))) {
-            err_set(err, ERR_JOB_REFUSED, "w differs by %.3g between the ends of w.t", gap);
+            err_set(err, ERR_JOB_REFUSED,
+                    "w is not periodic: it differs by %.3g between the ends of its time span w.t",
+                    gap);
             goto out;
         }
         d->knot_w[n - 1] = d->knot_w[0];
@@ -262,7 +264,7 @@ static int build_table(struct builder *b, struct err *err)
     memcpy(d->knot_t, b->spec->table_t, d->knot_count * sizeof(double));
     memcpy(d->knot_w, b->spec->table_w, d->knot_count * sizeof(double));
     if (d->knot_t[0] > b->spec->w_from || d->knot_t[d->knot_count - 1] < b->spec->w_to) {
-        err_set(err, ERR_JOB_REFUSED, "the table does not cover w.t");
+        err_set(err, ERR_JOB_REFUSED, "the table does not cover the time span of the drive, w.t");
         return at_path(err, "w.t");
     }
     return table_curve_build(&d->w, b->spec, err) == 0 ? 0 : at_path(err, "w.table");
@@ -296,7 +298,7 @@ static int check_spec(const struct sweep_spec *spec, struct err *err)
 {
     if (spec->times[0] < spec->w_from || spec->times[0] > spec->w_to ||
         !(spec->w_from < spec->w_to)) {
-        err_set(err, ERR_JOB_REFUSED, "the times extend beyond w.t");
+        err_set(err, ERR_JOB_REFUSED, "the times extend beyond the time span of the drive, w.t");
         return at_path(err, "z.t");
     }
     if (has_knots(spec) && spec->knots < 2) {

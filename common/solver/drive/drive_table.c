@@ -156,8 +156,9 @@ static void get_curve(struct reader *r, const struct curve *own, struct curve *c
 static int differs(struct err *err, const char *what, double t, double own, double other)
 {
     return err_set(err, ERR_OTHER,
-                   "%s at t = %.9g is %.17g here and %.17g in the job's segment table", what, t,
-                   own, other);
+                   "workers disagree about the drive: %s at t = %.9g is %.17g here, but %.17g in "
+                   "the table stored with the job",
+                   what, t, own, other);
 }
 
 /* Largest error and bound of a curve: what another may claim is measured by them. */
@@ -294,9 +295,10 @@ int drive_adopt(struct drive *d, const unsigned char *table, size_t len, struct 
     if (own_len == len && memcmp(own, table, len) == 0)
         rc = 0;
     else if (read_news(d, table, len, &news) != 0)
-        rc = news.version == BLIND
-                 ? 0
-                 : err_set(err, ERR_OTHER, "the segment table is damaged or of another version");
+        rc = news.version == BLIND ? 0
+                                   : err_set(err, ERR_OTHER,
+                                             "the table of the drive that is stored with the job "
+                                             "is damaged, or was written by another version");
     else if ((rc = take_news(d, &news, err)) < 0 && news.version == BLIND)
         rc = 0;
     for (int c = 0; c < CURVES; c++)

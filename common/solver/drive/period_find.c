@@ -383,9 +383,10 @@ static int refuse_none(const struct search *s, struct err *err)
     char text[300];
     size_t n = (size_t)snprintf(text, sizeof text, "no period found up to t = %.6g", s->to);
     if (s->best < 1)
-        snprintf(text + n, sizeof text - n,
-                 ": at the closest return, after %.6g, %s differs by %.2g of its range",
-                 s->best_time, s->x.names[s->best_variable], s->best);
+        snprintf(
+            text + n, sizeof text - n,
+            ": the best candidate is %.6g, but after that time %s differs by %.2g of its range",
+            s->best_time, s->x.names[s->best_variable], s->best);
     refuse_search(err, s->is_still ? "no period found: the coefficients are constant" : text);
     return err_hint(err, "state the period, or start z.t after the transient has decayed");
 }

@@ -25,7 +25,8 @@ static int note_periodic_state(struct linear_problem *p, size_t j, struct err *e
         }
     }
     err_set(err, ERR_JOB_REFUSED,
-            "%s is a background variable, which \"start\": \"periodic\" cannot initialise",
+            "\"start\": \"periodic\" cannot initialise %s, because it drives the coefficients of "
+            "the linear equations",
             p->model->state[state].name);
     return err_hint(err, "give it an initial condition on a periodic orbit");
 }
@@ -122,7 +123,8 @@ static int check_initial_conditions(const struct linear_problem *p, struct err *
         }
     }
     if (m->graph.node[m->times.from].uses & USES_OBSERVABLE) {
-        err_set(err, ERR_JOB_REFUSED, "the initial time depends on a period that is still unknown");
+        err_set(err, ERR_JOB_REFUSED,
+                "the initial time must not depend on a period that is found numerically");
         return err_hint(err, "start the times at a number or a parameter");
     }
     return 0;

@@ -27,8 +27,8 @@ static const char not_periodic[] = "the background does not return to its initia
                                    "on a periodic orbit, to full precision";
 static const char not_declared[] = "the background does not have the declared period; remove "
                                    "\"period\", or start on an orbit that has it";
-static const char at_rest[] = "the background is at rest and has no small oscillations, so there "
-                              "is no period; declare \"period\"";
+static const char at_rest[] = "no period found: the background is at an equilibrium without small "
+                              "oscillations; declare \"period\"";
 
 struct cache_entry {
     bool is_used;

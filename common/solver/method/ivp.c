@@ -163,8 +163,8 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->drive->a_error += p->a_parameter.error;
     cycle_init(&p->cycle, spec);
     if (p->outputs.has_monodromy && p->not_hill != NULL)
-        return refuse_period(
-            err, "Floquet outputs require Hill's form with a drive that is not coupled");
+        return refuse_period(err, "Floquet outputs require Hill's equation, and cannot be combined "
+                                  "with \"interpolation\": \"coupled\"");
     p->has_start_error = input_errors_affect_start(p);
     outputs.has_start_error = p->has_start_error && p->not_hill == NULL;
     if (number_outputs(p, &outputs, err) != 0)

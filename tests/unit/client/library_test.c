@@ -273,7 +273,7 @@ static void curve_follows_the_solution(void **state)
     assert_same(g, 1e-9, dz[0], 1e-9);
     assert_int_equal(
         hillsweep_curve(plan, (double[]){q, a}, 2, (double[]){7, 7}, z, NULL, NULL, &error), -1);
-    assert_non_null(strstr(error.text, "is not after the one before it"));
+    assert_non_null(strstr(error.text, "the times must increase"));
     hillsweep_plan_destroy(plan);
 }
 

@@ -86,8 +86,9 @@ static void the_reason_is_named(void **state)
     assert_string_equal(why.findings[1].text, "2 workers accept no work: on battery");
     judge("running", HERE, OPEN, "\"jobs_beside\":32,\"owners_beside\":1,\"own_jobs_beside\":2",
           &why);
-    assert_string_equal(why.findings[0].text, "its share of the workers at its priority is 1/6, "
-                                              "beside 1 other user and 2 other jobs of its owner");
+    assert_string_equal(why.findings[0].text,
+                        "it gets 1/6 of the workers' time at its priority, "
+                        "which it shares with 1 other user and 2 other jobs of its owner");
 }
 
 static void all_causes_at_once_fit(void **state)

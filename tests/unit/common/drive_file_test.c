@@ -274,14 +274,14 @@ struct refusal {
 
 static const struct refusal refusals[] = {
     {"numbered columns", "0,1\n", "", "0.5,0.5\n1,-1.75\n1.5,-0.25\n2,1\n2.5,1.5\n",
-     "w:1: \"0,1\" looks like the numbers of the columns", "0.0"},
+     "w:1: the line \"0,1\" is ambiguous", "0.0"},
     {"three columns", "", "T W 7\n", "", "there are 3 columns, 1 (0 to 4), 2 (",
      "\"columns\": [1, 2]"},
-    {"three names", "t,A,B\n", "T,W,7\n", "", "1 \"t\", 2 \"A\", 3 \"B\": which of them",
+    {"three names", "t,A,B\n", "T,W,7\n", "", "1 \"t\", 2 \"A\", 3 \"B\", and it is unclear",
      "\"columns\": [\"t\", \"A\"]"},
     {"an error of Excel", "", "T,W\n", "#VALUE!,0.5\n5,1\n",
      "w:10: the cell contains the spreadsheet error", "correct"},
-    {"one column", "", "W\n", "", "w:1: there is only one column of numbers, so t is missing", ""},
+    {"one column", "", "W\n", "", "w:1: the file has only one column of numbers", ""},
     {"decimal commas, one column", "0,95\n1,02\n2,50\n3,75\n4,00\n", "", "",
      "\"0,95\" is one number with a decimal comma: t is missing", "separated by"},
     {"decimal commas, or two columns", "0,95\n1,12\n2,50\n3,75\n4,10\n", "", "",
@@ -290,7 +290,7 @@ static const struct refusal refusals[] = {
      "only one set"},
     {"steps of LTspice", "time\tV(a)\nStep Information: R=1\n", "T\tW\n",
      "Step Information: R=2\n0\t1\n", "w:13: there are two sets of data", "only one set"},
-    {"lines, not columns", "0 1 2 3 4\n1 2 1 2 1\n", "", "", "in lines of 5 numbers", ".T"},
+    {"lines, not columns", "0 1 2 3 4\n1 2 1 2 1\n", "", "", "in rows of 5 numbers", ".T"},
     {"a gap in one column", "# dt = 0.5\n", "W\n", "nan\n3\n", "w:11: w is missing", "fill it in"},
     {"a gap", "", "T,W\n", "4.5,\n5,1\n", "w:10: w is missing", "fill it in"},
     {"no time", "", "T,W\n", ",1\n", "w:10: t is missing", "fill it in"},
@@ -360,7 +360,7 @@ static void long_files_are_read(void **state)
     }
     assert_int_equal(solve(text.data, text.len, "", 2000, 2004, whole, &error), -1);
     assert_non_null(
-        strstr(error.text, "330000 of its 330000 rows are needed, but the limit is 320000"));
+        strstr(error.text, "needs 330000 of the file's 330000 rows, but the limit is 320000"));
     assert_int_equal(solve(text.data, text.len, ", \"t\": [2000, 2004]", 2000, 2004, whole, &error),
                      0);
     assert_int_equal(solve(text.data + from, to - from, "", 2000, 2004, part, &error), 0);

@@ -54,7 +54,7 @@ static void test_wrong_use_of_names(void **state)
     assert_error("1+sin", 3, "\"sin\" is a function and needs an argument", "write sin(...)");
     assert_error("z[157]", 1, "\"z\" takes a time in parentheses", "write z(t[k])");
     assert_error("a[1]", 1, "\"a\" is a scalar and cannot be indexed", "");
-    assert_error("t*a", 1, "\"t\" is the list of times here",
+    assert_error("t*a", 1, "in an output, \"t\" is the whole list of times, not a single time",
                  "write t[k] for a single time, with k counted from 0");
     assert_error("t(3)", 1, "\"t\" is the list of times, not a function", "write t[k]");
     check_error(&bare, "a + t[3]", 5, "t[k] is not available here", "use t[k] only in outputs");

@@ -215,7 +215,7 @@ static void test_refusals_name_their_place(void **state)
         const char *keys, *path, *words;
     } cases[] = {
         {"`equation`: `x' = x`", "equation", "did you mean \"equations\""},
-        {"`equations`: []", "equations", "no equation"},
+        {"`equations`: []", "equations", "is empty"},
         {"`equations`: [`x' = x`, true]", "equations[1]", "expected"},
         {"`equations`: [`x' = x`, `y' = k`], `t`: 1, `output`: [`x`]", "equations[1]", "\"k\""},
         {GOOD "`z`: {}", "z", "cannot be combined"},
@@ -224,11 +224,11 @@ static void test_refusals_name_their_place(void **state)
         {GOOD "`let`: {`a`: `b`, `b`: `a`}, `grid`: {`k`: [`a`]}", NULL, ""},
         {GOOD "`events`: {`e`: {`stop`: true}}", "events.e.when", "missing"},
         {GOOD "`events`: {`e`: `x > 1`}", "events.e", "object"},
-        {GOOD "`data`: {`W`: 1}", "data.W", "neither"},
-        {GOOD "`data`: {`W`: {`file`: `w.csv`}}", "data.W.file", "only the client"},
+        {GOOD "`data`: {`W`: 1}", "data.W", "has no data"},
+        {GOOD "`data`: {`W`: {`file`: `w.csv`}}", "data.W.file", "cannot read a data file"},
         {GOOD "`data`: {`W`: {`table`: {`t`: [0, 1], `w`: [0, 1]}}}", "data.W.table", "too few"},
         {GOOD "`data`: {`W`: {`breakpoints`: [0, 1, 2], `coefficients`: [1, 2, 3]}}",
-         "data.W.coefficients", "do not fit"},
+         "data.W.coefficients", "cannot be divided"},
         {ONE "`start`: `steady`", "start", "periodic"},
         {ONE "`start`: {`x`: 1}, `t`: [0, 2, 1]", NULL, "increase"},
         {ONE "`start`: {`x`: 1}, `t`: {`from`: 0, `count`: 2}", "t.to", "missing"},

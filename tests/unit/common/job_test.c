@@ -549,7 +549,7 @@ static void placeholders_are_checked(void **state)
     /* Files are read by nobody but the client. */
     json = change(base, W, "{\"file\": \"/etc/hostname\"}", NULL, NULL);
     assert_int_equal(decode_text(json, data, 0, &err), -1);
-    assert_non_null(strstr(err.text, "only the client reads files"));
+    assert_non_null(strstr(err.text, "cannot read a data file"));
     free(json);
 }
 

@@ -428,28 +428,28 @@ static void test_malformed(void **state)
         assert_int_equal(expand(&b, e, 0, bad, cut, &err), -1);
     }
     memcpy(bad, good, len);
-    refused(&b, e, bad, len + 1, "after the leaves");
+    refused(&b, e, bad, len + 1, "after its polynomials");
 #define SPOIL(at, bytes, why)                                                                      \
     do {                                                                                           \
         memcpy(bad, good, len);                                                                    \
         memcpy(bad + (at), bytes, sizeof(bytes) - 1);                                              \
         refused(&b, e, bad, len, why);                                                             \
     } while (0)
-    SPOIL(0, "HSL2", "no leaves that this version knows");
-    SPOIL(7, "\1", "no leaves that this version knows");
-    SPOIL(6, "\1", "another job");
-    SPOIL(8, "\xff\xff\xff\xff", "cut short");
-    SPOIL(LEAVES_HEAD_BYTES + 8, "\0\0\0\0\0\0\xf8\x7f", "no number");
-    SPOIL(LEAVES_HEAD_BYTES + 16, "\0\0\0\0\0\0\xf0\xbf", "no number"); /* -1 */
+    SPOIL(0, "HSL2", "this version cannot read");
+    SPOIL(7, "\1", "this version cannot read");
+    SPOIL(6, "\1", "do not match the job");
+    SPOIL(8, "\xff\xff\xff\xff", "truncated");
+    SPOIL(LEAVES_HEAD_BYTES + 8, "\0\0\0\0\0\0\xf8\x7f", "not finite");
+    SPOIL(LEAVES_HEAD_BYTES + 16, "\0\0\0\0\0\0\xf0\xbf", "not finite"); /* -1 */
     SPOIL(leaf + 8, "\x40\1", "nodes");
-    SPOIL(leaf + 8, "\1\1", "a polynomial of degrees");
-    SPOIL(leaf, "\5\0\5\0", "a leaf [5, 5)");
-    SPOIL(leaf + 2, "\xff\xff", "of a tile of");
+    SPOIL(leaf + 8, "\1\1", "a polynomial whose degrees");
+    SPOIL(leaf, "\5\0\5\0", "a block [5, 5)");
+    SPOIL(leaf + 2, "\xff\xff", "does not fit its tile");
     memcpy(bad, good, len);
     put16(bad + leaf + 2, (unsigned)bad[leaf + 2] + 256u * bad[leaf + 3] - 1);
     refused(&b, e, bad, len, ""); /* a row is missing, or another number of nodes is */
     memset(bad + 4, 0, 2);
-    refused(&b, e, bad, len, "cover 0 of");
+    refused(&b, e, bad, len, "covers only 0 of");
 
     /* exceptions: the last but one goes where the last one is */
     size_t n = b.exceptions, first = len - n * (4 + 8 + 4 + 1);

@@ -79,7 +79,7 @@ static void what_cjson_would_accept_is_refused(void **state)
         {"{\"job\": \"\xFF\"}", "not UTF-8"},
         {"{\"job\": \"\t\"}", "control character"},
         {"\xEF\xBB\xBF{}", "byte-order mark"},
-        {"{} {}", "the end of the text"},
+        {"{} {}", "the end of the JSON text"},
         {"[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]", "16 levels"},
         {"[1,2,3,4,5,6,7,8,9]", "8 numbers"},
         {"[[],[],[],[],[],[],[],[],[],[],[],[],[],[],[],[],[],[],[],[]]", "20 values"},

@@ -27,8 +27,10 @@ class Axis:
         return f"axis({self.values!r})"
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:
-        text = "an axis must be an element of y0 or args, or of a tuple, list or dictionary in args"
-        raise job_error("axis", text, "compute the values first: axis(2*x)", JobTypeError)
+        text = "an axis is allowed only inside y0 or args, and cannot be used in a calculation"
+        raise job_error(
+            "axis", text, "compute the values first: axis(2*x) instead of 2*axis(x)", JobTypeError
+        )
 
     __add__ = __radd__ = __sub__ = __rsub__ = __mul__ = __rmul__ = __neg__ = _refuse
     __truediv__ = __rtruediv__ = __pow__ = __rpow__ = __float__ = __array__ = _refuse

@@ -82,7 +82,7 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
     if abs(last - first) < 1e4 * math.ulp(first):
         count = 1
     if count > _INTERVALS_MAX:
-        text = f"{max_step:g} needs more than {_TIMES_MAX:,} times"
+        text = f"a step of {max_step:g} would give more than {_TIMES_MAX:,} output times"
         raise job_error("max_step", text, "remove it: it does not affect the accuracy")
     ends = np.linspace(first, last, count + 1)
     while True:
@@ -91,7 +91,7 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
         with np.errstate(all="ignore"):
             parts = _count_parts(problem, results, ends)
         if parts.sum() > _INTERVALS_MAX:
-            warn(f"{_TIMES_MAX:,} times do not resolve the solution; shorten t_span, or use t_eval")
+            warn(f"{_TIMES_MAX:,} times cannot resolve the solution; shorten t_span, or use t_eval")
         if not len(parts) < parts.sum() <= _INTERVALS_MAX:
             return times, results
         ends = np.interp(np.arange(parts.sum() + 1), np.append(0, np.cumsum(parts)), ends)

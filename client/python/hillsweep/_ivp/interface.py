@@ -33,7 +33,7 @@ def _to_tolerances(path: str, value: Any, count: int) -> tuple[float, ...]:
         return (value,)
     array = to_finite_floats(path, value)
     if array.shape not in ((), (1,), (count,)) or array.min() < 0:
-        text = f"expected a number that is not negative, or one for each of {count} variables"
+        text = f"expected one non-negative number, or one for each of the {count} variables"
         raise job_error(path, text)
     return tuple(array.ravel().tolist())
 
@@ -364,7 +364,7 @@ def solve_ivp(
     problem.threads = to_threads(threads)
     dense_output = _to_flag("dense_output", dense_output)
     if problem.shape and (t_eval is None or dense_output):
-        text = "with an axis, the times must be given, and there is no dense output"
+        text = "a sweep with hs.axis requires t_eval, and does not support dense_output"
         raise job_error("t_eval", text, "pass t_eval=np.linspace(*t_span, 200)")
     times = np.array([first, last]) if t_eval is None else _to_times("t_eval", t_eval).copy()
     if not ((min(first, last) <= times) & (times <= max(first, last))).all():

@@ -161,5 +161,5 @@ class Recorder:
     @staticmethod
     def _explain(error: Exception) -> TraceError:
         cause = traceback.format_exception_only(error)[-1].strip()
-        text = f"this fails with symbolic arguments ({cause})"
+        text = f"this line fails with the symbolic arguments used for tracing ({cause})"
         return trace_error(text, USE_OPERATORS, find_raising_place(error))

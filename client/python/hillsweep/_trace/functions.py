@@ -181,7 +181,7 @@ def _norm(x: Any, ord: Any = None, axis: Any = None, keepdims: bool = False) -> 
     if ord in (None, "fro") or (ord == 2 and is_vector):
         return np.sqrt(elementwise(_square_modulus, x).sum(axis, keepdims=keepdims))
     if not is_vector or not ord > 0:
-        raise NotImplementedError(f"the norm of order {ord}")
+        raise NotImplementedError(f"a norm of order {ord} is not supported")
     if ord == np.inf:
         return abs(x).max(axis, keepdims=keepdims)
     return (abs(x) ** ord).sum(axis, keepdims=keepdims) ** (1 / ord)

@@ -227,7 +227,7 @@ class Symbol:
         return self.recorder.decide(to_condition(self).node)
 
     def _refuse_conversion(self) -> NoReturn:
-        self.recorder.fail("this needs the numerical value of a variable or parameter")
+        self.recorder.fail("this operation needs the numerical value of a variable or parameter")
 
     __float__ = __int__ = __index__ = __complex__ = __hash__ = _refuse_conversion
 

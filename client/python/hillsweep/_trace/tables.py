@@ -82,7 +82,7 @@ class Table:
         if not shape:
             return elementwise(lambda each: self._apply_component((), each), x)
         if not isinstance(x, Symbol):
-            raise TypeError("an interpolant of several values is called with an array")
+            raise TypeError("a vector-valued interpolant cannot be called with an array")
         values = np.empty(shape, object)
         for index in np.ndindex(shape):
             values[index] = self._apply_component(index, x)

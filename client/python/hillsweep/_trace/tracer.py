@@ -138,9 +138,7 @@ class _Tracer:
         for store in self.sandbox.stores:
             if store.has_changed_length():
                 message = f"the function changes the length of the list {store.name}"
-                hint = (
-                    "it is not called during the integration; compute such values from the result"
-                )
+                hint = "the solver never calls the function; compute such values from the result"
                 raise self.refuse(message, hint)
             store.reset()
 
@@ -183,7 +181,7 @@ class _Tracer:
         samples = verify.draw_samples(system.start, *system.times)
         mismatch = verify.find_mismatch(system, results, system.names, samples, system.parameters)
         if mismatch is not None:
-            hint = f"remove random numbers, hidden state and tests of types; {USE_OPERATORS}"
+            hint = f"remove random numbers, hidden state and type checks; {USE_OPERATORS}"
             raise self.refuse(mismatch, hint)
         return Trace(system.names, results, self.sandbox.guards)
 

@@ -61,7 +61,8 @@ struct boundary_curve *tracer_curve(struct tracer *t, enum boundary_kind kind, i
     size_t values = (b->count + 1) * b->q_count;
     if (values > BOUNDARY_VALUES_MAX || values * shoot_parts(t->shoot) > WORK_MAX) {
         err_set(t->err, ERR_JOB_REFUSED,
-                "there are more than %zu curves in this range of a, too many for %zu values of q",
+                "there are more than %zu stability boundaries in this range of a, too many to "
+                "compute for %zu values of q",
                 b->count, b->q_count);
         err_hint(t->err, "narrow grid.a, or use fewer values of q");
         return NULL;

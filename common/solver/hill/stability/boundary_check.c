@@ -62,8 +62,8 @@ static int check_v(const struct boundary_spec *spec, struct boundary_traits *out
     out->v_is_negative = s.high <= nothing;
     if (s.low < -nothing && s.high > nothing) {
         err_set(err, ERR_JOB_REFUSED,
-                "v changes sign, from %.4g at t = %.6g to %.4g at t = %.6g: the stability "
-                "boundaries cannot be enumerated as eigenvalues",
+                "stability boundaries cannot be computed, because v(t), the factor of a, changes "
+                "sign from %.4g at t = %.6g to %.4g at t = %.6g",
                 s.low, s.low_at, s.high, s.high_at);
         return refuse(err, "z.v", "use a v of constant sign");
     }

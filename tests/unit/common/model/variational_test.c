@@ -196,7 +196,7 @@ static void test_refusals(void **state)
         {DUFFING "to: 9; out: diff(first(floor(x) < 0), a)", "is discontinuous"},
         {DUFFING "to: 9; out: diff(min(abs(x)), a)", "may lie at a corner"},
         {DUFFING "to: 9; out: diff(lyapunov, a)", "no derivatives"},
-        {DUFFING "to: 9; out: diff(diff(max(x), a), a)", "no second derivative"},
+        {DUFFING "to: 9; out: diff(diff(max(x), a), a)", "second derivatives"},
         {IMPACT "to: 9; out: diff(max(x'), a)", "may lie at a corner"},
         {IMPACT "to: 9; out: diff(first(x' > 0), a)", "make another condition true"},
         {IMPACT "to: 9; out: diff(first(x < 0), a)", "coincides with an event"},
@@ -209,7 +209,8 @@ static void test_refusals(void **state)
     assert_refused(DUFFING "out: diff(x(1), t)", "out", 12, "name of a parameter", "x0");
     assert_refused(DUFFING "let E: x^2; out: diff(x(1), E)", "out", 12, "real constant", "x0");
     assert_refused(DUFFING "out: diff(x(1))", "out", 1, "takes 2 arguments", "diff(x(10), k)");
-    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "another result", "nesting");
+    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "cannot contain a value",
+                   "nesting");
 }
 
 int main(void)
