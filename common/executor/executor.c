@@ -168,19 +168,30 @@ int executor_prepare_slices(struct executor *e, struct progress *progress, struc
     return executor_run(e, prepare_slices, &(struct preparation){e, progress}, err);
 }
 
-const struct planned_model *executor_find_model(struct executor *e)
+const struct job_model *executor_find_model(struct executor *e)
 {
     if (e->plan->model != NULL)
         return e->plan->model;
     if (!e->cache->has_sought_model)
-        e->cache->model = planned_model_create(e->plan->job, &e->plan->slicing, NULL);
+        e->cache->model = job_model_create(e->plan->job, &e->plan->slicing);
     e->cache->has_sought_model = true;
     return e->cache->model;
 }
 
+const struct model_plan *executor_find_model_plan(struct executor *e)
+{
+    if (e->plan->model_plan != NULL)
+        return e->plan->model_plan;
+    const struct job_model *m = executor_find_model(e);
+    if (m != NULL && !e->cache->has_sought_model_plan)
+        model_plan_create(m->model, m->axis, e->plan->reference, &e->cache->model_plan, NULL);
+    e->cache->has_sought_model_plan = true;
+    return e->cache->model_plan;
+}
+
 struct router *executor_find_router(struct executor *e)
 {
-    const struct planned_model *m = executor_find_model(e);
+    const struct job_model *m = executor_find_model(e);
     if (e->cache->router == NULL && m != NULL && m->route != NULL)
         e->cache->router = router_create(m->route);
     return e->cache->router;

@@ -2,8 +2,9 @@
 #define COMMON_EXECUTOR_INTERNAL_H
 
 #include "common/executor/executor.h"
-#include "common/executor/planned_model.h"
+#include "common/executor/job_model.h"
 #include "common/problem/model_outputs.h"
+#include "common/solver/plan/model_plan.h"
 
 /* Between executor.c (the guard and the cache), block.c, points.c and trajectory.c, which solve
  * slices, and model_batch.c and model_trajectory.c, which solve model plans. */
@@ -52,8 +53,10 @@ struct executor_cache {
     size_t slice_count;
     struct point_scratch *scratch; /* points.c */
     bool has_refused_slice;        /* during this call */
-    struct planned_model *model;   /* if the plan has none, once it was needed */
-    bool has_sought_model;
+    /* These two are created when first needed, if the plan lacks them. */
+    struct job_model *model;
+    struct model_plan *model_plan;
+    bool has_sought_model, has_sought_model_plan;
     struct router *router;
     struct model_batch batch;
     struct model_trajectory *trajectory; /* of the last call */
@@ -79,7 +82,10 @@ void executor_note_failure(struct executor *e, const struct cached_slice *c, con
 int executor_yield(void *progress, size_t points_done);
 
 /* Returns the job as a model, or NULL. Borrowed until the executor's arena is freed. */
-const struct planned_model *executor_find_model(struct executor *e);
+const struct job_model *executor_find_model(struct executor *e);
+
+/* The same for its plan, which is NULL also if no method accepts the model. */
+const struct model_plan *executor_find_model_plan(struct executor *e);
 
 /* Returns NULL unless both slices and a model can solve the job. */
 struct router *executor_find_router(struct executor *e);

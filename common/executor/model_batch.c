@@ -102,7 +102,7 @@ int model_batch_block(struct executor *e, const struct job_tile *rectangle,
     size_t count = (rectangle->row1 - rectangle->row0) * (rectangle->column1 - rectangle->column0);
     for (size_t first = 0; first < count;) {
         struct point_table *t =
-            model_batch_begin(&e->cache->batch, executor_find_model(e)->plan, count - first);
+            model_batch_begin(&e->cache->batch, executor_find_model_plan(e), count - first);
         const struct arrays to = arrays_from(out, job, first);
         load_grid_points(t, job, rectangle, first);
         if (solve_batch(e, &to, progress, err) != 0)
@@ -133,8 +133,8 @@ int model_batch_points(struct executor *e, const struct point_set *points, const
 {
     const struct job *job = e->plan->job;
     for (size_t first = 0; first < points->count;) {
-        struct point_table *t = model_batch_begin(&e->cache->batch, executor_find_model(e)->plan,
-                                                  points->count - first);
+        struct point_table *t =
+            model_batch_begin(&e->cache->batch, executor_find_model_plan(e), points->count - first);
         for (size_t axis = 0; axis < job->axis_count; axis++)
             for (size_t i = 0; i < t->count; i++)
                 t->parameter[axis][i] =

@@ -61,10 +61,9 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
     if (m->period != NODE_NONE && (m->graph.node[m->period].uses & USES_OBSERVABLE) == 0)
         return evaluate_at(m, m->period, coordinates);
     for (size_t i = 0; i < m->observable_count; i++) {
-        if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model(e)->plan == NULL)
+        if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model_plan(e) == NULL)
             continue;
-        struct point_table *t =
-            model_batch_begin(&e->cache->batch, executor_find_model(e)->plan, 1);
+        struct point_table *t = model_batch_begin(&e->cache->batch, executor_find_model_plan(e), 1);
         solve_point(e->cache->batch.solver, t, coordinates);
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
@@ -151,7 +150,7 @@ void model_trajectory_destroy(struct model_trajectory *d)
 static struct model_trajectory *derive(struct executor *e, const struct trajectory_request *r,
                                        double start, struct err *err)
 {
-    const struct planned_model *problem = executor_find_model(e);
+    const struct job_model *problem = executor_find_model(e);
     struct model_trajectory *d = mem_alloc(1, sizeof *d);
     struct model *m = d->model = model_copy(problem->model);
     drop_observables(m);
@@ -170,7 +169,7 @@ static struct model_trajectory *derive(struct executor *e, const struct trajecto
         d->variable[k] = r->variable[k];
         d->observable[k] = m->graph.node[added].index;
     }
-    if (model_plan_create(m, problem->axis, &d->plan, err) != 0) {
+    if (model_plan_create(m, problem->axis, e->plan->reference, &d->plan, err) != 0) {
         model_trajectory_destroy(d);
         return NULL;
     }

@@ -2,9 +2,10 @@
 
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
-#include "common/executor/planned_model.h"
+#include "common/executor/job_model.h"
 #include "common/job/convert.h"
 #include "common/outputs/point_status.h"
+#include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
 #include <stdio.h>
 
@@ -48,16 +49,20 @@ static int check_solver(const struct plan_request *r, struct err *err)
 
 /* ---- the model ---- */
 
-/* The solvers "tile" and "gsl" name methods of slices. */
-static bool may_choose(const struct job *job)
+/* Sets up the methods of the model, if the job has one. */
+static int plan_model(struct plan *plan, struct err *err)
 {
-    return job->solver == JOB_AUTO || job->solver == JOB_POINT;
+    if (plan->model == NULL)
+        plan->model = job_model_create(plan->job, plan->has_slices ? &plan->slicing : NULL);
+    const struct job_model *m = plan->model;
+    return m != NULL ? model_plan_create(m->model, m->axis, plan->reference, &plan->model_plan, err)
+                     : -1;
 }
 
 static void report_model(const struct plan *plan, struct plan_report *report)
 {
-    *report = (struct plan_report){.summary = model_plan_summary(plan->model->plan),
-                                   .point_ns = model_plan_point_cost_ns(plan->model->plan)};
+    *report = (struct plan_report){.summary = model_plan_summary(plan->model_plan),
+                                   .point_ns = model_plan_point_cost_ns(plan->model_plan)};
     struct plan_summary *summary = &report->summary;
     summary->rejected[0].method = "the methods for Hill's equation";
     summary->rejected[0].reason =
@@ -102,11 +107,9 @@ static bool solves_corners(const struct plan *plan)
 static int replace_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
-    if (plan->model == NULL)
-        plan->model = planned_model_create(plan->job, &plan->slicing, NULL);
-    const struct planned_model *m = plan->model;
-    if (m == NULL || m->plan == NULL)
+    if (plan_model(plan, NULL) != 0)
         return -1;
+    const struct job_model *m = plan->model;
     plan->has_slices = plan->has_outer_axes = false;
     plan->why_no_slices = "the problem exceeds their limits";
     plan->grid = PLAN_MODEL;
@@ -142,6 +145,8 @@ static void describe_slices(struct plan *plan)
     plan->slicing = (struct slicing){.slices = (double)plan->slices.count,
                                      .points = (double)job_points(job),
                                      .has_outer_axes = plan->has_outer_axes,
+                                     .is_requested = plan->job->solver == JOB_TILE ||
+                                                     plan->job->solver == JOB_GSL,
                                      .is_general = job_is_general(job),
                                      .is_forced = job->form != NULL && job->form->is_forced,
                                      .has_series = job->series != 0,
@@ -155,7 +160,7 @@ static int choose_slices(const struct plan_request *r, struct err *err)
     struct slice *slice;
     /* A stored drive table shows that slices have accepted the job: the fault is the table's. */
     bool may_replace = r->options.table == NULL && plan->reference == NULL &&
-                       (may_choose(r->job) || plan->hill != NULL);
+                       (!plan->slicing.is_requested || plan->hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
     if (r->options.report != NULL)
@@ -174,20 +179,15 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 static int choose_ways(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
-    if (!plan->has_slices) {
-        plan->model = plan->reference != NULL
-                          ? planned_model_create_with(r->job, plan->reference->for_models, err)
-                          : planned_model_create(r->job, NULL, err);
-        return plan->model->plan != NULL ? choose_model(r) : -1;
-    }
-    if (may_choose(r->job) && route_needs_model(&plan->slicing))
-        plan->model = planned_model_create(r->job, &plan->slicing, NULL);
-    const struct planned_model *m = plan->model;
-    bool has_choice = m != NULL && m->plan != NULL && m->route != NULL;
-    if (has_choice && route_prefers_model(m->route, m->axis))
+    if (!plan->has_slices)
+        return plan_model(plan, err) == 0 ? choose_model(r) : -1;
+    if (route_needs_model(&plan->slicing))
+        plan->model = job_model_create(r->job, &plan->slicing);
+    const struct job_model *m = plan->model;
+    enum plan_way way = m != NULL ? route_choose(m->route, m->axis) : PLAN_SLICES;
+    if (way == PLAN_MODEL && plan_model(plan, NULL) == 0)
         return choose_model(r);
-    plan->points =
-        has_choice && route_chooses_per_point(&plan->slicing) ? PLAN_EITHER : PLAN_SLICES;
+    plan->points = way == PLAN_EITHER ? PLAN_EITHER : PLAN_SLICES;
     return choose_slices(r, err);
 }
 
@@ -226,7 +226,8 @@ void plan_destroy(struct plan *plan)
 {
     if (plan == NULL)
         return;
-    planned_model_destroy(plan->model);
+    model_plan_destroy(plan->model_plan);
+    job_model_destroy(plan->model);
     slice_destroy(plan->shared);
     job_destroy(plan->hill);
     mem_free(plan);

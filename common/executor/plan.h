@@ -10,17 +10,12 @@
  * chooses (route.h), and a point that fails one way is tried the other. What the grid needs is set
  * up here, once; executors set up further slices as they need them. Transparent and read-only. */
 
-enum plan_way {
-    PLAN_SLICES,
-    PLAN_MODEL,
-    PLAN_EITHER, /* chosen for each point */
-};
-
 struct plan {
     const struct job *job;          /* borrowed */
     const struct method *reference; /* if the job asks for it, else NULL */
     enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
-    struct planned_model *model;    /* NULL if neither needs it */
+    struct job_model *model;        /* NULL if neither needs it */
+    struct model_plan *model_plan;  /* NULL unless it solves the grid */
 
     bool has_slices;
     const char *why_no_slices; /* static text */

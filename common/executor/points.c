@@ -218,7 +218,8 @@ static bool prefers_model(const struct points_call *call, size_t i)
             shares_slice = false;
     }
     return router_prefers_model(executor_find_router(call->executor), point, shares_slice,
-                                call->total);
+                                call->total) &&
+           executor_find_model_plan(call->executor) != NULL;
 }
 
 static int solve_either_way(const struct points_call *call, struct err *err)

@@ -12,7 +12,7 @@ enum { RETRY_BYTES = 16 << 20, RETRY_POINTS_MAX = 4096 };
 struct failures {
     double *coordinate[JOB_AXES_MAX];
     size_t *place;
-    size_t count, capacity;
+    size_t axis_count, count, capacity;
 };
 
 /* The outputs of a Hill method fail only where they are not numbers, which no method changes. */
@@ -24,8 +24,7 @@ static bool may_help(struct executor *e, enum plan_way failed)
     if (plan->hill == NULL && !plan->slicing.is_general && !plan->slicing.has_reductions &&
         !e->cache->has_refused_slice)
         return false;
-    const struct planned_model *m = executor_find_model(e);
-    return m != NULL && m->plan != NULL;
+    return executor_find_model_plan(e) != NULL;
 }
 
 static void add_failure(struct failures *f, const struct job *job, const struct solved_points *s,
@@ -33,12 +32,12 @@ static void add_failure(struct failures *f, const struct job *job, const struct 
 {
     size_t place[JOB_AXES_MAX], k = f->count++;
     f->place[k] = s->points != NULL ? point_set_index(s->points, i) : i;
-    if (s->points == NULL && job->axis_count > 0) {
+    if (s->points == NULL && f->axis_count > 0) {
         size_t width = s->rectangle->column1 - s->rectangle->column0;
         job_row_place(job, s->rectangle->row0 + i / width, place);
-        place[job->axis_count - 1] = s->rectangle->column0 + i % width;
+        place[f->axis_count - 1] = s->rectangle->column0 + i % width;
     }
-    for (size_t axis = 0; axis < job->axis_count; axis++)
+    for (size_t axis = 0; axis < f->axis_count; axis++)
         f->coordinate[axis][k] = s->points != NULL ? s->points->coordinate[axis][f->place[k]]
                                                    : job->axis[axis].values.values[place[axis]];
 }
@@ -123,15 +122,16 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
         !may_help(e, solved.way))
         return 0;
     size_t fitting = 1 + RETRY_BYTES / job_point_bytes(job);
-    struct failures f = {.capacity = fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX};
+    struct failures f = {.axis_count = job->axis_count,
+                         .capacity = fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX};
     solved.first_failure = find_failure(e->plan, &solved, 0);
     if (solved.first_failure == solved.count)
         return 0;
     f.place = mem_alloc(f.capacity, sizeof *f.place);
-    for (size_t axis = 0; axis < job->axis_count; axis++)
+    for (size_t axis = 0; axis < f.axis_count; axis++)
         f.coordinate[axis] = mem_alloc(f.capacity, sizeof *f.coordinate[axis]);
     int rc = retry_failures(e, &solved, &f, progress, err);
-    for (size_t axis = 0; axis < job->axis_count; axis++)
+    for (size_t axis = 0; axis < f.axis_count; axis++)
         mem_free(f.coordinate[axis]);
     mem_free(f.place);
     return rc;

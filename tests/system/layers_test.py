@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 LAYERS = runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "layers"))
-METHODS = ["hill", "hill/tile", "taylor", "taylor/system", "floquet"]
+METHODS = ["hill", "hill/tile", "taylor", "taylor/system", "floquet", "smoothing"]
 
 
 def judge(files):
@@ -22,7 +22,7 @@ def judge(files):
             if name.endswith(".c") and "#include" not in text:
                 subprocess.run(["cc", "-c", path, "-o", f"{path}.o"], check=True)
         found = [*LAYERS["read_includes"](root), *LAYERS["read_calls"](root, root)]
-    return [*LAYERS["check_methods"](LAYERS["gather"](found)), *LAYERS["check_parser"](found)]
+    return [*LAYERS["check_methods"](found), *LAYERS["check_parser"](found)]
 
 
 def include(user, header):
@@ -50,7 +50,7 @@ class Layers(unittest.TestCase):
 
     def test_method_is_refused_outside_itself(self):
         for method in METHODS:
-            for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c":
+            for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c", "solver/plan/model_plan.c":
                 self.assertRegex(*include(user, f"solver/{method}/x.h"), "and the planner alone")
         for user, method in ("floquet", "taylor/system"), ("taylor", "taylor/system"), ("hill", "floquet"):
             self.assertRegex(*include(f"solver/{user}/x.c", f"solver/{method}/x.h"), "and the planner alone")
@@ -58,7 +58,7 @@ class Layers(unittest.TestCase):
 
     def test_planner_sees_only_the_top_of_a_method(self):
         for method in METHODS:
-            self.assertEqual(len(include("solver/plan/x.c", f"solver/{method}/x.h")), method == "hill/tile")
+            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), method == "hill/tile")
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 #include <string.h>
 
 struct shared {
+    struct model *system; /* the model without its auxiliary states, if it has any */
     struct linear_problem problem;
     struct fundamental fundamental;
     struct chart_plan chart;
@@ -35,6 +36,7 @@ static void destroy(void *shared)
     chart_plan_fini(&s->chart);
     fundamental_fini(&s->fundamental);
     linear_problem_fini(&s->problem);
+    model_destroy(s->system);
     mem_free(s);
 }
 
@@ -68,7 +70,14 @@ static int try_period(const struct shared *s, struct err *err)
 static int setup(const struct model_problem *problem, void **shared, struct err *err)
 {
     struct shared *s = mem_alloc(1, sizeof *s);
-    if (linear_problem_init(&s->problem, problem, err) != 0 ||
+    struct model_problem own = *problem;
+    const struct model *m = problem->model;
+    /* Auxiliary states are no part of the monodromy matrix. */
+    if (m->state_count > 0 && m->state[m->state_count - 1].is_auxiliary) {
+        own.model = s->system = model_copy(m);
+        model_remove_auxiliaries(s->system);
+    }
+    if (linear_problem_init(&s->problem, &own, err) != 0 ||
         fundamental_init(&s->fundamental, &s->problem, err) != 0 || try_period(s, err) != 0) {
         destroy(s);
         return -1;

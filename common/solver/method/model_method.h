@@ -30,7 +30,8 @@ struct model_method {
     const char *name;
     bool (*computes)(const struct observable *o);
 
-    /* Refuses a problem that it cannot solve with ERR_JOB_REFUSED. *shared is returned owned. */
+    /* *shared is returned owned, or NULL to leave the problem to the next method. A problem that no
+     * other method could solve either is refused with ERR_JOB_REFUSED. */
     int (*setup)(const struct model_problem *problem, void **shared, struct err *err);
     void (*destroy)(void *shared);
 

@@ -8,15 +8,14 @@
  * slices: it solves points with any values of all parameters. It is immutable, and may be read by
  * any number of threads, each with a model_solver of its own. */
 
+struct method;
 struct model_plan;
 
 /* Borrows the model, and copies the array of its grid's axes, [parameter_count], whose values it
- * borrows. Errors are ERR_JOB_REFUSED. *out is returned owned. */
-int model_plan_create(const struct model *m, const struct model_axis *axis, struct model_plan **out,
-                      struct err *err);
-/* The same, with another method in place of the Taylor method for all trajectories. */
-int model_plan_create_with(const struct model_problem *problem, struct model_plan **out,
-                           struct err *err);
+ * borrows. `reference` may be NULL; otherwise it integrates all trajectories. Errors are
+ * ERR_JOB_REFUSED. *out is returned owned. */
+int model_plan_create(const struct model *m, const struct model_axis *axis,
+                      const struct method *reference, struct model_plan **out, struct err *err);
 void model_plan_destroy(struct model_plan *plan);
 
 const struct model_problem *model_plan_problem(const struct model_plan *plan);

@@ -1,28 +1,40 @@
 #include "common/solver/plan/planner.h"
 
 #include "common/solver/drive/formula_period.h"
+#include "common/solver/floquet/method.h"
 #include "common/solver/hill/methods.h"
 #include "common/solver/plan/legs.h"
+#include "common/solver/smoothing/method.h"
 #include "common/solver/taylor/method.h"
+#include "common/solver/taylor/system/method.h"
 #include <assert.h>
 #include <math.h>
 #include <string.h>
 
-/* A later method replaces the best one so far if it is cheaper by its margin. */
-static const struct method *const methods[] = {
-    &taylor_method,
-    &propagator_method,
-    &phase_method,
-    &tile_method,
+/* A row is a method, under the interface that it has. */
+static const struct {
+    const struct model_method *model;
+    const struct method *slice;
+    const struct reducer *reducer;
+} methods[] = {
+    /* Each observable of a model goes to the first method that computes it and accepts the model.
+     * They run in this order, since a trajectory may start from the periodic state. The last one
+     * accepts every model, and also integrates the models that the others derive. */
+    {.model = &floquet_method},
+    {.model = &smoothing_method},
+    {.model = &system_method},
+    /* For a slice, a later method replaces the best one so far if it is cheaper by its margin. */
+    {.slice = &taylor_method},
+    {.slice = &propagator_method},
+    {.slice = &phase_method},
+    {.slice = &tile_method},
+    /* Every reducer that applies joins the chain of a slice, up to the first complete one. */
+    {.reducer = &legs_reducer},
+    {.reducer = &extrema_reducer},
+    {.reducer = &taylor_reducer},
 };
-static_assert(sizeof methods / sizeof *methods == PLANNER_METHODS, "one estimate per method");
-
-/* Every reducer that applies joins the chain, up to the first complete one. */
-static const struct reducer *const reducers[] = {
-    &legs_reducer,
-    &extrema_reducer,
-    &taylor_reducer,
-};
+enum { METHODS = sizeof methods / sizeof *methods };
+static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for every method");
 
 /* Below this many points, the propagator of a forced equation takes longer to set up than the
  * Taylor method takes for the whole grid. */
@@ -34,6 +46,79 @@ static const struct reducer *const reducers[] = {
 
 /* From this number of periods on, the Taylor method comes near its limit on steps. */
 #define TAYLOR_PERIODS_MAX 20000
+
+/* ---- models ---- */
+
+static const struct model_method *find_integrator(void)
+{
+    const struct model_method *last = NULL;
+    for (size_t k = 0; k < METHODS; k++)
+        last = methods[k].model != NULL ? methods[k].model : last;
+    return last;
+}
+
+static bool is_computed(const struct model_chain *chain, const struct observable *o)
+{
+    for (size_t k = 0; k < chain->count; k++)
+        if (chain->method[k]->computes(o))
+            return true;
+    return false;
+}
+
+static int check_observables(const struct model *m, struct err *err)
+{
+    struct model_chain all = {.count = 0};
+    for (size_t k = 0; k < METHODS; k++)
+        if (methods[k].model != NULL)
+            all.method[all.count++] = methods[k].model;
+    for (size_t i = 0; i < m->observable_count; i++) {
+        if (is_computed(&all, &m->observable[i]))
+            continue;
+        err_set(err, ERR_JOB_REFUSED,
+                "\"nu\" requires one real, linear second-order equation, and no output that only "
+                "systems have");
+        return err_hint(err, "use quasienergy[k], or ask for nu in a job of its own");
+    }
+    return 0;
+}
+
+/* Adds the method if it accepts the model, and computes an observable that neither the chain nor
+ * `later`, which may be NULL, computes. */
+static int add_model_method(const struct model_problem *problem, const struct model_method *method,
+                            const struct model_method *later, struct model_chain *chain,
+                            struct err *err)
+{
+    bool is_needed = false;
+    for (size_t i = 0; i < problem->model->observable_count; i++) {
+        const struct observable *o = &problem->model->observable[i];
+        is_needed |=
+            method->computes(o) && !is_computed(chain, o) && (later == NULL || !later->computes(o));
+    }
+    void *shared = NULL;
+    if (is_needed && method->setup(problem, &shared, err) != 0)
+        return -1;
+    if (shared != NULL) {
+        chain->method[chain->count] = method;
+        chain->shared[chain->count++] = shared;
+    }
+    return 0;
+}
+
+int planner_add_model_methods(struct model_problem *problem, const struct method *reference,
+                              struct model_chain *chain, struct err *err)
+{
+    const struct model_method *requested = reference != NULL ? reference->for_models : NULL;
+    problem->integrator = requested != NULL ? requested : find_integrator();
+    if (check_observables(problem->model, err) != 0)
+        return -1;
+    for (size_t k = 0; k < METHODS; k++)
+        if (methods[k].model != NULL &&
+            add_model_method(problem, methods[k].model, requested, chain, err) != 0)
+            return -1;
+    return requested != NULL ? add_model_method(problem, requested, NULL, chain, err) : 0;
+}
+
+/* ---- slices ---- */
 
 static double total_cost_ns(const struct estimate *e, const struct ivp *ivp)
 {
@@ -49,20 +134,28 @@ static bool is_better(const struct estimate *e, const struct estimate *best, con
     return total_cost_ns(e, ivp) < e->method->margin * total_cost_ns(best, ivp);
 }
 
+static void add_estimate(struct method_choice *choice, const struct method *method,
+                         const struct ivp *ivp, const struct estimate **best)
+{
+    struct estimate *e = &choice->estimate[choice->count];
+    *e = method->estimate(ivp, *best);
+    e->method = method;
+    if (is_better(e, *best, ivp)) {
+        *best = e;
+        choice->chosen = choice->count;
+    }
+    choice->count++;
+}
+
 struct method_choice planner_choose(const struct ivp *ivp, const struct method *reference)
 {
-    const struct method *const *candidates = reference != NULL ? &reference : methods;
-    struct method_choice choice = {.count = reference != NULL ? 1 : PLANNER_METHODS};
+    struct method_choice choice = {.count = 0};
     const struct estimate *best = NULL;
-    for (size_t i = 0; i < choice.count; i++) {
-        struct estimate *e = &choice.estimate[i];
-        *e = candidates[i]->estimate(ivp, best);
-        e->method = candidates[i];
-        if (is_better(e, best, ivp)) {
-            best = e;
-            choice.chosen = i;
-        }
-    }
+    if (reference != NULL)
+        add_estimate(&choice, reference, ivp, &best);
+    for (size_t k = 0; reference == NULL && k < METHODS; k++)
+        if (methods[k].slice != NULL)
+            add_estimate(&choice, methods[k].slice, ivp, &best);
     assert(best != NULL); /* either Taylor or the propagator applies */
     return choice;
 }
@@ -71,17 +164,18 @@ int planner_add_reducers(const struct reducer_problem *problem, struct reducer_c
                          struct err *err)
 {
     struct reducer_problem next = *problem;
-    for (size_t i = 0; i < sizeof reducers / sizeof *reducers; i++) {
+    for (size_t k = 0; k < METHODS; k++) {
+        const struct reducer *reducer = methods[k].reducer;
         void *shared = NULL;
         next.is_first = chain->count == 0;
-        if (reducers[i]->setup(&next, &shared, err) != 0)
+        if (reducer != NULL && reducer->setup(&next, &shared, err) != 0)
             return -1;
         if (shared == NULL)
             continue;
         assert(chain->count < REDUCERS_MAX);
-        chain->reducer[chain->count] = reducers[i];
+        chain->reducer[chain->count] = reducer;
         chain->shared[chain->count++] = shared;
-        if (reducers[i]->is_complete)
+        if (reducer->is_complete)
             break;
     }
     return 0;

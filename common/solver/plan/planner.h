@@ -2,14 +2,33 @@
 #define COMMON_SOLVER_PLAN_PLANNER_H
 
 #include "common/solver/method/method.h"
+#include "common/solver/method/model_method.h"
 
-/* The planner: the only code that knows all methods and compares them. Its choice depends on the
- * problem alone, so every machine makes the same one. */
+/* The planner. planner.c has the table of all methods, and is the only code that names one. It
+ * chooses the methods of a model plan and of a slice; route.h chooses between those two ways. Every
+ * choice depends on the problem alone, so every machine makes the same one. */
 
-#define PLANNER_METHODS 4
+enum { PLANNER_METHODS_MAX = 16 }; /* rows of the table */
+
+/* ---- models ---- */
+
+/* The methods that compute the observables of a model, set up, in the order in which they run. */
+struct model_chain {
+    const struct model_method *method[PLANNER_METHODS_MAX];
+    void *shared[PLANNER_METHODS_MAX];
+    size_t count;
+};
+
+/* Sets problem->integrator, and borrows the problem for the life of the chain. `reference` may be
+ * NULL; otherwise it integrates all trajectories. *chain must be zero. After a failure it holds the
+ * methods that were set up before. */
+int planner_add_model_methods(struct model_problem *problem, const struct method *reference,
+                              struct model_chain *chain, struct err *err);
+
+/* ---- slices ---- */
 
 struct method_choice {
-    struct estimate estimate[PLANNER_METHODS]; /* of every method, chosen or not */
+    struct estimate estimate[PLANNER_METHODS_MAX]; /* of every method, chosen or not */
     size_t count, chosen;
 };
 

@@ -77,7 +77,8 @@ struct router {
     struct evaluator *evaluator;
 };
 
-bool route_chooses_per_point(const struct slicing *s)
+/* Whether scattered points should each choose. Otherwise they share their slice. */
+static bool chooses_per_point(const struct slicing *s)
 {
     return s->has_outer_axes || s->has_series || (s->has_reductions && !s->has_fast_reducer) ||
            (s->is_general && s->points == 1);
@@ -85,8 +86,8 @@ bool route_chooses_per_point(const struct slicing *s)
 
 bool route_needs_model(const struct slicing *s)
 {
-    return route_chooses_per_point(s) ||
-           s->points < (s->is_general ? GENERAL_LANES : SLICE_POINTS_MIN);
+    return !s->is_requested &&
+           (chooses_per_point(s) || s->points < (s->is_general ? GENERAL_LANES : SLICE_POINTS_MIN));
 }
 
 bool route_needs_model_for(const struct slicing *s, double points)
@@ -410,8 +411,10 @@ static void sample_grid(struct router *r, const struct model_axis *axis, size_t 
     evaluate_scales(r, point, scale);
 }
 
-bool route_prefers_model(const struct route *r, const struct model_axis *axis)
+enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
 {
+    if (r == NULL)
+        return PLAN_SLICES;
     struct router *router = router_create(r);
     struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
     double model_ns = 0, slices_ns = 0;
@@ -422,7 +425,9 @@ bool route_prefers_model(const struct route *r, const struct model_axis *axis)
         slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
     }
     router_destroy(router);
-    return MARGIN * model_ns + SAVING_MIN_NS < slices_ns;
+    if (MARGIN * model_ns + SAVING_MIN_NS < slices_ns)
+        return PLAN_MODEL;
+    return chooses_per_point(&r->slicing) ? PLAN_EITHER : PLAN_SLICES;
 }
 
 bool route_is_affordable(const struct route *r, const struct model_axis *axis)

@@ -9,10 +9,17 @@ struct model_axis;
  * that both can solve. Slices have the cheaper points, but each must be set up. The choice compares
  * estimated times that follow from the problem alone, so every machine makes the same one. */
 
+enum plan_way {
+    PLAN_SLICES,
+    PLAN_MODEL,
+    PLAN_EITHER, /* chosen for each point */
+};
+
 /* How slices would solve the problem. Transparent. */
 struct slicing {
     double slices, points; /* of the grid */
     bool has_outer_axes;   /* scattered points may each need a slice */
+    bool is_requested;     /* the job names a method of slices */
     bool is_general;       /* by the second-order Taylor method, not by the Hill methods */
     bool is_forced;
     bool has_series, has_reductions;
@@ -25,9 +32,6 @@ bool route_needs_model(const struct slicing *s);
 /* The same for that many scattered points of one slice. */
 bool route_needs_model_for(const struct slicing *s, double points);
 
-/* Returns whether scattered points should each choose. Otherwise they share their slice. */
-bool route_chooses_per_point(const struct slicing *s);
-
 /* Returns why the Hill methods were not chosen, as static text. */
 const char *route_explain(const struct slicing *s);
 
@@ -37,8 +41,9 @@ struct route; /* immutable */
 struct route *route_create(const struct model *m, const struct slicing *s);
 void route_destroy(struct route *r);
 
-/* Returns whether the model plan solves the grid, axis[parameter], clearly sooner. */
-bool route_prefers_model(const struct route *r, const struct model_axis *axis);
+/* Returns PLAN_MODEL if the model plan solves the grid, axis[parameter], clearly sooner. Otherwise
+ * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
+enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
 
 /* Returns whether the model plan can be expected to finish the points of the grid at all. */
 bool route_is_affordable(const struct route *r, const struct model_axis *axis);

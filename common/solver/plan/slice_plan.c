@@ -2,11 +2,8 @@
 #include "common/solver/plan/internal.h"
 
 #include "common/solver/drive/period_find.h"
-#include <assert.h>
 #include <math.h>
 #include <string.h>
-
-static_assert(PLANNER_METHODS <= PLAN_ALTERNATIVES_MAX, "room for every method");
 
 /* Release 0.2.0 stored one copy of the table for every 64 times of a series, each preceded by its
  * length as a u32. */
@@ -140,7 +137,8 @@ struct plan_summary slice_plan_summary(const struct slice_plan *plan)
     struct plan_summary summary = {
         .method = plan->method->name,
         .reducer = plan->reducers.count > 0 ? plan->reducers.reducer[0]->name : NULL};
-    for (size_t i = plan->choice.chosen + 1; i < plan->choice.count; i++) {
+    for (size_t i = plan->choice.chosen + 1;
+         i < plan->choice.count && summary.rejected_count < PLAN_ALTERNATIVES_MAX; i++) {
         const struct estimate *e = &plan->choice.estimate[i];
         summary.rejected[summary.rejected_count].method = e->method->name;
         summary.rejected[summary.rejected_count++].reason =

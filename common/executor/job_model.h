@@ -1,0 +1,22 @@
+#ifndef COMMON_EXECUTOR_JOB_MODEL_H
+#define COMMON_EXECUTOR_JOB_MODEL_H
+
+#include "common/job/job.h"
+#include "common/solver/method/model_method.h"
+#include "common/solver/plan/route.h"
+
+/* A job of either form as a model, with the estimates that compare it with slices. No method is set
+ * up for it here, since slices may be chosen. Transparent and read-only. */
+struct job_model {
+    const struct model *model;
+    struct model *own_model; /* NULL if the model is the job's */
+    struct model_axis axis[JOB_AXES_MAX];
+    struct route *route; /* NULL if there are no slices, or they are always better */
+};
+
+/* Borrows the job. `slicing` is NULL if no slices solve it. Returns owned, or NULL if the job has
+ * no model. */
+struct job_model *job_model_create(const struct job *job, const struct slicing *slicing);
+void job_model_destroy(struct job_model *m);
+
+#endif
