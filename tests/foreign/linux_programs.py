@@ -63,10 +63,11 @@ class RemoteProcess:
 
 def install():
     native = subprocess.Popen
+    programs = Path(os.environ["HILLSWEEP_BIN"])
 
     class Popen(native):
         def __new__(cls, args, *rest, **options):
-            if isinstance(args, list) and Path(args[0]).parent == Path(os.environ["HILLSWEEP_BIN"]):
+            if isinstance(args, list) and Path(args[0]).parent == programs:
                 return RemoteProcess(args, *rest, **options)
             return super().__new__(cls)
 

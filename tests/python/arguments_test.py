@@ -8,6 +8,7 @@ import contextlib
 import io
 import os
 import random
+import socket
 import subprocess
 import tempfile
 import traceback
@@ -164,8 +165,11 @@ class WrongArguments(unittest.TestCase):
 
     def start_broker(self):
         """Returns its endpoint, which also becomes the default."""
-        endpoint = f"ipc://{self.folder}/broker"
-        settings = {"HOME": self.folder, "PATH": f"{BIN}:{os.environ['PATH']}"}
+        with socket.socket() as probe:
+            probe.bind(("127.0.0.1", 0))
+            endpoint = f"tcp://127.0.0.1:{probe.getsockname()[1]}"
+        settings = {k: v for k, v in os.environ.items() if not k.startswith(("HILLSWEEP_", "XDG_"))}
+        settings |= {"HOME": self.folder, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
         self.enterContext(mock.patch.dict(os.environ, settings, clear=True))
         self.start("hillsweep-broker", "--data", "data", "--listen", endpoint)
         os.environ["HILLSWEEP_BROKER"] = endpoint
@@ -181,8 +185,9 @@ class WrongArguments(unittest.TestCase):
         self.check_calls(lambda *_: call, SEEDS // 10, values)
 
     def test_calls_of_a_broker(self):
-        broker = self.enterContext(hs.connect(self.start_broker()))
-        self.start("hillsweep-worker", "--threads", "1", "--full")
+        endpoint = self.start_broker()
+        broker = self.enterContext(hs.connect(endpoint))
+        self.start("hillsweep-worker", "--broker", endpoint, "--threads", "1", "--full")
         finished = broker.submit(**HILL)
         page = finished.result(600).explore()
         calls = [

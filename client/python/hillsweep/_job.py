@@ -73,7 +73,7 @@ def _find(job: object) -> Source:
     except UnicodeDecodeError:
         raise job_error("job", f"{path} is not UTF-8 text", "save it as UTF-8") from None
     except OSError as e:
-        is_no_file = e.errno in (errno.ENOENT, errno.ENAMETOOLONG)
+        is_no_file = e.errno in (errno.ENOENT, errno.ENAMETOOLONG, errno.EINVAL)  # * on Windows
         if is_no_file and isinstance(job, str) and _resembles_equation(job):
             e.strerror = f"{e.strerror} ({_EQUATION_HINT})"
         raise
