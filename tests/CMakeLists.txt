@@ -14,6 +14,7 @@ set(THREADS "^(connection|follow|library|loop|net|sandbox|seat|storage_.*|storag
 
 # Sanitizers run fewer random cases. The release build, which runs all of them, judges the results.
 if(HILLSWEEP_SANITIZE)
+    set(FEWER_floquet_judge_test LINEAR_SEEDS=1)
     set(FEWER_scheduler_test SCHEDULER_SEEDS=60)
     set(FEWER_slices_judge_test JUDGE_JOBS=6)
     set(FEWER_solver_floquet_random_test FLOQUET_SEEDS=20)

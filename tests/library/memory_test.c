@@ -67,6 +67,12 @@ void __wrap_free(void *p)
     __real_free(p);
 }
 
+#ifdef SANITIZED
+enum { STRIDE = 7 }; /* the release build fails every allocation */
+#else
+enum { STRIDE = 1 };
+#endif
+
 enum { ROWS = 6, COLUMNS = 40, TIMES = 5 };
 
 struct numbers {
@@ -109,7 +115,7 @@ static void fail_each(const char *job)
     atomic_store(&until_failure, 0);
     assert_int_equal(solve_all(job, &whole), 0);
     assert_int_equal(atomic_load(&blocks), 0);
-    for (long n = 1;; n++) {
+    for (long n = 1;; n += STRIDE) {
         memset(&again, 0, sizeof again);
         atomic_store(&until_failure, n);
         int failures = solve_all(job, &again);
@@ -117,7 +123,7 @@ static void fail_each(const char *job)
         assert_memory_equal(&again, &whole, sizeof whole);
         if (atomic_load(&until_failure) > 0) { /* there were not as many */
             assert_int_equal(failures, 0);
-            print_message("%ld allocations\n", n - 1);
+            print_message("%ld allocations failed\n", (n - 1) / STRIDE);
             return;
         }
         assert_int_equal(failures, 1);

@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 import numpy as np
-from house import House
+from house import SLOW, House
 
 EXAMPLES = Path(__file__).parents[2] / "client/examples"
 
@@ -34,8 +34,8 @@ class Crosscheck(House):
         return json.loads(answer.stdout)
 
     def test_every_example_agrees(self):
-        """On coarser grids, at fewer points."""
-        for path in sorted(EXAMPLES.glob("*.json")):
+        """On coarser grids, at fewer points. Sanitized builds take every fourth example."""
+        for path in sorted(EXAMPLES.glob("*.json"))[::SLOW]:
             with self.subTest(path.name):
                 job = json.loads(path.read_text())
                 for values in job["grid"].values():

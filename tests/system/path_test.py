@@ -172,7 +172,7 @@ class Contract(House):
             rows = truth(name + ".txt")
             i, j = rows[:, 0].astype(int), rows[:, 1].astype(int)
             z, dz, omega, kappa = rows[:, 4], rows[:, 5], rows[:, 8], rows[:, 9]
-            for tolerance in (1e-6, 1e-9, 1e-11):
+            for tolerance in (1e-6, 1e-9, 1e-11) if SLOW == 1 else (1e-9,):
                 with self.subTest(name, tolerance=tolerance):
                     out = self.path(f"{name}{tolerance}")
                     job = self.write_job(driven(tolerance=tolerance, **changes))

@@ -5,7 +5,7 @@ of `run`. Stored tiles keep their bytes, and new tiles agree with the release's 
 import json
 import unittest
 
-from house import House, read_folder, said_by
+from house import SLOW, House, read_folder, said_by
 from kinds import ARCHIVES, assert_same_results, read_arrays, unpack
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
@@ -41,7 +41,7 @@ class Kinds(House):
         self.assertTrue(ARCHIVES)
         for archive in ARCHIVES:
             folder, kinds = unpack(archive, self.folder)
-            for kind in kinds:
+            for kind in kinds[::SLOW]:  # sanitized builds meet the others in the data folder
                 with self.subTest(archive=archive.name, kind=kind):
                     self.check_run(folder, kind)
 

@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """The packages on a machine with a real systemd: broker and worker run as their units say, solve, are
-restarted, and are upgraded from the first release with a job half-way.
+restarted and are removed.
 
     HILLSWEEP_SYSTEMD=long tests/system/systemd_test.py
 
-takes each permission out of the units in turn, too, and sees that something fails. Needs root; elsewhere
-it is skipped."""
+also builds the first release and upgrades from it with a job half-way, and takes each permission out of the
+units in turn to see that something fails. Needs root; elsewhere it is skipped."""
 
 import functools
 import glob
@@ -232,6 +232,7 @@ class Services(Packages):
         self.assertEqual(self.machine("ls", "-A", DATA), "")
 
 
+@unittest.skipUnless(os.environ.get("HILLSWEEP_SYSTEMD") == "long", "HILLSWEEP_SYSTEMD=long: builds 0.1.0")
 class Upgrade(Packages):
     def test_an_upgrade_finds_a_job_half_way(self):
         old = released_packages()

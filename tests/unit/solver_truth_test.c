@@ -20,7 +20,11 @@
 #define RATIO_MAX 512
 
 static const char *const METHODS[] = {"point", "auto", "tile"};
+#ifdef SANITIZED
+static const double TOLERANCES[] = {1e-9};
+#else
 static const double TOLERANCES[] = {1e-6, 1e-9, 1e-12};
+#endif
 
 static int by_size(const void *x, const void *y)
 {
