@@ -44,7 +44,7 @@ struct filler {
     struct parts *parts;
     const struct frame *frame;
     struct gauss gauss4, gauss8, gauss16;
-    struct series_work work;
+    struct series_work *work; /* not cleared: it is large, and mostly unused */
     /* The steps of a part so far, multiplied together in pairs as a binary counter is incremented:
      * the many short steps of an interpolated w meet as series of low degree. One more is scratch.
      */
@@ -147,7 +147,7 @@ static void take_force(struct filler *s, const struct gauss *g, int n, double t0
         value[FORCE_BY_A][l] = f->a_radius > 0 ? f->a_scale * by_a : 0;
         value[FORCE_BY_Q][l] = f->q_radius > 0 ? f->q_scale * by_q : 0;
     }
-    series_force(out, &s->work, n + s->is_factor, t1 - t0, p->omega, ka, kq, value);
+    series_force(out, s->work, n + s->is_factor, t1 - t0, p->omega, ka, kq, value);
 }
 
 /* The curves at the points of one step. */
@@ -173,7 +173,7 @@ static int take_step(struct filler *s, const struct gauss *g, int n, double t0, 
         ka[l] = s->frame->a_radius > 0 ? s->frame->a_scale * v[l] : 0;
         kq[l] = s->frame->q_radius > 0 ? s->frame->q_scale * w[l] : 0;
     }
-    int rc = series_step(scratch(s), &s->work, g, n, t1 - t0, p->omega, k0, ka, kq,
+    int rc = series_step(scratch(s), s->work, g, n, t1 - t0, p->omega, k0, ka, kq,
                          d->damping.count != 0 ? drag : NULL);
     if (rc == 0 && s->is_forced)
         take_force(s, g, n, t0, t1, ka, kq);
@@ -597,6 +597,7 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
 {
     struct filler *s = mem_alloc(1, sizeof *s);
     int rc = 0;
+    s->work = mem_resize(NULL, 1, sizeof *s->work);
     s->parts = p;
     s->frame = f;
     gauss_init(&s->gauss4, 4);
@@ -616,6 +617,7 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
         mem_free(s->stack[i].series);
         mem_free(s->stack[i].force);
     }
+    mem_free(s->work);
     mem_free(s);
     return rc;
 }

@@ -9,9 +9,14 @@
 static inline __attribute__((always_inline)) void apply(const struct step *s, int n,
                                                         const double *r, double *out)
 {
+    double sum[STEP_MAX]; /* stays in registers, which `out` could not */
+    for (int k = 0; k < n + 2; k++)
+        sum[k] = out[k];
     for (int l = 0; l < n; l++)
         for (int k = 0; k < n + 2; k++)
-            out[k] += s->m[l + 2][k] * r[l];
+            sum[k] += s->m[l + 2][k] * r[l];
+    for (int k = 0; k < n + 2; k++)
+        out[k] = sum[k];
 }
 
 static void apply_step(const struct step *s, const double *r, double *out)
