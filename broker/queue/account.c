@@ -1,6 +1,8 @@
 /* See account.h. */
 #include "broker/queue/account.h"
 
+#include <math.h>
+
 enum {
     WORKER_SMOOTH_MS = 1000,
     THROUGHPUT_SMOOTH_MS = 3000,
@@ -11,6 +13,17 @@ enum {
 
 /* A tile's first points may be its most expensive, so less progress than this counts as this. */
 #define LEAST_PROGRESS 0.25
+
+/* Advances the clock of the worker's threads, and counts those that have a tile from now on. */
+static void count_running(const struct queue *q, struct worker *w)
+{
+    w->thread_ms += w->running * (q->now_ms - w->running_ms);
+    w->running_ms = q->now_ms;
+    uint32_t tiles = 0;
+    for (const struct lease *l = w->last; l && tiles < w->threads; l = l->prev)
+        tiles += l->pending;
+    w->running = tiles < w->threads ? tiles : w->threads;
+}
 
 static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
 {
@@ -32,10 +45,12 @@ static double limit_ns(const struct queue *q, const struct worker *w, const stru
 static double count_use(struct queue *q, struct worker *w, struct lease *l, double total_ns)
 {
     double ns = total_ns - l->used_ns;
+    l->reported_ms = q->now_ms;
     if (ns <= 0)
         return 0;
     l->used_ns = total_ns;
     meter_add(&q->throughput, q->now_ms, ns, THROUGHPUT_SMOOTH_MS);
+    w->thread.fresh += ns;
     if (!l->adopted)
         meter_add(&w->processor, q->now_ms, ns, WORKER_SMOOTH_MS);
     return ns;
@@ -52,6 +67,7 @@ static void learn_cost(struct job_entry *j, struct worker *w, uint32_t tile, dou
 
 void account_reserve(struct queue *q, struct job_entry *j, struct lease *l)
 {
+    count_running(q, worker_find(q, l->worker));
     update_charges(q, j, l, 0);
 }
 
@@ -64,6 +80,8 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
         meter_add(&w->points, q->now_ms, result->result.count, WORKER_SMOOTH_MS);
     if (l->ended)
         return;
+    if (l->pending < w->threads)
+        count_running(q, w);
     double reported_ns = result->result.solve_us * 1e3 + ROUNDING_NS;
     double ns = limit_ns(q, w, l, reported_ns);
     if (j->costs && !l->count && !l->adopted)
@@ -83,22 +101,16 @@ static double count_solved_tiles(const struct lease *l)
     return (double)(l->points_done - arrived) * l->pending / (double)l->pending_points;
 }
 
-/* Returns the cost of a tile as extrapolated from the lease's tiles in progress, of which a part of
- * the points is solved. Without a solved point it is a lower bound. */
+/* Returns the cost of a tile in progress: the lease's estimate, within the bounds that its progress
+ * sets. Without a solved point there is only a lower bound. */
 static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
 {
-    double tiles = count_solved_tiles(l);
+    const double started_ns = l->used_ns - l->results_ns, tiles = count_solved_tiles(l);
+    const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
     if (tiles <= 0)
-        tiles = l->pending < w->threads ? l->pending : w->threads;
-    return (l->used_ns - l->results_ns) / (tiles > LEAST_PROGRESS ? tiles : LEAST_PROGRESS);
-}
-
-static uint32_t first_pending(const struct lease *l)
-{
-    uint32_t i = 0;
-    while (l->tile[i] != LEASE_PENDING)
-        i++;
-    return l->first_tile + i;
+        return fmax(l->tile_ns, started_ns / running);
+    const double least_ns = started_ns / fmax(tiles, LEAST_PROGRESS);
+    return fmax(l->pending == 1 ? fmin(l->tile_ns, started_ns / tiles) : l->tile_ns, least_ns);
 }
 
 void account_progress(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l)
@@ -107,10 +119,16 @@ void account_progress(struct queue *q, struct job_entry *j, struct worker *w, st
         return;
     double ns = count_use(q, w, l, limit_ns(q, w, l, l->cpu_ms * 1e6));
     double tile_ns = extrapolate_tile_ns(w, l);
-    if (tile_ns > l->tile_ns || (l->pending == 1 && count_solved_tiles(l) >= LEAST_PROGRESS)) {
+    if (tile_ns != l->tile_ns && tile_ns > 0) {
         l->tile_ns = tile_ns;
         if (j->costs && !l->count)
-            cost_map_note_progress(j->costs, first_pending(l), tile_ns);
+            cost_map_note_progress(j->costs, lease_first_pending(l), tile_ns);
     }
     update_charges(q, j, l, ns);
+}
+
+void account_heartbeat(struct queue *q, struct worker *w)
+{
+    count_running(q, w);
+    meter_add(&w->thread, w->thread_ms, 0, (double)THROUGHPUT_SMOOTH_MS * w->threads);
 }

@@ -18,5 +18,7 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
 
 /* A heartbeat has updated the lease's cpu_ms and points_done. */
 void account_progress(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l);
+/* All progress in a heartbeat has been counted, so the worker has no unreported time. */
+void account_heartbeat(struct queue *q, struct worker *w);
 
 #endif

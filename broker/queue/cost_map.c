@@ -1,12 +1,13 @@
 /* See cost_map.h. The estimate is nearest-neighbour interpolation on the unit square, so each
- * measured cell counts for the area of its Voronoi region. A result costs constant time, except the
- * first one of a cell, which takes one pass over the cells. Cost often depends mostly on one axis,
- * so distances along the other may count less; leave-one-out cross-validation decides.
+ * measured cell counts for the area of its Voronoi region. While few cells are measured, that is
+ * too coarse for a steep cost, and the logarithm of the cost is interpolated between two of them. A
+ * result costs constant time, except the first one of a cell, which takes one pass over the cells.
+ * Cost often depends mostly on one axis, so distances along the other may count less; leave-one-out
+ * cross-validation decides.
  *
  * Samples follow a two-dimensional Kronecker sequence. It covers the square evenly, and also each
  * axis alone, for the same reason. The last tile precedes the sequence, because a cost that grows
- * along an axis has its peak at the edge, beyond all other samples. Such a peak is not typical of
- * its region, so in the total it falls geometrically to the nearest other sample. Further samples
+ * along an axis has its peak at the edge, beyond all other samples. Further samples
  * are spread over the rows that remain, so the resolution keeps pace as these shrink. The samples
  * do not depend on measured costs: refining around expensive samples biases the total low wherever
  * neighbouring tiles differ. An expensive region between all samples is unknown until the sweep
@@ -27,6 +28,7 @@ enum {
     ENOUGH_CELLS = 8,     /* measured cells that stand for the whole grid */
     FIT_ALWAYS = 16,      /* the metric is chosen after each of so many measured cells, */
     FIT_MAX = 128,        /* and then after each doubling up to this many */
+    SPARSE_CELLS = 64,    /* measured cells, up to which costs are interpolated between them */
     TILES_PER_SAMPLE = 8, /* after the first samples */
     SEQUENCE_MAX = 4096,  /* terms, of which those that fall on no open tile are skipped */
 };
@@ -39,7 +41,7 @@ enum {
 #define COLUMN_STEP 0x6a09e667U
 
 struct cell {
-    float mean_ns;          /* of its results */
+    float mean_ns;          /* of its results; if it is not measured, as interpolated, or 0 */
     uint32_t results, left; /* left: tiles that wait for a worker */
     uint32_t nearest;       /* the nearest measured cell, */
     float gap;              /* and the squared distance to it */
@@ -52,6 +54,17 @@ struct metric {
 
 static const struct metric metrics[] = {{1, 1}, {1, 0.05F}, {0.05F, 1}};
 
+/* A measured cell and its place in the unit square. */
+struct site {
+    uint32_t cell;
+    float y, x;
+};
+
+/* Consecutive tiles of one cell. */
+struct run {
+    uint32_t first, count, cell;
+};
+
 struct cost_map {
     const struct tile_table *tiles;
     struct cost_map_spec spec;
@@ -62,7 +75,9 @@ struct cost_map {
     size_t returned_count;
     double results, results_ns; /* of all cells */
     uint32_t measured;          /* cells */
-    struct metric metric;
+    struct site sites[FIT_MAX]; /* the first of them */
+    struct run recent;          /* of the last tile looked up: the next one is usually in it too */
+    const struct metric *metric;
     bool left_is_current;
     struct cost_left left;
     struct cell cells[];
@@ -71,12 +86,6 @@ struct cost_map {
 static uint32_t smaller(uint32_t a, uint32_t b)
 {
     return a < b ? a : b;
-}
-
-static uint32_t find_cell(const struct cost_map *m, uint32_t tile)
-{
-    uint32_t row = tile / m->spec.column_blocks, column = tile % m->spec.column_blocks;
-    return row * m->rows / m->row_blocks * m->columns + column * m->columns / m->spec.column_blocks;
 }
 
 /* Returns the first of `blocks` tile rows (or columns) that belongs to cell row k of `cells`. */
@@ -90,6 +99,22 @@ static uint32_t count_blocks(uint32_t k, uint32_t cells, uint32_t blocks)
     return first_block(k + 1, cells, blocks) - first_block(k, cells, blocks);
 }
 
+static struct run find_run(const struct cost_map *m, uint32_t tile)
+{
+    const uint32_t blocks = m->spec.column_blocks, row = tile / blocks;
+    const uint32_t column = tile % blocks * m->columns / blocks;
+    return (struct run){row * blocks + first_block(column, m->columns, blocks),
+                        count_blocks(column, m->columns, blocks),
+                        row * m->rows / m->row_blocks * m->columns + column};
+}
+
+static inline uint32_t find_cell(struct cost_map *m, uint32_t tile)
+{
+    if (tile - m->recent.first >= m->recent.count)
+        m->recent = find_run(m, tile);
+    return m->recent.cell;
+}
+
 /* Returns one tile in eight; for a small job, up to one in four. */
 static uint32_t count_first_samples(uint32_t tiles)
 {
@@ -97,27 +122,55 @@ static uint32_t count_first_samples(uint32_t tiles)
                                          : smaller(tiles / 8, FIRST_SAMPLES_MAX);
 }
 
-static double cell_ns(const struct cost_map *m, const struct cell *c)
+static struct site locate_cell(const struct cost_map *m, uint32_t cell)
 {
-    return m->measured > 0 ? (double)m->cells[c->nearest].mean_ns : m->spec.prior_ns;
+    const uint32_t row = cell / m->columns, column = cell % m->columns;
+    return (struct site){cell, (float)row / (float)m->rows, (float)column / (float)m->columns};
 }
 
-/* Returns the squared distance between two cells. */
-static float measure_gap(const struct cost_map *m, uint32_t a, uint32_t b)
+/* Returns the squared distance between two sites. */
+static float measure_gap(struct metric metric, const struct site *a, const struct site *b)
 {
-    const uint32_t row[] = {a / m->columns, b / m->columns};
-    float down = ((float)row[0] - (float)row[1]) * m->metric.rows / (float)m->rows;
-    float across =
-        ((float)(a % m->columns) - (float)(b % m->columns)) * m->metric.columns / (float)m->columns;
+    const float down = (a->y - b->y) * metric.rows, across = (a->x - b->x) * metric.columns;
     return down * down + across * across;
+}
+
+/* Interpolates geometrically between the nearest measured cell and the nearest one on the other
+ * side, which means that the two are seen at an obtuse angle. */
+static float interpolate_ns(const struct cost_map *m, uint32_t cell)
+{
+    const struct cell *c = &m->cells[cell];
+    const struct site here = locate_cell(m, cell), nearest = locate_cell(m, c->nearest);
+    const float nearest_ns = m->cells[c->nearest].mean_ns;
+    float other_gap = FAR, other_ns = nearest_ns;
+    for (const struct site *other = m->sites; other < m->sites + m->measured; other++) {
+        const float gap = measure_gap(*m->metric, other, &here);
+        if (gap < other_gap && gap + c->gap < measure_gap(*m->metric, other, &nearest)) {
+            other_gap = gap;
+            other_ns = m->cells[other->cell].mean_ns;
+        }
+    }
+    return nearest_ns * powf(other_ns / nearest_ns, 1 / (1 + sqrtf(other_gap / c->gap)));
+}
+
+static double cell_ns(struct cost_map *m, uint32_t cell)
+{
+    struct cell *c = &m->cells[cell];
+    if (m->measured == 0)
+        return m->spec.prior_ns;
+    if (m->measured > SPARSE_CELLS)
+        return (double)m->cells[c->nearest].mean_ns;
+    if (c->gap > 0 && c->mean_ns <= 0)
+        c->mean_ns = interpolate_ns(m, cell);
+    return (double)c->mean_ns;
 }
 
 /* Assigns to a newly measured cell all cells for which it is the nearest one. */
 static void update_nearest(struct cost_map *m, uint32_t source)
 {
     const uint32_t source_row = source / m->columns, source_column = source % m->columns;
-    const float height = m->metric.rows / (float)m->rows;
-    const float width = m->metric.columns / (float)m->columns;
+    const float height = m->metric->rows / (float)m->rows;
+    const float width = m->metric->columns / (float)m->columns;
     struct cell *c = m->cells;
     for (uint32_t row = 0; row < m->rows; row++) {
         float down = ((float)row - (float)source_row) * height;
@@ -142,7 +195,7 @@ struct cost_map *cost_map_create(const struct tile_table *tiles, const struct co
     m->tiles = tiles;
     m->spec = *spec;
     m->row_blocks = row_blocks;
-    m->metric = metrics[0];
+    m->metric = &metrics[0];
     m->rows = rows;
     m->columns = columns;
     for (uint32_t i = 0; i < rows * columns; i++) {
@@ -164,84 +217,87 @@ void cost_map_destroy(struct cost_map *m)
     free(m);
 }
 
-/* A measured cell, for cross-validation. */
-struct site {
-    uint32_t cell;
-    float y, x, log_ns;
-};
-
 /* Returns the error of predicting each site's log cost from the nearest other site. */
-static float cross_validate(const struct site *sites, uint32_t count, struct metric metric)
+static float cross_validate(const struct cost_map *m, struct metric metric)
 {
+    const struct site *const end = m->sites + m->measured;
     float error = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        float least = FAR, predicted = 0;
-        for (uint32_t k = 0; k < count; k++) {
-            float down = (sites[k].y - sites[i].y) * metric.rows;
-            float across = (sites[k].x - sites[i].x) * metric.columns;
-            if (k != i && down * down + across * across < least) {
-                least = down * down + across * across;
-                predicted = sites[k].log_ns;
+    for (const struct site *site = m->sites; site < end; site++) {
+        float least = FAR;
+        uint32_t nearest = site->cell;
+        for (const struct site *other = m->sites; other < end; other++) {
+            const float gap = measure_gap(metric, site, other);
+            if (other != site && gap < least) {
+                least = gap;
+                nearest = other->cell;
             }
         }
-        error += fabsf(predicted - sites[i].log_ns);
+        error += fabsf(logf(m->cells[nearest].mean_ns / m->cells[site->cell].mean_ns));
     }
     return error;
 }
 
 static void choose_metric(struct cost_map *m)
 {
-    struct site sites[FIT_MAX];
-    uint32_t count = 0;
-    assert(m->measured <= FIT_MAX);
-    for (uint32_t i = 0; i < m->rows * m->columns; i++) {
-        uint32_t row = i / m->columns, column = i % m->columns;
-        if (m->cells[i].gap <= 0)
-            sites[count++] =
-                (struct site){i, (float)row / (float)m->rows, (float)column / (float)m->columns,
-                              logf(m->cells[i].mean_ns)};
-        m->cells[i].gap = FAR;
-    }
+    const struct metric *best = m->metric;
     float least = INFINITY;
+    assert(m->measured <= FIT_MAX);
     for (size_t k = 0; k < sizeof metrics / sizeof *metrics; k++) {
-        float error = cross_validate(sites, count, metrics[k]);
+        float error = cross_validate(m, metrics[k]);
         if (error < least) {
             least = error;
-            m->metric = metrics[k];
+            best = &metrics[k];
         }
     }
-    for (uint32_t i = 0; i < count; i++)
-        update_nearest(m, sites[i].cell);
+    if (best == m->metric)
+        return;
+    m->metric = best;
+    for (uint32_t i = 0; i < m->rows * m->columns; i++)
+        m->cells[i].gap = FAR;
+    for (uint32_t i = 0; i < m->measured; i++)
+        update_nearest(m, m->sites[i].cell);
 }
 
-static void set_cost(struct cost_map *m, uint32_t cell, float ns)
+static void add_site(struct cost_map *m, uint32_t cell)
 {
-    m->cells[cell].mean_ns = ns;
-    m->left_is_current = false;
-    if (m->cells[cell].gap <= 0)
-        return;
     update_nearest(m, cell);
+    if (m->measured < FIT_MAX)
+        m->sites[m->measured] = locate_cell(m, cell);
     uint32_t n = ++m->measured;
     if (m->samples > 0 && (n <= FIT_ALWAYS || (n <= FIT_MAX && (n & (n - 1)) == 0)))
         choose_metric(m);
+}
+
+/* Sets the cost of a cell that has had no result before. */
+static void set_first_cost(struct cost_map *m, uint32_t cell, float ns)
+{
+    m->cells[cell].mean_ns = ns;
+    m->left_is_current = false;
+    if (m->cells[cell].gap > 0)
+        add_site(m, cell);
+    for (uint32_t i = 0; m->measured <= SPARSE_CELLS && i < m->rows * m->columns; i++)
+        if (m->cells[i].gap > 0)
+            m->cells[i].mean_ns = 0; /* to be interpolated again */
 }
 
 void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns)
 {
     uint32_t cell = find_cell(m, tile);
     struct cell *c = &m->cells[cell];
-    float before_ns = c->results > 0 ? c->mean_ns : 0;
-    c->results++;
     m->results++;
     m->results_ns += ns;
-    set_cost(m, cell, before_ns + ((float)ns - before_ns) / (float)c->results);
+    m->left_is_current = false;
+    if (c->results++ == 0)
+        set_first_cost(m, cell, (float)ns);
+    else
+        c->mean_ns += ((float)ns - c->mean_ns) / (float)c->results;
 }
 
 void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns)
 {
     uint32_t cell = find_cell(m, tile);
     if (m->cells[cell].results == 0)
-        set_cost(m, cell, (float)ns);
+        set_first_cost(m, cell, (float)ns);
 }
 
 void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting)
@@ -261,9 +317,9 @@ bool cost_map_is_measured(const struct cost_map *m)
     return m->measured > 0;
 }
 
-double cost_map_tile_ns(const struct cost_map *m, uint32_t tile)
+double cost_map_tile_ns(struct cost_map *m, uint32_t tile)
 {
-    return cell_ns(m, &m->cells[find_cell(m, tile)]);
+    return cell_ns(m, find_cell(m, tile));
 }
 
 /* Returns the geometric mean of the prior and the measured cells. */
@@ -284,36 +340,6 @@ static double interpolation_weight(const struct cost_map *m)
     return m->measured > 0 && m->measured < enough ? (double)m->measured / enough : 1;
 }
 
-/* The cost between a peak at one end of the sweep and the nearest other measured cell. */
-struct slope {
-    uint32_t peak; /* a cell */
-    double rate;   /* of the logarithm of the cost, per distance; not positive */
-    double least_ns;
-};
-
-static struct slope find_slope(const struct cost_map *m, uint32_t peak)
-{
-    struct slope slope = {peak, 0, 0};
-    float least = FAR;
-    for (uint32_t i = 0; m->cells[peak].gap <= 0 && i < m->rows * m->columns; i++) {
-        if (i == peak || m->cells[i].gap > 0 || measure_gap(m, i, peak) >= least)
-            continue;
-        least = measure_gap(m, i, peak);
-        slope.least_ns = fmin(cell_ns(m, &m->cells[i]), cell_ns(m, &m->cells[peak]));
-        slope.rate = log(slope.least_ns / cell_ns(m, &m->cells[peak])) / sqrt((double)least);
-    }
-    return slope;
-}
-
-static double interpolate_ns(const struct cost_map *m, const struct slope ends[2], uint32_t cell)
-{
-    const struct cell *c = &m->cells[cell];
-    for (const struct slope *s = ends; s < ends + 2; s++)
-        if (c->nearest == s->peak && s->rate < 0)
-            return fmax(cell_ns(m, c) * exp(s->rate * sqrt((double)c->gap)), s->least_ns);
-    return cell_ns(m, c);
-}
-
 struct cost_left cost_map_left(struct cost_map *m)
 {
     if (m->left_is_current)
@@ -321,11 +347,10 @@ struct cost_left cost_map_left(struct cost_map *m)
     struct cost_left left = {0};
     const double weight = interpolation_weight(m);
     const double other_ns = weight < 1 ? (1 - weight) * typical_ns(m) : 0;
-    const struct slope ends[] = {find_slope(m, 0), find_slope(m, m->rows * m->columns - 1)};
     for (uint32_t i = 0; i < m->rows * m->columns; i++) {
-        double ns = interpolate_ns(m, ends, i);
+        double ns = m->cells[i].left > 0 ? cell_ns(m, i) : 0;
         left.total_ns += (weight * ns + other_ns) * m->cells[i].left;
-        if (m->cells[i].left > 0 && ns > left.largest_ns)
+        if (ns > left.largest_ns)
             left.largest_ns = ns;
     }
     m->left = left;

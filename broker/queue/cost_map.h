@@ -4,8 +4,8 @@
 #include "broker/queue/tile.h"
 
 /* The processor time of a job's tiles as a function of their place in the grid. The map divides the
- * tiles into at most 1,024 rectangular cells. A cell with results has their mean cost; every other
- * cell has the cost of the nearest cell with results. The map also chooses samples: tiles to solve
+ * tiles into at most 1,024 rectangular cells. A cell with results has their mean cost; the cost of
+ * every other cell is interpolated. The map also chooses samples: tiles to solve
  * out of order, so that expensive regions are known before the sweep reaches them. */
 
 struct cost_map;
@@ -38,7 +38,7 @@ static inline bool cost_map_is_waiting(enum tile_state state)
 void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting);
 
 bool cost_map_is_measured(const struct cost_map *m);
-double cost_map_tile_ns(const struct cost_map *m, uint32_t tile);
+double cost_map_tile_ns(struct cost_map *m, uint32_t tile);
 
 /* The estimated cost of the tiles that wait for a worker. */
 struct cost_left {

@@ -106,7 +106,7 @@ struct lease *lease_add(struct queue *q, struct token token, struct worker *w, s
     l->tile_count = tile_count;
     l->point_bytes = j->point_bytes;
     l->priority = j->priority;
-    l->out_ms = q->now_ms;
+    l->out_ms = l->reported_ms = q->now_ms;
     job_open_costs(j);
     l->tile_ns = job_tile_ns(j, first_tile) * worker_slowness(w);
     restart_throughput(q);

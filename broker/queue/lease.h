@@ -37,7 +37,7 @@ struct lease {
     double used_ns, results_ns; /* in all, and for the results that have arrived */
     double reserved_ns;         /* its part of the job's reserved time */
     uint32_t results;
-    int64_t out_ms;
+    int64_t out_ms, reported_ms; /* when it was sent, and when its used time was last reported */
     uint64_t points_done;
     uint32_t milestones, cpu_ms, progress_cpu_ms;
     uint8_t tile[]; /* enum lease_tile, | LEASE_CLAIMED during a HELLO */
@@ -85,6 +85,15 @@ static inline uint32_t lease_count_solved(const struct lease *l)
     if (lease_is_solved(l))
         return l->pending;
     return (uint32_t)((l->points_done - arrived) * l->pending / l->pending_points);
+}
+
+/* The lease must have a pending tile. */
+static inline uint32_t lease_first_pending(const struct lease *l)
+{
+    uint32_t i = 0;
+    while (l->tile[i] != LEASE_PENDING)
+        i++;
+    return l->first_tile + i;
 }
 
 static inline bool lease_has(const struct lease *l, uint32_t job, uint32_t tile)

@@ -62,6 +62,10 @@ struct worker {
     /* Its speed, over the time for which it had work (account.h). */
     struct meter points;           /* that have arrived */
     struct meter processor;        /* time of its solver threads, in ns */
+    struct meter thread;           /* the same time, on the clock thread_ms */
+    int64_t thread_ms;             /* the time for which threads had a tile, summed over threads */
+    int64_t running_ms;            /* when thread_ms was last advanced */
+    uint32_t running;              /* threads that have had a tile since then */
     double actual_ns, expected_ns; /* smoothed: what its tiles took, and the cost maps' estimates */
     int64_t idle_from_ms; /* since when all it has is solved; 0: it has something to solve, or
                              nothing */
@@ -137,6 +141,13 @@ static inline double worker_busy_threads(const struct worker *w)
 {
     double threads = meter_rate(&w->processor) * 1e-6;
     return threads < w->threads ? threads : w->threads;
+}
+
+/* Returns the share of a processor that a thread gets while it has a tile; 1 until it is known. */
+static inline double worker_thread_speed(const struct worker *w)
+{
+    double share = meter_rate(&w->thread) * 1e-6;
+    return share > 0 && share < 1 ? share : 1;
 }
 
 /* Returns its processor time for a tile relative to an average worker's. The bounds limit the

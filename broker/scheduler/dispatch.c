@@ -206,9 +206,8 @@ static struct run_bounds bound_run(const struct queue *q, const struct worker *w
      * given less for that, there would be more messages, and more to wait for: the more workers
      * there are, the longer is what each is given, so that a turn of all takes no longer. */
     uint32_t turn = tiles_in(w, tile_ns, turn_ns * (double)q->workers_up);
-    uint32_t most = is_measured(w, j) ? LEASE_TILES_MAX : larger(w->threads, turn);
-    if (most > LEASE_TILES_MAX)
-        most = LEASE_TILES_MAX;
+    /* Progress is reported by lease, so tiles of unknown cost are not put together. */
+    uint32_t most = is_measured(w, j) ? LEASE_TILES_MAX : turn;
     /* towards the end all workers are to finish together */
     uint32_t share = j->tiles.in_state[TILE_OPEN] / (2 * larger((uint32_t)q->workers_up, 1));
     uint32_t idle = w->threads > load->tiles ? w->threads - load->tiles : 0;

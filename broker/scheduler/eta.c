@@ -1,7 +1,7 @@
-/* Estimates when a job will end: the time until its last tile is leased, plus the time that its
- * leases take to drain.
+/* Estimates when a job will end: the later of the time in which all workers together solve its
+ * remaining cost, and the time at which its last present lease ends.
  *
- * For the first part the queue is treated as ideal processor sharing at the measured throughput.
+ * For the first time the queue is treated as ideal processor sharing at the measured throughput.
  * Before a job's remaining cost R is given out, the workers solve all jobs of higher priority; up
  * to R of each job in the same share, which makes W for that share; and up to W of each other share
  * of the same priority. The estimate assumes that no job arrives, that the workers stay, and that
@@ -13,7 +13,12 @@
 enum {
     MEASURED_MS = 200, /* of throughput, before the first estimate */
     SILENT_MS = 30000, /* without any work reported, after which there is no estimate */
+    REPORT_MS = 1000,  /* between heartbeats: the most by which progress is extrapolated */
+    FEW_TILES = 16,    /* of a lease, up to which they are estimated one by one */
 };
+
+#define OVERDUE_PART 0.03 /* of their used time, which tiles need once they exceed their estimate  \
+                           */
 
 static double smaller(double a, double b)
 {
@@ -49,33 +54,112 @@ static double work_until_end_ns(const struct queue *q, const struct job_entry *j
     return ns;
 }
 
-/* Returns how long the worker needs for its leases up to and including this one. */
-static double lease_end_s(const struct worker *w, const struct lease *lease)
+/* Returns the cost of the lease's pending tiles, including what they have used. The cost map may
+ * have learnt much since the lease began, but a single tile's own progress is the better guide. */
+static struct cost_left estimate_pending(const struct queue *q, const struct lease *l)
 {
-    double work_ns = lease->reserved_ns, threads = worker_busy_threads(w);
-    for (const struct lease *l = w->first; l != lease; l = l->next)
-        work_ns += l->reserved_ns;
-    double tile_ns = smaller(lease->tile_ns, lease->reserved_ns); /* on one thread */
-    return fmax(work_ns / (threads > 0 ? threads : w->threads), tile_ns) * 1e-9;
+    if (l->count || l->pending > FEW_TILES || (l->tile_count == 1 && l->points_done > 0))
+        return (struct cost_left){l->pending * l->tile_ns, l->tile_ns};
+    const struct job_entry *j = job_find(q, l->job);
+    struct cost_left cost = {0};
+    for (uint32_t i = 0; l->pending > 0 && i < l->tile_count; i++) {
+        double ns = l->tile[i] == LEASE_PENDING ? job_tile_ns(j, l->first_tile + i) : 0;
+        cost.total_ns += ns;
+        cost.largest_ns = fmax(cost.largest_ns, ns);
+    }
+    return cost;
 }
 
-/* The present leases stand for the last ones. On m threads, the largest tile delays the end by at
- * most 1 - 1/m of its cost (Graham's bound for list scheduling). */
-static double drain_s(const struct queue *q, const struct job_entry *j)
+/* Returns the cost that the lease still has, if `running` of its tiles are in progress. */
+static struct cost_left estimate_left(const struct queue *q, int64_t now_ms, const struct worker *w,
+                                      const struct lease *l, uint32_t running)
 {
-    double threads = fmax(meter_rate(&q->throughput) * 1e-6, 1);
-    double seconds = cost_map_left(j->costs).largest_ns * 1e-9 * (1 - 1 / threads);
+    struct cost_left cost = estimate_pending(q, l);
+    if (running == 0)
+        return cost;
+    double used_ns = l->used_ns - l->results_ns;
+    int64_t known_ms = l->reported_ms;
+    if (used_ns <= 0 && w->processor.from_ms > known_ms)
+        known_ms = w->processor.from_ms; /* it may have waited for the worker's last result */
+    used_ns +=
+        running * worker_thread_speed(w) * 1e6 * smaller((double)(now_ms - known_ms), REPORT_MS);
+    cost.total_ns = fmax(cost.total_ns - used_ns, OVERDUE_PART * used_ns);
+    cost.largest_ns = smaller(cost.largest_ns - used_ns / running, cost.total_ns);
+    return cost;
+}
+
+struct forecast {
+    double left_ns, end_s;
+};
+
+/* A worker solves its leases in order, one tile on each thread. */
+static struct forecast forecast_lease(const struct queue *q, int64_t now_ms,
+                                      const struct lease *lease)
+{
+    const struct worker *w = worker_find(q, lease->worker);
+    uint32_t idle = w->threads;
+    double work_ns = 0;
+    for (const struct lease *l = w->first;; l = l->next) {
+        const uint32_t running = l->pending < idle ? l->pending : idle;
+        const struct cost_left left = estimate_left(q, now_ms, w, l, running);
+        idle -= running;
+        work_ns += left.total_ns;
+        if (l == lease) {
+            double thread_ns = fmax(work_ns / w->threads, left.largest_ns);
+            return (struct forecast){left.total_ns, thread_ns * 1e-9 / worker_thread_speed(w)};
+        }
+    }
+}
+
+static bool is_to_solve(const struct lease *l)
+{
+    return l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY);
+}
+
+/* Returns when another worker ends the lease's last tile; infinity if no other worker has it. */
+static double rival_end_s(const struct queue *q, int64_t now_ms, const struct job_entry *j,
+                          const struct lease *lease)
+{
+    double end_s = INFINITY;
+    const uint32_t tile = lease_first_pending(lease);
+    if (lease->pending > 1 || !tile_is_shared(&j->tiles, tile))
+        return end_s;
     for (const struct lease *l = j->leases; l; l = l->job_next)
-        if (l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY))
-            seconds = fmax(seconds, lease_end_s(worker_find(q, l->worker), l));
-    return seconds;
+        if (l != lease && is_to_solve(l) && lease_has(l, j->id, tile) &&
+            l->tile[tile - l->first_tile] == LEASE_PENDING)
+            end_s = smaller(end_s, forecast_lease(q, now_ms, l).end_s);
+    return end_s;
 }
 
+static struct forecast forecast_leases(const struct queue *q, int64_t now_ms,
+                                       const struct job_entry *j)
+{
+    struct forecast all = {0};
+    for (const struct lease *l = j->leases; l; l = l->job_next) {
+        if (!is_to_solve(l))
+            continue;
+        const struct forecast one = forecast_lease(q, now_ms, l);
+        all.left_ns += one.left_ns;
+        if (one.end_s > all.end_s)
+            all.end_s = fmax(all.end_s, smaller(one.end_s, rival_end_s(q, now_ms, j, l)));
+    }
+    return all;
+}
+
+/* On m threads, the largest tile delays the end by at most 1 - 1/m of its cost (Graham's bound for
+ * list scheduling). */
 double eta_seconds(const struct queue *q, int64_t now_ms, const struct job_entry *j)
 {
     const struct meter *throughput = &q->throughput;
     if (j->state != JOB_RUNNING || !j->costs || !cost_map_is_measured(j->costs) ||
         throughput->ms < MEASURED_MS || now_ms - throughput->from_ms >= SILENT_MS)
         return NAN;
-    return work_until_end_ns(q, j) / meter_rate(throughput) * 1e-3 + drain_s(q, j);
+    const struct forecast leased = forecast_leases(q, now_ms, j);
+    const struct cost_left waiting = cost_map_left(j->costs);
+    if (waiting.total_ns <= 0)
+        return leased.end_s;
+    const double threads = meter_rate(throughput) * 1e-6;
+    const double delay_ns = waiting.largest_ns * fmax(1 - 1 / threads, 0);
+    return fmax(((work_until_end_ns(q, j) + leased.left_ns) / threads + delay_ns) * 1e-9,
+                leased.end_s);
 }

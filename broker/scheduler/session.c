@@ -397,6 +397,7 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
     if (lost || (w->who_ms > 0 && now_ms - w->who_ms >= WHO_AGAIN_MS))
         ask_who(q, w);
     read_progress(q, w, &heartbeat->heartbeat.progress);
+    account_heartbeat(q, w);
     recall_excess(q, w);
     ack_review(q, w);
     bool is_short = !window_covers(w), to_hear = is_to_hear(q, w);

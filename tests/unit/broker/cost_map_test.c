@@ -150,6 +150,8 @@ static void a_peak_at_an_end_does_not_stand_for_its_region(void **state)
         cost_map_note_cost(g.map, peak, 1e9);
         cost_map_note_cost(g.map, other, 1e9 / 65536);
         assert_true(fabs(cost_map_left(g.map).total_ns / 1e9 - 1) < 0.02);
+        const uint32_t beside = peak == 0 ? 1 : peak - 1;
+        assert_true(fabs(cost_map_tile_ns(g.map, beside) / 5e8 - 1) < 0.02);
         grid_fini(&g);
     }
 }
