@@ -228,7 +228,8 @@ if(NOT UNDER_TSAN)
                    sim/sharing/farm.c)
     target_link_libraries(sharing PRIVATE queue m)
     add_test(NAME unit.sharing COMMAND sharing ${SHARING_SEEDS})
-    set_tests_properties(unit.sim unit.sim_figures unit.model unit.sharing
+    add_test(NAME unit.sharing_steep COMMAND sharing steep 400)
+    set_tests_properties(unit.sim unit.sim_figures unit.model unit.sharing unit.sharing_steep
                          PROPERTIES TIMEOUT 240 LABELS unit)
 endif()
 if(NOT HILLSWEEP_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL GNU)
