@@ -30,7 +30,7 @@ static void copy_table(struct model_table *t)
     t->breakpoint = copy_array(t->breakpoint, t->pieces + 1, sizeof *t->breakpoint);
     t->coefficient = copy_array(t->coefficient, t->pieces * t->terms, sizeof *t->coefficient);
     t->error = copy_array(t->error, t->pieces, sizeof *t->error);
-    t->ripple = copy_array(t->ripple, t->pieces, sizeof *t->ripple);
+    t->ripple = copy_array(t->ripple, 2 * t->pieces, sizeof *t->ripple);
 }
 
 struct model *model_copy(const struct model *from)

@@ -39,7 +39,7 @@ struct model_table {
     size_t pieces, terms;
     double *breakpoint, *coefficient;
     double *error;  /* [pieces] bounds on the distance from the true function; NULL: 0 */
-    double *ripple; /* [pieces] bounds on the integral of that difference; NULL: none are known */
+    double *ripple; /* [pieces][2] bounds on its first two integrals; NULL: none are known */
     enum table_outside { TABLE_ERROR, TABLE_CONSTANT, TABLE_EXTRAPOLATE } outside;
 };
 

@@ -31,20 +31,25 @@ def is_smoothed(chart):
 
 
 class Smoothing(unittest.TestCase):
-    def check(self, job, smoothed):
+    def check_errors(self, chart, job):
         """No table is smoothed at the tolerance of the reference."""
-        chart, exact = hs.solve(**job), hs.solve(**job | {"tolerance": 1e-13})
-        self.assertEqual(is_smoothed(chart), smoothed)
-        np.testing.assert_array_equal(chart.status, 1)
+        exact = hs.solve(**job | {"tolerance": 1e-13})
         for name in chart:
             apart = abs(chart[name] - exact[name])
             self.assertLessEqual((apart - exact.error[name] - chart.error[name]).max(), 0)
+
+    def check(self, job, smoothed):
+        chart = hs.solve(**job)
+        self.assertEqual(is_smoothed(chart), smoothed)
+        np.testing.assert_array_equal(chart.status, 1)
+        self.check_errors(chart, job)
 
     def test_tables(self):
         step = np.where(KNOTS > 3, 0.5, 0)
         for name, table, tolerance, smoothed in (
             ("linear", interp1d(KNOTS, WAVE), 1e-4, True),
             ("spline", CubicSpline(KNOTS, WAVE), 1e-8, True),
+            ("linear, tolerance near its error", interp1d(KNOTS, WAVE), 1e-6, True),
             ("jump", interp1d(KNOTS, WAVE + step), 1e-4, True),
             ("faint noise", interp1d(KNOTS, WAVE + 1e-6 * NOISE), 1e-3, True),
             ("noise", interp1d(KNOTS, WAVE + 1e-2 * NOISE), 1e-6, False),
@@ -62,6 +67,33 @@ class Smoothing(unittest.TestCase):
         ):
             with self.subTest(equation):
                 self.check(make_job(table, 1e-4, equation), smoothed)
+
+    def test_random_jobs(self):
+        """The integration starts and ends between knots, which may be spaced unevenly."""
+        chance = np.random.default_rng(int(os.environ.get("SMOOTHING_SEED", "1")))
+        reversible = (
+            PENDULUM,
+            "x'' + 0.05*x^3 = k*W(t)",  # x' follows the ripple, and steps are long
+            "x'' + (0.5 + k*W(t))*x + 1e-3*x^3 = 0",
+            "x'' + 30*x + x^3 = 10*k*cos(5*t)*W(t)",
+        )
+        damped = (
+            "x'' + (2 + W(t))*x'*k + sin(x) = W(8 - t)",
+            "x'' + 0.2*abs(x')*x' + (1 + k*W(t))*sin(x) = 0",
+        )
+        for _ in range(int(os.environ.get("SMOOTHING_JOBS", "6"))):
+            knots = KNOTS + chance.choice([0, 0.3]) * np.sin(np.pi * KNOTS / 4)
+            values = np.cos(chance.uniform(0.5, 3) * knots + chance.uniform(0, 6))
+            values += chance.choice([0, 1e-7]) * NOISE
+            table = interp1d(knots, values) if chance.random() < 0.7 else CubicSpline(knots, values)
+            first = chance.choice([0, chance.uniform(0, 3)])
+            times = np.linspace(first, chance.uniform(4, 8), 60)
+            equation = str(chance.choice(reversible + damped))
+            if equation in reversible and chance.random() < 0.5:
+                times = times[::-1]
+            job = make_job(table, 10 ** chance.uniform(-6, -3), equation, t=times)
+            with self.subTest(equation=equation, tolerance=job["tolerance"]):
+                self.check_errors(hs.solve(**job), job)
 
     def test_a_table_in_an_output_is_exact(self):
         self.check(make_job(interp1d(KNOTS, WAVE), 1e-4, output={"F": "max(x*W(t))"}), False)

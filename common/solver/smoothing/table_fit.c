@@ -4,6 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/base/extremes.h"
 #include "common/base/search.h"
 #include "common/solver/drive/gauss.h"
 #include <assert.h>
@@ -16,23 +17,27 @@ enum {
     RUN_MIN = 32, /* pieces; fewer would not resolve the polynomial */
     RUN_AFTER_GAP = 400,
     SAMPLES = 4, /* of each piece */
+    GROUP = 4,   /* pieces that are sampled together */
+    GROUP_SAMPLES = GROUP * SAMPLES,
     SAVING_MIN = 4,
 };
 static_assert(TERMS == GAUSS_MAX, "one term for each Gauss point");
 
-/* The largest residual of a piece, and of its integral, over the largest at the samples. */
+/* The largest residual of a piece, and of its integrals, over the largest at the samples. */
 #define BETWEEN_SAMPLES 2.0
 
-/* Of the tolerance. The rest is for the growth of the errors, and the number of steps in a run. */
-#define RIPPLE_SHARE 0x1p-11
+/* Of the tolerance. The rest is for the radians in a run, and for the growth of the errors that the
+ * second integral causes. */
+#define RIPPLE_SHARE        0x1p-8
+#define SECOND_RIPPLE_SHARE 0x1p-17
 
-#define COMFORTABLE 0x1p-8 /* of the largest ripple */
+#define COMFORTABLE 0x1p-8 /* of the limits */
 
 struct fitter {
     const struct model_table *from;
     struct model_table to;
     size_t capacity;
-    double share;
+    double tolerance;
     struct gauss whole, piece;
 };
 
@@ -40,7 +45,14 @@ struct run {
     size_t first, count; /* of pieces */
     double start, length;
     double series[TERMS]; /* of Legendre polynomials */
-    double size, error, ripple;
+    double size, error;
+    double ripple[2]; /* bounds on the first two integrals of the residual */
+};
+
+struct samples {
+    double length[GROUP];
+    double x[GROUP_SAMPLES]; /* in the run's variable, from -1 to 1 */
+    double residual[GROUP_SAMPLES];
 };
 
 static double evaluate_piece(const struct model_table *t, size_t piece, double offset)
@@ -65,60 +77,96 @@ static void interpolate_run(const struct fitter *f, struct run *r)
     gauss_series(&f->whole, value, r->series);
 }
 
-/* Finds the samples of a piece in the run's variable, from -1 to 1, and the residuals there.
- * Returns the length of the piece. */
-static double sample_piece(const struct fitter *f, const struct run *r, size_t piece,
-                           double x[SAMPLES], double residual[SAMPLES])
+/* Samples up to GROUP pieces of the run, from `first` on. Lengths beyond the run are zero. */
+static void sample_pieces(const struct fitter *f, const struct run *r, size_t first,
+                          struct samples *s)
 {
-    const double *at = f->from->breakpoint + piece;
-    for (size_t j = 0; j < SAMPLES; j++)
-        x[j] = (at[0] - r->start + (at[1] - at[0]) * f->piece.x[j]) * (2 / r->length) - 1;
-    legendre_eval_batch(r->series, TERMS, SAMPLES, x, residual);
-    for (size_t j = 0; j < SAMPLES; j++)
-        residual[j] = evaluate_piece(f->from, piece, (at[1] - at[0]) * f->piece.x[j]) - residual[j];
-    return at[1] - at[0];
+    const size_t left = r->first + r->count - first, count = left < GROUP ? left : GROUP;
+    const double *at = f->from->breakpoint + first, scale = 2 / r->length;
+    *s = (struct samples){0};
+    for (size_t i = 0; i < count; i++) {
+        s->length[i] = at[i + 1] - at[i];
+        for (size_t j = 0; j < SAMPLES; j++)
+            s->x[i * SAMPLES + j] = (at[i] - r->start + s->length[i] * f->piece.x[j]) * scale - 1;
+    }
+    legendre_eval_batch(r->series, TERMS, count * SAMPLES, s->x, s->residual);
+    for (size_t i = 0, place = 0; i < count; i++)
+        for (size_t j = 0; j < SAMPLES; j++, place++)
+            s->residual[place] = evaluate_piece(f->from, first + i, s->length[i] * f->piece.x[j]) -
+                                 s->residual[place];
 }
 
 static void project_residual(const struct fitter *f, struct run *r)
 {
-    double sum[TERMS][SAMPLES] = {{0}};
-    for (size_t piece = r->first; piece < r->first + r->count; piece++) {
-        double x[SAMPLES], term[SAMPLES], before[SAMPLES] = {0};
-        double weight = sample_piece(f, r, piece, x, term) / r->length;
-        for (size_t j = 0; j < SAMPLES; j++)
-            term[j] *= weight * f->piece.b[j];
+    double sum[TERMS][GROUP_SAMPLES] = {{0}};
+    for (size_t piece = r->first; piece < r->first + r->count; piece += GROUP) {
+        struct samples s;
+        double term[GROUP_SAMPLES], before[GROUP_SAMPLES] = {0};
+        sample_pieces(f, r, piece, &s);
+        for (size_t j = 0; j < GROUP_SAMPLES; j++)
+            term[j] = s.residual[j] * s.length[j / SAMPLES] * f->piece.b[j % SAMPLES];
         for (size_t k = 0; k < TERMS; k++)
-            for (size_t j = 0; j < SAMPLES; j++) { /* Bonnet's recurrence */
-                double next = LEGENDRE_RISE[k] * (x[j] * term[j] - before[j]) + before[j];
+            for (size_t j = 0; j < GROUP_SAMPLES; j++) { /* Bonnet's recurrence */
+                double next = LEGENDRE_RISE[k] * (s.x[j] * term[j] - before[j]) + before[j];
                 sum[k][j] += term[j];
                 before[j] = term[j];
                 term[j] = next;
             }
     }
-    for (size_t k = 0; k < TERMS; k++)
-        r->series[k] += (double)(2 * k + 1) * (sum[k][0] + sum[k][1] + sum[k][2] + sum[k][3]);
+    for (size_t k = 0; k < TERMS; k++) {
+        double total = 0;
+        for (size_t j = 0; j < GROUP_SAMPLES; j++)
+            total += sum[k][j];
+        r->series[k] += (double)(2 * k + 1) * total / r->length;
+    }
 }
 
-/* Returns whether the ripple is within the limit. */
+/* Raises the run's bounds to those of a piece, and advances both integrals of the residual. */
+static void measure_piece(const struct gauss *g, double length, const double *residual,
+                          double integral[2], struct run *r)
+{
+    double whole[2] = {0};
+    for (size_t i = 0; i < SAMPLES; i++) {
+        double once = 0, twice = 0;
+        for (size_t j = 0; j < SAMPLES; j++) {
+            once += g->once[i][j] * residual[j];
+            twice += g->twice[i][j] * residual[j];
+        }
+        once = integral[0] + length * once;
+        twice = integral[1] + length * (integral[0] * g->x[i] + length * twice);
+        r->error = find_greater(r->error, BETWEEN_SAMPLES * fabs(residual[i]));
+        r->ripple[0] = find_greater(r->ripple[0], BETWEEN_SAMPLES * fabs(once));
+        r->ripple[1] = find_greater(r->ripple[1], BETWEEN_SAMPLES * fabs(twice));
+        whole[0] += g->b[i] * residual[i];
+        whole[1] += g->b[i] * (1 - g->x[i]) * residual[i];
+    }
+    integral[1] += length * (integral[0] + length * whole[1]);
+    integral[0] += length * whole[0];
+}
+
+/* The larger ratio of an integral of the residual to its limit. */
+static double find_excess(const struct fitter *f, const struct run *r)
+{
+    const double unit = f->tolerance * r->size * r->length + DBL_MIN;
+    return find_greater(r->ripple[0] / (RIPPLE_SHARE * unit),
+                        r->ripple[1] / (SECOND_RIPPLE_SHARE * unit * r->length));
+}
+
+/* Returns whether both integrals are within their limits. The first vanishes at the end of the run,
+ * apart from the error of the projection, which is a lasting one. */
 static bool measure_residual(const struct fitter *f, struct run *r)
 {
-    const double limit = f->share * r->length * r->size;
-    double integral = 0;
-    r->error = r->ripple = 0;
-    for (size_t piece = r->first; piece < r->first + r->count && r->ripple <= limit; piece++) {
-        double x[SAMPLES], residual[SAMPLES], whole = 0;
-        double length = sample_piece(f, r, piece, x, residual);
-        for (size_t i = 0; i < SAMPLES; i++) {
-            double partial = 0;
-            for (size_t j = 0; j < SAMPLES; j++)
-                partial += f->piece.once[i][j] * residual[j];
-            r->ripple = fmax(r->ripple, BETWEEN_SAMPLES * fabs(integral + length * partial));
-            r->error = fmax(r->error, BETWEEN_SAMPLES * fabs(residual[i]));
-            whole += f->piece.b[i] * residual[i];
-        }
-        integral += length * whole;
+    double integral[2] = {0};
+    for (size_t piece = r->first; piece < r->first + r->count; piece += GROUP) {
+        struct samples s;
+        sample_pieces(f, r, piece, &s);
+        for (size_t i = 0; i < GROUP; i++)
+            measure_piece(&f->piece, s.length[i], s.residual + i * SAMPLES, integral, r);
+        if (find_excess(f, r) > 1)
+            return false;
     }
-    return r->ripple <= limit && isfinite(integral);
+    r->ripple[1] += fabs(integral[0]) * r->length;
+    return isfinite(integral[0] + integral[1]);
 }
 
 /* A piece that is long beside the run would hide the polynomial between its samples. */
@@ -150,31 +198,31 @@ static struct run find_run(const struct fitter *f, size_t first, size_t count)
     struct run best = {0}, trial;
     for (; count >= RUN_MIN; count = count * 2 / 3) {
         bool fits = fit_run(f, first, count, &trial);
-        if (best.count > 0 && !(fits && trial.ripple < best.ripple / 2))
+        if (best.count > 0 && !(fits && trial.ripple[1] < best.ripple[1] / 2))
             break;
         if (fits)
             best = trial;
-        if (fits && best.ripple <= COMFORTABLE * f->share * best.length * best.size)
+        if (fits && find_excess(f, &best) <= COMFORTABLE)
             break;
     }
     return best;
 }
 
 /* Returns the coefficients of the new piece, which are zero. */
-static double *add_piece(struct fitter *f, double start, double error, double ripple)
+static double *add_piece(struct fitter *f, double start, double error, const double ripple[2])
 {
     struct model_table *t = &f->to;
     t->breakpoint[t->pieces] = start;
     t->error[t->pieces] = error;
-    t->ripple[t->pieces] = ripple;
+    memcpy(t->ripple + 2 * t->pieces, ripple, 2 * sizeof *ripple);
     return t->coefficient + t->pieces++ * TERMS;
 }
 
 static void copy_piece(struct fitter *f, size_t piece)
 {
     const struct model_table *t = f->from;
-    double *c =
-        add_piece(f, t->breakpoint[piece], t->error != NULL ? t->error[piece] : 0, INFINITY);
+    const double unknown[] = {INFINITY, INFINITY};
+    double *c = add_piece(f, t->breakpoint[piece], t->error != NULL ? t->error[piece] : 0, unknown);
     memcpy(c, t->coefficient + piece * t->terms, t->terms * sizeof *c);
 }
 
@@ -193,8 +241,10 @@ static void add_run(struct fitter *f, const struct run *r)
     }
     for (size_t i = 0; f->from->error != NULL && i < r->count; i++)
         own = fmax(own, f->from->error[r->first + i]);
-    double *c =
-        add_piece(f, r->start, r->error + own + rounding, r->ripple + (own + rounding) * r->length);
+    const double steady = own + rounding;
+    const double ripple[] = {r->ripple[0] + steady * r->length,
+                             r->ripple[1] + steady * r->length * r->length / 2};
+    double *c = add_piece(f, r->start, r->error + steady, ripple);
     for (size_t j = 0; j < TERMS; j++) {
         c[j] = power[j] * scale;
         scale /= r->length;
@@ -227,8 +277,8 @@ static bool fit_table(struct fitter *f)
 
 bool table_fit_runs(struct model_table *table, double tolerance)
 {
-    const double share = RIPPLE_SHARE * tolerance;
-    struct fitter f = {table, *table, .capacity = table->pieces / SAVING_MIN, .share = share};
+    struct fitter f = {table, *table, .capacity = table->pieces / SAVING_MIN,
+                       .tolerance = tolerance};
     if (table->pieces < 2 * (size_t)RUN_MIN || table->terms > SAMPLES)
         return false;
     gauss_init(&f.whole, TERMS);
@@ -238,7 +288,7 @@ bool table_fit_runs(struct model_table *table, double tolerance)
     f.to.breakpoint = mem_alloc(f.capacity + 1, sizeof(double));
     f.to.coefficient = mem_alloc(f.capacity * TERMS, sizeof(double));
     f.to.error = mem_alloc(f.capacity, sizeof(double));
-    f.to.ripple = mem_alloc(f.capacity, sizeof(double));
+    f.to.ripple = mem_alloc(2 * f.capacity, sizeof(double));
     bool is_fitted = fit_table(&f);
     const struct model_table unused = is_fitted ? *table : f.to;
     mem_free(unused.breakpoint);

@@ -5,9 +5,10 @@
 
 /* Replaces runs of pieces of a table by their least-squares polynomials. The residual of such a fit
  * oscillates about zero, so its integral is far smaller than the residual times the length of the
- * run. The new table records bounds of both, as `error` and `ripple`.
+ * run, and its second integral is smaller again. The new table records bounds of all three, as
+ * `error` and `ripple`.
  *
- * A run is accepted if its ripple is small beside the tolerance times its length times its largest
+ * A run is accepted if these integrals are small beside the tolerance times those of its largest
  * value. The first and the last piece are kept, and with them the values outside the table. */
 
 /* Returns false, and leaves the table as it is, unless that saves most of the pieces. */

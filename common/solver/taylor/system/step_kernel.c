@@ -293,6 +293,7 @@ static void advance(struct system_work *w)
         next = (vector)((bits)larger(next, all(0x1p-1000)) | ((bits)unit & INT64_MIN));
         store(w->start_time, at, load(p->time, at));
         store(w->start_unit, at, unit);
+        store(w->start_ripple_gain, at, load(w->ripple_gain, at));
         store(p->time, at, load(w->end_time, at));
         store(p->time, w->lanes + at, next);
         store(p->unit, at, next);
@@ -394,15 +395,24 @@ static uint32_t accept_steps(struct system_work *w, uint32_t accepted)
 
 /* ---- tables ---- */
 
-/* An error that oscillates much faster than the solution acts only through its integral, the
- * ripple: by partial integration, a few times per step. An implicit step is long beside the decay
- * time of the solution, which may then follow the error itself. */
+/* Returns the constant error that has the same lasting effect as that of the table. An error that
+ * oscillates much faster than the solution acts only through its integral, the ripple: by partial
+ * integration, a few times per step. Integrating by parts again leaves the second integral, times
+ * the square of the radians in a step, and the ripple at both ends of the integration. That at the
+ * initial time needs the first bound; that at the current time is in find_ripple_error.
+ *
+ * An implicit step is long beside the decay time of the solution, which may then follow the error
+ * itself. */
 static vector find_table_error(const struct system_work *w, const struct table_rows *rows,
                                size_t at, vector slope)
 {
     vector step = smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
-    vector error = load(rows->error, at), averaged = 4 * load(rows->ripple, at) / step;
-    return choose(lane_mask(w->implicit, at), error, smaller(averaged, error));
+    vector error = load(rows->error, at), inverse = 1 / step;
+    vector once = smaller(4 * load(rows->ripple[0], at) * inverse, error);
+    vector twice = smaller(32 * load(rows->ripple[1], at) * inverse * inverse, once);
+    vector elapsed = absolute(load(w->program.time, at) - load(rows->entry, at));
+    bits has_just_started = elapsed <= 2 * absolute(load(w->program.unit, at));
+    return choose(lane_mask(w->implicit, at), error, choose(has_just_started, once, twice));
 }
 
 /* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
@@ -429,7 +439,11 @@ static void expand_table(struct system_work *w, size_t index, size_t at)
                      load(w->point_error, first + lanes) +
                      UNIT_ROUNDOFF * (2 * absolute(slope * time) + absolute(offset));
     vector error = find_table_error(w, rows, at, slope) + absolute(c[1]) * x_error;
-    store(input->noise, at, 2 * size + error * (1 / UNIT_ROUNDOFF));
+    vector noise = 2 * size + error * (1 / UNIT_ROUNDOFF);
+    vector gain = load(rows->ripple[0], at) / (absolute(slope) * noise);
+    store(input->noise, at, noise);
+    store(w->ripple_gain, at,
+          larger(keep(gain < INFINITY, gain), index > 0 ? load(w->ripple_gain, at) : all(0)));
 }
 
 static void expand_tables(struct system_work *w)
@@ -493,6 +507,15 @@ static vector complete_signal_error(struct system_work *w, size_t s, size_t at)
            4 * UNIT_ROUNDOFF * size + load(w->dense_error, place) + find_signal_error(w, f, at);
 }
 
+/* A state follows the ripple of a table, times the derivative of its rate by that table. This error
+ * is not propagated. The factor allows for a derivative that peaks within the step. */
+static inline vector find_ripple_error(const struct system_work *w, size_t i, size_t at)
+{
+    vector start = load(w->start_noise, i * w->lanes + at) * load(w->start_ripple_gain, at);
+    vector end = finite_magnitude(w->program.rhs[i].noise, at) * load(w->ripple_gain, at);
+    return 4 * larger(start, end);
+}
+
 static void write_dense_errors(struct system_work *w)
 {
     FOR_VECTORS (at, w, w->observed) {
@@ -501,6 +524,8 @@ static void write_dense_errors(struct system_work *w)
         for (size_t i = 0; i < w->state_count; i++) {
             size_t place = i * w->lanes + at;
             vector error = load(w->step_error, place) + scale * load(w->local, place);
+            if (w->system->table_node_count > 0)
+                error += find_ripple_error(w, i, at);
             vector worst = load(w->observed_error, place);
             store(w->step_error, place, error);
             store(w->observed_error, place, choose(is_shown, larger(worst, error), worst));

@@ -81,7 +81,11 @@ static void load_piece(struct system_work *w, size_t index, size_t k, const stru
     }
     rows->origin[k] = t->breakpoint[inner];
     rows->error[k] = t->error != NULL && order == 0 ? t->error[inner] : 0;
-    rows->ripple[k] = t->ripple != NULL ? t->ripple[inner] : INFINITY;
+    rows->ripple[0][k] = t->ripple != NULL ? t->ripple[2 * inner] : INFINITY;
+    /* A switch or an event would make the ripple at its time a lasting error. */
+    rows->ripple[1][k] =
+        t->ripple != NULL && w->program.monitor_count == 0 ? t->ripple[2 * inner + 1] : INFINITY;
+    rows->entry[k] = INFINITY;
     rows->length[k] = t->breakpoint[inner + 1] - t->breakpoint[inner];
     ptrdiff_t next = rows->piece[k] + (a->direction > 0);
     rows->end[k] = a->direction != 0 && next >= 0 && (size_t)next <= t->pieces
@@ -122,6 +126,7 @@ void tables_start(struct system_work *w, size_t k)
         const struct argument a = find_argument(w, i, k);
         w->table[i].piece[k] = find_piece(&a, w->program.time[k]);
         load_piece(w, i, k, &a);
+        w->table[i].entry[k] = w->program.time[k];
     }
     skip_pieces(w, k);
 }

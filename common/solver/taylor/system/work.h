@@ -76,9 +76,11 @@ struct lane {
 struct table_rows {
     _Alignas(64) tape_row coefficient[MODEL_TABLE_TERMS]; /* powers of x - origin */
     tape_row origin, error;
-    tape_row ripple, length; /* of the piece; an infinite ripple is unknown */
-    tape_row end;            /* the time at which the piece ends */
-    ptrdiff_t piece[LANES];  /* -1 and `pieces` are outside the table */
+    tape_row ripple[2];     /* the first two integrals of the error; infinite: unknown */
+    tape_row length;        /* of the piece */
+    tape_row entry;         /* the initial time if the piece contains it, else infinite */
+    tape_row end;           /* the time at which the piece ends */
+    ptrdiff_t piece[LANES]; /* -1 and `pieces` are outside the table */
 };
 
 struct system_work {
@@ -102,6 +104,7 @@ struct system_work {
     tape_row growth_exponent;      /* the growth tangent is scaled by 2^-growth_exponent */
     tape_row exponent;             /* the states of a linear system are scaled by 2^-exponent */
     tape_row log_growth;
+    tape_row ripple_gain, start_ripple_gain; /* a state's ripple over the noise of its rate */
     tape_row stiffness_check; /* the step at which it is due */
     _Alignas(64) uint64_t random[LANES];
 
