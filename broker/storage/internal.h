@@ -353,6 +353,10 @@ int pending_note(struct storage *s, const struct storage_job *j, struct err *err
 void pending_clear(struct storage *s);
 int pending_sweep(struct storage *s, struct err *err);            /* at the start: removes them */
 void pending_remove_files(const struct storage *s, uint32_t job); /* DATA/jobs/N */
+/* Makes the removal of DATA/jobs/N durable. If that fails, a power cut may bring the files back. */
+void pending_sync_removal(const struct storage *s, uint32_t job);
+/* Fails if a new data folder already has a folder with the name of a job. */
+int pending_check_unused(const struct storage *s, struct err *err);
 
 /* --- recover.c, reconcile.c: before the thread starts ---------------------------------------- */
 

@@ -160,6 +160,7 @@ static int remove_files(struct storage *s, struct storage_job *j, struct err *er
         backup_mark_deleted(s->disk, s->data, j->id, err) != 0)
         return -1;
     folder_remove(&j->folder);
+    pending_sync_removal(s, j->id);
     jobs_end(j);
     j->deleted = j->folder.lost = true; /* results that still wait are dropped */
     return 0;

@@ -181,6 +181,7 @@ static int end_deletion(void *arg, uint32_t id)
     if (again) /* another job has the number, in a database made anew */
         return 0;
     pending_remove_files(s, id);
+    pending_sync_removal(s, id);
     if (database_begin(s->database, r->err) == 0 &&
         database_delete_job(s->database, id, r->err) == 0 && record_deleted(s, id, r->err) == 0 &&
         database_commit(s->database, r->err) == 0)

@@ -102,11 +102,20 @@ static int open_database(struct storage *s, const char *path, struct err *err)
     return rc != 0 && database_is_damaged(s->database) ? 1 : rc;
 }
 
+static bool has_entry(const struct storage *s, const char *name)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s", s->data, name);
+    return access(path, F_OK) == 0;
+}
+
 static int open_data(struct storage *s, struct err *err)
 {
     char path[PATH_MAX];
     if (strlen(s->data) > PATH_MAX - 64)
         return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+    if (!has_entry(s, "hillsweep.db") && !has_entry(s, "copies") && pending_check_unused(s, err) != 0)
+        return -1;
     if (disk_make_folder(s->disk, s->data, NULL, err) != 0 || lock_data(s, err) != 0)
         return -1;
     snprintf(path, sizeof path, "%s/hillsweep.db", s->data);

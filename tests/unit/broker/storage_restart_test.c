@@ -300,6 +300,43 @@ static void test_results_beside_other_files(void **state)
     job_destroy(job);
 }
 
+static void test_users_files_in_job_folders_stay(void **state)
+{
+    struct rig *r = *state;
+    struct job *job = make_job(4, 4, 1, true, 1e8);
+    char deleted[160], unused[160];
+    folder_of(r, 1, deleted);
+    folder_of(r, 2024, unused);
+    rig_open(r);
+    rig_submit(r, 1, job);
+    write_text(deleted, "fit.npy", "years of work");
+    storage_delete(r->storage, 1);
+    rig_wait(r, STORAGE_DELETED);
+    rig_close(r);
+    assert_int_equal(mkdir(unused, 0700), 0);
+    write_text(unused, "thesis.txt", "years of work");
+    rig_open(r);
+    assert_false(exists(deleted, "job.json"));
+    assert_true(exists(deleted, "fit.npy"));
+    assert_true(exists(unused, "thesis.txt"));
+    job_destroy(job);
+}
+
+static void test_foreign_job_folders_are_refused(void **state)
+{
+    struct rig *r = *state;
+    struct err err = {0};
+    char path[200];
+    folder_of(r, 1, path);
+    assert_int_equal(disk_make_folder(&disk_system, path, NULL, &err), 0);
+    write_text(path, "F.npy", "years of work");
+    for (int attempt = 0; attempt < 2; attempt++) {
+        assert_int_equal(storage_open(&r->config, &r->storage, &err), -1);
+        assert_non_null(strstr(err.text, "jobs/1 exists"));
+    }
+    assert_true(exists(path, "F.npy"));
+}
+
 static void test_half_made_results_are_swept(void **state)
 {
     struct rig *r = *state;
@@ -333,6 +370,8 @@ int main(void)
         TEST(test_a_job_too_large_for_the_disk),
         TEST(test_results_beside_other_files),
         TEST(test_half_made_results_are_swept),
+        TEST(test_users_files_in_job_folders_stay),
+        TEST(test_foreign_job_folders_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
