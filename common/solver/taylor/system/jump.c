@@ -14,7 +14,10 @@
 #include <math.h>
 
 #define ZENO_GAP    0x1p-36 /* of the time: firings of an event that are closer accumulate */
-#define GRAZING_MAX 0.2     /* relative change of the rate of a condition within its time's error */
+#define CHATTER_GAP 0x1p-16 /* of the time: closer firings accumulate if the rebound is lost ...   \
+                             */
+#define CHATTER_ROUNDINGS 0x1p14 /* ... in so many rounding errors of the condition */
+#define GRAZING_MAX       0.2 /* relative change of the rate of a condition within its time's error */
 
 bool jump_fires_event(const struct system_work *w, size_t k)
 {
@@ -136,22 +139,34 @@ static void apply_reset(struct system_work *w, const struct function *reset, siz
     }
 }
 
+/* Whether the firings of an event accumulate. Rounding can sustain a rebound whose height is a few
+ * units in the last place of the condition's terms, so that the gaps stop shrinking. */
+static bool accumulates(const struct system_work *w, size_t event, size_t k)
+{
+    const struct function *g = &w->program.monitor[event].argument;
+    double time = w->program.time[k], gap = fabs(time - row_of(w, w->last_firing, event)[k]);
+    double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
+    double rebound = fabs(w->lane[k].crossing.rate) * gap, size = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+        size += fabs(d->series[k] * w->program.state[d->state][k]);
+    bool is_lost = rebound > 0 && rebound <= CHATTER_ROUNDINGS * UNIT_ROUNDOFF * size;
+    return gap <= (is_lost ? CHATTER_GAP : ZENO_GAP) * scale;
+}
+
 /* Returns false if that has ended the point. */
 static bool fire_event(struct system_work *w, size_t event, size_t k)
 {
     const struct model_event *e = &w->system->model->event[event];
-    double time = w->program.time[k], *last = &row_of(w, w->last_firing, event)[k];
-    double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
     if (e->stops) {
         point_finish(w, k, TRAJECTORY_STOPPED);
         return false;
     }
-    if (e->reset != NULL && fabs(time - *last) <= ZENO_GAP * scale) {
+    if (e->reset != NULL && accumulates(w, event, k)) {
         point_fail(w, k, "the event %.40s fires infinitely often (Zeno behaviour) just after",
                    e->name);
         return false;
     }
-    *last = time;
+    row_of(w, w->last_firing, event)[k] = w->program.time[k];
     row_of(w, w->firing_residual, event)[k] = fabs(w->program.monitor[event].argument.series[k]);
     w->program.monitor[event].side[k] = 1;
     w->due[event] &= ~lane_bit(k);

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -282,6 +283,22 @@ static void test_inelastic_ball_does_not_pass_the_floor(void **state)
     expect(FALL "when hit: x < 0; set x': 0.5*x'", sqrt(2) * 10 - 200, 1e-8);
 }
 
+/* Near a floor far from 0 the height of a rebound is rounded, which can keep the ball bouncing. */
+static void test_impacts_accumulate_on_any_floor(void **state)
+{
+    static const double floors[] = {-1, 0.3, 7, 1e3, -1e6}, restitutions[] = {0.5, 0.9, 0.99};
+    (void)state;
+    for (size_t i = 0; i < sizeof floors / sizeof *floors; i++)
+        for (size_t j = 0; j < sizeof restitutions / sizeof *restitutions; j++) {
+            char text[200];
+            snprintf(text, sizeof text,
+                     "x'' = -1; start x: %g + 1e-3; start x': 0; out: x(10); when hit: x < %g; "
+                     "set x': -%g*x'",
+                     floors[i], floors[i], restitutions[j]);
+            expect_failure(text, "infinitely often");
+        }
+}
+
 static void test_overflow(void **state)
 {
     struct solution s = solve("x' = a*x; start x: 1; out: x(1000)");
@@ -348,6 +365,7 @@ int main(void)
         cmocka_unit_test(test_failures_name_their_cause),
         cmocka_unit_test(test_inelastic_ball_does_not_pass_the_floor),
         cmocka_unit_test(test_overflow),
+        cmocka_unit_test(test_impacts_accumulate_on_any_floor),
         cmocka_unit_test(test_error_stays_infinite_after_transient_chaos),
         cmocka_unit_test(test_bits_depend_on_the_point_alone),
     };
