@@ -167,6 +167,10 @@ class Interrupts(Bounded):
         job = {"w": {"is": "cos(t)", "breaks": [1e-300]}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
         self.assert_interrupted(lambda: hs.solve(job | {"output": {"F": "z(2)"}}))
 
+    def test_tracing_boundaries(self):
+        job = {"ddz": "-(a - 2*q*cos(2*t))*z", "q": np.linspace(0, 1e3, 200), "a": [-2, 2e5]}
+        self.assert_interrupted(lambda: hs.boundaries(**job))
+
     def test_a_point_a_curve_and_threads(self):
         ddz = "-a*z" + "".join(f" - 0.01*sin({k}*z)" for k in range(1, 7))
         job = {"z": {"ddz": ddz, "start": [1, 0], "t": 1000}, "output": {"F": "z(1000)"}}

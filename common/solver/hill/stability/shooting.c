@@ -7,6 +7,7 @@
  * are made short enough that a second eigenvalue cannot be (Sturm: h sqrt(max K) < 2 pi). */
 #include "common/solver/hill/stability/shooting.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/hill/propagator/kernel.h"
 #include <math.h>
@@ -171,6 +172,7 @@ void shoot_at(struct shoot *s, double a, struct shot *out)
     double x = (a - p->a0) * p->a_inverse, dpart[4];
     *out = (struct shot){.a = a, .unit = s->unit, .m = {1, 0, 0, 1}};
     int64_t zeros[2] = {0, 0};
+    cancel_poll();
     for (size_t n = 0; n < p->count; n++) {
         double *part = s->part[n], *now = memcpy(s->state[n], out->m, sizeof out->m);
         horner(s->row + p->part[n].row, p->part[n].na, x, part, dpart);
