@@ -295,6 +295,9 @@ static void write_remarks(struct reading *x)
                    x->series.repeated == 1 ? "" : "s");
     if (x->elsewhere > 0)
         buf_printf(out, "; %zu rows have no w", x->elsewhere);
+    if (x->elsewhere > 0 && x->reader->out->warning.len == 0)
+        table_warn(x->reader, "rows without a value in the selected column were skipped: %zu",
+                   x->elsewhere);
 }
 
 static void name_columns(const struct reading *x, const struct cell *first)

@@ -58,6 +58,11 @@ class DataFile(unittest.TestCase):
             chart = hs.solve(self.job(CHANNELS), columns=["x-axis", {"position": 2}])
         self.assertAlmostEqual(chart["area"], AREA)
 
+    def test_skipped_rows_give_a_warning(self) -> None:
+        job = self.job("t,f,g\n0,1,9\n0.25,,9\n0.5,3,9\n1,2,9\n", columns=["t", "f"])
+        with self.assertWarnsRegex(hs.JobWarning, "were skipped: 1"):
+            self.assertAlmostEqual(hs.solve(job)["area"], AREA)
+
     def test_the_step_is_a_key_of_w(self) -> None:
         self.assertAlmostEqual(hs.solve(self.job("1\n3\n2\n", step=0.5))["area"], AREA)
 
