@@ -121,7 +121,8 @@ class Pages(Case):
         page = (self.folder / "page.html").read_bytes()
         command = [BIN / "hillsweep", "explore", "-", "-o", "-"]
         done = subprocess.run(command, input=json.dumps(chart.job).encode(), capture_output=True)
-        solver = re.compile(rb"H4sI[\w+/=]{1000,}")  # two builds may differ in source paths
+        # Two builds of the solver may differ in source paths.
+        solver = re.compile(rb'data-size="\d+"|[\w+/=]{1000,}')
         self.assertTrue(solver.sub(b"", done.stdout).startswith(solver.sub(b"", page)), done.stderr)
         self.assertEqual(read_job_of(page.decode()), chart.job)
 
