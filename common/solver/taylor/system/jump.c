@@ -13,11 +13,13 @@
 #include "common/base/extremes.h"
 #include <math.h>
 
-#define ZENO_GAP    0x1p-36 /* of the time: firings of an event that are closer accumulate */
-#define CHATTER_GAP 0x1p-16 /* of the time: closer firings accumulate if the rebound is lost ...   \
-                             */
-#define CHATTER_ROUNDINGS 0x1p14 /* ... in so many rounding errors of the condition */
-#define GRAZING_MAX       0.2 /* relative change of the rate of a condition within its time's error */
+/* Firings of an event accumulate if they are closer than ZENO_GAP times the time, or CHATTER_GAP
+ * if the rebound between them is within CHATTER_ROUNDINGS rounding errors of the condition. */
+#define ZENO_GAP          0x1p-36
+#define CHATTER_GAP       0x1p-16
+#define CHATTER_ROUNDINGS 0x1p14
+
+#define GRAZING_MAX 0.2 /* relative change of the rate of a condition within its time's error */
 
 bool jump_fires_event(const struct system_work *w, size_t k)
 {
