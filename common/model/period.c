@@ -198,13 +198,20 @@ static int refuse_declared(const struct model *m, node_id truth, struct err *err
     return err_hint(err, "remove \"period\"; it is derived from the equations");
 }
 
+/* Whether the declared period is an exact number, although the true one has been rounded. */
+static bool stands_for_rounded(const struct expr_graph *g, node_id declared, node_id truth)
+{
+    return truth != NODE_NONE && g->node[truth].rounding > 0 &&
+           g->node[declared].op == NODE_CONSTANT && g->node[declared].rounding == 0;
+}
+
 static int verify_declared(struct model *m, const struct period_terms *t, bool *is_unverified,
                            struct err *err)
 {
     double mismatch = period_verify(m, t->root, t->count, m->period, NULL);
-    if (mismatch <= 0x1p-51) /* the rounding of the verification itself */
-        return 0;
     node_id truth = period_derive(m, t->root, t->count);
+    if (mismatch <= 0x1p-51 && !stands_for_rounded(&m->graph, m->period, truth))
+        return 0; /* the mismatch is the rounding of the verification itself */
     if (mismatch > MISMATCH_MAX && truth != NODE_NONE)
         mismatch = find_mismatch(m, truth);
     if (mismatch <= MISMATCH_MAX) {

@@ -110,8 +110,7 @@ def periods(draw):
     half = np.maximum(abs(trace) / 2 * np.exp(damping * period / 2), 1)
     job["output"].update(tr="trace", growth="mu")
     truth.update(tr=trace, growth=np.arccosh(half) / period - damping / 2)
-    if "period" not in job["z"]:  # a declared period is a number of the job, and counts as exact
-        job["output"]["cycle"], truth["cycle"] = "period", period + 0 * trace
+    job["output"]["cycle"], truth["cycle"] = "period", period + 0 * trace
     return job, truth
 
 

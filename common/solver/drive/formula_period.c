@@ -1,9 +1,16 @@
 #include "common/solver/drive/formula_period.h"
 
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/model/evaluator.h"
 #include "common/model/period.h"
 #include "common/solver/drive/function.h"
 #include <math.h>
 #include <string.h>
+
+#define MISMATCH_MAX 0x1p-44 /* relative; a period that was found numerically is as accurate */
+#define CONSTANT_MAX 0x1p-49 /* the relative radius of an enclosure that is only rounding */
+#define VANISHED     1e-290
 
 enum { ROOTS_MAX = 4 + FORCES + Y_VARIABLES_MAX };
 
@@ -92,26 +99,114 @@ static void derive_period(struct formulas *f, struct formula_period *out)
         out->kind = FORMULA_PERIODIC;
 }
 
-struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background)
+/* Makes f->model, which the caller destroys. Returns whether a coefficient uses the background. */
+static bool convert_formulas(struct formulas *f, const struct sweep_spec *spec,
+                             bool always_background)
 {
     const struct formula *const coefficients[] = {
         spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
-    struct formulas f = {.spec = spec, .model = model_create()};
-    struct formula_period out = {.uses_background = false};
-    f.background.count = spec->f != NULL ? 2 : spec->y_count;
-    for (size_t i = 0; i < f.background.count; i++) {
-        f.background.names[i] = spec->f == NULL ? spec->y_names[i] : i == 0 ? "y" : "dy";
-        model_add_state(f.model, f.background.names[i]);
+    bool uses_background = false;
+    *f = (struct formulas){.spec = spec, .model = model_create()};
+    f->background.count = spec->f != NULL ? 2 : spec->y_count;
+    for (size_t i = 0; i < f->background.count; i++) {
+        f->background.names[i] = spec->f == NULL ? spec->y_names[i] : i == 0 ? "y" : "dy";
+        model_add_state(f->model, f->background.names[i]);
     }
     for (size_t i = 0; i < sizeof coefficients / sizeof(struct formula *); i++)
-        out.uses_background |= add_formula(&f, coefficients[i]);
-    if (out.uses_background || always_background) {
-        add_formula(&f, spec->f);
+        uses_background |= add_formula(f, coefficients[i]);
+    if (uses_background || always_background) {
+        add_formula(f, spec->f);
         for (size_t i = 0; i < spec->y_count; i++)
-            add_formula(&f, spec->y_rates[i]);
+            add_formula(f, spec->y_rates[i]);
     }
+    return uses_background;
+}
+
+struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background)
+{
+    struct formulas f;
+    struct formula_period out = {.uses_background = convert_formulas(&f, spec, always_background)};
     derive_period(&f, &out);
     out.has_zero_amplitude = f.has_zero_amplitude;
     model_destroy(f.model);
     return out;
+}
+
+/* ---- a period that holds for some time ---- */
+
+struct period_proof {
+    struct formulas formulas;
+    struct evaluator *evaluator; /* of all nodes */
+    size_t count;
+    bool *always_repeats, *repeats; /* [count] */
+    double *enclosure;              /* [count] midpoints, then [count] radii */
+    double **row;                   /* a pointer to each of them */
+};
+
+struct period_proof *period_proof_create(const struct sweep_spec *spec)
+{
+    struct period_proof *p = mem_alloc(1, sizeof *p);
+    convert_formulas(&p->formulas, spec, false);
+    struct model *m = p->formulas.model;
+    node_id period = node_constant(&m->graph, spec->period);
+    p->count = m->graph.count;
+    p->always_repeats = mem_alloc(2 * p->count, sizeof *p->always_repeats);
+    p->repeats = p->always_repeats + p->count;
+    p->enclosure = mem_alloc(2 * p->count, sizeof *p->enclosure);
+    p->row = mem_alloc(2 * p->count, sizeof *p->row);
+    node_id *all = mem_alloc(p->count, sizeof *all);
+    for (size_t n = 0; n < p->count; n++) {
+        all[n] = (node_id)n;
+        p->always_repeats[n] = (m->graph.node[n].uses & USES_TIME) == 0 ||
+                               period_verify(m, &all[n], 1, period, NULL) <= MISMATCH_MAX;
+        cancel_poll();
+    }
+    for (size_t i = 0; i < 2 * p->count; i++)
+        p->row[i] = &p->enclosure[i];
+    p->evaluator = evaluator_create(m, all, p->count);
+    mem_free(all);
+    return p;
+}
+
+void period_proof_destroy(struct period_proof *p)
+{
+    if (p == NULL)
+        return;
+    evaluator_destroy(p->evaluator);
+    model_destroy(p->formulas.model);
+    mem_free(p->always_repeats);
+    mem_free(p->enclosure);
+    mem_free(p->row);
+    mem_free(p);
+}
+
+static bool is_constant(const struct period_proof *p, node_id n)
+{
+    double value = p->enclosure[n], radius = p->enclosure[p->count + (size_t)n];
+    return radius <= CONSTANT_MAX * fabs(value) + VANISHED && isfinite(radius);
+}
+
+static bool has_repeating_operands(const struct period_proof *p, const struct expr_node *x)
+{
+    if (x->op == NODE_WHERE && is_constant(p, x->a))
+        return p->repeats[p->enclosure[x->a] != 0 ? x->b : x->c];
+    return x->a != NODE_NONE && p->repeats[x->a] && (x->b == NODE_NONE || p->repeats[x->b]) &&
+           (x->c == NODE_NONE || p->repeats[x->c]);
+}
+
+bool period_proof_holds(struct period_proof *p, double from, double to)
+{
+    const double middle = (from + to) / 2, radius = (to - from) / 2, zero = 0, unknown = INFINITY;
+    struct variable_values state[Y_VARIABLES_MAX];
+    for (size_t i = 0; i < Y_VARIABLES_MAX; i++)
+        state[i] = (struct variable_values){&zero, &unknown, 0};
+    const struct evaluator_inputs inputs = {.time = {&middle, &radius, 0}, .state = state};
+    evaluator_run(p->evaluator, &inputs, 1, p->row, p->row + p->count);
+    for (size_t n = 0; n < p->count; n++)
+        p->repeats[n] = p->always_repeats[n] || is_constant(p, (node_id)n) ||
+                        has_repeating_operands(p, &p->formulas.model->graph.node[n]);
+    bool holds = !p->formulas.has_failed;
+    for (size_t i = 0; i < p->formulas.count; i++)
+        holds = holds && p->repeats[p->formulas.root[i]];
+    return holds;
 }

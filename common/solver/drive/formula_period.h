@@ -16,4 +16,16 @@ struct formula_period {
 /* Without `always_background`, the background's equations count only if a coefficient uses y. */
 struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background);
 
+/* Proves that formulas have a period during some time, although they contain terms without it. A
+ * pulse or a ramp is constant to machine precision before and after its own time, which interval
+ * arithmetic shows. The background counts as periodic. */
+struct period_proof;
+
+/* Borrows the spec, and takes the period from it. Returns owned. */
+struct period_proof *period_proof_create(const struct sweep_spec *spec);
+void period_proof_destroy(struct period_proof *p);
+
+/* Returns false if the proof fails for the times [from, to]; it may succeed for parts of them. */
+bool period_proof_holds(struct period_proof *p, double from, double to);
+
 #endif

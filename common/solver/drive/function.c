@@ -3,13 +3,15 @@
 #include "common/solver/drive/function.h"
 
 #include "common/base/arena.h"
+#include "common/expr/enclosure.h"
 #include "common/outputs/variables.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
-#define BATCH 64
+#define BATCH         64
+#define TIME_ROUNDING (0.3 * DBL_EPSILON) /* relative */
 
 struct inputs { /* of a batch, without the time */
     double value[Y_VARIABLES_MAX][BATCH], error[Y_VARIABLES_MAX][BATCH];
@@ -31,6 +33,19 @@ static void read_solution(struct function *f, size_t n, const double *t, struct 
     }
 }
 
+/* The noise of value i by interval arithmetic, which also holds where a slope overflows, as that of
+ * 1 / cosh(x) does. */
+static double enclose_noise(const struct function *f, const double *const *in, size_t i)
+{
+    const double time_error = fabs(in[0][i]) * TIME_ROUNDING;
+    const double *at[1 + Y_VARIABLES_MAX], *error[1 + Y_VARIABLES_MAX] = {&time_error};
+    double value, noise;
+    for (size_t k = 0; k <= Y_VARIABLES_MAX; k++)
+        at[k] = in[k] != NULL ? in[k] + i : NULL;
+    enclosure_evaluate(f->expr, 1, at, error, &value, &noise);
+    return isfinite(noise) ? fmax(noise, DBL_EPSILON * fabs(value)) : DBL_EPSILON * fabs(value);
+}
+
 static int eval_batch(struct function *f, size_t n, const double *t, double *value, double *error,
                       double *noise, struct err *err)
 {
@@ -50,14 +65,13 @@ static int eval_batch(struct function *f, size_t n, const double *t, double *val
     for (size_t i = 0; i < n; i++) {
         if (!isfinite(value[i]))
             return err_set(err, ERR_JOB_REFUSED, "the function is not finite at t = %.9g", t[i]);
-        /* Times are rounded by 0.3 units in the last place. */
-        noise[i] += fabs(dt_w[i] * t[i]) * 0.3 * DBL_EPSILON;
+        noise[i] += fabs(dt_w[i] * t[i]) * TIME_ROUNDING;
         error[i] = 0;
         for (size_t k = 0; k < count; k++)
             if (grad[1 + k] != NULL)
                 error[i] += fabs(inputs.slope[k][i]) * inputs.error[k][i];
         if (!isfinite(noise[i]))
-            noise[i] = DBL_EPSILON * fabs(value[i]);
+            noise[i] = enclose_noise(f, in, i);
         if (!isfinite(error[i]))
             error[i] = DBL_EPSILON * fabs(value[i]);
     }

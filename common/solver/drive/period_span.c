@@ -1,5 +1,6 @@
 #include "common/solver/drive/period_span.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/drive/formula_period.h"
 #include "common/solver/drive/period.h"
@@ -11,8 +12,10 @@
 #define ROUNDED_MAX        0.01 /* relative distance of a rounded period from the true one */
 #define PERIODS_BACKGROUND 3    /* compared if only the background needs verification */
 #define PERIODS_UNKNOWN    16   /* compared at least if the formulas tell nothing */
-#define SEGMENTS_COMPARED  8192
-#define BACKGROUND_MARGIN  16 /* the period comes from a coarser integration over two periods */
+#define SEGMENTS_COMPARED  8192 /* in the first periods */
+#define BLOCK_SEGMENTS     128  /* in a later block of periods, at late times many more */
+#define BLOCKS_MAX         256  /* each takes a few milliseconds */
+#define BACKGROUND_MARGIN  16   /* the period comes from a coarser integration over two periods */
 #define SEARCH_ROUNDING    (64 * DBL_EPSILON) /* relative error that this integration adds */
 
 /* Returns the problem with exact formulas, for the given periods after the initial time. */
@@ -28,6 +31,13 @@ static struct sweep_spec extend_span(const struct sweep_spec *spec, double from,
     return longer;
 }
 
+static int refuse_unverified(double from, struct err *err)
+{
+    err_set(err, ERR_JOB_REFUSED, "the period cannot be verified beyond t = %.9g", from);
+    return err_hint(err, "remove the period, use earlier times, or write each periodic term with "
+                         "sin, cos or mod");
+}
+
 /* Compares the periods [from, to) with `first`. */
 static int compare_periods(const struct drive *first, const struct sweep_spec *spec, double from,
                            double to, struct err *err)
@@ -38,7 +48,7 @@ static int compare_periods(const struct drive *first, const struct sweep_spec *s
     longer.times = &start;
     longer.time_count = 1;
     if (drive_create(&longer, &later, err) != 0)
-        return -1;
+        return from > 1 ? refuse_unverified(start, err) : -1;
     int rc = period_compare(first, later, spec, err);
     drive_destroy(later);
     return rc;
@@ -53,7 +63,32 @@ static size_t count_segments(const struct drive *d)
     return count;
 }
 
-/* Compares `wanted` periods, or as many as is affordable and the last one. */
+/* The periods after those that are always compared. */
+struct later_periods {
+    const struct drive *first;
+    const struct sweep_spec *spec;
+    struct period_proof *proof;
+    double block; /* periods */
+    int blocks_left;
+};
+
+/* Verifies the periods [from, to), given the one before them. Only the blocks for which the proof
+ * fails are tabulated. */
+static int verify_later(struct later_periods *l, double from, double to, struct err *err)
+{
+    const struct sweep_spec span = extend_span(l->spec, from - 1, to);
+    cancel_poll();
+    if (period_proof_holds(l->proof, span.w_from, span.w_to))
+        return 0;
+    if (to - from > l->block) {
+        double middle = floor((from + to) / 2);
+        return verify_later(l, from, middle, err) != 0 ? -1 : verify_later(l, middle, to, err);
+    }
+    return l->blocks_left-- > 0 ? compare_periods(l->first, l->spec, from, to, err)
+                                : refuse_unverified(span.w_from, err);
+}
+
+/* Verifies `wanted` periods. A late block of a background would need all the time before it. */
 static int compare_span(const struct sweep_spec *spec, const struct formula_period *formulas,
                         double wanted, struct err *err)
 {
@@ -64,7 +99,14 @@ static int compare_span(const struct sweep_spec *spec, const struct formula_peri
     double count = fmin(wanted, fmax(2, floor(SEGMENTS_COMPARED / (double)count_segments(first))));
     int rc = compare_periods(first, spec, 1, count, err);
     if (rc == 0 && count < wanted && !formulas->uses_background)
-        rc = compare_periods(first, spec, wanted - 1, wanted, err);
+        rc = compare_periods(first, spec, wanted - 1, wanted, err); /* shows a slow drift */
+    if (rc == 0 && count < wanted && formulas->kind != FORMULA_CONSTANT) {
+        struct later_periods later = {first, spec, period_proof_create(spec),
+                                      ceil(count * BLOCK_SEGMENTS / SEGMENTS_COMPARED),
+                                      formulas->uses_background ? 0 : BLOCKS_MAX};
+        rc = verify_later(&later, count, wanted, err);
+        period_proof_destroy(later.proof);
+    }
     drive_destroy(first);
     return rc;
 }
