@@ -218,7 +218,7 @@ static size_t count_switches(const struct graph *g)
 
 /* Nodes of a switch: [component][z, dz] */
 struct switch_nodes {
-    int node, by[GRAPH_COMPONENTS][2], by_w;
+    int node, by[GRAPH_COMPONENTS][2], by_w, noise;
 };
 
 /* For reductions: w as a series. */
@@ -240,6 +240,9 @@ static void want_switches(struct wants *w, struct equation *e, struct switch_nod
         want_node(w, g, n, TAPE_START);
         want_node(w, g, argument, TAPE_ALL);
         nodes[i].by_w = want_slope(w, g, argument, GRAPH_W, TAPE_START);
+        nodes[i].noise = g->node[n].op <= GRAPH_FLOOR
+                             ? want_node(w, g, graph_noise(g, argument), TAPE_START)
+                             : GRAPH_NONE;
         for (int c = 0; c < e->count; c++)
             for (int j = 0; j < 2; j++)
                 nodes[i].by[c][j] = want_slope(w, g, argument, z_of(c) + j, TAPE_START);
@@ -265,6 +268,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
             s->slope = e->switches[lift->of].by_dz[e->count - 1];
         }
         s->by_w = find_row(e, nodes[i].by_w);
+        s->noise = find_row(e, nodes[i].noise);
         for (int c = 0; c < e->count; c++) {
             s->by_z[c] = find_row(e, nodes[i].by[c][0]);
             s->by_dz[c] = find_row(e, nodes[i].by[c][1]);

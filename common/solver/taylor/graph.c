@@ -2,6 +2,7 @@
 #include "common/solver/taylor/graph.h"
 
 #include "common/base/buf.h"
+#include "common/simd/elementary.h"
 #include <math.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -36,6 +37,7 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     case GRAPH_LIFT:
     case GRAPH_DROP:
     case GRAPH_RISE:
+    case GRAPH_EXPONENT:
     case GRAPH_FALL:
     case GRAPH_EDGE:
     case GRAPH_STEP:
@@ -43,6 +45,25 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
         return 0;
     default:
         return sum == 0 ? 0 : GRAPH_ENDLESS;
+    }
+}
+
+static bool is_exponential(const struct graph *g, const struct graph_node *n)
+{
+    switch (n->op) {
+    case GRAPH_FUNCTION:
+        return n->degree > 0 && (n->function == elementary_exp || n->function == elementary_expm1 ||
+                                 n->function == elementary_sinh || n->function == elementary_cosh);
+    case GRAPH_ADD:
+    case GRAPH_SUBTRACT:
+    case GRAPH_MULTIPLY:
+        return g->node[n->a].is_exponential || g->node[n->b].is_exponential;
+    case GRAPH_NEGATE:
+        return g->node[n->a].is_exponential;
+    case GRAPH_DIVIDE:
+        return g->node[n->a].is_exponential && g->node[n->b].degree == 0;
+    default:
+        return false;
     }
 }
 
@@ -68,6 +89,7 @@ static int find_node(struct graph *g, struct graph_node n)
     }
     n.degree = degree_of(g, n.op, n.a, n.b);
     n.may_slide = (n.a >= 0 && g->node[n.a].may_slide) || (n.b >= 0 && g->node[n.b].may_slide);
+    n.is_exponential = is_exponential(g, &n);
     n.next = *bucket;
     g->node[g->count] = n;
     return *bucket = g->count++;

@@ -37,7 +37,8 @@ enum graph_op {
     GRAPH_FLOOR,    /* ... a whole number */
     GRAPH_LIFT,     /* 1 while a solution slides along the surface of switch b, until a > 0, ... */
     GRAPH_DROP,     /* ... or this one's a < 0: what z'' has more on its upper and lower side */
-    GRAPH_RISE,     /* marks, which nothing uses: a may not rise by much in a step, for e^a, ... */
+    GRAPH_RISE,     /* marks, which nothing uses: a may not rise by much in a step, ... */
+    GRAPH_EXPONENT, /* ... unless it is the argument of an e^a that has overflowed, ... */
     GRAPH_FALL,     /* ... nor |a| fall to a fraction, for 1 / a, ... */
     GRAPH_EDGE,     /* ... nor |a| come down from where tanh a is 1 */
     GRAPH_STEP,     /* 1 where a switch is not negative, else 0 */
@@ -55,6 +56,8 @@ struct graph_node {
     int slope;      /* of an input: the node of its error in units of 2^-53, or GRAPH_NONE */
     bool may_slide; /* it depends on an input whose derivative can jump */
     int next;       /* with the same hash */
+    /* It is exp, expm1, sinh or cosh of a varying argument, or a sum or product with one. */
+    bool is_exponential;
     double value, rounding;
     void (*function)(size_t n, const double *x, double *f);
     double units; /* of 2^-53 that evaluating it is off by */

@@ -3,6 +3,7 @@
 #include "common/solver/taylor/graph.h"
 
 #include "common/simd/elementary.h"
+#include "common/solver/taylor/graph_factor.h"
 #include <assert.h>
 #include <math.h>
 #include <string.h>
@@ -108,15 +109,24 @@ static int cancel_factor(struct graph *g, int a, int b)
     return GRAPH_NONE;
 }
 
+static int divide_with_mark(struct graph *g, int a, int b)
+{
+    if (g->node[b].degree > 1)
+        add_mark(g, GRAPH_FALL, b);
+    return graph_divide(g, a, b);
+}
+
 static int add_quotient(struct graph *g, int a, int b)
 {
     /* abs(dz)/dz jumps like sign(dz), and has a value at its jump. */
     int rest = g->node[b].may_slide ? cancel_factor(g, a, b) : GRAPH_NONE;
     if (rest != GRAPH_NONE)
         return rest;
-    if (g->node[b].degree > 1)
-        add_mark(g, GRAPH_FALL, b);
-    return graph_divide(g, a, b);
+    if (!g->node[b].is_exponential)
+        return divide_with_mark(g, a, b);
+    const struct graph_factors above = graph_factor(g, a), below = graph_factor(g, b);
+    int ratio = graph_factor_ratio(g, above.exponent, below.exponent);
+    return divide_with_mark(g, graph_multiply(g, above.mantissa, ratio), below.mantissa);
 }
 
 static int add_root(struct graph *g, int x)
@@ -144,7 +154,7 @@ static int make_exp(struct graph *g, int x, int y)
     (void)y;
     int n = graph_function(g, elementary_exp, x);
     if (g->node[x].degree > 0)
-        add_mark(g, GRAPH_RISE, x);
+        add_mark(g, GRAPH_EXPONENT, x);
     return g->node[n].slope = n;
 }
 
@@ -157,6 +167,8 @@ static int make_expm1(struct graph *g, int x, int y)
 {
     (void)y;
     int n = graph_function(g, elementary_expm1, x), slope = graph_add(g, n, add_constant(g, 1));
+    if (g->node[x].degree > 0)
+        add_mark(g, GRAPH_EXPONENT, x);
     g->node[n].slope = slope;
     return n;
 }
@@ -164,7 +176,9 @@ static int make_expm1(struct graph *g, int x, int y)
 static int make_log(struct graph *g, int x, int y)
 {
     (void)y;
-    return add_function(g, elementary_log, x, add_quotient(g, add_constant(g, 1), x));
+    const struct graph_factors f = graph_factor(g, x);
+    int slope = divide_with_mark(g, add_constant(g, 1), f.mantissa);
+    return graph_add(g, add_function(g, elementary_log, f.mantissa, slope), f.exponent);
 }
 
 static int make_log2(struct graph *g, int x, int y)
@@ -180,8 +194,14 @@ static int make_log10(struct graph *g, int x, int y)
 static int make_log1p(struct graph *g, int x, int y)
 {
     (void)y;
-    int one = add_constant(g, 1);
-    return add_function(g, elementary_log1p, x, add_quotient(g, one, graph_add(g, one, x)));
+    const struct graph_node n = g->node[x];
+    int one = add_constant(g, 1), exponent = graph_constant(g, 0);
+    if (n.is_exponential && n.function == elementary_exp) { /* max(a, 0) + log1p(exp(-|a|)) */
+        exponent = graph_factor(g, graph_add(g, one, x)).exponent;
+        x = make_exp(g, graph_subtract(g, n.a, graph_add(g, exponent, exponent)), GRAPH_NONE);
+    }
+    int slope = divide_with_mark(g, one, graph_add(g, one, x));
+    return graph_add(g, add_function(g, elementary_log1p, x, slope), exponent);
 }
 
 static int make_sin(struct graph *g, int x, int y)
@@ -384,16 +404,22 @@ static int whole_power(struct graph *g, int x, int power)
 }
 
 #define POWER_SEEN 6    /* so high a power shows in a series that begins where it is 0 */
+#define POWER_HUGE 2000 /* so high a power is visible only where |x| is near 1 */
 #define POWER_LESS 40.0 /* what is smaller than e^-40 does not matter */
 
 /* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
  * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
- */
+ * A huge power is marked as e^(n (x^2 - 1) / 2), which is no less either and takes fewer steps. */
 static void mark_rise(struct graph *g, int x, int d, int twice_n)
 {
-    int sum = graph_add(g, add_square(g, x), d), one = graph_constant(g, 1);
-    int log = add_function(g, elementary_log, sum, graph_divide(g, one, sum));
-    add_mark(g, GRAPH_RISE, graph_multiply(g, twice_n, log));
+    const struct graph_factors sum = graph_factor(g, graph_add(g, add_square(g, x), d));
+    int slope = graph_divide(g, graph_constant(g, 1), sum.mantissa);
+    int log = graph_add(g, add_function(g, elementary_log, sum.mantissa, slope), sum.exponent);
+    int excess = graph_subtract(g, twice_n, graph_constant(g, 2 * POWER_HUGE));
+    int is_huge = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
+    int quadratic = graph_multiply(g, graph_constant(g, 0.25),
+                                   graph_subtract(g, add_square(g, x), graph_constant(g, 1)));
+    add_mark(g, GRAPH_RISE, graph_multiply(g, twice_n, graph_hold(g, is_huge, log, quadratic)));
 }
 
 static void mark_power(struct graph *g, int x, double n)
@@ -425,6 +451,18 @@ static int make_powi(struct graph *g, int x, int y)
                       : add_quotient(g, add_constant(g, 1), whole_power(g, x, -power));
 }
 
+/* x^y for a y that is constant over a step. */
+static int add_power(struct graph *g, int x, int y)
+{
+    if (g->node[x].degree > 1)
+        add_mark(g, GRAPH_FALL, x);
+    int power = graph_make(g, GRAPH_POWER, x, y), less = graph_make(g, GRAPH_OVER, power, x);
+    int slope = graph_multiply(g, y, less);
+    g->node[power].slope = slope;
+    g->node[power].units = 8;
+    return power;
+}
+
 static int make_pow(struct graph *g, int x, int y)
 {
     struct graph_node n = g->node[y];
@@ -433,7 +471,9 @@ static int make_pow(struct graph *g, int x, int y)
         mark_power(g, x, n.value);
     else if (n.degree == 0)
         mark_variable_power(g, x, y);
-    if (n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice)) {
+    bool is_half_integer =
+        n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice);
+    if (is_half_integer && !g->node[x].is_exponential) {
         int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
         if (power != fabs(n.value))
             result = graph_multiply(g, result, add_root(g, x));
@@ -441,13 +481,11 @@ static int make_pow(struct graph *g, int x, int y)
     }
     if (n.degree != 0)
         return make_exp(g, graph_multiply(g, y, make_log(g, x, GRAPH_NONE)), GRAPH_NONE);
-    if (g->node[x].degree > 1)
-        add_mark(g, GRAPH_FALL, x);
-    int power = graph_make(g, GRAPH_POWER, x, y), less = graph_make(g, GRAPH_OVER, power, x);
-    int slope = graph_multiply(g, y, less);
-    g->node[power].slope = slope;
-    g->node[power].units = 8;
-    return power;
+    if (!g->node[x].is_exponential)
+        return add_power(g, x, y);
+    const struct graph_factors f = graph_factor(g, x);
+    int power = add_power(g, f.mantissa, y);
+    return graph_multiply(g, power, make_exp(g, graph_multiply(g, y, f.exponent), GRAPH_NONE));
 }
 
 static int make_cbrt(struct graph *g, int x, int y)

@@ -75,6 +75,7 @@ struct switch_rows {
     double *side; /* its sign, or the whole number below it */
     const double *by_z[GRAPH_COMPONENTS], *by_dz[GRAPH_COMPONENTS]; /* of the argument */
     const double *by_w;
+    const double *noise; /* the rounding error of the argument in units of 2^-53; NULL: none */
     enum graph_op kind;
     /* Of LIFT and DROP, which comes right after it: */
     size_t of;          /* the switch; DROP: LIFT */

@@ -9,6 +9,7 @@
  * more in one step, unless exp underflows. */
 #define RISE_MAX  30.0
 #define RISE_FROM (-700.0)
+#define RISE_TO   710.0 /* an exp that has overflowed is unused, or ends the integration */
 /* A divisor or the argument of a root may fall to this fraction in one step. */
 #define FALL_MAX 1e-3
 /* tanh is 1 beyond EDGE, and 1 - tanh has few correct digits beyond EDGE_END. There its argument
@@ -17,6 +18,9 @@
 #define EDGE_END 6.0
 #define EDGE_MAX 3.0
 
+#define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
+#define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
+
 struct bound margin_bound(enum graph_op kind, double argument, double side, int upper)
 {
     double x = argument, sign = x < 0 ? -1 : 1;
@@ -24,6 +28,9 @@ struct bound margin_bound(enum graph_op kind, double argument, double side, int 
     case GRAPH_FLOOR:
         return (struct bound){upper ? -1 : 1, side + upper};
     case GRAPH_RISE:
+    case GRAPH_EXPONENT:
+        if (kind == GRAPH_EXPONENT && x > RISE_TO)
+            return (struct bound){0, 0};
         return (struct bound){-1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x
                                                            : fmax(x + RISE_MAX, RISE_FROM)};
     case GRAPH_FALL:
@@ -114,4 +121,31 @@ double margin_next_exit(struct margin *m, double h)
         from += 0x1p-50 * h;
     }
     return from < h ? margin_exit(m, from, h) : -1;
+}
+
+/* The truncation error is taken as twice the last two terms. */
+static double find_remainder(const struct margin *m, double s)
+{
+    double sum = 2 * (fabs(m->c[m->terms - 1]) * s + fabs(m->c[m->terms - 2]));
+    for (int i = 2; i < m->terms; i++)
+        sum *= s;
+    return sum;
+}
+
+double margin_find_safe_step(const struct margin *m, double exit, double h)
+{
+    double to = exit >= 0 ? exit : h, remainder = find_remainder(m, to);
+    if (!(remainder > m->noise))
+        return -1;
+    double slope = margin_slope(m, to);
+    if (exit >= 0 && slope * slope > TANGENCY * m->bend * remainder)
+        to *= 0.9;
+    struct margin lowest = *m;
+    for (int i = m->terms - 2; i < m->terms; i++)
+        lowest.c[i] -= 2 * fabs(m->c[i]);
+    lowest.bend *= 3;
+    lowest.looks = 0;
+    double from = to / 4; /* before that, the remainder is negligible */
+    double at = margin_value(&lowest, from) > 0 ? margin_exit(&lowest, from, to) : -1;
+    return at >= 0 ? SAFE_SHARE * at : -1;
 }

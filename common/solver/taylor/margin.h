@@ -39,4 +39,9 @@ double margin_exit(struct margin *m, double from, double to);
 /* The same for a step from 0 to h, which may start at a slightly negative but rising margin. */
 double margin_next_exit(struct margin *m, double h);
 
+/* A truncated series may miss a short excursion beyond the level, such as the tip of a narrow
+ * pulse. Returns a shorter step if the margin comes within its truncation error of zero without a
+ * clear crossing, or else -1. `exit` is the result of the search over the step h. */
+double margin_find_safe_step(const struct margin *m, double exit, double h);
+
 #endif

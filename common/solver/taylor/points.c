@@ -176,15 +176,6 @@ struct sample {
     int component;
 };
 
-/* Of the way from where the step began: the next step would see it. */
-static double last_rounding(const struct ode_work *w, size_t k, const struct sample *r, int row)
-{
-    const double *f = w->equation.component[r->component].dz + LANES;
-    double rate = row == 0 ? r->state[1] : f[k], noise = w->errors[r->component].noise[k];
-    return UNIT * (2 * fabs(r->state[row]) +
-                   r->since * (2 * fabs(rate) + noise * (row == 0 ? r->since : 1)));
-}
-
 /* |z'| (row 0) or |z''| where a record is read, from the series of the step. */
 static double find_rate(const struct ode_work *w, size_t k, const struct sample *r, int row)
 {
@@ -193,6 +184,16 @@ static double find_rate(const struct ode_work *w, size_t k, const struct sample 
     for (size_t i = (size_t)w->equation.order; row == 1 && i > 0; i--)
         sum = sum * r->since + (double)i * dz[i * LANES];
     return fabs(row == 0 ? r->state[1] : sum);
+}
+
+/* The rounding error since the step began, which only the next step would record. A force that
+ * starts from 0 has no noise at the start, so its size at the record counts too. */
+static double last_rounding(const struct ode_work *w, size_t k, const struct sample *r, int row)
+{
+    const double *f = w->equation.component[r->component].dz + LANES;
+    double rate = find_greater(find_rate(w, k, r, row), row == 0 ? 0 : fabs(f[k]));
+    double noise = w->errors[r->component].noise[k] * (row == 0 ? r->since : 1);
+    return UNIT * (2 * fabs(r->state[row]) + r->since * (2 * rate + find_greater(noise, 4 * rate)));
 }
 
 static void put_quantity(struct ode_work *w, size_t quantity, size_t k, double value, double error)

@@ -17,7 +17,7 @@
 
 static int is_mark(const struct switch_rows *s)
 {
-    return s->kind == GRAPH_RISE || s->kind == GRAPH_FALL || s->kind == GRAPH_EDGE;
+    return s->kind >= GRAPH_RISE;
 }
 
 static double side_of(const struct switch_rows *s, size_t k, enum ending ending)
@@ -258,7 +258,7 @@ static uint32_t find_near(const struct ode_work *w, const struct switch_rows *s,
 /* The first change of a lane so far. */
 struct change {
     double at, side, rate;
-    size_t index;
+    size_t index; /* NONE: the step ends before a possible change */
 };
 
 /* At a zero a series ends by itself, or at a switch. */
@@ -286,6 +286,11 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
         struct margin m = margin_of(s, &limits, k, most, is_short ? 2 : s->terms);
         int leaves = l->leaves && l->surface == index; /* slowly, from 0 but for roundings */
         double at = leaves ? margin_exit(&m, MARGIN_SOON * most, most) : margin_next_exit(&m, most);
+        double safe = m.terms >= w->equation.order ? margin_find_safe_step(&m, at, most) : -1;
+        if (safe >= w->least[k]) {
+            first[k] = (struct change){.at = safe, .index = NONE};
+            continue;
+        }
         if (at < 0 || at >= first[k].at ||
             (s->kind == GRAPH_FALL && falls_to_zero(s, &limits, k, w->h[k])))
             continue;
@@ -297,12 +302,13 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
 static void end_step(struct ode_work *w, size_t k, const struct change *c)
 {
     struct lane *l = &w->lane[k];
-    const struct switch_rows *s = &w->equation.switches[c->index];
+    const struct switch_rows *s = c->index != NONE ? &w->equation.switches[c->index] : NULL;
     double t = w->equation.t[k], reach = SAFE * w->longest[k];
+    bool is_limit = s == NULL || is_mark(s);
     w->special |= 1u << k;
-    if (((c->at > reach || is_rough(w, k, s, c->at)) && w->ending[k] != ENDING_SHORT) ||
-        is_mark(s)) { /* within reach of the next step, or a mark */
-        w->h[k] = (t + (is_mark(s) ? 1 : 0.6) * c->at) - t;
+    /* Nothing switches, or the switch is within reach of the next step. */
+    if (is_limit || ((c->at > reach || is_rough(w, k, s, c->at)) && w->ending[k] != ENDING_SHORT)) {
+        w->h[k] = (t + (is_limit ? fmax(c->at, fmin(w->least[k], w->h[k])) : 0.6 * c->at)) - t;
         w->ending[k] = ENDING_SMOOTH;
         return;
     }
@@ -410,7 +416,8 @@ void switches_settle(struct ode_work *w, size_t k)
         move_jump(e->drive, k, a, b);
         e->local[0][k] = l->moved[c][0];
         e->local[1][k] = l->moved[c][1] + jump * l->late;
-        double rounding = 4 * UNIT * (fabs(w->equation.t[k]) + e->size[k] / fabs(l->rate));
+        double noise = 4 * e->size[k] + (s->noise != NULL ? s->noise[k] : 0);
+        double rounding = UNIT * (4 * fabs(w->equation.t[k]) + noise / fabs(l->rate));
         ode_work_add_error(e, k, 0, fabs(jump) * (rounding + 0.01 * fabs(l->late)));
     }
 }

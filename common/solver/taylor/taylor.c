@@ -82,7 +82,8 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
             least = smaller(
                 least, (find_log(all(STIFFEST)) - find_log(absolute(get(c->by_dz, g)))) * LOG_UNIT);
         vector step = smaller(power_of_2(least), get(h, g));
-        put(h, g, choose((force < INFINITY) & (get(e->size, g) <= TOO_LARGE), step, all(0)));
+        bits has_series = force + absolute(get(last, g)) < INFINITY;
+        put(h, g, choose(has_series & (get(e->size, g) <= TOO_LARGE), step, all(0)));
     }
 }
 

@@ -142,6 +142,7 @@ struct search {
     struct level_search monitor;
     tape_row first;
     uint32_t found;
+    uint32_t unclear; /* of these, the lanes on which `first` lies before a possible crossing */
 };
 
 /* The error of an event's condition on all lanes, with a margin for its growth during the step. */
@@ -181,14 +182,22 @@ static bool grazes(struct margin margin, double clearance, double step)
            margin_exit(&margin, 0, step) >= 0;
 }
 
+/* Returns whether this is the earliest end of the lane's step so far. */
+static bool note_end(struct search *s, size_t k, double at, bool is_unclear)
+{
+    if ((s->found & lane_bit(k)) != 0 && s->first[k] <= at)
+        return false;
+    s->found |= lane_bit(k);
+    s->unclear = (s->unclear & ~lane_bit(k)) | (is_unclear ? lane_bit(k) : 0);
+    s->first[k] = at;
+    return true;
+}
+
 static void note_crossing(struct system_work *w, struct search *s, size_t k, double at,
                           struct crossing crossing)
 {
-    if ((s->found & lane_bit(k)) != 0 && s->first[k] <= at)
-        return;
-    s->found |= lane_bit(k);
-    s->first[k] = at;
-    w->lane[k].crossing = crossing;
+    if (note_end(s, k, at, false))
+        w->lane[k].crossing = crossing;
 }
 
 /* Returns where the lane leaves the monitor's side, or -1. */
@@ -229,7 +238,11 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
 {
     struct margin margin = make_margin(w, &w->program.monitor[index], s, k);
     double at = find_exit(w, index, &margin, k);
-    if (at >= 0)
+    bool is_truncated = margin.terms >= w->program.order;
+    double safe = is_truncated ? margin_find_safe_step(&margin, at, w->step[k]) : -1;
+    if (safe * fabs(w->program.unit[k]) >= round_min_step(w, k))
+        note_end(s, k, safe, true);
+    else if (at >= 0)
         note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend);
     else if (grazes(margin, s->monitor.clearance[k], w->step[k]))
         w->grazed |= lane_bit(k);
@@ -310,7 +323,8 @@ void crossings_find(struct system_work *w)
             search_monitor(w, i, upper, &s);
     }
     FOR_LANES (k, s.found) {
-        bool is_mark = w->program.monitor[w->lane[k].crossing.monitor].side == NULL;
+        bool is_mark = (s.unclear & lane_bit(k)) != 0 ||
+                       w->program.monitor[w->lane[k].crossing.monitor].side == NULL;
         double min = round_min_step(w, k) / fabs(w->program.unit[k]);
         if (is_mark && (w->stepping_implicitly & lane_bit(k)) != 0)
             implicit_shorten(w, k, s.first[k]); /* its nodes may have missed a pulse */

@@ -68,12 +68,13 @@ static bits refine_root(const vector *c, int degree, vector *root_at, vector *sl
 }
 
 /* Returns the lanes of one vector that need the scalar search. */
-static uint32_t locate_roots(const vector *c, int degree, size_t at, struct level_search *search)
+static uint32_t locate_roots(const vector *c, int degree, vector clearance, size_t at,
+                             struct level_search *search)
 {
     vector b[TAPE_ORDER_MOST + 1], slope, bend = all(0);
     assert(degree > 0 && degree <= TAPE_ORDER_MOST);
     convert_to_bernstein(c, degree, b);
-    struct sign_changes signs = count_changes(b, degree, load(search->clearance, at));
+    struct sign_changes signs = count_changes(b, degree, clearance);
     if (find_lanes(signs.is_single) == 0)
         return find_lanes(~signs.is_clear);
     bits is_located = signs.is_single & refine_root(c, degree, &signs.guess, &slope);
@@ -98,12 +99,14 @@ static void search_level(const struct system_work *w, const struct function *f, 
             c[k] = load(f->series, (size_t)k * w->lanes + at) * power;
             least += smaller(c[k], all(0));
         }
-        uint32_t near =
-            find_lanes((least <= load(search->clearance, at)) & (load(search->sign, at) != 0));
+        vector clearance = load(search->clearance, at);
+        if (f->terms >= w->program.order) /* see margin_find_safe_step */
+            clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
+        uint32_t near = find_lanes((least <= clearance) & (load(search->sign, at) != 0));
         near &= lanes >> at;
         if (near == 0)
             continue;
-        search->undecided |= (near & locate_roots(c, f->terms - 1, at, search)) << at;
+        search->undecided |= (near & locate_roots(c, f->terms - 1, clearance, at, search)) << at;
         search->located &= ~((VECTOR_LANES & ~near) << at);
     }
 }

@@ -397,7 +397,10 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
     write_series(w, k, c, f->series, f->terms);
     if (error == 0)
         return 0;
-    error /= (is_mark ? 1e-6 : s->tolerance) * size + (isfinite(noise) ? 4 * noise : 0);
+    /* The polynomial of a mark must also resolve the distance to its level (margin.c). */
+    double allowed =
+        is_mark ? find_lesser(1e-6 * size, 0.1 + 1e-4 * fabs(f->series[k])) : s->tolerance * size;
+    error /= allowed + (isfinite(noise) ? 4 * noise : 0);
     return isnan(error) ? INFINITY : error;
 }
 

@@ -261,6 +261,23 @@ static bool rescale_states(struct system_work *w, size_t k)
     return true;
 }
 
+/* Sensitivities overflow in a long chaotic run, where the states stay finite. They are then set to
+ * zero and all later errors are infinite, so that the other outputs keep their values. Returns
+ * false if the system itself overflows. */
+static bool drop_auxiliary_states(struct system_work *w, size_t k)
+{
+    const struct model_state *state = w->system->model->state;
+    for (size_t i = 0; i < w->state_count; i++)
+        if (!state[i].is_auxiliary && !(fabs(w->program.state[i][k]) < STATE_HUGE))
+            return false;
+    for (size_t i = 0; i < w->state_count; i++)
+        if (state[i].is_auxiliary)
+            w->program.state[i][k] = row_of(w, w->peak, i)[k] = row_of(w, w->local, i)[k] = 0;
+    w->unreliable |= lane_bit(k);
+    w->untracked |= lane_bit(k);
+    return true;
+}
+
 /* Extrapolates the progress of the last PROJECTION_STEPS steps. */
 static bool needs_too_many_steps(struct system_work *w, size_t k)
 {
@@ -312,12 +329,16 @@ void round_run(struct system_work *w)
     uint32_t rejected = find_rejected(w), stuck = find_stuck(w, undefined);
     uint32_t accepted = w->live & ~(rejected | stuck);
     uint32_t overflowed = w->step_kernel->accept(w, accepted);
+    FOR_LANES (k, w->standing & accepted)
+        w->step_limit[k] /= 4; /* only a step that has moved may relax it */
     accept_tangents(w, accepted);
     FOR_LANES (k, w->crosses & accepted)
         jump_measure(w, k);
     uint32_t complete = dense_show(w, accepted);
 
-    changed = rejected;
+    changed = rejected | overflowed;
+    FOR_LANES (k, overflowed)
+        overflowed &= drop_auxiliary_states(w, k) ? ~lane_bit(k) : overflowed;
     FOR_LANES (k, rejected & ~stuck)
         restore_lane(w, k);
     FOR_LANES (k, stuck)
