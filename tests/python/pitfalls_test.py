@@ -78,6 +78,28 @@ class Pitfalls(unittest.TestCase):
         self.assertAlmostEqual(chart["mu"].item(), 0.226727, 5)
         self.assertEqual(said, [])
 
+    def test_a_periodic_function_as_a_force(self):
+        job = {"w": np.sin, "period": "2*pi", "start": [0, 0], "t": 50, "k": [2]}
+        for ddz in ("-k*z + w", "-k*z + w + 1e-99*z^3"):
+            chart, _ = solve(ddz=ddz, output={"x": "z(3*period)"}, **job)
+            self.assert_covers(chart, "x", 0, "-0.706350972472207")
+
+    def test_a_derivative_that_overflows_spares_the_other_outputs(self):
+        lorenz = ["x' = 10*(y - x)", "y' = x*(r - z) - y", "z' = x*y - 8/3*z"]
+        output = {"early": "diff(x(1), r)", "late": "diff(x(900), r)", "level": "mean(z)"}
+        chart, _ = solve(lorenz, start={"x": 1, "y": 1, "z": 1}, t=900, r=[28], output=output)
+        self.assertEqual(chart.status.item(), LIMITED)
+        self.assertLess(chart.error["early"].item(), 1e-9)
+        self.assertEqual(chart.error["late"].item(), np.inf)
+        self.assertAlmostEqual(chart["level"].item(), 23.55, delta=0.3)
+
+    def test_rounding_of_a_force_that_starts_from_zero(self):
+        equation = "x'' = -(0.818691 + p*cos(0.861739*t))*x + (-0.526308)*sin(0.770243*t)^3"
+        job = {"start": {"x": 0, "x'": 0}, "tolerance": 1e-5, "output": {"v": "x'", "m": "max(x)"}}
+        t = [0, 0.03260539896674554, 0.06521079793349108, 0.0978161969002366, 0.22823779276721876]
+        chart, _ = solve(equation, t=t, p=[0.7755258771005702, 1.4867387735613158], **job)
+        self.assert_covers(chart, "v", 3, "-0.000005491157030790505016987")
+
     def test_times_as_expressions(self):
         chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
         for index in range(2):

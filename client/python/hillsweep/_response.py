@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from hillsweep._convert import is_array, is_function, to_dict, to_json
+from hillsweep._core import JobError
 from hillsweep._drive import sample_drive, to_drive
 from hillsweep._errors import job_error
 from hillsweep._source import Source
@@ -90,12 +91,30 @@ class ResponseWriter(Writer):
             job["grid"]["Pi"] = [1]  # a parameter in plans of 0.2.0, so not a spelling of pi
         return job
 
+    def _can_repeat_table(self, period: float) -> bool:
+        """Whether the library repeats a table: it does if w multiplies z in Hill's equation."""
+        if "ddz" not in self.z or self.z.get("t", [0]) == [0]:
+            return True
+        table = {"t": [0, period], "w": [0, 0]}
+        w = {"table": table, "interpolation": "linear", "period": period}
+        job = self._declare_parameters()
+        job |= {"w": w, "z": job["z"] | {"t": [0, period]}, "output": ["z"]}
+        try:
+            self._find_parameters(job)
+        except JobError as e:
+            return bool(e.path != "w.period")
+        return True
+
     def _sample_drive(self) -> None:
         period = self.w.get("period", self.z.get("period"))
         if isinstance(period, str) and period == "find":
             text = "the period of a function cannot be found"
             raise job_error("period", text, "pass it as a number, or write w as a formula")
         shortest, longest = (0.0, 0.0) if period is None else self._evaluate("period", period)
+        if shortest > 0 and "period" in self.w and not self._can_repeat_table(longest):
+            # The function is sampled over all times instead, and outputs can still use the name.
+            self.let.setdefault("period", self.w.pop("period"))
+            period, shortest, longest = None, 0.0, 0.0
         if "t" in self.w:
             first, last = self._find_range("w.t", self.w.pop("t"))
         else:
