@@ -2,14 +2,14 @@
 #include "common/numeric/polynomial.h"
 
 #include "common/base/extremes.h"
+#include "common/numeric/root.h"
 #include <assert.h>
 #include <float.h>
 #include <math.h>
 
 #define TERMS_MAX (POLYNOMIAL_DEGREE_MAX + 1)
 /* Intervals shorter than 2^-DEPTH_MAX are not subdivided. */
-#define DEPTH_MAX      52
-#define ITERATIONS_MAX 200
+#define DEPTH_MAX 52
 
 double polynomial_value(const double *c, int degree, double s)
 {
@@ -62,13 +62,16 @@ void polynomial_range(const double *c, int degree, double *low, double *high)
     }
 }
 
-struct tangent {
-    double value, slope;
+struct polynomial {
+    const double *c;
+    int degree;
 };
 
 /* Horner's rule in s^2 on the even and the odd terms, which halves the chain of operations. */
-static inline struct tangent evaluate_tangent(const double *c, int degree, double s)
+static inline struct root_tangent evaluate_tangent(const void *polynomial, double s)
 {
+    const double *c = ((const struct polynomial *)polynomial)->c;
+    const int degree = ((const struct polynomial *)polynomial)->degree;
     const double square = s * s;
     int k = degree - degree % 2;
     double even = c[k], odd = k < degree ? c[degree] : 0, even_slope = 0, odd_slope = 0;
@@ -78,40 +81,19 @@ static inline struct tangent evaluate_tangent(const double *c, int degree, doubl
         even = even * square + c[k];
         odd = odd * square + c[k + 1];
     }
-    return (struct tangent){even + s * odd, odd + 2 * s * (even_slope + s * odd_slope)};
+    return (struct root_tangent){even + s * odd, odd + 2 * s * (even_slope + s * odd_slope)};
 }
 
 double polynomial_solve(const double *c, int degree, double low, double high)
 {
-    const double at_low = low == 0 ? c[0] : evaluate_tangent(c, degree, low).value;
-    const double at_high = evaluate_tangent(c, degree, high).value;
+    const struct polynomial p = {c, degree};
+    const double at_low = low == 0 ? c[0] : evaluate_tangent(&p, low).value;
+    const double at_high = evaluate_tangent(&p, high).value;
     if ((at_low > 0) == (at_high > 0) || at_low == 0 || at_high == 0)
         return fabs(at_low) <= fabs(at_high) ? low : high;
-    double s = low + (high - low) * (at_low / (at_low - at_high)), last_move = high - low;
-    bool was_newton = false;
-    for (int i = 0; i < ITERATIONS_MAX && high - low > DBL_EPSILON * high; i++) {
-        const struct tangent p = evaluate_tangent(c, degree, s);
-        if (p.value == 0)
-            break;
-        if ((p.value > 0) == (at_low > 0))
-            low = s;
-        else
-            high = s;
-        /* Bisection takes over if Newton's method leaves the bracket or converges slowly. */
-        const double newton = s - p.value / p.slope, ratio = fabs(newton - s) / last_move;
-        const bool is_newton = newton >= low && newton <= high && ratio <= 0.5;
-        const double next = is_newton ? newton : 0.5 * (low + high);
-        last_move = fabs(next - s);
-        s = next;
-        /* Convergence is quadratic, so the next correction would be about ratio^2 times this one.
-         */
-        const double expected =
-            was_newton && last_move < 0x1p-20 ? last_move * ratio * ratio : last_move;
-        if (is_newton && expected <= 0x1p-56 * s)
-            break;
-        was_newton = is_newton;
-    }
-    return s;
+    const double secant = low + (high - low) * (at_low / (at_low - at_high));
+    return root_refine(evaluate_tangent, &p, (struct root_bracket){low, high, at_high > 0}, secant,
+                       0);
 }
 
 /* ---- isolation ---- */

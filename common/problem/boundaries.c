@@ -3,6 +3,7 @@
 
 #include "common/job/convert.h"
 #include "common/json/json.h"
+#include "common/numeric/root.h"
 #include "common/solver/drive/period_find.h"
 #include "common/problem/problem.h"
 #include "common/solver/method/parameter.h"
@@ -97,20 +98,23 @@ static double take_one(const struct parameter *p, double value)
     return *parameter_take(p, &value, 1, &room);
 }
 
+struct inversion {
+    const struct parameter *parameter;
+    double a;
+};
+
+static double find_shortfall(const void *inversion, double value)
+{
+    const struct inversion *i = inversion;
+    return i->a - take_one(i->parameter, value);
+}
+
 /* The value between low and high for which the equation takes a; it grows or falls all the way. */
 static double invert_parameter(const struct parameter *p, double low, double high, double a)
 {
-    bool grows = take_one(p, high) > take_one(p, low);
-    for (int i = 0; i < 200; i++) {
-        double middle = 0.5 * low + 0.5 * high;
-        if (middle == low || middle == high)
-            break;
-        if ((take_one(p, middle) < a) == grows)
-            low = middle;
-        else
-            high = middle;
-    }
-    return 0.5 * low + 0.5 * high;
+    const struct root_bracket b = {low, high, !(take_one(p, high) > take_one(p, low))};
+    return root_middle(
+        root_bisect(find_shortfall, &(struct inversion){p, a}, b, 0x1p-200 * (high - low)));
 }
 
 /* Whether the equation takes the more (or the less) the larger the axis's value is. */

@@ -1,10 +1,10 @@
 /* Chebyshev series on a piece of time: values, turns, crossings. */
 #include "common/solver/course/internal.h"
 
+#include "common/numeric/root.h"
 #include <math.h>
 
 #define SMALLEST    0x1p-20 /* half an interval whose turns differ by roundings alone */
-#define STEPS       60
 #define SCALE       0x1p-64
 #define ROUNDINGS   0x1p-50 /* of the terms */
 #define NOISE_SHARE 0.01    /* of the error */
@@ -48,27 +48,27 @@ static double derive_series(const double *c, int n, double *d)
     return bound;
 }
 
-/* The zero of the series between two places at which it has different signs: Newton's method, kept
- * between them. */
+/* A series of n terms less a level, and the series of its derivative. */
+struct difference {
+    const double *c, *slope;
+    int n;
+    double level;
+};
+
+static struct root_tangent evaluate_tangent(const void *difference, double x)
+{
+    const struct difference *d = difference;
+    return (struct root_tangent){eval_series(d->c, d->n, x) - d->level,
+                                 eval_series(d->slope, d->n - 1, x)};
+}
+
+/* Returns where the series crosses the level between two places. */
 static double close_in(const double *c, const double *slope, int n, double level, double from,
                        double to, int rises)
 {
-    double x = 0.5 * (from + to);
-    for (int i = 0; i < STEPS && to - from > 0x1p-53; i++) {
-        double f = eval_series(c, n, x) - level;
-        if (f == 0)
-            break;
-        if ((f > 0) == rises)
-            to = x;
-        else
-            from = x;
-        double next = x - f / eval_series(slope, n - 1, x);
-        next = next > from && next < to ? next : 0.5 * (from + to);
-        if (fabs(next - x) <= 0x1p-53)
-            break;
-        x = next;
-    }
-    return x;
+    const struct root_bracket b = {from, to, rises};
+    return root_refine(evaluate_tangent, &(struct difference){c, slope, n, level}, b,
+                       root_middle(b), 1);
 }
 
 /* The derivative of a piece and its own, with bounds of the next ones. */

@@ -6,6 +6,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/search.h"
+#include "common/numeric/root.h"
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
@@ -100,18 +101,9 @@ struct zeros {
     int count;
 };
 
-/* The zero of a function that goes one way. */
-static double close_in(const struct series *s, double from, double to)
+static double evaluate_series(const void *series, double x)
 {
-    int rises = value_of(s, to) > value_of(s, from);
-    for (int i = 0; i < 60 && to - from > 0x1p-53; i++) {
-        double x = from + (to - from) / 2;
-        if ((value_of(s, x) > 0) == rises)
-            to = x;
-        else
-            from = x;
-    }
-    return from + (to - from) / 2;
+    return value_of(series, x);
 }
 
 static void find_zeros(struct zeros *z, double from, double to)
@@ -130,7 +122,8 @@ static void find_zeros(struct zeros *z, double from, double to)
     }
     double first = value_of(z->value, from), last = value_of(z->value, to);
     if ((first < 0) != (last < 0))
-        z->x[z->count++] = close_in(z->value, from, to);
+        z->x[z->count++] = root_middle(root_bisect(
+            evaluate_series, z->value, (struct root_bracket){from, to, last > first}, 0x1p-53));
 }
 
 static struct zeros zeros_of(const struct series *value, const struct series *slope)

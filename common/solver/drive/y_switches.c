@@ -2,6 +2,7 @@
 #include "common/solver/drive/y_switches.h"
 
 #include "common/base/buf.h"
+#include "common/numeric/root.h"
 #include "common/solver/drive/curve.h"
 #include "common/solver/drive/peak.h"
 #include <float.h>
@@ -81,20 +82,24 @@ void y_switches_start(struct y_switches *s, const double *in)
         s->list[i].cell = find_cell(&s->list[i].at, expr_eval(s->list[i].at.argument, in));
 }
 
+struct difference {
+    const double *coef;
+    int n;
+    double level;
+};
+
+static double evaluate_difference(const void *difference, double x)
+{
+    const struct difference *d = difference;
+    return legendre_eval(d->coef, d->n, 2 * x - 1) - d->level;
+}
+
 /* The zero of series - level between two places, of which the first is on the old side. */
 static double find_zero(const double *coef, int n, double level, double from, double to)
 {
-    int rises = legendre_eval(coef, n, 2 * to - 1) > level;
-    for (int i = 0; i < 60; i++) {
-        double x = from + (to - from) / 2;
-        if (!(x > from && x < to))
-            break;
-        if ((legendre_eval(coef, n, 2 * x - 1) > level) == rises)
-            to = x;
-        else
-            from = x;
-    }
-    return to;
+    const struct difference d = {coef, n, level};
+    const struct root_bracket b = {from, to, evaluate_difference(&d, to) > 0};
+    return root_bisect(evaluate_difference, &d, b, 0x1p-60 * (to - from)).high;
 }
 
 /* A share of the step like the place. One that only touches its level has no slope, and is cut off

@@ -12,6 +12,7 @@
  * passed between these, are left to explicit steps, and so are reductions, which want a series. */
 #include "common/simd/elementary.h"
 #include "common/base/arena.h"
+#include "common/numeric/root.h"
 #include "common/solver/taylor/internal.h"
 
 #include "common/base/buf.h"
@@ -73,6 +74,11 @@ static double lagrange_at(const struct rule *r, int j, double x)
     return product;
 }
 
+static double negate_radau(const void *stages, double x)
+{
+    return -radau_at(*(const int *)stages, x);
+}
+
 static void fill_rule(struct rule *r, int n, const struct gauss *g)
 {
     enum { CELLS = 1000 };
@@ -82,11 +88,8 @@ static void fill_rule(struct rule *r, int n, const struct gauss *g)
         int rises = radau_at(n, from) < 0;
         if ((radau_at(n, to) < 0) == rises)
             continue;
-        for (int k = 0; k < 60; k++) {
-            double y = 0.5 * (from + to);
-            *((radau_at(n, y) < 0) == rises ? &from : &to) = y;
-        }
-        r->x[found++] = 0.5 + 0.25 * (from + to);
+        const struct root_bracket cell = {from, to, !rises};
+        r->x[found++] = 0.5 + 0.5 * root_middle(root_bisect(negate_radau, &n, cell, 0));
     }
     r->x[found] = 1;
     r->n = n;
