@@ -6,6 +6,7 @@
 #include "common/outputs/point_status.h"
 #include "common/protocol/wire.h"
 
+#include "common/simd/isa.h"
 #include <string.h>
 #if defined(__x86_64__)
 #include <immintrin.h>
@@ -181,7 +182,7 @@ copy_by_avx2(unsigned char *to, const unsigned char *from, size_t n, size_t elem
 static bool copy_elements(unsigned char *to, const unsigned char *from, size_t n, size_t element)
 {
 #if defined(__x86_64__)
-    if (element > 1 && __builtin_cpu_supports("avx2"))
+    if (element > 1 && isa_default() != ISA_PORTABLE)
         return copy_by_avx2(to, from, n, element);
 #endif
     return copy_portably(to, from, n, element);
