@@ -55,13 +55,10 @@ static int refuse_pole(const struct curve *c, struct err *err)
 static int sample_function(struct builder *b, struct function *f, double from, double to,
                            struct curve *c, struct err *err)
 {
-    struct curve_span span = {from,
-                              to,
-                              b->breaks.t,
-                              b->breaks.count,
-                              b->spec->y_count > 0 && function_shows_all(f->expr),
-                              b->spec->times,
-                              b->spec->time_count};
+    bool has_all_stops =
+        expr_is_constant(f->expr) || (b->spec->y_count > 0 && function_shows_all(f->expr));
+    struct curve_span span = {
+        from, to, b->breaks.t, b->breaks.count, has_all_stops, b->spec->times, b->spec->time_count};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
         return -1;
     breaks_blur(&b->breaks, c);
@@ -127,7 +124,8 @@ static int integrate_y(struct builder *b, struct err *err)
                                   .start = {spec->y_start[0], spec->y_start[1]},
                                   .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
                                   .stops = b->breaks.t,
-                                  .stop_count = b->breaks.count};
+                                  .stop_count = b->breaks.count,
+                                  .is_constant = expr_is_constant(f.expr)};
     if (rc == 0)
         rc = y_solution_build(&b->solution, &equation, err);
     curve_fini(&shape);

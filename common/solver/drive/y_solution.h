@@ -26,6 +26,7 @@ struct y_equation {
     double start_error[2];
     const double *stops; /* jumps and kinks of f; see curve_build */
     size_t stop_count;
+    int is_constant; /* f, which then has no narrow peaks to search for */
 };
 
 /* Fills *s, which is zero; to be ended by y_solution_fini in any case. Returns -1 with err set. */
