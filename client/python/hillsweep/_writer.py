@@ -88,10 +88,12 @@ class Writer(abc.ABC):
 
     def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
-        used, unread = self._find_used(), dict(given)
-        while names := sorted(used & unread.keys()):
+        used = self._find_used()
+        converted: dict[str, Any] = {}
+        while names := sorted(used & (given.keys() - converted.keys())):
             for name in names:
-                used.update(find_names(to_values(name, unread.pop(name))))
+                converted[name] = to_values(name, given[name])
+                used.update(find_names(converted[name]))
         for name, value in given.items():
             if name not in used and name in options:
                 self.source.options[name] = value
@@ -100,7 +102,7 @@ class Writer(abc.ABC):
                     raise self._refuse_keyword(name, options, sorted(used - given.keys()))
             elif isinstance(value, Mapping) or is_array(value):
                 _hints.warn_if_range(name, value)
-                self.grid[name] = to_values(name, value)
+                self.grid[name] = converted[name]
                 self.let.pop(name, None)
             else:
                 self.let[name] = value
