@@ -76,7 +76,9 @@ void chebyshev_from_powers(const double *c, int n, double *t)
 /* Clenshaw's recurrence on polynomials: b_k = t_k + 2 x b_{k+1} - b_{k+2} has degree n - k. */
 void chebyshev_to_powers(const double *t, int n, double *c)
 {
-    double room[3][CHEBYSHEV_MAX + 1] = {0}, *b = room[0], *b1 = room[1], *b2 = room[2];
+    double room[3][CHEBYSHEV_MAX + 1], *b = room[0], *b1 = room[1], *b2 = room[2];
+    for (int i = 0; i <= n; i++)
+        b[i] = b1[i] = b2[i] = 0;
     for (int k = n; k >= 0; k--) {
         double twice = k > 0 ? 2 : 1, *last = b2;
         b[0] = t[k] - b2[0];

@@ -147,10 +147,50 @@ static inline void horner_each(const double *coef, const struct part *part,
             m[e].v[g + k] = sum[e][k];
 }
 
+typedef double entries __attribute__((vector_size(4 * sizeof(double)), aligned(8)));
+
+/* As horner_each, with the same bits, for a single point: the vector holds its four entries. */
+static void horner_single(const double *coef, const struct part *part, const double *weight,
+                          double x, struct lanes *m)
+{
+    entries sum = {0};
+    for (int i = part->na; i >= 0; i--) {
+        int top = part->degree - i < part->nq ? part->degree - i : part->nq;
+        const double *c = coef + (size_t)top * part->width + 4 * (size_t)i;
+        entries row = *(const entries *)(const void *)c * weight[(size_t)top * LANES];
+        for (int j = top; j-- > 0;) {
+            c -= part->width;
+            row = row + *(const entries *)(const void *)c * weight[(size_t)j * LANES];
+        }
+        sum = sum * x + row;
+    }
+    for (int e = 0; e < 4; e++)
+        m[e].v[0] = m[e].v[1] = all(1) * sum[e];
+}
+
+/* One point does not keep the coefficients in the cache, and reads them backwards. */
+static void propagate_single(const struct parts *p, const double *weight, double x, double *matrix)
+{
+    enum { AHEAD = 3, LINE = 8 };
+    for (size_t n = 0, fetched = 0; n < p->count; n++) {
+        for (; fetched <= n + AHEAD && fetched < p->count; fetched++) {
+            const struct part *part = &p->part[fetched];
+            for (size_t i = 0; i < part->width * (size_t)(part->nq + 1); i += LINE)
+                __builtin_prefetch(p->coef + part->coef + i);
+        }
+        horner_single(p->coef + p->part[n].coef, &p->part[n], weight, x,
+                      lanes_out(matrix + n * 4 * LANES));
+    }
+}
+
 static void propagate_each(const struct parts *p, const double *weight, const double *x,
                            size_t lanes, double *matrix)
 {
     int groups = groups_of(lanes);
+    if (lanes == 1) {
+        propagate_single(p, weight, x[0], matrix);
+        return;
+    }
     for (size_t n = 0; n < p->count; n++)
         for (int g = 0; g < groups; g += 2)
             horner_each(p->coef + p->part[n].coef, &p->part[n], lanes_in(weight), lanes_in(x),

@@ -8,9 +8,10 @@
 
 #define FINEST 0x1p-57 /* what rounding leaves of an entry of a part */
 
-/* Of the tolerance, for each part. Dense output has short steps, and looser error bounds. */
+/* Of the tolerance, for each part. Dense output has short steps, on which half a degree gains a
+ * factor of 30, and looser error bounds. Its fine level costs as much as thousands of points. */
 #define SHARE       3e-4
-#define DENSE_SHARE 3e-5
+#define DENSE_SHARE 1e-6
 
 /* The coarse level has much less than the tolerance for each part, because an error made on the way
  * can grow faster than the solution does; the fine one has what rounding leaves. */
