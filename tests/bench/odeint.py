@@ -9,21 +9,36 @@
 The first run installs the peers. A tool that is not installed is reported and skipped.
 
 Each tool runs in a process of its own, on one core; times are processor time. "first" is the first
-call, with any compilation. Each method runs at its loosest setting whose true error is at most GOAL,
+call for one point, with any compilation. hillsweep gets a new process for each case; the peers reuse
+what they have compiled. Each method runs at its loosest setting whose true error is at most GOAL,
 relative to max|z| of the trajectory, at a fixed random sample of the points. The time for 10,000
-points is the least of several runs, or is extrapolated from the sample (~)."""
+points is the least of several runs, or is extrapolated from the sample (~). The last lines compare
+these times with the goals."""
 
 import importlib
+import multiprocessing
 import os
-import subprocess
 import sys
 import time
 import warnings
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 GOAL = 1e-6
 DRIVES, FORCES = ("linear", "spline"), ("z", "sin")
-TOOLS = ("hillsweep", "scipy", "cyrk", "numbalsoda", "jitcode", "diffrax", "heyoka", "numba")
+TOOLS = ("hillsweep", "numba", "scipy", "cyrk", "numbalsoda", "jitcode", "diffrax", "heyoka")
+sys.path.insert(0, str(Path(__file__).parent / "peers"))
+
+
+class Row(NamedTuple):
+    force: str
+    drive: str
+    tool: str
+    label: str
+    first: float
+    seconds: float
+    error: float
 
 
 def measure(method, sweep):
@@ -40,32 +55,61 @@ def measure(method, sweep):
         error = sweep.find_error(z if method.points else z.reshape(sweep.q.size, -1)[sweep.sample])
         if error <= GOAL:
             break
+    del z
     scale = sweep.q.size / method.points if method.points else 1
-    if spent * scale < 2:
-        points, spent, scale = slice(None), spent * scale, 1
-    rounds = 7 if spent < 0.15 else 2 if spent < 2 else 0
-    spent = min([run(setting, points)[0] for _ in range(rounds)] or [spent])
-    return setting, error, spent * scale, scale > 1
+    times = [spent]
+    if scale > 1 and spent * scale < 0.3:
+        points, scale, times = slice(None), 1, []
+    while len(times) < 15 and sum(times) < 0.3:
+        times.append(run(setting, points)[0])
+    return setting, error, min(times) * scale, scale > 1
 
 
-def report(tool, drive, force):
-    sys.path.insert(0, str(Path(__file__).parent / "peers"))
-    tools = importlib.import_module("odeint_tools")
-    sweep = tools.Sweep(drive, force)
+def time_tool(tool, sweeps):
+    """Prints and returns a row for each method and sweep."""
+    warnings.simplefilter("ignore")
     try:
         importlib.import_module({"cyrk": "CyRK"}.get(tool, tool))
     except ImportError:
-        print(f"{force:4}{drive:7}{tool:11}not installed", flush=True)
-        return
-    start = time.process_time()
-    for method in getattr(tools, f"by_{tool}")(sweep):
-        method.solve(sweep.q[:1], sweep.a[:1], method.settings[0])
-        first = time.process_time() - start
-        setting, error, spent, is_extrapolated = measure(method, sweep)
-        total = f"{'~' * is_extrapolated}{spent:.3g}"
-        print(f"{force:4}{drive:7}{tool:11}{method.label:30} first {first:6.3f} s   10,000 points "
-              f"{total:>7} s   at {setting:<8.2g} error {error:.0e}", flush=True)
+        print(f"{tool} is not installed", flush=True)
+        return []
+    rows = []
+    for (force, drive), sweep in sweeps.items():
         start = time.process_time()
+        for method in getattr(sys.modules["odeint_tools"], f"by_{tool}")(sweep):
+            method.solve(sweep.q[:1], sweep.a[:1], method.settings[0])
+            first = time.process_time() - start
+            setting, error, spent, is_extrapolated = measure(method, sweep)
+            total = f"{'~' * is_extrapolated}{spent:.3g}"
+            print(f"{force:4}{drive:7}{tool:11}{method.label:30} first {first:6.3f} s   10,000 points "
+                  f"{total:>7} s   at {setting:<8.2g} error {error:.0e}", flush=True)
+            rows.append(Row(force, drive, tool, method.label, first, spent, error))
+            start = time.process_time()
+    return rows
+
+
+def compare(rows, force, drive):
+    """Prints the goals of one case for which both sides were measured."""
+    rows = [r for r in rows if (r.force, r.drive) == (force, drive)]
+    ours = {r.label: r for r in rows if r.tool == "hillsweep"}
+    accurate = [r for r in rows if r.error <= GOAL]
+    libraries = [r for r in accurate if r.tool not in ("hillsweep", "numba")]
+    goals = [("one call", libraries, 0.5 if force == "z" else 1)]
+    if force == "z":
+        is_linear = drive == "linear"
+        compiled = [r for r in accurate if r.tool == "cyrk" and r.label.startswith("compiled")]
+        goals += [("one call", [r for r in accurate if r.tool == "numba"], 1),
+                  ("loop, unchanged", compiled, 1 if is_linear else 3),
+                  ("loop, unchanged", [r for r in rows if r.label.startswith("odeint loop")], 0.01 if is_linear else 0.04)]
+    for label, peers, limit in goals:
+        if ours and peers:
+            peer = min(peers, key=lambda r: r.seconds)
+            ratio = ours[label].seconds / peer.seconds
+            verdict = "met" if ratio <= limit and ours[label].error <= GOAL else "MISSED"
+            print(f"{force:4}{drive:7}{label:16}{ratio:7.3g} times {peer.tool:8} (goal {limit:g}): {verdict}")
+    if ours:
+        first = max(r.first for r in ours.values())
+        print(f"{force:4}{drive:7}{'first call':16}{1e3 * first:7.0f} ms (goal 50): {'met' if first < 0.05 else 'MISSED'}")
 
 
 def main(words):
@@ -77,15 +121,17 @@ def main(words):
     if unknown := set(words) - {*TOOLS, *DRIVES, *FORCES}:
         sys.exit(f"unknown argument {min(unknown)}\n\n{__doc__}")
     forces, drives, tools = ([x for x in xs if x in words] or xs for xs in (FORCES, DRIVES, TOOLS))
-    for force in forces:
-        for drive in drives:
-            for tool in tools:
-                subprocess.run([sys.executable, __file__, "--one", tool, drive, force], check=False)
+    make_sweep = importlib.import_module("odeint_tools").Sweep
+    sweeps = {(force, drive): make_sweep(drive, force) for force in forces for drive in drives}
+    rows = []
+    for tool in tools:
+        for cases in [{case: sweeps[case]} for case in sweeps] if tool == "hillsweep" else [sweeps]:
+            with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
+                rows += process.submit(time_tool, tool, cases).result()
+    print()
+    for case in sweeps:
+        compare(rows, *case)
 
 
 if __name__ == "__main__":
-    warnings.simplefilter("ignore")
-    if sys.argv[1:2] == ["--one"]:
-        report(*sys.argv[2:])
-    else:
-        main(sys.argv[1:])
+    main(sys.argv[1:])

@@ -88,6 +88,7 @@ def by_hillsweep(sweep):
     import hillsweep as hs
 
     fun = sweep.make_function()
+    tolerances = TOLERANCES if sweep.has_sine else [1e-1, 1e-2, 1e-3, *TOLERANCES]
 
     def one_call(q, a, tol):
         q, a = (QS, AS) if q.size > 1 else (q, a)
@@ -100,14 +101,11 @@ def by_hillsweep(sweep):
         y, _ = hs.odeint(fun, [1, 0], T, (hs.axis(a), hs.axis(q)), full_output=True, rtol=tol, atol=tol, threads=1)
         return y[..., 0].swapaxes(0, 1)
 
-    def one_point(q, a, tol):
-        return hs.odeint(fun, [1, 0], T, (a, q), full_output=True, rtol=tol, atol=tol)[0][:, 0]
-
-    yield Method("loop", loop(one_point), TOLERANCES[::2], 200)
     yield Method("loop, unchanged", loop(lambda q, a, _: hs.odeint(fun, [1, 0], T, args=(a, q))[:, 0]), [1.49e-8], 200)
-    yield Method("one call", one_call, TOLERANCES[::2], 0)
-    yield Method("one call, a before q", transposed, TOLERANCES[::2], 0)
-    yield Method("one call, default tolerance", one_call, [1.49e-8], 0)
+    yield Method("one call", one_call, tolerances, 0)
+    yield Method("one call, a before q", transposed, tolerances, 0)
+    if not sweep.has_sine:
+        yield Method("one call, default tolerance", one_call, [1.49e-8], 0)
 
 
 def by_scipy(sweep):
@@ -125,20 +123,13 @@ def by_scipy(sweep):
         yield Method("stacked, DOP853", functools.partial(stacked, method="DOP853"), TOLERANCES[6:], 0)
 
 
-def by_cyrk(sweep):
+@functools.cache
+def compile_cyrk_loop():
     import numba
-    from CyRK import nb_diffeq_addr, nbsolve2_ivp, pysolve_ivp
-
-    w, f = sweep.compile_parts()
-
-    def rhs(dy, t, y, p):
-        dy[0] = y[1]
-        dy[1] = -(p[0] + p[1] * w(t)) * f(y[0])
-
-    address = nb_diffeq_addr(rhs)
+    from CyRK import nbsolve2_ivp
 
     @numba.njit
-    def solve(method, step, times, start, q, a, tol):
+    def solve(address, method, step, times, start, q, a, tol):
         out = np.empty((q.size, times.size))
         for i in range(q.size):
             result = nbsolve2_ivp(address, (0.0, 10.0), start, method=method, t_eval=times, args=np.array([a[i], q[i]]),
@@ -147,6 +138,19 @@ def by_cyrk(sweep):
             result.free()
         return out
 
+    return solve
+
+
+def by_cyrk(sweep):
+    from CyRK import nb_diffeq_addr, pysolve_ivp
+
+    w, f = sweep.compile_parts()
+
+    def rhs(dy, t, y, p):
+        dy[0] = y[1]
+        dy[1] = -(p[0] + p[1] * w(t)) * f(y[0])
+
+    solve = functools.partial(compile_cyrk_loop(), nb_diffeq_addr(rhs))
     if sweep.is_linear:
         for name in "RK45", "Tsit5":
             yield Method(f"compiled, {name}, knot to knot", functools.partial(solve, name, H, T, START), [1e-2], 200)
