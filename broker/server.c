@@ -403,7 +403,7 @@ static void report_ready(const struct server_config *config)
     if (config->ready_fd < 0)
         return;
     if (write(config->ready_fd, "ready\n", 6) != 6)
-        log_warn("nobody reads --ready-fd");
+        log_warn("cannot write to the file descriptor given by --ready-fd");
     close(config->ready_fd);
 }
 

@@ -126,13 +126,14 @@ void storage_events_take(struct server *s, const struct storage_event *e)
                                e->err.code ? e->err.text : NULL);
         break;
     case STORAGE_DAMAGED:
-        log_warnx("damaged on disk job=%u tile=%u", e->job, e->tile);
+        log_warnx("stored results are damaged on disk job=%u tile=%u", e->job, e->tile);
         if (catalogue_get(s->catalogue, e->job))
             catalogue_get(s->catalogue, e->job)->finished_s = 0;
         scheduler_tile_damaged(s->queue, s->now_ms, e->job, e->tile, e->points_failed);
         break;
     case STORAGE_MENDED:
-        log_warnx("damaged on disk and repaired job=%u file=\"%s\"", e->job, e->err.text);
+        log_warnx("a result file was damaged on disk and has been repaired job=%u file=\"%s\"",
+                  e->job, e->err.text);
         break;
     case STORAGE_CHECKED:
     case STORAGE_VERIFIED:

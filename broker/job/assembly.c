@@ -145,7 +145,8 @@ static size_t check_plane(const struct wire_msg *m, const struct assembly_shape 
     bool as_leaves = coding == WIRE_LEAVES;
     size_t claimed = m->result.plane_bytes, expected = count_raw_bytes(shape);
     if (coding > WIRE_LEAVES) {
-        err_set(err, ERR_OTHER, "unknown coding %u", coding);
+        err_set(err, ERR_OTHER, "a worker sent a result in an unknown encoding (number %u)",
+                coding);
     } else if (as_leaves != (plane == WIRE_LEAVES_PLANE(shape->job->output_count)) ||
                (!as_leaves && !tile_has_plane(shape->job, plane))) {
         err_set(err, ERR_OTHER, "a worker sent result array %u, which this job does not have",
@@ -155,8 +156,8 @@ static size_t check_plane(const struct wire_msg *m, const struct assembly_shape 
             claimed <= expected)
             return claimed;
         err_set(err, ERR_OTHER,
-                "a worker sent %zu bytes of polynomials that do not fit their tile (first point "
-                "%u, count %u, tile size %u)",
+                "a worker sent a compressed result of invalid size: %zu bytes, from point %u, for "
+                "%u of %u points",
                 claimed, m->result.first, m->result.count, shape->tile_points);
     } else {
         expected = coding == WIRE_SAME ? tile_element(shape->job, plane)
@@ -175,8 +176,8 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
     uint32_t first = m->result.first, count = m->result.count;
     if (count == 0 || first >= shape->tile_points || count > shape->tile_points - first)
         return err_set(err, ERR_OTHER,
-                       "a worker sent points that do not fit their tile (first point %u, count %u, "
-                       "tile size %u)",
+                       "a worker sent points outside its block of the grid: from point %u, %u "
+                       "points of a block of %u",
                        first, count, shape->tile_points);
     size_t expected = check_plane(m, shape, err);
     if (expected == 0)
@@ -191,7 +192,8 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
             "a worker sent %zu bytes at offset %zu, which do not fit a result array of %zu bytes",
             len, offset, expected);
     if (m->result.data_crc != m->result.crc)
-        return err_set(err, ERR_OTHER, "checksum mismatch in a part of a result");
+        return err_set(err, ERR_OTHER,
+                       "a part of a worker's result is corrupted: its checksum is wrong");
     return 0;
 }
 
@@ -288,7 +290,7 @@ enum assembly_added assembly_add(struct assembly *a, uint32_t worker, const stru
     struct pending *p = get_pending(a, worker, m, shape);
     if (p->leaf_bytes != (m->result.coding == WIRE_LEAVES ? m->result.plane_bytes : 0)) {
         err_set(err, ERR_OTHER,
-                "a worker sent one result partly as polynomials and partly as values");
+                "a worker sent an invalid result, which mixes compressed and uncompressed parts");
         return ASSEMBLY_BAD;
     }
     uint32_t *reached = &p->reached[m->result.plane];
@@ -381,7 +383,8 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
     size_t need = 0;
     if (in->data.len > WIRE_WHOLE_MAX)
         return err_set(err, ERR_OTHER,
-                       "a worker sent a result of %zu bytes in a RESULTS message; the limit is %u",
+                       "a worker sent a result of %zu bytes in a batch of small results, where the "
+                       "limit is %u",
                        in->data.len, WIRE_WHOLE_MAX);
     if (is_in_leaves(in) && in->data.len > 0 && in->data.len <= count_raw_bytes(shape))
         return 0;
@@ -390,7 +393,9 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
                        in->planes, count_planes(shape));
     for (uint32_t i = 0; i < in->planes; i++) {
         if (in->codings[i] > WIRE_SAME)
-            return err_set(err, ERR_OTHER, "unknown coding %u", in->codings[i]);
+            return err_set(err, ERR_OTHER,
+                           "a worker sent a result in an unknown encoding (number %u)",
+                           in->codings[i]);
         need += count_plane_bytes(shape, get_plane(shape, i), in->codings[i]);
     }
     if (need != in->data.len)

@@ -97,13 +97,15 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
     uint32_t expected = total - offset < WIRE_PART_MAX ? total - offset : WIRE_PART_MAX;
     if (offset >= total || offset % WIRE_PART_MAX || data.len != expected)
         return err_set(err, ERR_OTHER,
-                       "a part of %zu bytes at offset %u does not fit an upload of %u bytes",
+                       "an upload to the broker is invalid: its part of %zu bytes at offset %u "
+                       "does not fit its total size of %u bytes",
                        data.len, offset, total);
     struct upload *set = find_set(u, key);
     if (set && set->total != total)
         return err_set(err, ERR_OTHER,
-                       "the upload's size is now given as %u bytes, but was %u at its start", total,
-                       set->total);
+                       "an upload to the broker is invalid: its size is now given as %u bytes, but "
+                       "was %u at its start",
+                       total, set->total);
     if (!set && !(set = make_set(u, user, key, total, now_ms)))
         return err_set(err, ERR_OTHER, "too many uploads are in progress");
     set->touched_ms = now_ms;

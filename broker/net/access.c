@@ -17,13 +17,13 @@ static int check_listen(const struct server_config *config, enum endpoint_kind *
     if (config->keys && config->insecure)
         return err_set(err, ERR_USAGE, "--keys and --insecure cannot be combined");
     if (config->keys && *kind == ENDPOINT_IPC) {
-        err_set(err, ERR_USAGE,
-                "%s cannot use keys: the kernel identifies the users of a Unix socket",
-                config->listen);
+        err_set(err, ERR_USAGE, "%s is a local Unix socket, which cannot use keys", config->listen);
         return err_hint(err, "remove --keys, or listen on tcp://host:port");
     }
     if (*kind == ENDPOINT_NETWORK && !config->keys && !config->insecure) {
-        err_set(err, ERR_USAGE, "%s would let anyone on the network submit jobs and read results",
+        err_set(err, ERR_USAGE,
+                "listening on %s without keys would let anyone on the network submit jobs and read "
+                "results",
                 config->listen);
         return err_hint(
             err,

@@ -11,7 +11,8 @@ void reply_json(struct server *s, const struct route *to, uint64_t tag, cJSON *j
     m.reply.json = (struct wire_span){text.data, text.len};
     if (text.len > WIRE_PART_MAX) {
         struct err err;
-        err_set(&err, ERR_OTHER, "the answer has %zu bytes, more than one message may carry",
+        err_set(&err, ERR_OTHER,
+                "the broker's answer has %zu bytes, which is too large for one network message",
                 text.len);
         reply_error(s, to, tag, &err);
     } else {

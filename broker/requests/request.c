@@ -217,7 +217,7 @@ static int op_delete(struct request *r)
     }
     if (r->s->config->results)
         return err_set(&r->err, ERR_USAGE,
-                       "this broker belongs to hillsweep run, so its job cannot be deleted");
+                       "this broker was started by `hillsweep run`, so its job cannot be deleted");
     answer_change(r, job);
     log_info("job deleted job=%u", job->id);
     delete_job(r->s, job);
@@ -315,8 +315,9 @@ static int op_verify(struct request *r)
     if (!job)
         return -1;
     if (key == 0 || scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info) != 0)
-        return err_set(&r->err, ERR_OTHER,
-                       "the request to verify a job lacks its identifier, \"key\"");
+        return err_set(
+            &r->err, ERR_OTHER,
+            "the client's request to verify a job is invalid: it lacks the field \"key\"");
     struct verification *v =
         verifications_get(r->s->verifications, r->s->now_ms, key, job->id, &fresh);
     if (fresh)

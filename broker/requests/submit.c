@@ -33,7 +33,7 @@ static int check_quota(struct request *r, const struct job *job)
     double hours = job_point_cost_ns(job) * (double)job_points(job) / 3.6e12;
     if (hours > config->quota_hours) {
         err_set(&r->err, ERR_JOB_REFUSED,
-                "%" PRIu64 " points are estimated at %.3g processor hours, more than this broker's "
+                "%" PRIu64 " points would take about %.3g processor hours, more than this broker's "
                 "quota of %.3g",
                 job_points(job), hours, config->quota_hours);
         return err_hint(&r->err,
@@ -46,8 +46,9 @@ static int check_quota(struct request *r, const struct job *job)
         bytes += e->document_bytes + e->table.len;
     if (count < JOBS_MAX && bytes < documents_max)
         return 0;
-    err_set(&r->err, ERR_JOB_REFUSED, "the broker holds %zu jobs of %" PRIu64 " MiB already", count,
-            bytes >> 20);
+    err_set(&r->err, ERR_JOB_REFUSED,
+            "the broker holds %zu jobs of %" PRIu64 " MiB in total, and has no room for another",
+            count, bytes >> 20);
     return err_hint(&r->err, "delete some that have ended: hillsweep delete JOB");
 }
 
@@ -56,8 +57,9 @@ int submit_run(struct request *r)
     struct server *s = r->s;
     uint64_t key = strtoull(message_get_string(r->args, "key", "0"), NULL, 16);
     if (key == 0)
-        return err_set(&r->err, ERR_OTHER,
-                       "the request to submit a job lacks its identifier, \"key\"");
+        return err_set(
+            &r->err, ERR_OTHER,
+            "the client's request to submit a job is invalid: it lacks the field \"key\"");
     struct catalogue_job *known = catalogue_get_by_key(s->catalogue, key);
     if (known && !access_owns_job(s, r->from, known))
         return err_set(&r->err, ERR_OTHER,
@@ -77,7 +79,7 @@ int submit_run(struct request *r)
     }
     if (s->config->results && catalogue_at(s->catalogue, 0))
         return err_set(&r->err, ERR_JOB_REFUSED,
-                       "this broker belongs to hillsweep run, and accepts only that one job");
+                       "this broker was started by `hillsweep run`, and accepts only that one job");
     int64_t priority;
     if (request_get_priority(r, 0, &priority))
         return -1;

@@ -107,7 +107,8 @@ cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *
     }
     if (named == 0 && strcmp(word, "all") != 0) {
         err_set(err, ERR_USAGE, "no worker is called \"%.60s\"", word);
-        err_hint(err, "name one by its number or host as `hillsweep workers` shows it, or all");
+        err_hint(err, "give a worker's number or host name, as listed by `hillsweep workers`, or "
+                      "the word all");
         return NULL;
     }
     return list_workers(s, word, 0, WIRE_PART_MAX - 64);

@@ -167,21 +167,19 @@ static int decode_leaves(struct leaf_decoder **decoder, const struct job *job,
     struct buf room = {0};
     size_t len = 0;
     const void *data = gather_parts(job, r, &room, &len);
-    int rc =
-        data ? leaf_decoder_run(*decoder, &block, data, len, &to, err)
-             : err_set(err, ERR_OTHER,
-                       "the parts of a result that was sent as polynomials do not fit together");
+    int rc = data ? leaf_decoder_run(*decoder, &block, data, len, &to, err)
+                  : err_set(err, ERR_OTHER,
+                            "the parts of a worker's compressed result do not fit together");
     buf_fini(&room);
     return rc;
 }
 
 static int check_job(const struct job *job, struct err *err)
 {
-    return expand_is_possible(job)
-               ? 0
-               : err_set(
-                     err, ERR_OTHER,
-                     "a worker sent polynomials, but this job's results must be sent as values");
+    return expand_is_possible(job) ? 0
+                                   : err_set(err, ERR_OTHER,
+                                             "a worker sent a compressed result, but this job's "
+                                             "results must be sent uncompressed");
 }
 
 int expand_into(struct leaf_decoder **decoder, const struct job *job, const struct result *r,

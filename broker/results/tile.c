@@ -64,8 +64,10 @@ int tile_fits(const struct job *job, const struct result *result, uint32_t *send
         const struct result_part *p = &result->parts[i];
         if (!part_fits(job, p, points)) {
             *who = p->worker ? p->worker : result->worker;
-            return err_set(err, ERR_OTHER, "a part of result array %u does not fit tile %u",
-                           p->plane, result->tile);
+            return err_set(
+                err, ERR_OTHER,
+                "a worker's result is invalid: its array %u does not fit block %u of the grid",
+                p->plane, result->tile);
         }
         covered[p->plane] +=
             p->coding == WIRE_SAME ? p->count * tile_point_bytes(job, p->plane) : p->len;

@@ -209,8 +209,9 @@ static int finish_job(struct reconciliation *t)
     if (t->found > 0)
         log_info("tiles of an interrupted commit job=%" PRIu32 " tiles=%" PRIu32, j->id, t->found);
     if (t->dropped + t->mended > 0)
-        log_warnx("damaged on disk job=%" PRIu32 " tiles=%" PRIu32 " records=%" PRIu32, j->id,
-                  t->dropped, t->mended);
+        log_warnx("stored results are damaged on disk job=%" PRIu32 " tiles=%" PRIu32
+                  " records=%" PRIu32,
+                  j->id, t->dropped, t->mended);
     return 0;
 }
 

@@ -116,8 +116,8 @@ static void on_result(struct server *s, uint32_t worker, const struct wire_msg *
         break;
     case ASSEMBLY_BAD:
         s->dropped++;
-        log_warnx("worker %u: result of job %u tile %u: %s", worker, job->id, msg->result.tile,
-                  err.text);
+        log_warnx("discarding an invalid result from worker %u for job %u (tile %u): %s", worker,
+                  job->id, msg->result.tile, err.text);
         scheduler_parts_dropped(s->queue, s->now_ms, worker, msg->result.data.len);
         break;
     case ASSEMBLY_REPEATED:
@@ -153,8 +153,8 @@ static void on_results(struct server *s, uint32_t worker, const struct wire_msg 
             continue;
         }
         s->dropped++;
-        log_warnx("worker %u: result of job %u tile %u: %s", worker, one.result.job, whole.tile,
-                  err.text);
+        log_warnx("discarding an invalid result from worker %u for job %u (tile %u): %s", worker,
+                  one.result.job, whole.tile, err.text);
         scheduler_parts_dropped(s->queue, s->now_ms, worker, whole.data.len);
         return; /* the others may be garbled as well; the queue asks for what is missing */
     }

@@ -142,16 +142,17 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
         high = fmax(high, y->values[i]);
     }
     if (e->count == 0)
-        session_say(r->session, "no stability boundary has %s between %.6g and %.6g", e->axis[1],
-                    low, high);
+        session_say(r->session, "no stability boundary was found for %s between %.6g and %.6g",
+                    e->axis[1], low, high);
     else if (e->damping > 0)
         session_say(r->session,
-                    "%zu curves: lower_m and upper_m bound the damped instability tongue m",
+                    "%zu curves: lower_m and upper_m are the boundaries of the m-th instability "
+                    "tongue, with damping",
                     e->count);
     else if (isnan(e->even_about))
         session_say(r->session,
-                    "%zu curves: w has no time-reversal symmetry, so lower_m and upper_m bound "
-                    "instability tongue m",
+                    "%zu curves: w has no time-reversal symmetry, so the boundaries of the m-th "
+                    "instability tongue are called lower_m and upper_m",
                     e->count);
     else
         session_say(r->session,

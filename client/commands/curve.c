@@ -439,7 +439,8 @@ static void report_curve(const struct curve *c)
 {
     if (strcmp(c->file, "-") == 0)
         return;
-    session_say(c->session, "%s: %s at %zu times, %s", c->file, c->names[0], c->t.count, c->place);
+    session_say(c->session, "%s: the solution %s at %zu times, for %s", c->file, c->names[0],
+                c->t.count, c->place);
     if (!c->session->json)
         return;
     cJSON *o = cJSON_CreateObject();

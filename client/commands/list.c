@@ -162,7 +162,7 @@ int command_list(struct session *s, struct err *err)
     else
         print_list(views, count);
     if (count == 0 && removed > 0)
-        session_say(s, "no job matches; without filters, hillsweep list shows %zu", removed);
+        session_say(s, "no job matches the filters; the broker has %zu in all", removed);
     else if (count == 0)
         session_say(s, "no jobs; queue one with: hillsweep submit JOB.json");
     free(views);

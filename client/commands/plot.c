@@ -119,7 +119,8 @@ static void say_much(const struct plot *p)
                 (double)job_output_values(p->source.job, p->points.fields[k]) *
                 (double)job_points(p->source.job);
     if (much > MUCH)
-        session_say(p->session, "reading %s of %s", bytes_format(much, bytes), p->source.label);
+        session_say(p->session, "reading %s of data from %s", bytes_format(much, bytes),
+                    p->source.label);
 }
 
 /* Of points [first, first + count): they follow one another as the picture's axes have them. */

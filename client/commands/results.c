@@ -140,7 +140,7 @@ static int will_not_come(const struct export *x, struct err *err)
 {
     const struct job_status *v = &x->source.view;
     if (v->state == JOB_CANCELLED)
-        err_set(err, ERR_CANCELLED, "%s was cancelled when %llu of %zu rows were done",
+        err_set(err, ERR_CANCELLED, "%s was cancelled when %llu of %zu rows of its grid were done",
                 x->source.label, (unsigned long long)x->source.rows_done, job_rows(x->source.job));
     else
         err_set(err, ERR_OTHER, "%s %s: %llu of %zu rows are done%s%s", x->source.label,

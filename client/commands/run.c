@@ -391,8 +391,10 @@ static bool may_replace(const struct run *run)
     if (s->json || s->quiet || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
         return false;
     if (f->seconds >= 0 && f->seconds < QUICK_S) {
-        session_say(s, "replaced the results in %s, which were of another job and took %s", f->path,
-                    duration_format(f->seconds, took));
+        session_say(
+            s,
+            "replaced the results in %s, which came from another job and had taken %s to compute",
+            f->path, duration_format(f->seconds, took));
         return true;
     }
     return terminal_confirm("%s holds the results of another job%s%s. Replace them?", f->path,
@@ -441,7 +443,7 @@ static int run_in_folder(struct run *run, const char *path, struct err *err)
     }
     abandon_job(run, rc, err);
     if (run->folder.renamed.len > 0)
-        session_say(run->session, "files in %s that may have been changed were kept as %s",
+        session_say(run->session, "files in %s that you may have changed were kept as %s",
                     run->folder.path, buf_text(&run->folder.renamed));
     run_folder_close(&run->folder);
     buf_fini(&run->status);

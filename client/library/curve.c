@@ -81,7 +81,8 @@ static int check_variables(const struct job *job, const struct trajectory_reques
     }
     for (size_t k = 0; k < request->variable_count; k++)
         if (request->variable[k] >= job->model->state_count)
-            return err_set(err, ERR_USAGE, "there is no variable %zu; the job has %zu",
+            return err_set(err, ERR_USAGE,
+                           "the variable index %zu is out of range; the job has %zu variables",
                            request->variable[k], job->model->state_count);
     return request->variable_count > 0
                ? 0

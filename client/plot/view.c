@@ -132,7 +132,10 @@ static void choose_time(const struct session *s, struct points *points, double v
         session_say(s, "time series are drawn at their last time, %s; use t=NUMBER for another",
                     text);
     else if (job->time_axes)
-        session_say(s, "the times depend on an axis, so t is the index of a time: %s", text);
+        session_say(s,
+                    "the output times differ between points, so t selects a time by its index in "
+                    "the list: %s",
+                    text);
     else if (is_other(t->values[points->time], value))
         session_say(s, "using the nearest stored time: %s", text);
 }

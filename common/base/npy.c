@@ -62,7 +62,7 @@ static int parse_type(const char *dict, struct npy_head *out, struct err *err)
         return refuse_head(err, "unsupported type");
     out->kind = d[2];
     if (d[3] < '1' || d[3] > '8' || d[4] != '\'')
-        return refuse_head(err, "unsupported item size");
+        return refuse_head(err, "its numbers have an unsupported size in bytes");
     out->item_bytes = (size_t)(d[3] - '0');
     out->big_endian = d[1] == '>';
     const char *order = find_value(dict, "'fortran_order'");
@@ -122,5 +122,6 @@ int npy_parse_head(const void *head, size_t len, struct npy_head *out, struct er
         return -1;
     if (out->big_endian)
         return refuse_head(err, "unsupported type");
-    return out->columns_first ? refuse_head(err, "it is not in C order") : 0;
+    return out->columns_first ? refuse_head(err, "its array is not stored in row-major (C) order")
+                              : 0;
 }

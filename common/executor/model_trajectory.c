@@ -197,11 +197,12 @@ static int check_times(const struct trajectory_request *r, double start, struct 
     for (size_t i = 0; i < r->count; i++) {
         double before = i > 0 ? r->t[i - 1] : start;
         if (!isfinite(r->t[i]))
-            return err_set(err, ERR_USAGE, "time %zu is not a finite number", i);
+            return err_set(err, ERR_USAGE, "element %zu of the times is not a finite number", i);
         if ((r->t[i] - before) * direction > 0 || (i == 0 && r->t[0] == start))
             continue;
-        err_set(err, ERR_USAGE, "time %zu, %g, does not lead away from the initial time, %g", i,
-                r->t[i], start);
+        err_set(err, ERR_USAGE,
+                "element %zu of the times, %g, is out of order; the initial time is %g", i, r->t[i],
+                start);
         return err_hint(err, "use times that all increase, or all decrease, from the initial time");
     }
     return 0;

@@ -41,7 +41,9 @@ static int check_solver(const struct plan_request *r, struct err *err)
 {
     if (r->job->solver != JOB_GSL || r->options.reference != NULL)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "the solver \"gsl\" is not part of the library or the page");
+    err_set(
+        err, ERR_JOB_REFUSED,
+        "the solver \"gsl\" is not available in the C library, in Python or in the browser page");
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "solver");
     return err_hint(err, "remove \"solver\", or solve the job with hillsweep run or on a broker");

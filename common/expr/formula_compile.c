@@ -74,7 +74,7 @@ static node_id copy_variable(struct copy *c, size_t variable)
         if (c->input[i] == variable)
             return node_variable(c->graph, NODE_PARAMETER, i);
     err_set(c->err, ERR_JOB_REFUSED,
-            "the expression depends on a variable that is not available here");
+            "the expression uses a variable that this key of the job must not depend on");
     return NODE_NONE;
 }
 

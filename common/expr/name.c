@@ -388,7 +388,7 @@ static int parse_bracket(struct compiler *c, struct expr_word w, struct expr_val
     if (is_times(c, w))
         return parse_index(c, w, out);
     if (expr_word_is(w, "t")) {
-        parse_fail(p, w.at, "t[k] is not available here");
+        parse_fail(p, w.at, "an output time t[k] cannot be used in this expression");
         return err_hint(p->err, "use t[k] only in outputs");
     }
     if (find(w, s->solutions, s->solution_count, &index)) {

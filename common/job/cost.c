@@ -65,7 +65,8 @@ int job_check_cost(const struct job *job, struct err *err)
     if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "a reduction up to t = %g needs at least %.0f steps for each point; the limit is %d",
+            "a reduction such as max(z) up to t = %g needs at least %.0f steps for each point; the "
+            "limit is %d",
             job->reduced_to, ceil(steps), limit);
     if (err)
         snprintf(err->path, sizeof err->path, "output");

@@ -83,7 +83,7 @@ static int check_reduction(struct job_reader *r, const struct json *v,
     struct job *job = r->job;
     double first = job->times.values[0], last = job->times.values[job->times.count - 1];
     if (!(first < last)) {
-        job_refuse(r, v, "a reduction needs a time span, but z.t has only one time");
+        job_refuse(r, v, "a reduction such as max(z) needs a time span, but z.t has only one time");
         return err_hint(r->err, "give z.t a first and a last time: \"t\": [%s, %s]",
                         JOB_SHOW(first), JOB_SHOW(first + 10));
     }
@@ -104,10 +104,8 @@ static int check_times_table(struct job_reader *r, const struct json *v)
     const struct job *job = r->job;
     if (job_times_count(job) <= JOB_TIMES_TABLE_MAX)
         return 0;
-    job_refuse(
-        r, v,
-        "%s depends on axes, and its lists of times for all their values have %zu entries in total",
-        job->system ? "t" : "z.t", job_times_count(job));
+    job_refuse(r, v, "%s depends on axes, which gives too many different output times: %zu",
+               job->system ? "t" : "z.t", job_times_count(job));
     return err_hint(r->err, "the limit is %u; use fewer times", JOB_TIMES_TABLE_MAX);
 }
 

@@ -255,7 +255,7 @@ static int read_all(struct job_reader *r, const struct json *root)
         return -1;
     if (r->data_used != r->data_count)
         return job_refuse(r, root,
-                          "the job document is damaged: %zu of its %zu numbers belong to no list",
+                          "the job document is damaged: %zu of its %zu stored numbers are unused",
                           r->data_count - r->data_used, r->data_count);
     if (!r->job->system && !r->job->needs_model && job_formulas_parse_rest(r->job, r->err))
         return -1;

@@ -187,7 +187,8 @@ static int refuse_form(struct job_reader *r, const struct json *z)
         const struct json *v = json_get(z, names[i]);
         if (!v)
             continue;
-        job_refuse_key(r, v, "\"%s\" belongs to Hill's form and cannot be combined with ddz",
+        job_refuse_key(r, v,
+                       "\"%s\" is a coefficient of Hill's equation and cannot be combined with ddz",
                        names[i]);
         return err_hint(r->err,
                         "write it into ddz, as in \"-0.1*dz - (t + a + q*w)*z\", or remove ddz");

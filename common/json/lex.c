@@ -221,17 +221,19 @@ int json_scan_string(struct json_reader *s)
     size_t start = s->at++;
     for (;;) {
         if (s->at >= s->len)
-            return json_scan_fail(s, start, "close it with \"", "unterminated string");
+            return json_scan_fail(s, start, "close the string with \"", "unterminated string");
         unsigned char c = (unsigned char)s->text[s->at];
         size_t n = json_utf8((const unsigned char *)s->text + s->at, s->len - s->at);
         if (n == 0)
             return json_scan_fail(s, s->at, "save the file as UTF-8", "byte 0x%02X is not UTF-8",
                                   c);
         if (c == '\n' || c == '\r')
-            return json_scan_fail(s, start, "close it with \", or write \\n for a line break",
+            return json_scan_fail(s, start,
+                                  "close the string with \", or write \\n for a line break",
                                   "unterminated string at the end of the line");
         if (c < 0x20)
-            return json_scan_fail(s, s->at, "write it as \\u00.. or \\t",
+            return json_scan_fail(s, s->at,
+                                  "write the character as an escape, such as \\t or \\u0001",
                                   "control character 0x%02X in a string", c);
         if (c == '\\') {
             if (scan_escape(s))

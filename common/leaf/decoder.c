@@ -116,7 +116,7 @@ static int create_readers(struct leaf_decoder *e, struct err *err)
     if (e->readers[0]->outputs.counts_zeros)
         return err_set(
             err, ERR_OTHER,
-            "a result was sent as polynomials, but the output nu must be sent point by point");
+            "a worker sent a compressed result, but the output nu must be sent uncompressed");
     if (!e->readers[0]->outputs.has_monodromy)
         return 0;
     return (e->readers[1] = reader_create(e, 1, err)) != NULL ? 0 : -1;
@@ -181,7 +181,7 @@ static int take_into(struct bytes *in, void *out, size_t n)
 
 static int cut_short(struct err *err)
 {
-    return err_set(err, ERR_OTHER, "the polynomials of a result are truncated");
+    return err_set(err, ERR_OTHER, "a worker's compressed result is truncated");
 }
 
 struct head {
@@ -199,10 +199,11 @@ static int head_check(const struct leaf_decoder *e, const struct head *h, struct
     unsigned wanted = e->spec.errors || derives ? LEAVES_ERRORS : 0;
     if (h->magic != LEAVES_MAGIC || h->zero != 0 || (h->flags & ~known) != 0)
         return err_set(err, ERR_OTHER,
-                       "the polynomials of a result have a format that this version cannot read");
+                       "a worker's compressed result has a format that this version cannot read");
     if ((h->flags & LEAVES_ERRORS) != wanted || !(h->flags & LEAVES_FACTS) != !derives)
         return err_set(err, ERR_OTHER,
-                       "the polynomials of a result do not match the job's outputs (flags %u)",
+                       "a worker's compressed result is invalid: its contents do not match the "
+                       "job's outputs (flags %u)",
                        h->flags);
     return 0;
 }
@@ -242,10 +243,10 @@ static int take_sheet(struct leaf_decoder *e, size_t i, const struct nodes *node
     if (take_into(in, degree, sizeof degree) != 0)
         return cut_short(err);
     if (degree[0] >= nodes->in_a.n || degree[1] >= nodes->in_q.n)
-        return err_set(
-            err, ERR_OTHER,
-            "a result has a polynomial whose degrees %u, %u do not fit its %d x %d nodes",
-            degree[0], degree[1], nodes->in_a.n, nodes->in_q.n);
+        return err_set(err, ERR_OTHER,
+                       "a worker's compressed result is invalid: it has a polynomial whose degrees "
+                       "%u, %u do not fit its %d x %d nodes",
+                       degree[0], degree[1], nodes->in_a.n, nodes->in_q.n);
     s->na = degree[0];
     s->nq = degree[1];
     size_t terms = (size_t)(s->na + 1) * (size_t)(s->nq + 1);
@@ -274,8 +275,8 @@ static int take_place(struct leaf_decoder *e, struct bytes *in, struct leaf_bloc
     *b = (struct leaf_block){side[0], side[1], side[2], side[3]};
     if (b->q0 >= b->q1 || b->a0 >= b->a1 || b->q1 > rows || b->a1 > columns)
         return err_set(err, ERR_OTHER,
-                       "a result has a block [%u, %u) x [%u, %u) that does not fit its tile of %zu "
-                       "x %zu points",
+                       "a worker's compressed result is invalid: a block [%u, %u) x [%u, %u) does "
+                       "not fit its tile of %zu x %zu points",
                        side[0], side[1], side[2], side[3], rows, columns);
     if (degree[0] >= CHEBYSHEV_MAX || degree[1] >= CHEBYSHEV_MAX ||
         !leaf_encoder_fits(b, degree[0], degree[1]))
@@ -368,8 +369,10 @@ static int expand_leaves(struct leaf_decoder *e, size_t count, struct bytes *in,
         covered += (b.q1 - b.q0) * (b.a1 - b.a0);
     }
     if (covered != points)
-        return err_set(err, ERR_OTHER, "a result covers only %zu of the %zu points of its tile",
-                       covered, points);
+        return err_set(
+            err, ERR_OTHER,
+            "a worker's compressed result is incomplete: it covers only %zu of %zu points", covered,
+            points);
     return 0;
 }
 
@@ -400,9 +403,10 @@ static int take_exceptions(struct leaf_decoder *e, size_t count, struct bytes *i
         uint32_t at;
         memcpy(&at, place + i * sizeof at, sizeof at);
         if (at >= points || at < before)
-            return err_set(err, ERR_OTHER,
-                           "a result lists point %u out of order, in a tile of %zu points", at,
-                           points);
+            return err_set(
+                err, ERR_OTHER,
+                "a worker's compressed result is invalid: point %u of %zu is out of order", at,
+                points);
         before = (size_t)at + 1;
         size_t to = at / width * e->stride + at % width;
         for (size_t k = 0, earlier = 0; k < o->count; earlier += o->output[k++].values) {
@@ -432,8 +436,10 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
         take_exceptions(e, head.exceptions, in, err) != 0)
         return -1;
     if (in->left > 0)
-        return err_set(err, ERR_OTHER, "a result has %zu unexpected bytes after its polynomials",
-                       in->left);
+        return err_set(
+            err, ERR_OTHER,
+            "a worker's compressed result is invalid: it has %zu extra bytes after its polynomials",
+            in->left);
     return 0;
 }
 
@@ -466,7 +472,7 @@ static void note_failure(struct leaf_decoder *e)
     e->failed_point = (uint64_t)q * e->spec.a_count + a;
     e->failure_is_new = true;
     snprintf(e->failure, sizeof e->failure,
-             "output %.64s is not a number at %.32s = %.17g, %.32s = %.17g",
+             "output %.64s evaluates to NaN at %.32s = %.17g, %.32s = %.17g",
              find_nan_output(e, place)->name, o->parameter[1], e->axis_q[q], o->parameter[0],
              e->axis_a[a]);
 }

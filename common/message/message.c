@@ -114,7 +114,7 @@ int message_parse(const void *text, size_t len, const struct json_limits *limits
         return -1;
     }
     *out = root;
-    return root ? 0 : err_set(err, ERR_OTHER, "cJSON cannot parse the text");
+    return root ? 0 : err_set(err, ERR_OTHER, "the JSON text cannot be parsed");
 }
 
 /* --- printing -------------------------------------------------------------------------------- */

@@ -236,7 +236,7 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
 {
     const struct model *m = v->model;
     if (sensitivity_has_jump(v, condition, false))
-        sensitivity_refuse(v, "a condition that it depends on is discontinuous",
+        sensitivity_refuse(v, "diff does not support a condition that is discontinuous",
                            "write the condition with continuous functions");
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
         if (e == own || e->reset == NULL)
@@ -257,7 +257,8 @@ static void add_jump_events(struct variational *v, node_id jump)
     const struct expr_node x = m->graph.node[jump];
     if (x.op != NODE_STEP && x.op != NODE_SIGN) {
         sensitivity_refuse(v,
-                           "the parameter moves a jump of floor, ceil, round, mod, arg or a table",
+                           "diff does not support a parameter that moves a jump of floor, ceil, "
+                           "round, mod, arg or a table",
                            "write jumps with step, sign or comparisons, as in sign(sin(omega*t))");
         return;
     }
@@ -269,7 +270,9 @@ static void add_jump_events(struct variational *v, node_id jump)
     take_side(&m->graph, &below, 1, x.a, -1);
     take_side(&m->graph, &above, 1, x.a, 1);
     if (below != above)
-        sensitivity_refuse(v, "the solution may stick to a discontinuity, as in dry friction",
+        sensitivity_refuse(v,
+                           "diff does not support a solution that may stick to a discontinuity, as "
+                           "in dry friction",
                            "smooth the jump, as in tanh(x'/0.001) for sign(x')");
     model_add_event(m, JUMP_EVENT, x.a)->is_auxiliary = true;
     model_add_event(m, JUMP_EVENT, node_neg(&m->graph, x.a))->is_auxiliary = true;
@@ -377,7 +380,9 @@ static void add_initial_conditions(struct variational *v, const struct group *s,
     for (size_t j = 0; j < s->count; j++)
         uses |= g->node[varied[j]].uses;
     if (uses & USES_OBSERVABLE)
-        sensitivity_refuse(v, "the initial conditions are found numerically",
+        sensitivity_refuse(v,
+                           "diff does not support initial conditions that are found numerically, "
+                           "as with \"start\": \"periodic\"",
                            "give initial conditions, and let the transient decay");
     vary_nodes(v, varied, s->count, varied);
     vary_nodes(v, &m->times.from, 1, &shift);
@@ -476,7 +481,7 @@ static void add_sensitivities(struct variational *v, node_id g)
             s.origin[kept++] = s.origin[j];
     s.count = kept;
     if (s.first + s.count > VARIATIONAL_STATES_MAX || m->graph.count > MODEL_NODES_MAX)
-        sensitivity_refuse(v, "the variational equations would be too large",
+        sensitivity_refuse(v, "the equations for the derivatives would make the system too large",
                            "split the derivatives among several jobs");
     if (s.count > 0 && v->fault == NULL)
         add_equations(v, &s, is_affected);

@@ -78,9 +78,10 @@ static node_id vary_times(struct variational *v)
         node_differentiate(g, t.node, t.count, &v->parameter, &one, 1, shift);
         for (size_t k = 0; k < t.count; k++)
             if (shift[k] != shift[0] || (g->node[t.node[k]].uses & USES_OBSERVABLE) != 0)
-                sensitivity_refuse(
-                    v, "the times of a time series are a list that depends on the parameter",
-                    "write the times with from, to and count");
+                sensitivity_refuse(v,
+                                   "diff does not support a time series whose listed times depend "
+                                   "on the parameter of the derivative",
+                                   "write the times with from, to and count");
         mem_free(shift);
     }
     node_id shift = interpolate(v, at, ends, is_logarithmic);
@@ -177,7 +178,10 @@ static node_id vary_mean(struct variational *v, const struct observable *o, size
                 integrand = node_where(g, is_inside, integrand, make_zero(v));
             }
         if (g->node[integrand].uses & USES_OBSERVABLE) {
-            sensitivity_refuse(v, "the period is found numerically", NULL);
+            sensitivity_refuse(
+                v,
+                "diff does not support a period that is found numerically instead of being stated",
+                NULL);
             return integrand;
         }
         integral = sensitivity_add_state(v, NODE_NONE, index);
@@ -210,8 +214,9 @@ static node_id vary_extremum(struct variational *v, const struct observable *o, 
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
         has_corner |= e->reset != NULL && !e->is_auxiliary;
     if (has_corner)
-        sensitivity_refuse(v, "the extremum may lie at a corner, a jump or an event",
-                           "use the value at a turning point, as in x(first(x' < 0))");
+        sensitivity_refuse(
+            v, "diff does not support an extremum that may lie at a corner, a jump or an event",
+            "use the value at a turning point, as in x(first(x' < 0))");
     at.index = index;
     return sample_like(m, vary_moving(v, o->node, shift), at);
 }
@@ -265,10 +270,12 @@ static node_id vary_observable(struct variational *v, size_t index)
     case OBSERVE_COUNT:
         return smoothness_guard_count(v, self);
     case OBSERVE_PERIOD:
-        sensitivity_refuse(v, "the period is found numerically", NULL);
+        sensitivity_refuse(
+            v, "diff does not support a period that is found numerically instead of being stated",
+            NULL);
         return self;
     default:
-        sensitivity_refuse(v, "lyapunov and the Floquet outputs have no derivatives", NULL);
+        sensitivity_refuse(v, "diff does not support lyapunov and the Floquet outputs", NULL);
         return self;
     }
 }

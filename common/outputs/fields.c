@@ -174,7 +174,7 @@ static void find_fault(const struct fields *f, const struct points *p, size_t k,
     else if (isnan(field) && p->fault != NULL && p->fault[i][0] != '\0')
         snprintf(what, size, "%s", p->fault[i]);
     else if (isnan(field))
-        snprintf(what, size, "output %.64s is not a number", f->outputs->output[k].name);
+        snprintf(what, size, "output %.64s evaluates to NaN", f->outputs->output[k].name);
 }
 
 /* Whether a value of point i is no number because a reduction has none: there is no such time. */

@@ -478,7 +478,8 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
 {
     memset(msg, 0, sizeof *msg);
     if (len < WIRE_HEADER || len > WIRE_FRAME_MAX)
-        return err_set(err, ERR_OTHER, "a message of %zu bytes is too short or too long", len);
+        return err_set(err, ERR_OTHER, "a network message has the invalid length of %zu bytes",
+                       len);
     struct header h;
     struct cursor c = {.in = frame, .left = len};
     walk_header(&c, &h);
@@ -491,21 +492,23 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
                        "the other program uses protocol version %u, but this one uses version %u",
                        h.version, WIRE_VERSION);
     if (h.len != len - WIRE_HEADER)
-        return err_set(
-            err, ERR_OTHER,
-            "a message announces a body of %u bytes, which does not match its total of %zu", h.len,
-            len);
+        return err_set(err, ERR_OTHER,
+                       "a network message is corrupted: its header announces %u bytes of content, "
+                       "but its total length is %zu",
+                       h.len, len);
     msg->type = (enum wire_type)h.type;
     bool known = walk_body(&c, msg);
     if (h.crc != decoded_crc(frame, len, msg)) {
         *msg = (struct wire_msg){.sender = h.sender, .tag = h.tag};
-        return err_set(err, ERR_OTHER, "checksum mismatch in the message");
+        return err_set(err, ERR_OTHER, "a network message is corrupted: its checksum is wrong");
     }
     if (!known)
-        return err_set(err, ERR_OTHER, "unknown message type %u", h.type);
+        return err_set(err, ERR_OTHER, "a network message has the unknown message type %u", h.type);
     if (c.bad || c.left > 0)
-        return err_set(err, ERR_OTHER, "a %s message has the wrong length for its fields",
-                       wire_type_name(msg->type));
+        return err_set(
+            err, ERR_OTHER,
+            "a network message of type %s is corrupted: its length does not match its content",
+            wire_type_name(msg->type));
     return 0;
 }
 

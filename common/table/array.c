@@ -137,8 +137,9 @@ static int add_items(struct series *s, const double *t, const double *w, size_t 
             continue;
         }
         if (*missing)
-            return table_refuse(s->reader, (size_t)*missing, "fill in the value",
-                                "w is not a number");
+            return table_refuse(s->reader, (size_t)*missing,
+                                "replace the missing value with a number",
+                                "a value of w is not a number (NaN)");
         if (series_add(s, t[i], w[i], number))
             return -1;
     }

@@ -342,7 +342,7 @@ static int choose_wanted(struct table_reader *r, const struct candidates *c)
     if (missing != SELECTOR_FOUND) {
         struct buf list = {0};
         list_columns(l, c, &list);
-        table_refuse(r, 0, "use one of these names or positions",
+        table_refuse(r, 0, "select one of the available columns by its name or position",
                      "there is no numeric column \"%.40s\"; available: %s",
                      r->request->columns[missing], buf_text(&list));
         buf_fini(&list);

@@ -247,8 +247,10 @@ int first_check(struct table_reader *r)
     }
     mem_free(x);
     if (serials)
-        return table_refuse(r, l->first_line, "format that column as a time and save it again",
-                            "t looks like spreadsheet serial dates, which count days");
+        return table_refuse(
+            r, l->first_line,
+            "format the column of times as a time of day in the spreadsheet, and export it again",
+            "t looks like spreadsheet serial dates, which count days");
     if (size || (numbers && certain))
         begin_at(r, l->first + 1);
     return numbers && !certain && !size ? refuse_labels(r) : 0;

@@ -288,10 +288,11 @@ int record_header_read(struct table_reader *r, struct record_header *out)
         if (!FORMATS[i].find(s, data, out))
             continue;
         if (!out->steps.known)
-            return table_refuse(r, 0, "use an evenly sampled time series, such as a corrected one",
-                                "this SMC file holds a spectrum or unevenly spaced samples");
+            return table_refuse(
+                r, 0, "use an evenly sampled time series, such as a corrected accelerogram",
+                "this SMC file holds a spectrum or unevenly spaced samples");
         if (!(out->scale[0] > 0 && out->scale[1] > 0))
-            return table_refuse(r, 0, "it must have the form 3920(gal)/6182761",
+            return table_refuse(r, 0, "write the scale factor in a form such as 3920(gal)/6182761",
                                 "the scale factor of this K-NET record cannot be read");
         return 0;
     }

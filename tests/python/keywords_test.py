@@ -192,7 +192,7 @@ class Advice(Case):
         self.assert_refused({"t": np.linspace(0, 10, 131073)}, "z.t.count", "131")
 
     def test_a_series_of_two_times(self):
-        with self.assertWarnsRegex(hs.JobWarning, "only the first and the last time"):
+        with self.assertWarnsRegex(hs.JobWarning, "has only two times"):
             solve(output="z")
 
     def test_messages_are_not_cut_within_a_character(self):

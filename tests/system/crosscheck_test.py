@@ -112,7 +112,7 @@ class Crosscheck(House):
         self.assertRegex(self.client("check", "job.json", broker=False).stdout, r"method +GSL")
         for command in (["curve", "job.json"], ["explore", "job.json", "--no-open"]):
             said = self.client(*command, broker=False, code=8).stderr
-            self.assertIn("not part of the library or the page", said)
+            self.assertIn("not available in the C library", said)
         self.write_job({**MATHIEU, "solver": "gsl", "errors": True})
         said = self.client("check", "job.json", broker=False, code=8).stderr
         self.assertIn("does not estimate errors", said)

@@ -49,7 +49,7 @@ class FirstFailure(House):
         said = self.client("run", "job.json", "-j", "1", broker=False, code=3).stderr
         self.client("wait", job, code=3)
         self.assertIn("leaves=1", said_by(broker))
-        self.assertRegex(self.status()["first_failure"], "^output G is not a number at q = ")
+        self.assertRegex(self.status()["first_failure"], "^output G evaluates to NaN at q = ")
         self.assertIn(f"first failed point: {self.status()['first_failure']}\n", said)
 
 

@@ -62,7 +62,7 @@ class Rerun(House):
         code, text = self.run_in_terminal()
         self.assertEqual(code, 0, text)
         self.assertNotIn("[y/N]", text)
-        self.assertRegex(text, "replaced the results in .*job, which were of another job and took ")
+        self.assertRegex(text, "replaced the results in .*job, which came from another job and had taken ")
         self.assert_replaced()
 
     def test_results_of_hours_are_asked_for(self):

@@ -154,7 +154,7 @@ static void test_reason(void **state)
     struct block all = {0, 1, 0, 3};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
     assert_int_equal(j.status[1], POINT_FAILED);
-    assert_string_equal(solver_reason(s), "output F is not a number at mass = 1");
+    assert_string_equal(solver_reason(s), "output F evaluates to NaN at mass = 1");
     solver_destroy(s);
     job_fini(&j);
 }

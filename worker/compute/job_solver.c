@@ -130,11 +130,13 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
     const unsigned char *bytes = table;
     uint32_t count;
     if (len < sizeof count)
-        return err_set(err, ERR_OTHER, "the job's drive table is truncated");
+        return err_set(err, ERR_OTHER,
+                       "the table of the drive that is stored with the job is truncated");
     memcpy(&count, bytes, sizeof count);
     size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
     if (start > len)
-        return err_set(err, ERR_OTHER, "the job's drive table is truncated");
+        return err_set(err, ERR_OTHER,
+                       "the table of the drive that is stored with the job is truncated");
     if (!s->plan->shared || job_has_equations(s->job))
         return 0;
     struct err misfit = {0};

@@ -207,7 +207,9 @@ class _Download:
             if wait([self._chart], seconds).done:
                 return self._chart.result()
             if answers == self._broker._answers:
-                raise TimeoutError("the job is done, but the broker does not deliver its results")
+                raise TimeoutError(
+                    "the job is done, but the broker did not send its results in time"
+                )
 
 
 class Broker:

@@ -253,7 +253,7 @@ def solve(
     core = prepare(source)
     if source.has_end_time and 2 in core.values:
         warn(
-            "a single t gives a time series of only the first and the last time; pass "
+            "t is a single number, so the time series has only two times; pass "
             't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'
         )
     written = json.loads(source.text)

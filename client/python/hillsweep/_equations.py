@@ -121,7 +121,9 @@ class EquationsWriter(Writer):
     def _refuse_keyword(self, name: str, options: tuple[str, ...], unset: list[str]) -> JobError:
         if name in _RELEASED_KEYS:
             return job_error(
-                name, "this keyword does not apply to equations", f"use {_RELEASED_KEYS[name]}"
+                name,
+                "this keyword applies only to the y/w/z form, not to equations",
+                f"use {_RELEASED_KEYS[name]}",
             )
         if name in _DATA_KEYS and self.data:
             return job_error(
@@ -198,13 +200,13 @@ class EquationsWriter(Writer):
             last = first + self._evaluate("period", self.job["period"])[1]
         if not 1e3 * np.spacing(abs(first) + abs(last)) < last - first < np.inf:
             text = f"cannot sample a function from t = {first:g} to {last:g}"
-            raise job_error("t", text, "pass the times, t=10, or a period")
+            raise job_error("t", text, "pass a final time, such as t=10, or a period")
         return Span(first, last, self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0])
 
     def _trace(self, function: RightHandSide, constants: dict[str, Any]) -> None:
         job = self._assemble()
         if not job["start"]:
-            raise job_error("start", "there is no initial condition")
+            raise job_error("start", "at least one initial condition is required")
         values = self.let | self.grid
         for name in function.required:
             if name not in values and name not in constants:

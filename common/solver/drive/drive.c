@@ -102,7 +102,8 @@ static int integrate_y(struct builder *b, struct err *err)
     if (spec->f == NULL && spec->y_count == 0)
         return 0;
     if (spec->y_from > spec->w_from || spec->y_to < spec->w_to) {
-        err_set(err, ERR_JOB_REFUSED, "w.t extends beyond y.t");
+        err_set(err, ERR_JOB_REFUSED,
+                "the time span of the drive, w.t, extends beyond that of the background, y.t");
         return at_path(err, "w.t");
     }
     if (spec->y_count > 0)

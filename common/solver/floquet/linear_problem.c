@@ -117,7 +117,9 @@ static int check_initial_conditions(const struct linear_problem *p, struct err *
         const node_id initial = m->state[i].initial;
         if (p->terms.is_background[i] &&
             (initial == NODE_NONE || m->graph.node[initial].uses & USES_OBSERVABLE)) {
-            err_set(err, ERR_JOB_REFUSED, "the period depends on the initial condition of %s",
+            err_set(err, ERR_JOB_REFUSED,
+                    "the period depends on the initial condition of %s, which is missing or itself "
+                    "depends on the period",
                     m->state[i].name);
             return err_hint(err, "give it in \"start\", without using the period");
         }

@@ -57,7 +57,8 @@ static void test_wrong_use_of_names(void **state)
     assert_error("t*a", 1, "in an output, \"t\" is the whole list of times, not a single time",
                  "write t[k] for a single time, with k counted from 0");
     assert_error("t(3)", 1, "\"t\" is the list of times, not a function", "write t[k]");
-    check_error(&bare, "a + t[3]", 5, "t[k] is not available here", "use t[k] only in outputs");
+    check_error(&bare, "a + t[3]", 5, "an output time t[k] cannot be used in this expression",
+                "use t[k] only in outputs");
 }
 
 static void test_wrong_number_of_arguments(void **state)

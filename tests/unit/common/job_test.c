@@ -508,7 +508,7 @@ static void placeholders_are_checked(void **state)
         const char *q, *says; /* NULL: accepted */
     } cases[] = {
         {"{\"data\": [0, 3]}", NULL},
-        {"{\"data\": [0, 2]}", "belong to no list"},
+        {"{\"data\": [0, 2]}", "numbers are unused"},
         {"{\"data\": [0, 4]}", "invalid reference"},
         {"{\"data\": [1, 2]}", "invalid reference"},
         {"{\"data\": [-1, 3]}", "invalid reference"},
@@ -519,7 +519,7 @@ static void placeholders_are_checked(void **state)
         {"{\"data\": [0]}", "invalid reference"},
         {"{\"data\": \"x\"}", "invalid reference"},
         {"{\"data\": [0, 3], \"from\": 1}", "invalid reference"},
-        {"[1, 2]", "belong to no list"},
+        {"[1, 2]", "numbers are unused"},
     };
     double data[] = {1, 2, 3};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

@@ -84,7 +84,7 @@ static const struct wrong wrongs[] = {
     {"[1e999]", 0, 1, 2, "[0]", "the number 1e999 is out of range", "1.8e308"},
     {"[-1e999]", 0, 1, 2, "[0]", "the number -1e999 is out of range", NULL},
     {"[0,12345678901234567890123456789012345678901]", 0, 1, 4, "[1]", "41 characters", "17 digits"},
-    {"\"a", 0, 1, 1, "", "unterminated string", "close it"},
+    {"\"a", 0, 1, 1, "", "unterminated string", "close the string"},
     {"\"a\\", 0, 1, 3, "", "invalid escape", NULL},
     {"[\"a\nb\"]", 0, 1, 2, "[0]", "at the end of the line", "\\n"},
     {"[\"a\tb\"]", 0, 1, 4, "[0]", "control character 0x09", NULL},

@@ -163,7 +163,7 @@ class Library:
         self, x: Any, xp: Any, fp: Any, left: Any = None, right: Any = None
     ) -> Any:
         if has_symbols((xp, fp, left, right)):
-            text = "the points of np.interp depend on a variable or parameter"
+            text = "the data of np.interp must not depend on a variable or parameter"
             self._recorder.fail(text, "interpolate constant data, and scale the result")
         xp, fp = (np.asarray(values) for values in self._unwrap((xp, fp)))
         table = tables.from_points(xp, fp, "constant")

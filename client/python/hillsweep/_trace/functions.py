@@ -122,7 +122,7 @@ def _to_matrix(matrix: Any) -> NDArray[Any]:
     if rows.ndim != 2 or rows.shape[0] != rows.shape[1]:
         raise np.linalg.LinAlgError("expected one square matrix")
     if len(rows) > _MATRIX_MAX:
-        text = f"a matrix with variables in it has more than {_MATRIX_MAX} rows"
+        text = f"a matrix that depends on the variables may have at most {_MATRIX_MAX} rows"
         hint = "write the equations as text, where the highest derivatives may be coupled"
         next(find_symbols(rows)).recorder.fail(text, hint)
     return rows

@@ -110,7 +110,9 @@ class Table:
         if x.node.is_affine_in_time():
             return Symbol(x.recorder, x.recorder.graph.data(self, x.node))
         if len(self.coefficients) > _EXPANDED_MAX:
-            text = f"an interpolant of more than {_EXPANDED_MAX} pieces is applied to a variable"
+            text = (
+                f"an interpolant of more than {_EXPANDED_MAX} pieces needs an argument linear in t"
+            )
             x.recorder.fail(text, "use fewer pieces, or fit a formula to the data")
         first, last = self.breakpoints[[0, -1]]
         if self.outside == "constant":

@@ -195,14 +195,14 @@ static void test_refusals(void **state)
         {"x' = J(a*t); start x: 0; out: diff(x(9), a)", "moves a jump of floor"},
         {DUFFING "to: 9; out: diff(first(floor(x) < 0), a)", "is discontinuous"},
         {DUFFING "to: 9; out: diff(min(abs(x)), a)", "may lie at a corner"},
-        {DUFFING "to: 9; out: diff(lyapunov, a)", "no derivatives"},
+        {DUFFING "to: 9; out: diff(lyapunov, a)", "not support lyapunov"},
         {DUFFING "to: 9; out: diff(diff(max(x), a), a)", "second derivatives"},
         {IMPACT "to: 9; out: diff(max(x'), a)", "may lie at a corner"},
         {IMPACT "to: 9; out: diff(first(x' > 0), a)", "make another condition true"},
         {IMPACT "to: 9; out: diff(first(x < 0), a)", "coincides with an event"},
         {IMPACT "when up: x' > 1; set x: 2; out: diff(x(3), a)", "make another condition true"},
         {"x' = -x + a*cos(t); periodic:; out: diff(x(1), a)", "found numerically"},
-        {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "no derivatives"},
+        {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "not support lyapunov"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_refused(cases[i].line, "out", 1, cases[i].fault, " ");
