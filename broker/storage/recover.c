@@ -222,7 +222,7 @@ static int add_backup(void *arg, uint32_t id)
         if (rc == 0)
             jobs_find(s, id)->from_backup = true;
     } else {
-        err_set(r->err, ERR_STORAGE, "the copy of job %" PRIu32 " cannot be read", id);
+        err_set(r->err, ERR_STORAGE, "the backup copy of job %" PRIu32 " cannot be read", id);
     }
     if (!jobs_find(s, id) && (rc == 0 || !s->results)) {
         skip_job(r, id);
@@ -285,7 +285,9 @@ static int recover_job(struct storage *s, const struct recovered_job *job, struc
     if ((j->from_backup || j->record_changed) && write_row(s, job, j, err) != 0)
         return -1;
     if (j->tiles_changed && !j->over) {
-        err_set(&why, ERR_STORAGE, "another version of the broker divided it into different tiles");
+        err_set(&why, ERR_STORAGE,
+                "the job was started by another version of the broker, which divided its grid into "
+                "different tiles");
         fail_job(j, &why);
     } else if (!j->tiles_changed && (!j->over || may_lack_rows) &&
                recover_files(s, job, j, &why) != 0) {

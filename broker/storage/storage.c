@@ -122,7 +122,7 @@ static int open_data(struct storage *s, struct err *err)
     int rc = open_database(s, path, err);
     if (rc <= 0)
         return rc;
-    log_warnx("%s; it is rebuilt from the result files", err->text);
+    log_warnx("%s; the database is being rebuilt from the result files", err->text);
     recover_free(s);
     jobs_free(s);
     database_close(s->database);

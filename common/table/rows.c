@@ -200,8 +200,8 @@ static int take_other(struct reading *x, const struct line *line, const struct c
 static int refuse_sets(struct reading *x, size_t line)
 {
     return table_refuse(x->reader, line,
-                        "keep only one set in the file; if the second set continues the first, "
-                        "remove the lines that separate them",
+                        "keep only one data set in the file; if the second set continues the "
+                        "first, remove the lines that separate them",
                         "there are two sets of data: one ends on line %zu, and another starts here",
                         x->series.last_line);
 }

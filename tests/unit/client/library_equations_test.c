@@ -127,7 +127,8 @@ static void test_trajectories_start_at_the_time_of_their_point(void **state)
     assert_int_equal(hillsweep_trajectory(plan, (double[]){0, 2}, 1, (double[]){1}, 1,
                                           (size_t[]){2}, (double *[]){x}, NULL, &error),
                      -1);
-    assert_string_equal(error.text, "index 2 is out of range; the job has 2");
+    assert_string_equal(error.text,
+                        "the variable index 2 is out of range; the job has 2 variables");
     hillsweep_plan_destroy(plan);
 }
 
