@@ -39,6 +39,9 @@ static int solve_part(const struct block_call *call, const struct slices_part *p
                         call->leaves, executor_yield, call->progress) != 0)
             return -1;
         executor_note_failure(e, c, solver_reason(solver));
+        const struct solved_part solved = {c, .block = &b, .count = count_points(part), .out = to};
+        if (executor_retry_limited(e, &solved, call->progress) != 0)
+            return -1;
     }
     call->progress->done += count_points(part);
     return 0;

@@ -112,6 +112,20 @@ struct solved_points {
 int executor_retry(struct executor *e, struct solved_points solved, struct progress *progress,
                    struct err *err);
 
+/* Points of one range of a slice that have been solved: a block, or else (q[i], a[i]). */
+struct solved_part {
+    struct cached_slice *slice;
+    unsigned range;
+    const struct block *block;
+    const double *q, *a;
+    size_t count;
+    const struct arrays *out;
+};
+
+/* Solves the limited ones again if their plan took a shortcut. Returns -1 if yield stopped it. */
+int executor_retry_limited(struct executor *e, const struct solved_part *part,
+                           struct progress *progress);
+
 /* ---- model_batch.c ---- */
 
 /* Returns the table, reset for the next batch: `count` points, or as many as a batch may have. */

@@ -87,7 +87,9 @@ static int solve_group(const struct points_call *call, struct cached_slice *c, u
                       call->progress) != 0)
         return executor_stopped(err);
     executor_note_failure(e, c, solver_reason(solver));
-    return 0;
+    const struct solved_part solved = {
+        c, range, .q = s->group_value[0], .a = s->group_value[1], .count = count, .out = to};
+    return executor_retry_limited(e, &solved, call->progress) != 0 ? executor_stopped(err) : 0;
 }
 
 /* The places of a group increase. If they are consecutive, the group is solved in place. */

@@ -1,6 +1,7 @@
 /* Points that failed by slices are tried by the model plan, and the other way round: each has
  * limits that the other lacks. A point that fails both ways keeps the result of the job's own form.
- * Points that overflow in the model plan are retried too, because the Hill methods rescale z. */
+ * Points that overflow in the model plan are retried too, because the Hill methods rescale z.
+ * Points that a slice's shortcut leaves limited are solved over the whole span. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
@@ -71,6 +72,12 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     return rc == 0 ? failed : -1;
 }
 
+static size_t count_fitting(const struct job *job)
+{
+    size_t fitting = 1 + RETRY_BYTES / job_point_bytes(job);
+    return fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX;
+}
+
 static bool retries_overflow(const struct plan *plan, enum plan_way way)
 {
     return way == PLAN_MODEL && plan->has_slices && !plan->slicing.is_general;
@@ -121,9 +128,7 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
     if ((e->reason[0] == '\0' && !retries_overflow(e->plan, solved.way)) ||
         !may_help(e, solved.way))
         return 0;
-    size_t fitting = 1 + RETRY_BYTES / job_point_bytes(job);
-    struct failures f = {.axis_count = job->axis_count,
-                         .capacity = fitting < RETRY_POINTS_MAX ? fitting : RETRY_POINTS_MAX};
+    struct failures f = {.axis_count = job->axis_count, .capacity = count_fitting(job)};
     solved.first_failure = find_failure(e->plan, &solved, 0);
     if (solved.first_failure == solved.count)
         return 0;
@@ -133,6 +138,66 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
     int rc = retry_failures(e, &solved, &f, progress, err);
     for (size_t axis = 0; axis < f.axis_count; axis++)
         mem_free(f.coordinate[axis]);
+    mem_free(f.place);
+    return rc;
+}
+
+/* ---- shortcuts ---- */
+
+/* Collects limited points from `from` on, as (q, a). Returns the point after the last one seen. */
+static size_t collect_limited(const struct solved_part *p, size_t from, struct failures *f)
+{
+    const struct sweep_spec *spec = &p->slice->slice->problem.spec;
+    const struct block *b = p->block;
+    for (f->count = 0; from < p->count && f->count < f->capacity; from++) {
+        if (p->out->status[from] != POINT_LIMITED)
+            continue;
+        const size_t k = f->count++;
+        f->place[k] = from;
+        f->coordinate[0][k] = b != NULL ? spec->q[b->q0 + from / (b->a1 - b->a0)] : p->q[from];
+        f->coordinate[1][k] = b != NULL ? spec->a[b->a0 + from % (b->a1 - b->a0)] : p->a[from];
+    }
+    return from;
+}
+
+static int solve_without_shortcut(const struct job *job, struct solver *solver,
+                                  const struct failures *f, const struct arrays *out,
+                                  struct progress *progress)
+{
+    struct arrays again;
+    arrays_init(&again, job, f->count, out->error[0] != NULL);
+    int rc = solver_points(solver, f->count, f->coordinate[0], f->coordinate[1], again.value,
+                           again.error[0] != NULL ? again.error : NULL, again.status,
+                           yield_without_progress, progress);
+    for (size_t i = 0; rc == 0 && i < f->count; i++)
+        if (again.status[i] != POINT_FAILED)
+            arrays_copy(job, &again, i, 1, out, f->place[i]);
+    arrays_fini(&again);
+    return rc;
+}
+
+int executor_retry_limited(struct executor *e, const struct solved_part *part,
+                           struct progress *progress)
+{
+    if (!slice_plan_is_shortcut(slice_find_plan(part->slice->slice, part->range, NULL)) ||
+        memchr(part->out->status, POINT_LIMITED, part->count) == NULL)
+        return 0;
+    struct err refusal;
+    struct solver *solver =
+        executor_find_solver(part->slice, part->range | SLICE_NO_SHORTCUT, &refusal);
+    if (solver == NULL)
+        return 0; /* the points stay limited */
+    struct failures f = {.capacity = count_fitting(e->plan->job)};
+    f.place = mem_alloc(f.capacity, sizeof *f.place);
+    f.coordinate[0] = mem_alloc(2 * f.capacity, sizeof *f.coordinate[0]);
+    f.coordinate[1] = f.coordinate[0] + f.capacity;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < part->count;) {
+        i = collect_limited(part, i, &f);
+        if (f.count > 0)
+            rc = solve_without_shortcut(e->plan->job, solver, &f, part->out, progress);
+    }
+    mem_free(f.coordinate[0]);
     mem_free(f.place);
     return rc;
 }

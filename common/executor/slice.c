@@ -27,7 +27,7 @@ int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
     memcpy(s->at, at, sizeof s->at);
     int rc = problem_init(&s->problem, job, s->at, err);
     s->problem.spec.reference = reference;
-    if (rc != 0 || slice_plan_create(&s->problem.spec, table, &s->grid, err) != 0) {
+    if (rc != 0 || slice_plan_create_shortcut(&s->problem.spec, table, &s->grid, err) != 0) {
         slice_destroy(s);
         return -1;
     }
@@ -94,6 +94,8 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     struct sweep_spec own = *spec;
     double low[2] = {s->low[0], s->low[1]}, high[2] = {s->high[0], s->high[1]};
     double q[RANGE_AXIS_SIZE], a[RANGE_AXIS_SIZE];
+    const bool may_cut_short = (range & SLICE_NO_SHORTCUT) == 0;
+    range &= ~SLICE_NO_SHORTCUT;
     if (range > 0) {
         find_bounds((range - 1) / INTERVALS, &low[0], &high[0]);
         find_bounds((range - 1) % INTERVALS, &low[1], &high[1]);
@@ -108,7 +110,7 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     }
     own.method = SWEEP_POINT;
     own.q_blocks = own.a_blocks = 1;
-    return slice_plan_create(&own, NULL, out, err);
+    return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, NULL, out, err);
 }
 
 struct range_request {

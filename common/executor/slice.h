@@ -11,6 +11,9 @@
  * point's range, and hence its result, depends on the point alone. Plans for such ranges are made
  * on demand; threads may share a slice without a lock. */
 
+/* Added to a range's number, for a plan that takes no shortcut (slice_plan.h). */
+#define SLICE_NO_SHORTCUT (1U << 31)
+
 struct slice {
     double at[JOB_AXES_MAX]; /* the values of the outer axes; 0 for the others */
     struct problem problem;
@@ -35,7 +38,7 @@ void slice_find_ranges(const struct slice *s, size_t count, const double *const 
 const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err);
 
 /* Creates a plan, returned owned, for points of a range; `spec` is the slice's with other outputs,
- * times or tolerance. */
+ * times or tolerance. The range is one of slice_find_plan. */
 int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsigned range,
                       struct slice_plan **out, struct err *err);
 

@@ -44,7 +44,7 @@ static int create_plan(const struct slice *slice, struct trajectory_solver *s, s
     /* A formula is defined beyond w.t, which ends where the job's own outputs do. */
     if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
         spec.w_to = last;
-    int rc = slice_create_plan(slice, &spec, s->range, &s->plan, err);
+    int rc = slice_create_plan(slice, &spec, s->range | SLICE_NO_SHORTCUT, &s->plan, err);
     formula_destroy(z);
     formula_destroy(dz);
     mem_free(times);

@@ -117,6 +117,21 @@ class Periods(unittest.TestCase):
         result = solve("z(600)", z=z, grid={"q": [1e-4], "a": [1]}, tolerance=1e-13)
         np.testing.assert_array_less(result[1], 2e-10)
 
+    def test_an_unstated_period_is_used_where_it_meets_the_tolerance(self):
+        z = {"ddz": "-(k + b*cos(2*t))*z", "start": [1, 0], "t": 1000}
+        grid = {"k": np.linspace(0, 5, 30).tolist(), "b": np.linspace(0, 1, 30).tolist()}
+        job = {"z": z, "grid": grid, "output": {"x": "z(1000)"}}
+        unstated = hs.solve(job, threads=1)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            stated = hs.solve(job | {"z": z | {"period": "pi"}}, threads=1)
+        limited = stated.status == 4
+        self.assertTrue(limited.any())
+        np.testing.assert_array_equal(unstated.status, 1)
+        np.testing.assert_array_equal(unstated["x"][~limited], stated["x"][~limited])
+        np.testing.assert_array_less(abs(unstated["x"] - stated["x"])[limited],
+                                     (unstated.error["x"] + stated.error["x"])[limited])
+
     def test_a_background_that_comes_to_rest(self):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}
         result = solve("z(100)", y=y, z={"ddz": "-(1 + y^2)*z", "t": 100})

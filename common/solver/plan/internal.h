@@ -11,6 +11,7 @@ struct slice_plan {
     void *shared; /* the method's; NULL until it is set up */
     struct reducer_chain reducers;
     double w_from, w_to; /* w.t, of which the drive may hold only one period */
+    bool is_shortcut;    /* see slice_plan_create_shortcut */
 };
 
 struct solver {

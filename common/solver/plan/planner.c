@@ -40,10 +40,6 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
  * Taylor method takes for the whole grid. */
 #define FORCED_POINTS_MIN 500
 
-/* Between these numbers of periods, the periodic form is among the formulations. */
-#define PERIODS_MIN 32
-#define PERIODS_MAX 1e9
-
 /* From this number of periods on, the Taylor method comes near its limit on steps. */
 #define TAYLOR_PERIODS_MAX 20000
 
@@ -182,6 +178,7 @@ int planner_add_reducers(const struct reducer_problem *problem, struct reducer_c
 }
 
 struct output_survey {
+    size_t times; /* at which the solution is needed, at most */
     bool has_reductions;
     bool needs_steps; /* a reduction that the extrema reducer does not take */
     double last;      /* the latest time of a value */
@@ -199,6 +196,7 @@ static struct output_survey survey_outputs(const struct sweep_spec *spec)
             double t;
             expr_solution(o.output[k].expr, i, &solution, &t);
             const struct expr_reduction *reduction = expr_reduction(o.output[k].expr, i);
+            survey.times += isfinite(t) ? 1 : spec->time_count;
             survey.has_reductions |= reduction != NULL;
             survey.needs_steps |= reduction != NULL && !extrema_reducer_takes(reduction);
             survey.last = fmax(survey.last, isfinite(t) ? t : spec->times[spec->time_count - 1]);
@@ -222,11 +220,13 @@ static double derive_period(const struct sweep_spec *spec)
         spec->y_count > 0 || spec->break_count > 0)
         return 0;
     const struct formula_period formulas = formula_period_find(spec, false);
-    if (formulas.kind != FORMULA_PERIODIC || spec->w_to - from < PERIODS_MIN * formulas.period)
+    if (formulas.kind != FORMULA_PERIODIC ||
+        spec->w_to - from < PLANNER_PERIODS_MIN * formulas.period)
         return 0;
     const struct output_survey survey = survey_outputs(spec);
     double periods = (survey.last - from) / formulas.period;
-    return !survey.has_reductions && periods >= PERIODS_MIN && periods <= PERIODS_MAX
+    return !survey.has_reductions && periods >= PLANNER_PERIODS_MIN &&
+                   periods <= PLANNER_PERIODS_MAX
                ? formulas.period
                : 0;
 }
@@ -239,6 +239,17 @@ static struct sweep_spec periodic_form(const struct sweep_spec *spec, double per
     periodic.w_from = spec->times[0];
     periodic.w_to = periodic.w_from + period;
     return periodic;
+}
+
+/* An output time costs about as much in the periodic form as a whole period does without it. */
+bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
+{
+    const double period = derive_period(spec);
+    if (period == 0)
+        return false;
+    const struct output_survey survey = survey_outputs(spec);
+    *out = periodic_form(spec, period);
+    return (double)survey.times * period <= survey.last - spec->times[0];
 }
 
 /* The equation as written has no period, and needs the parameters themselves: an axis that holds
@@ -274,8 +285,9 @@ static const char *why_general_first(const struct sweep_spec *spec)
 }
 
 /* Powers of the monodromy matrix amplify its errors, by up to the square of the number of periods
- * near a stability boundary. So the periodic form serves only where the span is too long for the
- * preferred one. For the general form that must be predicted, since its setup succeeds anyway. */
+ * near a stability boundary. So here the periodic form serves only where the span is too long for
+ * the preferred one. For the general form that must be predicted, since its setup succeeds anyway.
+ */
 size_t planner_formulations(const struct sweep_spec *spec,
                             struct sweep_spec out[PLANNER_FORMULATIONS])
 {

@@ -43,6 +43,15 @@ int planner_add_reducers(const struct reducer_problem *problem, struct reducer_c
 /* Returns whether the reductions need no Taylor steps, given enough points. */
 bool planner_has_fast_reducer(const struct sweep_spec *spec);
 
+/* An equation in Hill's form whose formulas have a period that the job does not state is cheapest
+ * to solve over that period, if its outputs span many periods. Returns whether that is so, and then
+ * sets *out to this formulation, which borrows from spec. */
+bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out);
+
+/* Between these numbers of periods, an unstated period is of use. */
+#define PLANNER_PERIODS_MIN 32
+#define PLANNER_PERIODS_MAX 1e9
+
 /* An equation in Hill's form can also be solved over one period, or integrated as it was written.
  * Returns the formulations in the order in which they are to be tried, until one can be set up.
  * They borrow from spec. */

@@ -7,6 +7,7 @@
 #include "common/model/oscillator.h"
 #include "common/model/period.h"
 #include "common/solver/method/model_method.h"
+#include "common/solver/plan/planner.h"
 #include <math.h>
 
 #define SAVING_MIN_NS    2e6 /* small jobs stay with slices, which also check their formulas */
@@ -69,7 +70,7 @@ struct route {
     struct slicing slicing;
     double pieces; /* of all tables */
     bool has_trajectory, has_floquet;
-    bool has_period; /* stated, or needed by an output; any other is only a last resort */
+    bool has_period; /* stated, or needed by an output */
 };
 
 struct router {
@@ -352,8 +353,10 @@ static double estimate_general_ns(const struct route *r, const struct work *w)
 static double estimate_hill_ns(const struct route *r, const struct work *w)
 {
     double span = find_span(w), period = w->scale[SCALE_PERIOD];
-    bool is_periodic =
-        period > 0 && (r->has_period || span * w->scale[SCALE_DRIVE] > HILL_PHASE_MAX);
+    bool has_shortcut =
+        !r->slicing.has_reductions && span >= fmax(PLANNER_PERIODS_MIN, w->times) * period;
+    bool is_periodic = period > 0 && (r->has_period || has_shortcut ||
+                                      span * w->scale[SCALE_DRIVE] > HILL_PHASE_MAX);
     double solved = is_periodic ? fmin(span, period) : span, steps = count_steps(w, solved);
     double segments = 1 + solved * w->scale[SCALE_DRIVE] / STEP_PHASE + r->pieces;
     double setup = HILL_STEP_SETUP_NS * steps, point = HILL_STEP_NS * steps;

@@ -39,6 +39,20 @@ static int set_up(struct slice_plan *plan, const struct sweep_spec *spec,
     return plan->method->setup(&plan->ivp, spec, estimate, &plan->shared, err);
 }
 
+/* Returns the plan of one formulation of spec, or NULL. */
+static struct slice_plan *create_plan(const struct sweep_spec *spec,
+                                      const struct sweep_spec *formulation,
+                                      const struct drive_table *table, struct err *err)
+{
+    struct slice_plan *plan = mem_alloc(1, sizeof *plan);
+    plan->w_from = spec->w_from;
+    plan->w_to = spec->w_to;
+    if (set_up(plan, formulation, table, err) == 0)
+        return plan;
+    slice_plan_destroy(plan);
+    return NULL;
+}
+
 /* If no formulation can be set up, the error is that of the caller's own. */
 int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
                       struct slice_plan **out, struct err *err)
@@ -48,18 +62,28 @@ int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table 
     if (period_settle(&spec, err) != 0)
         return -1;
     size_t count = planner_formulations(&spec, formulations);
-    for (size_t i = 0; i < count; i++) {
-        struct slice_plan *plan = mem_alloc(1, sizeof *plan);
+    for (size_t i = 0; *out == NULL && i < count; i++) {
         bool is_own = formulations[i].ddz == spec.ddz && !formulations[i].period_is_unstated;
-        plan->w_from = spec.w_from;
-        plan->w_to = spec.w_to;
-        if (set_up(plan, &formulations[i], table, is_own ? err : NULL) == 0) {
-            *out = plan;
-            return 0;
-        }
-        slice_plan_destroy(plan);
+        *out = create_plan(&spec, &formulations[i], table, is_own ? err : NULL);
     }
-    return -1;
+    return *out != NULL ? 0 : -1;
+}
+
+int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
+                               struct slice_plan **out, struct err *err)
+{
+    struct sweep_spec periodic;
+    *out = planner_prefers_period(wanted, &periodic) ? create_plan(wanted, &periodic, table, NULL)
+                                                     : NULL;
+    if (*out == NULL)
+        return slice_plan_create(wanted, table, out, err);
+    (*out)->is_shortcut = true;
+    return 0;
+}
+
+bool slice_plan_is_shortcut(const struct slice_plan *plan)
+{
+    return plan->is_shortcut;
 }
 
 void slice_plan_destroy(struct slice_plan *plan)

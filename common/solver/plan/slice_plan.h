@@ -22,6 +22,14 @@ struct slice_plan;
  * differs from this machine's drive by more than its error, gives ERR_OTHER. */
 int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
                       struct slice_plan **out, struct err *err);
+
+/* As slice_plan_create, but takes a shortcut if there is one: a long span is reached by powers of
+ * the monodromy matrix, although the job states no period. These amplify errors near stability
+ * boundaries, so the caller must solve the `limited` points of a shortcut again without it. */
+int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
+                               struct slice_plan **out, struct err *err);
+bool slice_plan_is_shortcut(const struct slice_plan *plan);
+
 void slice_plan_destroy(struct slice_plan *plan);
 
 /* Appends the drive table: little-endian, a few kilobytes. */
