@@ -41,7 +41,7 @@ class Kinds(House):
         self.assertTrue(ARCHIVES)
         for archive in ARCHIVES:
             folder, kinds = unpack(archive, self.folder)
-            for kind in kinds[::SLOW]:  # sanitized builds meet the others in the data folder
+            for kind in kinds[::int(SLOW)]:  # sanitized builds meet the others in the data folder
                 with self.subTest(archive=archive.name, kind=kind):
                     self.check_run(folder, kind)
 
