@@ -30,6 +30,7 @@ static void update_charges(struct queue *q, struct job_entry *j, struct lease *l
     double started_ns = l->used_ns - l->results_ns;
     double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
     reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
+    j->is_served |= used_ns > 0;
     share_charge(q, j, used_ns, reserved_ns - l->reserved_ns);
     l->reserved_ns = reserved_ns;
 }
@@ -88,6 +89,7 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
         learn_cost(j, w, result->result.tile, ns);
     l->tile_ns += (ns - l->tile_ns) / (l->results == 0 ? 1 : LEASE_RESULTS);
     l->results++;
+    j->lost_ns = 0;
     l->results_ns = limit_ns(q, w, l, l->results_ns + ns);
     update_charges(q, j, l, count_use(q, w, l, l->results_ns));
 }

@@ -39,6 +39,9 @@ struct job_entry {
     struct share *share;
     struct job_entry *share_next;
     struct service service;
+    bool is_served;         /* it has used processor time, or has interrupted a tile to get some */
+    double lost_ns;         /* in tiles that new jobs have interrupted, since its last result */
+    int64_t paused_ms;      /* when it was last paused */
     struct cost_map *costs; /* NULL before its first lease, and when it is over */
     double rate;            /* points a second */
     uint64_t rate_points;

@@ -28,6 +28,7 @@ struct lease {
     uint16_t flags;
     bool ended;                      /* only its token is remembered */
     bool adopted;                    /* from a holding: its progress counts what is not in it too */
+    bool has_preempted;              /* tiles in progress were recalled to free a thread for it */
     uint8_t unnamed;                 /* heartbeats in a row that did not name it */
     uint32_t pending;                /* tiles in state PENDING */
     uint32_t unsettled;              /* tiles in another state than SETTLED */

@@ -76,6 +76,7 @@ int scheduler_job_pause(struct queue *q, int64_t now_ms, uint32_t job, struct er
     if (!j || !job_can(j, JOB_EV_PAUSE))
         return refuse_order(j, job, "paused", err);
     job_event(q, j, JOB_EV_PAUSE, "paused by the user");
+    j->paused_ms = now_ms;
     ready_note_work(q); /* others may have the workers */
     return 0;
 }

@@ -97,7 +97,7 @@ struct worker_load {
     uint64_t points;  /* to solve */
     double work_ns;   /* to solve */
     uint64_t bytes;
-    /* A lease of higher priority has not started, perhaps because its job is being prepared.
+    /* An urgent lease has not started, perhaps because its job is being prepared.
      * Further tiles would then overtake it, and must leave it a thread. */
     bool urgent_waits;
 };
@@ -116,7 +116,8 @@ static struct worker_load measure_load(const struct queue *q, const struct worke
             load.points += l->pending_points;
             load.work_ns += l->pending * l->tile_ns;
         }
-        load.urgent_waits |= l->priority > priority && l->pending > 0 && l->used_ns <= 0;
+        load.urgent_waits |=
+            (l->priority > priority || l->has_preempted) && l->pending > 0 && l->used_ns <= 0;
         to_solve += l->pending_points * l->point_bytes;
         if (l->count && l->pending == 0)
             load.bytes -= (uint64_t)l->count * l->point_bytes;

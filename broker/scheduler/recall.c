@@ -5,16 +5,21 @@
  * job of an owner who has had clearly less time than theirs.
  *   2. Waiting tiles are recalled when they turn out to be much more work than a lease should be.
  *   3. Tiles in progress are recalled, and their work is lost, only when they have kept every
- * thread from a lease of higher priority for PREEMPT_MS.
+ * thread for PREEMPT_MS from a lease of higher priority, or from the first lease of another owner's
+ * job. The second case is limited, so that long tiles still end: a job may do it once, and only for
+ * a short tile, and the interrupted job loses at most LOST_MAX_NS between two of its results.
+ *   4. All tiles of a paused job are recalled after PAUSE_MS, in which short ones end.
  *
  * Pieces of a tile that kills workers are never recalled. */
 #include "broker/scheduler/internal.h"
 
 enum {
     PREEMPT_MS = 1000,
+    PAUSE_MS = 600,
     EXCESS_LEASES = 4, /* a worker normally holds up to two or three leases' worth */
 };
 
+#define LOST_MAX_NS 60e9
 #define LEAD_LEASES 0.25 /* by which an owner may be ahead */
 
 /* Recalls the lease's pending tiles except the first `keep`. */
@@ -80,10 +85,10 @@ void recall_excess(struct queue *q, struct worker *w)
 }
 
 /* Returns the worker's first lease of the highest priority that has something to solve, or NULL. */
-static const struct lease *find_most_urgent(const struct worker *w)
+static struct lease *find_most_urgent(const struct worker *w)
 {
-    const struct lease *urgent = NULL;
-    for (const struct lease *l = w->first; l; l = l->next)
+    struct lease *urgent = NULL;
+    for (struct lease *l = w->first; l; l = l->next)
         if (l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY) &&
             (!urgent || l->priority > urgent->priority))
             urgent = l;
@@ -95,9 +100,33 @@ static uint32_t count_unsolved(const struct lease *l)
     return lease_is_solved(l) ? 0 : l->pending;
 }
 
-/* Frees as many threads as the urgent lease can use, at the cost of the tiles begun last. */
-static void preempt_threads(struct queue *q, struct worker *w, const struct lease *urgent)
+/* Returns the worker's first lease of a job that has had no processor time, if its tiles are
+ * expected to be short; else NULL. */
+static struct lease *find_newcomer(const struct queue *q, const struct worker *w, int32_t priority)
 {
+    for (struct lease *l = w->first; l; l = l->next)
+        if (l->pending > 0 && l->priority == priority && !l->adopted &&
+            !(l->flags & WIRE_LEASE_VERIFY) && l->tile_ns < PREEMPT_MS * 1e6 &&
+            !job_find(q, l->job)->is_served)
+            return l;
+    return NULL;
+}
+
+static bool is_preempted_by(const struct queue *q, const struct lease *l,
+                            const struct lease *urgent)
+{
+    if (l->priority != urgent->priority)
+        return l->priority < urgent->priority;
+    const struct job_entry *j = job_find(q, l->job);
+    return j->lost_ns + l->used_ns - l->results_ns <= LOST_MAX_NS && !l->count &&
+           yields_to(q, worker_find(q, l->worker), l, job_find(q, urgent->job));
+}
+
+/* Frees as many threads as the urgent lease can use, at the cost of the tiles begun last. */
+static void preempt_threads(struct queue *q, struct worker *w, struct lease *urgent)
+{
+    if (urgent->used_ns > 0 || q->now_ms - urgent->out_ms < PREEMPT_MS || w->waits_for_window)
+        return;
     uint32_t ahead = 0;
     for (const struct lease *l = w->first; l != urgent; l = l->next)
         ahead += count_unsolved(l);
@@ -108,26 +137,53 @@ static void preempt_threads(struct queue *q, struct worker *w, const struct leas
     for (struct lease *l = w->first; l != urgent; l = next) {
         next = l->next;
         uint32_t unsolved = count_unsolved(l);
-        if (unsolved > keep && l->priority < urgent->priority)
+        if (unsolved > keep && is_preempted_by(q, l, urgent)) {
+            if (l->priority == urgent->priority)
+                job_find(q, l->job)->lost_ns += l->used_ns - l->results_ns;
+            urgent->has_preempted = true;
             recall_tiles(q, w, l, keep);
+        }
         keep -= keep < unsolved ? keep : unsolved;
     }
+    job_find(q, urgent->job)->is_served |= urgent->has_preempted;
+}
+
+/* Results that wait to be sent are kept. */
+static void recall_paused(struct queue *q, struct worker *w)
+{
+    struct lease *next;
+    for (struct lease *l = w->first; l && !w->waits_for_window; l = next) {
+        next = l->next;
+        const struct job_entry *j = job_find(q, l->job);
+        const int64_t since_ms = j->paused_ms > l->out_ms ? j->paused_ms : l->out_ms;
+        if (j->state == JOB_PAUSED && q->now_ms - since_ms >= PAUSE_MS && count_unsolved(l) > 0 &&
+            !(l->flags & WIRE_LEASE_VERIFY))
+            recall_tiles(q, w, l, 0);
+    }
+}
+
+static void preempt_worker(struct queue *q, struct worker *w)
+{
+    const struct job_entry *first = ready_first_job(q);
+    struct lease *urgent = find_most_urgent(w);
+    if (!urgent)
+        return;
+    if (first && first->priority > urgent->priority)
+        ready_add_worker(q, w); /* it may have room once its waiting tiles are recalled */
+    struct lease *newcomer = find_newcomer(q, w, urgent->priority);
+    preempt_threads(q, w, urgent);
+    if (newcomer && newcomer != urgent)
+        preempt_threads(q, w, newcomer);
 }
 
 void recall_tick(struct queue *q)
 {
-    const struct job_entry *first = ready_first_job(q);
-    if (!q->shares || !q->shares->next || q->stalled)
-        return; /* with one share, all jobs have the same priority */
-    for (size_t i = 0; i < q->worker_count; i++) {
+    for (size_t i = 0; i < q->worker_count && !q->stalled; i++) {
         struct worker *w = q->workers[i];
-        const struct lease *urgent = w->state == WORKER_UP ? find_most_urgent(w) : NULL;
-        if (!urgent)
+        if (w->state != WORKER_UP)
             continue;
-        if (first && first->priority > urgent->priority)
-            ready_add_worker(q, w); /* it may have room once its waiting tiles are recalled */
-        if (urgent->used_ns <= 0 && q->now_ms - urgent->out_ms >= PREEMPT_MS &&
-            !w->waits_for_window)
-            preempt_threads(q, w, urgent);
+        recall_paused(q, w);
+        if (q->shares && q->shares->next) /* else all jobs have the same owner and priority */
+            preempt_worker(q, w);
     }
 }

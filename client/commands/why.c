@@ -198,7 +198,11 @@ static void judge_end(const struct facts *f)
         find(f, "killers",
              "%lld tile%s crashed workers; the broker is splitting %s to isolate the faulty points",
              cut, plural(cut), cut == 1 ? "it" : "them");
-    if (tile_fact(f, "open") == 0 && leased > 0)
+    if (tile_fact(f, "open") == 0 && leased > 0 && worker_fact(f, "here") > 0 &&
+        worker_fact(f, "queued") == worker_fact(f, "here"))
+        find(f, "stragglers",
+             "all work is assigned, but waits until tiles of other jobs have ended");
+    else if (tile_fact(f, "open") == 0 && leased > 0)
         find(f, "stragglers", "all work is assigned: the last %lld tile%s %s being solved%s",
              leased, plural(leased), leased == 1 ? "is" : "are",
              oldest > LATE_S ? ", also by idle workers" : "");

@@ -110,6 +110,74 @@ static void an_urgent_tile_takes_one_thread_from_tiles_that_do_not_end(void **st
     world_assert_whole(w, urgent);
 }
 
+/* The worker's first lease is at work for so many seconds, and none of its tiles ends. */
+static void run_long_tile(struct world *w, uint32_t *cpu_ms, int seconds)
+{
+    const struct world_worker *worker = &w->workers[0];
+    for (int s = 0; s < seconds; s++) {
+        struct wire_progress list[WORLD_HELD];
+        uint32_t n = 0;
+        world_advance(w, 1000);
+        *cpu_ms += 1000;
+        for (size_t k = 0; k < worker->held_count; k++) {
+            const uint32_t ms = k < THREADS && worker->held[k].job == 1 ? *cpu_ms : 0;
+            list[n++] = (struct wire_progress){
+                .token = worker->held[k].token, .cpu_ms = ms, .milestones = ms};
+        }
+        struct wire_msg m = {.type = WIRE_HEARTBEAT};
+        m.heartbeat.hold_bytes = 1 << 20;
+        m.heartbeat.sent_bytes = worker->sent;
+        m.heartbeat.progress = (struct wire_list){.count = n, .items = list};
+        scheduler_worker_heartbeat(w->q, w->now_ms, worker->number, &m);
+        world_act(w);
+    }
+}
+
+/* Returns how many workers a small job still waits on, 3 s after it has come into long tiles. */
+static uint32_t submit_into_long_tiles(struct world *w, int seconds_before)
+{
+    uint32_t cpu_ms = 0;
+    w->owner = "ann";
+    const uint32_t long_job = world_job(w, 30, 30, 0);
+    world_hello(w, 0);
+    world_store(w, 0);
+    run_long_tile(w, &cpu_ms, seconds_before);
+    w->owner = "bob";
+    const uint32_t small = world_job(w, 1, 1, 0);
+    world_store(w, 0);
+    run_long_tile(w, &cpu_ms, 3);
+    assert_int_equal(count_unsolved(w, small), 1);
+    const uint32_t queued = ask_why(w, small).workers_queued;
+    assert_int_equal(count_unsolved(w, long_job), THREADS - 1 + queued);
+    world_work_off(w);
+    world_assert_whole(w, long_job);
+    world_assert_whole(w, small);
+    return queued;
+}
+
+static void a_new_job_of_another_owner_interrupts_a_long_tile(void **state)
+{
+    assert_int_equal(submit_into_long_tiles(*state, 5), 0);
+}
+
+static void a_new_job_does_not_waste_minutes_of_another_owner(void **state)
+{
+    assert_int_equal(submit_into_long_tiles(*state, 100), 1);
+}
+
+static void a_pause_stops_tiles_that_do_not_end(void **state)
+{
+    struct world *w = *state;
+    uint32_t job = start_cheap_job(w);
+    assert_int_equal(scheduler_job_pause(w->q, w->now_ms, job, NULL), 0);
+    world_advance(w, 900);
+    assert_int_equal(count_unsolved(w, job), 0);
+    assert_int_equal(scheduler_job_resume(w->q, w->now_ms, job, NULL), 0);
+    world_act(w);
+    world_work_off(w);
+    world_assert_whole(w, job);
+}
+
 static void owners_share_before_their_jobs(void **state)
 {
     enum { MANY = 4, TILES = 400 };
@@ -161,6 +229,9 @@ int main(void)
         SCENARIO(an_urgent_job_recalls_waiting_tiles),
         SCENARIO(a_raised_priority_recalls_waiting_tiles),
         SCENARIO(an_urgent_tile_takes_one_thread_from_tiles_that_do_not_end),
+        SCENARIO(a_new_job_of_another_owner_interrupts_a_long_tile),
+        SCENARIO(a_new_job_does_not_waste_minutes_of_another_owner),
+        SCENARIO(a_pause_stops_tiles_that_do_not_end),
         SCENARIO(owners_share_before_their_jobs),
         SCENARIO(a_paused_worker_is_told_from_a_resting_one),
     };

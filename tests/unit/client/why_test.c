@@ -89,6 +89,10 @@ static void the_reason_is_named(void **state)
     assert_string_equal(why.findings[0].text,
                         "it gets 1/6 of the workers' time at its priority, "
                         "which it shares with 1 other user and 2 other jobs of its owner");
+    judge("running", "\"connected\":1,\"here\":1,\"queued\":1", "\"leased\":1",
+          "\"jobs_beside\":1,\"owners_beside\":1", &why);
+    assert_string_equal(why.findings[1].text,
+                        "all work is assigned, but waits until tiles of other jobs have ended");
 }
 
 static void all_causes_at_once_fit(void **state)
