@@ -184,10 +184,8 @@ static int refuse_declared(const struct model *m, node_id truth, struct err *err
 {
     if (truth == NODE_NONE) {
         err_set(err, ERR_JOB_REFUSED, "the equations do not have the declared period");
-        return err_hint(err,
-                        "to repeat one period P of a formula, write mod(t, P) in place of t; a "
-                        "table repeats only as the drive w of a second-order job, with "
-                        "w.period");
+        return err_hint(err, "to repeat one period P of a formula, write mod(t, P) in place of t; "
+                             "to repeat a table, use the y/w/z form of a job and set w.period");
     }
     const struct expr_node *n = &m->graph.node[truth];
     if (n->op == NODE_CONSTANT)

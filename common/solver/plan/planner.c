@@ -71,8 +71,8 @@ static int check_observables(const struct model *m, struct err *err)
         if (is_computed(&all, &m->observable[i]))
             continue;
         err_set(err, ERR_JOB_REFUSED,
-                "\"nu\" requires one real, linear second-order equation, and no output that only "
-                "systems have");
+                "\"nu\" requires one real, linear second-order equation, and cannot be combined "
+                "with events, sections, multipliers, lyapunov or diff");
         return err_hint(err, "use quasienergy[k], or ask for nu in a job of its own");
     }
     return 0;
@@ -302,7 +302,9 @@ size_t planner_formulations(const struct sweep_spec *spec,
         out[count++] = periodic_form(spec, period);
     if (has_general)
         out[count++] = general_form(
-            spec, reason != NULL ? reason : "the problem exceeds the limits of the Hill methods");
+            spec, reason != NULL
+                      ? reason
+                      : "the problem exceeds the limits of the methods for Hill's equation");
     if (reason != NULL)
         out[count++] = *spec;
     return count;

@@ -100,14 +100,13 @@ bool route_needs_model_for(const struct slicing *s, double points)
 const char *route_explain(const struct slicing *s)
 {
     if (s->is_general)
-        return "the equation is not linear with separate terms for the axes";
+        return "the equation is nonlinear, or its axes do not enter as in Hill's equation";
     if (s->has_series)
         return "they are slower for a long time series";
     if (s->has_reductions && !s->has_fast_reducer)
         return "these reductions need Taylor steps anyway";
-    return s->slices > 1
-               ? "they need a setup for each value of some axes, which too few points share"
-               : "the grid is too small to repay their setup";
+    return s->slices > 1 ? "their setup would have to be repeated for too many values of the axes"
+                         : "the grid is too small to repay their setup";
 }
 
 /* ---- scales ---- */
