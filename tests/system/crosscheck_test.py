@@ -35,7 +35,7 @@ class Crosscheck(House):
 
     def test_every_example_agrees(self):
         """On coarser grids, at fewer points. Sanitized builds take every fourth example."""
-        for path in sorted(EXAMPLES.glob("*.json"))[::SLOW]:
+        for path in sorted(EXAMPLES.glob("*.json"))[:: int(SLOW)]:
             with self.subTest(path.name):
                 job = json.loads(path.read_text())
                 for values in job["grid"].values():
