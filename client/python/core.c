@@ -1,6 +1,8 @@
 /* See core.h: errors as exceptions, and the module. */
 #include "client/python/core.h"
 
+#include "common/job/job.h"
+
 static PyObject *job_error; /* hillsweep.JobError */
 
 static int set_text(PyObject *o, const char *name, const char *text)
@@ -90,6 +92,7 @@ PyMODINIT_FUNC PyInit__core(void)
         PyModule_AddFunctions(m, page_methods) != 0 ||
         PyModule_AddFunctions(m, pyzmq_methods) != 0 ||
         PyModule_AddObjectRef(m, "JobError", job_error) != 0 ||
+        PyModule_AddIntConstant(m, "listed_max", JOB_LISTED_MAX) != 0 ||
         PyModule_AddStringConstant(m, "version", hillsweep_version()) != 0)
         Py_CLEAR(m);
 #ifdef Py_GIL_DISABLED

@@ -25,6 +25,7 @@ from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_number, to_path, to_text
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
+from hillsweep._job_text import parse_job
 from hillsweep._plan import prepare, warn_of_points
 
 _POLL_S = 0.2
@@ -408,7 +409,7 @@ class Broker:
         # every point marked as finished has its values, even while the job runs.
         status = self._read_array(job, "status.npy")
         return make_chart(
-            json.loads(text),
+            parse_job(text),
             lambda file: status if file == "status.npy" else self._read_array(job, file),
         )
 

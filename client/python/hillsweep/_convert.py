@@ -18,6 +18,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep._errors import JobTypeError, job_error, type_error
+from hillsweep._job_text import check_size
 
 _DEPTH_MAX = 16  # of nested lists and dictionaries: the job format's limit
 _SYMPY_NAMES = {"Abs": "abs", "E": "e", "Heaviside": "step", "Max": "max", "Min": "min"}
@@ -101,6 +102,8 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         return value
     if isinstance(value, float) and math.isfinite(value):
         return value
+    if isinstance(value, list | tuple):
+        check_size(path, len(value))
     if isinstance(value, list) and set(map(type, value)) == {float} and math.isfinite(sum(value)):
         return value  # a shortcut for long tables
     if depth > _DEPTH_MAX:
@@ -118,6 +121,7 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
     if not is_array(value):
         return _scalar_to_json(path, value)
     if hasattr(value, "__array__") and not _has_text(value):
+        check_size(path, np.size(value))
         return to_finite_floats(path, value).tolist()
     elements = np.asarray(value) if hasattr(value, "__array__") else value
     return [to_json(f"{path}[{i}]", x, depth + 1) for i, x in enumerate(elements)]
@@ -142,7 +146,10 @@ def to_values(path: str, values: Any) -> Any:
         raise job_error(path, text, hint if x.ndim > 1 and path != "t" else "")
     with np.errstate(all="ignore"):
         is_range = x.size > 2 and np.array_equal(x, np.linspace(x[0], x[-1], x.size))
-    return {"from": float(x[0]), "to": float(x[-1]), "count": x.size} if is_range else x.tolist()
+    if is_range:
+        return {"from": float(x[0]), "to": float(x[-1]), "count": x.size}
+    check_size(path, x.size)
+    return x.tolist()
 
 
 def to_integer(path: str, value: Any, least: int, most: int) -> int:

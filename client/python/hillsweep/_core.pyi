@@ -9,6 +9,7 @@ _Arrays = tuple[NDArray[Any], ...]
 _Progress = Callable[[int, int], object] | None
 
 version: str
+listed_max: int  # numbers in all lists and tables of a job
 
 class JobError(ValueError):
     text: str
@@ -29,6 +30,8 @@ class Plan:
     def variables(self) -> tuple[str, ...]: ...
     @property
     def values(self) -> tuple[int, ...]: ...
+    @property
+    def sections(self) -> list[str]: ...
     @property
     def times(self) -> bytes: ...
     @property

@@ -23,6 +23,7 @@ from hillsweep._core import JobError
 from hillsweep._drive import sample_drive, to_drive
 from hillsweep._errors import job_error, type_error
 from hillsweep._function import RightHandSide
+from hillsweep._job_text import format_job
 from hillsweep._source import Source
 from hillsweep._trace import tables
 from hillsweep._trace.sampling import Span
@@ -96,7 +97,7 @@ class EquationsWriter(Writer):
             self.job["data"] = {name: self._convert_data(name, x) for name, x in self.data.items()}
         if self.function is not None:
             self._trace(self.function, constants)
-        self.source.text = json.dumps(self._assemble())
+        self.source.text = format_job(self._assemble())
         if self.free:
             self._find_parameters(self._assemble())
 

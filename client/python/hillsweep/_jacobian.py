@@ -12,6 +12,7 @@ from hillsweep import _core
 from hillsweep._convert import is_array, to_text
 from hillsweep._curve import Floats
 from hillsweep._errors import job_error
+from hillsweep._job_text import format_job, parse_job
 from hillsweep._source import Source
 
 _OUTPUTS_MAX = 64  # of one job
@@ -31,7 +32,7 @@ def to_names(wrt: object, parameters: tuple[str, ...]) -> list[str]:
 @functools.lru_cache(maxsize=4)
 def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _core.Plan:
     """The plan of a job with other outputs and times. Cached, because a fit repeats the call."""
-    job = json.loads(source.text)
+    job = parse_job(source.text)
     if re.search(r"\bt\s*\[", json.dumps([job.get(key) for key in ("let", "start", "events")])):
         text = "derivatives are not available if let, start or events use t[k]"
         raise job_error("wrt", text, "write that time as a number")
@@ -40,7 +41,7 @@ def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _c
     job["t"] = [first, *np.frombuffer(later_times).tolist()]
     job["output"] = {f"derivative_{k}": text for k, text in enumerate(outputs)}
     job.pop("tiles", None)
-    return Source(json.dumps(job), source.folder, "").create()
+    return Source(format_job(job), source.folder, "").create()
 
 
 def solve_derivatives(

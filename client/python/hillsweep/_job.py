@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import json
 import os
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -12,6 +11,7 @@ from typing import Any
 from hillsweep._convert import to_dict, to_path
 from hillsweep._equations import EquationsWriter, is_equations
 from hillsweep._errors import job_error
+from hillsweep._job_text import parse_job
 from hillsweep._response import ResponseWriter
 from hillsweep._source import Source as Source  # plans pickled by 0.2.0 name it here
 from hillsweep._writer import find_names
@@ -45,7 +45,7 @@ def read(
         if not keywords:
             return source
         source.create()  # reports faults in the text with their line and column
-        written = json.loads(source.text)
+        written = parse_job(source.text)
         source.label = ""
     source.has_keywords = bool(keywords)
     writer = EquationsWriter if _has_equations(written, keywords) else ResponseWriter

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import html
-import json
 import os
 import subprocess
 from pathlib import Path
@@ -12,6 +11,7 @@ from typing import Any
 
 from hillsweep import _core
 from hillsweep._convert import to_path
+from hillsweep._job_text import format_job
 from hillsweep._storage import list_axes
 
 _TEMPLATE = Path(_core.__file__).with_name("page.html")
@@ -39,7 +39,7 @@ def make_page(job: dict[str, Any]) -> Page:
     """The page of a job, as `hillsweep explore` writes it."""
     if not _TEMPLATE.is_file():
         return _ask_command(job)
-    text = json.dumps(job)
+    text = format_job(job)
     try:
         canonical = _core.format_canonical(text, ".")
     except _core.JobError as e:
@@ -69,7 +69,7 @@ def _ask_command(job: dict[str, Any]) -> Page:
     command = ["hillsweep", "explore", "-", "-o", "-"]
     try:
         done = subprocess.run(
-            command, input=json.dumps(job), capture_output=True, text=True, encoding="utf-8"
+            command, input=format_job(job), capture_output=True, text=True, encoding="utf-8"
         )
     except FileNotFoundError:
         raise FileNotFoundError(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
 import numpy as np
@@ -11,6 +10,7 @@ from hillsweep._convert import is_array, is_function, to_dict, to_json
 from hillsweep._core import JobError
 from hillsweep._drive import sample_drive, to_drive
 from hillsweep._errors import job_error
+from hillsweep._job_text import format_job
 from hillsweep._source import Source
 from hillsweep._writer import Writer, find_names
 
@@ -47,7 +47,7 @@ class ResponseWriter(Writer):
         self._write_names(axes | keywords, options)
         if self.function is not None:
             self._sample_drive()
-        self.source.text = json.dumps(self._assemble())
+        self.source.text = format_job(self._assemble())
         if self.free:
             self._find_parameters(self._declare_parameters())
 

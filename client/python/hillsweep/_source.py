@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
 from hillsweep import _hints
 from hillsweep._core import JobError, Plan
+from hillsweep._job_text import parse_job
 
 
 class Source:
@@ -41,5 +41,5 @@ class Source:
             else:
                 e.line = e.column = 0
             if self.has_keywords:
-                _hints.rewrite_hint(e, json.loads(self.text))
+                _hints.rewrite_hint(e, parse_job(self.text))
             raise

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import abc
-import json
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -14,6 +13,7 @@ from hillsweep import _hints
 from hillsweep._convert import is_array, to_dict, to_json, to_number, to_values
 from hillsweep._core import JobError, Plan
 from hillsweep._errors import job_error
+from hillsweep._job_text import format_job
 from hillsweep._source import Source
 
 _NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns", "data")
@@ -111,7 +111,7 @@ class Writer(abc.ABC):
     def _find_parameters(self, job: dict[str, Any]) -> None:
         """Give each name without a value an axis of one point, so that a plan can vary it."""
         while True:
-            self.source.text = json.dumps(job)
+            self.source.text = format_job(job)
             try:
                 self.source.create()
                 return
@@ -135,7 +135,7 @@ class Writer(abc.ABC):
         axes = {name: values for name, values in grid.items() if name in used}
         job = {"let": let, "grid": axes, "z": {"ddz": "-z", "t": 1}, "output": {"time_": number}}
         try:
-            plan = Plan(json.dumps(job))
+            plan = Plan(format_job(job))
         except JobError as e:
             hint = 'state the time span to sample: w={"is": f, "t": [0, 10]}'
             raise job_error(path, e.text, hint if self.free else e.hint) from None

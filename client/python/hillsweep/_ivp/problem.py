@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import collections
 import functools
-import json
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -18,6 +17,7 @@ from hillsweep import _core
 from hillsweep._convert import check_signature, to_values
 from hillsweep._errors import type_error
 from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
+from hillsweep._job_text import format_job
 from hillsweep._source import Source
 from hillsweep._trace import tracer
 from hillsweep._trace.errors import TraceError, find_definition, trace_error
@@ -78,7 +78,7 @@ class _Model:
         keys, self.events = trace.write(())
         self.equations = keys.pop("equations")
         self.let = keys.pop("let", {})
-        self.data = json.dumps(keys["data"]) if keys else None  # often most of the text
+        self.data = format_job(keys["data"]) if keys else None  # often most of the text
         self.plans: dict[Any, _core.Plan] = {}
 
 
@@ -207,7 +207,7 @@ class Problem:
             job["atol"] = (
                 form.atol[0] if is_scalar else dict(zip(self.names, form.atol, strict=True))
             )
-        text = json.dumps(job)
+        text = format_job(job)
         if model.data is not None:
             text = f'{text[:-1]}, "data": {model.data}}}'
         return Source(text, ".", "").create()

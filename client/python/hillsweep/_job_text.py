@@ -1,0 +1,76 @@
+"""Converts jobs to JSON text and back, in steps that Ctrl-C can interrupt.
+
+One call of json.dumps or json.loads handles no signals, and takes half a second for the largest
+table that a job may have.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+from hillsweep._core import JobError, listed_max
+from hillsweep._errors import job_error
+
+_STEP = 2048  # elements of a list that are formatted at once
+_SHORT_TEXT = 1 << 20  # characters that are parsed at once
+
+
+def _refuse_size(path: str, fault: str) -> JobError:
+    text = f"{fault}; the limit is {listed_max:,} in all lists and tables of a job"
+    hint = (
+        f"use fewer values; a table may have {listed_max // 2:,} samples, "
+        "and an axis from np.linspace does not count"
+    )
+    return job_error(path, text, hint)
+
+
+def check_size(path: str, count: int) -> None:
+    """Refuse a list that is too long for any job, before time is spent on converting it."""
+    if count > listed_max:
+        raise _refuse_size(path, f"this list has {count:,} numbers")
+
+
+def _find_long_lists(part: dict[str, Any], prefix: str = "") -> Iterator[tuple[int, str]]:
+    """Yield the number of values and the path of each list that is longer than one step."""
+    for key, value in part.items():
+        if isinstance(value, dict):
+            yield from _find_long_lists(value, f"{prefix}{key}.")
+        elif isinstance(value, list) and len(value) > _STEP:
+            has_rows = all(isinstance(row, list) for row in value)
+            yield sum(map(len, value)) if has_rows else len(value), f"{prefix}{key}"
+
+
+def _format_in_steps(value: Any) -> str:
+    if isinstance(value, dict):
+        members = (f"{json.dumps(key)}: {_format_in_steps(x)}" for key, x in value.items())
+        return f"{{{', '.join(members)}}}"
+    if isinstance(value, list):
+        parts = (json.dumps(value[i : i + _STEP])[1:-1] for i in range(0, len(value), _STEP))
+        return f"[{', '.join(parts)}]"
+    return json.dumps(value)
+
+
+def format_job(job: dict[str, Any]) -> str:
+    """Return the text of json.dumps. Raises JobError if the job has too many numbers."""
+    long_lists = list(_find_long_lists(job))
+    if not long_lists:
+        return json.dumps(job)
+    total = sum(count for count, _ in long_lists)
+    if total > listed_max:
+        count, path = max(long_lists, key=lambda each: each[0])
+        raise _refuse_size(path, f"this list has {count:,} of the job's {total:,} numbers")
+    return _format_in_steps(job)
+
+
+def _parse_float(text: str) -> float:
+    """Unlike float itself, a Python function lets the interpreter run signal handlers."""
+    return float(text)
+
+
+def parse_job(text: str | bytes) -> dict[str, Any]:
+    """Return the result of json.loads."""
+    is_long = len(text) > _SHORT_TEXT
+    job: dict[str, Any] = json.loads(text, parse_float=_parse_float if is_long else None)
+    return job
