@@ -122,6 +122,10 @@ struct hillsweep_layout {
 HILLSWEEP_API const struct hillsweep_layout *
 hillsweep_plan_layout(const struct hillsweep_plan *plan);
 
+/* Returns 1 if that output of the layout is a Poincaré section of more than one value, and
+ * otherwise 0. The number of values alone does not distinguish a section from a time series. */
+HILLSWEEP_API int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output);
+
 /* ---- solving ---- */
 
 /* What is known of a point, for all its outputs. */

@@ -101,3 +101,8 @@ const struct hillsweep_layout *hillsweep_plan_layout(const struct hillsweep_plan
 {
     return &plan->layout;
 }
+
+int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output)
+{
+    return output < plan->job->output_count && plan->job->outputs[output].section_length > 0;
+}

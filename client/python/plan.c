@@ -196,6 +196,23 @@ static PyObject *plan_values(PyObject *self, void *unused)
     return out;
 }
 
+/* The names of the outputs that are Poincaré sections of more than one value. */
+static PyObject *plan_sections(PyObject *self, void *unused)
+{
+    const struct plan *p = (const struct plan *)self;
+    PyObject *out = PyList_New(0);
+    (void)unused;
+    for (size_t i = 0; out && i < p->layout->output_count; i++) {
+        if (!hillsweep_plan_is_section(p->plan, i))
+            continue;
+        PyObject *name = PyUnicode_FromString(p->layout->outputs[i].name);
+        if (!name || PyList_Append(out, name) != 0)
+            Py_CLEAR(out);
+        Py_XDECREF(name);
+    }
+    return out;
+}
+
 /* The shape and the numbers of the times of series; None: there are none. */
 static PyObject *plan_series_times(PyObject *self, void *unused)
 {
@@ -554,6 +571,7 @@ static PyGetSetDef plan_properties[] = {
     {"axes", plan_axes, NULL, NULL, NULL},
     {"outputs", plan_outputs, NULL, NULL, NULL},
     {"values", plan_values, NULL, NULL, NULL},
+    {"sections", plan_sections, NULL, NULL, NULL},
     {"variables", plan_variables, NULL, NULL, NULL},
     {"times", plan_times, NULL, NULL, NULL},
     {"warning", plan_warning, NULL, NULL, NULL},

@@ -5,9 +5,8 @@ from __future__ import annotations
 import base64
 import html
 import io
-import json
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
@@ -19,6 +18,7 @@ from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
+from hillsweep._job_text import format_job, parse_job
 from hillsweep._page import Page, make_page
 from hillsweep._plan import (
     Points,
@@ -55,11 +55,15 @@ class Chart(Points):
     times : array or None
         The times of time series. If they depend on parameters, they broadcast with the series, and
         ``axes["t"]`` holds their indices.
+    sections : tuple of str
+        The names of the outputs that are Poincaré sections. Each has an additional last dimension
+        of its own length, which is not in `axes`. A section of length 1 is an ordinary value.
     job : dict
         The job, in the format of a job file. Where it names a data file, `save` and `to_xarray`
         store the samples that were read.
     """
 
+    sections: tuple[str, ...] = ()  # charts pickled by 0.2.0 lack the attribute
     _samples: Samples = MappingProxyType({})
 
     def __init__(
@@ -70,13 +74,17 @@ class Chart(Points):
         axes: dict[str, NDArray[np.float64]],
         job: dict[str, Any],
         times: NDArray[np.float64] | None = None,
+        sections: Iterable[str] = (),
     ) -> None:
         super().__init__(values, error, status)
+        if times is not None and times.size == times.shape[-1]:  # the same at all points
+            times = times.ravel()
         self.axes = axes
         self.times = times
         if times is not None:
             self.axes["t"] = times if times.ndim == 1 else np.arange(times.shape[-1], dtype=float)
         self.job = job
+        self.sections = tuple(sections)
 
     def _complete_job(self) -> dict[str, Any]:
         """The job with the contents of its data files."""
@@ -103,7 +111,7 @@ class Chart(Points):
             from matplotlib.figure import Figure
         except ImportError:
             return None
-        if not self.axes:
+        if not self.axes and not self.sections:
             return None
         figure = Figure(layout="constrained")
         self.plot(ax=figure.add_subplot())
@@ -112,24 +120,30 @@ class Chart(Points):
         picture = base64.b64encode(out.getvalue()).decode()
         return f'<img src="data:image/png;base64,{picture}"><br>{html.escape(repr(self)[1:-1])}'
 
-    def plot(self, output: str | None = None, ax: Axes | None = None, **options: Any) -> Axes:
+    def plot(
+        self, output: str | Sequence[str] | None = None, ax: Axes | None = None, **options: Any
+    ) -> Axes:
         """Draw an output with matplotlib, as ``hillsweep plot`` draws it.
 
         The figure shows the two longest axes, or a curve with its error bars if there is only one.
         The outputs ``stable``, ``mu`` and ``trace`` are light where the solution is stable and dark
         where it is unstable. Values with an infinite error are stippled.
 
+        A Poincaré section is drawn over the longest axis, as a bifurcation diagram. At a single
+        point, two sections give a Poincaré map, and one section gives its return map.
+
         Parameters
         ----------
-        output : str, optional
-            The output to draw; by default the first.
+        output : str or pair of str, optional
+            The output to draw, or the two sections of a Poincaré map. The default is the first
+            output; at a single point, a section is paired with the next one of the same length.
         ax : matplotlib.axes.Axes, optional
             The axes to draw in; by default those of a new figure.
         **options
             The name of an axis holds that axis at the nearest grid value: ``plot(eps=0.3)``. Other
             axes that are not drawn are held at their first value, and a time series at its last
             time. The following options are those of the command. Any other is passed to
-            ``pcolormesh``, or to ``plot`` for a curve.
+            ``pcolormesh``, or to ``plot`` for a curve or a section.
 
             title, xlabel, ylabel, clabel : str
                 The title and the labels of the axes and of the colour bar.
@@ -166,8 +180,13 @@ class Chart(Points):
         import xarray
 
         dims = tuple(self.axes)
-        data: dict[str, Any] = {name: (dims[: x.ndim], x) for name, x in self._values.items()}
-        data |= {f"{name}.error": (dims[: x.ndim], x) for name, x in self.error.items()}
+        taken = {*dims, *self}
+        dims_of = {name: dims[: x.ndim] for name, x in self._values.items()}
+        lengths = {name: self[name].shape[-1] for name in self.sections}
+        for name, crossing in _storage.name_crossings(lengths, taken).items():
+            dims_of[name] = (*dims[: self.status.ndim], crossing)
+        data: dict[str, Any] = {name: (dims_of[name], x) for name, x in self._values.items()}
+        data |= {f"{name}.error": (dims_of[name], x) for name, x in self.error.items()}
         flags = {"flag_values": np.arange(5, dtype=np.uint8), "flag_meanings": _STATUS}
         data["status"] = (dims[: self.status.ndim], self.status, flags)
         coordinates: dict[str, Any] = dict(self.axes)
@@ -176,8 +195,8 @@ class Chart(Points):
             sizes = dict(zip(dims, self.times.shape, strict=True))
             of = tuple(name for name in dims if sizes[name] > 1)
             times = self.times.reshape([sizes[name] for name in of])
-            coordinates[_storage.name_times({*dims, *self})] = (of, times)
-        return xarray.Dataset(data, coordinates, {"job": json.dumps(self._complete_job())})
+            coordinates[_storage.find_free_name("time", taken)] = (of, times)
+        return xarray.Dataset(data, coordinates, {"job": format_job(self._complete_job())})
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write a NetCDF file (a name that ends in .nc), or a folder like that of `hillsweep run`.
@@ -256,7 +275,7 @@ def solve(
             "t is a single number, so the time series has only two times; pass "
             't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'
         )
-    written = json.loads(source.text)
+    written = parse_job(source.text)
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
     values, error = make_arrays(core, shape)
@@ -270,8 +289,8 @@ def solve(
     times = None
     if core.series_times:
         shape, numbers = core.series_times
-        times = np.frombuffer(numbers).reshape(*(shape if max(shape, default=1) > 1 else ()), -1)
-    chart = Chart(values, error, status, axes, written, times)
+        times = np.frombuffer(numbers).reshape(*shape, -1)
+    chart = Chart(values, error, status, axes, written, times, core.sections)
     chart._samples = copy_samples(written, core)
     return chart
 

@@ -19,11 +19,11 @@ from matplotlib.path import Path
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
-from hillsweep import _core
+from hillsweep import _core, _section_plot
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text
 from hillsweep._errors import job_error, type_error
-from hillsweep._view import View, select
+from hillsweep._view import View, select, select_section
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -259,6 +259,22 @@ def _draw_curve(
         _draw_errors(ax, x, values, error, line.get_color(), options.transpose)
 
 
+# ---- sections
+
+
+def _draw_section(
+    ax: Axes, chart: Chart, dots: _section_plot.Dots, options: _Options, style: dict[str, Any]
+) -> None:
+    along, across = ("y", "x") if options.transpose else ("x", "y")
+    if dots.x_name in chart.axes and _is_logarithmic(chart, dots.x_name, chart.axes[dots.x_name]):
+        ax.set(**{f"{along}scale": "log"})
+    if options.log:
+        ax.set(**{f"{across}scale": "log"})
+    _section_plot.draw(ax, *((dots.y, dots.x) if options.transpose else (dots.x, dots.y)), style)
+    if options.range is not None:
+        ax.set(**{f"{across}lim": options.range})
+
+
 # ---- maps
 
 
@@ -430,15 +446,33 @@ class _Map:
             _draw_legend(self.ax, self.handles)
 
 
-def plot(chart: Chart, output: str | None, ax: Axes | None, given: dict[str, Any]) -> Axes:
+def _choose_outputs(chart: Chart, output: Any) -> list[str]:
+    """Return the name of the output to draw, or those of two sections."""
+    if output is None:  # in a chart without axes, only series and sections can be drawn
+        return [next((name for name in chart if chart[name].ndim > 0), next(iter(chart)))]
+    if isinstance(output, list | tuple) and chart.sections:
+        if len(output) != 2 or not all(isinstance(x, str) and x in chart.sections for x in output):
+            hint = f"the sections are: {', '.join(chart.sections)}"
+            raise job_error("output", f"expected one name or two sections, got {output!r}", hint)
+        return list(output)
+    return [to_text("output", output, "an output's name")]
+
+
+def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> Axes:
     """Implement `Chart.plot`."""
     import matplotlib
 
     if ax is not None and not hasattr(ax, "pcolormesh"):
         raise type_error("ax", "matplotlib axes", ax)
-    name = next(iter(chart)) if output is None else to_text("output", output, "an output's name")
-    view = select(chart, chart[name].ndim, given)
-    options = _take_options(given, Line2D if len(view.axes) == 1 else QuadMesh)
+    names = _choose_outputs(chart, output)
+    name, dots = names[0], None
+    if name in chart.sections:
+        view = select_section(chart, given)
+        dots = _section_plot.collect(chart, names, view, may_pair=output is None)
+    else:
+        view = select(chart, chart[name].ndim, given)
+    labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
+    options = _take_options(given, Line2D if len(view.axes) < 2 else QuadMesh)
     if ax is not None and (options.size or options.figsize or options.dpi):
         raise ValueError("size, figsize and dpi cannot be combined with ax; omit either")
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
@@ -446,8 +480,10 @@ def plot(chart: Chart, output: str | None, ax: Axes | None, given: dict[str, Any
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()
     with matplotlib.rc_context(dict.fromkeys(fonts, _PAPER_POINTS)):
         ax = _make_axes(options) if ax is None else ax
-        _set_labels(ax, options, title, *[*view.axes, name][:2])
-        if len(view.axes) == 1:
+        _set_labels(ax, options, title, *labels)
+        if dots is not None:
+            _draw_section(ax, chart, dots, options, given)
+        elif len(view.axes) == 1:
             _draw_curve(ax, chart, name, view, options, given)
         else:
             _Map(ax, chart, view, options).draw(name, given)

@@ -6,17 +6,18 @@ import errno
 import functools
 import json
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _folder, _manifest
+from hillsweep import _core, _folder, _manifest
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
+from hillsweep._job_text import format_job, parse_job
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
@@ -40,6 +41,7 @@ class Contents(NamedTuple):
     axes: dict[str, NDArray[np.float64]]
     job: dict[str, Any]
     times: NDArray[np.float64] | None
+    sections: list[str]
 
 
 def save(chart: Chart, path: str | os.PathLike[str]) -> None:
@@ -122,8 +124,7 @@ def load(path: str | os.PathLike[str]) -> Contents:
 
 
 def _read_job(folder: Path) -> dict[str, Any]:
-    job: dict[str, Any] = json.loads((folder / JOB_FILE).read_text(encoding="utf-8-sig"))
-    return job
+    return parse_job((folder / JOB_FILE).read_text(encoding="utf-8-sig"))
 
 
 def _map_array(folder: Path, name: str) -> NDArray[Any]:
@@ -140,17 +141,30 @@ def _list_outputs(job: dict[str, Any]) -> list[str]:
 
 
 def list_axes(job: dict[str, Any]) -> list[str]:
-    """List the names of a job's axes in the order of the arrays: as written, but q before a."""
+    """List the names of a job's axes in the order of the arrays.
+
+    That is the order written, except that q comes before a in a job without equations.
+    """
     names = [
         name
         for name, values in job.get("grid", {}).items()
         if not name.startswith(_COMMENT_PREFIXES)
         and not (name == "comment" and isinstance(values, str))
     ]
-    if {"q", "a"} <= set(names) and names.index("a") < names.index("q"):
-        i, j = names.index("a"), names.index("q")
+    if "equations" not in job and {"q", "a"} <= set(names):
+        i, j = sorted((names.index("a"), names.index("q")))
         names[i], names[j] = "q", "a"
     return names
+
+
+def _find_sections(job: dict[str, Any]) -> list[str]:
+    """List the outputs that are Poincaré sections; their shape may be that of a time series."""
+    if "section" not in json.dumps([job["output"], job.get("let")]):
+        return []  # a shortcut, since preparing a job can take longer than loading its results
+    try:
+        return _core.Plan(format_job(job)).sections
+    except _core.JobError:  # jobs saved by 0.2.0 may name a data file, but have no sections
+        return []
 
 
 def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) -> Contents:
@@ -160,17 +174,26 @@ def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) 
     if job.get("errors", True):
         error = {name: read_array(f"{name}.error.npy") for name in values}
     axes = {name: np.array(read_array(f"{name}.npy")) for name in list_axes(job)}
-    has_series = any(x.ndim > len(axes) for x in values.values())
+    sections = _find_sections(job)
+    has_series = any(x.ndim > len(axes) and name not in sections for name, x in values.items())
     times = np.array(read_array("t.npy")) if has_series else None
-    return Contents(values, error, read_array("status.npy"), axes, job, times)
+    return Contents(values, error, read_array("status.npy"), axes, job, times, sections)
 
 
-def name_times(taken: set[str]) -> str:
-    """What a NetCDF file calls times that depend on axes: the names of a job's own are taken."""
-    name = "time"
+def find_free_name(name: str, taken: Collection[str]) -> str:
+    """Append underscores to a name of a NetCDF file until it differs from those of the job."""
     while name in taken:
         name += "_"
     return name
+
+
+def name_crossings(lengths: Mapping[str, int], taken: Collection[str]) -> dict[str, str]:
+    """Name the last dimension of each section, as client/results/netcdf.c does."""
+    first = next(iter(lengths.values()), 0)
+    return {
+        name: find_free_name("crossing", taken) if length == first else f"crossing.{length}"
+        for name, length in lengths.items()
+    }
 
 
 def _load_netcdf(file: str) -> Contents:
@@ -187,18 +210,20 @@ def _load_netcdf(file: str) -> Contents:
         if "job" not in data.attrs or "status" not in data:
             raise no_chart
         data.load()
-    job = json.loads(data.attrs["job"])
+    job = parse_job(data.attrs["job"])
     outputs = _list_outputs(job)
     values = {name: data[name].values for name in outputs if name in data}
     if len(values) < len(outputs):  # `results --field` has selected some
         job["output"] = {name: job["output"][name] for name in values}
     error = {name: data[f"{name}.error"].values for name in values if f"{name}.error" in data}
     axes = {str(name): data[name].values for name in data["status"].dims}
+    long = [name for name, x in values.items() if x.ndim > len(axes)]
+    sections = [name for name in long if data[name].dims[-1] != "t"]
     times = None
-    varying = name_times({*axes, *outputs})
+    varying = find_free_name("time", {*axes, *outputs})
     if varying in data:  # they depend on some of the axes
         sizes = {str(name): n for name, n in data[varying].sizes.items()}
         times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
-    elif any(x.ndim > len(axes) for x in values.values()):
+    elif len(sections) < len(long):
         times = data["t"].values
-    return Contents(values, error, data["status"].values, axes, job, times)
+    return Contents(values, error, data["status"].values, axes, job, times, sections)

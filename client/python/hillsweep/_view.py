@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
@@ -22,6 +23,40 @@ class View(NamedTuple):
     caption: str  # the same as text
 
 
+def _hold(
+    axes: dict[str, NDArray[np.float64]], given: dict[str, float], drawn: Collection[str]
+) -> View:
+    """Hold the axes that are not drawn at the nearest grid value, or else at their first one."""
+    fixed = {}
+    places: list[Any] = []
+    for name, x in axes.items():
+        index = int(np.argmin(np.abs(x - given[name]))) if name in given else 0
+        places.append(slice(None) if name in drawn else index)
+        if name not in drawn:
+            fixed[name] = float(x[index])
+    caption = ", ".join(f"{name} = {value:g}" for name, value in fixed.items())
+    shown = {name: x for name, x in axes.items() if name in drawn}
+    return View(shown, tuple(places), fixed, caption)
+
+
+def _take_values(axes: Collection[str], options: dict[str, Any]) -> dict[str, float]:
+    """Remove the options that give the value of an axis, and return these values."""
+    if "t" in options and "t" not in axes:
+        raise ValueError("t cannot be selected, because this output is not a time series")
+    return {name: to_number(name, options.pop(name)) for name in axes if name in options}
+
+
+def select_section(chart: Chart, options: dict[str, Any]) -> View:
+    """Choose the view of a section: over the longest axis without a value, or at a single point.
+
+    Removes the options that give the value of an axis.
+    """
+    axes = dict(list(chart.axes.items())[: chart.status.ndim])
+    given = _take_values(axes, options)
+    free = [name for name, x in axes.items() if name not in given and x.size > 1]
+    return _hold(axes, given, sorted(free, key=lambda name: -axes[name].size)[:1])
+
+
 def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
     """Choose the view of an output with so many dimensions.
 
@@ -30,9 +65,7 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
     axes = dict(list(chart.axes.items())[:dimensions])
     if not axes:
         raise ValueError("a figure needs an axis, but this chart is a single point")
-    if "t" in options and "t" not in axes:
-        raise ValueError("t cannot be selected, because this output is not a time series")
-    given = {name: to_number(name, options.pop(name)) for name in axes if name in options}
+    given = _take_values(axes, options)
     if "t" in axes and "t" not in given and len(axes) - len(given) > 2:
         given["t"] = axes["t"][-1]
     free = sorted((name for name in axes if name not in given), key=lambda name: -axes[name].size)
@@ -41,22 +74,15 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
             "every axis is fixed at one value, so there is nothing to plot against; "
             f"omit one of these keywords: {', '.join(given)}"
         )
-    drawn, fixed = set(free[:2]), {}
-    places: list[Any] = []
-    for name, x in axes.items():
-        index = int(np.argmin(np.abs(x - given[name]))) if name in given else 0
-        places.append(slice(None) if name in drawn else index)
-        if name not in drawn:
-            fixed[name] = float(x[index])
-    at = [f"{name} = {value:g}" for name, value in fixed.items()]
-    shown = {name: x for name, x in axes.items() if name in drawn}
+    shown, places, fixed, caption = _hold(axes, given, free[:2])
     if "t" in axes and chart.times is not None and chart.times.ndim > 1:
         sizes = zip(chart.times.shape, places, strict=True)
         times = chart.times[tuple(0 if n == 1 else place for n, place in sizes)]
-        if "t" not in drawn:
-            at[-1] = f"t = {times:g}" if times.ndim == 0 else f"t[{places[-1]}]"
+        if "t" not in shown:
+            time = f"t = {times:g}" if times.ndim == 0 else f"t[{places[-1]}]"
+            caption = caption.rpartition("t = ")[0] + time
         elif times.ndim == 1:
             shown["t"] = times
         else:  # they differ from curve to curve
             shown["k of t[k]"] = shown.pop("t")
-    return View(shown, tuple(places), fixed, ", ".join(at))
+    return View(shown, places, fixed, caption)

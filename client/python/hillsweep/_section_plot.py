@@ -1,0 +1,97 @@
+"""The figure of a Poincaré section, as `hillsweep plot` draws it (client/plot/section.c).
+
+Over one axis it is a bifurcation diagram. At a single point it is a Poincaré map of two sections,
+or the return map of one.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import matplotlib
+import numpy as np
+from matplotlib.cbook import normalize_kwargs
+from matplotlib.lines import Line2D
+from numpy.typing import NDArray
+
+from hillsweep._errors import job_error
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from hillsweep._chart import Chart
+    from hillsweep._view import View
+
+_INK = "#0b2a55"
+_OPACITY = 0.45  # of one dot, so that the density of a chaotic attractor is visible
+_FEW_DOTS = 3000  # more are drawn small, and as an image in vector formats
+_SMALL_DOT, _LARGE_DOT = 0.07, 0.25  # as fractions of the font size
+_MARGIN = 0.04  # of the values' range, on both sides
+_ROUND_OFF = 2.5e-7  # a relative range of values below this is that of a fixed point
+
+
+class Dots(NamedTuple):
+    """The finite coordinates of the dots, and the names of both directions."""
+
+    x_name: str
+    y_name: str
+    x: NDArray[np.float64]
+    y: NDArray[np.float64]
+
+
+def _find_partner(chart: Chart, name: str) -> list[str]:
+    """List the next section of the same length, if there is one."""
+    later = chart.sections[chart.sections.index(name) + 1 :]
+    return [other for other in later if chart[other].shape == chart[name].shape][:1]
+
+
+def _check_pair(chart: Chart, names: list[str], view: View) -> None:
+    if view.axes:
+        (axis,) = view.axes
+        hint = (
+            f"give every axis a value, such as {axis}={view.axes[axis][0]:g}, or draw one section"
+        )
+        raise job_error("output", "a Poincaré map of two sections requires a single point", hint)
+    first, second = (chart[name].shape[-1] for name in names)
+    if first != second:
+        text = f"the sections have different lengths, {first} and {second}"
+        raise job_error("output", text, "select two sections of the same length")
+
+
+def collect(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Dots:
+    """Return the dots of one or two sections. With `may_pair`, a map looks for a second section."""
+    if may_pair and not view.axes:
+        names = names + _find_partner(chart, names[0])
+    name, values = names[0], chart[names[0]][view.place]
+    if len(names) == 2:
+        _check_pair(chart, names, view)
+        dots = Dots(name, names[1], values, chart[names[1]][view.place])
+    elif view.axes:
+        ((axis, x),) = view.axes.items()
+        dots = Dots(axis, name, np.broadcast_to(x[:, None], values.shape), values)
+    else:
+        dots = Dots(name, f"next {name}", values[:-1], values[1:])
+    is_finite = np.isfinite(dots.x) & np.isfinite(dots.y)
+    return dots._replace(x=dots.x[is_finite], y=dots.y[is_finite])
+
+
+def draw(ax: Axes, x: NDArray[np.float64], y: NDArray[np.float64], style: dict[str, Any]) -> None:
+    """Draw dots; `style` has properties of a Line2D, which take precedence over the defaults."""
+    are_few = x.size <= _FEW_DOTS
+    defaults = {
+        "linestyle": "none",
+        "marker": "o" if are_few else "s",
+        "markersize": (_LARGE_DOT if are_few else _SMALL_DOT) * matplotlib.rcParams["font.size"],
+        "markeredgewidth": 0,
+        "color": _INK,
+        "alpha": _OPACITY,
+        "rasterized": not are_few,
+    }
+    if "marker" in style:  # markers such as "x" are only edges
+        del defaults["markeredgewidth"]
+    ax.plot(x, y, **defaults | normalize_kwargs(style, Line2D))
+    ax.margins(_MARGIN)
+    for values, set_limits in (x, ax.set_xlim), (y, ax.set_ylim):
+        size = np.abs(values).max(initial=0)
+        if size > 0 and values.max() - values.min() <= _ROUND_OFF * size:
+            set_limits(values[0] - size / 2, values[0] + size / 2)

@@ -1,0 +1,82 @@
+"""Chart.plot draws sections as bifurcation diagrams, Poincaré maps and return maps."""
+
+import unittest
+
+import hillsweep as hs
+import matplotlib
+import matplotlib.pyplot as plt
+import numpy as np
+
+matplotlib.use("agg")
+
+# The solution x = A cos(k t) is sampled at whole times.
+CHART = hs.solve(
+    "x'' = -k^2*x",
+    start={"x": "A", "x'": 0},
+    t=10,
+    A=[1, 2],
+    k={"from": 0.5, "to": 2, "count": 3, "scale": "log"},
+    output={"X": "section(x, 1, 6)", "long": "section(x, 1, 20)", "V": "section(x', 1, 6)"},
+    threads=1,
+)
+T = np.arange(5, 11)
+
+
+def labels(ax):
+    return ax.get_xlabel(), ax.get_ylabel(), ax.get_title()
+
+
+class Sections(unittest.TestCase):
+    def setUp(self):
+        self.addCleanup(plt.close, "all")
+
+    def assert_dots(self, ax, x, y):
+        (dots,) = ax.lines
+        self.assertEqual(dots.get_linestyle(), "None")
+        np.testing.assert_allclose(dots.get_data(), [x, y], atol=1e-7)
+
+    def test_a_bifurcation_diagram_over_the_longest_axis(self):
+        k = np.repeat([0.5, 1, 2], 6)
+        ax = CHART.plot()
+        self.assert_dots(ax, k, np.cos(k * np.tile(T, 3)))
+        self.assertEqual(labels(ax), ("k", "X", "A = 1"))
+        self.assertEqual(ax.get_xscale(), "log")
+        self.assertEqual(labels(CHART.plot("V", k=1.1)), ("A", "V", "k = 1"))
+        self.assertEqual(CHART.plot("long").lines[0].get_xdata().size, 3 * 11)  # without padding
+
+    def test_maps_at_a_point(self):
+        x, v = 2 * np.cos(T), -2 * np.sin(T)
+        for output, wanted, names in (
+            (None, (x, v), ("X", "V")),
+            (("V", "X"), (v, x), ("V", "X")),
+            ("X", (x[:-1], x[1:]), ("X", "next X")),
+        ):
+            with self.subTest(output):
+                ax = CHART.plot(output, k=1, A=2)
+                self.assert_dots(ax, *wanted)
+                self.assertEqual(labels(ax), (*names, "A = 2, k = 1"))
+
+    def test_options(self):
+        ax = CHART.plot(transpose=True, range=(-3, 4), title="T", ms=7, c="red")
+        self.assertEqual(labels(ax), ("X", "k", "T"))
+        self.assertEqual((ax.get_xlim(), ax.get_yscale()), ((-3, 4), "log"))
+        self.assertEqual((ax.lines[0].get_markersize(), ax.lines[0].get_color()), (7, "red"))
+
+    def test_a_fixed_point_is_not_magnified_and_a_notebook_shows_it(self):
+        chart = hs.solve("x' = 2 - x", start={"x": 0}, t=30, output="section(x, 1, 9)", threads=1)
+        np.testing.assert_allclose(chart.plot().get_ylim(), (1, 3))
+        self.assertIn("<img", chart._repr_html_())
+
+    def test_refusals(self):
+        for output, options, text in (
+            (("X", "V"), {"A": 1}, "requires a single point"),
+            (("X", "long"), {"A": 1, "k": 1}, "different lengths, 6 and 20"),
+            (("X", "Y"), {}, "the sections are: X, long, V"),
+            ("X", {"t": 3}, "not a time series"),
+        ):
+            with self.subTest(text), self.assertRaisesRegex(ValueError, text):
+                CHART.plot(output, **options)
+
+
+if __name__ == "__main__":
+    unittest.main()
