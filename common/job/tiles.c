@@ -14,7 +14,9 @@
  *   3. The longer side of the tiles is cut, but not across its rows while they are short: solvers
  *      take the columns in lanes, and rows that are whole make long writes.
  *   4. Of a job with outer axes a tile has whole slices, as far as that is possible: each tile
- *      makes the sweeps of its slices anew.
+ *      makes the sweeps of its slices anew. Where large slices of Hill's equation are interleaved,
+ *      a tile has enough values of their first axis to fill the lanes, however many rows that
+ * takes.
  *   5. Points that are integrated one by one go through the solver's lanes, some of which idle
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
@@ -27,26 +29,28 @@
 #include <math.h>
 #include <string.h>
 
-#define TILE_NS       250e6
-#define SHARE_NS      5e6
-#define SHARE_TILES   64
-#define SLICE_NS      1.5e6 /* a sweep of its own */
-#define WHOLE_ROWS    256   /* of a tile that is solved as a whole, and as many columns */
-#define BAND_BYTES    (8u << 20)
-#define ROWS_LEAST    32  /* what a band is not made flatter than for that */
-#define LANES         64  /* columns of a tile that are not cut before its rows are */
-#define STEP_PHASE    1.5 /* radians of the fastest oscillation that a step of the solver covers */
-#define STEP_NS       8   /* a step of one point on a slow core */
-#define OMEGA_MOST    300 /* beyond that the solver does not follow each oscillation */
-#define POINT_NS      30  /* what a point costs whatever its length */
-#define STOP_NS       15  /* a value of the solution at an output time */
-#define MONODROMY_NS  100 /* four entries, their powers and exponents, beyond one solution */
-#define OUTPUT_NS     10  /* an output, and per character of its expression 2 more */
-#define ERRORS_SHARE  1.5 /* the error fields' part */
-#define GSL_POINT_NS  1e6
-#define GSL_RADIAN_NS 1e4
-#define HILL_POINTS_MIN 1000 /* fewer are not worth the analysis of their equations */
-#define COST_MAX_NS   1e12
+#define TILE_NS                250e6
+#define SHARE_NS               5e6
+#define SHARE_TILES            64
+#define SLICE_NS               1.5e6 /* a sweep of its own */
+#define WHOLE_ROWS             256   /* of a tile that is solved as a whole, and as many columns */
+#define BAND_BYTES             (8u << 20)
+#define ROWS_LEAST             32 /* what a band is not made flatter than for that */
+#define LANES                  64 /* columns of a tile that are not cut before its rows are */
+#define STEP_PHASE             1.5 /* radians of the fastest oscillation that a step of the solver covers */
+#define STEP_NS                8   /* a step of one point on a slow core */
+#define OMEGA_MOST             300 /* beyond that the solver does not follow each oscillation */
+#define POINT_NS               30  /* what a point costs whatever its length */
+#define STOP_NS                15  /* a value of the solution at an output time */
+#define MONODROMY_NS           100 /* four entries, their powers and exponents, beyond one solution */
+#define OUTPUT_NS              10  /* an output, and per character of its expression 2 more */
+#define ERRORS_SHARE           1.5 /* the error fields' part */
+#define GSL_POINT_NS           1e6
+#define GSL_RADIAN_NS          1e4
+#define HILL_POINTS_MIN        1000 /* fewer are not worth the analysis of their equations */
+#define INTERLEAVED_POINTS_MIN 2000 /* of a slice; smaller ones are often solved as a model */
+#define INTERLEAVED_VALUES     32   /* of a slice's first axis in a tile, which fill the lanes */
+#define COST_MAX_NS            1e12
 
 /* What is integrated point by point takes as long as its solution has it, which nobody knows
  * beforehand: mostly a quarter to four times the estimate. */
@@ -362,6 +366,37 @@ static uint64_t count_slice_points(const struct job *job)
     return points;
 }
 
+/* Gives each tile many values of the first inner axis. Returns false if that is of no use, or if
+ * one value has too many points for a tile. */
+static bool cut_interleaved(struct job *job)
+{
+    const size_t last = job->axis_count - 1, columns = job_columns(job);
+    if (job->axis_count <= 2 || job_is_general(job) ||
+        count_slice_points(job) < INTERLEAVED_POINTS_MIN || count_woven(job, 0) == 1)
+        return false;
+    size_t value_rows = 1; /* for each value of that axis */
+    for (size_t i = 0, follows = false; i < last; follows |= is_inner(job, i), i++)
+        value_rows *= follows ? job->axis[i].values.count : 1;
+    const size_t values = job_rows(job) / value_rows;
+    const size_t most = (size_t)fmin(points_at_most(job, 1), JOB_TILE_POINTS_MAX) / value_rows;
+    size_t width = columns < JOB_TILE_COLUMNS_MAX ? columns : JOB_TILE_COLUMNS_MAX;
+    if (!is_inner(job, last)) /* columns are slices, so narrower tiles cost only shorter writes */
+        width = (size_t)fmin((double)width, fmax(LANES, (double)most / INTERLEAVED_VALUES));
+    if (most < width)
+        return false;
+    const size_t column_blocks = longest(columns, (uint32_t)width), fitting = most / width;
+    const double wanted = tiles_to_share(job, (double)job_points(job) * job_point_cost_ns(job), 1);
+    const size_t shared =
+        (size_t)fmin(wanted / (double)column_blocks, (double)values / INTERLEAVED_VALUES);
+    const size_t needed = longest(values, (uint32_t)fitting);
+    const size_t row_blocks = shared > needed ? shared : needed;
+    if ((double)row_blocks * (double)column_blocks > JOB_TILES_MAX)
+        return false;
+    job->row_blocks = (uint32_t)row_blocks;
+    job->column_blocks = (uint32_t)column_blocks;
+    return true;
+}
+
 /* Hill's equation, written with "equations", gets the tiles that suit the Hill methods. */
 static bool cut_as_hill(struct job *job)
 {
@@ -383,6 +418,6 @@ void job_cut_tiles(struct job *job)
     bool has_slices = false;
     for (size_t i = 0; !job->system && !job->needs_model && i < job->axis_count; i++)
         has_slices |= !is_inner(job, i);
-    if (!has_slices || !cut_slices(job))
+    if (!has_slices || !(cut_interleaved(job) || cut_slices(job)))
         cut_plain(job);
 }

@@ -13,7 +13,7 @@ static void check_partition(const struct job *job)
         struct job_tile t = job_tile(job, i);
         assert_true(t.row0 < t.row1 && t.row1 <= job_rows(job) && t.column0 < t.column1 &&
                     t.column1 <= job_columns(job));
-        assert_true(t.row1 - t.row0 <= JOB_TILE_ROWS_MAX &&
+        assert_true((t.row1 - t.row0 <= JOB_TILE_ROWS_MAX || job->axis_count > 2) &&
                     t.column1 - t.column0 <= JOB_TILE_COLUMNS_MAX);
         assert_true(job_tile_points(job, i) <= JOB_TILE_POINTS_MAX);
         assert_true(job_tile_points(job, i) * bytes <= JOB_TILE_BYTES);
@@ -315,6 +315,35 @@ static void costly_slices_fill_the_lanes(void **state)
     job_destroy(job);
 }
 
+/* The solver's lanes run along k, whichever axis follows it. The tiles must survive being stored.
+ */
+static void interleaved_slices_fill_the_lanes(void **state)
+{
+    static const struct {
+        const char *names;
+        int counts[3];
+    } cases[] = {{"kcb", {200, 20, 200}}, {"kbc", {200, 200, 20}}, {"kbc", {64, 60, 300}}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct buf text = {0};
+        buf_printf(&text, "{\"z\": {\"ddz\": \"-c*dz - (k + b*cos(2*t))*z\", \"t\": 20},"
+                          "\"output\": {\"x\": \"z(20)\"}, \"grid\": {");
+        for (int k = 0; k < 3; k++)
+            buf_printf(&text, "\"%c\": {\"from\": 1, \"to\": 2, \"count\": %d}%s",
+                       cases[i].names[k], cases[i].counts[k], k < 2 ? ", " : "}}");
+        struct job *job = parse(buf_text(&text));
+        check_partition(job);
+        assert_true(job_rows(job) / job->row_blocks >= 32 * (size_t)cases[i].counts[1]);
+        buf_clear(&text);
+        job_format(job, &text);
+        struct job *stored = parse(buf_text(&text));
+        assert_int_equal(stored->row_blocks, job->row_blocks);
+        job_destroy(stored);
+        job_destroy(job);
+        buf_fini(&text);
+    }
+}
+
 /* A tile has whole slices where these are small, and parts of one where they are large. */
 static void tiles_have_whole_slices(void **state)
 {
@@ -367,6 +396,7 @@ int main(void)
         cmocka_unit_test(tiles_of_any_equation_take_a_moment),
         cmocka_unit_test(costly_points_fill_the_lanes),
         cmocka_unit_test(costly_slices_fill_the_lanes),
+        cmocka_unit_test(interleaved_slices_fill_the_lanes),
         cmocka_unit_test(tiles_have_whole_slices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
