@@ -302,7 +302,7 @@ class Brokers(unittest.TestCase):
                 os._exit(0)
             print(os.wait()[1], job.cancel())
         """
-        said = "job 1 was pending at a fork; use broker.job(1) in the child queued"
+        said = "job 1 was unfinished when the process forked; use broker.job(1) queued"
         self.assertEqual(self.run_script(script).splitlines(), [said, "callback", "0 True"])
 
     def test_running_follows_the_state(self) -> None:
