@@ -1,6 +1,10 @@
-"""Every kind of output and axis gives the same chart, however it is stored or computed."""
+"""Every kind of output and axis gives the same chart, however it is stored or computed.
+
+With HILLSWEEP_ROUTES=all, every job takes every route; otherwise only the broadest jobs do.
+"""
 
 import json
+import os
 import pickle
 import sys
 import unittest
@@ -110,6 +114,7 @@ JOBS = {
         ("S",),
     ),
 }
+ROUTED = JOBS if os.environ.get("HILLSWEEP_ROUTES") == "all" else ("equations", "drive", "events")
 
 
 def describe_layout(data):
@@ -140,18 +145,21 @@ class RoundTrip(House):
         broker = self.enterContext(hs.connect(self.endpoint))
         for name, (job, axes, sections) in JOBS.items():
             with self.subTest(name):
-                queued = broker.submit(json.dumps(job))
                 chart = hs.solve(json.dumps(job), threads=1)
                 self.assertEqual(list(chart.axes), axes.split())
                 self.assertEqual(chart.sections, tuple(sections))
                 self.assert_same(pickle.loads(pickle.dumps(chart)), chart)
+                chart.save(self.path("saved"))
+                self.assert_same(hs.load(self.path("saved")), chart)
+                if name not in ROUTED:
+                    continue
+                queued = broker.submit(json.dumps(job))
                 self.assert_same(queued.result(120), chart)
                 self.assert_same(queued.partial(), chart)
                 self.client("run", self.write_job(job, f"{name}.json"), "-j1", broker=False)
                 self.client("results", f"{name}/", "-o", f"{name}.nc", broker=False)
-                chart.save(self.path("saved"))
                 hs.load(self.path(name)).save(self.path("saved.nc"))
-                for path in name, f"{name}.nc", "saved", "saved.nc":
+                for path in name, f"{name}.nc", "saved.nc":
                     with self.subTest(name, path=path):
                         self.assert_same(hs.load(self.path(path)), chart)
                 if name == "same_times":  # the command exports time(a, t), although a has one value
