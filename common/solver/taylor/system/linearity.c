@@ -10,7 +10,7 @@
 #define REMAINDER_FLOOR 1e-6 /* of the state's peak: a smaller remainder does not matter */
 #define SWITCHING_MAX   0.05 /* relative error of a state that decides a switch or an event */
 #define SETTLING_STEPS  64   /* before that, a state that starts from rest may have no digits */
-#define HOPELESS        1e4  /* relative error that no smaller tolerance can make useful */
+#define TRACKED_MAX     1e4  /* a larger relative error is followed only if a repetition can help */
 
 /* Returns NaN if an error is not a number. */
 static double find_relative_error(const struct system_work *w, size_t k)
@@ -91,7 +91,7 @@ void linearity_check(struct system_work *w, uint32_t lanes)
         if ((w->unreliable & lane_bit(k)) == 0)
             continue;
         w->largest_error[k] = find_greater(w->largest_error[k], error);
-        w->untracked |= error < HOPELESS ? 0 : lane_bit(k);
+        w->untracked |= error < TRACKED_MAX || point_may_recover(w, k, error) ? 0 : lane_bit(k);
     }
     lanes &= ~w->unreliable;
     if (lanes != 0 && !w->program.is_linear)

@@ -169,12 +169,23 @@ static double find_excess(const struct system_work *w, size_t k)
     return excess;
 }
 
+/* The factor by which a smaller local tolerance can reduce the error: rounding remains. */
+static double find_gain(const struct system_work *w, size_t k)
+{
+    return 1 + w->truncation[k] / w->rounding[k];
+}
+
+bool point_may_recover(const struct system_work *w, size_t k, double error)
+{
+    return error < USEFUL_ERROR * find_gain(w, k);
+}
+
 /* Returns the factor by which another attempt should reduce the local tolerance, or 0 if that would
- * not help. The error cannot fall below its part from rounding. */
+ * not help. */
 static double plan_repetition(const struct system_work *w, size_t k, double excess)
 {
     const struct lane *l = &w->lane[k];
-    double gain = 1 + w->truncation[k] / w->rounding[k];
+    double gain = find_gain(w, k), largest = w->largest_error[k];
     bool is_unreliable = (w->unreliable & lane_bit(k)) != 0;
     if (l->attempts == ATTEMPTS_MAX || (!is_unreliable && excess <= 1))
         return 0;
@@ -183,7 +194,7 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
     if (!(gain > 2) || (w->untracked & lane_bit(k)) != 0)
         return 0;
     if (is_unreliable)
-        return w->largest_error[k] > 0 && w->largest_error[k] < USEFUL_ERROR * gain ? 16 * gain : 0;
+        return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
     return excess < gain ? 8 * excess : 0;
 }
 

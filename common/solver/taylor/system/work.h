@@ -341,6 +341,8 @@ void linearity_check(struct system_work *w, uint32_t lanes);
 
 /* Puts the next point on a lane, or leaves the lane idle. */
 void point_take_next(struct system_work *w, size_t k);
+/* Whether the smallest local tolerance would make an error, relative to its state, useful. */
+bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
 /* Fails the lane's point, and takes the next one. The lane's time is appended to the reason. */
