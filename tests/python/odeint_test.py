@@ -27,6 +27,10 @@ def falling(t, y, g=10.0):
     return [y[1], -g]
 
 
+def lorenz(y, t):
+    return [10 * (y[1] - y[0]), y[0] * (28 - y[2]) - y[1], y[0] * y[1] - 8 / 3 * y[2]]
+
+
 def event(function, **attributes):
     vars(function).update(attributes)
     return function
@@ -65,6 +69,15 @@ class Odeint(unittest.TestCase):
             self.assertTrue((abs(y - true) <= info["error"] + 1e-15).all())
             self.assertLessEqual(abs(y - true).max(), 2 * rtol)
             self.assertEqual((info["status"], info["message"]), (1, "Integration successful."))
+
+    def test_a_loose_tolerance_is_tightened_where_errors_grow(self):
+        t = np.linspace(0, 24, 25)
+        _, info = hs.odeint(lorenz, [1, 5, 20], t, rtol=0.1, atol=0.1, full_output=True)
+        self.assertLess(info["error"].max(), 1)
+
+    def test_meaningless_values_warn_without_full_output(self):
+        with self.assertWarnsRegex(hs.PointsWarning, "infinite error"):
+            hs.odeint(lorenz, [1, 5, 20], [0, 100])
 
     def test_times(self):
         for t in T[::-1], [0, 1, 1, 2], [0, 0, 1], [2], [1, 1], range(3), T**2:

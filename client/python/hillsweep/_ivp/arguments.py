@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import enum
+import functools
+import math
 from collections.abc import Mapping
 from typing import Any, NamedTuple, NoReturn
 
@@ -68,6 +70,11 @@ class _Slot(str):
     """The name of the parameter that takes this place."""
 
 
+@functools.lru_cache(maxsize=64)
+def _make_slot(index: int) -> _Slot:
+    return _Slot(f"p{index}")
+
+
 class _Packed(NamedTuple):
     """A container with parameters in it."""
 
@@ -78,15 +85,17 @@ class _Packed(NamedTuple):
 
 _KINDS = {tuple: "tuple", list: "list", dict: "dict", np.ndarray: "array"}
 _FLOATS = (float, np.float64)
+_REALS = (int, *_FLOATS)
 
 
 def lift(arguments: Any, level: Lift, values: list[Any], depth: int = 0) -> tuple[Any, ...]:
     """Replaces parameters by slots named p0, p1, ..., and appends their values to the list."""
     template: list[Any] = []
+    lifts_floats = level > (depth > 0)
     for x in arguments:
         kind = type(x)
-        if kind is Axis or (kind in _FLOATS and level > min(depth, 1) and x - x == 0):
-            template.append(_Slot(f"p{len(values)}"))
+        if kind is Axis or (lifts_floats and kind in _FLOATS and math.isfinite(x)):
+            template.append(_make_slot(len(values)))
             values.append(x)
         elif kind in _KINDS and depth < _DEPTH_MAX and _may_hold_parameters(x):
             count = len(values)
@@ -136,7 +145,7 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
         y0 = [y0]
     axes = {}
     if isinstance(y0, list | tuple):
-        if y0 and all(type(x) in (float, np.float64, int) and abs(x) < 1e308 for x in y0):
+        if y0 and all(type(x) in _REALS and abs(x) < 1e308 for x in y0):
             return list(y0), False  # a shortcut for loops
         axes = {k: x for k, x in enumerate(y0) if type(x) is Axis}
         y0 = [0 if k in axes else _to_element(x) for k, x in enumerate(y0)]

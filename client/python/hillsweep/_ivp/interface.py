@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Callable
 from typing import Any
@@ -39,7 +40,7 @@ def _to_tolerances(path: str, value: Any, count: int) -> tuple[float, ...]:
 
 
 def _to_flag(path: str, value: Any) -> bool:
-    if type(value) is not bool and is_array(value):
+    if not isinstance(value, int) and is_array(value):
         raise type_error(path, "True or False", value)
     return bool(value)
 
@@ -63,6 +64,21 @@ def _find_breaks(first: float, last: float, step: float) -> tuple[float, ...]:
     return tuple(np.linspace(first, last, count + 1).tolist())
 
 
+def _make_form(
+    calling: tuple[str, bool, bool],
+    is_complex: bool,
+    count: int,
+    rtol: Any,
+    atol: Any,
+    breaks: tuple[float, ...],
+) -> Form:
+    tolerance = min(max(min(_to_tolerances("rtol", rtol, count)), _TOLERANCE_MIN), _TOLERANCE_MAX)
+    return Form(*calling, is_complex, count, tolerance, _to_tolerances("atol", atol, count), breaks)
+
+
+_recall_form = functools.lru_cache(maxsize=8)(_make_form)  # for loops
+
+
 def _make_problem(
     functions: tuple[Any, ...],
     y0: Any,
@@ -75,8 +91,8 @@ def _make_problem(
 ) -> Problem:
     start, is_complex = to_start(y0)
     count = len(start) // 2 if is_complex else len(start)
-    tolerance = min(max(min(_to_tolerances("rtol", rtol, count)), _TOLERANCE_MIN), _TOLERANCE_MAX)
-    form = Form(*calling, is_complex, count, tolerance, _to_tolerances("atol", atol, count), breaks)
+    make = _recall_form if type(rtol) is type(atol) is float else _make_form
+    form = make(calling, is_complex, count, rtol, atol, breaks)
     return Problem(form, functions, start, to_args(args), times)
 
 
@@ -200,21 +216,22 @@ def odeint(
     (50, 101, 2)
     """
     times = _to_times("t", t)
-    if times.size == 0 or not math.isfinite(times[0] + times[-1]):
+    first, last = (times.item(0), times.item(-1)) if times.size else (math.nan, math.nan)
+    if not math.isfinite(first + last):
         raise job_error("t", "expected one or more finite times")
-    first, last = float(times[0]), float(times[-1])
     breaks = _find_breaks(first, last, _to_step("hmax", hmax))
     if tcrit is not None:
         breaks += tuple(to_finite_floats("tcrit", tcrit).ravel().tolist())
-    rtol, atol = (_ODEINT_TOLERANCE if x is None else x for x in (rtol, atol))
+    rtol = _ODEINT_TOLERANCE if rtol is None else rtol
+    atol = _ODEINT_TOLERANCE if atol is None else atol
     calling = "func", _to_flag("tfirst", tfirst), False
     problem = _make_problem((func,), y0, args, (first, last), calling, rtol, atol, breaks)
     problem.threads = to_threads(threads)
     full_output = _to_flag("full_output", full_output)
-    if problem.has_plan(times):
-        results = problem.solve_series(times, full_output)
-    else:
-        results = _solve_at("t", lambda x: problem.solve_series(x, full_output), times, first)
+    has_errors = full_output or not problem.shape  # the warning needs them, but a sweep has many
+    results = problem.solve_again(times)
+    if results is None:
+        results = _solve_at("t", lambda x: problem.solve_series(x, has_errors), times, first)
     warn_of_points(results.reason, [results.errors], results.status)
     y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
     return (y, _make_infodict(results, times)) if full_output else y

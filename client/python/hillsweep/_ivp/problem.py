@@ -106,7 +106,8 @@ class Problem:
         self._model = self._recall(functions, args, times) or self._trace(functions, args, times)
         self.names = self._model.names
         self.events = self._model.events  # their expressions
-        self.shape = tuple(x.values.size for x in start + self._values if type(x) is Axis)
+        self._coordinates = (*start, *self._values)
+        self.shape = tuple([x.values.size for x in self._coordinates if type(x) is Axis])
 
     def _recall(self, functions: Any, args: Any, times: tuple[float, float]) -> _Model | None:
         for model in tuple(_models):
@@ -239,24 +240,26 @@ class Problem:
 
     def solve_series(self, times: Floats, has_errors: bool = True) -> Results:
         """All variables at two or more strictly monotonic times, starting with the initial one."""
+        if not self.shape and len(self._coordinates) <= _PARAMETERS_MAX:
+            return self._solve_point(self._get_plan(times), times.size)
         values = np.empty((len(self._start), *self.shape, times.size))
         errors = np.empty(values.shape if has_errors else 0, np.float32)
-        coordinates = self._start + self._values
-        if self.shape or len(coordinates) > _PARAMETERS_MAX:
-            status: Any = np.empty(self.shape, np.uint8)
-            plan = self._create_plan(times, self.list_states(), {}, [])
-            each_error = tuple(errors) if has_errors else None
-            reason = plan.solve(tuple(values), each_error, status, self.threads, None)
-        else:
-            plan = self._get_plan(times)
-            status, reason = plan.point_series(
-                tuple(coordinates), values, errors if has_errors else None
-            )
+        status = np.empty(self.shape, np.uint8)
+        plan = self._create_plan(times, self.list_states(), {}, [])
+        each_error = tuple(errors) if has_errors else None
+        reason = plan.solve(tuple(values), each_error, status, self.threads, None)
         return self.join_states(Results(values, errors, status, reason))
 
-    def has_plan(self, times: Floats) -> bool:
-        """Whether an earlier call has shown that solve_series takes these times."""
-        return times.tobytes() in self._model.plans
+    def solve_again(self, times: Floats) -> Results | None:
+        """As solve_series, if an earlier call has left a plan for these times; otherwise None."""
+        plan = None if self.shape else self._model.plans.get(times.tobytes())
+        return None if plan is None else self._solve_point(plan, times.size)
+
+    def _solve_point(self, plan: _core.Plan, count: int) -> Results:
+        shape = len(self._start), count
+        values, errors = np.empty(shape), np.empty(shape, np.float32)
+        status, reason = plan.point_series(self._coordinates, values, errors)
+        return self.join_states(Results(values, errors, status, reason))
 
     def _get_plan(self, times: Floats) -> _core.Plan:
         plans, key = self._model.plans, times.tobytes()
