@@ -310,14 +310,16 @@ static void forget_outputs(struct job *job)
     job->monodromy = false;
 }
 
+#define KEYWORD_OF(kind, observer, keyword, syntax) keyword,
+
 /* Whether an output names something that only a model computes. */
 static bool names_model_output(const struct job *job, const struct json *v)
 {
-    static const char *const words[] = {"multiplier", "quasienergy", "section",
-                                        "lyapunov",   "diff",        "end"};
+    static const char *const words[] = {"multiplier", "quasienergy", "diff",
+                                        TRAJECTORY_OBSERVABLES(KEYWORD_OF)};
     for (const struct json *field = json_first(v); field; field = json_next(field))
         for (size_t i = 0; json_string(field) && i < sizeof words / sizeof *words; i++)
-            if (job_names_use(job->names, json_string(field), words[i]) &&
+            if (words[i] != NULL && job_names_use(job->names, json_string(field), words[i]) &&
                 job_find_axis(job, words[i]) < 0 && !job_names_find(job->names, words[i]))
                 return true;
     return false;

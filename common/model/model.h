@@ -2,6 +2,7 @@
 #define COMMON_MODEL_MODEL_H
 
 #include "common/expr/graph.h"
+#include "common/model/observable_list.h"
 
 /* The mathematical content of a job: a real first-order system x' = f(t, x, p), its initial
  * conditions and events, the observables that a method must compute, and the outputs, which are
@@ -53,21 +54,13 @@ struct model_event {
     node_id *reset; /* [state_count] new values, NODE_NONE for unchanged states; NULL: no resets */
 };
 
+#define OBSERVABLE_KIND(kind, observer, keyword, syntax) kind,
+
 enum observable_kind {
     /* From the trajectory. `node` is a function of time, states and parameters. */
-    OBSERVE_VALUE,    /* node at `time` */
-    OBSERVE_SERIES,   /* node at each of the model's times */
-    OBSERVE_LNABS,    /* ln|node| at `time`, for a linear system, even where node overflows */
-    OBSERVE_MAX,      /* the maximum of node over the window [from, to], ... */
-    OBSERVE_MIN,      /* ... its minimum ... */
-    OBSERVE_MEAN,     /* ... and its mean */
-    OBSERVE_FIRST,    /* the first time in the window at which the trigger holds, ... */
-    OBSERVE_LAST,     /* ... the last such time, ... */
-    OBSERVE_COUNT,    /* ... and how often it fires */
-    OBSERVE_END,      /* the time at which the integration ended */
-    OBSERVE_VALUE_AT, /* node at the time that the earlier observable `index` found */
-    OBSERVE_SECTION,  /* node at the last `length` firings of the trigger */
-    OBSERVE_LYAPUNOV, /* over the window */
+    TRAJECTORY_OBSERVABLES(OBSERVABLE_KIND)
+    /* `node` at the time that the earlier observable `index` found */
+    OBSERVE_VALUE_AT,
     /* From the monodromy matrix. */
     OBSERVE_PERIOD,         /* if it must be found or verified at each point (period.h) */
     OBSERVE_PERIODIC_STATE, /* state `index` of the periodic solution at the initial time */

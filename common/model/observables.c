@@ -255,13 +255,11 @@ static int observe_parts(struct builder *b, struct expr_word w, struct observabl
     return 0;
 }
 
+/* `kind` says whether the argument is a real signal, any signal or a condition. */
 static int parse_reduction(struct builder *b, struct expr_word w, enum expr_reduction_kind kind,
-                           struct expr_value *out)
+                           struct observable o, struct expr_value *out)
 {
-    static const enum observable_kind kinds[] = {OBSERVE_MAX,   OBSERVE_MIN,  OBSERVE_MEAN,
-                                                 OBSERVE_FIRST, OBSERVE_LAST, OBSERVE_COUNT};
     struct expr_parser *p = &b->parser;
-    struct observable o = observable_of(kinds[kind]);
     struct expr_value x;
     const char *open = p->at++;
     if (require_output(b, w) || require_span(b, w))
@@ -305,11 +303,11 @@ static int parse_section_trigger(struct builder *b, struct expr_word w, const ch
     return 0;
 }
 
-static int parse_section(struct builder *b, struct expr_word w, struct expr_value *out)
+static int parse_section(struct builder *b, struct expr_word w, struct observable o,
+                         struct expr_value *out)
 {
     static const char arguments[] = "\"section\" takes 3 arguments";
     struct expr_parser *p = &b->parser;
-    struct observable o = observable_of(OBSERVE_SECTION);
     struct expr_value x, count;
     const char *open = p->at++;
     if (require_span(b, w) || parse_nested(p, open, BIND_ALL, &x))
@@ -332,10 +330,10 @@ static int parse_section(struct builder *b, struct expr_word w, struct expr_valu
     return observe_parts(b, w, o, x.node, out);
 }
 
-static int parse_lyapunov(struct builder *b, struct expr_word w, struct expr_value *out)
+static int parse_windowed(struct builder *b, struct expr_word w, struct observable o,
+                          struct expr_value *out)
 {
     struct expr_parser *p = &b->parser;
-    struct observable o = observable_of(OBSERVE_LYAPUNOV);
     if (require_span(b, w))
         return -1;
     const char *open = p->at;
@@ -344,9 +342,19 @@ static int parse_lyapunov(struct builder *b, struct expr_word w, struct expr_val
     return observe_parts(b, w, o, pair_real(NODE_NONE), out);
 }
 
-static int parse_end(struct builder *b, struct expr_word w, struct expr_value *out)
+static int parse_keyword(struct builder *b, struct expr_word w, enum observable_syntax syntax,
+                         struct observable o, struct expr_value *out)
 {
-    return observe_parts(b, w, observable_of(OBSERVE_END), pair_real(NODE_NONE), out);
+    switch (syntax) {
+    case SYNTAX_WINDOW:
+        return parse_windowed(b, w, o, out);
+    case SYNTAX_SIGNAL:
+        return parse_reduction(b, w, EXPR_MAX, o, out);
+    case SYNTAX_SECTION:
+        return parse_section(b, w, o, out);
+    default:
+        return observe_parts(b, w, o, pair_real(NODE_NONE), out);
+    }
 }
 
 /* ---- derivatives ---- */
@@ -403,26 +411,30 @@ static int parse_diff(struct builder *b, struct expr_word w, struct expr_value *
     return 0;
 }
 
+#define KEYWORD_OF(kind, observer, keyword, syntax) {keyword, kind, syntax},
+
 int observables_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
 {
+    static const enum observable_kind reductions[] = {OBSERVE_MAX,   OBSERVE_MIN,  OBSERVE_MEAN,
+                                                      OBSERVE_FIRST, OBSERVE_LAST, OBSERVE_COUNT};
     static const struct {
-        const char *name;
-        bool needs_bracket;
-        int (*parse)(struct builder *b, struct expr_word w, struct expr_value *out);
-    } outputs[] = {{"section", true, parse_section},
-                   {"lyapunov", false, parse_lyapunov},
-                   {"diff", true, parse_diff},
-                   {"end", false, parse_end}};
+        const char *keyword;
+        enum observable_kind kind;
+        enum observable_syntax syntax;
+    } rows[] = {TRAJECTORY_OBSERVABLES(KEYWORD_OF)};
     enum expr_reduction_kind kind;
     bool has_bracket = parse_peek(&b->parser) == '(';
     *is_found = true;
     if (has_bracket && parse_is_reduction(&b->parser, w, &kind))
-        return parse_reduction(b, w, kind, out);
+        return parse_reduction(b, w, kind, observable_of(reductions[kind]), out);
     if (expr_word_is(w, "lnabs") && (has_bracket || b->d->response != NULL))
         return parse_lnabs(b, w, out);
     /* Elsewhere these are unknown names, which may be meant as parameters. */
-    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < sizeof outputs / sizeof *outputs; i++)
-        if (expr_word_is(w, outputs[i].name) && (has_bracket || !outputs[i].needs_bracket))
-            return outputs[i].parse(b, w, out);
+    if (b->stage == STAGE_OUTPUTS && has_bracket && expr_word_is(w, "diff"))
+        return parse_diff(b, w, out);
+    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < sizeof rows / sizeof *rows; i++)
+        if (rows[i].keyword != NULL && expr_word_is(w, rows[i].keyword) &&
+            (has_bracket || rows[i].syntax == SYNTAX_WORD || rows[i].syntax == SYNTAX_WINDOW))
+            return parse_keyword(b, w, rows[i].syntax, observable_of(rows[i].kind), out);
     return spectrum_parse(b, w, is_found, out);
 }

@@ -36,9 +36,9 @@ struct observer_kind {
     void (*finish)(struct observer *ob, size_t lane, enum trajectory_end end);
 };
 
-extern const struct observer_kind value_observer, series_observer, lnabs_observer,
-    extremum_observer, mean_observer, first_last_observer, count_observer, end_observer,
-    section_observer, lyapunov_observer;
+#define DECLARE_OBSERVER(kind, observer, keyword, syntax)                                          \
+    extern const struct observer_kind observer;
+TRAJECTORY_OBSERVABLES(DECLARE_OBSERVER)
 
 /* ---- the plan ---- */
 

@@ -4,14 +4,9 @@
 #include "common/base/buf.h"
 #include <assert.h>
 
+#define OBSERVER_OF(kind, observer, keyword, syntax) [kind] = &(observer),
 static const struct observer_kind *const kinds[OBSERVE_PERIOD] = {
-    [OBSERVE_VALUE] = &value_observer,      [OBSERVE_SERIES] = &series_observer,
-    [OBSERVE_LNABS] = &lnabs_observer,      [OBSERVE_MAX] = &extremum_observer,
-    [OBSERVE_MIN] = &extremum_observer,     [OBSERVE_MEAN] = &mean_observer,
-    [OBSERVE_FIRST] = &first_last_observer, [OBSERVE_LAST] = &first_last_observer,
-    [OBSERVE_COUNT] = &count_observer,      [OBSERVE_END] = &end_observer,
-    [OBSERVE_SECTION] = &section_observer,  [OBSERVE_LYAPUNOV] = &lyapunov_observer,
-};
+    TRAJECTORY_OBSERVABLES(OBSERVER_OF)};
 
 /* Returns the position of a node in a list, to which it is appended if it is new. */
 static size_t find_or_append(node_id **list, size_t *count, node_id node)
