@@ -198,9 +198,15 @@ void ode_work_add_error(struct taylor_errors *e, size_t k, double z, double dz);
 /* The error of z (row 0) or z' on lane k after so many steps. */
 double ode_work_total_error(const struct taylor_errors *e, size_t k, int row, double steps);
 
+/* Of a set of lanes, as bits. */
+static inline size_t first_lane(uint32_t lanes)
+{
+    return (size_t)__builtin_ctz(lanes);
+}
+
 /* Makes the errors of those of the lanes infinite on which the linearisation fails (remainder.c).
- * It overwrites order 0 of the tape, so it is called before the tape runs. */
-void remainder_check(struct ode_work *w, uint32_t lanes);
+ * Returns whether it has run tape_run_start at the present state. */
+bool remainder_check(struct ode_work *w, uint32_t lanes);
 
 /* Whether f is a finite number where lane k stands. */
 int ode_work_is_defined(const struct ode_work *w, size_t k);

@@ -100,12 +100,6 @@ static void settle_short(struct ode_work *w, size_t k)
     }
 }
 
-/* Of a set of lanes, as bits. */
-static size_t first_lane(uint32_t lanes)
-{
-    return (size_t)__builtin_ctz(lanes);
-}
-
 /* Returns the lanes whose last step did not end smoothly: few. */
 static uint32_t find_stopped(const struct ode_work *w)
 {
@@ -391,11 +385,14 @@ static void round_of(struct ode_work *w)
         switches_set(w);
     if (w->phase_count > 0)
         phases_find(w);
-    if (w->uncertain != 0 && !w->equation.is_linear)
-        remainder_check(w, w->uncertain);
+    bool has_start =
+        w->uncertain != 0 && !w->equation.is_linear && remainder_check(w, w->uncertain);
     if (stiff != 0)
         stiff_advance(w, stiff);
-    tape_run(w->equation.tape);
+    if (has_start && stiff == 0)
+        tape_run_rest(w->equation.tape);
+    else
+        tape_run(w->equation.tape);
     if (w->equation.switch_count > 0 && switches_cross(w))
         tape_run(w->equation.tape);
     settle_steps(w);

@@ -9,9 +9,9 @@
 #define REMAINDER_FLOOR 1e-6 /* of the solution's range: a smaller remainder does not matter */
 
 struct perturbation {
-    double z, dz;     /* the state before it */
-    double error;     /* of z */
-    double predicted; /* f at the perturbed state, to first order */
+    double z, dz;             /* the state before it */
+    double z_error, dz_error; /* what is added to that */
+    double f;                 /* at the perturbed state */
 };
 
 static struct perturbation perturb_lane(struct ode_work *w, size_t k)
@@ -20,40 +20,54 @@ static struct perturbation perturb_lane(struct ode_work *w, size_t k)
     const struct taylor_errors *e = &w->errors[w->o->first];
     const double z = ode_work_total_error(e, k, 0, w->steps[k]);
     const double dz = copysign(ode_work_total_error(e, k, 1, w->steps[k]), e->method[1][k]);
-    struct perturbation p = {r->z[k], r->dz[k], z, r->dz[LANES + k]};
-    p.predicted += (r->by_z != NULL ? r->by_z[k] * z : 0);
-    p.predicted += (r->by_dz != NULL ? r->by_dz[k] * dz : 0);
+    const struct perturbation p = {r->z[k], r->dz[k], z, dz, 0};
     r->z[k] += z;
     r->dz[k] += dz;
     return p;
 }
 
-static void judge_lane(struct ode_work *w, size_t k, const struct perturbation *p)
+static void restore_lane(struct ode_work *w, size_t k, struct perturbation *p)
 {
     const struct taylor_rows *r = &w->equation.component[w->o->first];
-    struct taylor_errors *e = &w->errors[w->o->first];
-    const double remainder = fabs(r->dz[LANES + k] - p->predicted) * w->h[k] * w->h[k];
-    const double range = find_lesser(e->size[k], e->speed[k] / sqrt(e->stiffness[k]));
-    if (remainder > REMAINDER_MAX * p->error && remainder > REMAINDER_FLOOR * range)
-        e->largest[k] = INFINITY;
+    p->f = r->dz[LANES + k];
     r->z[k] = p->z;
     r->dz[k] = p->dz;
 }
 
-void remainder_check(struct ode_work *w, uint32_t lanes)
+/* Compares f at the perturbed state with its prediction to first order. */
+static void judge_lane(struct ode_work *w, size_t k, const struct perturbation *p)
+{
+    const struct taylor_rows *r = &w->equation.component[w->o->first];
+    struct taylor_errors *e = &w->errors[w->o->first];
+    double predicted = r->dz[LANES + k];
+    predicted += r->by_z != NULL ? r->by_z[k] * p->z_error : 0;
+    predicted += r->by_dz != NULL ? r->by_dz[k] * p->dz_error : 0;
+    const double remainder = fabs(p->f - predicted) * w->h[k] * w->h[k];
+    if (!(remainder > REMAINDER_MAX * p->z_error))
+        return;
+    const double range = find_lesser(e->size[k], e->speed[k] / sqrt(e->stiffness[k]));
+    if (remainder > REMAINDER_FLOOR * range)
+        e->largest[k] = INFINITY;
+}
+
+bool remainder_check(struct ode_work *w, uint32_t lanes)
 {
     struct perturbation perturbation[LANES];
-    for (size_t k = 0; k < LANES; k++)
-        if (w->ending[k] == ENDING_NEW || isinf(w->errors[w->o->first].largest[k]))
-            lanes &= ~(1U << k);
-    if (lanes == 0)
-        return;
+    size_t lane[LANES], count = 0;
+    for (uint32_t left = lanes; left != 0; left &= left - 1) {
+        const size_t k = first_lane(left);
+        if (w->ending[k] != ENDING_NEW && !isinf(w->errors[w->o->first].largest[k])) {
+            perturbation[count] = perturb_lane(w, k);
+            lane[count++] = k;
+        }
+    }
+    if (count == 0)
+        return false;
     tape_run_start(w->equation.tape);
-    for (size_t k = 0; k < LANES; k++)
-        if ((lanes >> k & 1) != 0)
-            perturbation[k] = perturb_lane(w, k);
+    for (size_t i = 0; i < count; i++)
+        restore_lane(w, lane[i], &perturbation[i]);
     tape_run_start(w->equation.tape);
-    for (size_t k = 0; k < LANES; k++)
-        if ((lanes >> k & 1) != 0)
-            judge_lane(w, k, &perturbation[k]);
+    for (size_t i = 0; i < count; i++)
+        judge_lane(w, lane[i], &perturbation[i]);
+    return true;
 }

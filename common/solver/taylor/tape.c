@@ -650,6 +650,11 @@ void tape_run_start(const struct tape *t)
     run_code(t, (struct position){0}, t->start_end);
 }
 
+void tape_run_rest(const struct tape *t)
+{
+    run_code(t, t->start_end, find_end(t));
+}
+
 void tape_run_full(const struct tape *t)
 {
     run_code(t, t->start_end, t->short_end[0]);

@@ -80,6 +80,8 @@ void tape_run(const struct tape *t);
 void tape_run_start(const struct tape *t);
 void tape_run_full(const struct tape *t);
 void tape_run_short(const struct tape *t, int order);
+/* Both of the last two stages. */
+void tape_run_rest(const struct tape *t);
 
 size_t tape_operations(const struct tape *t); /* additions and multiplications of a lane */
 
