@@ -1,6 +1,7 @@
 /* See margin.h. */
 #include "common/solver/taylor/margin.h"
 
+#include "common/numeric/root.h"
 #include <math.h>
 
 #define LOOKS_MAX 200
@@ -72,22 +73,26 @@ struct margin margin_create(const double *argument, size_t stride, int terms, st
     return m;
 }
 
-/* Newton's method, safeguarded by bisection. The margin is negative at `to` but not at `from`. */
+struct scaled_margin {
+    const struct margin *margin;
+    double unit; /* of time */
+};
+
+static struct root_tangent evaluate_tangent(const void *scaled, double x)
+{
+    const struct scaled_margin *s = scaled;
+    return (struct root_tangent){margin_value(s->margin, x * s->unit),
+                                 margin_slope(s->margin, x * s->unit) * s->unit};
+}
+
+/* The margin is negative at `to` but not at `from`. A power of two scales the times exactly. */
 static double find_root(const struct margin *m, double from, double to)
 {
-    double x = 0.5 * (from + to), last = INFINITY;
-    for (int i = 0; i < 60 && to - from > 0x1p-53 * to; i++) {
-        double f = margin_value(m, x), next = x - f / margin_slope(m, x), way = fabs(next - x);
-        if (f >= 0)
-            from = x;
-        else
-            to = x;
-        if (way == 0 || (way <= 0x1p-40 * to && way >= 0.5 * last)) /* f is rounding error */
-            break;
-        last = way;
-        x = next > from && next < to ? next : 0.5 * (from + to);
-    }
-    return x;
+    int exponent;
+    const double high = frexp(to, &exponent);
+    const struct scaled_margin s = {m, ldexp(1, exponent)};
+    const struct root_bracket b = {from / s.unit, high, false};
+    return s.unit * root_refine(evaluate_tangent, &s, b, root_middle(b), 0);
 }
 
 double margin_exit(struct margin *m, double from, double to)
