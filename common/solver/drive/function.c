@@ -18,18 +18,36 @@ struct inputs { /* of a batch, without the time */
     double slope[Y_VARIABLES_MAX][BATCH]; /* of the function, by each of them */
 };
 
+/* Evaluates variable k at the times [from, to), which all lie in the segment f->hint. */
+static void read_variable(const struct function *f, size_t k, const double *t, size_t from,
+                          size_t to, struct inputs *in)
+{
+    enum { SIDE_BY_SIDE_MIN = 4 };
+    const struct curve *c = &f->solution->curves[k];
+    const struct segment *s = &c->segments[f->hint];
+    double x[BATCH];
+    for (size_t i = from; i < to; i++) {
+        x[i] = ((t[i] - s->t0) - (s->t1 - t[i])) / (s->t1 - s->t0);
+        in->error[k][i] = s->error;
+        if (to - from < SIDE_BY_SIDE_MIN)
+            in->value[k][i] = legendre_eval(c->coef + s->at, (int)s->n, x[i]);
+    }
+    if (to - from >= SIDE_BY_SIDE_MIN)
+        legendre_eval_batch(c->coef + s->at, (int)s->n, to - from, x + from, in->value[k] + from);
+}
+
 /* The values of the variables that the function uses. */
 static void read_solution(struct function *f, size_t n, const double *t, struct inputs *in)
 {
     const struct y_solution *s = f->solution;
-    for (size_t i = 0; i < n; i++) {
-        f->hint = curve_find(&s->curves[0], t[i], f->hint);
-        for (size_t k = 0; k < s->count; k++) {
-            if (!expr_uses(f->expr, 1 + k))
-                continue;
-            in->value[k][i] = curve_eval(&s->curves[k], f->hint, t[i]);
-            in->error[k][i] = s->curves[k].segments[f->hint].error;
-        }
+    for (size_t from = 0, to; from < n; from = to) {
+        f->hint = curve_find(&s->curves[0], t[from], f->hint);
+        const struct segment *here = &s->curves[0].segments[f->hint];
+        for (to = from + 1; to < n && t[to] >= here->t0 && t[to] < here->t1;)
+            to++;
+        for (size_t k = 0; k < s->count; k++)
+            if (expr_uses(f->expr, 1 + k))
+                read_variable(f, k, t, from, to, in);
     }
 }
 
