@@ -19,7 +19,7 @@ from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
 
-_LIMITED = 4  # the largest status
+_LIMITED = 4  # a status
 _SCALARS = frozenset((float, int, np.float64, np.float32, np.int64))
 
 Progress = Callable[[int, int], object] | bool | None
@@ -84,7 +84,7 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
 
 def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIMITED) -> None:
     """Warn once: of failed points, and of values that are noise. Only limited points have any."""
-    is_limited = (status if isinstance(status, int) else status.max(initial=0)) == _LIMITED
+    is_limited = status == _LIMITED if isinstance(status, int) else _LIMITED in status.tobytes()
     count = sum(int(np.count_nonzero(np.isinf(x))) for x in errors) if is_limited else 0
     if count > 0:
         values = "1 value has" if count == 1 else f"{count:,} values have"
