@@ -1,4 +1,4 @@
-"""Checks the installed package against tests/truth, as tests/unit/solver_truth_test.c checks the
+"""Checks the installed package against tests/truth, as solver_truth_test.c checks the
 worker: every stated error covers the true one, and the error of z is within the tolerance."""
 
 import itertools
