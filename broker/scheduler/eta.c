@@ -17,8 +17,8 @@ enum {
     FEW_TILES = 16,    /* of a lease, up to which they are estimated one by one */
 };
 
-#define OVERDUE_PART 0.03 /* of their used time, which tiles need once they exceed their estimate  \
-                           */
+/* The part of their used time that tiles still need once they exceed their estimate. */
+#define OVERDUE_PART 0.03
 
 static double smaller(double a, double b)
 {

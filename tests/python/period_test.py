@@ -129,8 +129,10 @@ class Periods(unittest.TestCase):
         self.assertTrue(limited.any())
         np.testing.assert_array_equal(unstated.status, 1)
         np.testing.assert_array_equal(unstated["x"][~limited], stated["x"][~limited])
-        np.testing.assert_array_less(abs(unstated["x"] - stated["x"])[limited],
-                                     (unstated.error["x"] + stated.error["x"])[limited])
+        np.testing.assert_array_less(
+            abs(unstated["x"] - stated["x"])[limited],
+            (unstated.error["x"] + stated.error["x"])[limited],
+        )
 
     def test_a_background_that_comes_to_rest(self):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}
