@@ -11,12 +11,17 @@ function escaped(text) {
     return text
 }
 
-function prose(text,    link) {
-    while (match(text, /\[[^]]*\]\([^)]*\)/)) {
+# The text of a link may contain `code`. Its target is a page or a section.
+function unlinked(text,    link) {
+    while (match(text, /\[[^][]*\]\([^()]*(#|\.md|\/)[^()]*\)/)) {
         link = substr(text, RSTART + 1, RLENGTH - 2)
         text = substr(text, 1, RSTART - 1) substr(link, 1, index(link, "]") - 1) \
                substr(text, RSTART + RLENGTH)
     }
+    return text
+}
+
+function prose(text) {
     while (match(text, /\*[^* ][^*]*\*/))
         text = substr(text, 1, RSTART - 1) "\\fI" substr(text, RSTART + 1, RLENGTH - 2) "\\fR" \
                substr(text, RSTART + RLENGTH)
@@ -26,7 +31,7 @@ function prose(text,    link) {
 # `code` may go on in the next line.
 function inline(text,    part, n, i, out) {
     gsub(/\\\|/, "|", text)
-    n = split(escaped(text), part, "`")
+    n = split(escaped(unlinked(text)), part, "`")
     for (i = 1; i <= n; i++) {
         out = out (in_name ? "\\fB" part[i] "\\fR" : prose(part[i]))
         if (i < n)
