@@ -406,6 +406,9 @@ int command_results(struct session *s, struct err *err)
     const char *word = s->args->words[0], *to = args_value(s->args, "output");
     if (!to)
         to = s->args->word_count > 1 ? s->args->words[1] : "-";
+    else if (s->args->word_count > 1)
+        session_say(s, "the argument \"%s\" is ignored: results exports the whole grid to %s",
+                    s->args->words[1], to);
     struct connection *connection = NULL;
     struct export *x = mem_alloc(1, sizeof *x);
     int rc = source_open(s, word, &x->source, &connection, err);
