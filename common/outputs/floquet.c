@@ -220,10 +220,14 @@ static void find_mu(struct floquet *f)
 {
     const struct monodromy *m = &f->m;
     double inverse = 1 / f->facts.period, own = f->damping_error;
-    double growth[LANES]; /* find_growth where it needs no scaling, for all lanes at once */
+    double growth[LANES] = {0}; /* find_growth where it needs no scaling, for all lanes at once */
+    bool any_grows = false;
     for (size_t k = 0; k < LANES; k++)
+        any_grows |= m->d[k] > m->d_error[k];
+    for (size_t k = 0; any_grows && k < LANES; k++)
         growth[k] = sqrt(fabs(m->d[k])) * f->decay;
-    elementary_asinh(LANES, growth, growth);
+    if (any_grows)
+        elementary_asinh(LANES, growth, growth);
     for (size_t k = 0; k < LANES; k++) {
         double d = m->d[k], e = m->d_error[k];
         f->value[k] = -f->damping;
