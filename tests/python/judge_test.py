@@ -183,6 +183,11 @@ class Judge(unittest.TestCase):
         self.assertGreater(tally.tight, tally.numbers / 2)
         self.assertLessEqual(tally.infinite, infinite_max * tally.numbers)
 
+    def test_rare_misses_of_the_error_estimates(self):
+        phase, outputs = job_families.phase, job_families.outputs
+        for family, seed in (phase, 70002), (outputs, 70075), (outputs, 80010):
+            self.assertEqual(list(judge_job(Tally(), family, seed)), [])
+
     def test_periods(self):
         self.judge(job_families.periods, 2)
 

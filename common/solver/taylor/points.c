@@ -163,7 +163,9 @@ void points_find_remainder(const struct ode_work *w, int c, size_t k, double s,
     double ratio = sqrt(sqrt(last / (before + 0x1p-1000))), most = 0.5 * order;
     double all = ratio < 1 ? find_lesser(ratio / (1 - ratio), most) : most;
     double tail = CAREFUL * all / (1 - all / order);
-    remainder[1] = find_greater(tail * last, find_greater(term[3], last));
+    /* The last three terms may all be small by chance, so the one before them is extrapolated. */
+    double earlier = find_greater(term[3], term[2] * find_lesser(ratio * ratio, 1));
+    remainder[1] = find_greater(tail * last, find_greater(earlier, last));
     remainder[0] = remainder[1] * s / order + there->doubted[k] * s;
     remainder[1] += there->doubted[k];
 }

@@ -227,7 +227,9 @@ static inline struct doubt find_local(const struct taylor_rows *c, struct taylor
     put(e->local[0], g, lz);
     put(e->local[1], g, ld);
     vector carried = get(e->doubted, g); /* into z' on the way, and from there into z */
-    doubt_z += carried * h;
+    /* The estimate for z may cancel by chance. The first uncorrected term adds 3 h / order times as
+     * much to z as to z', and later ones add more. */
+    doubt_z = larger(doubt_z, 6 * by_4 * h * doubt) + carried * h;
     doubt += carried;
     vector rate = 1 + absolute(by_z) + by_dz * by_dz; /* the job's time span is 1 or less */
     return (struct doubt){doubt_z, doubt,

@@ -24,6 +24,9 @@
  * enter the amplitude there. These factors cover the burst equation (Agocs and Barnett). */
 #define END_GAIN  1e5 /* of the tail of r, times the cube of the radians */
 #define BEND_GAIN 16.0
+/* They amplify the rounding of K too, which the tail of r does not show: K'' has a lower degree. */
+#define END_ROUNDINGS 2e5  /* times the square of the radians */
+#define END_ALLOWED   64.0 /* roundings that are no more than a subdivision would make */
 
 /* ---- phase and amplitude ---- */
 
@@ -34,7 +37,7 @@ struct work {
     vector least, most; /* of m */
     vector slope[2];    /* G' at the ends */
     vector change;      /* of r in the last round */
-    vector method;
+    vector method, end_roundings;
     bits done, failed;
 };
 
@@ -158,6 +161,9 @@ static inline void iterate(const struct phase_tables *t, const struct phase_bloc
     vector seen = all(0.1 * 256 * 256) / (stretch * stretch);
     vector at_ends = END_GAIN / (stretch * stretch * stretch);
     w->method += unit * tail_of(t, w->r) * (smaller(all(1), seen) + at_ends);
+    vector roundings = END_ROUNDINGS / (stretch * stretch);
+    w->end_roundings = smaller(roundings, all(END_ALLOWED));
+    w->method += UNIT * (roundings - w->end_roundings);
 }
 
 /* psi = sqrt(G) at the Gauss points, and its integral in two doubles. */
@@ -235,7 +241,7 @@ static inline void put(double (*out)[LANES], enum phase_entry e, size_t at, bits
 
 /* Errors that do not depend on the way. s: the scale of z' / z within the stretch. */
 static inline void put_errors(const struct phase_block *s, const struct work *w, size_t at,
-                              bits mask, vector scale, double roundings, double share,
+                              bits mask, vector scale, vector roundings, double share,
                               double (*out)[LANES])
 {
     vector size = absolute(w->a);
@@ -284,8 +290,8 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
     put(out, PHASE_EXPONENT, at, good, exponent + OF(drag_exponent));
     put(out, PHASE_BEFORE, at, good, root(psi0));
     put(out, PHASE_AFTER, at, good, root(psi1));
-    put_errors(s, w, at, good, smaller(psi0, smaller(psi1, root(w->least))), ROUNDINGS, SHIFTED,
-               out);
+    put_errors(s, w, at, good, smaller(psi0, smaller(psi1, root(w->least))),
+               ROUNDINGS + 3 * w->end_roundings, SHIFTED, out);
     return good;
 }
 
@@ -354,7 +360,7 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
     put(out, PHASE_EXPONENT, at, good, OF(drag_exponent));
     put(out, PHASE_BEFORE, at, good, root(per_half));
     put(out, PHASE_AFTER, at, good, root(per_half));
-    put_errors(s, w, at, good, per_half, LEAF_ROUNDINGS, 1, out);
+    put_errors(s, w, at, good, per_half, all(LEAF_ROUNDINGS), 1, out);
     return good;
 }
 
