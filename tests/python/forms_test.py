@@ -134,6 +134,13 @@ class EitherWay(unittest.TestCase):
         assert_array_equal(chart.status, 1)
         np.testing.assert_array_less(abs(chart["T"] - 4 * np.pi), chart.error["T"])
 
+    def test_a_slow_solution_with_an_offset_is_not_limited(self):
+        """A block that sticks to a slow belt: 0.2.0 solved these points with status 1."""
+        ddz = "-z - 0.1*dz - (0.5 + drop*exp(-abs(dz - 0.01)))*sign(dz - 0.01)"
+        swing = {"F": "max(z, t > 150) - min(z, t > 150)"}
+        chart = hs.solve(ddz=ddz, start=[0, 0], t=200, drop=[0.2, 0.6, 1], output=swing)
+        assert_array_equal(chart.status, 1)
+
     def test_points_that_share_slices_and_others(self):
         plan = hs.plan(ddz="-2*c*dz - (k + c^2 + b*cos(f*t))*z", t=3, output={"x": "z(3)"})
         random = np.random.default_rng(1)

@@ -153,12 +153,12 @@ void point_take_next(struct system_work *w, size_t k)
     free_lane(w, k);
 }
 
-/* The largest error that the observers have seen, over what the tolerance allows. */
-static double find_excess(const struct system_work *w, size_t k)
+/* The largest error that the observers have seen in the first `judged` states, over what the
+ * tolerance allows. */
+static double find_excess(const struct system_work *w, size_t k, size_t judged)
 {
     const struct model *m = w->system->model;
     double excess = 0;
-    size_t judged = m->has_unit_norm ? 2 : w->state_count;
     double widening = m->has_unit_norm ? 1 + 1 / (row_of(w, w->peak, 0)[k] + DBL_MIN) : 1;
     for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
         double error = row_of(w, w->observed_error, i)[k];
@@ -208,7 +208,8 @@ static void store_point(struct system_work *w, size_t k, enum trajectory_end end
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
 {
     const struct lane l = w->lane[k];
-    double excess = find_excess(w, k);
+    bool has_unit_norm = w->system->model->has_unit_norm;
+    double excess = find_excess(w, k, has_unit_norm ? 2 : w->state_count);
     double reduction = end != TRAJECTORY_OVERFLOW ? plan_repetition(w, k, excess) : 0;
     w->lane_steps += w->steps[k];
     if (reduction > 0) {
@@ -217,6 +218,8 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
         w->step_limit[k] = l.has_unresolved_step ? 0x1p-20 * w->span[k] : INFINITY;
         return;
     }
+    /* In that norm z alone decides: the peak of z' is too strict a scale if z has an offset. */
+    excess = has_unit_norm ? find_excess(w, k, 1) : excess;
     w->points->is_limited[l.point] |= !(excess <= 1) || (w->unreliable & lane_bit(k)) != 0;
     store_point(w, k, end);
 }
