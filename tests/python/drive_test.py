@@ -183,6 +183,35 @@ class Span(unittest.TestCase):
             hs.solve(w=np.sin, period="pi", **job)
 
 
+class Arguments(unittest.TestCase):
+    def test_a_function_is_sampled_over_the_range_of_its_argument(self):
+        k = np.array([-3, 0.5, 4])
+        job = {"W": np.cos, "start": {"x": 0}, "t": 5, "output": {"F": "x(5)"}}
+        cases = [
+            ("W(t - 1)", {}, np.sin(4) + np.sin(1)),
+            ("W(3*(t - 2)) + W(-t)", {}, (np.sin(9) + np.sin(6)) / 3 + np.sin(5)),
+            ("W(k*t)", {"k": k}, np.sin(5 * k) / k),
+            ("W(s) + 0*u", {"let": {"s": "2*t", "u": "x"}}, np.sin(10) / 2),
+        ]
+        for rate, more, true in cases:
+            with self.subTest(rate):
+                chart = hs.solve(f"x' = {rate}", **job, **more)
+                np.testing.assert_array_less(abs(chart["F"] - true), chart.error["F"])
+                np.testing.assert_array_less(chart.error["F"], 1e-8)
+
+    def test_the_period_is_that_of_the_equation(self):
+        def solve(term, **job):
+            return hs.solve(f"x'' + (1 + 0.3*{term})*x = 0", output="mu", **job)["mu"]
+
+        for term, period in ("W(2*t)", "pi"), ("W(1 - 2*t)", "pi"), ("W(2*t + d)", "pi"):
+            with self.subTest(term):
+                mu = solve(term, W=np.cos, period=period, **{"d": [0, 1]} if "d" in term else {})
+                np.testing.assert_allclose(mu, solve("cos(2*t)"), atol=1e-9)
+        for term, more in ("W(t/2)", {}), ("W(t/2 + d)", {"d": [0, 1]}):
+            with self.subTest(term), self.assertRaisesRegex(hs.JobError, "period"):
+                solve(term, W=np.cos, period="2*pi", **more)
+
+
 class Refusals(unittest.TestCase):
     def test_unsuitable_functions(self):
         cases = [

@@ -31,6 +31,7 @@ from hillsweep._trace.text import format_number
 from hillsweep._writer import Writer, find_names
 
 # These are parameters instead if the equations use their names.
+_BRACKET = re.compile(r"[][()]")
 _KEYS = ("name", "tolerance", "atol", "period", "solver", "errors", "tiles", "data", "events")
 _DATA_KEYS = {"interpolation": '"linear"', "breaks": "[...]", "columns": "[...]", "step": "0.01"}
 _RELEASED_KEYS = {"ddz": "equations", "z": "start and t", "w": "data", "y": "equations"}
@@ -65,6 +66,20 @@ def _write_complex(path: str, value: Any) -> Any:
     if not np.isfinite(value):
         raise job_error(path, f"numbers must be finite, but this is {value}")
     return format_number(complex(value))[0]
+
+
+def _find_arguments(name: str, value: Any) -> set[str]:
+    """The arguments with which the expressions in a JSON value call a function."""
+    text = json.dumps(value, ensure_ascii=False)
+    arguments = set()
+    for call in re.finditer(rf"(?<!\w){re.escape(name)}'*\s*[(\[]", text):
+        depth = 1
+        for bracket in _BRACKET.finditer(text, call.end()):
+            depth += 1 if bracket[0] in "([" else -1
+            if depth == 0:
+                arguments.add(text[call.end() : bracket.start()].strip())
+                break
+    return arguments
 
 
 class EquationsWriter(Writer):
@@ -186,6 +201,9 @@ class EquationsWriter(Writer):
         elif start is not None:
             raise type_error("start", "a dictionary", start, 'write start={"x": 1, "x\'": 0}')
 
+    def _make_trivial_job(self) -> dict[str, Any]:
+        return {"equations": "state_' = 0", "start": {"state_": 0}, "t": 1}
+
     def _covers_one_period(self) -> bool:
         """Whether the job has no times, and the same period at all points."""
         first, last = self._find_range("t", self.job.get("t", [0]))
@@ -237,6 +255,35 @@ class EquationsWriter(Writer):
             name: keywords.pop(name) for name in list(keywords) if name in called and is_data[name]
         }
 
+    def _find_argument_span(self, name: str) -> tuple[Span, bool]:
+        """The range of the arguments of a tabulated function, and whether it is one period.
+
+        Arguments are affine in t, so their extremes lie at the first and the last time.
+        """
+        span, is_one_period = self._find_sampling_span(), self._covers_one_period()
+        texts = [self.job.get(key) for key in ("equations", "events", "output")]
+        arguments = _find_arguments(name, to_json("", [*texts, self.let]))
+        if arguments <= {"t"}:
+            return span, is_one_period
+
+        def evaluate(t: float) -> set[float]:
+            try:
+                return {x for text in arguments for x in self._evaluate(name, text, t)}
+            except JobError as e:
+                text = f"cannot find the range of the function's argument: {e.text}"
+                hint = "the argument may depend only on t and on parameters with values; "
+                hint += f'to state its range, write {name}={{"is": f, "t": [0, 10]}}'
+                raise job_error(f"data.{name}", text, hint) from None
+
+        start, end = evaluate(span.first), evaluate(span.last)
+        if is_one_period and len(start) == len(end) == 1 and start != end:
+            return Span(min(start | end), max(start | end), span.tolerance), True
+        if is_one_period:  # the library compares the second period with the first
+            end = evaluate(2 * span.last - span.first)
+        first, last = min(start | end), max(start | end)
+        margin = 1e-12 * (abs(first) + abs(last)) if first != last else 1
+        return Span(first - margin, last + margin, span.tolerance), False
+
     def _convert_data(self, name: str, value: Any) -> Any:
         path = f"data.{name}"
         if isinstance(value, Mapping) and not is_function(value.get("is")):
@@ -252,14 +299,12 @@ class EquationsWriter(Writer):
         if not is_function(drive.get("is")):
             return drive
         check_signature(path, drive["is"], "t")
-        is_one_period = "t" not in drive and self._covers_one_period()
         if "t" in drive:
             first, last = self._find_range(f"{path}.t", drive.pop("t"))
-            span = Span(
-                first, last, self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0]
-            )
+            tolerance = self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0]
+            span, is_one_period = Span(first, last, tolerance), False
         else:
-            span = self._find_sampling_span()
+            span, is_one_period = self._find_argument_span(name)
         try:
             return sample_drive(drive, span.first, span.last, span.tolerance, is_one_period)
         except JobError as e:

@@ -20,6 +20,12 @@ _NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns", "
 _NUMBER_OR_NAME = re.compile(r"\d+\.?\d*(?:[eE][-+]?\d+)?|(\w+)")
 
 
+def _fix_time(value: Any, t: float | None) -> Any:
+    if t is None or not isinstance(value, str):
+        return value
+    return _NUMBER_OR_NAME.sub(lambda m: f"({float(t)!r})" if m[1] == "t" else m[0], value)
+
+
 def find_names(value: Any, path: str = "") -> Iterator[str]:
     """The names in the expressions of a job, or of a part of one, that is in JSON form."""
     if isinstance(value, str):
@@ -123,8 +129,15 @@ class Writer(abc.ABC):
 
     # ---- times for sampling a function ----
 
-    def _evaluate(self, path: str, number: Any) -> tuple[float, float]:
-        """The least and the greatest value, over the grid, of a number or an expression."""
+    def _make_trivial_job(self) -> dict[str, Any]:
+        """An equation that costs nothing, in the form whose reserved names apply."""
+        return {"z": {"ddz": "-z", "t": 1}}
+
+    def _evaluate(self, path: str, number: Any, t: float | None = None) -> tuple[float, float]:
+        """The least and the greatest value, over the grid, of a number or an expression.
+
+        If t is given, the expression may depend on time and is evaluated there.
+        """
         number = to_json(path, number)
         if isinstance(number, int | float):
             return to_number(path, number), to_number(path, number)
@@ -133,7 +146,9 @@ class Writer(abc.ABC):
         for _ in let:
             used |= set(find_names([let[name] for name in used & let.keys()]))
         axes = {name: values for name, values in grid.items() if name in used}
-        job = {"let": let, "grid": axes, "z": {"ddz": "-z", "t": 1}, "output": {"time_": number}}
+        let = {name: _fix_time(x, t) for name, x in let.items() if name in used}
+        number = _fix_time(number, t)
+        job = self._make_trivial_job() | {"let": let, "grid": axes, "output": {"time_": number}}
         try:
             plan = Plan(format_job(job))
         except JobError as e:
