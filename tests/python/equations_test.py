@@ -182,5 +182,15 @@ class Plans(unittest.TestCase):
         assert_array_equal(released["z"], released.z)
 
 
+class CloseEncounters(unittest.TestCase):
+    def test_an_eccentric_orbit_is_solved_at_a_loose_tolerance(self):
+        e = 0.99
+        equations = ["x'' = -x/(x^2 + y^2)^1.5", "y'' = -y/(x^2 + y^2)^1.5"]
+        start = {"x": 1 + e, "x'": 0, "y": 0, "y'": ((1 - e) / (1 + e)) ** 0.5}
+        chart = hs.solve(equations, start=start, t="20*pi", output="x(20*pi)", tolerance=1e-3)
+        self.assertLessEqual(abs(chart["F"] - (1 + e)), chart.error["F"])
+        self.assertLess(chart.error["F"], 1e-3)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -114,24 +114,27 @@ static vector choose_tangent_order(const struct system_work *w, vector log_steps
     return smaller(choose(log_steps > 15, all(20), order), all(w->program.order - 2));
 }
 
-/* Updates log2 of the expected number of steps, as a moving average. A single short step thus
- * changes neither the tolerance nor the order, which all lanes would have to compute. */
-static void estimate_run(struct system_work *w, size_t at)
+/* Returns log2 of the steps that the run would take at the present step size, and updates its
+ * moving average. The order and the precision of the tangents follow the average, because all lanes
+ * pay for those of one. */
+static vector estimate_run(struct system_work *w, size_t at)
 {
     vector span = load(w->span, at) * reciprocal_binade(load(w->program.unit, at));
     vector now = rough_log2(span) - load(w->natural_step, at), mean = load(w->log_steps, at);
     now = smaller(larger(now, all(0)), all(LOG_RUN_MAX));
     store(w->log_steps, at,
           choose(load(w->steps, at) < RUN_MEMORY, now, mean + (now - mean) * (1.0 / RUN_MEMORY)));
+    return now;
 }
 
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
- * serves the global error, so it is not done where this is not tracked. */
+ * serves the global error, so it is not done where this is not tracked. Short steps get the
+ * smallest tolerance: a close encounter amplifies errors most. */
 static void adapt_to_run(struct system_work *w, size_t at)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
-    vector log_steps = load(w->log_steps, at);
-    vector excess = keep(~lane_mask(w->untracked, at), larger(log_steps - LOG_SHORT_RUN, all(0)));
+    vector present = estimate_run(w, at), log_steps = load(w->log_steps, at);
+    vector excess = keep(~lane_mask(w->untracked, at), larger(present - LOG_SHORT_RUN, all(0)));
     vector tolerance = larger(base - RUN_EXPONENT * excess, all(LOG_TOLERANCE_MIN));
     log_step += (tolerance - base) * reciprocal[w->program.order - 1];
     store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
@@ -188,8 +191,6 @@ static uint32_t choose_steps(struct system_work *w)
     w->unchecked = 0;
     FOR_VECTORS (at, w, w->live)
         find_log_step(w, at);
-    FOR_VECTORS (at, w, w->live)
-        estimate_run(w, at);
     FOR_VECTORS (at, w, w->live)
         adapt_to_run(w, at);
     FOR_VECTORS (at, w, w->live)
