@@ -167,8 +167,8 @@ static void refuse_worker(struct queue *q, struct worker *w, const struct host *
     struct queue_action *a = action_add(q, ACTION_REFUSE);
     a->worker = w->number;
     a->retry_ms = host_retry_ms(q, w->host_id);
-    snprintf(a->text, sizeof a->text, "this machine is set aside and gets no work for now: %s",
-             h->reason);
+    snprintf(a->text, sizeof a->text,
+             "the broker has temporarily stopped giving work to this machine: %s", h->reason);
     worker_event(q, w, WORKER_DIE, h->reason);
 }
 

@@ -49,7 +49,7 @@ static int check_quota(struct request *r, const struct job *job)
     err_set(&r->err, ERR_JOB_REFUSED,
             "the broker holds %zu jobs of %" PRIu64 " MiB in total, and has no room for another",
             count, bytes >> 20);
-    return err_hint(&r->err, "delete some that have ended: hillsweep delete JOB");
+    return err_hint(&r->err, "delete jobs that have ended: hillsweep delete JOB");
 }
 
 int submit_run(struct request *r)

@@ -172,7 +172,7 @@ static bool is_host_sound(struct queue *q, const struct wire_msg *hello, uint32_
     if (host_quarantine_ms(q, number) == 0 && hello->hello.self_test != 0)
         return true;
     const struct host *h = host_find(q, number);
-    err_set(err, ERR_OTHER, "this machine is set aside and gets no work for now: %s",
+    err_set(err, ERR_OTHER, "the broker has temporarily stopped giving work to this machine: %s",
             h ? h->reason : "it fails the known-answer self-test");
     err_hint(err, "check its memory and processor");
     *retry_ms = host_retry_ms(q, number);

@@ -1,12 +1,13 @@
 /* Folders that are being made or removed.
  *
- * DATA/jobs/N is removed at the start if a submission or a deletion was cut off. Only files with the
- * names of a job's files are ever removed there, so the notes that a user adds to a folder stay.
+ * DATA/jobs/N is removed at the start if a submission or a deletion was cut off. Only files with
+ * the names of a job's files are ever removed there, so the notes that a user adds to a folder
+ * stay.
  *
  * The folder of `results` is the user's: before files are made or removed there, their names are
- * noted in DATA/pending; if the job has no row at the next start, they are removed. The note protects
- * against a killed broker; after a power cut it may be missing, and then the files of a half-made
- * submission are in the way of the next one, which is refused with that reason. */
+ * noted in DATA/pending; if the job has no row at the next start, they are removed. The note
+ * protects against a killed broker; after a power cut it may be missing, and then the files of a
+ * half-made submission are in the way of the next one, which is refused with that reason. */
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
@@ -154,8 +155,10 @@ int pending_check_unused(const struct storage *s, struct err *err)
     closedir(dir);
     if (id == 0)
         return 0;
-    err_set(err, ERR_STORAGE, "%s/%" PRIu32 " exists, but no broker has a record of it", path, id);
-    err_hint(err, "choose another data folder, or move the numbered folders out of its jobs/");
+    err_set(err, ERR_STORAGE, "%s/%" PRIu32 " exists, but is not a job in the broker's database",
+            path, id);
+    err_hint(err,
+             "choose another data folder, or move the numbered folders out of the folder jobs/");
     return -1;
 }
 

@@ -286,8 +286,8 @@ static int recover_job(struct storage *s, const struct recovered_job *job, struc
         return -1;
     if (j->tiles_changed && !j->over) {
         err_set(&why, ERR_STORAGE,
-                "the job was started by another version of the broker, which divided its grid into "
-                "different tiles");
+                "the job was started by another version of the broker, which divided the grid into "
+                "different blocks; submit the job again");
         fail_job(j, &why);
     } else if (!j->tiles_changed && (!j->over || may_lack_rows) &&
                recover_files(s, job, j, &why) != 0) {

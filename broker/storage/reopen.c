@@ -50,8 +50,8 @@ static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority
 {
     if (j->tiles_changed)
         return err_set(err, ERR_STORAGE,
-                       "the job was started by another version of the broker, which divided its "
-                       "grid into different tiles");
+                       "the job was started by another version of the broker, which divided the "
+                       "grid into different blocks; submit the job again");
     uint64_t points_failed = j->points_failed;
     j->over = j->folder.lost = false;
     if (folder_check(&j->folder, err) == 0 && reconcile_tiles(s, j, err) == 0 &&

@@ -284,7 +284,7 @@ bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile)
     struct storage_job *j = jobs_find(s, job);
     if (!j || j->tiles_changed || (j->folder.lost && j->over)) {
         err_set(&end.err, ERR_STORAGE,
-                j ? "the job's files cannot be read by this version"
+                j ? "the job's files cannot be read by this version of the broker"
                   : "the job was deleted meanwhile");
         mailbox_add_event(s, &end);
         return true;

@@ -79,7 +79,8 @@ static void fix_others(const struct request *r, const struct job *job, size_t x,
             place_add(&first, job->axis[i].name, at[i]);
         }
     if (first.len)
-        session_say(r->session, "not all parameters were given; using %s", buf_text(&first));
+        session_say(r->session, "not all parameters were given a value; using %s",
+                    buf_text(&first));
     buf_fini(&first);
 }
 

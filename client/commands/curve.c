@@ -89,7 +89,8 @@ static int choose_point(struct curve *c, struct err *err)
         place_add(&place, names[i], c->at[i]);
     }
     if (first.len)
-        session_say(c->session, "not all parameters were given; using %s", buf_text(&first));
+        session_say(c->session, "not all parameters were given a value; using %s",
+                    buf_text(&first));
     snprintf(c->place, sizeof c->place, "%s", buf_text(&place));
     buf_fini(&place);
     buf_fini(&first);
@@ -191,8 +192,8 @@ static int choose_times(struct curve *c, struct err *err)
         fill_times(c, SMOOTH + 1);
         return 0;
     }
-    err_set(err, ERR_USAGE, "the job has no time after %g, the initial time of %s", c->t.from,
-            c->names[0]);
+    err_set(err, ERR_USAGE, "the job lists no time later than %g, the initial time of %s",
+            c->t.from, c->names[0]);
     return err_hint(err, "give the times with --t FROM:TO:COUNT");
 }
 

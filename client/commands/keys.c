@@ -112,7 +112,7 @@ static int keys_pin(struct session *s, const char *file, struct err *err)
 {
     if (key_folder_pin(file, s->args->words[1], err))
         return -1;
-    session_say(s, "%s now also trusts a broker with that key", file);
+    session_say(s, "the key file %s now also trusts the broker key that you gave", file);
     return 0;
 }
 

@@ -283,7 +283,8 @@ static void say_unknown(const struct run *run)
     const struct job *job = run->job.job;
     struct source from;
     char text[TEXT_MAX];
-    if (!job->errors || run->session->quiet || source_open_folder(run->folder.path, &from, NULL) != 0)
+    if (!job->errors || run->session->quiet ||
+        source_open_folder(run->folder.path, &from, NULL) != 0)
         return;
     for (size_t k = 0; k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);
@@ -425,7 +426,7 @@ static void abandon_job(struct run *run, int rc, struct err *err)
     else if (rc < 0 && run->view.state == JOB_FAILED)
         err_hint(
             err,
-            "change the job and run it again; hillsweep check reports such faults without solving");
+            "change the job and run it again; hillsweep check validates a job without solving it");
 }
 
 static int run_in_folder(struct run *run, const char *path, struct err *err)

@@ -195,15 +195,18 @@ static int conclude(struct verification *v, struct err *err)
     }
     if (r->repaired < r->damaged) {
         err_set(err, ERR_STORAGE,
-                "%s was cancelled or has failed, so %" PRId64 " damaged tiles are lost", v->label,
-                r->damaged - r->repaired);
+                "%s was cancelled or has failed, so %" PRId64
+                " damaged tiles (blocks of the grid) cannot be recomputed",
+                v->label, r->damaged - r->repaired);
         return err_hint(err, "their points have status 0 (not done) in status.npy");
     }
     if (r->differ > 0) {
         err_set(err, ERR_OTHER, "%s: %" PRId64 " recomputed tiles differ from the original results",
                 v->label, r->differ);
-        return err_hint(err, "they were computed by another version or a faulty machine; "
-                             "`hillsweep workers` lists the workers");
+        return err_hint(
+            err,
+            "another version of hillsweep or a faulty machine computed one of the two results; "
+            "`hillsweep workers` lists the workers");
     }
     return 0;
 }

@@ -105,7 +105,7 @@ static int add_percent(const char *text, cJSON *request, struct err *err)
     if (len > 0 && text[len - 1] == '%')
         len--;
     snprintf(digits, sizeof digits, "%.*s", (int)(len < 7 ? len : 7), text);
-    if (integer_parse(digits, 1, 100, "the limit, in percent,", &percent, err))
+    if (integer_parse(digits, 1, 100, "the worker's limit in percent", &percent, err))
         return -1;
     message_put_integer(request, "percent", percent);
     return 0;

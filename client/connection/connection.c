@@ -144,7 +144,7 @@ int connection_unreachable(const struct connection *connection, struct err *err)
     err_set(err, ERR_UNREACHABLE, "no broker answers at %s (from %s)", connection->endpoint,
             connection->from);
     if (connection->met)
-        return err_hint(err, "it was reachable earlier; check its log, then try again");
+        return err_hint(err, "the broker was reachable earlier; check its log, then try again");
     return err_hint(err,
                     "start one with: hillsweep-broker --listen %s; or solve locally with: "
                     "hillsweep run JOB.json",

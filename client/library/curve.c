@@ -86,7 +86,7 @@ static int check_variables(const struct job *job, const struct trajectory_reques
                            request->variable[k], job->model->state_count);
     return request->variable_count > 0
                ? 0
-               : err_set(err, ERR_USAGE, "the call must request at least one variable");
+               : err_set(err, ERR_USAGE, "no variable was requested; request at least one");
 }
 
 int hillsweep_trajectory(const struct hillsweep_plan *plan, const double *coordinates, size_t count,

@@ -58,7 +58,7 @@ static void say_place(const struct session *s, const struct job *job, const doub
     if (nearest.len)
         session_say(s, "using the nearest grid value: %s", buf_text(&nearest));
     if (first.len)
-        session_say(s, "not all parameters were given; using %s", buf_text(&first));
+        session_say(s, "not all parameters were given a value; using %s", buf_text(&first));
     buf_fini(&first);
     buf_fini(&nearest);
 }
@@ -133,8 +133,8 @@ static void choose_time(const struct session *s, struct points *points, double v
                     text);
     else if (job->time_axes)
         session_say(s,
-                    "the output times differ between points, so t selects a time by its index in "
-                    "the list: %s",
+                    "the output times differ between grid points, so t is an index into the list "
+                    "of times, not a time: %s",
                     text);
     else if (is_other(t->values[points->time], value))
         session_say(s, "using the nearest stored time: %s", text);
@@ -184,7 +184,9 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
             points->fields[points->count++] = i;
     if (points->count > 2 || points_series(points) != (1U << points->count) - 1) {
         err_set(err, ERR_USAGE, "the figure of a single point shows one or two sections");
-        return err_hint(err, "select them with --field, or leave an axis without a value");
+        return err_hint(
+            err,
+            "select them with --field, or omit one NAME=NUMBER argument so that an axis varies");
     }
     v->is_poincare_map = points->count == 2;
     points->count = 1;
@@ -251,8 +253,8 @@ int view_open(struct view *v, const struct session *session, struct points *poin
         choose_time(session, points, time);
     if (job->axis_count == 0 && !v->over_time && !has_sections) {
         err_set(err, ERR_USAGE, "cannot draw a chart of a single point");
-        return err_hint(
-            err, "leave an axis without a value, or print the number with hillsweep results");
+        return err_hint(err, "omit one NAME=NUMBER argument so that an axis varies, or print the "
+                             "number with hillsweep results");
     }
     axis_init(&v->q.cells, v->q.values);
     axis_init(&v->a.cells, v->a.values);

@@ -74,7 +74,7 @@ static node_id copy_variable(struct copy *c, size_t variable)
         if (c->input[i] == variable)
             return node_variable(c->graph, NODE_PARAMETER, i);
     err_set(c->err, ERR_JOB_REFUSED,
-            "the expression uses a variable that this key of the job must not depend on");
+            "the expression uses a variable that is not allowed in this part of the job");
     return NODE_NONE;
 }
 
@@ -160,8 +160,9 @@ int expr_time_index(double k, size_t count, size_t *index, struct err *err)
     if (k < 0)
         err_set(err, ERR_JOB_REFUSED, "t[%s] is before the first time, t[-%zu]", text, count);
     else
-        err_set(err, ERR_JOB_REFUSED, "t[%s] is past the last time, t[%zu] (there are %zu)", text,
-                count - 1, count);
+        err_set(err, ERR_JOB_REFUSED,
+                "t[%s] is past the last time, t[%zu] (the list has %zu times)", text, count - 1,
+                count);
     if (count > 3)
         return -1;
     return err_hint(err, "for 201 times, write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");

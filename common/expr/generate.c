@@ -132,9 +132,9 @@ struct expr *expr_generate(const struct expr_graph *g, node_id root, size_t inpu
     if (size[root] > TREE_MAX) {
         mem_free(size);
         err_set(err, ERR_JOB_REFUSED,
-                "the expression is too long, because nested comparisons repeat their operands");
+                "the expression has too many comparisons nested inside each other");
         expr_locate_error(err, 1);
-        err_hint(err, "do not nest comparisons in each other");
+        err_hint(err, "rewrite the expression with fewer nested comparisons");
         return NULL;
     }
     struct expr *e = mem_alloc(1, sizeof *e);

@@ -101,7 +101,8 @@ static int not_constant(struct compiler *c, struct expr_word w)
     parse_fail(&c->parser, w.at, "%s must be a constant, but \"%.*s\" is not constant", c->constant,
                EXPR_SHOW(w));
     if (c->scope->time_count > 0)
-        return err_hint(c->parser.err, "write a number, or t[k] for one of the job's times");
+        return err_hint(c->parser.err,
+                        "write a number, or t[k] for element k of the list of times");
     return err_hint(c->parser.err, "write a number");
 }
 
@@ -276,6 +277,8 @@ static int parse_solution(struct compiler *c, struct expr_word w, size_t solutio
 {
     if (c->constant)
         return not_constant(c, w);
+    if (expr_word_is(w, "lnabs") && parse_check_lnabs(&c->parser, w))
+        return -1;
     c->constant = "a time";
     int failed = parse_arguments(&c->parser, w, 1, out);
     c->constant = NULL;
@@ -419,7 +422,8 @@ static struct formula *parse_formula(struct compiler *c, const char *text, struc
                                                 .token_max = EXPR_NODES_MAX};
     struct expr_graph graph = {.is_literal = true};
     struct expr_value x = value_real(NODE_NONE);
-    c->parser = (struct expr_parser){.dialect = &dialect, .graph = &graph, .context = c, .err = err};
+    c->parser =
+        (struct expr_parser){.dialect = &dialect, .graph = &graph, .context = c, .err = err};
     int rc = parse_text(&c->parser, text, &x);
     struct formula *f = formula_take_graph(&graph, x.node.re);
     c->parser.graph = NULL;
@@ -434,7 +438,7 @@ static struct formula *parse_formula(struct compiler *c, const char *text, struc
 }
 
 int scope_parse(const char *text, const struct expr_scope *scope, struct formula **out,
-                  struct err *err)
+                struct err *err)
 {
     struct compiler c = {.scope = scope, .defers_constants = true};
     *out = parse_formula(&c, text, err);

@@ -246,7 +246,7 @@ static int parse_number(struct expr_parser *p, struct expr_value *out)
     p->at += w.len;
     if (!isfinite(value)) {
         parse_fail(p, w.at, "%.*s is too large for a double", EXPR_SHOW(w));
-        err_hint(p->err, "the largest double is about 1.8e308");
+        err_hint(p->err, "use a magnitude below 1.8e308, the limit of double precision");
         return -1;
     }
     *out = value_real(node_constant(p->graph, value));
@@ -370,4 +370,16 @@ int parse_equation(struct expr_parser *p, const char *text, struct expr_value si
     if (parse_expression(p, BIND_ALL, &side[1]))
         return -1;
     return parse_peek(p) == '\0' ? 0 : unexpected(p);
+}
+
+int parse_check_lnabs(struct expr_parser *p, struct expr_word w)
+{
+    const char *at = p->at + 1 + strspn(p->at + 1, " ");
+    if (*at++ != 'z')
+        return 0;
+    at += strspn(at, " ");
+    if (*at != '(' && *at != ')')
+        return 0;
+    parse_fail(p, w.at, "the argument of lnabs must be a time, not z");
+    return err_hint(p->err, "for ln|z(20)|, write lnabs(20)");
 }

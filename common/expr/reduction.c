@@ -44,7 +44,7 @@ int parse_trigger(struct expr_parser *p, struct expr_word w, const struct expr_v
     if (x->margin != NODE_NONE)
         return 0;
     parse_fail(p, w.at, "\"%.*s\" cannot combine an equality with another condition", EXPR_SHOW(w));
-    return err_hint(p->err, "write inequalities, or the equality alone");
+    return err_hint(p->err, "use only inequalities, or a single equality");
 }
 
 int parse_reduced(struct expr_parser *p, struct expr_word w, const char *open,

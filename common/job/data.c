@@ -120,7 +120,7 @@ static int read_function(struct job_reader *r, const struct json *v)
         return -1;
     if (s->data_count == MODEL_TABLES_MAX) {
         job_refuse_key(r, v, "too many tabulated functions; the limit is %d", MODEL_TABLES_MAX);
-        return err_hint(r->err, "write some of them as formulas, or combine them");
+        return err_hint(r->err, "write some of the functions as formulas, or combine them");
     }
     bool is_polynomial = json_get(v, "breakpoints") || json_get(v, "coefficients");
     if (!is_polynomial && !json_get(v, "table") && !json_get(v, "file")) {

@@ -205,7 +205,9 @@ static int check_pieces(struct job_reader *r, const struct json *source)
                        "the table has a piece from t = %s to %s with %zu rows, but \"piecewise\" "
                        "allows 1 to %d",
                        JOB_SHOW(from), JOB_SHOW(to), row - first_row, JOB_PIECE_ROWS_MAX);
-            return err_hint(r->err, "list the ends of the pieces in w.breaks, or use \"cspline\"");
+            return err_hint(
+                r->err,
+                "list the ends of the pieces in w.breaks, or use \"interpolation\": \"cspline\"");
         }
         from = to;
     }
@@ -240,7 +242,8 @@ static int check_table(struct job_reader *r, const struct json *w)
             r, source,
             "w is %s at the start and %s at the end, but a periodic spline needs equal end values",
             JOB_SHOW(first), JOB_SHOW(last));
-        return err_hint(r->err, "write %s for both, or use \"cspline\"", JOB_SHOW(first));
+        return err_hint(r->err, "write %s for both, or use \"interpolation\": \"cspline\"",
+                        JOB_SHOW(first));
     }
     if (job->interpolation == JOB_PIECEWISE && check_pieces(r, source))
         return -1;
@@ -260,7 +263,7 @@ static int check_expression(struct job_reader *r, const struct json *w)
         return job_refuse_span(r, z);
     if (job->interpolation == JOB_PIECEWISE) {
         job_refuse(r, json_get(w, "interpolation"), "\"piecewise\" requires a table");
-        return err_hint(r->err, "remove it: a formula needs no interpolation");
+        return err_hint(r->err, "remove \"interpolation\": a formula needs none");
     }
     if (!has_knots(job->interpolation) && knots) {
         job_refuse_key(r, knots, "the interpolation \"%s\" does not use knots", kind);
@@ -268,7 +271,7 @@ static int check_expression(struct job_reader *r, const struct json *w)
     }
     if (has_knots(job->interpolation) && !knots) {
         job_refuse_missing(r, w, "knots", "%s interpolation requires \"knots\"", kind);
-        return err_hint(r->err, "add \"knots\": 2401, or use \"exact\"");
+        return err_hint(r->err, "add \"knots\": 2401, or use \"interpolation\": \"exact\"");
     }
     if (job->interpolation == JOB_COUPLED && !job->y_f) {
         job_refuse(
@@ -281,7 +284,7 @@ static int check_expression(struct job_reader *r, const struct json *w)
     if (job->knots < fewest) {
         job_refuse(r, knots, "%zu knots are too few for %s, which needs at least %zu", job->knots,
                    kind, fewest);
-        return err_hint(r->err, "write \"knots\": 2401, or use \"exact\"");
+        return err_hint(r->err, "write \"knots\": 2401, or use \"interpolation\": \"exact\"");
     }
     return 0;
 }

@@ -80,7 +80,7 @@ static int check_has_file(struct job_reader *r, const struct json *v)
 {
     if (json_get(json_parent(v), "file"))
         return 0;
-    job_refuse_key(r, v, "\"%s\" applies only to a file", json_key(v));
+    job_refuse_key(r, v, "\"%s\" applies only to data that are read with \"file\"", json_key(v));
     return err_hint(r->err, "remove \"%s\"", json_key(v));
 }
 

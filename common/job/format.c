@@ -398,10 +398,10 @@ static int decode_document(const void *document, size_t len, bool lean, struct e
     const unsigned char *bytes = document;
     *out = NULL;
     if (len < DOCUMENT_HEADER)
-        return refuse_document(err, "the data are too short");
+        return refuse_document(err, "its header is incomplete");
     size_t json_len = get_u32(bytes), count = get_u32(bytes + 4);
     if (json_len > JOB_JSON_MAX || count > JOB_LISTED_MAX)
-        return refuse_document(err, "the data are too large");
+        return refuse_document(err, "its header states a size above the limit");
     if (len != DOCUMENT_HEADER + json_len + count * sizeof(double))
         return refuse_document(err, "the data have the wrong length");
     const unsigned char *from = bytes + DOCUMENT_HEADER + json_len;

@@ -41,7 +41,7 @@ static int check_axis_name(struct job_reader *r, const struct json *v)
     if (job_check_name(r, v))
         return -1;
     if (job_names_find(r->job->names, name)) {
-        job_refuse_key(r, v, "\"%s\" is defined twice, in let and in grid", name);
+        job_refuse_key(r, v, "\"%s\" is defined twice, in \"let\" and in \"grid\"", name);
         return err_hint(r->err, "remove one of the two");
     }
     for (size_t i = 0; i < r->job->axis_count; i++)
@@ -93,7 +93,8 @@ static bool hint_equation(struct job_reader *r, const struct json *root)
             return false;
     }
     err_hint(r->err,
-             "name the axes q and a, or use your names in an equation: \"z\": {\"ddz\": \"-(%s + "
+             "name the axes q and a, or write an equation that uses your axes: \"z\": {\"ddz\": "
+             "\"-(%s + "
              "%s*w)*z\"}",
              names[1], names[0]);
     return true;
@@ -156,7 +157,7 @@ int job_find_axes(struct job_reader *r, const struct json *root)
             continue;
         if (axes++ == limit) {
             job_refuse_key(r, v, "too many axes; the limit is %zu", limit);
-            return err_hint(r->err, "make some of them constants in let");
+            return err_hint(r->err, "make some of the axes constants in \"let\"");
         }
         if (is_fixed(r, json_key(v)))
             continue;
@@ -225,7 +226,7 @@ int job_read_grid(struct job_reader *r, const struct json *v)
     }
     if (swept > JOB_GRID_AXES_MAX) {
         job_refuse(r, v, "too many axes with several values; the limit is %d", JOB_GRID_AXES_MAX);
-        return err_hint(r->err, "make some of them constants in let");
+        return err_hint(r->err, "make some of the axes constants in \"let\"");
     }
     if (points > JOB_POINTS_MAX) {
         refuse_points(r, v, "points", JOB_POINTS_MAX);

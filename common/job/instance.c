@@ -235,9 +235,11 @@ int job_instance_init(struct job_instance *x, const struct job *job, const doubl
         return 0;
     mem_free(x->own_times);
     x->own_times = NULL;
-    return job->is_derived ? err_set(err, ERR_JOB_REFUSED,
-                                     "the methods for Hill's equation do not support these times")
-                           : reread_job(x, job, err);
+    return job->is_derived
+               ? err_set(
+                     err, ERR_JOB_REFUSED,
+                     "the job's output times are not supported by the methods for Hill's equation")
+               : reread_job(x, job, err);
 }
 
 void job_instance_fini(struct job_instance *x)

@@ -127,7 +127,8 @@ static int check_circles(struct job_reader *r, const struct json *let)
             const char *name = r->job->names.list[i].name;
             job_refuse(r, json_get(let, name),
                        "the definition of \"%s\" is circular: it depends on \"%s\"", name, name);
-            return err_hint(r->err, "define one of the names in the cycle as a number");
+            return err_hint(r->err,
+                            "give one of the names that depend on each other a numerical value");
         }
     return 0;
 }
@@ -156,7 +157,7 @@ int job_read_let(struct job_reader *r, const struct json *v)
 {
     size_t limit = r->job->system ? JOB_LET_MAX : JOB_NAMES_OWN_MAX;
     if (json_length(v) > limit) {
-        job_refuse(r, v, "let has %zu names; the limit is %zu", json_length(v), limit);
+        job_refuse(r, v, "\"let\" has %zu names; the limit is %zu", json_length(v), limit);
         return err_hint(r->err, "write some of the expressions directly where they are used");
     }
     struct expr_name *list = mem_alloc(json_length(v), sizeof *list);

@@ -57,8 +57,8 @@ static int take_varying(struct job_reader *r, const struct json *v, size_t axis,
     keep_text(r->job, json_path(v, JSON_SELF, at.path, sizeof at.path), text);
     if (isfinite(value))
         return 0;
-    job_refuse(r, v, "the expression is %s at the last value of \"%s\", %s", JOB_SHOW(value), name,
-               JOB_SHOW(r->last[axis]));
+    job_refuse(r, v, "the expression evaluates to %s at the end of the axis, %s = %s",
+               JOB_SHOW(value), name, JOB_SHOW(r->last[axis]));
     return err_hint(r->err, "restrict the axis to values at which the expression is finite");
 }
 

@@ -104,8 +104,10 @@ static int check_times_table(struct job_reader *r, const struct json *v)
     const struct job *job = r->job;
     if (job_times_count(job) <= JOB_TIMES_TABLE_MAX)
         return 0;
-    job_refuse(r, v, "%s depends on axes, which gives too many different output times: %zu",
-               job->system ? "t" : "z.t", job_times_count(job));
+    job_refuse(
+        r, v,
+        "%s differs between grid points, which gives too many distinct output times in total: %zu",
+        job->system ? "t" : "z.t", job_times_count(job));
     return err_hint(r->err, "the limit is %u; use fewer times", JOB_TIMES_TABLE_MAX);
 }
 

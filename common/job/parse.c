@@ -110,8 +110,8 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     job->names_tiles = true;
     uint64_t tiles = (uint64_t)job->row_blocks * job->column_blocks;
     if (tiles > JOB_TILES_MAX) {
-        job_refuse(r, v, "the job has %llu tiles; the limit is %u", (unsigned long long)tiles,
-                   JOB_TILES_MAX);
+        job_refuse(r, v, "the grid is divided into %llu tiles (blocks of points); the limit is %u",
+                   (unsigned long long)tiles, JOB_TILES_MAX);
         return err_hint(r->err, "remove \"tiles\"");
     }
     if (job_largest_tile(job) > JOB_TILE_POINTS_MAX) {

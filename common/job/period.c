@@ -56,8 +56,9 @@ int job_settle_period(struct job_reader *r, const struct json *root)
         job->finds_period = true;
         if (!w || is_exact(w))
             return 0;
-        job_refuse(r, given, "the period of a table or an interpolated w cannot be found");
-        return err_hint(r->err, "write it as a number: \"period\": 3.2");
+        job_refuse(r, given,
+                   "the period of a table or an interpolated w cannot be found automatically");
+        return err_hint(r->err, "state the period as a number: \"period\": 3.2");
     }
     job->finds_period = !given && (!w || is_exact(w)) && asks_for_one(job, root);
     job->period_in_z = in_z != NULL;

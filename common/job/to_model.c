@@ -304,7 +304,7 @@ int job_build_model(const struct job *job, struct model **out, struct model_text
         return 0;
     model_destroy(*out);
     *out = NULL;
-    return refuse("a stated period that the formulas of w and z do not have", err);
+    return refuse("a \"period\" that is not a period of the formulas for w and z", err);
 }
 
 struct model *job_to_model(const struct job *job)

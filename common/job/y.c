@@ -104,7 +104,8 @@ static int refuse_variable(struct job_reader *r, const struct json *v)
     job_refuse_key(r, v, "the system has no variable \"%.64s\"", json_key(v));
     const char *meant = expr_nearest(json_key(v), names);
     return meant ? err_hint(r->err, "did you mean \"%s\"?", meant)
-                 : err_hint(r->err, "add it to \"system\", or remove it here");
+                 : err_hint(r->err,
+                            "add the variable to \"system\", or remove its initial condition");
 }
 
 /* By name: {"phi": 1, "p": 0}. */

@@ -53,7 +53,7 @@ static int check_first_period(struct job_reader *r, const struct json *v)
              "w.t = [%s, %s]",
              JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     refuse_time(r, v, 0, text);
-    return err_hint(r->err, "let z.t begin at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
+    return err_hint(r->err, "start z.t at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
                     JOB_SHOW(t), JOB_SHOW(t + job->period));
 }
 
@@ -72,9 +72,8 @@ static int check_times_in_w(struct job_reader *r, const struct json *v)
                  JOB_SHOW(t[at]), early ? "before" : "after", JOB_SHOW(job->w_from),
                  JOB_SHOW(job->w_to));
         refuse_time(r, v, at, text);
-        return err_hint(r->err, "let z.t %s at %s, or make w.t %s %s", early ? "begin" : "end",
-                        JOB_SHOW(early ? job->w_from : job->w_to), early ? "begin at" : "reach",
-                        JOB_SHOW(t[at]));
+        return err_hint(r->err, "%s z.t at %s, or extend w.t to %s", early ? "start" : "end",
+                        JOB_SHOW(early ? job->w_from : job->w_to), JOB_SHOW(t[at]));
     }
     return 0;
 }
@@ -219,7 +218,7 @@ static int check_general(struct job_reader *r, const struct json *root)
     expr_destroy(e);
     if (uses_y) {
         job_refuse(r, json_get(json_get(root, "z"), "ddz"),
-                   "ddz may use y only if it is Hill's equation, such as -(a + q*y)*z");
+                   "ddz may use y only if ddz is Hill's equation, such as -(a + q*y)*z");
         return err_hint(r->err, "define w as the required function of y, and use w in ddz");
     }
     if (!period)

@@ -113,8 +113,8 @@ static const struct slip *find_slip(const struct json_reader *s)
 int json_scan_unexpected(struct json_reader *s, const char *wanted, const char *hint)
 {
     if (s->at >= s->len)
-        return json_scan_fail(s, s->at, "is the end of the file missing?",
-                              "the text ends where %s is expected", wanted);
+        return json_scan_fail(s, s->at, "add the missing end of the JSON text",
+                              "the JSON is incomplete: the text ends where %s is expected", wanted);
     const struct slip *slip = find_slip(s);
     if (slip)
         return json_scan_fail(s, s->at, slip->hint, "%s", slip->says);
@@ -327,9 +327,9 @@ int json_scan_number(struct json_reader *s, double *value)
     if (number_parse(s->text + start + minus, at - start - minus, 0, value) != at - start - minus)
         return json_scan_fail(s, start, NULL, "invalid number");
     if (!isfinite(*value))
-        return json_scan_fail(s, start, "the largest double is 1.8e308",
-                              "the number %.*s is out of range", (int)(at - start),
-                              s->text + start);
+        return json_scan_fail(
+            s, start, "use a magnitude below 1.8e308, the limit of double precision",
+            "the number %.*s is out of range", (int)(at - start), s->text + start);
     *value = minus ? -*value : *value;
     s->at = at;
     return 0;

@@ -25,7 +25,7 @@ static struct variable *find_state(struct builder *b, const struct model_text *t
                v != NULL ? "%.64s is determined by the equations, so it cannot be given a value"
                          : "\"%.64s\" is not a state of the equations",
                text->name);
-    err_hint(b->parser.err, "the states are:%s", buf_text(&names));
+    err_hint(b->parser.err, "give values only to:%s", buf_text(&names));
     buf_fini(&names);
     return NULL;
 }
@@ -61,7 +61,7 @@ static int start_periodic(struct builder *b, node_id *initial)
     b->faulty = NULL;
     int status = 0;
     if (s.count == 0 || b->d->event_count > 0) {
-        build_fail(b, NULL, "a periodic start requires a linear system without events");
+        build_fail(b, NULL, "\"start\": \"periodic\" requires a linear system without events");
         status = err_hint(b->parser.err, "give initial conditions, and let the transient decay");
     } else {
         status = spectrum_resolve_period(b);

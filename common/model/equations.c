@@ -70,10 +70,10 @@ int equations_add_states(struct builder *b)
     }
     b->own_states = m->state_count;
     if (m->state_count > MODEL_STATES_MAX) {
-        build_fail(b, NULL, "the system has at least %zu real states; the limit is %d",
+        build_fail(b, NULL, "the system has at least %zu real state variables; the limit is %d",
                    m->state_count, MODEL_STATES_MAX);
-        return err_hint(b->parser.err, "reduce the system: a variable of order n has n states, or "
-                                       "2n if it is complex");
+        return err_hint(b->parser.err, "reduce the system: a variable of order n counts as n state "
+                                       "variables, or 2n if it is complex");
     }
     size_t unknown = m->state_count;
     for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
@@ -115,7 +115,7 @@ static int read_equation(struct builder *b, const struct model_text *text, struc
         return -1;
     if (!node_is_affine(g, part, 4, s->unknown, s->unknown_count)) {
         build_fail(b, text, "this equation is not linear in the highest derivatives");
-        return err_hint(b->parser.err, "solve it for its highest derivative");
+        return err_hint(b->parser.err, "solve the equation for its highest derivative");
     }
     for (int i = 0; i <= is_complex; i++, s->equation_count++)
         for (int k = 0; k < 2; k++)

@@ -39,7 +39,8 @@ static int parse_t(struct builder *b, struct expr_word w, struct expr_value *out
     size_t k;
     if (parse_peek(p) == '(') {
         parse_fail(p, w.at, "\"t\" is the time, not a function");
-        return err_hint(p->err, "write t[k] for one of the job's times, or t*(...) for a product");
+        return err_hint(p->err,
+                        "write t[k] for element k of the list of times, or t*(...) for a product");
     }
     *out = value_real(node_variable(p->graph, NODE_TIME, 0));
     if (*p->at != '[')

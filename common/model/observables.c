@@ -14,8 +14,8 @@ static int require_output(struct builder *b, struct expr_word w)
     parse_fail(&b->parser, w.at,
                "\"%.*s\" is computed from the solution, so it can be used only in outputs",
                EXPR_SHOW(w));
-    return err_hint(b->parser.err, "write the variables without a time argument; or, for a "
-                                   "constant of this name, define it in \"let\"");
+    return err_hint(b->parser.err, "write the variables without a time argument; if you meant a "
+                                   "constant with this name, define it in \"let\"");
 }
 
 static const struct expr_node *find_constant(const struct builder *b, node_id n)
@@ -44,7 +44,8 @@ static int find_dimension(struct builder *b, const char *at, struct node_pair x,
                     (pair_uses(&m->graph, x) & USES_TIME) == 0))
         return 0;
     parse_fail(&b->parser, at,
-               "a section cannot be combined with a time series or a section of another length");
+               "a section(...) cannot be combined with a time series, or with a section of another "
+               "length");
     return err_hint(b->parser.err, "move the whole expression into one section(...)");
 }
 
@@ -140,7 +141,7 @@ static int parse_lnabs(struct builder *b, struct expr_word w, struct expr_value 
     if (b->d->response != NULL) {
         const struct variable *z = symbols_find_variable(b, expr_word_at(b->d->response));
         *out = value_of(variable_value(b, z, 0));
-        if (parse_peek(p) == '(' && observables_parse_time(b, w, out))
+        if (parse_peek(p) == '(' && (parse_check_lnabs(p, w) || observables_parse_time(b, w, out)))
             return -1;
     } else if (parse_arguments(p, w, 1, out)) {
         return -1;

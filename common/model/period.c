@@ -193,7 +193,7 @@ static int refuse_declared(const struct model *m, node_id truth, struct err *err
                 "the equations do not have the declared period: their period is %.15g", n->value);
     else
         err_set(err, ERR_JOB_REFUSED, "the equations do not have the declared period");
-    return err_hint(err, "remove \"period\"; it is derived from the equations");
+    return err_hint(err, "remove \"period\", so that the period is derived from the equations");
 }
 
 /* Whether the declared period is an exact number, although the true one has been rounded. */

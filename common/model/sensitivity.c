@@ -242,7 +242,8 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
         if (e == own || e->reset == NULL)
             continue;
         if (is_reset_by(m, e, condition))
-            sensitivity_refuse(v, "the reset of an event can make another condition true", NULL);
+            sensitivity_refuse(
+                v, "an event changes variables, and may thereby make another condition true", NULL);
         if (own == NULL && !e->is_auxiliary &&
             compare_signs(&m->graph, e->condition, condition) != 0)
             sensitivity_refuse(v, "a condition or a jump coincides with an event",
@@ -257,8 +258,8 @@ static void add_jump_events(struct variational *v, node_id jump)
     const struct expr_node x = m->graph.node[jump];
     if (x.op != NODE_STEP && x.op != NODE_SIGN) {
         sensitivity_refuse(v,
-                           "diff does not support a parameter that moves a jump of floor, ceil, "
-                           "round, mod, arg or a table",
+                           "diff does not support a parameter that shifts a discontinuity of "
+                           "floor, ceil, round, mod, arg or a table",
                            "write jumps with step, sign or comparisons, as in sign(sin(omega*t))");
         return;
     }

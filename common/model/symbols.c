@@ -81,7 +81,7 @@ static int refuse_cycle(struct builder *b, const struct model_text *text, struct
 {
     build_fail(b, text, "the definition of \"%s\" is circular: it depends on \"%s\"", text->name,
                text->name);
-    err_hint(b->parser.err, "define one of the names in the cycle as a number");
+    err_hint(b->parser.err, "give one of the names that depend on each other a numerical value");
     return fail_at(b, text, w.at);
 }
 
@@ -127,8 +127,8 @@ static int add_variable(struct builder *b, const struct model_text *text, struct
     if (s != NULL || expr_word_is(w, "t")) {
         build_fail(b, text, "\"%.*s\" has a prime, but it is %s, not a variable", EXPR_SHOW(w),
                    s != NULL ? kind_names[s->kind] : "the time");
-        return err_hint(err, "give the variable a name of its own; its initial value belongs in "
-                             "\"start\"");
+        return err_hint(err, "use different names for the variable and the parameter; initial "
+                             "values belong in \"start\"");
     }
     if (order > VARIABLE_ORDER_MAX) {
         build_fail(b, text, "this derivative of \"%.*s\" has order %u; the limit is %d",
@@ -137,7 +137,8 @@ static int add_variable(struct builder *b, const struct model_text *text, struct
     }
     if (v == NULL && b->variable_count == MODEL_STATES_MAX) {
         build_fail(b, text, "the system has more than %d variables", MODEL_STATES_MAX);
-        return err_hint(err, "reduce the system to at most %d real states", MODEL_STATES_MAX);
+        return err_hint(err, "reduce the system to at most %d real state variables",
+                        MODEL_STATES_MAX);
     }
     if (v == NULL) {
         v = &b->variable[b->variable_count];

@@ -78,10 +78,9 @@ static node_id vary_times(struct variational *v)
         node_differentiate(g, t.node, t.count, &v->parameter, &one, 1, shift);
         for (size_t k = 0; k < t.count; k++)
             if (shift[k] != shift[0] || (g->node[t.node[k]].uses & USES_OBSERVABLE) != 0)
-                sensitivity_refuse(v,
-                                   "diff does not support a time series whose listed times depend "
-                                   "on the parameter of the derivative",
-                                   "write the times with from, to and count");
+                sensitivity_refuse(
+                    v, "diff(x, p) does not support a time series x whose output times depend on p",
+                    "write the times with from, to and count");
         mem_free(shift);
     }
     node_id shift = interpolate(v, at, ends, is_logarithmic);

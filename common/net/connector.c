@@ -234,16 +234,17 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
         err_set(err, ERR_NOT_AUTHORISED,
                 "the broker at %s has refused the key \"%s\": it is unknown or revoked",
                 d->endpoint, d->key.name);
-        return err_hint(
-            err, "ask the broker's administrator for a key: hillsweep keys new %s NAME --keys DIR",
-            role_name(d->key.role));
+        return err_hint(err,
+                        "ask the broker's administrator to create a key with: hillsweep keys new "
+                        "%s NAME --keys DIR",
+                        role_name(d->key.role));
     }
     if (view == CONNECTOR_STRANGER) {
         err_set(err, ERR_NOT_AUTHORISED,
                 "the broker at %s is not the one that the key \"%s\" was made for", d->endpoint,
                 d->key.name);
         return err_hint(err, "check the address and the key file; if the broker's key was rotated, "
-                             "use hillsweep keys pin. Otherwise it may be an impostor");
+                             "use hillsweep keys pin; otherwise the broker may be an impostor");
     }
     if (d->has_key) {
         err_set(err, ERR_NOT_AUTHORISED,

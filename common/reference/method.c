@@ -62,8 +62,8 @@ static int check_integrals(const struct outputs *o, struct err *err)
     if (count <= INTEGRALS_MAX)
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "GSL can compute at most %d outputs that are means, or extrema and crossings that use "
-            "t or w",
+            "the solver \"gsl\" allows at most %d outputs of these kinds: means, and extrema or "
+            "crossings of expressions that contain t or w",
             INTEGRALS_MAX);
     return err_hint(err, "split the outputs between two jobs");
 }

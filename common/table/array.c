@@ -94,7 +94,8 @@ static int choose_columns(struct table_reader *r, const struct array *a, size_t 
             r, 0,
             has_times
                 ? "select the columns of times and values, for example with \"columns\": [1, 2]"
-                : "select it with \"columns\": [N], or remove \"step\" if a column holds times",
+                : "select the column of w with \"columns\": [N], or remove \"step\" if a column "
+                  "holds times",
             "there are %llu columns, and it is unclear which %s w", (unsigned long long)a->columns,
             has_times ? "are t and" : "of them is");
     return 0;

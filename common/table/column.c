@@ -190,7 +190,9 @@ static int ask_for_step(struct table_reader *r, const struct candidates *c)
     table_refuse(r, l->first_line, NULL,
                  "the lines have %zu values, but no column of increasing times", c->count);
     if (l->columns[c->all[0]].name[0] || r->request->step > 0)
-        err_hint(r->err, "if these are evenly sampled columns, select w as in \"columns\": [%s]%s",
+        err_hint(r->err,
+                 "if the rows are evenly spaced in time, select the column of w, as in "
+                 "\"columns\": [%s]%s",
                  buf_text(&w), has_step ? "" : ", and add \"step\" with the time between rows");
     else
         err_hint(r->err, "if the values are consecutive samples, add \"step\" with the time "
@@ -288,8 +290,8 @@ static int check_commas(struct table_reader *r)
                             c.first.at);
     if (l->column_count == 2 && c.width > 1 && c.rows > 1 && c.rows < LONG)
         return table_refuse(r, l->first_line,
-                            "if these are two columns, write the header t,w above them; if they "
-                            "are one, add \"step\" with the time between samples",
+                            "if the file has two columns, add the header t,w; if it has one "
+                            "column, add \"step\" with the time between samples",
                             "\"%.*s\" may be t and w, or one number with a decimal comma", shown,
                             c.first.at);
     return 0;

@@ -333,24 +333,12 @@ static void read_steps(const struct sample *s, size_t lines, enum separator sepa
 {
     static const char *const starts[] = {"start", "x0",    "t0",        "xorigin",
                                          "xorg",  "xzero", "starttime", NULL};
-    static const char *const steps[] = {"increment",
-                                        "xincrement",
-                                        "xincr",
-                                        "xinc",
-                                        "tinc",
-                                        "deltax",
-                                        "deltat",
-                                        "delta",
-                                        "dx",
-                                        "dt",
-                                        "sampleinterval",
-                                        "samplinginterval",
-                                        "sampleperiod",
-                                        "samplingperiod",
-                                        "samplingtime",
-                                        "timeinterval",
-                                        "timestep",
-                                        NULL};
+    static const char *const steps[] = {"increment",    "xincrement",     "xincr",
+                                        "xinc",         "tinc",           "deltax",
+                                        "deltat",       "delta",          "dx",
+                                        "dt",           "sampleinterval", "samplinginterval",
+                                        "sampleperiod", "samplingperiod", "samplingtime",
+                                        "timeinterval", "timestep",       NULL};
     static const struct cells none = {.count = 0};
     struct cells cells, below;
     const char *end;
@@ -392,7 +380,8 @@ static int check_units(struct table_reader *r, const struct steps *s)
     if (s->start == 0 || !s->start_unit)
         return 0;
     if (s->step_unit && strcmp(s->step_unit, s->start_unit) != 0)
-        return table_refuse(r, 0, "write both in the unit that the job uses for t",
+        return table_refuse(r, 0,
+                            "write the first time and the step in the unit that the job uses for t",
                             "the header states the first time in %s, but the step in %s",
                             s->start_unit, s->step_unit);
     if (!s->step_unit && strcmp(s->start_unit, "s") != 0)

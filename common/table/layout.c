@@ -335,7 +335,7 @@ static int find_marks(struct table_reader *r)
     l->decimal_seen = e.comma + e.point > 0 || e.dots;
     l->minutes = e.minutes;
     if (e.brief && !e.minutes)
-        return table_refuse(r, e.brief, "write 12:01:00 or 00:12:01",
+        return table_refuse(r, e.brief, "write hours, minutes and seconds: 12:01:00 or 00:12:01",
                             "a time such as 12:01 is ambiguous: it may be hours and minutes, or "
                             "minutes and seconds");
     if (e.point > 0 || e.comma > 0 || !e.doubt_line)

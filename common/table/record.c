@@ -130,7 +130,8 @@ static int check_values(const struct record *x)
                             "or a thousands separator");
     if (x->header.format == RECORD_PLAIN && s->odd_line > 0)
         return table_refuse(x->reader, s->odd_line,
-                            "start header lines with #; only the last line may be shorter",
+                            "write the same number of values on every line but the last, and start "
+                            "header lines with #",
                             "this line has %zu values, but line %zu has %zu", s->odd_width,
                             s->first_line, s->width);
     return 0;
@@ -169,10 +170,11 @@ static int check_columns(const struct record *x)
     if (x->header.format != RECORD_PLAIN || s->width < 2)
         return 0;
     if (s->lines > 2 && !s->columns[0].irregular && !s->columns[0].uneven && s->sequence.irregular)
-        return table_refuse(x->reader, s->first_line,
-                            "remove \"step\"; or, if that column only counts the samples, select "
-                            "the values with \"columns\": [N]",
-                            "\"step\" is given, but the first column looks like times");
+        return table_refuse(
+            x->reader, s->first_line,
+            "remove \"step\"; or, if the first column only numbers the samples, select "
+            "the values with \"columns\": [N]",
+            "\"step\" is given, but the first column looks like times");
     if (!is_rectangular(s))
         return 0;
     if (has_names(x))

@@ -109,11 +109,12 @@ static int refuse_pending(struct reading *x)
     if (p->what == MISSING_W)
         return table_refuse(x->reader, p->line,
                             x->reader->layout.t == COLUMN_NONE
-                                ? "fill it in; removing the row would shift all later times"
-                                : "fill it in, or remove the row",
+                                ? "fill in the value; removing the row would shift all later times"
+                                : "fill in the value, or remove the row",
                             *p->text ? "w is missing: the cell contains \"%s\"" : "w is missing%s",
                             p->text);
-    return table_refuse(x->reader, p->line, "correct it, or remove the row; # starts a comment",
+    return table_refuse(x->reader, p->line,
+                        "correct the value, or remove the row; # starts a comment",
                         "\"%s\" is not a number", p->text);
 }
 
@@ -125,7 +126,7 @@ static int refuse_cell(struct reading *x, const struct line *line, const struct 
     bool mark = cell_kind(cell) == CELL_NUMBER;
     return table_refuse(x->reader, line->number,
                         mark ? "write all numbers with a decimal point"
-                             : "correct it, or remove the row; # starts a comment",
+                             : "correct the value, or remove the row; # starts a comment",
                         mark ? "\"%.*s\" has a different decimal mark from the rows above"
                              : "\"%.*s\" is not a number",
                         CELL_SHOW(cell));
@@ -179,7 +180,7 @@ static int take_other(struct reading *x, const struct line *line, const struct c
     if (cells->count == 1 && kt == CELL_ERROR)
         return 0; /* ##### drawn as a line */
     if (!has_t && (kt == CELL_EMPTY || kt == CELL_MISSING))
-        return table_refuse(x->reader, line->number, "fill it in, or remove the row",
+        return table_refuse(x->reader, line->number, "fill in the value, or remove the row",
                             "t is missing");
     if (!has_t)
         return refuse_cell(x, line, t);

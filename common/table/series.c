@@ -138,7 +138,8 @@ int series_finish(struct series *s)
                      "the job needs %llu of the file's %llu rows, but the limit is %zu",
                      (unsigned long long)s->needed, (unsigned long long)table->rows,
                      s->reader->request->rows_max);
-        return err_hint(s->reader->err, "set w.t to a shorter interval, or keep one row in %llu",
+        return err_hint(s->reader->err,
+                        "set w.t to a shorter interval, or thin the file to one of every %llu rows",
                         (unsigned long long)(s->needed / s->reader->request->rows_max + 1));
     }
     for (size_t i = 0, j = table->count; s->direction < 0 && i + 1 < j; i++) {

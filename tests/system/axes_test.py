@@ -78,7 +78,7 @@ class Axes(House):
 
     def test_a_chart_shows_two_of_them(self):
         data = self.run_job(JOB)
-        self.assertIn("not all parameters were given; using Om = 1.5",
+        self.assertIn("not all parameters were given a value; using Om = 1.5",
                       self.client("plot", "out", broker=False).stderr)
         for words, part in (([], data["mu"][:, 0, :]),
                             (["Om=2"], data["mu"][:, 1, :]),

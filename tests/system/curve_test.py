@@ -78,7 +78,7 @@ class Curve(House):
     def test_places_and_first_values(self):
         job = self.write_job(JOB)
         want = self.client("curve", job, "q=1", broker=False)
-        self.assertIn("not all parameters were given; using a = -2\n", want.stderr)
+        self.assertIn("not all parameters were given a value; using a = -2\n", want.stderr)
         self.assertEqual(want.stdout, self.client("curve", job, "a=-2", "q=1", broker=False).stdout)
         with open(job) as f:
             piped = self.client("curve", "-", "q=1", broker=False, stdin=f).stdout

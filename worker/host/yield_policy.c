@@ -25,9 +25,9 @@ static bool is_word(const char *text, size_t len, const char *word)
 static int refuse(const char *text, size_t len, const char *why, struct err *err)
 {
     err_set(err, ERR_USAGE, "--yield: %s \"%.*s\"", why, (int)(len < 40 ? len : 40), text);
-    return err_hint(
-        err, "list some of owner=60s, load=50%%, cpu=50%%, memory=10%%, battery, core=1%%; or "
-             "all, or none");
+    return err_hint(err, "give a comma-separated list of rules from owner=60s, load=50%%, "
+                         "cpu=50%%, memory=10%%, battery, core=1%%; or "
+                         "all, or none");
 }
 
 static int parse_threshold(enum rule rule, const char *text, size_t len, double *out)

@@ -7,7 +7,7 @@ int table_read(const struct table_source *source, const struct table_request *re
 {
     (void)source, (void)out;
     err_set(err, ERR_JOB_REFUSED, "%s: the page cannot read files", request->name);
-    return err_hint(err, "write its numbers in \"table\" instead");
+    return err_hint(err, "copy the file's numbers into the job, as \"table\"");
 }
 
 void table_fini(struct table *table)

@@ -209,7 +209,7 @@ class _Download:
                 return self._chart.result()
             if answers == self._broker._answers:
                 raise TimeoutError(
-                    "the job is done, but the broker did not send its results in time"
+                    "the job is done, but fetching its results from the broker timed out"
                 )
 
 

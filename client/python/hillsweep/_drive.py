@@ -119,9 +119,7 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
     if abs(table.w[-1] - table.w[0]) > negligible:
         text = f"w is not periodic: it is {table.w[0]:.9g} at t = {first:g}"
         text += f" and {table.w[-1]:.9g} one period later"
-        raise job_error(
-            "period", text, f"correct the period; if w jumps there, add breaks=[{last}]"
-        )
+        raise job_error("period", text, f"correct the period; if w has a jump, add breaks=[{last}]")
     if mismatch > negligible:
         warn(f"w(t + period) differs from w(t) by {mismatch:.2g}; the first period is repeated")
 
@@ -133,7 +131,7 @@ def sample_drive(
     drive = dict(drive)
     for key in ("table", "file", "interpolation", "knots"):
         if key in drive:
-            hint = "remove it: a function is sampled adaptively"
+            hint = f'remove "{key}": a function is sampled adaptively'
             raise job_error(f"w.{key}", "this option does not apply to a Python function", hint)
     check_signature("w", drive["is"], "t")
     function = Function(drive.pop("is"), first, last)

@@ -453,7 +453,7 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     if isinstance(output, list | tuple) and chart.sections:
         if len(output) != 2 or not all(isinstance(x, str) and x in chart.sections for x in output):
             hint = f"the sections are: {', '.join(chart.sections)}"
-            raise job_error("output", f"expected one name or two sections, got {output!r}", hint)
+            raise job_error("output", f"expected one output or two sections, got {output!r}", hint)
         return list(output)
     return [to_text("output", output, "an output's name")]
 
@@ -474,7 +474,7 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
     labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
     options = _take_options(given, Line2D if len(view.axes) < 2 else QuadMesh)
     if ax is not None and (options.size or options.figsize or options.dpi):
-        raise ValueError("size, figsize and dpi cannot be combined with ax; omit either")
+        raise ValueError("size, figsize and dpi cannot be combined with ax; omit them or ax")
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
     title = "\n".join(line for line in (heading, view.caption) if line)
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()

@@ -108,7 +108,7 @@ class ResponseWriter(Writer):
     def _sample_drive(self) -> None:
         period = self.w.get("period", self.z.get("period"))
         if isinstance(period, str) and period == "find":
-            text = "the period of a function cannot be found"
+            text = "the period of a Python function cannot be found"
             raise job_error("period", text, "pass it as a number, or write w as a formula")
         shortest, longest = (0.0, 0.0) if period is None else self._evaluate("period", period)
         if shortest > 0 and "period" in self.w and not self._can_repeat_table(longest):
@@ -122,7 +122,7 @@ class ResponseWriter(Writer):
             last = last if period is None else first + longest
         if not 1e3 * np.spacing(abs(first) + abs(last)) < last - first < np.inf:
             text = f"cannot sample the function from t = {first:g} to {last:g}"
-            raise job_error("w", text, "pass increasing times, t=10, or a positive period")
+            raise job_error("w", text, "pass increasing times, a final time or a positive period")
         tolerance = self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0]
         drive = self.w | {"is": self.function}
         if is_array(drive.get("breaks")):

@@ -114,7 +114,8 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
                 "the function varies too fast near t = %.9g to be approximated by %d polynomial "
                 "segments",
                 t, CURVE_SEGMENTS_MAX);
-        return err_hint(err, "if it is singular there, exclude that time from w.t and z.t");
+        return err_hint(
+            err, "if the function is singular at this time, exclude the time from w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
             "the function has too many %s: the limit of %d segments is reached at t = %.6g",

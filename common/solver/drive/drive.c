@@ -165,8 +165,8 @@ static double fatal_order(const struct builder *b, const struct curve *c)
 }
 
 /* One expression as an adaptive curve over [t0, t1]; a NULL formula leaves the curve empty. */
-static int build_curve(struct builder *b, struct curve *c, const struct formula *formula, const char *path,
-                       struct err *err)
+static int build_curve(struct builder *b, struct curve *c, const struct formula *formula,
+                       const char *path, struct err *err)
 {
     struct function f = {.solution = &b->solution};
     if (formula == NULL)
@@ -242,8 +242,7 @@ static int build_knots(struct builder *b, struct err *err)
         double gap = fabs(d->knot_w[n - 1] - d->knot_w[0]);
         if (gap > 1e-9 * (1 + fabs(d->knot_w[0]))) {
             err_set(err, ERR_JOB_REFUSED,
-                    "w is not periodic: it differs by %.3g between the ends of its time span w.t",
-                    gap);
+                    "w is not periodic: its values at the two ends of w.t differ by %.3g", gap);
             goto out;
         }
         d->knot_w[n - 1] = d->knot_w[0];

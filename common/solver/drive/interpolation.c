@@ -41,10 +41,10 @@ static int check_knots(enum sweep_interpolation kind, const struct knots *p, str
                        fewest[kind]);
     for (size_t k = 1; k < p->n; k++)
         if (!(p->t[k] > p->t[k - 1]))
-            return err_set(
-                err, ERR_JOB_REFUSED,
-                "the times of the interpolation points must increase, but do not after t = %.9g",
-                p->t[k - 1]);
+            return err_set(err, ERR_JOB_REFUSED,
+                           "the times of the interpolation points must increase, but stop "
+                           "increasing at t = %.9g",
+                           p->t[k - 1]);
     return 0;
 }
 

@@ -21,8 +21,8 @@ struct comparison {
     const struct curve *curve, *later; /* the second one holds the later time */
     const char *name;
     const struct formula *formula; /* NULL: it has none */
-    double most;             /* largest value */
-    double scatter;          /* of a table */
+    double most;                   /* largest value */
+    double scatter;                /* of a table */
     struct err *err;
 };
 
@@ -90,7 +90,7 @@ static int compare(const struct comparison *c, size_t at, double t, size_t at_la
     if (periods > 1)
         snprintf(distance, sizeof distance, "%.0f periods", periods);
     err_set(c->err, ERR_JOB_REFUSED,
-            "%s does not have this period: it is %.9g at t = %.9g and %.9g %s later "
+            "%s does not have this period: its value is %.9g at t = %.9g and %.9g %s later "
             "(difference %.2g)",
             c->name, x, t, y, distance, fabs(x - y));
     if (c->err != NULL)
@@ -135,8 +135,8 @@ static int begins_again(const struct comparison *c)
     const struct y_solution none = {0};
     struct function f = {.solution = &none};
     double t[6], value[6], error[6], noise[6];
-    int is_known =
-        c->formula != NULL && function_compile(&f, c->formula, c->spec->bindings, c->name, NULL) == 0;
+    int is_known = c->formula != NULL &&
+                   function_compile(&f, c->formula, c->spec->bindings, c->name, NULL) == 0;
     for (int i = 0; i < 6; i++)
         t[i] = (i < 3 ? c->drive->t0 : c->drive->t1) + after[i % 3] * c->spec->period;
     is_known = is_known && function_eval(&f, 6, t, value, error, noise, NULL) == 0;
@@ -182,8 +182,8 @@ static struct comparison begin_comparison(const struct drive *d, const struct sw
                                           size_t term, struct err *err)
 {
     static const char *const names[] = {"w", "z.u", "z.v", "z.damping"};
-    const struct formula *const formulas[TERMS] = {spec->w,        spec->u,        spec->v,       spec->damping,
-                                      spec->force[0], spec->force[1], spec->force[2]};
+    const struct formula *const formulas[TERMS] = {
+        spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     struct comparison c = {.drive = d,
                            .spec = spec,
                            .curve = select_curve(d, term),

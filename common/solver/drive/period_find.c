@@ -42,7 +42,7 @@ struct search {
     double best, best_time;
     size_t best_variable;
     double near_return; /* the first time at which it nearly recurs, or 0 */
-    int is_still; /* nothing moves */
+    int is_still;       /* nothing moves */
 };
 
 static int refuse_search(struct err *err, const char *text)
@@ -69,8 +69,8 @@ static void list_variables(struct search *s, const struct formula *rates[Y_VARIA
     const struct sweep_spec *spec = s->spec;
     static const char *const names[] = {"w(t)",     "u(t)",     "v(t)",    "damping(t)",
                                         "force(t)", "force(t)", "force(t)"};
-    const struct formula *const functions[] = {spec->w,        spec->u,        spec->v,       spec->damping,
-                                     spec->force[0], spec->force[1], spec->force[2]};
+    const struct formula *const functions[] = {
+        spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     struct y_solution *x = &s->x;
     if (spec->f != NULL) {
         create_linear_rates(spec->f, s->own_rate);
@@ -130,7 +130,7 @@ static int integrate_background(struct search *s, double span, size_t segments, 
     const struct curve *c = &s->x.curves[0];
     if (c->count == 0) { /* from + span has rounded to from */
         refuse_search(err, "the initial time is too large to search for a period");
-        return err_hint(err, "set the period, or let z.t begin nearer to 0");
+        return err_hint(err, "state the period, or start z.t nearer to 0");
     }
     s->to = c->segments[c->count - 1].t1;
     return 0;
@@ -383,12 +383,12 @@ static int refuse_none(const struct search *s, struct err *err)
     char text[300];
     size_t n = (size_t)snprintf(text, sizeof text, "no period found up to t = %.6g", s->to);
     if (s->best < 1)
-        snprintf(
-            text + n, sizeof text - n,
-            ": the best candidate is %.6g, but after that time %s differs by %.2g of its range",
-            s->best_time, s->x.names[s->best_variable], s->best);
+        snprintf(text + n, sizeof text - n,
+                 ": the best candidate is %.6g, but shifting t by this amount changes %s by %.2g "
+                 "of its range",
+                 s->best_time, s->x.names[s->best_variable], s->best);
     refuse_search(err, s->is_still ? "no period found: the coefficients are constant" : text);
-    return err_hint(err, "state the period, or start z.t after the transient has decayed");
+    return err_hint(err, "state the period, or start z.t later, when any transient has decayed");
 }
 
 static int find_period(struct search *s, double *period, struct err *err)

@@ -33,7 +33,7 @@ static struct sweep_spec extend_span(const struct sweep_spec *spec, double from,
 
 static int refuse_unverified(double from, struct err *err)
 {
-    err_set(err, ERR_JOB_REFUSED, "the period cannot be verified beyond t = %.9g", from);
+    err_set(err, ERR_JOB_REFUSED, "cannot verify that the drive is periodic beyond t = %.9g", from);
     return err_hint(err, "remove the period, use earlier times, or write each periodic term with "
                          "sin, cos or mod");
 }

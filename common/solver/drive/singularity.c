@@ -21,7 +21,7 @@ int singularity_check(struct function *f, double from, double to, double order, 
     if (log2(fabs(value[1] / value[0])) < (order - ORDER_SLACK) * (NEAR - FAR))
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "the function has a pole at the initial time t = 0, so no solution has these initial "
-            "conditions");
+            "the function has a pole at the initial time t = 0, so initial conditions cannot be "
+            "imposed at t = 0");
     return err_hint(err, "begin slightly later, such as at t = 1e-6");
 }

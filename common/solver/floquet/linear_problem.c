@@ -25,10 +25,10 @@ static int note_periodic_state(struct linear_problem *p, size_t j, struct err *e
         }
     }
     err_set(err, ERR_JOB_REFUSED,
-            "\"start\": \"periodic\" cannot initialise %s, because it drives the coefficients of "
-            "the linear equations",
+            "\"start\": \"periodic\" cannot find the initial condition of %s, because the "
+            "coefficients of the linear equations depend on this variable",
             p->model->state[state].name);
-    return err_hint(err, "give it an initial condition on a periodic orbit");
+    return err_hint(err, "give this variable an initial condition on a periodic orbit");
 }
 
 static int note_multiplier(struct linear_problem *p, size_t j, size_t *index, bool *is_needed,
@@ -90,7 +90,7 @@ static int note_observables(struct linear_problem *p, struct err *err)
             continue;
         if (p->order == 0) {
             err_set(err, ERR_JOB_REFUSED,
-                    "Floquet outputs and a periodic start require a linear system");
+                    "Floquet outputs and \"start\": \"periodic\" require a linear system");
             return err_hint(err, "add the linearised equations as further variables, or use "
                                  "lyapunov");
         }
@@ -121,7 +121,8 @@ static int check_initial_conditions(const struct linear_problem *p, struct err *
                     "the period depends on the initial condition of %s, which is missing or itself "
                     "depends on the period",
                     m->state[i].name);
-            return err_hint(err, "give it in \"start\", without using the period");
+            return err_hint(err,
+                            "give the initial condition in \"start\", without using the period");
         }
     }
     if (m->graph.node[m->times.from].uses & USES_OBSERVABLE) {
@@ -154,7 +155,8 @@ static int check_events(const struct linear_problem *p, struct err *err)
     for (size_t i = 0; i < p->model->event_count; i++) {
         if (p->model->event[i].reset != NULL && (p->needs_matrix || p->terms.has_background)) {
             err_set(err, ERR_JOB_REFUSED,
-                    "Floquet theory does not apply, because the event \"%s\" sets variables",
+                    "Floquet theory does not apply, because the event \"%s\" changes the values of "
+                    "variables",
                     p->model->event[i].name);
             return err_hint(err, "remove the event, or declare \"period\" and use section()");
         }

@@ -167,10 +167,11 @@ static int set_up(const struct reducer_problem *problem, void **shared, struct e
         l->time = find_nodes(spec, drive, to, &l->count);
     if (l->time == NULL) {
         err_set(err, ERR_JOB_REFUSED,
-                "reductions such as max(z) cannot be computed with this background: %s",
-                to > drive->t1 ? "they extend beyond w.t" : "z has too many oscillations");
+                "reductions such as max(z) cannot be computed with this background y: %s",
+                to > drive->t1 ? "their time span extends beyond w.t"
+                               : "z has too many oscillations");
         destroy_legs(l);
-        return err_hint(err, to > drive->t1 ? "make w.t as long as z.t, without a period"
+        return err_hint(err, to > drive->t1 ? "extend w.t to cover z.t, and remove the period"
                                             : "shorten z.t, or reduce the parameters");
     }
     if (create_nodes(problem, l, err) != 0) {

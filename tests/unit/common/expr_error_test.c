@@ -75,14 +75,16 @@ static void test_wrong_number_of_arguments(void **state)
 static void test_times(void **state)
 {
     (void)state;
-    const char *number = "write a number, or t[k] for one of the job's times";
+    const char *number = "write a number, or t[k] for element k of the list of times";
     assert_error("z(a)", 3, "a time must be a constant, but \"a\" is not constant", number);
     assert_error("z(t[2]*a)", 8, "a time must be a constant, but \"a\" is not constant", number);
     assert_error("z(1 + z(2))", 7, "a time must be a constant, but \"z\" is not constant", number);
     assert_error("z(t[q])", 5, "the index of a time must be a constant, but \"q\" is not constant",
                  number);
-    assert_error("1 + z(t[201])", 7, "t[201] is past the last time, t[200] (there are 201)", "");
-    assert_error("z(t[1e300])", 3, "t[1e+300] is past the last time, t[200] (there are 201)", "");
+    assert_error("1 + z(t[201])", 7,
+                 "t[201] is past the last time, t[200] (the list has 201 times)", "");
+    assert_error("z(t[1e300])", 3,
+                 "t[1e+300] is past the last time, t[200] (the list has 201 times)", "");
     assert_error("z(t[-202])", 3, "t[-202] is before the first time, t[-201]", "");
     assert_error("z(t[1.5])", 3, "the index of t[1.5] is not an integer",
                  "t[k] is element k of the list of times, counted from 0");
@@ -133,7 +135,7 @@ static void test_not_finite(void **state)
 {
     (void)state;
     assert_error("a + 1e999", 5, "1e999 is too large for a double",
-                 "the largest double is about 1.8e308");
+                 "use a magnitude below 1.8e308, the limit of double precision");
     assert_error("a + 1/0", 6, "this constant subexpression is not finite: it is inf", "");
     assert_error("a*log(0)", 3, "this constant subexpression is not finite: it is -inf", "");
     assert_error("sqrt(-1)", 1, "this constant subexpression is not finite: it is nan", "");

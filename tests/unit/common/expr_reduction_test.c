@@ -72,7 +72,7 @@ static void test_refusals(void **state)
         {"first(z)", 1, "\"first\" needs a condition", "write first(z > 1)"},
         {"first(z = 0 and dz > 0)", 1,
          "\"first\" cannot combine an equality with another condition",
-         "write inequalities, or the equality alone"},
+         "use only inequalities, or a single equality"},
         {"count(z = 0, z > 1)", 14, "expected a time window: a comparison of t with numbers",
          "write t > 300, or 10 < t < 20"},
         {"max(z*z(3))", 7,
@@ -80,7 +80,7 @@ static void test_refusals(void **state)
          "write z; a single value such as z(1) can be used outside max(...)"},
         {"max(z", 4, "this \"(\" is never closed", "add a \")\""},
         {"z(max(z))", 3, "a time must be a constant, but \"max\" is not constant",
-         "write a number, or t[k] for one of the job's times"},
+         "write a number, or t[k] for element k of the list of times"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct expr *e;

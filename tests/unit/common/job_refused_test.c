@@ -54,7 +54,8 @@ static const struct wrong wrongs[] = {
 
     /* periods */
     {"\"z\": {", "\"z\": {\"period\": ~\"find\", ", "z.period",
-     "the period of a table or an interpolated w cannot be found", "write it as a number"},
+     "the period of a table or an interpolated w cannot be found automatically",
+     "state the period as a number"},
     {"\"knots\": 2401}", "\"knots\": 2401, \"period\": ~-1}", "w.period",
      "the period is -1, but must be positive", "\"period\": \"pi\""},
 
@@ -157,7 +158,7 @@ static const struct wrong wrongs[] = {
      "{\"w\": {\"is\": \"cos(2*t)\", \"period\": 3}, \"z\": {\"start\": [1, 0], \"t\": [~1, "
      "9]}, \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": {\"F\": \"mu\"}}",
      "z.t[0]", "initial time 1 does not fit into the time span of the drive, w.t = [0, 3]",
-     "begin at 0"},
+     "start z.t at 0"},
     {base,
      "{\"w\": {\"is\": \"cos(2*t)\", \"period\": 3}, \"z\": {\"start\": [1, 0], \"t\": [0, "
      "9]}, \"grid\": {\"q\": [1], \"a\": [2]}, \"output\": {\"F\": ~\"z(3.1e9)\"}}",
@@ -193,14 +194,14 @@ static const struct wrong wrongs[] = {
      "\"start\" is missing", "add \"start\""},
     {", \"t\": " ZT, "", "z.t", "\"t\" is missing", "\"count\": 201"},
     {"\"to\": 10", "\"to\": ~12.5", "z.t.to",
-     "the time 12.5 is after the time span of the drive, w.t = [0, 12]", "end at 12"},
+     "the time 12.5 is after the time span of the drive, w.t = [0, 12]", "end z.t at 12"},
     {"\"from\": 0, \"to\": 10", "\"from\": ~-1, \"to\": 10", "z.t.from",
-     "the time -1 is before the time span", "begin at 0"},
+     "the time -1 is before the time span", "start z.t at 0"},
     {"\"count\": 201", "\"count\": ~131073", "z.t.count", "the limit is 131072", "an integer"},
     {"\"to\": 10", "\"to\": ~0", "z.t.to", "must increase, but 201 times from 0 to 0", "greater"},
     {ZT, "[0, 1, ~1]", "z.t[2]", "1 comes after 1", "duplicate"},
     {ZT, "[0, 1, 2, ~13, 14]", "z.t[3]",
-     "the time 13 is after the time span of the drive, w.t = [0, 12]", "make w.t reach 13"},
+     "the time 13 is after the time span of the drive, w.t = [0, 12]", "extend w.t to 13"},
     {ZT, "~[]", "z.t", "the list is empty", "or a range"},
     {ZT, "{\"from\": 0, \"to\": 10, \"count\": ~0}", "z.t.count",
      "count is 0, but must be at least 1", "an integer"},
@@ -209,7 +210,7 @@ static const struct wrong wrongs[] = {
     {"\"name\"", "\"let\": {\"m\": 1, ~\"z\": 2}, \"name\"", "let.z", "is a reserved name", "z0"},
     {"\"name\"", "\"let\": {~\"1m\": 1}, \"name\"", "let.1m", "is not a valid name", "a letter"},
     {"\"name\"", "\"let\": {\"m\": ~\"2*k\", \"k\": \"sin(m)\"}, \"name\"", "let.m",
-     "\"m\" is circular", "a number"},
+     "\"m\" is circular", "numerical value"},
     {"\"name\"", "\"let\": {\"m\": ~[1]}, \"name\"", "let.m", "a number or an expression", "write"},
     {"\"name\"", "\"let\": {\"m\": \"2*~foo\"}, \"name\"", "let.m", "unknown name \"foo\"",
      "names in scope:"},
@@ -274,9 +275,10 @@ static const struct wrong wrongs[] = {
     {"\"name\"", "\"let\": {\"a\": 1}, \"name\"", "grid.a", "\"a\" is defined twice",
      "remove one of the two"},
     {"\"is\": \"y\"", "\"period\": ~\"1/(q - 4)\", \"is\": \"y\"", "w.period",
-     "the expression is inf at the last value of \"q\", 4", "restrict the axis"},
+     "the expression evaluates to inf at the end of the axis, q = 4", "restrict the axis"},
 
     /* output */
+    {"1 + z(t[157])", "1 + ~lnabs(z(10))", "output.F", "must be a time, not z", "write lnabs(20)"},
     {"\"output\": {\"F\": \"1 + z(t[157])\"}", "\"output\": ~{}", "output", "the job has no output",
      "\"F\": \"z(t[200])\""},
     {"\"output\": {\"F\": \"1 + z(t[157])\"},\n  ", "", "output", "\"output\" is missing",
@@ -470,14 +472,14 @@ static void wrong_files_are_refused(void **state)
         {"", "0 1\n\n1 one\n", "w.file", "drive.txt:3: \"one\" is not a number", "#"},
         {"", "0 1\n1 2x\n", "w.file", "drive.txt:2: \"2x\" is not a number", "#"},
         {"", "0 1\n1 nan\n2 3\n", "w.file", "drive.txt:2: w is missing: the cell contains \"nan\"",
-         "fill it in"},
+         "fill in the value"},
         {"", "0 1\n1 1e999\n", "w.file", "drive.txt:2: a number is out of range", "finite"},
         {"", "0 1\n1\n", "w.file", "drive.txt:2: this line has one number", "t and w"},
         {"", "0 1\n1 2 3\n", "w.file", "there are 3 columns, 1 (0 to 1)", "\"columns\": [1, 2]"},
         {"", "0 1\n1 2\n2 \x1b[31m\n", "w.file", "drive.txt:3: \"[31m\" is not", "#"},
         {"", "0 1\n12 2\n", "w.file", "(2); cspline needs at least 3", "linear"},
         {"", "0 1\n1 2\n2 1\n", "z.t.to",
-         "the time 10 is after the time span of the drive, w.t = [0, 2]", "end at 2"},
+         "the time 10 is after the time span of the drive, w.t = [0, 2]", "end z.t at 2"},
     };
     int bad = 0;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {

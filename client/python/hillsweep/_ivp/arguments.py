@@ -54,7 +54,7 @@ def axis(values: ArrayLike) -> Axis:
     array = to_finite_floats("axis", values)
     if array.ndim != 1 or array.size == 0:
         text = f"expected a non-empty one-dimensional array, got shape {array.shape}"
-        raise job_error("axis", text, "give each swept number an axis of its own")
+        raise job_error("axis", text, "use a separate hs.axis for each swept number")
     return Axis(array.copy())
 
 

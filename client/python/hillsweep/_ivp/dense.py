@@ -83,7 +83,7 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
         count = 1
     if count > _INTERVALS_MAX:
         text = f"a step of {max_step:g} would give more than {_TIMES_MAX:,} output times"
-        raise job_error("max_step", text, "remove it: it does not affect the accuracy")
+        raise job_error("max_step", text, "omit max_step; the accuracy is the same")
     ends = np.linspace(first, last, count + 1)
     while True:
         times = _place_nodes(ends)
@@ -91,7 +91,10 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
         with np.errstate(all="ignore"):
             parts = _count_parts(problem, results, ends)
         if parts.sum() > _INTERVALS_MAX:
-            warn(f"{_TIMES_MAX:,} times cannot resolve the solution; shorten t_span, or use t_eval")
+            warn(
+                f"the solution varies too fast for the limit of {_TIMES_MAX:,} output times; "
+                "shorten t_span, or use t_eval"
+            )
         if not len(parts) < parts.sum() <= _INTERVALS_MAX:
             return times, results
         ends = np.interp(np.arange(parts.sum() + 1), np.append(0, np.cumsum(parts)), ends)

@@ -111,7 +111,7 @@ class Recorder:
 
     def _refuse_paths(self) -> NoReturn:
         text = f"the function has more than {PATHS_MAX} paths through its if and while statements"
-        hint = "use np.where, min, max, abs or %, which do not count as paths"
+        hint = "replace some of the if statements with np.where, min, max, abs or %"
         self.failure = trace_error(text, hint, self._place)
         raise self.failure
 
@@ -161,5 +161,5 @@ class Recorder:
     @staticmethod
     def _explain(error: Exception) -> TraceError:
         cause = traceback.format_exception_only(error)[-1].strip()
-        text = f"this line fails with the symbolic arguments used for tracing ({cause})"
+        text = f"this line fails when hillsweep calls it with symbols instead of numbers ({cause})"
         return trace_error(text, USE_OPERATORS, find_raising_place(error))

@@ -123,7 +123,7 @@ def _to_matrix(matrix: Any) -> NDArray[Any]:
         raise np.linalg.LinAlgError("expected one square matrix")
     if len(rows) > _MATRIX_MAX:
         text = f"a matrix that depends on the variables may have at most {_MATRIX_MAX} rows"
-        hint = "write the equations as text, where the highest derivatives may be coupled"
+        hint = "write the equations as text; each may contain several highest derivatives"
         next(find_symbols(rows)).recorder.fail(text, hint)
     return rows
 

@@ -167,7 +167,7 @@ class _Tracer:
             message = (
                 f"the function keeps state between calls, in {', '.join(sorted(read or names))}"
             )
-            raise self.refuse(message, "make that quantity a variable of the system, or an event")
+            raise self.refuse(message, "make the stored quantity a variable, or use an event")
 
     def trace(self) -> Trace:
         system = self.system
@@ -176,7 +176,7 @@ class _Tracer:
         if not np.iscomplexobj(system.start) and any(x.is_complex for x in results):
             message = "the function returns complex values, but the initial conditions are real"
             raise self.refuse(
-                message, "make them complex, as in [1 + 0j, 0], or take the real part"
+                message, "use complex initial conditions like [1 + 0j, 0], or return real values"
             )
         samples = verify.draw_samples(system.start, *system.times)
         mismatch = verify.find_mismatch(system, results, system.names, samples, system.parameters)

@@ -69,7 +69,8 @@ static int check_v(const struct boundary_spec *spec, struct boundary_traits *out
     }
     if (s.low < 0 || s.high > 0)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "v is identically 0, so the equation does not depend on a");
+    err_set(err, ERR_JOB_REFUSED,
+            "the coefficient v is identically 0, so the equation does not depend on a");
     return refuse(err, "z.v", "use a nonzero v: stability boundaries are curves a(q)");
 }
 

@@ -193,15 +193,16 @@ static void test_refusals(void **state)
         {"x' = 1/0", "equation", 7, "not finite", ""},
         {"x' = floor(i*x)", "equation", 6, "not defined for complex", "re(...)"},
         {"x' = (x > 0); start x: i", "equation", 9, "must be real", "re(...)"},
-        {"x'^2 = 1", "equation", 0, "not linear in the highest", "solve it"},
-        {"x' + sign(x') = 1", "equation", 0, "not linear in the highest", "solve it"},
-        {"x' = b; let b: c; let c: 2*b", "let", 3, "circular", "as a number"},
+        {"x'^2 = 1", "equation", 0, "not linear in the highest", "solve the equation"},
+        {"x' + sign(x') = 1", "equation", 0, "not linear in the highest", "solve the equation"},
+        {"x' = b; let b: c; let c: 2*b", "let", 3, "circular", "numerical value"},
         {"x' = 1; let unused: 1 +", "let", 4, "a value is missing", ""},
         {"x' = 1; let a: 1", "let", 0, "both a parameter and a definition", "another name"},
         {"x'' = 1; start x: 0; out: x(1)", "start", 0, "condition of x' is missing", "\"x'\": 0"},
         {"y'' = -y^3; z'' = y*z; out: mu", "start", 0, "condition of y is missing", "\"y\": 0"},
-        {"x' = 1; start x': 0", "start", 0, "determined by the equations", "the states are: x"},
-        {"x'' = 1; start dx: 0", "start", 0, "is not a state", "the states are: x x'"},
+        {"x' = 1; start x': 0", "start", 0, "determined by the equations",
+         "give values only to: x"},
+        {"x'' = 1; start dx: 0", "start", 0, "is not a state", "give values only to: x x'"},
         {"x' = 1; start x: 2*x", "start", 3, "must not depend on the variables", "parameters"},
         {"x' = x^2; periodic:", "start", 0, "requires a linear system", "transient"},
         {"x' = 1; to: t", "to", 1, "a time must not depend on time", "parameters"},
@@ -244,9 +245,11 @@ static void test_state_limit(void **state)
     buf_str(&line, "out: 1");
     assert_int_equal(count_states(buf_text(&line)), 32);
     buf_str(&line, "; start x5: i");
-    assert_refused(buf_text(&line), "equations", 0, "33 real states; the limit is 32", "complex");
+    assert_refused(buf_text(&line), "equations", 0, "33 real state variables; the limit is 32",
+                   "complex");
     buf_str(&line, "; y' = 1");
-    assert_refused(buf_text(&line), "equation", 1, "more than 32 variables", "32 real states");
+    assert_refused(buf_text(&line), "equation", 1, "more than 32 variables",
+                   "32 real state variables");
     buf_fini(&line);
 }
 

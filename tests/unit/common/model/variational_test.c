@@ -191,8 +191,8 @@ static void test_refusals(void **state)
         const char *line, *fault;
     } cases[] = {
         {"x'' = -x - a*sign(x'); start x: 5; start x': 0; out: diff(x(9), a)", "may stick"},
-        {"x' = mod(t, a); start x: 0; out: diff(x(9), a)", "moves a jump of floor"},
-        {"x' = J(a*t); start x: 0; out: diff(x(9), a)", "moves a jump of floor"},
+        {"x' = mod(t, a); start x: 0; out: diff(x(9), a)", "shifts a discontinuity of floor"},
+        {"x' = J(a*t); start x: 0; out: diff(x(9), a)", "shifts a discontinuity of floor"},
         {DUFFING "to: 9; out: diff(first(floor(x) < 0), a)", "is discontinuous"},
         {DUFFING "to: 9; out: diff(min(abs(x)), a)", "may lie at a corner"},
         {DUFFING "to: 9; out: diff(lyapunov, a)", "not support lyapunov"},
