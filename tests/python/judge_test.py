@@ -185,7 +185,8 @@ class Judge(unittest.TestCase):
 
     def test_rare_misses_of_the_error_estimates(self):
         phase, outputs = job_families.phase, job_families.outputs
-        for family, seed in (phase, 70002), (outputs, 70075), (outputs, 80010):
+        flat_minimum = job_families.reductions, 90029
+        for family, seed in (phase, 70002), (outputs, 70075), (outputs, 80010), flat_minimum:
             self.assertEqual(list(judge_job(Tally(), family, seed)), [])
 
     def test_periods(self):

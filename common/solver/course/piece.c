@@ -94,9 +94,11 @@ static int find_turns(const struct piece *p, const struct slopes *s, double from
 {
     double x = 0.5 * (from + to), r = 0.5 * (to - from);
     double slope = fabs(eval_series(s->first, TERMS - 1, x));
-    if (slope > r * s->bend || 2 * r * (slope + r * s->bend) <= s->noise)
+    bool is_flat = 2 * r * (slope + r * s->bend) <= s->noise;
+    if (slope > r * s->bend || (is_flat && r == 1))
         return count;
-    if (r < SMALLEST || fabs(eval_series(s->second, TERMS - 2, x)) > r * s->twist)
+    /* A flat part of a piece may still hold the turn between two long arcs. */
+    if (is_flat || r < SMALLEST || fabs(eval_series(s->second, TERMS - 2, x)) > r * s->twist)
         return add_turn(p, s, from, to, knot, count);
     count = find_turns(p, s, from, x, knot, count);
     return find_turns(p, s, x, to, knot, count);
