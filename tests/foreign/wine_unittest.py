@@ -21,6 +21,7 @@ import linux_programs
 NEEDS_LINUX = {
     "robustness_test": "forks and limits its memory",
     "killed_worker_test": "tests the Linux programs, with the tools of tests/system",
+    "round_trip_test": "runs the Linux programs, with the tools of tests/system",
     "pyzmq_test": "repeats cases of broker_test, which here run through pyzmq anyway",
     "test_close_releases_descriptors_and_threads": "reads /proc",
     "test_running_out_of_descriptors_is_an_error": "limits its descriptors",
