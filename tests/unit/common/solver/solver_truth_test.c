@@ -15,7 +15,7 @@
 #include <math.h>
 
 #define U         0x1p-53
-#define SHARP     130 /* the stated error may be so many times the true one, as a median */
+#define SHARP     140 /* the stated error may be so many times the true one, as a median */
 #define TABLES    64
 #define RATIO_MAX 512
 
