@@ -25,7 +25,7 @@ enum {
     FIRST_SAMPLES_FEW = 16,
     FIRST_SAMPLES_MAX = 256,
     PRIOR_SAMPLES = 32,
-    ENOUGH_CELLS = 8,     /* measured cells that stand for the whole grid */
+    ENOUGH_CELLS = 2,     /* measured cells that stand for the whole grid */
     FIT_ALWAYS = 16,      /* the metric is chosen after each of so many measured cells, */
     FIT_MAX = 128,        /* and then after each doubling up to this many */
     SPARSE_CELLS = 64,    /* measured cells, up to which costs are interpolated between them */
