@@ -16,6 +16,7 @@ import os
 import signal
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "system"))
 from house import House, driven, until  # noqa: E402
@@ -87,10 +88,12 @@ class Bench(House):
         k = {"from": 0.03, "to": 300, "count": 400, "scale": "log"}
         number = self.submit(pendulums(k, 400), "uneven.json")
         start, seen = time.monotonic(), []
-        while (status := self.status(number))["state"] != "done":
-            seen.append((time.monotonic(), status["eta_s"] or 0))
-            time.sleep(0.25)
-        end = time.monotonic()
+        with ThreadPoolExecutor(1) as pool:  # polling would find the end up to 0.25 s late
+            waiting = pool.submit(lambda: (self.client("wait", number, timeout=600), time.monotonic()))
+            while (status := self.status(number))["state"] != "done":
+                seen.append((time.monotonic(), status["eta_s"] or 0))
+                time.sleep(0.25)
+        end = waiting.result()[1]
         return sorted(eta / (end - at) for at, eta in seen if at - start >= (end - start) / 10)
 
     def report(self, what, measure):
@@ -103,7 +106,7 @@ class Bench(House):
             self.kill(worker)
         self.worker()
         self.report("an urgent job behind an expensive one is done", self.urgent_job)
-        ratios = self.etas()
+        ratios = sorted(ratio for _ in range(min(self.rounds, 3)) for ratio in self.etas())
         good = sum(0.5 <= ratio <= 2 for ratio in ratios)
         print(f"ETA of an uneven job: {good} of {len(ratios)} within a factor of 2, "
               f"median {ratios[len(ratios) // 2]:.2f} of the true time")
