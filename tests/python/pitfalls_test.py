@@ -100,6 +100,13 @@ class Pitfalls(unittest.TestCase):
         chart, _ = solve(equation, t=t, p=[0.7755258771005702, 1.4867387735613158], **job)
         self.assert_covers(chart, "v", 3, "-0.000005491157030790505016987")
 
+    def test_the_mean_of_a_jump_includes_the_error_of_its_time(self):
+        k = np.linspace(1, 1.5, 40)
+        job = {"ddz": "-k^2*z", "start": [1, 0], "t": 2, "tolerance": 1e-4, "solver": "tile"}
+        chart, _ = solve(k=k, output={"F": "mean(step(z - 0.5))"}, **job)
+        np.testing.assert_array_less(abs(chart["F"] - np.pi / 6 / k), chart.error["F"])
+        np.testing.assert_array_less(chart.error["F"], 1e-3)
+
     def test_times_as_expressions(self):
         chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})
         for index in range(2):

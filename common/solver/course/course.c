@@ -308,18 +308,21 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
 /* Places at which a function is cut, in order. */
 struct cuts {
     const struct expr_switch *at;
-    double s[CUTS + 2];
+    double s[CUTS + 2], error[CUTS + 2];
     size_t count;
 };
 
-static void add_cut(struct cuts *cuts, double s)
+static void add_cut(struct cuts *cuts, double s, double error)
 {
     size_t i = cuts->count;
     if (i == CUTS)
         return; /* halving finds the others */
-    for (; i > 0 && cuts->s[i - 1] > s; i--)
+    for (; i > 0 && cuts->s[i - 1] > s; i--) {
         cuts->s[i] = cuts->s[i - 1];
+        cuts->error[i] = cuts->error[i - 1];
+    }
     cuts->s[i] = s;
+    cuts->error[i] = error;
     cuts->count++;
 }
 
@@ -339,7 +342,8 @@ static void cut_piece(void *arg, const struct piece *p)
             if (!(level >= low && level <= high))
                 break;
             double x = piece_cross(p, &knot[i], &knot[i + 1], level);
-            add_cut(cuts, 0.5 * (p->from + p->to) + 0.5 * (p->to - p->from) * x);
+            double half = 0.5 * (p->to - p->from);
+            add_cut(cuts, 0.5 * (p->from + p->to) + half * x, half * piece_crossing_error(p, x));
             if (!(at->every > 0))
                 break;
         }
@@ -353,12 +357,19 @@ struct looker {
     const struct stretch *stretch;
     const struct expr_reduction *what;
     struct tally *tally;
+    double last_value, cut_error; /* at the end of the last piece; the error is 0 without a cut */
 };
 
 static void look_at_piece(void *arg, const struct piece *p)
 {
-    const struct looker *l = arg;
+    struct looker *l = arg;
     struct piece in_time = *p;
+    if (l->what->kind == EXPR_MEAN) { /* an error in the time of a jump changes the integral */
+        double jump = l->cut_error > 0 ? fabs(piece_value(p, -1) - l->last_value) : 0;
+        in_time.unseen += isfinite(jump) ? jump * l->cut_error : 0;
+        l->last_value = piece_value(p, 1);
+        l->cut_error = 0;
+    }
     in_time.from = (l->stretch->from + p->from) * l->stretch->unit;
     in_time.to = (l->stretch->from + p->to) * l->stretch->unit;
     in_time.unseen *= l->stretch->unit;
@@ -372,7 +383,7 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     const struct breaks *b = &c->breaks[i];
     double from = fmax(r->from / s->unit - s->from, 0);
     double to = fmin(r->to / s->unit - s->from, s->length);
-    struct looker looker = {s, r->what, &c->tally[i * LANES + lane]};
+    struct looker looker = {s, r->what, &c->tally[i * LANES + lane], NAN, 0};
     struct cuts cuts = {.count = 0};
     if (!(from < to) || looker.tally->is_lost)
         return;
@@ -387,9 +398,11 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     cuts.s[cuts.count++] = to;
     c->outer = (struct range){-INFINITY, INFINITY, INFINITY};
     c->rounding_share = r->what->kind <= EXPR_MEAN ? UNIT : 0; /* conditions need every sign */
-    for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
+    for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++) {
         if (cuts.s[k] > from)
             walk_pieces(c, lane, r->what->of, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
+        looker.cut_error = fmax(looker.cut_error, cuts.error[k]);
+    }
     looker.tally->is_lost = c->pieces_left <= 0;
 }
 

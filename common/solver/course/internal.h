@@ -17,6 +17,7 @@ struct piece {
     double unseen;                 /* ... and its integral may have so much more */
 };
 
+double piece_value(const struct piece *p, double x); /* x from -1 to 1 */
 double piece_integral(const struct piece *p); /* over [from, to] */
 
 /* The places x at which the series turns, with both ends: knot[TERMS + 1]. Returns their number. */
@@ -27,6 +28,8 @@ int piece_turns(const struct piece *p, struct knot *knot);
 
 /* Where the series, which goes one way between two knots, has the value. */
 double piece_cross(const struct piece *p, const struct knot *a, const struct knot *b, double value);
+/* How far the piece's error may move a crossing at x. */
+double piece_crossing_error(const struct piece *p, double x);
 
 /* ---- tallies (tally.c) ---- */
 

@@ -20,8 +20,7 @@ static double eval_series(const double *c, int n, double x)
     return x * b - b1 + c[0];
 }
 
-/* x from -1 to 1. */
-static double evaluate(const struct piece *p, double x)
+double piece_value(const struct piece *p, double x)
 {
     return eval_series(p->c, TERMS, x);
 }
@@ -85,7 +84,7 @@ static int add_turn(const struct piece *p, const struct slopes *s, double from, 
     if ((before > 0) == (after > 0) || count >= TERMS)
         return count;
     double x = close_in(s->first, s->second, TERMS - 1, 0, from, to, after > 0);
-    knot[count] = (struct knot){x, evaluate(p, x)};
+    knot[count] = (struct knot){x, piece_value(p, x)};
     return count + 1;
 }
 
@@ -130,9 +129,9 @@ int piece_turns(const struct piece *p, struct knot *knot)
         s.noise += ROUNDINGS * fabs(p->c[k]);
     /* Without finite bounds nothing would end the bisection early. */
     int is_finite = derive_slopes(p->c, &s) || derive_scaled_slopes(p, &s);
-    knot[0] = (struct knot){-1, evaluate(p, -1)};
+    knot[0] = (struct knot){-1, piece_value(p, -1)};
     int count = is_finite ? find_turns(p, &s, -1, 1, knot, 1) : 1;
-    knot[count] = (struct knot){1, evaluate(p, 1)};
+    knot[count] = (struct knot){1, piece_value(p, 1)};
     return count + 1;
 }
 
@@ -143,4 +142,11 @@ double piece_cross(const struct piece *p, const struct knot *a, const struct kno
         return fabs(a->value - value) < fabs(b->value - value) ? a->x : b->x;
     derive_series(p->c, TERMS, slope);
     return close_in(p->c, slope, TERMS, value, a->x, b->x, b->value > a->value);
+}
+
+double piece_crossing_error(const struct piece *p, double x)
+{
+    double slope[TERMS - 1];
+    derive_series(p->c, TERMS, slope);
+    return p->error > 0 ? fmin(2 * p->error / fabs(eval_series(slope, TERMS - 1, x)), 2) : 0;
 }
