@@ -101,11 +101,25 @@ class Pitfalls(unittest.TestCase):
         self.assert_covers(chart, "v", 3, "-0.000005491157030790505016987")
 
     def test_the_mean_of_a_jump_includes_the_error_of_its_time(self):
-        k = np.linspace(1, 1.5, 40)
-        job = {"ddz": "-k^2*z", "start": [1, 0], "t": 2, "tolerance": 1e-4, "solver": "tile"}
-        chart, _ = solve(k=k, output={"F": "mean(step(z - 0.5))"}, **job)
-        np.testing.assert_array_less(abs(chart["F"] - np.pi / 6 / k), chart.error["F"])
-        np.testing.assert_array_less(chart.error["F"], 1e-3)
+        equation = "x'' = (0.681233*abs(cos(1.522001*t - 0.688522)) - 0.859827*p)*x - 0.0520048*x'"
+        chart, _ = solve(
+            equation,
+            start={"x": 0.924315, "x'": "-0.670495*p"},
+            t=13.05903288424102,
+            p=[0.89395620131678188, 1.4971735045903505],
+            tolerance=1e-5,
+            output={"F": "mean(step(x' - 0.3*0.408031))"},
+        )
+        self.assert_covers(chart, "F", 0, "0.4041998898130416", 1e-5)
+        self.assert_covers(chart, "F", 1, "0.4510007977436349", 1e-5)
+
+    def test_a_start_from_rest_on_a_level_of_floor(self):
+        k = np.linspace(1, 1.5, 5)
+        job = {"start": {"x": 1, "x'": 0, "y": 0}, "t": 1, "output": {"F": "y(1)"}}
+        chart, _ = solve(["x'' = -k^2*x", "y' = floor(x)"], k=k, **job)
+        np.testing.assert_array_less(abs(chart["F"]), 1e-14)
+        chart, _ = solve(ddz="-k^2*z", k=k, start=[1, 0], t=1, output={"F": "mean(floor(z))"})
+        self.assertTrue((abs(chart["F"]) <= chart.error["F"]).all())
 
     def test_times_as_expressions(self):
         chart, _ = solve(ddz="-k*z", k=[1, 4], t=[0, "2*pi"], output={"x": "z(2*pi)"})

@@ -357,19 +357,34 @@ struct looker {
     const struct stretch *stretch;
     const struct expr_reduction *what;
     struct tally *tally;
-    double last_value, cut_error; /* at the end of the last piece; the error is 0 without a cut */
+    const struct cuts *cuts;
+    double last_value; /* at the end of the previous piece */
 };
+
+/* The error of an integral from the uncertain times of its jumps. Rounding may put a jump anywhere
+ * within the error of its cut, where it becomes the rise of a very short piece. */
+static double find_jump_error(struct looker *l, const struct piece *p)
+{
+    const double first = piece_value(p, -1), last = piece_value(p, 1);
+    const double jump = fabs(first - l->last_value), rise = fabs(last - first);
+    double sum = 0;
+    for (size_t k = 0; k < l->cuts->count; k++) {
+        const double error = l->cuts->error[k];
+        if (error > 0 && fabs(p->from - l->cuts->s[k]) <= error) {
+            sum += isfinite(jump) ? jump * error : 0;
+            sum += isfinite(rise) && p->to - p->from <= error ? rise * error : 0;
+        }
+    }
+    l->last_value = last;
+    return sum;
+}
 
 static void look_at_piece(void *arg, const struct piece *p)
 {
     struct looker *l = arg;
     struct piece in_time = *p;
-    if (l->what->kind == EXPR_MEAN) { /* an error in the time of a jump changes the integral */
-        double jump = l->cut_error > 0 ? fabs(piece_value(p, -1) - l->last_value) : 0;
-        in_time.unseen += isfinite(jump) ? jump * l->cut_error : 0;
-        l->last_value = piece_value(p, 1);
-        l->cut_error = 0;
-    }
+    if (l->what->kind == EXPR_MEAN && l->cuts->count > 1)
+        in_time.unseen += find_jump_error(l, p);
     in_time.from = (l->stretch->from + p->from) * l->stretch->unit;
     in_time.to = (l->stretch->from + p->to) * l->stretch->unit;
     in_time.unseen *= l->stretch->unit;
@@ -383,8 +398,8 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     const struct breaks *b = &c->breaks[i];
     double from = fmax(r->from / s->unit - s->from, 0);
     double to = fmin(r->to / s->unit - s->from, s->length);
-    struct looker looker = {s, r->what, &c->tally[i * LANES + lane], NAN, 0};
     struct cuts cuts = {.count = 0};
+    struct looker looker = {s, r->what, &c->tally[i * LANES + lane], &cuts, NAN};
     if (!(from < to) || looker.tally->is_lost)
         return;
     c->pieces_left = PIECES;
@@ -398,11 +413,9 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     cuts.s[cuts.count++] = to;
     c->outer = (struct range){-INFINITY, INFINITY, INFINITY};
     c->rounding_share = r->what->kind <= EXPR_MEAN ? UNIT : 0; /* conditions need every sign */
-    for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++) {
+    for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
         if (cuts.s[k] > from)
             walk_pieces(c, lane, r->what->of, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
-        looker.cut_error = fmax(looker.cut_error, cuts.error[k]);
-    }
     looker.tally->is_lost = c->pieces_left <= 0;
 }
 

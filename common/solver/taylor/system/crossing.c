@@ -208,7 +208,9 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
         return margin_exit(margin, MARGIN_SOON * w->step[k], w->step[k]);
     }
     bool is_double_root = margin->terms > 2 && margin->c[0] == 0 && margin->c[1] == 0;
-    if (w->program.monitor[index].event != NO_INDEX && is_double_root && margin->c[2] < 0)
+    const struct monitor *m = &w->program.monitor[index];
+    bool is_sharp = m->event != NO_INDEX || (m->kind == GRAPH_FLOOR && !m->is_weight);
+    if (is_sharp && is_double_root && margin->c[2] < 0)
         return 0; /* bisection would find it only where the margin exceeds its rounding error */
     double at = margin_next_exit(margin, w->step[k]);
     bool is_instant = w->step[k] * fabs(w->program.unit[k]) < INSTANT_STEPS * round_min_step(w, k);
