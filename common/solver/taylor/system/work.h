@@ -105,7 +105,7 @@ struct system_work {
     tape_row exponent;             /* the states of a linear system are scaled by 2^-exponent */
     tape_row log_growth;
     tape_row ripple_gain, start_ripple_gain; /* a state's ripple over the noise of its rate */
-    tape_row stiffness_check; /* the step at which it is due */
+    tape_row stiffness_check;                /* the step at which it is due */
     _Alignas(64) uint64_t random[LANES];
 
     /* ---- [state] rows ---- */
