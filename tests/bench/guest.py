@@ -28,7 +28,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))
 from house import BIN, ROOT, free_port, program  # noqa: E402
 
-JOB = {"w": {"is": "cos(2*t)", "t": [0, 3000]}, "solver": "point",
+JOB = {"w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
        "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
        "grid": {"q": {"from": 0, "to": 4, "count": 6000}, "a": {"from": 5, "to": 7, "count": 6000}}}
 CORES = len(os.sched_getaffinity(0))

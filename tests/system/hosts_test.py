@@ -13,7 +13,7 @@ import unittest
 
 from house import SLOW, House, program, said_by, until
 
-JOB = {"name": "hosts", "w": {"is": "cos(2*t)", "t": [0, 3000]}, "solver": "point",
+JOB = {"name": "hosts", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
        "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
        "grid": {"q": {"from": 0, "to": 4, "count": 300}, "a": {"from": 5, "to": 7, "count": 300}}}
 HOSTS = {"broker": "10.77.0.1", "one": "10.77.0.11", "two": "10.77.0.12", "three": "10.77.0.13",

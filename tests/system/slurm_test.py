@@ -14,7 +14,7 @@ import unittest
 from house import HANGS_S, ROOT, SLOW, House, free_port, program, said_by, until
 
 TOOLS = ("munged", "slurmctld", "slurmd", "sbatch", "squeue", "scancel")
-JOB = {"name": "cluster", "w": {"is": "cos(2*t)", "t": [0, 3000]}, "solver": "point",
+JOB = {"name": "cluster", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
        "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
        "grid": {"q": {"from": 0, "to": 4, "count": 300}, "a": {"from": 5, "to": 7, "count": 300}}}
 
@@ -234,7 +234,7 @@ class Words(House):
 
     def test_wrong_words_are_refused(self):
         self.write_job(JOB)
-        for args, word in ((["nothing.json"], "no file"), (["job.json", "--nodes", "0"], "from 1"),
+        for args, word in ((["nothing.json"], "does not exist"), (["job.json", "--nodes", "0"], "from 1"),
                            (["job.json", "--nodes"], "value"), (["job.json", "--cpu", "3"], "--cpu"),
                            (["job.json", "job.json"], "unexpected argument")):
             with self.subTest(args):

@@ -22,7 +22,7 @@ from machine import Machine, why_not
 
 RELEASED = "54044aa"  # the commit of 0.1.0
 UNITS = BROKER, WORKER, METRICS = "hillsweep-broker", "hillsweep-worker", "hillsweep-metrics"
-HALF_WAY = {"name": "half", "w": {"is": "cos(2*t)", "t": [0, 3000]}, "solver": "point",
+HALF_WAY = {"name": "half", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
             "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
             "grid": {"q": {"from": 0, "to": 4, "count": 200}, "a": {"from": 5, "to": 7, "count": 200}}}
 # Without these the unit of 0.1.0 does not start.
