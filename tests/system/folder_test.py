@@ -64,7 +64,7 @@ class Folder(House):
     def half_way(self, count=300):
         """A run that has begun, and takes a while."""
         t = 3000 / SLOW
-        job = {"w": {"is": "cos(2*t)", "t": [0, t]}, "z": {"start": [1, 0], "t": [0, t]}, "solver": "point",
+        job = {"w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, t]}, "z": {"start": [1, 0], "t": [0, t]}, "solver": "point",
                "grid": {"q": {"from": 0, "to": 4, "count": count}, "a": [5, 6, 7]}, "output": {"F": f"z({t})"},
                "tiles": [1, 3]}
         p = self.start(program("hillsweep"), "run", self.write_job(job), "-o", "out", "-j", "1", "--full")
