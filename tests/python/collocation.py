@@ -147,6 +147,7 @@ class Signal:
     def find_knots(self):
         """Times and values [point, knot] between which the function is monotonic."""
         t = self.subdivide(SAMPLES)
+        t = t[np.append(True, np.diff(t) > 1e-12)]  # equal values would hide a change of slope
         t = np.sort(np.append(t, [t[0] + 1e-7, t[-1] - 1e-7]))  # to bracket extrema at the ends
         values = self(t)
         slope = np.sign(np.diff(values))
