@@ -123,6 +123,19 @@ class Extremes(Bounded):
         self.assertEqual(self.reduce("max(exp(800*z) + a)"), math.inf)
         self.assertAlmostEqual(self.reduce("max(1e307*z + a)") / 1e307, 1, delta=1e-9)
 
+    def test_impacts_that_rounding_sustains(self):
+        """These points could bounce by one unit in the last place until the limit of steps."""
+        job = {
+            "equations": "x'' + 0.1*x' + k*x + x^3 = 10*cos(t)",
+            "start": {"x": 1, "x'": 0},
+            "t": 100,
+            "events": {"wall": {"when": "x < -1", "set": {"x'": "-0.9*x'"}}},
+            "output": {"F": "diff(x(100), k)"},
+        }
+        for k in np.array([2, 19, 20, 39]) / 100 + 1:
+            with self.subTest(k), self.assertWarnsRegex(hs.PointsWarning, "infinitely often"):
+                hs.solve(job, k=[k])
+
     def test_a_sum_of_many_terms(self):
         def solve(ddz):
             return hs.solve(ddz=ddz, start=[1, 0], t=3, output={"F": "z(3)"})["F"].item()
