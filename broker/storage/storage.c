@@ -114,7 +114,8 @@ static int open_data(struct storage *s, struct err *err)
     char path[PATH_MAX];
     if (strlen(s->data) > PATH_MAX - 64)
         return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
-    if (!has_entry(s, "hillsweep.db") && !has_entry(s, "copies") && pending_check_unused(s, err) != 0)
+    if (!has_entry(s, "hillsweep.db") && !has_entry(s, "copies") &&
+        pending_check_unused(s, err) != 0)
         return -1;
     if (disk_make_folder(s->disk, s->data, NULL, err) != 0 || lock_data(s, err) != 0)
         return -1;

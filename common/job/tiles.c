@@ -15,8 +15,7 @@
  *      take the columns in lanes, and rows that are whole make long writes.
  *   4. Of a job with outer axes a tile has whole slices, as far as that is possible: each tile
  *      makes the sweeps of its slices anew. Where large slices of Hill's equation are interleaved,
- *      a tile has enough values of their first axis to fill the lanes, however many rows that
- * takes.
+ *      a tile has enough values of their first axis to fill the lanes, with any number of rows.
  *   5. Points that are integrated one by one go through the solver's lanes, some of which idle
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
