@@ -2,7 +2,8 @@
 #
 #   awk -v version=0.1.0 -f job_manual.awk docs/job.md docs/second-order.md > hillsweep-job.5
 #
-# Knows what those chapters use: headings, paragraphs, code, tables; `code`, *emphasis*, [links](to).
+# Knows what those chapters use: headings, paragraphs, lists, code, tables; `code`, *emphasis*,
+# [links](to).
 # A row of a table becomes an entry: its first cell, those between in brackets, the last one as text.
 
 function escaped(text) {
@@ -96,7 +97,9 @@ fenced { code($0); next }
 { in_table = 0 }
 /^# / { print ".SH " inline(substr($0, 3)); next }
 /^## / { print ".SS " inline(substr($0, 4)); next }
+/^### / { print ".B " inline(substr($0, 5)); next }
+/^\* / { print ".IP \\(bu 2\n" inline(substr($0, 3)); next }
 /^$/ { print ".PP"; next }
-{ print inline($0) }
+{ sub(/^ +/, ""); print inline($0) }
 
 END { print ".SH SEE ALSO\n.BR hillsweep (1)" }

@@ -124,14 +124,18 @@ class Shells(House):
         p = subprocess.run(["groff", "-Kutf8", "-man", "-rHY=0", "-ww", "-Tutf8", "-P-c", "-P-u", "-P-b", page],
                            capture_output=True, encoding="utf-8")  # as man(1) reads the page
         self.assertEqual((p.returncode, p.stderr), (0, ""))
-        said = []
+        said, list_items = [], 0
         for chapter in ("job", "second-order", "expressions", "data-files"):
             with open(f"{ROOT}/client/docs/{chapter}.md", encoding="utf-8") as f:
-                said += re.findall(r"`([^`|]+)`", re.sub(r"```.*?```", "", f.read(), flags=re.S))
+                prose = re.sub(r"```.*?```", "", f.read(), flags=re.S)
+            said += re.findall(r"`([^`|]+)`", prose)
+            list_items += prose.count("\n* ")
         text = " ".join(p.stdout.split())
         self.assertGreater(len(said), 100)
         for words in said:
             self.assertIn(words, text)
+        self.assertNotIn("###", text)
+        self.assertEqual(len(re.findall(r"^ +• ", p.stdout, re.M)), list_items)
 
 
 if __name__ == "__main__":
