@@ -1,6 +1,7 @@
 /* The executor's guard and cache. */
 #include "common/executor/internal.h"
 
+#include "common/outputs/reason.h"
 #include "common/simd/bits.h"
 #include <stdio.h>
 #include <string.h>
@@ -203,12 +204,12 @@ void executor_note_failure(struct executor *e, const struct cached_slice *c, con
     const char *separator = c->slice == NULL ? " at" : ","; /* the solver names the inner axes */
     if (e->reason[0] != '\0' || reason[0] == '\0')
         return;
-    size_t length = (size_t)snprintf(e->reason, sizeof e->reason, "%.250s", reason);
-    for (size_t i = 0; i < job->axis_count && length < sizeof e->reason; i++) {
+    snprintf(e->reason, sizeof e->reason, "%.250s", reason);
+    for (size_t i = 0; i < job->axis_count; i++) {
         if (!e->plan->slices.outer[i])
             continue;
-        length += (size_t)snprintf(e->reason + length, sizeof e->reason - length, "%s %s = %.17g",
-                                   separator, job->axis[i].name, c->at[i]);
+        reason_extend_fault(e->reason, sizeof e->reason, "%s %s = %.17g", separator,
+                            job->axis[i].name, c->at[i]);
         separator = ",";
     }
 }

@@ -1,6 +1,7 @@
 /* Blocks and scattered points of a model plan. They go through a point table, batch by batch. */
 #include "common/executor/internal.h"
 
+#include "common/outputs/reason.h"
 #include <stdio.h>
 
 enum {
@@ -47,11 +48,10 @@ void model_batch_note_failure(struct executor *e, const struct point_table *t)
 {
     if (e->reason[0] != '\0' || t->reason[0] == '\0')
         return;
-    size_t length = (size_t)snprintf(e->reason, sizeof e->reason, "%s", t->reason);
-    for (size_t i = 0; i < t->model->parameter_count && length < sizeof e->reason; i++)
-        length += (size_t)snprintf(e->reason + length, sizeof e->reason - length, "%s %s = %.17g",
-                                   i == 0 ? " at" : ",", t->model->parameter[i],
-                                   t->parameter[i][t->first_failure]);
+    snprintf(e->reason, sizeof e->reason, "%s", t->reason);
+    for (size_t i = 0; i < t->model->parameter_count; i++)
+        reason_extend_fault(e->reason, sizeof e->reason, "%s %s = %.17g", i == 0 ? " at" : ",",
+                            t->model->parameter[i], t->parameter[i][t->first_failure]);
 }
 
 static int solve_batch(struct executor *e, const struct arrays *to, struct progress *progress,

@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/expr/enclosure.h"
+#include "common/outputs/reason.h"
 #include <float.h>
 #include <math.h>
 #include <stdbool.h>
@@ -196,11 +197,11 @@ static void blame(struct fields *f, const struct points *p, size_t i, const char
     const char *const name[] = {f->outputs->parameter[1], f->outputs->parameter[0]};
     if (f->reason[0] != '\0')
         return;
-    int len = snprintf(f->reason, sizeof f->reason, "%.160s", what);
+    snprintf(f->reason, sizeof f->reason, "%.160s", what);
     for (int c = 0, named = 0; c < 2; c++)
         if (name[c][0] != '\0')
-            len += snprintf(f->reason + len, sizeof f->reason - (size_t)len, "%s %.32s = %.17g",
-                            named++ > 0 ? "," : " at", name[c], at[c]);
+            reason_extend_fault(f->reason, sizeof f->reason, "%s %.32s = %.17g",
+                                named++ > 0 ? "," : " at", name[c], at[c]);
 }
 
 /* Statuses of the points as far as the column, in which not all is finite, decides them. */

@@ -105,7 +105,7 @@ class Smoothing(unittest.TestCase):
 
     def test_a_failure_keeps_its_reason(self):
         job = make_job(interp1d(KNOTS, WAVE), 1e-4, "x'' + sin(x) = W(k*t)", k=[1, 2])
-        with self.assertWarnsRegex(hs.PointsWarning, "W is outside its table"):
+        with self.assertWarnsRegex(hs.PointsWarning, "W is needed .* k = 2; extend its table"):
             self.assertEqual(hs.solve(**job).status.tolist(), [1, 2])
 
 

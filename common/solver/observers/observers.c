@@ -92,7 +92,7 @@ bool observer_extend(struct observer *ob, size_t lane, struct uncertain *time)
         const double distance = fabs(time->value - l->initial.value);
         if (distance > time->error + l->initial.error) {
             point_table_fail(ob->owner->points, l->point,
-                             "the output time %g precedes the initial time %g", time->value,
+                             "the output time %g is before the initial time %g", time->value,
                              l->initial.value);
             return false;
         }

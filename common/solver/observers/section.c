@@ -112,9 +112,10 @@ static bool start_strobe(struct observer *ob, size_t lane)
     const struct uncertain period = observer_point_value(o, setup->level, lane);
     const double span = fabs(window->end.value - initial.value);
     if (!(period.value > span / PERIODS_MAX) || isinf(period.value)) {
-        point_table_fail(o->points, o->lane[lane].point,
-                         "the period of a section is %g; it must be a positive number, at least %g",
-                         period.value, span / PERIODS_MAX);
+        point_table_fail(
+            o->points, o->lane[lane].point,
+            "the period of a Poincaré section is %g, but must be finite and at least %g",
+            period.value, span / PERIODS_MAX);
         return false;
     }
     const double slack = (initial.error + window->end.error + 0x1p-50 * fabs(window->end.value) +

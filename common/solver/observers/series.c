@@ -73,7 +73,9 @@ static bool start_series(struct observer *ob, size_t lane)
     struct series_lane *l = &((struct series_workspace *)ob->workspace)->lane[lane];
     *l = (struct series_lane){.time = times.value, .time_error = times.error};
     if (times.error != NULL && !are_in_order(ob, lane, times.value)) {
-        point_table_fail(o->points, point, "the times must be finite, and increase or decrease");
+        point_table_fail(
+            o->points, point,
+            "the output times are not all finite, or are not in increasing or decreasing order");
         return false;
     }
     struct uncertain last = {times.value[ob->what->length - 1], 0};

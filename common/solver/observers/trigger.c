@@ -34,7 +34,7 @@ bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
         observer_wait(ob, lane, w->scanner.window[lane].end.value);
     } else if (isnan(observer_point_value(ob->owner, setup->level, lane).value)) {
         point_table_fail(ob->owner->points, ob->owner->lane[lane].point,
-                         "a condition cannot be decided, because its expression is NaN");
+                         "a condition cannot be evaluated, because its expression is NaN");
         return false;
     }
     return true;

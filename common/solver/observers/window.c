@@ -21,8 +21,9 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
             w->end = bound;
     }
     if (!observer_precedes(ob, lane, w->begin.value, w->end.value)) {
-        point_table_fail(o->points, l->point, "the time window from %g to %g is empty",
-                         w->begin.value, w->end.value);
+        point_table_fail(o->points, l->point,
+                         "the time window of an output, from %g to %g, is empty", w->begin.value,
+                         w->end.value);
         return false;
     }
     observer_wait(ob, lane, w->begin.value);

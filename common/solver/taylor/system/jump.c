@@ -164,8 +164,10 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
         return false;
     }
     if (e->reset != NULL && accumulates(w, event, k)) {
-        point_fail(w, k, "the event %.40s fires infinitely often (Zeno behaviour) just after",
-                   e->name);
+        point_fail(w, k,
+                   "the event %.40s occurs infinitely often just after t = %.9g; add an event that "
+                   "stops the integration earlier",
+                   e->name, w->program.time[k]);
         return false;
     }
     row_of(w, w->last_firing, event)[k] = w->program.time[k];
@@ -214,7 +216,8 @@ void jump_cross(struct system_work *w, size_t k)
     }
     change_side(w, k);
     if ((size_t)l->instant_steps > 2 * w->program.monitor_count + 8)
-        point_fail(w, k, "the right-hand side switches infinitely often (chattering) at");
+        point_fail(w, k, "the right-hand side switches infinitely often (chattering) near t = %.9g",
+                   w->program.time[k]);
 }
 
 void jump_complete(struct system_work *w, size_t k)

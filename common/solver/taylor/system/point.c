@@ -125,7 +125,8 @@ static void check_initial_state(struct system_work *w, size_t k, size_t point)
 {
     for (size_t i = 0; i < w->state_count && !w->points->has_failed[point]; i++)
         if (!isfinite(row_of(w, w->point_value, POINT_STATE + i)[k]))
-            point_table_fail(w->points, point, "the initial value of %.40s is not a finite number",
+            point_table_fail(w->points, point,
+                             "the initial condition of %.40s is not a finite number",
                              w->system->model->state[i].name);
 }
 
@@ -231,7 +232,7 @@ void point_fail(struct system_work *w, size_t k, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(reason, sizeof reason, format, arguments);
     va_end(arguments);
-    point_table_fail(w->points, w->lane[k].point, "%s t = %.9g", reason, w->program.time[k]);
+    point_table_fail(w->points, w->lane[k].point, "%s", reason);
     w->lane_steps += w->steps[k];
     store_point(w, k, TRAJECTORY_FAILED);
 }

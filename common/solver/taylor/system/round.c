@@ -191,15 +191,19 @@ static void give_up(struct system_work *w, size_t k)
     bool is_huge = false;
     for (size_t i = 0; i < w->state_count; i++)
         is_huge |= row_of(w, w->peak, i)[k] > STATE_HUGE;
-    w->program.time[k] = w->start_time[k];
+    const double t = w->program.time[k] = w->start_time[k];
     if (table != NULL)
-        point_fail(w, k, "the argument of %.40s is outside its table at", table->name);
+        point_fail(w, k,
+                   "the tabulated function %.40s is needed outside its time range when t = %.9g; "
+                   "extend its table, or set its key \"outside\"",
+                   table->name, t);
     else if (is_huge)
         point_finish(w, k, TRAJECTORY_OVERFLOW);
     else if (w->start_time[k] == w->lane[k].initial_time)
-        point_fail(w, k, "the right-hand side is not a finite number at");
+        point_fail(w, k, "the right-hand side is not a finite number at t = %.9g", t);
     else
-        point_fail(w, k, "the solution cannot be continued beyond");
+        point_fail(w, k, "the solution cannot be continued beyond t = %.9g; it may diverge there",
+                   t);
 }
 
 /* Whether a bridging step has crossed a singularity that the solution survives. */
@@ -350,10 +354,10 @@ void round_run(struct system_work *w)
     if (++w->rounds >= PROJECTION_STEPS) {
         FOR_LANES (k, w->live)
             if (needs_too_many_steps(w, k))
-                point_fail(
-                    w, k,
-                    "the limit of %d steps is exceeded (a singularity, or too long a span) at",
-                    SYSTEM_STEPS_MAX);
+                point_fail(w, k,
+                           "the integration needs more than %d steps, and stopped at t = %.9g; "
+                           "shorten the time span, or check for a singularity",
+                           SYSTEM_STEPS_MAX, w->program.time[k]);
     }
     if (w->live != 0 && (changed | w->fresh | w->jumped) != 0)
         round_prepare(w);

@@ -345,7 +345,7 @@ void point_take_next(struct system_work *w, size_t k);
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
-/* Fails the lane's point, and takes the next one. The lane's time is appended to the reason. */
+/* Fails the lane's point, and takes the next one. */
 void point_fail(struct system_work *w, size_t k, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -239,7 +239,7 @@ static void an_empty_window_fails(void **state)
     rig_init(&r, 0, 10, 2);
     reduce(&r, OBSERVE_MEAN, r.x, 12, NAN);
     rig_solve(&r);
-    assert_string_equal(r.points.reason, "the time window from 12 to 10 is empty");
+    assert_string_equal(r.points.reason, "the time window of an output, from 12 to 10, is empty");
     rig_fini(&r);
 }
 

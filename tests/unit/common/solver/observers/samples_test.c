@@ -111,7 +111,7 @@ static void a_time_before_the_start_fails_its_point(void **state)
         assert_int_equal(isnan(r.points.observed[x].error[i]) != 0, i >= 20);
     }
     assert_int_equal(r.points.first_failure, 20);
-    assert_string_equal(r.points.reason, "the output time -0.05 precedes the initial time 0");
+    assert_string_equal(r.points.reason, "the output time -0.05 is before the initial time 0");
     rig_fini(&r);
 }
 

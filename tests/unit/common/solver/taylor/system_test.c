@@ -193,7 +193,8 @@ static void test_tables(void **state)
     expect("x' = W(t); start x: 0; from: -1; to: 5; out: x(5)", 1.5, 1e-12);
     expect("x' = W(3 - a*t); start x: 0; out: x(1)", 0.5, 1e-12);
     expect("x' = Bounded(t); start x: 0; from: 3; to: 0; out: x(0)", -1.5, 1e-12);
-    expect_failure("x' = Bounded(a*t); start x: 0; out: x(4)", "outside its table at t = 1.5");
+    expect_failure("x' = Bounded(a*t); start x: 0; out: x(4)",
+                   "outside its time range when t = 1.5");
 }
 
 static void test_events(void **state)
@@ -268,7 +269,7 @@ static void test_failures_name_their_cause(void **state)
     expect_failure("x' = x^2; start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = 1/(1 - t); start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = log(x); start x: -a; out: x(2)", "not a finite number at t = 0");
-    expect_failure("x' = 1; start x: log(-a); out: x(2)", "initial value of x");
+    expect_failure("x' = 1; start x: log(-a); out: x(2)", "initial condition of x");
     expect_failure(OSCILLATOR "out: x(1e12)", "steps");
 }
 
