@@ -98,7 +98,8 @@ endif()
 # A worker whose solver stalls or allocates without bound when a job's name says so.
 add_executable(faulty_worker system/faulty_solver.c ${PROJECT_SOURCE_DIR}/worker/main.c)
 target_link_libraries(faulty_worker PRIVATE worker_lib)
-target_link_options(faulty_worker PRIVATE LINKER:--wrap=job_solver_build,--wrap=job_solver_solve)
+target_link_options(faulty_worker PRIVATE
+    LINKER:--wrap=job_solver_build,--wrap=job_solver_solve,--wrap=selftest_run)
 
 file(GLOB_RECURSE PYTHON_TESTS CONFIGURE_DEPENDS python/*_test.py)
 foreach(source ${PYTHON_TESTS})

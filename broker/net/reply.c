@@ -39,7 +39,8 @@ void reply_refused(struct server *s, const struct route *to, uint64_t tag, const
     err_format(why, text, sizeof text);
     struct wire_msg m = {.type = WIRE_REFUSED, .tag = tag};
     m.refused.code = (uint16_t)why->code;
-    m.refused.retry_ms = retry_ms;
+    /* The private broker of a run gets no other worker, so the run must not wait for this one. */
+    m.refused.retry_ms = s->config->results ? 0 : retry_ms;
     m.refused.text = wire_str(text);
     send_message(s, to, &m);
 }

@@ -75,6 +75,15 @@ static void on_hello(struct server *s, const struct route *from, const struct wi
     welcome_worker(s, from, msg, worker);
 }
 
+/* The private broker of a run gets no other worker, so there the failure is the job's. */
+static void on_job_fail(struct server *s, uint32_t worker, const struct wire_msg *msg)
+{
+    struct wire_msg failure = *msg;
+    if (s->config->results && failure.job_fail.code != ERR_NO_MEMORY)
+        failure.job_fail.code = ERR_JOB_REFUSED;
+    scheduler_worker_job_fail(s->queue, s->now_ms, worker, &failure);
+}
+
 static void pass_result(struct server *s, uint32_t worker, const struct wire_msg *msg,
                         struct result *result)
 {
@@ -213,7 +222,7 @@ void receive_message(struct server *s, const struct route *from, const struct wi
         scheduler_worker_return(s->queue, s->now_ms, worker, msg);
         return;
     case WIRE_JOB_FAIL:
-        scheduler_worker_job_fail(s->queue, s->now_ms, worker, msg);
+        on_job_fail(s, worker, msg);
         return;
     case WIRE_BYE:
         scheduler_worker_bye(s->queue, s->now_ms, worker);

@@ -81,7 +81,7 @@ static int retry_failed(struct run *run, struct connection *connection, struct e
         return 0;
     if (change_request(connection, "resume", "{\"job\":1}", &run->status, err) == 0)
         return status_parse(&run->status, &run->view, err);
-    return err->code == ERR_STORAGE ? 0 : -1;
+    return err->code == ERR_STORAGE && connection_answered(connection) ? 0 : -1;
 }
 
 /* The folder's job if its broker knows it already, else the job is submitted. */

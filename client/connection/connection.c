@@ -387,7 +387,7 @@ int connection_submit(struct connection *connection, uint64_t key, const void *d
     /* A broker that was started again has lost the parts that came before; one to whom many send at
      * once drops those of the last ones. */
     for (int i = 1; (rc = exchange_messages(connection, &request, answer, &last)) != 0; i++) {
-        if (last.code != ERR_OTHER || i == UPLOADS_MAX ||
+        if (!connection->answered || last.code != ERR_OTHER || i == UPLOADS_MAX ||
             connection_pause(connection, (int64_t)(random_u64() % (uint64_t)most_ms), &notice,
                              &last) < 0)
             break;

@@ -1,16 +1,21 @@
 /* Linked into a worker in front of its solver (the linker's --wrap). A job named FAULT-PHASE
  * misbehaves in the phase "build" or "solve": "stall" loops without polling, "loop" loops and
- * polls, "grow" allocates without bound. All other jobs are solved as usual. */
+ * polls, "grow" allocates without bound. All other jobs are solved as usual. With
+ * FAULTY_SELF_TEST in its environment the worker fails its self-test. */
 #include "common/base/arena.h"
 #include "worker/compute/job_solver.h"
+#include "worker/selftest.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 __typeof__(job_solver_build) real_build __asm__("__real_job_solver_build");
 __typeof__(job_solver_build) faulty_build __asm__("__wrap_job_solver_build");
 __typeof__(job_solver_solve) real_solve __asm__("__real_job_solver_solve");
 __typeof__(job_solver_solve) faulty_solve __asm__("__wrap_job_solver_solve");
+__typeof__(selftest_run) real_self_test __asm__("__real_selftest_run");
+__typeof__(selftest_run) faulty_self_test __asm__("__wrap_selftest_run");
 
 /* Spends part of its time in the C library, where it must not be interrupted. It never touches the
  * large blocks, so the test needs address space but little memory. */
@@ -55,4 +60,12 @@ int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t 
     if (run_phase(s, "-solve", &err) == 0)
         return real_solve(s, thread, tile, first, count, out, yield, arg);
     return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+}
+
+uint32_t faulty_self_test(struct err *err)
+{
+    if (!getenv("FAULTY_SELF_TEST"))
+        return real_self_test(err);
+    err_set(err, ERR_OTHER, "a wrong answer");
+    return 0;
 }

@@ -1,0 +1,59 @@
+#!/usr/bin/python3
+"""No other worker will join `run` or `verify` of a folder, so they end with a reason when their one
+worker cannot do the job."""
+
+import shutil
+import struct
+import unittest
+from pathlib import Path
+
+from house import HANGS_S, House, driven, program, said_by
+from peer import crc32c
+
+SMALL = driven(grid__q__count=5, grid__a__count=5)
+TRUNCATED = "the table of the drive that is stored with the job is truncated"
+
+
+def truncate_table(copy):
+    """Shortens the drive table in DATA/copies, and gives the file valid checksums."""
+    data = copy.read_bytes()
+    body = data[16:100]
+    head = data[:4] + struct.pack("<II", len(body), crc32c(body))
+    copy.write_bytes(head + struct.pack("<I", crc32c(head)) + body)
+
+
+class LoneWorker(House):
+    def assert_ends(self, command, code, reason):
+        process = self.start(*command)
+        self.assertEqual(process.wait(HANGS_S), code, said_by(process))
+        self.assertIn(reason, said_by(process))
+
+    def run_with(self, worker):
+        """The command line of a run that finds this worker beside itself."""
+        Path(self.path("hillsweep-worker")).symlink_to(worker)
+        client = shutil.copy(program("hillsweep"), self.folder)
+        return client, "run", self.write_job(SMALL), "--full", "-j", "1"
+
+    def test_a_truncated_drive_table(self):
+        run = self.run_with(program("hillsweep-worker"))
+        self.assert_ends(run, 0, "25 points")
+        truncate_table(Path(self.path("job/.hillsweep/copies/1.drive")))
+        with Path(self.path("job/F.npy")).open("r+b") as f:
+            f.seek(-8, 2)
+            f.write(bytes(8))
+        self.assert_ends([program("hillsweep"), "verify", "job"], 11, "cannot be recomputed")
+        self.assert_ends(run, 1, TRUNCATED)
+
+    def test_a_worker_that_exits_with_code_1(self):
+        script = Path(self.path("exits"))
+        script.write_text("#!/bin/sh\necho 'something is missing' >&2\nexit 1\n")
+        script.chmod(0o755)
+        self.assert_ends(self.run_with(script), 1, "hillsweep-worker: something is missing")
+
+    def test_a_worker_that_fails_its_self_test(self):
+        self.env["FAULTY_SELF_TEST"] = "1"
+        self.assert_ends(self.run_with(program("faulty_worker")), 1, "known-answer self-test")
+
+
+if __name__ == "__main__":
+    unittest.main()
