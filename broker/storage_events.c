@@ -192,5 +192,4 @@ void storage_events_recover(struct server *s)
         known->tile_done = NULL;
     }
     *catalogue_deleted(s->catalogue) = storage_take_deleted(s->storage);
-    s->next_job = storage_next_job(s->storage);
 }

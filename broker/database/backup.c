@@ -22,6 +22,9 @@
 #define BYTES_MAX     (64u << 20)
 #define TEXT_MAX      4096
 
+static const char *const STAGE_ENDINGS[] = {
+    [BACKUP_NEW] = "new", [BACKUP_JOB] = "job", [BACKUP_DELETED] = "del"};
+
 static int format_path(const char *data, uint32_t job, const char *ending, char path[PATH_MAX],
                        struct err *err)
 {
@@ -195,20 +198,21 @@ static bool decode_job(const struct buf *b, struct database_job *row)
     return !r.bad && r.left == 0;
 }
 
-int backup_write(const struct disk *disk, const char *data, const struct database_job *row,
-                 struct err *err)
+int backup_write(const struct disk *disk, const char *data, enum backup_stage stage,
+                 const struct database_job *row, struct err *err)
 {
     struct buf b = {0};
     encode_job(row, &b);
-    int rc = write_copy(disk, data, row->id, "job", &b, err);
+    int rc = write_copy(disk, data, row->id, STAGE_ENDINGS[stage], &b, err);
     buf_fini(&b);
     return rc;
 }
 
-static enum backup_found read_job(const struct disk *disk, const char *data, uint32_t job,
-                                  const char *ending, struct database_job *row, struct buf *memory)
+enum backup_found backup_read_stage(const struct disk *disk, const char *data, uint32_t job,
+                                    enum backup_stage stage, struct database_job *row,
+                                    struct buf *memory)
 {
-    enum backup_found found = read_copy(disk, data, job, ending, memory, JOB_MAGIC);
+    enum backup_found found = read_copy(disk, data, job, STAGE_ENDINGS[stage], memory, JOB_MAGIC);
     if (found == BACKUP_SOUND && (!decode_job(memory, row) || row->id != job))
         found = BACKUP_DAMAGED;
     return found;
@@ -217,13 +221,7 @@ static enum backup_found read_job(const struct disk *disk, const char *data, uin
 enum backup_found backup_read(const struct disk *disk, const char *data, uint32_t job,
                               struct database_job *row, struct buf *memory)
 {
-    return read_job(disk, data, job, "job", row, memory);
-}
-
-enum backup_found backup_read_deleted(const struct disk *disk, const char *data, uint32_t job,
-                                      struct database_job *row, struct buf *memory)
-{
-    return read_job(disk, data, job, "del", row, memory);
+    return backup_read_stage(disk, data, job, BACKUP_JOB, row, memory);
 }
 
 /* --- a drive --------------------------------------------------------------------------------- */
@@ -285,6 +283,25 @@ struct point_failure *backup_read_failure(const struct disk *disk, const char *d
 
 /* --- the folder ------------------------------------------------------------------------------ */
 
+int backup_mark_created(const struct disk *disk, const char *data, uint32_t job, struct err *err)
+{
+    char path[PATH_MAX], marked[PATH_MAX], folder[PATH_MAX];
+    if (format_path(data, job, "new", path, err) != 0 ||
+        format_path(data, job, "job", marked, err) != 0)
+        return -1;
+    if (disk->rename(path, marked) != 0)
+        return disk_fail(err, "rename", path);
+    return disk_sync_folder(disk, disk_folder_of(path, folder), err);
+}
+
+int backup_remove_new(const char *data, uint32_t job, struct err *err)
+{
+    char path[PATH_MAX];
+    if (format_path(data, job, "new", path, err) != 0)
+        return -1;
+    return unlink(path) == 0 || errno == ENOENT ? 0 : disk_fail(err, "remove", path);
+}
+
 int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job, struct err *err)
 {
     char path[PATH_MAX], marked[PATH_MAX], folder[PATH_MAX];
@@ -299,7 +316,7 @@ int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job,
 
 int backup_remove(const struct disk *disk, const char *data, uint32_t job, struct err *err)
 {
-    static const char *const endings[] = {"failure", "drive", "job", "del"};
+    static const char *const endings[] = {"failure", "drive", "new", "job", "del"};
     char path[PATH_MAX], folder[PATH_MAX];
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
         if (format_path(data, job, endings[i], path, err) != 0)
@@ -311,9 +328,9 @@ int backup_remove(const struct disk *disk, const char *data, uint32_t job, struc
     return access(folder, F_OK) == 0 ? disk_sync_folder(disk, folder, err) : 0;
 }
 
-int backup_each(const char *data, bool deleted, backup_fn *fn, void *arg, struct err *err)
+int backup_each(const char *data, enum backup_stage stage, backup_fn *fn, void *arg,
+                struct err *err)
 {
-    const char *ending = deleted ? ".del" : ".job";
     char folder[PATH_MAX];
     if (snprintf(folder, sizeof folder, "%s/copies", data) >= PATH_MAX)
         return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
@@ -324,7 +341,8 @@ int backup_each(const char *data, bool deleted, backup_fn *fn, void *arg, struct
     for (struct dirent *e; rc == 0 && (e = readdir(dir));) {
         char *end;
         unsigned long job = strtoul(e->d_name, &end, 10);
-        if (e->d_name[0] >= '1' && e->d_name[0] <= '9' && !strcmp(end, ending) && job < UINT32_MAX)
+        if (e->d_name[0] >= '1' && e->d_name[0] <= '9' && *end == '.' &&
+            !strcmp(end + 1, STAGE_ENDINGS[stage]) && job < UINT32_MAX)
             rc = fn(arg, (uint32_t)job);
     }
     closedir(dir);

@@ -16,9 +16,15 @@
  * "running". A file: u32 magic, u32 bytes that follow the head, u32 their CRC-32C, u32 CRC-32C of
  * the 12 bytes before; then the contents. Errors are ERR_STORAGE. */
 
+/* The name of a job's copy tells the next start what to do with the job's files:
+ *
+ *     N.new --backup_mark_created--> N.job --backup_mark_deleted--> N.del
+ *     being created: remove them     keep them                      being deleted: remove them */
+enum backup_stage { BACKUP_NEW, BACKUP_JOB, BACKUP_DELETED };
+
 /* Writes `row`, without frontier and status_clean. */
-int backup_write(const struct disk *disk, const char *data, const struct database_job *row,
-                 struct err *err);
+int backup_write(const struct disk *disk, const char *data, enum backup_stage stage,
+                 const struct database_job *row, struct err *err);
 int backup_write_drive(const struct disk *disk, const char *data, uint32_t job, const void *drive,
                        size_t bytes, struct err *err);
 
@@ -35,18 +41,24 @@ int backup_write_failure(const struct disk *disk, const char *data, uint32_t job
                          const struct point_failure *failure, struct err *err);
 struct point_failure *backup_read_failure(const struct disk *disk, const char *data, uint32_t job);
 
+/* Renames N.new to N.job, durably. */
+int backup_mark_created(const struct disk *disk, const char *data, uint32_t job, struct err *err);
+/* Removes N.new alone. */
+int backup_remove_new(const char *data, uint32_t job, struct err *err);
 /* Renames N.job to N.del, durably: from then on the job counts as deleted, whatever else is left of
  * it. That takes no room on the disk, which may be full. */
 int backup_mark_deleted(const struct disk *disk, const char *data, uint32_t job, struct err *err);
-/* As backup_read, for a job that is marked as deleted. */
-enum backup_found backup_read_deleted(const struct disk *disk, const char *data, uint32_t job,
-                                      struct database_job *row, struct buf *memory);
+/* As backup_read, for a copy in any stage. */
+enum backup_found backup_read_stage(const struct disk *disk, const char *data, uint32_t job,
+                                    enum backup_stage stage, struct database_job *row,
+                                    struct buf *memory);
 /* Removes all of these files of a job, durably. */
 int backup_remove(const struct disk *disk, const char *data, uint32_t job, struct err *err);
 
-/* Calls fn with the number of each job that has a copy, or that is marked as deleted; a result
- * other than 0 ends that and is returned. */
+/* Calls fn with the number of each job that has a copy in this stage; a result other than 0 ends
+ * that and is returned. */
 typedef int backup_fn(void *arg, uint32_t job);
-int backup_each(const char *data, bool deleted, backup_fn *fn, void *arg, struct err *err);
+int backup_each(const char *data, enum backup_stage stage, backup_fn *fn, void *arg,
+                struct err *err);
 
 #endif

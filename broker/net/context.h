@@ -32,7 +32,6 @@ struct server {
     unsigned key_turn; /* of the broker's key that the socket is bound under */
     struct zmq_loop *zloop;
     uint64_t boot, store;
-    uint32_t next_job;
     int64_t expired_ms; /* when to look for jobs that are kept long enough */
     struct steady clock;
     int64_t now_ms; /* read once per message or wake-up */

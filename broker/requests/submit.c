@@ -91,7 +91,7 @@ int submit_run(struct request *r)
         job_destroy(job);
         return -1;
     }
-    struct catalogue_job *e = catalogue_add(s->catalogue, s->next_job++, job);
+    struct catalogue_job *e = catalogue_add(s->catalogue, storage_next_job(s->storage), job);
     e->key = key;
     e->priority = (int32_t)priority;
     auth_name(s->auth, r->from->user, e->owner);

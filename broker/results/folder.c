@@ -4,7 +4,6 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/npy.h"
-#include "common/results/loaders.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -66,17 +65,6 @@ void folder_slot_name(const struct job *job, unsigned slot, enum folder_names fi
                  slot % 2                  ? FILE_NAME_ERRORS
                  : final == FOLDER_PARTIAL ? FILE_NAME_PARTIAL
                                            : FILE_NAME_VALUES);
-}
-
-void folder_each_new_name(const struct result_folder *f, file_name_fn *fn, void *arg)
-{
-    char path[PATH_MAX];
-    file_name_each(f->job, fn, arg);
-    for (unsigned i = 0; i < LOADERS; i++) {
-        folder_path(f, loader_name(i), path);
-        if (access(path, F_OK) != 0)
-            fn(arg, loader_name(i));
-    }
 }
 
 void folder_path(const struct result_folder *f, const char *name, char path[PATH_MAX])
@@ -514,36 +502,4 @@ int folder_finish(struct result_folder *f, struct err *err)
         if (give_final_name(f, slot, err) != 0)
             return -1;
     return disk_sync_folder(f->disk, f->path, err);
-}
-
-static void remove_file(void *arg, const char *name)
-{
-    char path[PATH_MAX];
-    folder_path(arg, name, path);
-    unlink(path);
-}
-
-/* Removes a script unless the user has changed it. */
-static void remove_loader(const struct result_folder *f, unsigned i)
-{
-    char path[PATH_MAX], had[8192];
-    struct buf text = {0};
-    loader_text(i, f->job, &text);
-    folder_path(f, loader_name(i), path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, had, sizeof had) : -1;
-    if (n >= 0 && (size_t)n == text.len && memcmp(had, text.data, text.len) == 0)
-        unlink(path);
-    if (fd >= 0)
-        close(fd);
-    buf_fini(&text);
-}
-
-void folder_remove(struct result_folder *f)
-{
-    folder_close_files(f);
-    file_name_each(f->job, remove_file, f);
-    for (unsigned i = 0; i < LOADERS; i++)
-        remove_loader(f, i);
-    rmdir(f->path);
 }

@@ -78,11 +78,11 @@ int folder_mend(struct result_folder *f, const void *table, size_t bytes, file_n
 /* Gives the fields their final names, durably. May be called again after it was interrupted. */
 int folder_finish(struct result_folder *f, struct err *err);
 
-/* Removes the job's files, and the folder when nothing else is in it. */
-void folder_remove(struct result_folder *f);
-
-/* Calls fn as file_name_each does, and with the scripts that create_files would add. */
-void folder_each_new_name(const struct result_folder *f, file_name_fn *fn, void *arg);
+/* Removes the files that the broker wrote for the job, and the folder when nothing else is in it. A
+ * file that another program has replaced stays. FOLDER_CREATING: create_files may have been cut
+ * off, so files may be incomplete. */
+enum folder_stage { FOLDER_CREATING, FOLDER_CREATED };
+void folder_remove(struct result_folder *f, enum folder_stage stage);
 
 enum folder_names { FOLDER_PARTIAL, FOLDER_FINAL };
 /* Writes the name of a slot's file. */

@@ -5,8 +5,8 @@
 #include "broker/results/folder.h"
 #include <limits.h>
 
-/* Between folder.c and create.c: slots, their sizes and paths, and the bytes that follow from the
- * job alone. */
+/* Between folder.c, create.c and remove.c: slots, their sizes and paths, and the bytes that follow
+ * from the job alone. */
 
 /* Slots are numbered below this, with gaps for absent errors. */
 unsigned folder_slot_count(const struct job *job);

@@ -119,6 +119,8 @@ struct storage {
     size_t skipped_count;
     struct deleted_jobs deleted; /* found at the start, until the caller takes them */
     uint32_t next_job;           /* the caller's thread, as are those below */
+    uint32_t *occupied;          /* numbers of folders beyond next_job, in descending order */
+    size_t occupied_count;
     struct event_queue taken;
     size_t taken_next;
 
@@ -238,6 +240,10 @@ bool jobs_is_active(int state); /* queued or running, which backups do not tell 
 int jobs_write_row(struct storage *s, const struct storage_job *j, uint32_t frontier,
                    const void *table, size_t bytes, struct err *err);
 int jobs_write_backup(struct storage *s, const struct storage_job *j, struct err *err);
+/* The first backup of a job, before its files are created. */
+int jobs_write_new_backup(struct storage *s, const struct storage_job *j, struct err *err);
+/* As folder_remove, but durably. If the sync fails, a power cut may bring the files back. */
+void jobs_remove_files(struct result_folder *folder, enum folder_stage stage);
 
 /* --- lifecycle.c ----------------------------------------------------------------------------- */
 
@@ -345,18 +351,14 @@ int status_sync_all(struct storage *s, struct err *err);
 bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile);
 void verify_distrust(struct storage *s, uint32_t job, uint32_t tile);
 
-/* --- pending.c: folders that are being made or removed --------------------------------------- */
+/* --- numbers.c: the caller's thread ---------------------------------------------------------- */
 
-/* Notes the files in a folder that may hold others, too (results): they go at the next start unless
- * the database has the job by then. */
-int pending_note(struct storage *s, const struct storage_job *j, struct err *err);
-void pending_clear(struct storage *s);
-int pending_sweep(struct storage *s, struct err *err);            /* at the start: removes them */
-void pending_remove_files(const struct storage *s, uint32_t job); /* DATA/jobs/N */
-/* Makes the removal of DATA/jobs/N durable. If that fails, a power cut may bring the files back. */
-void pending_sync_removal(const struct storage *s, uint32_t job);
 /* Fails if a new data folder already has a folder with the name of a job. */
-int pending_check_unused(const struct storage *s, struct err *err);
+int numbers_check_unused(const struct storage *s, struct err *err);
+/* Lists the numbered folders from s->next_job on, at the start. */
+int numbers_find_occupied(struct storage *s, struct err *err);
+/* Moves s->next_job beyond this job, to a number without a folder. */
+void numbers_use(struct storage *s, uint32_t job);
 
 /* --- recover.c, reconcile.c: before the thread starts ---------------------------------------- */
 

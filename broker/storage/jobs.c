@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* --- the table ------------------------------------------------------------------------------- */
 
@@ -132,16 +133,37 @@ int jobs_write_row(struct storage *s, const struct storage_job *j, uint32_t fron
     return rc;
 }
 
+static int write_backup(struct storage *s, const struct storage_job *j, enum backup_stage stage,
+                        struct err *err)
+{
+    struct buf document = {0};
+    struct database_job row = format_row(j, &document);
+    row.points_failed = j->points_failed;
+    int rc = backup_write(s->disk, s->data, stage, &row, err);
+    buf_fini(&document);
+    return rc;
+}
+
+int jobs_write_new_backup(struct storage *s, const struct storage_job *j, struct err *err)
+{
+    return write_backup(s, j, BACKUP_NEW, err);
+}
+
 int jobs_write_backup(struct storage *s, const struct storage_job *j, struct err *err)
 {
     if (j->deleted) /* while a step with it was tried again */
         return 0;
-    struct buf document = {0};
-    struct database_job row = format_row(j, &document);
-    row.points_failed = j->points_failed;
-    int rc = backup_write(s->disk, s->data, &row, err);
-    buf_fini(&document);
-    return rc;
+    return write_backup(s, j, BACKUP_JOB, err);
+}
+
+void jobs_remove_files(struct result_folder *folder, enum folder_stage stage)
+{
+    char parent[PATH_MAX];
+    folder_remove(folder, stage);
+    const char *changed =
+        access(folder->path, F_OK) == 0 ? folder->path : disk_folder_of(folder->path, parent);
+    if (access(changed, F_OK) == 0)
+        disk_sync_folder(folder->disk, changed, NULL);
 }
 
 bool jobs_end_lost(struct storage *s, const struct err *err)

@@ -13,24 +13,20 @@
 
 /* --- submit ---------------------------------------------------------------------------------- */
 
-/* Creates the folder, then the backup, then the row: a job with a backup is complete. */
+/* Writes the backup, then the folder, then the row. Until the folder is complete the backup is
+ * marked as new: it tells the next start which files to remove. */
 static int create_job(struct storage *s, struct storage_job *j, struct err *err)
 {
-    if (create_check_names(&j->folder, err) != 0 || (s->results && pending_note(s, j, err) != 0))
+    if (create_check_names(&j->folder, err) != 0)
         return -1;
-    int rc = create_files(&j->folder, err);
-    if (rc == 0) {
-        rc = jobs_write_backup(s, j, err);
-        if (rc == 0)
-            rc = jobs_write_row(s, j, 0, NULL, 0, err);
-        if (rc != 0) {
-            backup_remove(s->disk, s->data, j->id, NULL);
-            folder_remove(&j->folder);
-        }
+    if (jobs_write_new_backup(s, j, err) == 0 && create_files(&j->folder, err) == 0) {
+        if (backup_mark_created(s->disk, s->data, j->id, err) == 0 &&
+            jobs_write_row(s, j, 0, NULL, 0, err) == 0)
+            return 0;
+        jobs_remove_files(&j->folder, FOLDER_CREATED);
     }
-    if (s->results)
-        pending_clear(s);
-    return rc;
+    backup_remove(s->disk, s->data, j->id, NULL);
+    return -1;
 }
 
 /* Reports any failure at once instead of a retry, and nothing of the job remains. */
@@ -156,11 +152,9 @@ static int remove_files(struct storage *s, struct storage_job *j, struct err *er
 {
     if (j->deleted)
         return 0;
-    if ((s->results && pending_note(s, j, err) != 0) ||
-        backup_mark_deleted(s->disk, s->data, j->id, err) != 0)
+    if (backup_mark_deleted(s->disk, s->data, j->id, err) != 0)
         return -1;
-    folder_remove(&j->folder);
-    pending_sync_removal(s, j->id);
+    jobs_remove_files(&j->folder, FOLDER_CREATED);
     jobs_end(j);
     j->deleted = j->folder.lost = true; /* results that still wait are dropped */
     return 0;
@@ -197,8 +191,6 @@ static void delete_job(struct storage *s, uint32_t job)
         if (!thread_retry(s, try_delete, j))
             return;
         backup_remove(s->disk, s->data, job, NULL); /* the mark may stay: it does no harm */
-        if (s->results)
-            pending_clear(s);
         jobs_remove(s, j);
     }
     mailbox_add_event(s, &(struct storage_event){.type = STORAGE_DELETED, .job = job});

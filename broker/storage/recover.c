@@ -1,6 +1,6 @@
 /* Recovery, before the thread starts: jobs from the database and from their backups, tiles
  * (reconcile.c), statuses that may not have reached the disk, files that were being renamed,
- * folders that nothing refers to. */
+ * submissions and deletions that were cut off. */
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
@@ -8,6 +8,7 @@
 #include "common/results/job_states.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -153,20 +154,78 @@ static int add_row(void *arg, const struct database_job *row)
     return rc;
 }
 
-/* Records the owner and name of a job that is marked as deleted, if its copy can be read. */
-static int record_deleted(struct storage *s, uint32_t id, struct err *err)
-{
+/* A job whose submission or deletion was cut off. */
+struct remains {
     struct database_job row;
+    struct buf memory;
+    struct job *spec; /* NULL: its copy cannot be read */
+};
+
+static int stop_at_first(void *arg, uint32_t id)
+{
+    (void)arg, (void)id;
+    return 1;
+}
+
+static bool has_backup(struct storage *s, uint32_t id)
+{
+    struct database_job job;
     struct buf memory = {0};
-    struct job *spec = NULL;
-    struct err unreadable;
-    int rc = 0;
-    if (backup_read_deleted(s->disk, s->data, id, &row, &memory) == BACKUP_SOUND &&
-        job_decode_lean(row.document, row.document_bytes, &spec, &unreadable) == 0)
-        rc = database_add_deleted(s->database, id, row.owner, spec->name, err);
-    job_destroy(spec);
+    bool has = backup_read(s->disk, s->data, id, &job, &memory) != BACKUP_NONE;
     buf_fini(&memory);
-    return rc;
+    return has;
+}
+
+/* Reads the copy of such a job, and removes the files that the copy describes. All jobs of a
+ * private broker have the same folder, so there the files may be those of a later job. */
+static void remove_remains(struct storage *s, uint32_t id, enum backup_stage stage,
+                           struct remains *out)
+{
+    char path[PATH_MAX];
+    struct result_folder folder;
+    struct err unreadable;
+    *out = (struct remains){0};
+    storage_folder(s, id, path, sizeof path);
+    if (backup_read_stage(s->disk, s->data, id, stage, &out->row, &out->memory) != BACKUP_SOUND ||
+        job_decode_lean(out->row.document, out->row.document_bytes, &out->spec, &unreadable) != 0) {
+        log_warnx("job %" PRIu32 " is removed, but its backup copy cannot be read; any files in %s "
+                  "are left alone",
+                  id, path);
+        return;
+    }
+    if (s->results && backup_each(s->data, BACKUP_JOB, stop_at_first, NULL, NULL) != 0)
+        return;
+    folder_init(&folder, s->disk, path, out->spec);
+    jobs_remove_files(&folder, stage == BACKUP_NEW ? FOLDER_CREATING : FOLDER_CREATED);
+    folder_fini(&folder);
+}
+
+static void free_remains(struct remains *job)
+{
+    job_destroy(job->spec);
+    buf_fini(&job->memory);
+}
+
+/* Undoes a submission that was cut off, unless the job exists after all. */
+static int undo_submission(void *arg, uint32_t id)
+{
+    struct recovery *r = arg;
+    struct remains job = {0};
+    if (!has_backup(r->s, id))
+        remove_remains(r->s, id, BACKUP_NEW, &job);
+    free_remains(&job);
+    return backup_remove_new(r->s->data, id, r->err);
+}
+
+static int delete_rows(struct storage *s, uint32_t id, const struct remains *job, struct err *err)
+{
+    if (database_begin(s->database, err) == 0 && database_delete_job(s->database, id, err) == 0 &&
+        (!job->spec ||
+         database_add_deleted(s->database, id, job->row.owner, job->spec->name, err) == 0) &&
+        database_commit(s->database, err) == 0)
+        return 0;
+    database_rollback(s->database);
+    return -1;
 }
 
 /* Ends a deletion that was cut off: removes the files, then the rows, then the mark. */
@@ -174,20 +233,13 @@ static int end_deletion(void *arg, uint32_t id)
 {
     struct recovery *r = arg;
     struct storage *s = r->s;
-    struct database_job job;
-    struct buf memory = {0};
-    bool again = backup_read(s->disk, s->data, id, &job, &memory) != BACKUP_NONE;
-    buf_fini(&memory);
-    if (again) /* another job has the number, in a database made anew */
+    struct remains job;
+    if (has_backup(s, id)) /* another job has the number, in a database made anew */
         return 0;
-    pending_remove_files(s, id);
-    pending_sync_removal(s, id);
-    if (database_begin(s->database, r->err) == 0 &&
-        database_delete_job(s->database, id, r->err) == 0 && record_deleted(s, id, r->err) == 0 &&
-        database_commit(s->database, r->err) == 0)
-        return backup_remove(s->disk, s->data, id, r->err);
-    database_rollback(s->database);
-    return -1;
+    remove_remains(s, id, BACKUP_DELETED, &job);
+    int rc = delete_rows(s, id, &job, r->err);
+    free_remains(&job);
+    return rc == 0 ? backup_remove(s->disk, s->data, id, r->err) : -1;
 }
 
 /* Leaves a job out for the reason in r->err. Its files and rows stay, and its number is not used
@@ -347,10 +399,11 @@ static int compare_numbers(const void *x, const void *y)
 int recover_jobs(struct storage *s, struct err *err)
 {
     struct recovery r = {.s = s, .err = err};
-    if (backup_each(s->data, true, end_deletion, &r, err) != 0 ||
+    if (backup_each(s->data, BACKUP_DELETED, end_deletion, &r, err) != 0 ||
         database_read_deleted(s->database, &s->deleted, err) != 0 ||
         database_read_jobs(s->database, add_row, &r, err) != 0 ||
-        backup_each(s->data, false, add_backup, &r, err) != 0)
+        backup_each(s->data, BACKUP_JOB, add_backup, &r, err) != 0 ||
+        backup_each(s->data, BACKUP_NEW, undo_submission, &r, err) != 0)
         return -1;
     if (s->recovered_count > 0)
         qsort(s->recovered, s->recovered_count, sizeof *s->recovered, compare_numbers);
@@ -363,7 +416,7 @@ int recover_jobs(struct storage *s, struct err *err)
             return -1;
         s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
     }
-    return s->rebuilt || s->skipped_count > 0 ? 0 : pending_sweep(s, err);
+    return numbers_find_occupied(s, err);
 }
 
 void recover_free(struct storage *s)

@@ -115,7 +115,7 @@ static int open_data(struct storage *s, struct err *err)
     if (strlen(s->data) > PATH_MAX - 64)
         return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
     if (!has_entry(s, "hillsweep.db") && !has_entry(s, "copies") &&
-        pending_check_unused(s, err) != 0)
+        numbers_check_unused(s, err) != 0)
         return -1;
     if (disk_make_folder(s->disk, s->data, NULL, err) != 0 || lock_data(s, err) != 0)
         return -1;
@@ -190,6 +190,7 @@ void storage_close(struct storage *s)
     free(s->events.list);
     free(s->bands.list);
     free(s->doomed);
+    free(s->occupied);
     free(s->band);
     free(s->scratch);
     free(s->packed);
@@ -244,8 +245,7 @@ void storage_submit(struct storage *s, uint32_t id, uint64_t key, int32_t priori
     o->priority = priority;
     o->text = mem_strdup(owner ? owner : "");
     o->spec = job;
-    if (id >= s->next_job)
-        s->next_job = id + 1;
+    numbers_use(s, id);
     mailbox_put_order(s, o);
 }
 

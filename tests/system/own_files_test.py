@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""`run` deletes only files that hillsweep wrote and that are unchanged, and only once the new job
-has been accepted."""
+"""`run` and the broker delete only files that hillsweep wrote and that are unchanged, and `run`
+only once the new job has been accepted."""
 
 import json
 import os
@@ -291,6 +291,58 @@ class WithoutManifest(Folder):
         backups = [files[name] for name in ("F.npy.bak2", "q.npy.bak", "load.py.bak")]
         self.assertEqual(backups, list(changed.values()))
         self.assertEqual((files["load.jl"], files["F.npy.bak"]), (b"# mine\n", b"mine"))
+
+
+class DataFolder(House):
+    """The folders DATA/jobs/N of a broker."""
+
+    def setUp(self):
+        super().setUp()
+        self.running = self.broker()
+        self.worker()
+        self.client("wait", self.submit(job()))
+        self.jobs = Path(self.data, "jobs")
+
+    def restart(self):
+        self.running.terminate()
+        self.running.wait(HANGS_S)
+        self.running = self.broker()
+
+    def add_files(self, number, names):
+        for name in names:
+            with (self.jobs / number / name).open("wb") as f:
+                np.save(f, [1.0])
+        return {name: self.results(number)[name] for name in names}
+
+    def test_folders_with_unused_numbers_stay_and_their_numbers_are_skipped(self):
+        for number in "2", "3", "5", "2024":
+            shutil.copytree(self.jobs / "1", self.jobs / number)
+            self.add_files(number, ["fit.npy"])
+        before = self.results(2)
+        self.restart()
+        self.assertEqual([self.submit(job()) for _ in range(2)], ["4", "6"])
+        self.assertEqual([self.results(number) for number in (2, 3, 5, 2024)], [before] * 4)
+
+    def test_delete_keeps_files_that_were_added_or_replaced(self):
+        mine = self.add_files("1", ["fit.npy", "F.npy", "F.partial.npy", "q.npy", "w.npy"])
+        mine["job.json"] = flip_last_byte(self.jobs / "1/job.json")
+        self.client("delete", "1")
+        self.assertEqual(self.results(1), mine)
+
+    def test_a_deletion_that_was_cut_off_keeps_them_too(self):
+        mine = self.add_files("1", ["fit.npy", "F.npy", "load.py"])
+        Path(self.data, "copies/1.job").rename(Path(self.data, "copies/1.del"))  # its first step
+        self.restart()
+        self.client("status", "1", code=5)
+        self.assertEqual(self.results(1), mine)
+
+    def test_without_a_readable_copy_no_file_is_deleted(self):
+        before = self.results(1)
+        Path(self.data, "copies/1.job").unlink()
+        Path(self.data, "copies/1.del").touch()
+        self.restart()
+        self.client("status", "1", code=5)
+        self.assertEqual(self.results(1), before)
 
 
 class DefaultNames(Folder):

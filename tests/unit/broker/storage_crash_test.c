@@ -264,18 +264,11 @@ static void test_every_crash_state_of_a_stream(void **state)
     every_crash_state(r, job, getenv("CRASH_STATES") ? STRIDE : 2 * STRIDE + 1);
 }
 
-/* The folder of a run is the user's: that nothing is left in it of a submission that a power cut
- * ended is not promised (pending.c); after a kill nothing is. */
-static void test_every_kill_of_a_run(void **state)
+static void test_every_crash_state_of_a_run(void **state)
 {
     struct rig *r = *state;
-    struct job *job = make_job(4, 9, 2, false, 1e8);
     r->config.results = r->results;
-    record(r, job);
-    for (size_t upto = 0; upto <= crash_count; upto += STRIDE)
-        check_state(r, job, upto, CRASH_KILL, 0);
-    crash_reset();
-    job_destroy(job);
+    every_crash_state(r, make_job(4, 9, 2, false, 1e8), STRIDE);
 }
 
 int main(void)
@@ -284,7 +277,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_every_crash_state, crash_setup, rig_teardown),
         cmocka_unit_test_setup_teardown(test_every_crash_state_of_a_stream, crash_setup,
                                         rig_teardown),
-        cmocka_unit_test_setup_teardown(test_every_kill_of_a_run, crash_setup, rig_teardown),
+        cmocka_unit_test_setup_teardown(test_every_crash_state_of_a_run, crash_setup, rig_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

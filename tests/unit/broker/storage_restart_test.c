@@ -2,6 +2,9 @@
  * submission. */
 #include "tests/unit/broker/storage_rig.h"
 
+#include "broker/database/backup.h"
+#include "broker/results/folder.h"
+
 /* --- restarts -------------------------------------------------------------------------------- */
 
 static void test_a_restart_knows_everything(void **state)
@@ -128,6 +131,24 @@ static void test_delete_leaves_nothing(void **state)
     job_destroy(job);
 }
 
+/* Leaves what a broker leaves that is killed in the middle of a submission. */
+static void cut_off_submission(struct rig *r, uint32_t id, const struct job *job)
+{
+    char path[200];
+    struct result_folder folder;
+    struct buf document = {0};
+    job_encode(job, &document);
+    struct database_job row = {.id = id, .document = document.data, .document_bytes = document.len};
+    assert_int_equal(backup_write(&disk_system, r->data, BACKUP_NEW, &row, NULL), 0);
+    folder_of(r, id, path);
+    folder_init(&folder, &disk_system, path, job);
+    assert_int_equal(create_files(&folder, NULL), 0);
+    snprintf(path, sizeof path, "%s/q.npy", folder.path);
+    assert_int_equal(truncate(path, 100), 0);
+    folder_fini(&folder);
+    buf_fini(&document);
+}
+
 static void test_half_made_folders_are_swept(void **state)
 {
     struct rig *r = *state;
@@ -136,10 +157,7 @@ static void test_half_made_folders_are_swept(void **state)
     rig_open(r);
     rig_submit(r, 1, job);
     rig_close(r);
-    snprintf(path, sizeof path, "%s/jobs/2", r->data);
-    assert_int_equal(mkdir(path, 0700), 0);
-    snprintf(path, sizeof path, "%s/jobs/2/F.partial.npy", r->data);
-    close(open(path, O_CREAT | O_WRONLY, 0600));
+    cut_off_submission(r, 2, job);
     snprintf(path, sizeof path, "%s/jobs/notes", r->data);
     assert_int_equal(mkdir(path, 0700), 0);
     rig_open(r);
@@ -147,6 +165,7 @@ static void test_half_made_folders_are_swept(void **state)
     assert_false(exists(path, "2"));
     assert_true(exists(path, "1/job.json"));
     assert_true(exists(path, "notes"));
+    assert_int_equal(storage_next_job(r->storage), 2);
     job_destroy(job);
 }
 
@@ -340,19 +359,43 @@ static void test_foreign_job_folders_are_refused(void **state)
 static void test_half_made_results_are_swept(void **state)
 {
     struct rig *r = *state;
-    char note[300];
-    assert_int_equal(mkdir(r->results, 0700), 0);
-    write_text(r->results, "thesis.txt", "years of work");
-    write_text(r->results, "q.npy", "half");
+    struct job *job = make_job(4, 4, 1, true, 1e8);
     r->config.results = r->results;
     rig_open(r);
     rig_close(r);
-    snprintf(note, sizeof note, "1\n%s\nq.npy\na.npy\n../out/thesis.txt\n", r->results);
-    write_text(r->data, "pending", note);
+    cut_off_submission(r, 1, job);
+    const char *const users[] = {"thesis.txt", "field_0.npy", "a.npy", "load.py"};
+    for (size_t i = 0; i < 4; i++)
+        write_text(r->results, users[i], "years of work");
     rig_open(r);
     assert_false(exists(r->results, "q.npy"));
-    assert_true(exists(r->results, "thesis.txt"));
-    assert_false(exists(r->data, "pending"));
+    assert_false(exists(r->results, "field_0.partial.npy"));
+    assert_false(exists(r->data, "copies/1.new"));
+    for (size_t i = 0; i < 4; i++)
+        assert_true(exists(r->results, users[i]));
+    job_destroy(job);
+}
+
+static void test_a_stale_mark_spares_the_next_job_of_the_folder(void **state)
+{
+    struct rig *r = *state;
+    struct job *job = make_job(4, 4, 1, true, 1e8);
+    char mark[200], kept[200];
+    snprintf(mark, sizeof mark, "%s/copies/1.job", r->data);
+    snprintf(kept, sizeof kept, "%s/kept", r->data);
+    r->config.results = r->results;
+    rig_open(r);
+    rig_submit(r, 1, job);
+    assert_int_equal(link(mark, kept), 0);
+    storage_delete(r->storage, 1);
+    rig_wait(r, STORAGE_DELETED);
+    rig_submit(r, 2, job);
+    rig_close(r);
+    snprintf(mark, sizeof mark, "%s/copies/1.del", r->data);
+    assert_int_equal(rename(kept, mark), 0);
+    rig_open(r);
+    assert_int_equal(storage_recovered(r->storage, 0)->state, JOB_QUEUED);
+    job_destroy(job);
 }
 
 int main(void)
@@ -370,6 +413,7 @@ int main(void)
         TEST(test_a_job_too_large_for_the_disk),
         TEST(test_results_beside_other_files),
         TEST(test_half_made_results_are_swept),
+        TEST(test_a_stale_mark_spares_the_next_job_of_the_folder),
         TEST(test_users_files_in_job_folders_stay),
         TEST(test_foreign_job_folders_are_refused),
     };
