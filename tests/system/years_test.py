@@ -34,8 +34,8 @@ class Years(House):
                 subprocess.run(here, shell=True, check=True)
 
     def test_a_backup_while_it_runs(self):
-        backup = commands("### Backup", "To restore it")
-        restore = commands("To restore it", "### Upgrade")
+        backup = commands("### Backup", "To restore a backup")
+        restore = commands("To restore a backup", "### Upgrade")
         self.assertEqual([len(backup), len(restore)], [2, 4])
         broker = self.broker()
         worker = self.worker("--limit", f"{0.4 * SLOW:g}%")
