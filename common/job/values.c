@@ -2,11 +2,12 @@
 #include "common/job/internal.h"
 
 #include "common/base/arena.h"
+#include "common/simd/exact.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define LOG_SPAN_MAX 1e280 /* ratio of the ends of a scale: within the range of split() */
+#define LOG_SPAN_MAX 1e280 /* ratio of the ends of a scale: within the range of split_bits */
 
 /* ---- from/to/count ---- */
 
@@ -26,50 +27,25 @@ static void fill_linear(const struct job_values *v, double *out)
 }
 
 /* Double-double arithmetic for the logarithmic scale: libm's exp and log differ between machines,
- * these bits may not. Error-free transformations: T. J. Dekker, Numer. Math. 18 (1971) 224. */
-struct dd {
-    double hi, lo;
-};
-
-static struct dd quick_sum(double a, double b)
+ * these bits may not. */
+static struct sum dd_product(struct sum a, struct sum b)
 {
-    double s = a + b;
-    return (struct dd){s, b - (s - a)};
+    struct sum p = multiply_exactly(a.high, b.high);
+    return add_ordered(p.high, p.low + (a.high * b.low + a.low * b.high));
 }
 
-static void split(double a, double *hi, double *lo)
+static struct sum dd_root(struct sum a)
 {
-    double c = 134217729 * a; /* 2^27 + 1 */
-    *hi = c - (c - a);
-    *lo = a - *hi;
+    double s = sqrt(a.high);
+    struct sum p = multiply_exactly(s, s);
+    return add_ordered(s, ((a.high - p.high) - p.low + a.low) / (2 * s));
 }
 
-static struct dd product(double a, double b)
-{
-    double ah, al, bh, bl, p = a * b;
-    split(a, &ah, &al);
-    split(b, &bh, &bl);
-    return (struct dd){p, ((ah * bh - p) + ah * bl + al * bh) + al * bl};
-}
-
-static struct dd dd_product(struct dd a, struct dd b)
-{
-    struct dd p = product(a.hi, b.hi);
-    return quick_sum(p.hi, p.lo + (a.hi * b.lo + a.lo * b.hi));
-}
-
-static struct dd dd_root(struct dd a)
-{
-    double s = sqrt(a.hi);
-    struct dd p = product(s, s);
-    return quick_sum(s, ((a.hi - p.hi) - p.lo + a.lo) / (2 * s));
-}
-
-static struct dd dd_quotient(double a, double b)
+static struct sum dd_quotient(double a, double b)
 {
     double q = a / b;
-    struct dd p = product(q, b);
-    return quick_sum(q, ((a - p.hi) - p.lo) / b);
+    struct sum p = multiply_exactly(q, b);
+    return add_ordered(q, ((a - p.high) - p.low) / b);
 }
 
 /* from * r^j with r = (to/from)^(1/(count-1)), which is a product of repeated square roots: one for
@@ -78,7 +54,7 @@ static void fill_log(const struct job_values *v, double *out)
 {
     int exponent;
     double scaled = frexp(v->from, &exponent);
-    struct dd root = dd_quotient(ldexp(v->to, -exponent), scaled), r = {1, 0}, power = {1, 0};
+    struct sum root = dd_quotient(ldexp(v->to, -exponent), scaled), r = {1, 0}, power = {1, 0};
     uint64_t rest = 1, n = v->count - 1;
     for (int digit = 0; digit < 100 && n > 0; digit++) {
         root = dd_root(root);
@@ -89,8 +65,8 @@ static void fill_log(const struct job_values *v, double *out)
         }
     }
     for (size_t j = 0; j < v->count; j++) {
-        struct dd x = product(scaled, power.hi);
-        out[j] = ldexp(x.hi + (x.lo + scaled * power.lo), exponent);
+        struct sum x = multiply_exactly(scaled, power.high);
+        out[j] = ldexp(x.high + (x.low + scaled * power.low), exponent);
         power = dd_product(power, r);
     }
     out[0] = v->from;

@@ -7,7 +7,10 @@
 
 /* The root of a scalar function within a bracket: by bisection, or by Newton's method with
  * bisection as its safeguard. The caller isolates the root. The code is inline, so that a call
- * through the function pointer costs nothing in inner loops. */
+ * through the function pointer costs nothing in inner loops.
+ *
+ * Kernels that refine a root on every lane at once cannot use it: they take a fixed number of
+ * Newton steps without branches, and leave the lanes that have not converged to the scalar code. */
 
 /* The function changes between > 0 and <= 0 from `low` to `high`, and low < high. */
 struct root_bracket {

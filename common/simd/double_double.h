@@ -1,12 +1,12 @@
 #ifndef COMMON_SIMD_DOUBLE_DOUBLE_H
 #define COMMON_SIMD_DOUBLE_DOUBLE_H
 
-/* Double-double arithmetic on vectors. */
+/* Double-double arithmetic on vectors. exact.h has the same for scalars. */
 
+#include "common/simd/exact.h"
 #include "common/simd/vector.h"
 
-#define UNIT  0x1p-53
-#define SPLIT 134217729.0
+#define UNIT 0x1p-53
 
 /* A number in two doubles. */
 struct two {
@@ -22,7 +22,7 @@ static inline struct two two_sum(vector a, vector b)
 
 static inline struct two halves(vector a)
 {
-    vector c = a * SPLIT, high = c - (c - a);
+    vector c = a * DEKKER_FACTOR, high = c - (c - a);
     return (struct two){high, a - high};
 }
 

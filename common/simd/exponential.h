@@ -11,9 +11,8 @@
  * stated function at Chebyshev points. */
 
 #include "common/simd/bits.h"
+#include "common/simd/exact.h"
 #include <math.h>
-
-#define ALWAYS_INLINE static inline __attribute__((always_inline))
 
 #define ROUND  0x1.8p52 /* adding and subtracting it rounds to an integer */
 #define BY_LN2 1.44269504088896338700
@@ -21,25 +20,6 @@
 #define LN2_HIGH  6.93147180369123816490e-01
 #define LN2_LOW   1.90821492927058770002e-10
 #define ROOT_HALF 0.70710678118654752440
-
-/* An unevaluated sum, in which |low| is much less than |high|. */
-struct sum {
-    double high, low;
-};
-
-/* Returns a + b exactly, if |a| >= |b| or a = 0 (T. J. Dekker, 1971). */
-ALWAYS_INLINE struct sum add_ordered(double a, double b)
-{
-    double high = a + b;
-    return (struct sum){high, (a - high) + b};
-}
-
-/* Returns a + b exactly (D. E. Knuth). */
-ALWAYS_INLINE struct sum add_exactly(double a, double b)
-{
-    double high = a + b, part = high - a;
-    return (struct sum){high, (a - (high - part)) + (b - part)};
-}
 
 ALWAYS_INLINE double truncate_to(double x, int significant_bits)
 {

@@ -43,13 +43,13 @@ ALWAYS_INLINE struct sum cosine(double r, double e)
     return add_ordered(w, ((1 - w) - half) + (z * p - r * e));
 }
 
-/* Sets *is_hard to 1 if the result is not accurate, else to 0. */
-ALWAYS_INLINE struct quadrant reduce(double x, uint64_t *is_hard)
+/* Reduces x + x_low. Sets *is_hard to 1 if the relative error of the result may be large, else to 0. */
+ALWAYS_INLINE struct quadrant reduce(double x, double x_low, uint64_t *is_hard)
 {
     double whole = x * TWO_BY_PI + ROUND, k = whole - ROUND;
     double t = x - k * PIECE_1, w = k * PIECE_2, a = t - w;
     double b = a - t, lost = (t - (a - b)) - (w + b); /* a + lost = t - w exactly */
-    double low = lost - (k * PIECE_3 + k * PIECE_4), r = a + low;
+    double low = (lost + x_low) - (k * PIECE_3 + k * PIECE_4), r = a + low;
     uint64_t is_easy = (fabs(x) <= FARTHEST) & ((fabs(a) >= NEAREST) | (k == 0));
     *is_hard = is_easy ^ 1;
     return (struct quadrant){r, (a - r) + low, bits_of(whole)};
@@ -86,12 +86,12 @@ ALWAYS_INLINE double find_tan(struct quadrant p)
     {                                                                                              \
         uint64_t is_hard, any_hard = 0;                                                            \
         for (size_t i = 0; i < n; i++) {                                                           \
-            struct quadrant p = reduce(x[i], &is_hard);                                            \
+            struct quadrant p = reduce(x[i], -0.0, &is_hard);                                            \
             any_hard |= is_hard;                                                                   \
             statement;                                                                             \
         }                                                                                          \
         for (size_t i = 0; any_hard && i < n; i++) {                                               \
-            reduce(x[i], &is_hard);                                                                \
+            reduce(x[i], -0.0, &is_hard);                                                                \
             if (is_hard) {                                                                         \
                 struct quadrant p = quadrant_reduce(x[i]);                                         \
                 statement;                                                                         \
@@ -109,4 +109,17 @@ OVER_QUADRANTS(static void run_sin_cos(size_t n, const double *x, double *restri
                                        double *restrict c),
                (s[i] = find_sin(p), c[i] = find_cos(p)))
 
-ISA_DEFINE(trig_kernel) = {run_sin, run_cos, run_tan, run_sin_cos};
+/* The first two pieces have only 31 and 32 significant bits, so their products are exact up to
+ * |k| = 2^21. */
+static void run_sin_cos_of_sum(size_t n, const double *high, const double *low, double *restrict s,
+                               double *restrict c)
+{
+    for (size_t i = 0; i < n; i++) {
+        uint64_t is_hard;
+        struct quadrant p = reduce(high[i], low[i], &is_hard);
+        s[i] = find_sin(p);
+        c[i] = find_cos(p);
+    }
+}
+
+ISA_DEFINE(trig_kernel) = {run_sin, run_cos, run_tan, run_sin_cos, run_sin_cos_of_sum};

@@ -167,6 +167,19 @@ static void note_break(struct search *s, double t, double off)
         breaks_add(s->found, t, off, s->near);
 }
 
+struct side {
+    struct search *search;
+    double level, sign;
+    double *off; /* receives the error of the last value */
+};
+
+/* Positive on the side of the level that has the given sign. */
+static double measure_side(const void *side, double t)
+{
+    const struct side *s = side;
+    return s->sign * value_at(s->search, t, s->level, s->off);
+}
+
 /* Finds the first time on the far side of a crossing near t. There is none where the series has two
  * zeros by a rounding and the argument touches the level. */
 static void place_crossing(struct search *s, double t, double level, double slope)
@@ -181,12 +194,8 @@ static void place_crossing(struct search *s, double t, double level, double slop
     }
     if (!(first * last < 0))
         return;
-    for (double x; x = from + (to - from) / 2, x > from && x < to;) {
-        if (first * value_at(s, x, level, &off) > 0)
-            from = x;
-        else
-            to = x;
-    }
+    const struct side side = {s, level, first, &off};
+    to = root_bisect(measure_side, &side, (struct root_bracket){from, to, false}, 0).high;
     note_break(s, to, off / slope + DBL_EPSILON * fabs(to));
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/simd/exact.h"
 #include "common/solver/drive/series_check.h"
 #include "common/solver/drive/y_switches.h"
 #include <float.h>
@@ -379,13 +380,13 @@ static int advance_state(struct run *r, const struct piece *p)
 {
     const struct gauss *g = r->system->gauss;
     for (size_t k = 0; k < r->count; k++) {
-        double sum = 0, x = r->now[k];
+        double sum = 0;
         for (int i = 0; i < g->n; i++)
             sum += g->b[i] * p->rate[k][i];
-        double add = r->low[k] + p->h * sum, next = x + add, back = next - x;
-        r->low[k] = (x - (next - back)) + (add - back);
-        r->now[k] = next;
-        if (!isfinite(next))
+        struct sum next = add_exactly(r->now[k], r->low[k] + p->h * sum);
+        r->now[k] = next.high;
+        r->low[k] = next.low;
+        if (!isfinite(next.high))
             return -1;
     }
     return 0;

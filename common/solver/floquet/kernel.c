@@ -406,7 +406,8 @@ static void find_mu(const struct run_polynomials *p, struct result_sheets mu)
 }
 
 /* The argument in (-pi, pi], within 2^-50. It is reduced to the first octant and then to within
- * pi/16 of 0, pi/8 or pi/4, where the Taylor series of the arctangent converges quickly. */
+ * pi/16 of 0, pi/8 or pi/4, where the Taylor series of the arctangent converges quickly.
+ * scalar_atan2 is more accurate, but branches, so it cannot run on lanes. */
 INLINE vector find_argument(struct pair z)
 {
     const vector x = larger(absolute(z.re), absolute(z.im)),

@@ -160,7 +160,8 @@ static bool has_returned(const struct return_time *w, size_t sample, double time
 
 /* ---- an autonomous background ---- */
 
-/* Newton's method on the state that determines the time best. Returns whether it found a return. */
+/* Newton's method on the state that determines the time best. Returns whether it found a return.
+ * That state may change between steps, so there is no bracket for numeric/root.h. */
 static bool refine_return(struct return_time *w, double time, struct found_period *out)
 {
     for (int step = 0; step < 8; step++) {

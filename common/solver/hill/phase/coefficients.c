@@ -5,11 +5,12 @@
 #include "common/solver/hill/phase/internal.h"
 
 #include "common/base/arena.h"
+#include "common/simd/elementary.h"
+#include "common/simd/exact.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
 
-#define SPLIT    134217729.0
 #define USEFUL   1e-4   /* what a polynomial may miss of the largest value: else it is not tried */
 #define SHORT    0.0625 /* of a span: an atom whose derivatives are compared with the span's */
 #define COHERENT 64.0   /* reflections at so many joints may add up */
@@ -353,45 +354,21 @@ int phase_coefficients_fit(const struct phase *p, size_t first, size_t last,
 
 /* ---- a row ---- */
 
-/* x + y and x y with what is rounded away. */
-static double sum_error(double x, double y, double s)
-{
-    double t = s - x;
-    return (x - (s - t)) + (y - t);
-}
-
-static double product_error(double x, double y, double p)
-{
-    double cx = x * SPLIT, cy = y * SPLIT, xh = cx - (cx - x), yh = cy - (cy - y);
-    double xl = x - xh, yl = y - yh;
-    return ((xh * yh - p) + xh * yl + xl * yh) + xl * yl;
-}
-
-/* e^x = *value 2^*exponent, by its own series. */
-static void exponential(double x, double *value, double *exponent)
-{
-    double n = floor(x * 0x1.71547652b82fep+0 + 0.5), sum = 1;
-    double r = (x - n * 0x1.62e42feep-1) - n * 0x1.a39ef35793c76p-33;
-    for (int k = 14; k > 0; k--)
-        sum = 1 + sum * r / k;
-    *value = sum;
-    *exponent = n;
-}
-
 void phase_coefficients_combine(const struct phase *p, const struct phase_coefficients *s, double q,
                                 struct phase_stretch *out)
 {
     double size = fabs(q), h = s->t1 - s->t0;
     memset(out, 0, sizeof *out);
     out->h = h;
-    out->h_low = sum_error(s->t1, -s->t0, h);
+    out->h_low = add_exactly(s->t1, -s->t0).low;
     out->has_v = p->has[PHASE_V];
     out->terms = s->terms;
     out->whole = s->whole;
     for (int i = 0; i < PHASE_POINTS; i++) {
-        double w = s->value[PHASE_W][0][i], u = s->value[PHASE_U][0][i], product = q * w;
-        out->k[i] = u + product;
-        out->k_low[i] = sum_error(u, product, out->k[i]) + product_error(q, w, product);
+        struct sum product = multiply_exactly(q, s->value[PHASE_W][0][i]);
+        struct sum k = add_exactly(s->value[PHASE_U][0][i], product.high);
+        out->k[i] = k.high;
+        out->k_low[i] = k.low + product.low;
         out->k1[i] = s->value[PHASE_U][1][i] + q * s->value[PHASE_W][1][i];
         out->k2[i] = s->value[PHASE_U][2][i] + q * s->value[PHASE_W][2][i];
     }
@@ -420,7 +397,8 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
     out->drive[1] = h * (s->error[PHASE_V] + p->drive->a_error * v);
     out->has_damping = p->has_damping;
     if (p->has_damping) {
-        exponential(-0.5 * h * s->d_mean, &out->drag, &out->drag_exponent);
+        const double x = -0.5 * h * s->d_mean, zero = 0;
+        elementary_split_exp(1, &x, &zero, &out->drag, &out->drag_exponent);
         out->drag_noise = 0.5 * h * fabs(s->d_mean);
         out->d[0] = s->d[0];
         out->d[1] = s->d[1];

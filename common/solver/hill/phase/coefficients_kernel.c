@@ -5,6 +5,7 @@
 #include "common/solver/hill/phase/kernel.h"
 
 #include "common/simd/double_double.h"
+#include "common/simd/elementary.h"
 
 /* One vector of stretches. */
 struct stretches {
@@ -134,14 +135,9 @@ static void put_drag(const struct phase_atom *p, const struct stretches *e, size
     store(b->damping_error, g, zero);
     if (!p->has_damping)
         return;
-    vector x = -0.5 * e->h * e->d_mean, n = x * 0x1.71547652b82fep+0 + 0.5, sum = all(1);
-    for (int i = 0; i < WIDTH; i++)
-        n[i] = floor(n[i]);
-    vector r = (x - n * 0x1.62e42feep-1) - n * 0x1.a39ef35793c76p-33;
-    for (int k = 14; k > 0; k--)
-        sum = 1 + sum * r / k;
-    store(b->drag, g, sum);
-    store(b->drag_exponent, g, n);
+    vector x = -0.5 * e->h * e->d_mean;
+    elementary_split_exp(WIDTH, (const double *)&x, (const double *)&zero, b->drag + g,
+                         b->drag_exponent + g);
     store(b->drag_noise, g, 0.5 * e->h * absolute(e->d_mean));
     store(b->d[0], g, e->d[0]);
     store(b->d[1], g, e->d[1]);

@@ -5,12 +5,11 @@
 #include <string.h>
 
 #include "common/simd/double_double.h"
-#include "common/solver/hill/phase/elementary.h"
+#include "common/simd/elementary.h"
 
 #define TERMS          28   /* of a Taylor series; 1.5^28 / 28! is below rounding */
 #define LEAF_REACH     2.25 /* largest |K| h^2 / 4 of it */
 #define FEWEST         6.0  /* radians below which there is no phase to speak of */
-#define MOST           3e6  /* radians of a stretch: what argument reduction is exact for */
 #define CHANGE         0.1  /* largest T / K of a first round that is worth a second */
 #define ROUNDS         7
 #define LOST           64 /* times the last gain, a round may gain less: the series is asymptotic */
@@ -252,6 +251,18 @@ static inline void put_errors(const struct phase_block *s, const struct work *w,
     put(out, PHASE_DRIVE, at, mask, drive);
 }
 
+/* cosh x and sinh x, both over 2^exponent; x >= 0. */
+static inline void hyperbolic(struct two x, vector *sinh, vector *cosh, vector *exponent)
+{
+    vector e;
+    elementary_split_exp(WIDTH, (const double *)&x.high, (const double *)&x.low, (double *)&e,
+                         (double *)exponent);
+    bits power = (bits)(smaller(*exponent, all(500)) + 0x1p52) - (bits)all(0x1p52);
+    vector rest = (vector)((1023 - 2 * power) << 52) / e; /* e^-x over 2^exponent */
+    *cosh = 0.5 * (e + rest);
+    *sinh = 0.5 * (e - rest);
+}
+
 static inline bits by_phase(const struct phase_tables *t, const struct phase_block *s,
                             struct work *w, bits wanted, double target, size_t at,
                             double (*out)[LANES])
@@ -264,12 +275,13 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
         return ~w->failed;
     struct two phi = integrate(t, s, w, psi);
     weigh_integral(t, s, w, psi);
-    bits good = ~w->failed & (w->method <= target) & (phi.high <= MOST), grows = w->sign < 0;
+    bits good = ~w->failed & (w->method <= target) & (phi.high <= ELEMENTARY_ANGLE_MAX), grows = w->sign < 0;
     if (!any(good))
         return good;
     phi.high = choose(good, phi.high, all(1)); /* NaN and the like would be a detour */
     phi.low = choose(good, phi.low, none);
-    sine_cosine(phi, &sine, &cosine);
+    elementary_sin_cos_of_sum(WIDTH, (const double *)&phi.high, (const double *)&phi.low,
+                              (double *)&sine, (double *)&cosine);
     if (any(grows)) {
         hyperbolic(phi, &sinh, &cosh, &exponent);
         sine = choose(grows, sinh, sine);

@@ -1,9 +1,8 @@
 /* The constants of phase/kernel.h. */
 #include "common/solver/hill/phase/kernel.h"
 
+#include "common/simd/exact.h"
 #include <string.h>
-
-#define SPLIT 134217729.0
 
 /* Gauss's weights on [0, 1] from the middle outwards, in two doubles; computed with 100 digits. */
 static const double WEIGHTS[8][2] = {
@@ -48,8 +47,8 @@ void phase_tables_init(struct phase_tables *t, const struct gauss *g)
 {
     for (int i = 0; i < PHASE_NODES; i++) {
         const double *w = WEIGHTS[i < 8 ? 7 - i : i - 8];
-        double c = w[0] * SPLIT, high = c - (c - w[0]);
-        memcpy(t->weight[i], (double[4]){w[0], w[1], high, w[0] - high}, sizeof t->weight[i]);
+        struct sum half = split_bits(w[0]);
+        memcpy(t->weight[i], (double[4]){w[0], w[1], half.high, half.low}, sizeof t->weight[i]);
     }
     for (int i = 0; i < 9; i++) {
         double row[2][PHASE_NODES];

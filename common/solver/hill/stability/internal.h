@@ -29,7 +29,9 @@ struct tracer {
     struct err *err;
 };
 
-/* A search for a root between low and high by steps that must stay between them and shrink. */
+/* A search for a root between low and high by steps that must stay between them and shrink. The
+ * callers drive it, unlike numeric/root.h: they bracket by the number of oscillations instead of a
+ * sign, and stop at the error of the integration. */
 struct hunt {
     double low, high, before; /* before: the last step's length, at first INFINITY */
 };
