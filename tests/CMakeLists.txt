@@ -157,6 +157,7 @@ if(NOT HILLSWEEP_SANITIZE)
     endforeach()
 
     target_link_libraries(general_bench PRIVATE unit_helpers) # for the reference
+    target_link_libraries(backgrounds_bench PRIVATE unit_helpers)
     target_link_libraries(on_way_bench PRIVATE PkgConfig::CMOCKA)
 
     # What the broker costs: simulated workers against the real program.

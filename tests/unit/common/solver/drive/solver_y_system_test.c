@@ -5,8 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/expr/scope.h"
-#include "common/solver/drive/y_system.h"
+#include "tests/unit/common/solver/drive/background_rig.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -14,75 +13,6 @@
 #include <string.h>
 
 #include <cmocka.h>
-
-enum { MOST = 4 };
-
-static const struct system {
-    const char *name;
-    size_t count;
-    const char *names[MOST], *rates[MOST];
-    double start[MOST];
-} systems[] = {
-    {"small", 2, {"y", "dy"}, {"dy", "-sin(y)"}, {0.01, 0}},
-    {"pendulum", 2, {"y", "dy"}, {"dy", "-sin(y)"}, {2, 0}},
-    {"high", 2, {"y", "dy"}, {"dy", "-sin(y)"}, {3.1, 0}},
-    {"forced", 2, {"y", "dy"}, {"dy", "-0.3*dy - y^3 + 0.5*cos(1.7*t)"}, {1, 0}},
-    {"expanding",
-     3,
-     {"phi", "p", "N"},
-     {"p", "-3*sqrt((p^2 + phi^2)/6)*p - phi", "sqrt((p^2 + phi^2)/6)"},
-     {1, 0, 0}},
-    {"kepler",
-     4,
-     {"x", "h", "u", "v"},
-     {"u", "v", "-x/(x^2 + h^2)^1.5", "-h/(x^2 + h^2)^1.5"},
-     {0.4, 0, 0, 2}},
-    {"uneven", 2, {"y", "dy"}, {"dy", "-y - 0.5*max(y, 0)"}, {1, 0}},
-    {"thrown", 2, {"y", "dy"}, {"dy", "0.5 - 2*step(y)"}, {1, 0}},
-};
-
-struct solved {
-    struct y_solution y;
-    struct breaks breaks;
-    struct err err;
-    int rc;
-};
-
-static void solve(const struct system *s, double to, struct solved *out)
-{
-    struct gauss gauss;
-    struct y_system system = {.gauss = &gauss, .to = to, .breaks = &out->breaks};
-    const char *names[1 + MOST] = {"t"};
-    const struct expr_scope scope = {.variables = names, .variable_count = 1 + s->count};
-    memset(out, 0, sizeof *out);
-    gauss_init(&gauss, GAUSS_MAX);
-    breaks_init(&out->breaks, NULL, 0);
-    out->y.count = s->count;
-    for (size_t i = 0; i < s->count; i++) {
-        out->y.names[i] = names[1 + i] = s->names[i];
-        system.start[i] = s->start[i];
-    }
-    for (size_t i = 0; i < s->count; i++)
-        assert_int_equal(expr_compile(s->rates[i], &scope, &system.rates[i], NULL), 0);
-    out->rc = y_system_build(&out->y, &system, &out->err);
-    for (size_t i = 0; i < s->count; i++)
-        expr_destroy(system.rates[i]);
-}
-
-static void solved_fini(struct solved *s)
-{
-    y_solution_fini(&s->y);
-    breaks_fini(&s->breaks);
-}
-
-static const struct system *find_system(const char *name)
-{
-    for (size_t i = 0; i < sizeof systems / sizeof *systems; i++)
-        if (strcmp(systems[i].name, name) == 0)
-            return &systems[i];
-    fail_msg("no system %s", name);
-    return NULL;
-}
 
 static void check_row(const char *name, double t, const double *truth)
 {
@@ -108,7 +38,7 @@ static void check_row(const char *name, double t, const double *truth)
 static void values_are_true(void **state)
 {
     char line[512], name[32];
-    double t, x[MOST];
+    double t, x[STATES_MAX];
     int rows = 0;
     FILE *f = fopen(TRUTH_FOLDER "/background/background.txt", "r");
     (void)state;
@@ -121,6 +51,13 @@ static void values_are_true(void **state)
         }
     fclose(f);
     assert_int_equal(rows, 32);
+}
+
+static void singular_starts_are_solved(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof singular_starts / sizeof *singular_starts; i++)
+        check_row(singular_starts[i].name, 1, singular_starts[i].at_one);
 }
 
 /* y'' = y^2 has a pole at t = sqrt(3/2) B(1/6, 1/2) / 3; -1/y reaches 0 at sqrt(pi/2); friction
@@ -158,6 +95,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_are_true),
+        cmocka_unit_test(singular_starts_are_solved),
         cmocka_unit_test(ends_are_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
