@@ -297,7 +297,8 @@ class Brokers(unittest.TestCase):
             job = broker.submit({str(DRIVEN)!r})
             job.add_done_callback(lambda job: print("callback", flush=True))
             if os.fork() == 0:
-                print(job.exception(), broker.job(1).status["state"], flush=True)
+                state = broker.job(1).status["state"]
+                print(job.exception(), state, flush=True)
                 broker.close()
                 os._exit(0)
             print(os.wait()[1], job.cancel())

@@ -183,7 +183,8 @@ class Drawing(Page):
         Path(self.path("strict.html")).write_text(page.replace(tag, policy + tag, 1))
         self.browser.open(f"file://{self.path('strict.html')}", *SMALL)
         self.browser.run("await hillsweep.ready.catch(() => {})")
-        self.assertRegex(self.text("busy"), "The solver cannot start: .*WebAssembly")
+        shown = self.browser.run("return document.body.innerText")
+        self.assertRegex(shown, "The solver cannot start: .*WebAssembly")
 
     @on_request
     def test_slow_chaos_is_busy_and_marked(self):

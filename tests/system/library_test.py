@@ -5,6 +5,7 @@ as part of another project."""
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import unittest
@@ -101,6 +102,19 @@ class Library(House):
         with open(self.path("build/hillsweep/library/compile_commands.json")) as f:
             for step in json.load(f):
                 self.assertRegex(step["command"], " -ffast-math .* -fno-fast-math ")
+
+    def test_brokers_are_reached_without_the_header_of_zeromq(self):
+        """A build with a compiler alone has the code for brokers, and reads no zmq.h of the system."""
+        self.run_tool("cmake", "-G", "Ninja", "-S", ROOT, "-B", "build", "-DHILLSWEEP_PROGRAMS=OFF",
+                      "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", "-DCMAKE_FIND_ROOT_PATH=/nonexistent",
+                      "-DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY")
+        with open(self.path("build/compile_commands.json")) as f:
+            steps = [step for step in json.load(f) if "/library_broker.dir/" in step["command"]]
+        self.assertIn("broker.c", [os.path.basename(step["file"]) for step in steps])
+        for step in steps:
+            words = shlex.split(step["command"])
+            headers = self.run_tool(*words[:words.index("-o")], "-M", step["file"])
+            self.assertNotRegex(headers, r"\s/usr/(local/)?include/zmq\.h", step["file"])
 
 
 if __name__ == "__main__":

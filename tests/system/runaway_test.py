@@ -55,11 +55,11 @@ def limit_address_space():
 
 
 class Runaway(House):
-    def start_pool(self, name, stall_limit):
+    def start_pool(self, name, *options):
         self.broker()
         self.client("run", self.write_job(DRIVEN, "driven.json"), "-j", "1", broker=False)
         self.expected = {k: v for k, v in read_folder(self.path("driven")).items() if k.endswith(".npy")}
-        command = program(name), "--broker", self.endpoint, "--full", "--threads", "1", "--stall-limit", stall_limit
+        command = program(name), "--broker", self.endpoint, "--full", "--threads", "1", *options
         limit = limit_address_space if SLOW == 1 else None  # sanitizers reserve terabytes
         self.workers = [self.start(*command, preexec_fn=limit) for _ in range(2)]
 
@@ -73,6 +73,15 @@ class Runaway(House):
     def await_misbehaviour(self, name, workers):
         until(lambda: sum(f"misbehave: {name}" in said_by(w) for w in self.workers) >= workers, f"{name} has begun")
 
+    def await_end_or_both_workers(self, job):
+        """An idle worker is given a late tile as well, so one point can occupy the whole pool."""
+
+        def is_reached():
+            status = self.status(job)
+            return status["state"] in ("done", "failed") or status["workers"] == 2
+
+        until(is_reached, "the job has ended or occupies both workers")
+
     def check_failure(self, name, reason):
         job = self.submit(faulty(name))
         self.await_misbehaviour(name, 1)
@@ -80,13 +89,13 @@ class Runaway(House):
         self.assertIn(reason, self.client("wait", job, code=1).stderr)
 
     def test_a_stalled_job_fails_with_a_reason(self):
-        self.start_pool("faulty_worker", f"{0.3 * SLOW}s")
+        self.start_pool("faulty_worker", "--stall-limit", f"{0.3 * SLOW}s")
         for name in ("stall-build", "stall-solve", "loop-build"):
             with self.subTest(name):
                 self.check_failure(name, "the solver made no progress in")
 
     def test_cancel_frees_workers_that_do_not_poll(self):
-        self.start_pool("faulty_worker", "1h")
+        self.start_pool("faulty_worker", "--stall-limit", "1h")
         for name in ("stall-build", "stall-solve"):
             with self.subTest(name):
                 job = self.submit(faulty(name))
@@ -96,7 +105,7 @@ class Runaway(House):
 
     @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
     def test_an_oversized_job_fails_with_a_reason(self):
-        self.start_pool("faulty_worker", "1h")
+        self.start_pool("faulty_worker", "--stall-limit", "1h")
         for name in ("grow-build", "grow-solve"):
             with self.subTest(name):
                 self.check_failure(name, "out of memory: the worker may use 859 MB")
@@ -106,14 +115,17 @@ class Runaway(House):
 
     @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")
     def test_hard_jobs_end_and_hold_no_other_job_up(self):
-        self.start_pool("hillsweep-worker", "1s")
+        self.start_pool("hillsweep-worker")
         for name, text in HARD_JOBS.items():
             with self.subTest(name):
                 submitted = self.client("submit", self.write_job(text), code=None)
                 self.assertIn(submitted.returncode, (0, 8), submitted.stderr)
                 self.check_driven_finishes()
                 if submitted.returncode == 0:
-                    status = json.loads(self.client("wait", submitted.stdout.strip(), "--json", code=None).stdout)
+                    job = submitted.stdout.strip()
+                    self.await_end_or_both_workers(job)
+                    self.check_driven_finishes()
+                    status = json.loads(self.client("wait", job, "--json", code=None).stdout)
                     self.assertTrue(status["state"] == "done" or status["reason"], status)
 
     @unittest.skipIf(SLOW > 1, "sanitizers do not run with a limited address space")

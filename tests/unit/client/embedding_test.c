@@ -24,6 +24,7 @@ enum { STACK_BYTES = 256 << 10, EXAMPLE_STRIDE = 1 };
 #endif
 
 enum { OUTPUTS_MAX = 64, AXES_MAX = 6, ROOM = 4096, POINTS_MAX = 2048 };
+enum { TRAPS = FE_INVALID | FE_DIVBYZERO | FE_OVERFLOW };
 
 /* A job, and a hash of all that the library computes for it. */
 struct trial {
@@ -88,7 +89,7 @@ static void *use_library(void *arg)
     return NULL;
 }
 
-static uint64_t solve_on_small_stack(const char *job)
+static void solve_on_small_stack(const char *job)
 {
     struct trial trial = {.job = job};
     pthread_attr_t attributes;
@@ -100,37 +101,44 @@ static uint64_t solve_on_small_stack(const char *job)
     pthread_join(thread, NULL);
     pthread_attr_destroy(&attributes);
     assert_int_equal(trial.failures, 0);
-    return trial.hash;
+}
+
+static void solve_with_traps(const char *job)
+{
+    struct trial trial = {.job = job};
+    feenableexcept(TRAPS);
+    use_library(&trial);
+    fesetenv(FE_DFL_ENV);
+    assert_int_equal(trial.failures, 0);
 }
 
 static void enter_strange_mode(void)
 {
     fesetround(FE_UPWARD);
-    feenableexcept(FE_INVALID | FE_DIVBYZERO | FE_OVERFLOW);
+    feenableexcept(TRAPS);
 #ifdef __x86_64__
     _mm_setcsr(_mm_getcsr() | 0x8040); /* flush-to-zero and denormals-are-zero */
 #endif
 }
 
-static void check_job(const char *job)
+static void solve_in_strange_mode(const char *job)
 {
-    struct trial trial = {.job = job};
-    uint64_t expected = solve_on_small_stack(job);
+    struct trial usual = {.job = job}, trial = {.job = job};
+    use_library(&usual);
     enter_strange_mode();
     int traps_before = fegetexcept();
     use_library(&trial);
     int rounding = fegetround(), traps = fegetexcept();
     fesetenv(FE_DFL_ENV);
     assert_int_equal(trial.failures, 0);
-    assert_int_equal(trial.hash, expected);
+    assert_int_equal(trial.hash, usual.hash);
     assert_int_equal(rounding, FE_UPWARD);
     assert_int_equal(traps, traps_before);
 }
 
-static void examples_need_little_stack_and_ignore_the_hosts_mode(void **state)
+static void check_examples(void (*check)(const char *job))
 {
     glob_t files;
-    (void)state;
     assert_int_equal(glob(EXAMPLES "/*.json", 0, NULL, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i += EXAMPLE_STRIDE) {
         char job[ROOM] = "";
@@ -138,15 +146,34 @@ static void examples_need_little_stack_and_ignore_the_hosts_mode(void **state)
         assert_non_null(file);
         assert_in_range(fread(job, 1, ROOM - 1, file), 1, ROOM - 2);
         fclose(file);
-        check_job(job);
+        check(job);
     }
     globfree(&files);
+}
+
+static void examples_need_little_stack(void **state)
+{
+    (void)state;
+    check_examples(solve_on_small_stack);
+}
+
+static void examples_raise_no_signal_under_traps(void **state)
+{
+    (void)state;
+    check_examples(solve_with_traps);
+}
+
+static void examples_ignore_the_hosts_mode(void **state)
+{
+    (void)state;
+    check_examples(solve_in_strange_mode);
 }
 
 static void a_subnormal_error_is_kept(void **state)
 {
     (void)state;
-    check_job("{\"z\": {\"ddz\": \"-2*z\", \"t\": 1}, \"output\": {\"F\": \"1.05e-34*z(1)\"}}");
+    solve_in_strange_mode(
+        "{\"z\": {\"ddz\": \"-2*z\", \"t\": 1}, \"output\": {\"F\": \"1.05e-34*z(1)\"}}");
 }
 
 /* A thousand segments of geometrically growing length follow the break. */
@@ -194,7 +221,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(threads_ignore_the_hosts_mode_and_callbacks_keep_it),
         cmocka_unit_test(a_subnormal_error_is_kept),
-        cmocka_unit_test(examples_need_little_stack_and_ignore_the_hosts_mode),
+        cmocka_unit_test(examples_raise_no_signal_under_traps),
+        cmocka_unit_test(examples_ignore_the_hosts_mode),
+        cmocka_unit_test(examples_need_little_stack),
         cmocka_unit_test(deep_subdivisions_need_little_stack),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
