@@ -9,8 +9,7 @@
 struct cutter {
     const struct cost_model *model;
     const double *q, *a;
-    struct leaf *leaves;
-    size_t count;
+    struct buf *leaves; /* struct leaf */
 };
 
 /* The pieces that cutting in a, in q or in both gives; returns their number, 0 when it cannot. */
@@ -74,27 +73,29 @@ static size_t cut_quarters(struct cutter *c, const struct leaf *l, struct leaf o
 static void divide_piece(struct cutter *c, const struct leaf *l, int depth)
 {
     struct leaf pieces[4];
-    size_t n = 0, before = c->count, whole = 0;
-    if (depth < DEPTH && c->count + 4 <= LEAVES_MAX) {
+    size_t n = 0, before = c->leaves->len, whole = 0;
+    if (depth < DEPTH) {
         n = best_halves(c, l, pieces);
         n = n > 0 ? n : cut_quarters(c, l, pieces);
     }
     for (size_t k = 0; k < n; k++)
         divide_piece(c, &pieces[k], depth + 1);
-    for (size_t k = before; k < c->count; k++)
-        whole += c->leaves[k].form != LEAF_POINTS;
+    const struct leaf *leaf = (const void *)c->leaves->data;
+    for (size_t k = before / sizeof *leaf; k < c->leaves->len / sizeof *leaf; k++)
+        whole += leaf[k].form != LEAF_POINTS;
     if (n == 0 || whole == 0) {
-        c->count = before;
-        c->leaves[c->count++] = *l;
+        c->leaves->len = before;
+        buf_add(c->leaves, l, sizeof *l);
     }
 }
 
 size_t plan_root(const struct cost_model *model, const struct leaf *root, const double *q,
-                 const double *a, struct leaf leaves[LEAVES_MAX])
+                 const double *a, struct buf *leaves)
 {
     struct cutter c = {.model = model, .q = q, .a = a, .leaves = leaves};
     struct leaf piece = *root;
     cost_model_choose(model, &piece);
+    buf_clear(leaves);
     divide_piece(&c, &piece, 0);
-    return c.count;
+    return leaves->len / sizeof piece;
 }

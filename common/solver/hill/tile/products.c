@@ -31,7 +31,7 @@ struct products {
     /* [stretch][entry][row][NODE_STRIDE]; then the norms of the matrix and of the force */
     double *value;
     size_t value_cap;
-    double *product, *work;
+    double *product;
     double *no_constant;   /* by probe */
     struct fitted *fitted; /* [stretch] */
 };
@@ -59,7 +59,6 @@ struct products *products_create(const struct ivp *ivp, const struct kernel *ker
     p->record_count = ivp->outputs.record_count;
     p->tolerance = ivp->tolerance;
     p->product = lanes_array(FORCED * LANES);
-    p->work = lanes_array(TILE_NODES_WORK);
     p->no_constant = mem_alloc(ivp->outputs.probe_count + 1, sizeof(double));
     p->parts.chebyshev = 1;
     p->parts.part = mem_alloc(LEAF_STRETCHES_MAX, sizeof *p->parts.part);
@@ -93,7 +92,6 @@ void products_destroy(struct products *p)
     mem_free(p->force.size);
     mem_free(p->value);
     mem_free(p->product);
-    mem_free(p->work);
     mem_free(p->no_constant);
     mem_free(p->fitted);
     mem_free(p);
@@ -169,7 +167,7 @@ static int solve_nodes(struct products *p, struct tile_nodes *nodes)
 }
 
 /* The values at the nodes are no longer needed then: their room takes the coefficients. */
-static void fit_stretch(struct products *p, const struct tile_nodes *nodes, size_t s)
+static void fit_stretch(struct products *p, const struct tile_nodes *nodes, size_t s, double *work)
 {
     struct fitted *f = &p->fitted[s];
     f->least = p->tolerance * tile_nodes_quantile(nodes, entry_of(p, s, p->entries), FEW);
@@ -179,7 +177,7 @@ static void fit_stretch(struct products *p, const struct tile_nodes *nodes, size
     for (size_t e = 0; e < p->entries; e++) {
         double *value = entry_of(p, s, e);
         struct fit *fit = &f->fit[e];
-        tile_nodes_fit(nodes, value, DROP * (e < MATRIX ? f->least : f->least_force), p->work, fit);
+        tile_nodes_fit(nodes, value, DROP * (e < MATRIX ? f->least : f->least_force), work, fit);
         f->off[e] = tile_nodes_off(nodes, fit, value);
         f->noise[e] = fit_noise(fit);
         memcpy(value, fit->coef, (size_t)(fit->na + 1) * (size_t)(fit->nq + 1) * sizeof *fit->coef);
@@ -277,7 +275,7 @@ static void lay_stretches(struct products *p, const struct leaf *leaf)
     }
 }
 
-int products_fit(struct products *p, struct tile_nodes *nodes)
+int products_fit(struct products *p, struct tile_nodes *nodes, double *work)
 {
     const struct leaf *leaf = nodes->leaf;
     struct parts *parts = &p->parts;
@@ -300,7 +298,7 @@ int products_fit(struct products *p, struct tile_nodes *nodes)
     if (solve_nodes(p, nodes) != 0)
         return -1;
     for (size_t s = 0; s < leaf->stretches; s++)
-        fit_stretch(p, nodes, s);
+        fit_stretch(p, nodes, s, work);
     double ratio = balance(p);
     parts->omega = p->fine->omega * ratio;
     parts->rate = p->fine->rate;

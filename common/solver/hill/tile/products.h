@@ -15,8 +15,8 @@ struct products *products_create(const struct ivp *ivp, const struct kernel *ker
                                  struct node_values *node_values);
 void products_destroy(struct products *p);
 
-/* Solves the nodes and fits. -1: the check failed. */
-int products_fit(struct products *p, struct tile_nodes *nodes);
+/* Solves the nodes and fits; `work` has TILE_NODES_WORK doubles. -1: the check failed. */
+int products_fit(struct products *p, struct tile_nodes *nodes, double *work);
 
 /* Turns the margin of the node values to a row. */
 void products_row(struct products *p, double q);

@@ -15,7 +15,7 @@ struct tile {
     struct products *products;
     double *work;  /* TILE_NODES_WORK */
     size_t q0, a0; /* where the tile at hand begins */
-    struct leaf *leaves;
+    struct buf leaves;         /* struct leaf */
     size_t leaf_count;         /* 0 before the first tile */
     const struct leaf *fitted; /* NULL: none of them yet */
     struct leaf leaf;          /* as it was fitted */
@@ -33,7 +33,6 @@ struct tile *tile_create(const struct ivp *ivp, const struct cost_model *cost_mo
         surface_create(&ivp->outputs, kernel->leaf, &t->node_values.margin, ivp->tolerance);
     t->products = products_create(ivp, kernel, &t->node_values);
     t->work = lanes_array(TILE_NODES_WORK);
-    t->leaves = mem_alloc(LEAVES_MAX, sizeof *t->leaves);
     return t;
 }
 
@@ -46,7 +45,7 @@ void tile_destroy(struct tile *t)
     node_values_fini(&t->node_values);
     tile_nodes_fini(&t->nodes);
     mem_free(t->work);
-    mem_free(t->leaves);
+    buf_fini(&t->leaves);
     mem_free(t);
 }
 
@@ -55,11 +54,11 @@ const struct leaf *tile_at(struct tile *t, const struct leaf *root, size_t *coun
     if (t->leaf_count == 0 || t->q0 != root->q0 || t->a0 != root->a0) {
         t->q0 = root->q0;
         t->a0 = root->a0;
-        t->leaf_count = plan_root(t->cost_model, root, t->ivp->q, t->ivp->a, t->leaves);
+        t->leaf_count = plan_root(t->cost_model, root, t->ivp->q, t->ivp->a, &t->leaves);
         t->fitted = NULL;
     }
     *count = t->leaf_count;
-    return t->leaves;
+    return (const void *)t->leaves.data;
 }
 
 static int fit(struct tile *t)
@@ -67,7 +66,7 @@ static int fit(struct tile *t)
     tile_nodes_lay(&t->nodes, &t->leaf);
     return t->leaf.form == LEAF_SURFACE
                ? surface_fit(t->surface, &t->node_values, &t->nodes, t->work)
-               : products_fit(t->products, &t->nodes);
+               : products_fit(t->products, &t->nodes, t->work);
 }
 
 /* Growth that the plan did not see makes a fit too rough: shorter stretches see less of it. -1 when

@@ -261,14 +261,15 @@ static void count_leaves(double span, size_t forms[3])
     struct solver_job j;
     rich(&j, 1e-12, span);
     job_create(&j);
-    struct leaf tile, *leaves = calloc(LEAVES_MAX, sizeof *leaves);
+    struct leaf tile;
+    struct buf leaves = {0};
     unsigned char *seen = calloc(150 * 300, 1);
     for (size_t a = 0; a < 300; a = tile.a1) {
         const struct hill *h = j.sweep->shared;
         tile = hill_find_tile(h->ivp, 0, a);
-        size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, leaves);
+        size_t n = plan_root(h->cost_model, &tile, h->ivp->q, h->ivp->a, &leaves);
         for (size_t k = 0; k < n; k++) {
-            const struct leaf *l = &leaves[k];
+            const struct leaf *l = (const struct leaf *)(const void *)leaves.data + k;
             forms[l->form]++;
             assert_true(l->q_low == j.q[l->q0] && l->q_high == j.q[l->q1 - 1]);
             assert_true(l->a_low == j.a[l->a0] && l->a_high == j.a[l->a1 - 1]);
@@ -280,7 +281,7 @@ static void count_leaves(double span, size_t forms[3])
     for (size_t i = 0; i < 150 * 300; i++)
         assert_int_equal(seen[i], 1);
     free(seen);
-    free(leaves);
+    buf_fini(&leaves);
     job_fini(&j);
 }
 
