@@ -3,7 +3,7 @@
 file(GLOB_RECURSE SOLVER_SOURCES CONFIGURE_DEPENDS *.c)
 add_library(solver STATIC ${SOLVER_SOURCES})
 target_link_libraries(solver PUBLIC house leaf m)
-set_source_files_properties(drive/gauss.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
+set_source_files_properties(drive/gauss.c drive/legendre_kernel.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
 # Nobody looks at errno: sqrt is one instruction.
 set_source_files_properties(taylor/ode_work.c taylor/points.c taylor/shares.c taylor/slides.c taylor/switches.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c
     hill/phase/coefficients.c hill/phase/coefficients_kernel.c hill/phase/kernel.c hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/extrema/conditions.c hill/extrema/extremes.c hill/extrema/kernel.c hill/extrema/places.c hill/extrema/work.c
@@ -18,4 +18,4 @@ set_property(SOURCE taylor/tape_kernel.c taylor/tape_narrow.c APPEND PROPERTY CO
 isa_variants(solver ${SYSTEM_KERNELS}
              taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c
-             floquet/kernel.c)
+             drive/legendre_kernel.c floquet/kernel.c)

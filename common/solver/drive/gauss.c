@@ -3,6 +3,7 @@
  * conditioned; the Lagrange polynomials are l_j = b_j sum_k (2k+1) P_k(x_j) P_k. */
 #include "common/solver/drive/gauss.h"
 
+#include "common/solver/drive/legendre_kernel.h"
 #include <math.h>
 #include <stddef.h>
 
@@ -91,21 +92,7 @@ double legendre_eval(const double *coef, int n, double x)
 
 void legendre_eval_batch(const double *coef, int n, size_t count, const double *x, double *out)
 {
-    enum { SIDE_BY_SIDE = 16 };
-    for (size_t from = 0; from < count; from += SIDE_BY_SIDE) {
-        double at[SIDE_BY_SIDE] = {0}, b1[SIDE_BY_SIDE] = {0}, b2[SIDE_BY_SIDE] = {0};
-        size_t m = count - from < SIDE_BY_SIDE ? count - from : SIDE_BY_SIDE;
-        for (size_t i = 0; i < m; i++)
-            at[i] = x[from + i];
-        for (int k = n - 1; k >= 0; k--)
-            for (int i = 0; i < SIDE_BY_SIDE; i++) {
-                double b0 = coef[k] + LEGENDRE_RISE[k] * at[i] * b1[i] - LEGENDRE_FALL[k] * b2[i];
-                b2[i] = b1[i];
-                b1[i] = b0;
-            }
-        for (size_t i = 0; i < m; i++)
-            out[from + i] = b1[i];
-    }
+    legendre_kernel_for(isa_default())->evaluate(coef, n, count, x, out);
 }
 
 int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
