@@ -108,9 +108,11 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
         return value  # a shortcut for long tables
     if depth > _DEPTH_MAX:
         raise job_error(path, f"lists and dictionaries are nested more than {_DEPTH_MAX} deep")
-    if isinstance(value, Mapping):
+    if isinstance(value, (dict, Mapping)):  # the abstract class alone is slow
         prefix = f"{path}." if path else ""
         return {str(key): to_json(f"{prefix}{key}", x, depth + 1) for key, x in value.items()}
+    if type(value) is list:
+        return [to_json(f"{path}[{i}]", x, depth + 1) for i, x in enumerate(value)]
     if isinstance(value, os.PathLike):
         return os.fsdecode(value)
     if is_symbolic(value):

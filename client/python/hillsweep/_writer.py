@@ -94,6 +94,8 @@ class Writer(abc.ABC):
 
     def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
+        if not given:
+            return
         used = self._find_used()
         converted: dict[str, Any] = {}
         while names := sorted(used & (given.keys() - converted.keys())):
