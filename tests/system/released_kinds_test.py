@@ -7,6 +7,7 @@ import unittest
 
 from house import SLOW, House, read_folder, said_by
 from kinds import ARCHIVES, assert_same_results, read_arrays, unpack
+from peer import REFUSED, Peer
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
 
@@ -74,6 +75,27 @@ class Kinds(House):
         self.assertTrue(ARCHIVES)
         for archive in ARCHIVES:
             self.check_data(*unpack(archive, self.folder))
+
+    def test_a_damaged_tile_is_recomputed_within_its_errors(self):
+        """The new bits of that tile are reported once, and the other tiles keep theirs."""
+        run = unpack(next(a for a in ARCHIVES if a.name == "kinds-0.2.0.tar.xz"), self.folder)[0] / "runs/phase"
+        before, data = read_arrays(run), bytearray((run / "F.npy").read_bytes())
+        data[-1] ^= 1
+        (run / "F.npy").write_bytes(data)
+        report = json.loads(self.client("verify", str(run), "--json", code=1, broker=False).stdout)
+        self.assertEqual([report[f"tiles_{what}"] for what in ("damaged", "repaired", "differ")], [1, 1, 1])
+        after = read_arrays(run)
+        assert_same_results(before, after)
+        self.assertEqual(after["F"][:-2].tobytes(), before["F"][:-2].tobytes())
+        self.assert_undamaged(str(run), broker=False)
+
+    def test_a_released_worker_is_refused(self):
+        """Spot checks therefore never compare two versions."""
+        self.broker()
+        old = Peer(self.endpoint)
+        self.addCleanup(old.close)
+        old.hello("0.2.0")
+        self.assertIn(b"the worker is 0.2.0", old.receive(kinds=(REFUSED,))[2])
 
 
 if __name__ == "__main__":

@@ -279,6 +279,25 @@ static void test_bits_that_vary_are_not_compared(void **state)
     assert_int_equal(w->workers[1].held_count, 0);
 }
 
+/* An upgrade restarts the broker, and may change the last bits of results. */
+static void test_tiles_from_before_a_restart_are_not_compared(void **state)
+{
+    struct world *w = *state;
+    w->verify_one_in = 1;
+    world_restart(w);
+    uint32_t job = world_job(w, 1, 1, 0);
+    world_hello(w, 0);
+    world_store(w, 0);
+    world_solve(w, 0, 0);
+    world_store(w, 9);
+    world_kill(w, 0);
+    w->jobs[job - 1].state = JOB_RUNNING;
+    world_restart(w);
+    world_hello(w, 1);
+    world_hello(w, 2);
+    assert_int_equal(w->workers[1].held_count + w->workers[2].held_count, 0);
+}
+
 static void beat_on(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 100) {
@@ -589,6 +608,7 @@ int main(void)
         SCENARIO(test_a_machine_that_fails_the_self_test_is_set_aside),
         SCENARIO(test_what_is_the_same_elsewhere_is_well),
         SCENARIO(test_bits_that_vary_are_not_compared),
+        SCENARIO(test_tiles_from_before_a_restart_are_not_compared),
         SCENARIO(test_who_compares_a_tile_does_not_hold_it),
         SCENARIO(test_a_third_machine_sets_the_second_aside),
         SCENARIO(test_a_third_machine_sets_the_first_aside_and_its_tile_is_computed_anew),
