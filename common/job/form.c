@@ -33,8 +33,9 @@ static node_id axis_node(struct expr_graph *g, int axis)
 /* z'' as a node of a literal graph. */
 struct equation {
     struct expr_graph graph;
-    node_id root; /* NODE_NONE: the equation is not to be separated */
-    bool has_w;   /* w is written out in it */
+    node_id root;                 /* NODE_NONE: the equation is not to be separated */
+    bool has_w;                   /* w is written out in it */
+    bool isolates_w, may_shift_w; /* see isolate_w */
 };
 
 struct choice {
@@ -62,6 +63,7 @@ struct group {
 struct groups {
     struct group neither, axis[2];
     node_id damping;
+    double w_offset, w_offset_error; /* as in struct job_form */
 };
 
 static node_id negate(struct expr_graph *g, node_id x)
@@ -101,7 +103,7 @@ static bool find_groups(struct expr_graph *g, node_id root, const int inner[2], 
     variables.dz = variable_node(g, VARIABLE_DZ);
     for (size_t i = 0; i < 2; i++)
         variables.parameter[i] = axis_node(g, inner[i]);
-    *out = (struct groups){empty, {empty, empty}, NODE_NONE};
+    *out = (struct groups){empty, {empty, empty}, .damping = NODE_NONE};
     bool fits = separation_find(g, root, &variables, &sum);
     for (size_t i = 0; fits && i < sum.count; i++)
         fits = add_product(g, &sum.term[i], out);
@@ -129,6 +131,89 @@ static bool is_w(const struct expr_graph *g, node_id root)
 static bool has_exact_w(const struct job *job)
 {
     return job->formulas->w != NULL && job->interpolation == JOB_EXACT;
+}
+
+/* A coefficient as slope * w + rest. Absent nodes are NODE_NONE. */
+struct affine {
+    node_id slope, rest;
+};
+
+static bool depends_on_time(const struct expr_graph *g, node_id root)
+{
+    bool *is_used = node_reachable(g, &root, 1), depends = false;
+    for (size_t n = 0; n < g->count; n++)
+        depends |= is_used[n] && g->node[n].op == NODE_PARAMETER &&
+                   (g->node[n].index < VARIABLE_AXIS || g->node[n].index >= VARIABLE_Z);
+    mem_free(is_used);
+    return depends;
+}
+
+/* Returns false unless the coefficient is affine in w, with a slope that is constant in time. */
+static bool split_at_w(struct expr_graph *g, node_id coefficient, struct affine *out)
+{
+    const struct separated_variables variables = {
+        variable_node(g, VARIABLE_W), NODE_NONE, {NODE_NONE, NODE_NONE}};
+    struct separation sum = {.count = 0};
+    *out = (struct affine){NODE_NONE, NODE_NONE};
+    if (coefficient != NODE_NONE &&
+        !(formula_fits(g, coefficient) && separation_find(g, coefficient, &variables, &sum)))
+        return false;
+    for (size_t i = 0; i < sum.count; i++)
+        *(sum.term[i].kind == PRODUCT_Z ? &out->slope : &out->rest) = sum.term[i].time;
+    return !depends_on_time(g, out->slope);
+}
+
+static bool is_nonzero_number(const struct expr_graph *g, node_id n)
+{
+    return g->node[n].op == NODE_CONSTANT && isnormal(g->node[n].value);
+}
+
+/* Rewrites p (slope w + rest) as (p slope) (w + offset), and the group's force to match. */
+static bool absorb_slope(struct expr_graph *g, struct group *q, struct affine x, struct groups *all)
+{
+    if ((q->force != NODE_NONE || x.rest != NODE_NONE) && !is_nonzero_number(g, x.slope))
+        return false;
+    q->parameter = node_mul(g, q->parameter, x.slope);
+    q->force = q->force != NODE_NONE ? node_div(g, q->force, x.slope) : NODE_NONE;
+    if (x.rest == NODE_NONE)
+        return true;
+    node_id offset = node_div(g, x.rest, x.slope);
+    all->w_offset = g->node[offset].value;
+    all->w_offset_error = g->node[offset].rounding;
+    return g->node[offset].op == NODE_CONSTANT && isfinite(all->w_offset);
+}
+
+/* Returns the group whose parameter multiplies w, else one without terms, else -1. */
+static int find_group_of_w(const struct groups *all, const struct affine axis[2])
+{
+    if (axis[0].slope != NODE_NONE || axis[1].slope != NODE_NONE)
+        return axis[0].slope == NODE_NONE ? 1 : axis[1].slope == NODE_NONE ? 0 : -1;
+    return all->axis[0].parameter == NODE_NONE ? 0 : all->axis[1].parameter == NODE_NONE ? 1 : -1;
+}
+
+/* An interpolated w is not a formula, so it can appear only as the term q w. Moves all its factors
+ * into the parameter q. Returns false if that is impossible. */
+static bool isolate_w(struct expr_graph *g, bool may_shift, struct groups *all)
+{
+    struct affine fixed, axis[2];
+    if (!split_at_w(g, all->neither.coefficient, &fixed) ||
+        !split_at_w(g, all->axis[0].coefficient, &axis[0]) ||
+        !split_at_w(g, all->axis[1].coefficient, &axis[1]))
+        return false;
+    int i = find_group_of_w(all, axis);
+    if (fixed.slope == NODE_NONE && (i < 0 || axis[i].slope == NODE_NONE))
+        return true; /* the caller finds any w that remains */
+    if (i < 0)
+        return false;
+    struct group *q = &all->axis[i];
+    if (axis[i].slope != NODE_NONE && !is_w(g, q->coefficient) && !absorb_slope(g, q, axis[i], all))
+        return false;
+    q->coefficient = variable_node(g, VARIABLE_W);
+    if (fixed.slope == NODE_NONE)
+        return may_shift || axis[i].rest == NODE_NONE;
+    q->parameter = q->parameter != NODE_NONE ? node_add(g, q->parameter, fixed.slope) : fixed.slope;
+    all->neither.coefficient = fixed.rest;
+    return q->force == NODE_NONE && axis[i].rest == NODE_NONE;
 }
 
 /* Whether the first axis is to be a. That parameter is solved best with a constant coefficient, and
@@ -187,6 +272,8 @@ static bool extract_form(const struct job *job, struct expr_graph *g, const stru
     }
     f->keeps_w = is_w(g, q->coefficient);
     f->uses_w = uses_w(f);
+    f->w_offset = all->w_offset;
+    f->w_offset_error = all->w_offset_error;
     return fits && (!f->uses_w || has_exact_w(job));
 }
 
@@ -196,8 +283,9 @@ static bool fit_axes(const struct job *job, const struct equation *equation, con
     struct expr_graph g;
     struct groups groups;
     expr_graph_copy(&g, &equation->graph);
-    bool fits =
-        find_groups(&g, equation->root, inner, &groups) && extract_form(job, &g, &groups, inner, c);
+    bool fits = find_groups(&g, equation->root, inner, &groups) &&
+                (!equation->isolates_w || isolate_w(&g, equation->may_shift_w, &groups)) &&
+                extract_form(job, &g, &groups, inner, c);
     expr_graph_fini(&g);
     return fits;
 }
@@ -291,8 +379,34 @@ static bool is_separated(const struct equation *e, bool is_new)
     return (is_new || has_accurate_constants(e)) && formula_fits(&e->graph, e->root);
 }
 
+/* Only a derived job owns a table that nobody else sees, unless an output does. */
+static bool may_shift_w(const struct job *job)
+{
+    bool may_shift = job->is_derived;
+    for (size_t i = 0; may_shift && i < job->output_count; i++)
+        may_shift = !formula_uses(job->formulas->output[i], VARIABLE_W);
+    return may_shift;
+}
+
+/* The drive table that a broker has stored for an unfinished job has the curves of the form that an
+ * earlier release chose, without isolate_w. A job that had no form has the curve w alone. */
+static struct choice find_with_table(const struct job *job, struct equation *e, bool needs_form)
+{
+    struct choice c = job->is_derived ? (struct choice){.points = 0} : find_best(job, e);
+    if (c.form != NULL)
+        return c;
+    e->isolates_w = true;
+    e->may_shift_w = may_shift_w(job);
+    c = find_best(job, e);
+    const struct job_form *f = c.form;
+    if (f == NULL || job->is_derived || needs_form || !(f->u || f->v || f->damping || f->is_forced))
+        return c;
+    choice_fini(&c);
+    return (struct choice){.points = 0};
+}
+
 /* w is first taken as a function of time. Then it is written out, so that its axes may be inner. */
-static struct choice find_linear(const struct job *job)
+static struct choice find_linear(const struct job *job, bool needs_form)
 {
     const struct job_formulas *f = job->formulas;
     struct equation e = {.graph = {.is_literal = true}};
@@ -304,7 +418,7 @@ static struct choice find_linear(const struct job *job)
     bool is_new =
         job->is_derived || (f->ddz != NULL && job_has_period(job) && !has_accurate_constants(&e));
     if (is_separated(&e, is_new))
-        best = find_best(job, &e);
+        best = has_exact_w(job) ? find_best(job, &e) : find_with_table(job, &e, needs_form);
     if (has_exact_w(job)) {
         node_id from = variable_node(&e.graph, VARIABLE_W), to = formula_insert(&e.graph, f->w);
         node_substitute(&e.graph, &e.root, 1, &from, &to, 1, &e.root);
@@ -356,13 +470,14 @@ static bool uses_background(const struct formula *ddz)
 static struct choice choose_axes(struct job *job, bool needs_form)
 {
     const struct formula *ddz = job->formulas->ddz;
-    struct choice linear = find_linear(job);
+    needs_form = ddz != NULL && (needs_form || uses_background(ddz));
+    struct choice linear = find_linear(job, needs_form);
     struct choice other =
         ddz != NULL ? find_best(job, &(struct equation){.root = NODE_NONE}) : take_hill(job);
     job->linear = linear.form != NULL && !linear.form->is_forced;
-    bool takes_linear = linear.form != NULL && (ddz == NULL || needs_form || uses_background(ddz) ||
-                                                count_inner(&other) <= count_inner(&linear) ||
-                                                is_worth_slices(job, linear.points));
+    bool takes_linear = linear.form != NULL &&
+                        (ddz == NULL || needs_form || count_inner(&other) <= count_inner(&linear) ||
+                         is_worth_slices(job, linear.points));
     choice_fini(takes_linear ? &other : &linear);
     return takes_linear ? linear : other;
 }

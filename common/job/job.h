@@ -102,6 +102,7 @@ struct job_form {
     bool is_forced;                      /* there is one */
     bool keeps_w;                        /* w is the job's own */
     bool uses_w;                         /* the job's w appears in another way */
+    double w_offset, w_offset_error; /* of a derived job: what its table has yet to be raised by */
 };
 
 /* A number in y, w or z that depends on an axis: its place ("w.period", "z.t[1]") and text. */

@@ -202,6 +202,25 @@ static void write_drive(struct writer *w)
     job->w_to = table->breakpoint[table->pieces];
 }
 
+/* Raises the table by the offset that Hill's form needs, and subtracts it again in the equation. */
+static void shift_drive(struct job *job)
+{
+    struct job_form *form = job->form;
+    struct expr_graph g = {.is_literal = true};
+    for (size_t i = 0; i < job->table_count; i++) {
+        job->table_w[i] += form->w_offset;
+        job->table_error[i] += form->w_offset_error + DBL_EPSILON * fabs(job->table_w[i]);
+    }
+    node_id ddz = formula_insert(&g, job->formulas->ddz);
+    node_id raised = node_variable(&g, NODE_PARAMETER, VARIABLE_W);
+    node_id original = node_sub(&g, raised, node_constant(&g, form->w_offset));
+    node_substitute(&g, &ddz, 1, &raised, &original, 1, &ddz);
+    formula_destroy(job->formulas->ddz);
+    job->formulas->ddz = formula_create(&g, ddz);
+    expr_graph_fini(&g);
+    form->w_offset = form->w_offset_error = 0;
+}
+
 static void write_outputs(struct writer *w)
 {
     struct job *job = w->job;
@@ -268,6 +287,8 @@ static bool complete_job(struct writer *w, const struct job *from, const char **
         *why_not = "the equation is nonlinear, or its axes do not enter as in Hill's equation";
         return false;
     }
+    if (job->form->w_offset != 0)
+        shift_drive(job);
     job_formulas_name_slots(job);
     bool may_be_forced = !is_complex && !job->finds_period; /* it would count for the period */
     if (!(may_be_forced || job->linear) || !settle_numbers(job) || job->series != from->series)

@@ -58,6 +58,19 @@ class Text(unittest.TestCase):
                 chart = hs.solve("x' = W(t)", start={"x": 0}, t=3, output="x(3)", **given)
                 assert_allclose(chart["F"], np.sin(3), atol=1e-3)
 
+    def test_rotation_number_of_a_table_in_any_spelling(self):
+        t = np.linspace(0, np.pi, 41)
+        w = np.cos(2 * t)
+        axes = {"q": [0.2, 0.7], "a": [0.5, 2.5, 6], "output": "nu"}
+        wanted = hs.solve("x'' + (a + q*W(t))*x = 0", W=(t, -2 * w), period="pi", **axes)["nu"]
+        for terms, values in ("a - 2*q*W(t)", w), ("a + q*(3 - W(t))/2", 4 * w + 3):
+            chart = hs.solve(f"x'' + ({terms})*x = 0", W=(t, values), period="pi", **axes)
+            assert_allclose(chart["nu"], wanted, atol=1e-9)
+        chart = hs.solve(ddz="-(a - 2*q*w)*z", w=(t, w), period="pi", **axes)
+        assert_allclose(chart["nu"], wanted, atol=1e-9)
+        chart = hs.solve("x'' = (0.4*W(t) - 2.5)*x", W=(t, w), period="pi", output="nu")
+        assert_allclose(chart["nu"], wanted[0, 1], atol=1e-9)
+
     def test_complex_numbers(self):
         chart = hs.solve("c' = rate*c", start={"c": 2j}, rate=-1j, t=1, output="re(c(1))")
         assert_allclose(chart["F"], 2 * np.sin(1))

@@ -70,9 +70,11 @@ static int check_observables(const struct model *m, struct err *err)
     for (size_t i = 0; i < m->observable_count; i++) {
         if (is_computed(&all, &m->observable[i]))
             continue;
-        err_set(err, ERR_JOB_REFUSED,
-                "\"nu\" requires one real, linear second-order equation, and cannot be combined "
-                "with events, sections, multipliers, lyapunov or diff");
+        err_set(
+            err, ERR_JOB_REFUSED,
+            "\"nu\" requires one real, linear second-order equation, with at most one table W(t) "
+            "as a term of its coefficient; it cannot be combined with events, sections, "
+            "multipliers, lyapunov or diff");
         return err_hint(err, "use quasienergy[k], or ask for nu in a job of its own");
     }
     return 0;

@@ -126,6 +126,29 @@ static void test_hill_equation_is_recognised_in_any_form(void **state)
     expect_way(jobs, PLAN_SLICES, true);
 }
 
+#define TABLE            "`table`: {`t`: [0, 2, 5, 7, 10], `w`: [0, 1, -1, 0.5, 0]}"
+#define TABULATED(terms) "`equations`: `" terms " = 0`, `data`: {`W`: {" TABLE "}}, " START
+#define SCAN             "`grid`: {`a`: {`from`: 0.1, `to`: 7, `count`: 9000}}"
+
+static void test_a_table_may_have_factors_and_offsets(void **state)
+{
+    static const char *const jobs[] = {
+        TABULATED("x'' + (a - q*W(t))*x") VALUE CHART,
+        TABULATED("x'' + (a - 2*q*W(t))*x") VALUE CHART,
+        TABULATED("3*x'' + 0.1*x' + a*x + x*W(t)*q/7") VALUE CHART,
+        TABULATED("x'' + (a + q*(1 - 0.3*W(t)))*x") VALUE CHART,
+        TABULATED("x'' + (a + (q - 1)*W(t)/2 + cos(t))*x") VALUE CHART,
+        TABULATED("x'' + (q + a^2*(W(t) + 2)/9)*x") VALUE CHART,
+        TABULATED("x'' + (a - 2*q*W(t))*x - q*sin(t)") VALUE CHART,
+        TABULATED("x'' + (a - 0.4*W(t))*x") VALUE SCAN,
+        TABULATED("x'' + a*(1 + 1e-6*W(t))*x") VALUE SCAN,
+        "`w`: {" TABLE "}, `z`: {`ddz`: `-(a - 2*q*w)*z`, `start`: [1, 0], `t`: 10}, "
+        "`output`: {`F`: `z(10)`}, " CHART,
+        NULL};
+    (void)state;
+    expect_way(jobs, PLAN_SLICES, true);
+}
+
 static void test_other_equations_are_not_taken_for_it(void **state)
 {
     static const char *const jobs[] = {
@@ -136,6 +159,8 @@ static void test_other_equations_are_not_taken_for_it(void **state)
         "`t`: 10, " VALUE CHART,
         MATHIEU START VALUE "`events`: {`wall`: {`when`: `x < 0`, `set`: {`x'`: `-x'`}}}, " CHART,
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: [20, 10], " VALUE CHART,
+        TABULATED("x'' + (a + q*t*W(t))*x") VALUE CHART,
+        TABULATED("x'' + (a + q*W(t)^2)*x") VALUE CHART,
         NULL};
     (void)state;
     expect_way(jobs, PLAN_MODEL, false);
@@ -166,6 +191,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_hill_equation_is_recognised_in_any_form),
+        cmocka_unit_test(test_a_table_may_have_factors_and_offsets),
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
     };
