@@ -18,7 +18,7 @@ struct damage {
 };
 
 struct mended {
-    char file[48];
+    char file[48], kept_as[64];
     uint32_t count;
 };
 
@@ -135,7 +135,7 @@ static void add_damage(struct verification *v, const struct storage_event *e)
     v->damage[at] = (struct damage){e->tile, e->crc, WAITING};
 }
 
-static void add_mended(struct verification *v, const char *file)
+static void add_mended(struct verification *v, const char *file, const char *kept_as)
 {
     size_t i = 0;
     while (i < v->mended_count && strcmp(v->mended[i].file, file) != 0)
@@ -144,6 +144,7 @@ static void add_mended(struct verification *v, const char *file)
         return;
     if (i == v->mended_count)
         snprintf(v->mended[v->mended_count++].file, sizeof v->mended[i].file, "%.47s", file);
+    snprintf(v->mended[i].kept_as, sizeof v->mended[i].kept_as, "%.63s", kept_as);
     v->mended[i].count++;
 }
 
@@ -165,7 +166,7 @@ static void take_event(struct verification *v, const struct storage_event *e)
         add_damage(v, e);
         break;
     case STORAGE_MENDED:
-        add_mended(v, e->err.text);
+        add_mended(v, e->err.text, e->err.hint);
         break;
     case STORAGE_CHECKED:
     case STORAGE_VERIFIED:
@@ -219,6 +220,8 @@ cJSON *verification_report(struct verification *v, uint32_t tiles, bool over)
         cJSON *m = message_add_object(mended);
         message_put_string(m, "file", v->mended[i].file);
         message_put_integer(m, "count", v->mended[i].count);
+        if (*v->mended[i].kept_as)
+            message_put_string(m, "kept_as", v->mended[i].kept_as);
     }
     message_put_string(o, "reason", v->err.text);
     return o;

@@ -155,6 +155,11 @@ static void format_drive(const void *table, size_t bytes, struct buf *out)
 
 /* --- writing --------------------------------------------------------------------------------- */
 
+static void log_renamed(const char *backup)
+{
+    log_warnx("an existing file had the name of a result file, and was renamed to %s", backup);
+}
+
 static int slot_missing(struct result_folder *f, const char *path, const char *what,
                         struct err *err)
 {
@@ -179,6 +184,17 @@ static int open_slot(const struct result_folder *f, unsigned slot, int flags, ch
     return fd;
 }
 
+/* Damage on a disk changes the header of an array or its size, but not both. */
+static bool is_replaced(const struct result_folder *f, unsigned slot, int fd, uint64_t size)
+{
+    char right[NPY_HEAD_BYTES], there[NPY_HEAD_BYTES];
+    if (size <= folder_slot_bytes(f->job, slot))
+        return false;
+    size_t bytes = folder_format_head(f->job, slot, right);
+    return disk_get(f->disk, fd, there, bytes, 0) == (ssize_t)bytes &&
+           memcmp(there, right, bytes) != 0;
+}
+
 /* Returns the descriptor of a slot, opened if need be; -1 with err (f->lost when the file is
  * missing). */
 static int get_slot(struct result_folder *f, unsigned slot, struct err *err)
@@ -194,6 +210,10 @@ static int get_slot(struct result_folder *f, unsigned slot, struct err *err)
     if (fstat(fd, &st) != 0 || (uint64_t)st.st_size < folder_slot_bytes(f->job, slot)) {
         close(fd);
         return slot_missing(f, path, "truncated", err);
+    }
+    if (is_replaced(f, slot, fd, (uint64_t)st.st_size)) {
+        close(fd);
+        return slot_missing(f, path, "not the file that hillsweep wrote", err);
     }
     return f->fds[slot] = fd;
 }
@@ -333,15 +353,46 @@ bool folder_has_open_files(const struct result_folder *f)
     return false;
 }
 
+/* Whether the file can be read and has these bytes and no others. */
+static bool has_bytes(const struct disk *disk, const char *path, const struct buf *right)
+{
+    struct buf there = {0};
+    struct stat st;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    bool same =
+        fd >= 0 && fstat(fd, &st) == 0 && (size_t)st.st_size == right->len &&
+        disk_get(disk, fd, buf_grow(&there, right->len), right->len, 0) == (ssize_t)right->len &&
+        memcmp(there.data, right->data, right->len) == 0;
+    if (fd >= 0)
+        close(fd);
+    buf_fini(&there);
+    return same;
+}
+
+/* Writes a whole file. An existing one may hold the user's edits, so it is renamed first, and its
+ * new path is written to `backup`; otherwise that is "". */
+static int replace_file(const struct disk *disk, const char *path, const struct buf *bytes,
+                        char backup[PATH_MAX], struct err *err)
+{
+    *backup = '\0';
+    if (access(path, F_OK) == 0 && disk_back_up(path, path, backup) != 0)
+        return disk_fail(err, "rename", path);
+    return disk_write_file(disk, path, bytes->data, bytes->len, DISK_SHARED, err);
+}
+
 int folder_write_drive(struct result_folder *f, const void *table, size_t bytes, struct err *err)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], backup[PATH_MAX] = "";
     struct buf b = {0};
     if (!file_name_has_drive(f->job))
         return 0;
     format_drive(table, bytes, &b);
     folder_path(f, FILE_NAME_DRIVE, path);
-    int rc = disk_write_file(f->disk, path, b.data, b.len, DISK_SHARED, err);
+    int rc = has_bytes(f->disk, path, &b)
+                 ? disk_write_file(f->disk, path, b.data, b.len, DISK_SHARED, err) /* and syncs */
+                 : replace_file(f->disk, path, &b, backup, err);
+    if (*backup)
+        log_renamed(backup);
     if (rc != 0 && access(f->path, F_OK) != 0)
         f->lost = true;
     buf_fini(&b);
@@ -392,36 +443,20 @@ int folder_read_records(struct result_folder *f, uint32_t first, uint32_t count,
 
 struct mending {
     struct result_folder *f;
-    file_name_fn *fn;
+    folder_mended_fn *fn;
     void *arg;
 };
-
-/* Whether the file can be read and has these bytes and no others. */
-static bool has_bytes(const struct disk *disk, const char *path, const struct buf *right)
-{
-    struct buf there = {0};
-    struct stat st;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool same =
-        fd >= 0 && fstat(fd, &st) == 0 && (size_t)st.st_size == right->len &&
-        disk_get(disk, fd, buf_grow(&there, right->len), right->len, 0) == (ssize_t)right->len &&
-        memcmp(there.data, right->data, right->len) == 0;
-    if (fd >= 0)
-        close(fd);
-    buf_fini(&there);
-    return same;
-}
 
 static int mend_file(const struct mending *m, const char *name, const struct buf *right,
                      struct err *err)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], backup[PATH_MAX];
     folder_path(m->f, name, path);
     if (has_bytes(m->f->disk, path, right))
         return 0;
-    if (disk_write_file(m->f->disk, path, right->data, right->len, DISK_SHARED, err) != 0)
+    if (replace_file(m->f->disk, path, right, backup, err) != 0)
         return -1;
-    m->fn(m->arg, name);
+    m->fn(m->arg, name, *backup ? strrchr(backup, '/') + 1 : "");
     return 0;
 }
 
@@ -438,11 +473,11 @@ static int mend_head(const struct mending *m, unsigned slot, struct err *err)
     folder_slot_name(m->f->job, slot, FOLDER_FINAL, name);
     if (disk_put(m->f->disk, fd, right, bytes, 0) != 0)
         return disk_fail(err, "write", name);
-    m->fn(m->arg, name);
+    m->fn(m->arg, name, "");
     return 0;
 }
 
-int folder_mend(struct result_folder *f, const void *table, size_t bytes, file_name_fn *fn,
+int folder_mend(struct result_folder *f, const void *table, size_t bytes, folder_mended_fn *fn,
                 void *arg, struct err *err)
 {
     const struct mending m = {f, fn, arg};
@@ -476,7 +511,7 @@ static int give_final_name(struct result_folder *f, unsigned slot, struct err *e
         char backup[PATH_MAX];
         if (disk_back_up(to, to, backup) != 0)
             return disk_fail(err, "rename", to);
-        log_warnx("an existing file had the name of a result file, and was renamed to %s", backup);
+        log_renamed(backup);
     }
     if (f->disk->rename(from, to) == 0)
         return 0;

@@ -18,7 +18,7 @@ struct result_folder {
     const struct job *job; /* borrowed until folder_fini */
     int *fds;              /* by slot, -1: closed */
     int *direct;           /* the same with O_DIRECT, -2: not to be had */
-    bool lost;             /* a file was found missing or too short: an error said so */
+    bool lost;             /* a file was found missing, too short or replaced: an error said so */
 };
 
 void folder_init(struct result_folder *f, const struct disk *disk, const char *path,
@@ -71,8 +71,10 @@ int folder_write_drive(struct result_folder *f, const void *table, size_t bytes,
 
 /* Compares the files with all bytes that follow from the job alone (job.json, axes, heads of grids)
  * and from its drive table (NULL: none), rewrites what differs, and calls fn with the name of each
- * such file. Heads are not synced. */
-int folder_mend(struct result_folder *f, const void *table, size_t bytes, file_name_fn *fn,
+ * such file. A file that is rewritten as a whole is kept under the name `kept_as`, which otherwise
+ * is "". Heads are not synced. */
+typedef void folder_mended_fn(void *arg, const char *name, const char *kept_as);
+int folder_mend(struct result_folder *f, const void *table, size_t bytes, folder_mended_fn *fn,
                 void *arg, struct err *err);
 
 /* Gives the fields their final names, durably. May be called again after it was interrupted. */

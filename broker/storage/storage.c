@@ -23,6 +23,8 @@
 #define LOCK_WAIT_MS 5000
 #define LOCK_NAP_MS  10
 
+enum { PID_BYTES_MAX = 11 }; /* with its line break */
+
 static int refuse_second(const char *path, const char *data, int fd, struct err *err)
 {
     char pid[32] = "";
@@ -61,6 +63,10 @@ static int lock_data(struct storage *s, struct err *err)
         return -1;
     }
     s->lock_fd = fd;
+    ssize_t found = pread(fd, pid, sizeof pid - 1, 0);
+    pid[found > 0 ? found : 0] = '\0';
+    if (found > 0 && (found > PID_BYTES_MAX || strspn(pid, "0123456789\n") != (size_t)found))
+        return 0; /* a file of the user's serves as a lock too, but keeps its contents */
     int len = snprintf(pid, sizeof pid, "%ld\n", (long)getpid());
     if (ftruncate(fd, 0) != 0 || pwrite(fd, pid, (size_t)len, 0) != len)
         log_debug(

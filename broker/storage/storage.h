@@ -119,7 +119,8 @@ enum storage_event_type {
     /* A result was not stored, and its bytes are free: its job is over or gone, or (err) it does
        not fit its tile, by the fault of worker (0: unknown). */
     STORAGE_DROPPED,
-    STORAGE_MENDED,   /* bytes that had changed: err.text names the file; tile, or UINT32_MAX */
+    STORAGE_MENDED,   /* bytes that had changed: err.text names the file, err.hint its backup or "";
+                       * tile, or UINT32_MAX */
     STORAGE_DAMAGED,  /* tile; crc is what its bytes should have */
     STORAGE_CHECKED,  /* tile: those before it are verified */
     STORAGE_VERIFIED, /* all are, or (err) could not be */

@@ -44,10 +44,11 @@ static struct storage_event *add_finding(struct verify *v, enum storage_event_ty
     return e;
 }
 
-static void note_mended(void *arg, const char *name)
+static void note_mended(void *arg, const char *name, const char *kept_as)
 {
-    struct verify *v = arg;
-    snprintf(add_finding(v, STORAGE_MENDED, UINT32_MAX)->err.text, 64, "%s", name);
+    struct storage_event *e = add_finding(arg, STORAGE_MENDED, UINT32_MAX);
+    snprintf(e->err.text, 64, "%s", name);
+    snprintf(e->err.hint, sizeof e->err.hint, "%s", kept_as);
 }
 
 /* --- the job as a whole ---------------------------------------------------------------------- */
@@ -60,12 +61,12 @@ static int verify_copies(struct storage *s, struct verify *v, const struct buf *
     int rc = 0;
     if (backup_read(s->disk, s->data, j->id, &row, &there) != BACKUP_SOUND) {
         rc = jobs_write_backup(s, j, v->err);
-        note_mended(v, "the job's copy");
+        note_mended(v, "the job's copy", "");
     }
     if (rc == 0 && drive->len > 0 &&
         backup_read_drive(s->disk, s->data, j->id, &there) != BACKUP_SOUND) {
         rc = backup_write_drive(s->disk, s->data, j->id, drive->data, drive->len, v->err);
-        note_mended(v, "the drive table's copy");
+        note_mended(v, "the drive table's copy", "");
     }
     buf_fini(&there);
     return rc;

@@ -27,7 +27,7 @@ struct report {
     char state[16], reason[512];
     int64_t total, checked, damaged, repaired, differ;
     int64_t forgotten; /* damaged ones that a broker which was started again does not know of */
-    struct buf tiles, mended; /* as words */
+    struct buf tiles, mended, kept; /* as words */
 };
 
 struct verification {
@@ -64,6 +64,14 @@ static void list_mended(const cJSON *mended, struct buf *out)
     }
 }
 
+static void list_kept(const cJSON *mended, struct buf *out)
+{
+    buf_clear(out);
+    for (const cJSON *m = message_first(mended); m; m = m->next)
+        if (message_get(m, "kept_as"))
+            buf_printf(out, "%s%s", out->len ? ", " : "", message_get_string(m, "kept_as", "?"));
+}
+
 static int read_report(const struct buf *json, struct report *r, struct err *err)
 {
     cJSON *tree;
@@ -82,6 +90,7 @@ static int read_report(const struct buf *json, struct report *r, struct err *err
     r->repaired = message_get_integer(tree, "tiles_repaired", 0);
     r->differ = message_get_integer(tree, "tiles_differ", 0);
     list_mended(message_get(tree, "mended"), &r->mended);
+    list_kept(message_get(tree, "mended"), &r->kept);
     cJSON_Delete(tree);
     return 0;
 }
@@ -180,6 +189,8 @@ static void print_report(struct verification *v)
     if (v->open > 0)
         printf("; not done yet: %s", count_format((uint64_t)v->open, tiles));
     printf("\n");
+    if (r->kept.len > 0)
+        printf("files that you may have changed were kept as %s\n", buf_text(&r->kept));
 }
 
 static int conclude(struct verification *v, struct err *err)
@@ -298,5 +309,6 @@ int command_verify(struct session *s, struct err *err)
     buf_fini(&v.json);
     buf_fini(&v.report.tiles);
     buf_fini(&v.report.mended);
+    buf_fini(&v.report.kept);
     return rc;
 }

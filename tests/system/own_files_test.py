@@ -156,6 +156,28 @@ class UsersFiles(Folder):
         self.assertEqual(np.load(self.out / "a.npy").shape, (3,))
 
 
+class Repairs(Folder):
+    def setUp(self):
+        super().setUp()
+        self.solve(job())
+
+    def test_verify_keeps_the_files_that_it_rewrites(self):
+        before = self.files()
+        (self.out / "job.json").write_text(json.dumps(job("G")))
+        np.save(self.out / "q.npy", [1.0])
+        backups = {f"{name}.bak": self.files()[name] for name in ("job.json", "q.npy")}
+        said = self.client("verify", "out", broker=False).stdout
+        self.assertIn("were kept as job.json.bak, q.npy.bak", said)
+        self.assertEqual(self.files(), before | backups)
+
+    def test_verify_does_not_write_into_an_array_of_the_user(self):
+        for size in 1, 5000:
+            np.save(self.out / "F.npy", np.ones(size))
+            before = self.files()
+            self.assertIn("F.npy is", self.client("verify", "out", code=11, broker=False).stderr)
+            self.assertEqual(self.files(), before)
+
+
 class OldResults(Folder):
     def test_they_survive_a_refusal(self):
         self.solve(job())
@@ -299,7 +321,7 @@ class DataFolder(House):
     def setUp(self):
         super().setUp()
         self.running = self.broker()
-        self.worker()
+        self.solver = self.worker()
         self.client("wait", self.submit(job()))
         self.jobs = Path(self.data, "jobs")
 
@@ -335,6 +357,19 @@ class DataFolder(House):
         self.restart()
         self.client("status", "1", code=5)
         self.assertEqual(self.results(1), mine)
+
+    def test_a_file_called_lock_keeps_its_contents(self):
+        Path(self.data, "lock").write_text("mine")
+        self.restart()
+        self.assertEqual(Path(self.data, "lock").read_text(), "mine")
+
+    def test_a_drive_of_the_user_in_a_queued_job_is_renamed(self):
+        self.kill(self.solver)
+        number = self.submit(job())
+        mine = self.add_files(number, ["w.npy"])
+        self.worker()
+        self.client("wait", number)
+        self.assertEqual(self.results(number)["w.npy.bak"], mine["w.npy"])
 
     def test_without_a_readable_copy_no_file_is_deleted(self):
         before = self.results(1)

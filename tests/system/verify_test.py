@@ -47,7 +47,12 @@ class Verify(House):
             grid = name.endswith(".npy") and name[0] not in "qaw"
             first = HEAD if grid and i % 5 else 0
             flip(path, dice.randrange(8 * first, 8 * os.path.getsize(path)))
+            flipped = read_folder(folder)[name]
             report = verify()
+            if name == "job.json" or name[0] in "qaw":  # rewritten as a whole
+                self.assertEqual(report["mended"][0]["kept_as"], f"{name}.bak")
+                self.assertEqual(read_folder(folder)[f"{name}.bak"], flipped)
+                os.unlink(f"{path}.bak")
             self.assertEqual(report["state"], "done")
             values = report["tiles_damaged"]
             self.assertLessEqual(values, 1)

@@ -151,7 +151,10 @@ static bool check_flip(struct rig *r, uint32_t id, const struct job *job, const 
     assert_int_equal(f.damaged_count, in_grid);
     assert_int_equal(f.mended_count, !in_grid);
     if (!in_grid) {
-        char shown[64];
+        char shown[64], backup[300];
+        snprintf(backup, sizeof backup, "%s/%s.bak", folder, name);
+        bool is_rewritten = element == 0 && strcmp(name, "tiles.crc") != 0;
+        assert_int_equal(unlink(backup) == 0, is_rewritten);
         snprintf(shown, sizeof shown, "%s", name);
         char *partial = strstr(shown, ".partial.npy");
         if (partial)
