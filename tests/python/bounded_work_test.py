@@ -102,6 +102,15 @@ class Refusals(Bounded):
             plan(k=np.broadcast_to(1.0, 10**12))
         self.assertIsInstance(caught.exception, MemoryError)
 
+    def test_a_sweep_of_odeint_beyond_the_address_space(self):
+        def oscillator(y, t, *constants):
+            return [y[1], -sum(constants) * y[0]]
+
+        axis, t = hs.axis(np.linspace(1, 2, 100_000)), np.linspace(0, 1, 100_000)
+        for count in 2, 4:
+            with self.assertRaisesRegex(hs.JobError, "do not fit into memory"):
+                hs.odeint(oscillator, [1, 0], t, args=(axis,) * count)
+
     def test_poles_that_have_a_solution(self):
         coulomb = hs.solve(JOB | {"w": "1/t", "z": {"t": 10, "start": [0, 1]}})
         later = hs.solve(JOB | {"w": "1/t", "z": {"t": [1e-9, 10], "start": [1e-9, 1]}})

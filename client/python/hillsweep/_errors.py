@@ -32,6 +32,13 @@ def type_error(path: str, expected: str, value: object, hint: str = "") -> JobEr
     return job_error(path, f"expected {expected}, got {type(value).__name__}", hint, JobTypeError)
 
 
+def memory_error(count: int) -> JobError:
+    """The error for results of `count` values, each with its error, that cannot be allocated."""
+    text = f"the results need {12e-9 * count:.3g} GB, which do not fit into memory"
+    hint = "use fewer points or times, or write them to disk with hillsweep run"
+    return job_error("", text, hint, JobMemoryError)
+
+
 def warn(text: str, category: type[Warning] = JobWarning) -> None:
     """Issue a warning that points at the first caller outside this package."""
     frame, level = inspect.currentframe(), 1

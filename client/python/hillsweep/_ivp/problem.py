@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import collections
 import functools
+import math
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -15,7 +16,7 @@ from numpy.typing import NDArray
 
 from hillsweep import _core
 from hillsweep._convert import check_signature, to_values
-from hillsweep._errors import type_error
+from hillsweep._errors import memory_error, type_error
 from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
 from hillsweep._job_text import format_job
 from hillsweep._source import Source
@@ -83,6 +84,16 @@ class _Model:
 
 
 _models: collections.deque[_Model] = collections.deque(maxlen=_CACHED_MODELS)
+
+
+def _allocate(
+    shape: tuple[int, ...], has_errors: bool = True
+) -> tuple[Floats, NDArray[np.float32]]:
+    """Uninitialised arrays for values and for their errors."""
+    try:
+        return np.empty(shape), np.empty(shape if has_errors else 0, np.float32)
+    except (MemoryError, ValueError):  # ValueError: the size overflows
+        raise memory_error(math.prod(shape)) from None
 
 
 class Problem:
@@ -216,10 +227,9 @@ class Problem:
     def solve(self, times: Floats, outputs: list[str], changes: Mapping[str, Any]) -> list[Results]:
         """Returns the outputs of the job with added equations, initial conditions and events."""
         plan = self._create_plan(times, outputs, changes, [])
-        values = [np.empty((*self.shape, n)) for n in plan.values]
-        errors = [np.empty(x.shape, np.float32) for x in values]
+        values, errors = zip(*(_allocate((*self.shape, n)) for n in plan.values), strict=True)
         status = np.empty(self.shape, np.uint8)
-        reason = plan.solve(tuple(values), tuple(errors), status, self.threads, None)
+        reason = plan.solve(values, errors, status, self.threads, None)
         return [
             Results(x[None], e[None], status, reason) for x, e in zip(values, errors, strict=True)
         ]
@@ -242,8 +252,7 @@ class Problem:
         """All variables at two or more strictly monotonic times, starting with the initial one."""
         if not self.shape and len(self._coordinates) <= _PARAMETERS_MAX:
             return self._solve_point(self._get_plan(times), times.size)
-        values = np.empty((len(self._start), *self.shape, times.size))
-        errors = np.empty(values.shape if has_errors else 0, np.float32)
+        values, errors = _allocate((len(self._start), *self.shape, times.size), has_errors)
         status = np.empty(self.shape, np.uint8)
         plan = self._create_plan(times, self.list_states(), {}, [])
         each_error = tuple(errors) if has_errors else None
