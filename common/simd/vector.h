@@ -9,6 +9,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Compilers do not find the instructions of x86 for masks, maxima and minima by themselves. */
+#if defined(__AVX512DQ__) && VECTOR_BYTES == 64
+#include <immintrin.h>
+#define NATIVE_LANES(mask) _mm512_movepi64_mask((__m512i)(mask))
+#define NATIVE_MAX         _mm512_max_pd
+#define NATIVE_MIN         _mm512_min_pd
+#elif defined(__AVX__) && VECTOR_BYTES == 32
+#define NATIVE_LANES(mask) __builtin_ia32_movmskpd256((vector)(mask))
+#define NATIVE_MAX         __builtin_ia32_maxpd256
+#define NATIVE_MIN         __builtin_ia32_minpd256
+#endif
+
 typedef double vector __attribute__((vector_size(VECTOR_BYTES)));
 typedef int64_t bits __attribute__((vector_size(VECTOR_BYTES)));
 /* Where memory is not aligned. */
@@ -16,6 +28,14 @@ typedef double loose __attribute__((vector_size(VECTOR_BYTES), aligned(8)));
 typedef int64_t loose_bits __attribute__((vector_size(VECTOR_BYTES), aligned(8)));
 
 #define WIDTH (VECTOR_BYTES / 8)
+
+/* Keeps a variable in a register. Without this, GCC loads it again for each use, and many
+ * processors take longer to load a wide vector than to multiply it. */
+#ifdef __AVX__
+#define KEEP_IN_REGISTER(x) __asm__("" : "+v"(x))
+#else
+#define KEEP_IN_REGISTER(x) (void)(x)
+#endif
 
 /* The vector at p[at], which is aligned. */
 static inline vector load(const double *p, size_t at)
@@ -30,29 +50,25 @@ static inline void store(double *p, size_t at, vector v)
 
 static inline vector all(double x)
 {
-    vector zero = {0};
-    return zero + x;
-}
-
-static inline int any(bits mask)
-{
-    int64_t sum = 0;
-    for (int i = 0; i < WIDTH; i++)
-        sum |= mask[i];
-    return sum != 0;
+    return x - (vector){0}; /* unlike a sum with 0, this needs no arithmetic */
 }
 
 /* The lanes of a mask as bits. */
 static inline uint32_t find_lanes(bits mask)
 {
-#if defined(__AVX__) && VECTOR_BYTES == 32
-    return (uint32_t)__builtin_ia32_movmskpd256((vector)mask);
+#ifdef NATIVE_LANES
+    return (uint32_t)NATIVE_LANES(mask);
 #else
     uint32_t lanes = 0;
     for (int i = 0; i < WIDTH; i++)
         lanes |= (uint32_t)(mask[i] & 1) << i;
     return lanes;
 #endif
+}
+
+static inline int any(bits mask)
+{
+    return find_lanes(mask) != 0;
 }
 
 static inline vector absolute(vector x)
@@ -66,12 +82,11 @@ static inline vector choose(bits mask, vector yes, vector no)
     return (vector)(((bits)yes & mask) | ((bits)no & ~mask));
 }
 
-/* y where either is not a number, as the instructions of x86 have it, which compilers do not find
- * by themselves. */
+/* y where either is not a number, as the instructions of x86 have it. */
 static inline vector larger(vector x, vector y)
 {
-#if defined(__AVX__) && VECTOR_BYTES == 32
-    return __builtin_ia32_maxpd256(x, y);
+#ifdef NATIVE_MAX
+    return NATIVE_MAX(x, y);
 #else
     return choose(x > y, x, y);
 #endif
@@ -79,8 +94,8 @@ static inline vector larger(vector x, vector y)
 
 static inline vector smaller(vector x, vector y)
 {
-#if defined(__AVX__) && VECTOR_BYTES == 32
-    return __builtin_ia32_minpd256(x, y);
+#ifdef NATIVE_MIN
+    return NATIVE_MIN(x, y);
 #else
     return choose(x < y, x, y);
 #endif

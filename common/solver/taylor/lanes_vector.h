@@ -36,6 +36,14 @@ static inline vector get(const double *row, int g)
     return *(const vector *)(const void *)(row + g * WIDTH);
 }
 
+/* For a vector that is used more than once. */
+static inline vector get_once(const double *row, int g)
+{
+    vector v = get(row, g);
+    KEEP_IN_REGISTER(v);
+    return v;
+}
+
 static inline void put(double *row, int g, vector v)
 {
     *(vector *)(void *)(row + g * WIDTH) = v;

@@ -15,6 +15,7 @@ struct plan {
     enum tape_need read; /* and its rows: what is part of sums alone has none */
     int uses;            /* of the series */
     int is_placed;
+    bool is_stored; /* all orders are kept; otherwise only order 0 and the latest two */
     int rate; /* node of da/dt, where the node is a function of a */
     double *row;
 };
@@ -104,13 +105,15 @@ static void need_node(struct tape *t, int n, enum tape_need level)
     }
 }
 
-/* Returns the node of da/dt. Without a time unit that is a state if a is its integral. */
-static int find_rate(struct tape *t, int a)
+/* Returns the node of da/dt for a function of a. That is a state if a is its integral. A state lacks
+ * the factor of the time unit, which only the instructions of a sine can apply. */
+static int find_rate(struct tape *t, const struct graph_node *function)
 {
-    for (size_t i = 0; t->spec.time_unit == GRAPH_NONE && i < t->spec.state_count; i++)
-        if (t->spec.state[i].integral == a)
+    bool may_use_state = t->spec.time_unit == GRAPH_NONE || function->op == GRAPH_SINE;
+    for (size_t i = 0; may_use_state && i < t->spec.state_count; i++)
+        if (t->spec.state[i].integral == function->a)
             return t->spec.state[i].node;
-    return graph_make(t->graph, GRAPH_RATE, a, GRAPH_NONE);
+    return graph_make(t->graph, GRAPH_RATE, function->a, GRAPH_NONE);
 }
 
 static void find_rates(struct tape *t)
@@ -124,7 +127,7 @@ static void find_rates(struct tape *t)
         struct graph_node x = g->node[i];
         int is_function = x.op == GRAPH_FUNCTION || x.op == GRAPH_POWER || x.op == GRAPH_SINE;
         if (is_function && x.degree != 0)
-            t->plan[i].rate = find_rate(t, x.a);
+            t->plan[i].rate = find_rate(t, &x);
     }
 }
 
@@ -225,6 +228,50 @@ static void read_node(struct tape *t, int n, enum tape_need level)
         read_node(t, t->plan[n].rate, level);
 }
 
+/* ---- rows ---- */
+
+/* The orders of the full series are complete before those of the short ones begin. */
+static void store_for_later_stage(struct tape *t, int reader, int n)
+{
+    t->plan[n].is_stored |= t->plan[reader].read < t->plan[n].read;
+}
+
+/* Marks the series whose lower orders the instructions of node n read. */
+static void store_operands(struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (is_sum(x)) {
+        struct part part[PARTS_MOST + 2];
+        for (int i = take_apart(t, n, 0, 1, part, 0, 0); i-- > 0;)
+            store_for_later_stage(t, n, part[i].node);
+        return;
+    }
+    bool is_product = x->op == GRAPH_MULTIPLY, is_scaled = is_product && node_of(t, x->a)->degree == 0;
+    const int stored[] = {is_product ? GRAPH_NONE : n,
+                          is_product || x->op == GRAPH_POWER ? x->a : GRAPH_NONE,
+                          is_scaled ? GRAPH_NONE : x->b, x->slope, t->plan[n].rate};
+    for (size_t i = 0; i < sizeof stored / sizeof *stored; i++)
+        if (stored[i] >= 0)
+            t->plan[stored[i]].is_stored = true;
+    if (x->a >= 0)
+        store_for_later_stage(t, n, x->a);
+    if (x->b >= 0)
+        store_for_later_stage(t, n, x->b);
+}
+
+/* Most sums and products are read only at the order that is being computed. They reuse two rows,
+ * which stay in the processor's first-level cache. */
+static void find_stored_series(struct tape *t)
+{
+    for (size_t i = 0; i < t->spec.want_count; i++)
+        t->plan[t->spec.want[i].node].is_stored |= t->spec.want[i].need > TAPE_START;
+    for (int n = 0; n < t->graph->count; n++)
+        if (node_of(t, n)->op == GRAPH_INPUT)
+            t->plan[n].is_stored = true;
+        else if (t->plan[n].read > TAPE_START)
+            store_operands(t, n);
+}
+
 static size_t row_count(const struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
@@ -232,6 +279,8 @@ static size_t row_count(const struct tape *t, int n)
         return (size_t)(x->degree < GRAPH_ENDLESS ? x->degree : t->order) + 2;
     if (x->degree == 0 || t->plan[n].read == TAPE_START)
         return x->op == GRAPH_DIVIDE ? 2 : 1;
+    if (!t->plan[n].is_stored)
+        return 3;
     return t->plan[n].read == TAPE_SOME ? (size_t)t->spec.short_order + 2 : (size_t)t->order + 2;
 }
 
@@ -263,7 +312,10 @@ static void make_rows(struct tape *t)
 
 static double *row_at(const struct tape *t, int n, int order)
 {
-    return n >= 0 ? t->plan[n].row + (size_t)order * t->kernel->lanes : NULL;
+    if (n < 0)
+        return NULL;
+    int index = t->plan[n].is_stored || order == 0 || row_count(t, n) < 3 ? order : 1 + order % 2;
+    return t->plan[n].row + (size_t)index * t->kernel->lanes;
 }
 
 static void emit_code(struct tape *t, struct tape_code c)
@@ -288,8 +340,14 @@ static void emit_term(struct tape *t, const double *row, int by)
         t->term_cap = t->term_cap != 0 ? 2 * t->term_cap : 256;
         t->term = mem_resize(t->term, t->term_cap, sizeof *t->term);
     }
-    t->term[t->term_count++] =
-        (struct tape_term){row, x->op == GRAPH_CONSTANT ? NULL : row_at(t, by, 0), x->value};
+    struct tape_term *term = &t->term[t->term_count++];
+    if (x->op != GRAPH_CONSTANT)
+        *term = (struct tape_term){TERM_TIMES_ROW, row, .by = row_at(t, by, 0)};
+    else
+        *term = (struct tape_term){x->value == 1    ? TERM_PLUS
+                                   : x->value == -1 ? TERM_MINUS
+                                                    : TERM_TIMES_NUMBER,
+                                   row, .factor = x->value};
 }
 
 static void emit_sum(struct tape *t, int n, int k, double scale, double *to)
@@ -386,7 +444,9 @@ static void emit_turn(struct tape *t, int n, int k)
                       : !has_partner(t, rate, n, k, last_order(t, n)) ? TAPE_TURN
                       : k % 2 == 0                                    ? TAPE_TURN_PAIR
                                                                       : TAPE_TURN_REST;
+    bool is_state = node_of(t, rate)->op == GRAPH_INPUT;
     emit_code(t, (struct tape_code){.op = op,
+                                    .a = is_state ? row_at(t, t->spec.time_unit, 0) : NULL,
                                     .b = row_at(t, rate, 0),
                                     .to = row_at(t, n, 0),
                                     .to2 = row_at(t, node_of(t, n)->slope, 0),
@@ -597,6 +657,7 @@ struct tape *tape_build(struct graph *g, const struct tape_spec *spec)
     for (size_t i = 0; i < spec->want_count; i++)
         read_node(t, spec->want[i].node, spec->want[i].need);
     read_node(t, graph_constant(g, 1), TAPE_START);
+    find_stored_series(t);
     make_rows(t);
     if (spec->has_phases)
         t->phases = (struct tape_phase *)(void *)lanes_array((size_t)g->count * sizeof *t->phases /

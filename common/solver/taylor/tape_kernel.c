@@ -12,42 +12,61 @@
 #define KERNEL_NAME tape_kernel
 #endif
 
+static inline void load_term(const struct tape_term *t, int at, vector *s)
+{
+    if (t->kind == TERM_PLUS)
+        FOR_EACH (g, MANY)
+            s[g] = get(t->row, at + g);
+    else if (t->kind == TERM_TIMES_ROW)
+        FOR_EACH (g, MANY)
+            s[g] = get(t->row, at + g) * get(t->by, at + g);
+    else
+        FOR_EACH (g, MANY)
+            s[g] = get(t->row, at + g) * t->factor;
+}
+
+static inline void add_term(const struct tape_term *t, int at, vector *s)
+{
+    if (t->kind == TERM_TIMES_ROW)
+        FOR_EACH (g, MANY)
+            s[g] += get(t->row, at + g) * get(t->by, at + g);
+    else if (t->kind == TERM_TIMES_NUMBER)
+        FOR_EACH (g, MANY)
+            s[g] += get(t->row, at + g) * t->factor;
+    else if (t->kind == TERM_PLUS)
+        FOR_EACH (g, MANY)
+            s[g] += get(t->row, at + g);
+    else
+        FOR_EACH (g, MANY)
+            s[g] -= get(t->row, at + g);
+}
+
 static inline void run_sum(const struct tape_code *c, const struct tape_term *term)
 {
     const struct tape_term *end = term + c->n;
     const double *a = c->a;
     double *to = c->to, *to2 = c->to2, scale = c->scale, scale2 = c->scale2;
     for (int at = 0; at < VECTORS; at += MANY) {
-        vector s[MANY];
-        const struct tape_term *t = term;
-        if (t == end)
-            FOR_EACH (g, MANY)
-                s[g] = all(0);
-        else if (t->by == NULL)
-            FOR_EACH (g, MANY)
-                s[g] = get(t->row, at + g) * t->factor;
-        else
-            FOR_EACH (g, MANY)
-                s[g] = get(t->row, at + g) * get(t->by, at + g);
-        for (t++; t < end; t++)
-            if (t->by == NULL)
-                FOR_EACH (g, MANY)
-                    s[g] += get(t->row, at + g) * t->factor;
-            else
-                FOR_EACH (g, MANY)
-                    s[g] += get(t->row, at + g) * get(t->by, at + g);
+        vector s[MANY] = {0};
+        if (term < end)
+            load_term(term, at, s);
+        for (const struct tape_term *t = term + 1; t < end; t++)
+            add_term(t, at, s);
         if (a == NULL) {
             FOR_EACH (g, MANY)
                 put(to, at + g, s[g] *= scale);
             if (to2 != NULL)
                 FOR_EACH (g, MANY)
                     put(to2, at + g, s[g] * scale2);
-        } else {
+        } else if (to2 == NULL) {
             FOR_EACH (g, MANY)
-                put(to, at + g, s[g] *= scale * get(a, at + g));
-            if (to2 != NULL)
-                FOR_EACH (g, MANY)
-                    put(to2, at + g, s[g] * (scale2 * get(a, at + g)));
+                put(to, at + g, s[g] * (scale * get(a, at + g)));
+        } else {
+            FOR_EACH (g, MANY) {
+                vector unit = get_once(a, at + g);
+                put(to, at + g, s[g] *= scale * unit);
+                put(to2, at + g, s[g] * (scale2 * unit));
+            }
         }
     }
 }
@@ -85,52 +104,68 @@ static void run_square(const struct tape_code *c)
     }
 }
 
-/* Order k of a product is x, order k + 1 is y without the terms with a[0] and b[0]: each row is
- * loaded once for both. Adds those with a[1] to a[n]; `b` is its order k, whose product with a[0]
- * is in x. */
+/* Adds to x the products a[j] b[-j] for 0 <= j <= n, and to y those of the next order,
+ * a[j] b[1 - j] for 1 <= j <= n. Each row is loaded once for both. */
 static inline __attribute__((always_inline)) void
-add_two_orders(const double *a, const double *b, int n, int at, vector *x, vector *y)
+sum_two_orders(const double *a, const double *b, int n, int at, vector *x, vector *y)
 {
     vector last[FLIGHT];
-    EACH last[g] = get(b, at + g);
+    EACH last[g] = get_once(b, at + g);
+    EACH x[g] = get(a, at + g) * last[g];
+    EACH y[g] = all(0);
     for (int j = 0; j < n; j++) {
         a += ROW;
         b -= ROW;
         EACH
         {
-            vector u = get(a, at + g);
+            vector u = get_once(a, at + g);
             y[g] += u * last[g];
-            last[g] = get(b, at + g);
+            last[g] = get_once(b, at + g);
             x[g] += u * last[g];
         }
     }
 }
 
+/* The terms with the newest coefficients come last, so that the others need not wait for them. */
 static void product_pair(const struct tape_code *c)
 {
-    const double *b = c->b + c->n * ROW;
+    const double *a = c->a, *b = c->b, *new_a = a + c->n * ROW, *new_b = b + c->n * ROW;
+    double *to = c->to, scale = c->scale;
     GROUPS
     {
         vector x[FLIGHT], y[FLIGHT];
-        EACH x[g] = get(c->a, at + g) * get(b, at + g);
-        EACH y[g] = all(0);
-        add_two_orders(c->a, b, c->n, at, x, y);
-        EACH put(c->to, at + g, x[g] * c->scale);
-        EACH put(c->to + ROW, at + g, y[g]);
+        sum_two_orders(a + ROW, new_b - ROW, c->n - 2, at, x, y);
+        EACH
+        {
+            vector u = get_once(new_a, at + g), v = get_once(new_b, at + g);
+            x[g] += get(a, at + g) * v + u * get(b, at + g);
+            y[g] += get(a + ROW, at + g) * v + u * get(b + ROW, at + g);
+        }
+        EACH put(to, at + g, x[g] * scale);
+        EACH put(to + ROW, at + g, y[g]);
     }
 }
 
 static void square_pair(const struct tape_code *c)
 {
-    const double *b = c->a + c->n * ROW, *middle = c->a + c->n / 2 * ROW;
+    const double *a = c->a, *newest = a + c->n * ROW, *middle = a + c->n / 2 * ROW;
+    double *to = c->to;
     GROUPS
     {
-        vector x[FLIGHT], y[FLIGHT];
-        EACH x[g] = get(c->a, at + g) * get(b, at + g);
-        EACH y[g] = get(middle, at + g) * get(middle + ROW, at + g);
-        add_two_orders(c->a, b, c->n / 2 - 1, at, x, y);
-        EACH put(c->to, at + g, x[g] + x[g] + get(middle, at + g) * get(middle, at + g));
-        EACH put(c->to + ROW, at + g, y[g] + y[g]);
+        vector x[FLIGHT] = {0}, y[FLIGHT] = {0};
+        if (c->n > 2) {
+            sum_two_orders(a + ROW, newest - ROW, c->n / 2 - 2, at, x, y);
+            EACH y[g] += get(middle, at + g) * get(middle + ROW, at + g);
+        }
+        EACH
+        {
+            vector u = get_once(newest, at + g);
+            x[g] += get(a, at + g) * u;
+            y[g] += get(a + ROW, at + g) * u;
+            x[g] += x[g] + get(middle, at + g) * get(middle, at + g);
+        }
+        EACH put(to, at + g, x[g]);
+        EACH put(to + ROW, at + g, y[g] + y[g]);
     }
 }
 
@@ -181,9 +216,7 @@ static void quotient_pair(const struct tape_code *c)
     GROUPS
     {
         vector x[FLIGHT], y[FLIGHT];
-        EACH x[g] = get(c->b + ROW, at + g) * get(last, at + g);
-        EACH y[g] = all(0);
-        add_two_orders(c->b + ROW, last, c->n - 1, at, x, y);
+        sum_two_orders(c->b + ROW, last, c->n - 1, at, x, y);
         EACH put_quotient(c, at + g, x[g]);
         EACH put(c->to + (c->n + 1) * ROW, at + g, y[g]);
     }
@@ -282,6 +315,14 @@ static void run_phase(const struct tape_code *c)
     }
 }
 
+/* Stores an order of the sine and of the cosine, given their sums of products. */
+static inline void put_turn(const struct tape_code *c, int g, vector sine, vector cosine)
+{
+    vector scale = c->a != NULL ? get(c->a, g) * c->scale : all(c->scale);
+    put(c->to + c->n * ROW, g, sine * scale);
+    put(c->to2 + c->n * ROW, g, cosine * -scale);
+}
+
 /* Of an argument that grows steadily. */
 static void turn_steadily(const struct tape_code *c)
 {
@@ -303,12 +344,11 @@ static void run_turn(const struct tape_code *c)
         for (int j = 0; j < c->m; j++)
             EACH
             {
-                vector d = get(c->b + j * ROW, at + g);
+                vector d = get_once(c->b + j * ROW, at + g);
                 x[g] += d * get(o - (j + 1) * ROW, at + g);
                 y[g] += d * get(s - (j + 1) * ROW, at + g);
             }
-        EACH put(s, at + g, x[g] * c->scale);
-        EACH put(o, at + g, y[g] * -c->scale);
+        EACH put_turn(c, at + g, x[g], y[g]);
     }
 }
 
@@ -323,24 +363,23 @@ static void turn_pair(const struct tape_code *c)
         const double *d = c->b, *oj = o, *sj = s;
         FOR_EACH (g, FEW) {
             x[g] = y[g] = x2[g] = y2[g] = all(0);
-            e[g] = get(d, at + g);
+            e[g] = get_once(d, at + g);
         }
         for (int j = 1; j < k; j++) {
             d += ROW;
             oj -= ROW;
             sj -= ROW;
             FOR_EACH (g, FEW) {
-                vector cosine = get(oj, at + g), sine = get(sj, at + g);
+                vector cosine = get_once(oj, at + g), sine = get_once(sj, at + g);
                 x[g] += e[g] * cosine;
                 y[g] += e[g] * sine;
-                e[g] = get(d, at + g);
+                e[g] = get_once(d, at + g);
                 x2[g] += e[g] * cosine;
                 y2[g] += e[g] * sine;
             }
         }
         FOR_EACH (g, FEW) {
-            put(s, at + g, (x[g] + e[g] * get(c->to2, at + g)) * c->scale);
-            put(o, at + g, (y[g] + e[g] * get(c->to, at + g)) * -c->scale);
+            put_turn(c, at + g, x[g] + e[g] * get(c->to2, at + g), y[g] + e[g] * get(c->to, at + g));
             put(s + ROW, at + g, x2[g]);
             put(o + ROW, at + g, y2[g]);
         }
@@ -352,11 +391,10 @@ static void turn_rest(const struct tape_code *c)
     int k = c->n;
     double *s = c->to + k * ROW, *o = c->to2 + k * ROW;
     for (int g = 0; g < VECTORS; g++) {
-        vector d0 = get(c->b, g), last = get(c->b + (k - 1) * ROW, g);
+        vector d0 = get_once(c->b, g), last = get_once(c->b + (k - 1) * ROW, g);
         vector x = get(s, g) + d0 * get(o - ROW, g) + last * get(c->to2, g);
         vector y = get(o, g) + d0 * get(s - ROW, g) + last * get(c->to, g);
-        put(s, g, x * c->scale);
-        put(o, g, y * -c->scale);
+        put_turn(c, g, x, y);
     }
 }
 

@@ -18,7 +18,8 @@ enum tape_op {
     TAPE_PRODUCT_REST, /* completes such an order n */
     TAPE_CONVOLVE,     /* to = scale sum_{j < n} a[j] b[-j] */
     TAPE_SQUARE,       /* to = sum_{j < n} a[j] a[n - 1 - j] */
-    /* Order n of s = sin x (to) and c = cos x (to2), which point to order 0, from b = x'. */
+    /* Order n of s = sin x (to) and c = cos x (to2), which point to order 0, from x' = a b; a is one
+     * row, or NULL for 1. */
     TAPE_TURN_PAIR,     /* with the terms of order n + 1 that are known by then */
     TAPE_TURN_REST,     /* completes such an order n */
     TAPE_TURN_STEADILY, /* b has one term */
@@ -43,10 +44,14 @@ enum tape_op {
     TAPE_DRIVE,  /* to[0 .. n): w about the time `a`, of a struct tape_drive at b */
 };
 
-/* A term of a sum: a row times another row or, if that is NULL, times a number. */
+/* A term of a sum. */
 struct tape_term {
-    const double *row, *by;
-    double factor;
+    enum { TERM_PLUS, TERM_MINUS, TERM_TIMES_NUMBER, TERM_TIMES_ROW } kind;
+    const double *row;
+    union {
+        const double *by; /* of TERM_TIMES_ROW */
+        double factor;    /* of all others */
+    };
 };
 
 struct tape_code {
