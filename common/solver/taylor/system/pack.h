@@ -13,24 +13,33 @@
 typedef float real;
 typedef float pack __attribute__((vector_size(VECTOR_BYTES)));
 typedef int32_t pack_bits __attribute__((vector_size(VECTOR_BYTES)));
-typedef double wide_vector __attribute__((vector_size(PARTS * VECTOR_BYTES)));
+typedef float half_pack __attribute__((vector_size(VECTOR_BYTES / PARTS)));
 
-union parts {
-    vector part[PARTS];
-    wide_vector whole;
-};
+/* Joins and splits the halves in registers, where GCC would use the stack. */
+#if defined(__AVX512DQ__) && VECTOR_BYTES == 64
+#define JOIN_HALVES(low, high) _mm512_insertf32x8(_mm512_castps256_ps512(low), high, 1)
+#define TAKE_HALF(x, i)        _mm512_extractf32x8_ps(x, i)
+#elif defined(__AVX__) && VECTOR_BYTES == 32
+#include <immintrin.h>
+#define JOIN_HALVES(low, high) _mm256_insertf128_ps(_mm256_castps128_ps256(low), high, 1)
+#define TAKE_HALF(x, i)        _mm256_extractf128_ps(x, i)
+#else
+#define JOIN_HALVES(low, high) ((pack){(low)[0], (low)[1], (high)[0], (high)[1]})
+#define TAKE_HALF(x, i)        ((half_pack){(x)[2 * (i)], (x)[2 * (i) + 1]})
+#endif
 
 static inline pack pack_from(const vector part[PARTS])
 {
-    const union parts parts = {{part[0], part[1]}};
-    return __builtin_convertvector(parts.whole, pack);
+    half_pack low = __builtin_convertvector(part[0], half_pack);
+    half_pack high = __builtin_convertvector(part[1], half_pack);
+    return JOIN_HALVES(low, high);
 }
 
 static inline void unpack(pack x, vector part[PARTS])
 {
-    const union parts parts = {.whole = __builtin_convertvector(x, wide_vector)};
-    part[0] = parts.part[0];
-    part[1] = parts.part[1];
+    half_pack low = TAKE_HALF(x, 0), high = TAKE_HALF(x, 1);
+    part[0] = __builtin_convertvector(low, vector);
+    part[1] = __builtin_convertvector(high, vector);
 }
 
 static inline pack pack_absolute(pack x)

@@ -2,9 +2,8 @@
  * Compiled once per instruction set. */
 #include "common/solver/taylor/system/lanes.h"
 
-#define LINEARITY_THRESHOLD 1e-5   /* relative error from which the linearisation is checked */
-#define SINGLE_RANGE        0x1p40 /* of the components of tangents that fit single precision */
-#define COVARIANCE_MAX      8      /* states */
+#define LINEARITY_THRESHOLD 1e-5 /* relative error from which the linearisation is checked */
+#define COVARIANCE_MAX      8    /* states */
 
 /* Advances Marsaglia's xorshift generator. */
 static inline words draw_bits(words x)
@@ -186,7 +185,7 @@ static struct range measure_errors(struct system_work *w, size_t at, bits *is_la
         store(w->error, place, scale * sum);
         is_small &= scale * sum <= LINEARITY_THRESHOLD * load(w->peak, place);
     }
-    store(w->tangent_shrink, at, rough_reciprocal(range.largest));
+    store(w->tangent_shrink, at, rough_reciprocal(range.largest * (1 / SINGLE_RANGE)));
     *is_large = ~is_small;
     return range;
 }

@@ -10,6 +10,12 @@
 #define LOG_LAST_GROWTH_TERM (-19.0) /* a Lyapunov exponent needs more digits than an error */
 #define BLOCKS_MAX           3       /* two of errors, and the growth tangent */
 
+/* Intel's processors take over 100 cycles for a product that is subnormal. In single precision,
+ * adding and subtracting these offsets rounds all factors to multiples of 2^-59 and 2^-64, whose
+ * products are normal. No processor's flush-to-zero mode would give the same bits everywhere. */
+#define TANGENT_OFFSET  (PARTS > 1 ? (real)0x1p-30 : 0)
+#define JACOBIAN_OFFSET 0x1p-40F
+
 /* The lanes of one pack. Where a row has only one vector, both parts are that vector. */
 struct pack_lanes {
     size_t at[PARTS];
@@ -54,32 +60,36 @@ struct expansion {
 /* Copies the Jacobian in the lanes' time unit, and returns the end of the copy. Entries that are
  * not finite, as at the singularity of a root, count as zero. In single precision they remain,
  * because they may have overflowed. */
-static pack *copy_jacobian(const struct system_work *w, const struct expansion *x, size_t u,
-                           pack *to)
+SPECIALISED pack *copy_jacobian(const struct system_work *w, const struct expansion *x, size_t pair)
 {
-    const struct pack_lanes s = x->place[u];
-    size_t lanes = w->lanes, pair = x->pair;
-    int order = (int)x->terms - 1;
-    vector unit[PARTS];
-    FOR_PARTS (j)
-        unit[j] = load(w->program.unit, s.at[j]);
-    for (const struct function *f = w->program.rhs; f < w->program.rhs + w->state_count; f++)
-        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+    const struct pack_lanes place[2] = {x->place[0], x->place[1]};
+    const struct program *p = &w->program;
+    const size_t lanes = w->lanes, order = x->terms - 1;
+    pack *entry = (pack *)(void *)w->tangent_scratch;
+    vector unit[2][PARTS];
+    FOR_EACH (u, pair)
+        FOR_PARTS (j)
+            unit[u][j] = load(p->unit, place[u].at[j]);
+    for (const struct function *f = p->rhs, *end = f + w->state_count; f < end; f++)
+        for (const struct partial *d = f->partial, *last = d + f->partial_count; d < last; d++) {
+            const size_t terms = (size_t)d->terms, used = terms < order ? terms : order;
             const double *from = d->series;
-            for (int left = d->terms < order ? d->terms : order; left > 0; left--, from += lanes) {
-                pack entry = load_scaled(from, &s, unit);
-                to[u] = PARTS > 1 ? entry : pack_keep(pack_absolute(entry) < INFINITY, entry);
-                to += pair;
-            }
+            for (pack *to = entry; to < entry + used * pair; to += pair, from += lanes)
+                FOR_EACH (u, pair) {
+                    pack c = load_scaled(from, &place[u], unit[u]);
+                    to[u] = PARTS > 1 ? c + JACOBIAN_OFFSET - JACOBIAN_OFFSET
+                                      : pack_keep(pack_absolute(c) < INFINITY, c);
+                }
+            entry += terms * pair;
         }
-    return to;
+    return entry;
 }
 
 /* The power of two by which a block is multiplied while it is expanded. */
 static inline vector find_shrink(const struct system_work *w, const struct tangent_block *b,
                                  size_t at)
 {
-    return b->first < w->error_tangents ? load(w->tangent_shrink, at) : all(1);
+    return b->first < w->error_tangents ? load(w->tangent_shrink, at) : all(SINGLE_RANGE);
 }
 
 SPECIALISED void load_block(const struct system_work *w, const struct expansion *x,
@@ -95,7 +105,8 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
             shrink[j] = find_shrink(w, b, s.at[j]);
         for (const double *row = first; row < first + next; row += lanes) {
             FOR_EACH (m, count)
-                to[m * pair] = load_scaled(row + m * next, &s, shrink);
+                to[m * pair] =
+                    load_scaled(row + m * next, &s, shrink) + TANGENT_OFFSET - TANGENT_OFFSET;
             to += x->terms * count * pair;
         }
     }
@@ -109,20 +120,19 @@ SPECIALISED const pack *multiply_row(const struct function *f, const pack *entry
                                      size_t pair, pack *sum)
 {
     const size_t size = count * pair;
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        const pack *v = order_k + d->state * terms * size;
-        size_t own = 1;
-        if (d->terms > 1) {
-            own = (size_t)d->terms < terms ? (size_t)d->terms : terms - 1;
-            size_t last = own <= k ? own - 1 : k;
-            const pack *earlier = v - last * size;
-            for (const pack *e = entry + last * pair; e > entry; e -= pair, earlier += size)
-                FOR_EACH (j, count * pair)
-                    sum[j] += e[j % pair] * earlier[j];
-        }
-        FOR_EACH (j, count * pair)
-            sum[j] += entry[j % pair] * v[j];
-        entry += own * pair;
+    for (const struct partial *d = f->partial, *end = d + f->partial_count; d < end; d++) {
+        const size_t degree = (size_t)d->terms - 1, last = degree < k ? degree : k;
+        const pack *v = order_k + (d->state * terms - last) * size, *e = entry + last * pair;
+        do {
+            FOR_EACH (u, pair) {
+                pack factor = e[u];
+                KEEP_IN_REGISTER(factor);
+                FOR_EACH (m, count)
+                    sum[m * pair + u] += factor * v[m * pair + u];
+            }
+            v += size;
+        } while ((e -= pair) >= entry);
+        entry += (degree + 1) * pair;
     }
     return entry;
 }
@@ -142,10 +152,10 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
         for (const struct function *f = rhs; f < end; f++, to += terms * size) {
             pack sum[2 * TANGENT_BLOCK];
             FOR_EACH (j, count * pair)
-                sum[j] = (pack){0};
+                sum[j] = TANGENT_OFFSET - (pack){0};
             entry = multiply_row(f, entry, order_k, terms, k, count, pair, sum);
             FOR_EACH (j, count * pair)
-                to[j] = sum[j] * factor;
+                to[j] = (sum[j] - TANGENT_OFFSET) * factor;
         }
     }
 }
@@ -382,8 +392,8 @@ static void begin_expansion(const struct system_work *w, uint32_t lanes, struct 
 {
     size_t first = (lanes & ~w->untracked) != 0 ? 0 : w->error_tangents;
     pack *room = NULL;
-    for (size_t u = 0; first < w->tangent_count && u < x->pair; u++)
-        room = copy_jacobian(w, x, u, (pack *)(void *)w->tangent_scratch);
+    if (first < w->tangent_count)
+        room = x->pair == 2 ? copy_jacobian(w, x, 2) : copy_jacobian(w, x, 1);
     for (x->block_count = 0; first < w->tangent_count; x->block_count++) {
         size_t left = first < w->error_tangents ? w->error_tangents - first : 1;
         size_t count = left < TANGENT_BLOCK ? left : TANGENT_BLOCK;

@@ -30,6 +30,7 @@
 
 #define UNIT_ROUNDOFF    0x1p-53
 #define TANGENT_BLOCK    4        /* tangents whose series are computed together */
+#define SINGLE_RANGE     0x1p40   /* of the components of tangents that fit single precision */
 #define STATE_NEGLIGIBLE 0x1p-900 /* smaller states are set to zero */
 #define RESCALE_STEP                                                                               \
     0x1p-20 /* a smaller step, in time units, is computed again in smaller units                   \
@@ -97,7 +98,7 @@ struct system_work {
     tape_row local_tolerance; /* ... and that of this step */
     tape_row tangent_order;
     tape_row log_last_term;  /* log2 of the limit on their last term, relative to their size */
-    tape_row tangent_shrink; /* the power of two that scales the error tangents to about 1 */
+    tape_row tangent_shrink; /* the power of two that scales the error tangents to SINGLE_RANGE */
     tape_row tangent_limit;  /* log2 of the step that the series of the tangents allow */
     tape_row truncation, rounding; /* sums of the relative local errors */
     tape_row largest_error;        /* so far, relative to the peak of its state */
