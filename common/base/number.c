@@ -1,5 +1,5 @@
-/* See number.h. The C library reads correctly, but in the locale of the process; here the "C"
- * locale is used whatever the program or a library has set. Writing is our own (shortest.h). */
+/* See number.h. Writing, and reading all but rare numbers, are our own (shortest.h). The C library
+ * reads the others, in the "C" locale whatever the program or a library has set. */
 #include "common/base/number.h"
 #include "common/base/buf.h"
 #include "common/base/shortest.h"
@@ -67,9 +67,9 @@ static size_t scan_exponent(const char *text, size_t at, size_t len)
     return n > 0 ? 1 + sign + n : 0;
 }
 
-/* Digits below 2^53 times or over a power of ten up to 10^22: both are doubles, so that one
- * operation rounds correctly (W. D. Clinger, "How to read floating point numbers accurately",
- * 1990). Most numbers are like that. */
+/* Reads numbers of up to 19 digits, or returns false. Digits below 2^53 and powers of ten up to
+ * 10^22 are doubles, so that one operation rounds correctly (W. D. Clinger, "How to read floating
+ * point numbers accurately", 1990). */
 static bool read_short(const char *text, size_t n, double *value)
 {
     static const double powers[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
@@ -77,11 +77,13 @@ static bool read_short(const char *text, size_t n, double *value)
                                     1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
     uint64_t all = 0;
     size_t i = 0, point = n;
-    if (FLT_EVAL_METHOD != 0 || n > 18)
+    if (FLT_EVAL_METHOD != 0 || n > 32)
         return false;
     for (; i < n && text[i] != 'e' && text[i] != 'E'; i++)
         if (text[i] == '.')
             point = i;
+        else if (all >= 1000000000000000000)
+            return false;
         else
             all = all * 10 + (uint64_t)(text[i] - '0');
     int exponent = point < i ? -(int)(i - point - 1) : 0, written = 0;
@@ -92,7 +94,7 @@ static bool read_short(const char *text, size_t n, double *value)
         exponent += minus ? -written : written;
     }
     if (all > 1ull << 53 || exponent < -22 || exponent > 22)
-        return false;
+        return all > 0 && shortest_read(all, exponent, value);
     *value = exponent < 0 ? (double)all / powers[-exponent] : (double)all * powers[exponent];
     return true;
 }

@@ -137,6 +137,27 @@ static void test_correct_rounding(void **state)
     assert_parses(text, 0, len + 1001, 1 + DBL_EPSILON);
 }
 
+static void assert_reads_as_strtod(const char *text)
+{
+    assert_parses(text, 0, strlen(text), strtod(text, NULL));
+}
+
+/* Up to 20 random digits at every exponent, and integers at and beside ties. */
+static void test_reads_as_the_c_library_does(void **state)
+{
+    (void)state;
+    uint64_t seed = 2;
+    char text[64];
+    for (int i = 0; i < 200000; i++) {
+        const unsigned long long digits = splitmix(&seed) >> i % 24;
+        snprintf(text, sizeof text, "%llue%d", digits, i % 661 - 340);
+        assert_reads_as_strtod(text);
+        const unsigned long long tie = (digits >> 11 | 1ull << 53 | 1) << i % 10;
+        snprintf(text, sizeof text, i % 2 ? "%llu" : "%llu.0", tie - 1 + (unsigned)i % 3);
+        assert_reads_as_strtod(text);
+    }
+}
+
 static void test_shortest(void **state)
 {
     (void)state;
@@ -282,6 +303,7 @@ int main(void)
         cmocka_unit_test(test_loose_grammar),
         cmocka_unit_test(test_reads_no_further_than_len),
         cmocka_unit_test(test_correct_rounding),
+        cmocka_unit_test(test_reads_as_the_c_library_does),
         cmocka_unit_test(test_shortest),
         cmocka_unit_test(test_shortest_at_powers_of_two),
         cmocka_unit_test(test_nothing_shorter_reads_back),
