@@ -217,13 +217,23 @@ void parts_destroy(struct parts *p)
     mem_free(p);
 }
 
+/* The first `done` parts need so many coefficients. Doubling would waste much memory on a long
+ * series, so its total is extrapolated. */
+static size_t choose_capacity(const struct parts *p, size_t done, size_t needed)
+{
+    enum { SAMPLE_MIN = 1024 };
+    if (done < SAMPLE_MIN || done > p->count)
+        return 2 * needed;
+    return needed + (p->count - done) * (needed / done + needed / done / 8 + 1);
+}
+
 double *parts_room(struct parts *p, struct part *part)
 {
     part->width = ((size_t)(part->na + 1) * 4 + 7) / 8 * 8;
     size_t count = part->width * (size_t)(part->nq + 1);
     if (p->coef_count + count > p->coef_cap) {
         double *old = p->coef;
-        p->coef_cap = 2 * (p->coef_cap + count);
+        p->coef_cap = choose_capacity(p, (size_t)(part - p->part) + 1, p->coef_count + count);
         p->coef = lanes_array(p->coef_cap);
         if (old != NULL)
             memcpy(p->coef, old, p->coef_count * sizeof *old);

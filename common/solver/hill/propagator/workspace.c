@@ -30,9 +30,16 @@ static void forget_rows(struct workspace *w)
         w->made[i] = NAN;
 }
 
+/* Rows that are made together share the reading of the coefficients, but each takes memory. */
+static size_t count_kept_rows(const struct workspace *w)
+{
+    enum { ROW_BYTES_MAX = 2 << 20 };
+    return w->row_cap * sizeof(double) > ROW_BYTES_MAX ? 1 : WORKSPACE_ROWS;
+}
+
 static void make_room_for_force(struct workspace *w, const struct force_parts *f)
 {
-    for (size_t i = 0; f->pairs.row_count > w->force_cap && i < WORKSPACE_ROWS; i++)
+    for (size_t i = 0; f->pairs.row_count > w->force_cap && i < count_kept_rows(w); i++)
         resize_array(&w->force_rows[i], f->pairs.row_count);
     w->force_cap = f->pairs.row_count > w->force_cap ? f->pairs.row_count : w->force_cap;
 }
@@ -42,9 +49,11 @@ void workspace_set_parts(struct workspace *w, const struct parts *p)
     size_t scales = (p->count / p->every + 1) * LANES;
     w->parts = p;
     forget_rows(w);
-    for (size_t i = 0; p->row_count > w->row_cap && i < WORKSPACE_ROWS; i++)
-        resize_array(&w->rows[i], p->row_count);
-    w->row_cap = p->row_count > w->row_cap ? p->row_count : w->row_cap;
+    if (p->row_count > w->row_cap) {
+        w->row_cap = p->row_count;
+        for (size_t i = 0; i < count_kept_rows(w); i++)
+            resize_array(&w->rows[i], p->row_count);
+    }
     if (p->force != NULL)
         make_room_for_force(w, p->force);
     if (p->has_dense_output) /* which keeps nothing for each node */
@@ -79,6 +88,7 @@ void workspace_make_rows(struct workspace *w, const struct kernel *kernel, const
     double weight[WORKSPACE_ROWS][PARTS_WEIGHTS];
     const double *weights[WORKSPACE_ROWS];
     forget_rows(w);
+    n = n < count_kept_rows(w) ? n : count_kept_rows(w);
     for (size_t i = 0; i < n; i++) {
         w->made[i] = q[i];
         parts_weights(w->parts, q[i], weight[i]);
