@@ -1,12 +1,8 @@
-/* A rectangle of rows and columns, cut into one part for each slice that it crosses. A part that is
- * contiguous in the results is solved in place, any other into temporary arrays. */
+/* A rectangle of rows and columns, cut into one part for each slice that it crosses. Parts are
+ * solved in place, unless their points are small and far apart: those go through staging.h. */
 #include "common/executor/internal.h"
 
 #include "common/leaf/encoder.h"
-
-/* Long series are copied band by band, while they are in the cache. Other results are not, because
- * tile interpolation would repeat its fits. */
-enum { BANDED_POINT_BYTES_MIN = 1024, BAND_BYTES = 1 << 20, BAND_ROWS_MIN = 4 };
 
 struct block_call {
     struct executor *executor;
@@ -16,72 +12,66 @@ struct block_call {
     struct progress *progress;
 };
 
-static size_t count_points(const struct slices_part *part)
+static void fail_points(const struct job *job, const struct arrays *to, const struct layout *layout,
+                        size_t count)
 {
-    return (part->q1 - part->q0) * (part->a1 - part->a0);
+    const size_t together = layout_is_strided(layout) ? 1 : count;
+    for (size_t i = 0; i < count; i += together) {
+        const struct arrays from = arrays_from(to, job, layout_place(layout, i));
+        arrays_fail(&from, job, together);
+    }
 }
 
 /* Tiles come in no useful order, so only the current slice is kept. */
 static int solve_part(const struct block_call *call, const struct slices_part *part,
-                      const struct arrays *to)
+                      const struct arrays *to, struct layout layout)
 {
     struct executor *e = call->executor;
     const struct block b = {part->q0, part->q1, part->a0, part->a1};
+    const size_t count = slices_part_points(part);
     double at[JOB_AXES_MAX];
     slices_values(&e->plan->slices, part->slice, at);
     struct cached_slice *c = executor_find_slice(e, at, 1);
     if (c->slice == NULL) {
-        arrays_fail(to, e->plan->job, count_points(part));
+        fail_points(e->plan->job, to, &layout, count);
         executor_note_failure(e, c, c->refusal.text);
     } else {
         struct solver *solver = executor_find_solver(c, 0, NULL);
-        if (solver_tile(solver, &b, to->value, to->error[0] != NULL ? to->error : NULL, to->status,
-                        call->leaves, executor_yield, call->progress) != 0)
+        const struct target target = {to->value, to->error[0] != NULL ? to->error : NULL,
+                                      to->status, layout};
+        if (solver_tile(solver, &b, &target, call->leaves, executor_yield, call->progress) != 0)
             return -1;
         executor_note_failure(e, c, solver_reason(solver));
-        const struct solved_part solved = {c, .block = &b, .count = count_points(part), .out = to};
+        const struct solved_part solved = {c, .block = &b, .count = count, .out = to,
+                                           .layout = layout};
         if (executor_retry_limited(e, &solved, call->progress) != 0)
             return -1;
     }
-    call->progress->done += count_points(part);
+    call->progress->done += count;
     return 0;
-}
-
-static size_t choose_band_rows(const struct job *job, const struct slices_part *part)
-{
-    size_t rows = part->q1 - part->q0, point_bytes = job_point_bytes(job);
-    size_t groups = 1 + BAND_BYTES / BAND_ROWS_MIN / point_bytes / (part->a1 - part->a0);
-    bool is_banded = point_bytes >= BANDED_POINT_BYTES_MIN && groups * BAND_ROWS_MIN < rows;
-    return is_banded ? groups * BAND_ROWS_MIN : rows;
-}
-
-static int solve_strided_part(const struct block_call *call, const struct slices_part *part)
-{
-    const struct job *job = call->executor->plan->job;
-    size_t width = part->a1 - part->a0, rows = choose_band_rows(job, part);
-    struct slices_part band = *part;
-    struct arrays temporary;
-    int rc = 0;
-    arrays_init(&temporary, job, rows * width, call->out->error[0] != NULL);
-    for (; rc == 0 && band.q0 < part->q1; band.q0 += rows, band.place += rows * part->down) {
-        band.q1 = band.q0 + rows < part->q1 ? band.q0 + rows : part->q1;
-        rc = solve_part(call, &band, &temporary);
-        for (size_t i = 0; rc == 0 && i < count_points(&band); i++)
-            arrays_copy(job, &temporary, i, 1, call->out,
-                        band.place + i / width * part->down + i % width * part->right);
-    }
-    arrays_fini(&temporary);
-    return rc;
 }
 
 static int visit_part(void *arg, const struct slices_part *part)
 {
     const struct block_call *call = arg;
-    const struct plan *plan = call->executor->plan;
-    size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
-    bool is_contiguous = (width == 1 || part->right == 1) && (rows == 1 || part->down == width);
-    const struct arrays in_place = arrays_from(call->out, plan->job, part->place);
-    return is_contiguous ? solve_part(call, part, &in_place) : solve_strided_part(call, part);
+    const struct job *job = call->executor->plan->job;
+    const size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
+    struct layout layout = {width, part->down, part->right};
+    struct arrays to = arrays_from(call->out, job, part->place);
+    if (((width == 1 || part->right == 1) && (rows == 1 || part->down == width)) ||
+        staging_add(&call->executor->cache->staging, part, &to))
+        layout = (struct layout){0};
+    return solve_part(call, part, &to, layout);
+}
+
+static int solve_slices(const struct block_call *call)
+{
+    struct executor *e = call->executor;
+    staging_begin(&e->cache->staging, e->plan->job, call->out);
+    if (slices_cut(&e->plan->slices, call->rectangle, visit_part, (void *)call) != 0)
+        return -1;
+    staging_flush(&e->cache->staging);
+    return 0;
 }
 
 static int solve_block(void *arg, struct err *err)
@@ -96,7 +86,7 @@ static int solve_block(void *arg, struct err *err)
     if (e->plan->grid == PLAN_MODEL) {
         if (model_batch_block(e, r, call->out, call->progress, err) != 0)
             return -1;
-    } else if (slices_cut(&e->plan->slices, r, visit_part, arg) != 0) {
+    } else if (solve_slices(call) != 0) {
         return executor_stopped(err);
     }
     return executor_retry(e, solved, call->progress, err);

@@ -3,6 +3,7 @@
 
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
+#include "common/executor/staging.h"
 #include "common/problem/model_outputs.h"
 #include "common/solver/plan/model_plan.h"
 
@@ -52,6 +53,7 @@ struct executor_cache {
     struct cached_slice *slices[CACHED_SLICES_MAX]; /* the most recently used first */
     size_t slice_count;
     struct point_scratch *scratch; /* points.c */
+    struct staging staging;        /* block.c */
     bool has_refused_slice;        /* during this call */
     /* These two are created when first needed, if the plan lacks them. */
     struct job_model *model;
@@ -120,6 +122,7 @@ struct solved_part {
     const double *q, *a;
     size_t count;
     const struct arrays *out;
+    struct layout layout; /* of a block in `out` */
 };
 
 /* Solves the limited ones again if their plan took a shortcut. Returns -1 if yield stopped it. */

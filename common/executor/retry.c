@@ -150,10 +150,11 @@ static size_t collect_limited(const struct solved_part *p, size_t from, struct f
     const struct sweep_spec *spec = &p->slice->slice->problem.spec;
     const struct block *b = p->block;
     for (f->count = 0; from < p->count && f->count < f->capacity; from++) {
-        if (p->out->status[from] != POINT_LIMITED)
+        const size_t place = layout_place(&p->layout, from);
+        if (p->out->status[place] != POINT_LIMITED)
             continue;
         const size_t k = f->count++;
-        f->place[k] = from;
+        f->place[k] = place;
         f->coordinate[0][k] = b != NULL ? spec->q[b->q0 + from / (b->a1 - b->a0)] : p->q[from];
         f->coordinate[1][k] = b != NULL ? spec->a[b->a0 + from % (b->a1 - b->a0)] : p->a[from];
     }
@@ -176,11 +177,21 @@ static int solve_without_shortcut(const struct job *job, struct solver *solver,
     return rc;
 }
 
+static bool has_limited_point(const struct solved_part *p)
+{
+    if (!layout_is_strided(&p->layout))
+        return memchr(p->out->status, POINT_LIMITED, p->count) != NULL;
+    for (size_t i = 0; i < p->count; i++)
+        if (p->out->status[layout_place(&p->layout, i)] == POINT_LIMITED)
+            return true;
+    return false;
+}
+
 int executor_retry_limited(struct executor *e, const struct solved_part *part,
                            struct progress *progress)
 {
     if (!slice_plan_is_shortcut(slice_find_plan(part->slice->slice, part->range, NULL)) ||
-        memchr(part->out->status, POINT_LIMITED, part->count) == NULL)
+        !has_limited_point(part))
         return 0;
     struct err refusal;
     struct solver *solver =

@@ -482,7 +482,7 @@ int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const 
 {
     struct bytes in = {data, len};
     e->tile = *at;
-    e->to = (struct target){to->fields, to->errors, to->status};
+    e->to = (struct target){.fields = to->fields, .errors = to->errors, .status = to->status};
     e->stride = to->stride;
     for (size_t q = 0; q < at->q1 - at->q0; q++)
         memset(to->status + q * to->stride, POINT_OPEN, at->a1 - at->a0);

@@ -24,6 +24,9 @@ struct fields {
     double time_error[STRIP];      /* and of the second */
     double value[TOGETHER][STRIP]; /* of a series, on their way to its points */
     float error[TOGETHER][STRIP];
+    size_t place[STRIP];   /* of the points at hand in the target, if they need put_series */
+    uint8_t status[STRIP]; /* of those points, if the target is strided */
+    bool has_series;
     char reason[320];
 };
 
@@ -43,8 +46,10 @@ struct fields *fields_create(const struct outputs *o, enum isa isa)
     f->error_of = mem_alloc(o->quantity_count + 9, sizeof *f->error_of);
     f->shift = mem_alloc(o->count, sizeof *f->shift);
     f->is_shift = mem_alloc(o->count, 1);
-    for (size_t k = 0; k < o->count; k++)
+    for (size_t k = 0; k < o->count; k++) {
         f->is_shift[k] = is_shift(&o->output[k], &f->shift[k]);
+        f->has_series |= o->output[k].values > 1;
+    }
     return f;
 }
 
@@ -236,7 +241,7 @@ static void check(struct fields *f, const struct column *c, const struct points 
 
 /* Stores a series such as 1 + z directly. Returns false if put_series has to look at it. */
 static bool put_shifted_series(const struct fields *f, size_t k, const struct points *p,
-                               const struct target *to, size_t offset)
+                               const struct target *to)
 {
     const struct output *o = &f->outputs->output[k];
     if (!f->is_shift[k] || o->values < TOGETHER || p->stride % TOGETHER != 0)
@@ -251,18 +256,18 @@ static bool put_shifted_series(const struct fields *f, size_t k, const struct po
         .quantity_stride = o->quantity_count,
         .sign = f->shift[k].sign,
         .constant = f->shift[k].constant,
-        .field = to->fields[k] + offset * o->values,
-        .errors = to->errors != NULL ? to->errors[k] + offset * o->values : NULL};
+        .place = f->place,
+        .field = to->fields[k],
+        .errors = to->errors != NULL ? to->errors[k] : NULL};
     return f->kernel->deliver_series(&delivery);
 }
 
 /* Columns of a series become stretches of its points. */
 static void put_series(struct fields *f, size_t k, const struct points *p, int starts_finite,
-                       const struct target *to, size_t offset)
+                       const struct target *to, uint8_t *status)
 {
-    size_t values = f->outputs->output[k].values, at = offset * values;
-    uint8_t *status = to->status + offset;
-    if (starts_finite && put_shifted_series(f, k, p, to, offset))
+    size_t values = f->outputs->output[k].values;
+    if (starts_finite && put_shifted_series(f, k, p, to))
         return;
     for (size_t first = 0; first < values; first += TOGETHER) {
         size_t n = values - first < TOGETHER ? values - first : TOGETHER;
@@ -273,27 +278,33 @@ static void put_series(struct fields *f, size_t k, const struct points *p, int s
         }
         for (size_t i = 0; i < p->count; i++)
             for (size_t j = 0; j < n; j++)
-                to->fields[k][at + i * values + first + j] = f->value[j][i];
+                to->fields[k][f->place[i] * values + first + j] = f->value[j][i];
         for (size_t i = 0; to->errors != NULL && i < p->count; i++)
             for (size_t j = 0; j < n; j++)
-                to->errors[k][at + i * values + first + j] = f->error[j][i];
+                to->errors[k][f->place[i] * values + first + j] = f->error[j][i];
     }
 }
 
 void fields_put(struct fields *f, const struct points *p, const struct target *to, size_t offset)
 {
-    uint8_t *status = to->status + offset;
+    const bool is_strided = layout_is_strided(&to->layout);
+    uint8_t *status = is_strided ? f->status : to->status + offset;
     int starts_finite = p->starts_finite ||
                         (all_finite(p->start[0], p->count) && all_finite(p->start[1], p->count));
     for (size_t i = 0; i < p->count; i++)
         status[i] = (uint8_t)(POINT_DONE + (POINT_LIMITED - POINT_DONE) * p->limited[i]);
+    for (size_t i = 0; (is_strided || f->has_series) && i < p->count; i++)
+        f->place[i] = layout_place(&to->layout, offset + i);
     for (size_t k = 0; k < f->outputs->count; k++) {
+        if (is_strided || f->outputs->output[k].values > 1) {
+            put_series(f, k, p, starts_finite, to, status);
+            continue;
+        }
         struct column c = {k, 0, to->fields[k] + offset,
                            to->errors != NULL ? to->errors[k] + offset : NULL};
-        const struct output *o = &f->outputs->output[k];
-        if (o->values > 1)
-            put_series(f, k, p, starts_finite, to, offset);
-        else if (!evaluate(f, &c, p, status) || !starts_finite)
+        if (!evaluate(f, &c, p, status) || !starts_finite)
             check(f, &c, p, status);
     }
+    for (size_t i = 0; is_strided && i < p->count; i++)
+        to->status[f->place[i]] = status[i];
 }

@@ -4,6 +4,7 @@
 #include "common/outputs/kernel.h"
 #include "common/outputs/point_status.h"
 #include "common/outputs/strip.h"
+#include "common/outputs/target.h"
 
 /* From the solution to the fields: the outputs of up to STRIP points are evaluated, their errors
  * follow by interval arithmetic, and each point gets its status. Knows nothing of how
@@ -22,14 +23,6 @@ struct points {
     const unsigned char *limited;     /* rounding decides */
     const unsigned char *later;       /* points that will be stored again; NULL: none */
     const char (*fault)[FAULT_BYTES]; /* why a point could not be solved, or ""; NULL: all were */
-};
-
-/* Where the numbers of the block at hand go: those of output k to fields[k], all values of a point
- * next to each other. */
-struct target {
-    double *const *fields;
-    float *const *errors; /* may be NULL */
-    uint8_t *status;
 };
 
 struct fields;

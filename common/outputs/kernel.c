@@ -6,7 +6,7 @@
 #include <float.h>
 #include <string.h>
 
-#include "common/simd/vector.h"
+#include "common/simd/transpose.h"
 
 #define CHAINS 8 /* vectors in flight: they hide the latency of a sum */
 
@@ -105,83 +105,71 @@ static int deliver(const double *value, const double *error, double sign, double
     return found == 0;
 }
 
-/* A series is transposed in blocks of four points and four times, whatever the vector width. */
-enum { BLOCK = 4 };
-typedef double block_row __attribute__((vector_size(BLOCK * sizeof(double)), aligned(8)));
-typedef int64_t block_bits __attribute__((vector_size(BLOCK * sizeof(double)), aligned(8)));
-typedef float block_floats __attribute__((vector_size(BLOCK * sizeof(float)), aligned(4)));
-
 #define INLINE static inline __attribute__((always_inline))
 
-/* Loads four points from each of four rows, and returns them point by point. */
-INLINE void load_block(const double *from, const size_t row[BLOCK], block_row out[BLOCK])
+/* As deliver_vector, for WIDTH times of the points whose series begin at start[0..count). Their
+ * errors, which include a part of their values, are added to *sum. */
+INLINE void deliver_square(const struct series_delivery *d, size_t point, const size_t *start,
+                           size_t count, size_t time, vector *sum)
 {
-    block_row in[BLOCK];
-#pragma GCC unroll 4
-    for (size_t k = 0; k < BLOCK; k++)
-        in[k] = *(const block_row *)(const void *)(from + row[k]);
-    const block_row even[] = {__builtin_shufflevector(in[0], in[1], 0, 4, 2, 6),
-                              __builtin_shufflevector(in[2], in[3], 0, 4, 2, 6)};
-    const block_row odd[] = {__builtin_shufflevector(in[0], in[1], 1, 5, 3, 7),
-                             __builtin_shufflevector(in[2], in[3], 1, 5, 3, 7)};
-    out[0] = __builtin_shufflevector(even[0], even[1], 0, 1, 4, 5);
-    out[1] = __builtin_shufflevector(odd[0], odd[1], 0, 1, 4, 5);
-    out[2] = __builtin_shufflevector(even[0], even[1], 2, 3, 6, 7);
-    out[3] = __builtin_shufflevector(odd[0], odd[1], 2, 3, 6, 7);
-}
-
-/* As deliver_vector, for `count` points. Their errors, which include a part of their values, are
- * added to *sum. */
-INLINE void deliver_block(const struct series_delivery *d, size_t point, size_t count, size_t time,
-                          block_row *sum)
-{
-    block_row value[BLOCK], error[BLOCK];
-    const block_row zero = {0};
-    size_t row[BLOCK];
-#pragma GCC unroll 4
-    for (size_t k = 0; k < BLOCK; k++)
-        row[k] = d->quantity[(time + k) * d->quantity_stride] * d->stride + point;
-    load_block(d->value, row, value);
-    load_block(d->error, row, error);
-#pragma GCC unroll 4
+    vector value[WIDTH], error[WIDTH], total = all(0);
+    for (size_t k = 0; k < WIDTH; k++) {
+        const size_t at = d->quantity[(time + k) * d->quantity_stride] * d->stride + point;
+        value[k] = *(const loose *)(const void *)(d->value + at) * d->sign + d->constant;
+        error[k] = absolute(value[k]) * (0x1p-53 * (1 + 0x1p-40)) +
+                   *(const loose *)(const void *)(d->error + at);
+        total += error[k];
+    }
+    *sum += total;
+    transpose(value);
+    for (size_t i = 0; i < count; i++)
+        *(loose *)(void *)(d->field + start[i] + time) = value[i];
+    if (d->errors == NULL)
+        return;
+    transpose(error);
     for (size_t i = 0; i < count; i++) {
-        size_t at = (point + i) * d->times + time;
-        block_row y = value[i] * d->sign + d->constant;
-        block_row e = (block_row)((block_bits)y & INT64_MAX) * (0x1p-53 * (1 + 0x1p-40)) + error[i];
-        *(block_row *)(void *)(d->field + at) = y;
-        *sum += e;
-        if (d->errors == NULL)
-            continue;
-        e = e * (1 + 0x1p-23) + (block_row)((e > zero) & (block_bits)(zero + 0x1p-149));
-        *(block_floats *)(void *)(d->errors + at) = __builtin_convertvector(e, block_floats);
+        const vector e = error[i] * (1 + 0x1p-23) + choose(error[i] > 0, all(0x1p-149), all(0));
+        *(narrow *)(void *)(d->errors + start[i] + time) = __builtin_convertvector(e, narrow);
     }
 }
 
-/* The hardware does not foresee writes to eight short rows. */
-INLINE void prefetch_block(const struct series_delivery *d, size_t at)
+/* The hardware does not foresee writes to many short rows. Fetches 8 times of `count` points. */
+INLINE void prefetch_times(const struct series_delivery *d, size_t point, size_t count, size_t time)
 {
-    __builtin_prefetch(d->field + at, 1);
-    __builtin_prefetch(d->field + at + BLOCK * BLOCK / 2, 1);
-    if (d->errors != NULL)
-        __builtin_prefetch(d->errors + at, 1);
+    for (size_t i = point; i < point + count; i++) {
+        __builtin_prefetch(d->field + d->place[i] * d->times + time, 0, 2);
+        if (d->errors != NULL && time % 16 == 0)
+            __builtin_prefetch(d->errors + d->place[i] * d->times + time, 0, 2);
+    }
 }
 
-/* The last block of times overlaps the one before it. */
+/* Delivers up to WIDTH points. The last square of times overlaps the one before it. */
+INLINE bool deliver_points(const struct series_delivery *d, size_t point, size_t count)
+{
+    enum { TIMES_AHEAD = 32 };
+    size_t start[WIDTH];
+    vector sum = all(0);
+    for (size_t i = 0; i < count; i++)
+        start[i] = d->place[point + i] * d->times;
+    for (size_t next = 0; next < d->times; next += WIDTH) {
+        if (next % 8 == 0 && next + TIMES_AHEAD < d->times)
+            prefetch_times(d, point, count, next + TIMES_AHEAD);
+        else if (next % 8 == 0 && point + 2 * WIDTH <= d->points)
+            prefetch_times(d, point + WIDTH, WIDTH, (next + TIMES_AHEAD - d->times) / 8 * 8);
+        deliver_square(d, point, start, count, next + WIDTH <= d->times ? next : d->times - WIDTH,
+                       &sum);
+    }
+    return (find_lanes(~(absolute(sum) <= DBL_MAX)) & ((1u << count) - 1)) == 0;
+}
+
 static bool deliver_series(const struct series_delivery *delivery)
 {
     const struct series_delivery d = *delivery;
-    block_row sum = {0};
-    for (size_t point = 0; point < d.points; point += BLOCK)
-        for (size_t next = 0; next < d.times; next += BLOCK) {
-            size_t time = next + BLOCK <= d.times ? next : d.times - BLOCK;
-            if (point + 2 * (size_t)BLOCK <= d.points)
-                prefetch_block(&d, (point + BLOCK) * d.times + time * BLOCK);
-            if (point + BLOCK <= d.points)
-                deliver_block(&d, point, BLOCK, time, &sum);
-            else
-                deliver_block(&d, point, d.points - point, time, &sum);
-        }
-    return isfinite(sum[0] + sum[1] + sum[2] + sum[3]);
+    bool are_finite = true;
+    size_t point = 0;
+    for (; point + WIDTH <= d.points; point += WIDTH)
+        are_finite &= deliver_points(&d, point, WIDTH);
+    return (point == d.points || deliver_points(&d, point, d.points - point)) && are_finite;
 }
 
 static bool store_values(const double *value, const double *error, size_t n, double *field,

@@ -12,14 +12,15 @@
 
 /* A time series that is sign * a quantity + constant, on its way from a strip to the results. */
 struct series_delivery {
-    size_t points, times;        /* at least 4 times */
-    const double *value, *error; /* [quantity][stride], readable up to a multiple of 4 points */
+    size_t points, times;        /* at least 8 times */
+    const double *value, *error; /* [quantity][stride], readable up to a multiple of 8 points */
     size_t stride;
     const size_t *quantity; /* that of time k is quantity[k * quantity_stride] */
     size_t quantity_stride;
     double sign, constant;
-    double *field; /* [points][times] */
-    float *errors; /* the same, or NULL */
+    const size_t *place; /* [points] */
+    double *field;       /* [place][times] */
+    float *errors;       /* the same, or NULL */
 };
 
 struct leaf_kernel {

@@ -32,6 +32,11 @@ struct slices_part {
     size_t place, down, right;
 };
 
+static inline size_t slices_part_points(const struct slices_part *part)
+{
+    return (part->q1 - part->q0) * (part->a1 - part->a0);
+}
+
 /* Calls take(arg, part) for all parts of the rectangle, slice by slice, until it returns other than
  * 0, which is then returned. */
 int slices_cut(const struct slices *s, const struct job_tile *rectangle,

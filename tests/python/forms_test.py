@@ -1,7 +1,9 @@
 """The two forms of a job have the same outputs, and the same fast methods."""
 
+import itertools
 import os
 import unittest
+import warnings
 
 import hillsweep as hs
 import numpy as np
@@ -159,6 +161,29 @@ class EitherWay(unittest.TestCase):
         self.assertEqual(middle, hs.solve(threads=3, **job, **axes))
         last = hs.solve(threads=2, **job, **{name: axes[name] for name in "kbc"})
         assert_covered(middle, "x", last["x"].swapaxes(1, 2), last.error["x"].swapaxes(1, 2))
+
+    def test_every_axis_order_has_the_same_bits(self):
+        """Short results are transposed afterwards, and long ones are stored in place."""
+        axes = {"k": np.linspace(1, 3, 59), "c": [0.1, -1, 0.2], "b": np.linspace(0, 1, 35)}
+        for count, errors in (3, True), (3, False), (45, True), (45, False):
+            job = {
+                "ddz": "-sqrt(c)*dz - (k + b*cos(2*t))*z",  # the slice c = -1 fails
+                "t": np.linspace(0, 3, count),
+                "output": {"x": "z", "energy": "z^2 + dz^2", "last": "z(3)"},
+                "errors": errors,
+                "solver": "tile",
+            }
+            expected = None
+            for order in itertools.permutations(axes):
+                with warnings.catch_warnings(action="ignore"):
+                    chart = hs.solve(threads=2, **job, **{name: axes[name] for name in order})
+                places = [order.index(name) for name in axes]
+                arrays = [*chart.values(), *chart.error.values(), chart.status]
+                arrays = [np.moveaxis(x, places, range(3)) for x in arrays]
+                expected = expected or arrays
+                for x, y in zip(arrays, expected, strict=True):
+                    assert_array_equal(x, y)
+            assert_array_equal(expected[-1][7, :, 7], [1, 2, 1])
 
 
 class LongRuns(unittest.TestCase):

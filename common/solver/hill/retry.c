@@ -10,7 +10,7 @@ static void scatter_results(struct hill_workspace *w, const struct block *b,
 {
     const struct target *to = &w->results->target;
     for (size_t i = 0; i < w->strip.count; i++) {
-        size_t at = points[i].row * (b->a1 - b->a0) + points[i].column;
+        size_t at = layout_place(&to->layout, points[i].row * (b->a1 - b->a0) + points[i].column);
         for (size_t k = 0; k < w->ivp->outputs.count; k++) {
             size_t n = w->ivp->outputs.output[k].values, first = at * n;
             memcpy(&to->fields[k][first], &w->retry_field[k][i * n], n * sizeof(double));
@@ -27,8 +27,10 @@ static int solve_strip(struct hill_workspace *w, const struct block *b,
 {
     uint8_t status[STRIP];
     struct point_list all;
-    const struct target packed = {
-        w->retry_field, w->results->target.errors != NULL ? w->retry_error : NULL, status};
+    const struct target packed = {.fields = w->retry_field,
+                                  .errors =
+                                      w->results->target.errors != NULL ? w->retry_error : NULL,
+                                  .status = status};
     for (size_t i = 0; i < count; i++)
         w->gathered_a[i] = w->ivp->a_parameter.axis[b->a0 + points[i].column];
     hill_load_row(w, w->ivp->q_parameter.axis[b->q0 + points->row], w->gathered_a, count);

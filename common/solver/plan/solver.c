@@ -35,21 +35,22 @@ static int solve_batch(struct solver *s, const struct batch *batch, struct resul
 int solver_block(struct solver *s, const struct block *b, double *const *fields,
                  float *const *errors, uint8_t *status, solver_yield_fn *yield, void *arg)
 {
-    return solver_tile(s, b, fields, errors, status, NULL, yield, arg);
+    const struct target to = {.fields = fields, .errors = errors, .status = status};
+    return solver_tile(s, b, &to, NULL, yield, arg);
 }
 
-int solver_tile(struct solver *s, const struct block *b, double *const *fields,
-                float *const *errors, uint8_t *status, struct leaf_encoder *leaves,
-                solver_yield_fn *yield, void *arg)
+int solver_tile(struct solver *s, const struct block *b, const struct target *to,
+                struct leaf_encoder *leaves, solver_yield_fn *yield, void *arg)
 {
     const struct batch batch = {.count = (b->q1 - b->q0) * (b->a1 - b->a0), .block = b};
     if (leaves != NULL) {
         leaves->len = 0;
         leaves->alone = false;
     }
-    return solve_batch(s, &batch,
-                       (struct results){.target = {fields, errors, status}, .leaves = leaves},
-                       (struct progress){yield, arg, 0});
+    return solve_batch(
+        s, &batch,
+        (struct results){.target = *to, .leaves = layout_is_strided(&to->layout) ? NULL : leaves},
+        (struct progress){yield, arg, 0});
 }
 
 int solver_points(struct solver *s, size_t count, const double *q, const double *a,
@@ -57,8 +58,8 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
                   solver_yield_fn *yield, void *arg)
 {
     const struct batch batch = {.count = count, .q = q, .a = a};
-    return solve_batch(s, &batch, (struct results){.target = {fields, errors, status}},
-                       (struct progress){yield, arg, 0});
+    const struct target to = {.fields = fields, .errors = errors, .status = status};
+    return solve_batch(s, &batch, (struct results){.target = to}, (struct progress){yield, arg, 0});
 }
 
 const char *solver_reason(const struct solver *s)

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_PLAN_SOLVER_H
 
 #include "common/outputs/point_status.h"
+#include "common/outputs/target.h"
 #include "common/simd/isa.h"
 #include "common/solver/method/batch.h"
 #include "common/solver/plan/slice_plan.h"
@@ -25,12 +26,11 @@ void solver_destroy(struct solver *s);
 int solver_block(struct solver *s, const struct block *b, double *const *fields,
                  float *const *errors, uint8_t *status, solver_yield_fn *yield, void *arg);
 
-/* As solver_block, and also encodes a whole tile as polynomials (leaf/encoder.h). leaves->len is 0
- * if that is not possible. If the caller set leaves->suffice and the call sets leaves->alone, the
- * arrays are undefined. */
-int solver_tile(struct solver *s, const struct block *b, double *const *fields,
-                float *const *errors, uint8_t *status, struct leaf_encoder *leaves,
-                solver_yield_fn *yield, void *arg);
+/* As solver_block, into arrays of any layout. If they are not strided, it also encodes a whole tile
+ * as polynomials (leaf/encoder.h). leaves->len is 0 if that is not possible. If the caller set
+ * leaves->suffice and the call sets leaves->alone, the arrays are undefined. */
+int solver_tile(struct solver *s, const struct block *b, const struct target *to,
+                struct leaf_encoder *leaves, solver_yield_fn *yield, void *arg);
 
 /* Solves the points (q[i], a[i]), which must lie within slice_plan_range. Consecutive points with
  * the same q may be cheaper. */

@@ -92,13 +92,20 @@ static struct leaf_decoder *expander(struct bench *b, enum isa set)
     return e;
 }
 
+/* Solves a block into the arrays of number i. */
+static int solve_block(struct bench *b, struct solver *s, const struct block *block, size_t i,
+                       struct leaf_encoder *out)
+{
+    const struct target to = {.fields = b->field[i], .errors = b->job->errors ? b->error[i] : NULL, .status = b->status[i]};
+    return solver_tile(s, block, &to, out, NULL, NULL);
+}
+
 static void solve(struct bench *b, struct solver *s, uint32_t tile)
 {
     struct job_tile t = job_tile(b->job, tile);
     struct block block = {t.row0, t.row1, t.column0, t.column1};
     uint32_t exceptions = 0;
-    assert_int_equal(solver_tile(s, &block, b->field[0], b->job->errors ? b->error[0] : NULL,
-                                 b->status[0], &b->out, NULL, NULL),
+    assert_int_equal(solve_block(b, s, &block, 0, &b->out),
                      0);
     if (b->out.len > 0)
         memcpy(&exceptions, b->out.data + 8, sizeof exceptions);
@@ -111,8 +118,7 @@ static void solve_leaves_alone(struct bench *b, struct solver *s, uint32_t tile)
     struct job_tile t = job_tile(b->job, tile);
     struct block block = {t.row0, t.row1, t.column0, t.column1};
     struct leaf_encoder out = {.data = mem_alloc(ROOM, 1), .room = ROOM, .suffice = true};
-    assert_int_equal(solver_tile(s, &block, b->field[1], b->job->errors ? b->error[1] : NULL,
-                                 b->status[1], &out, NULL, NULL),
+    assert_int_equal(solve_block(b, s, &block, 1, &out),
                      0);
     assert_int_equal(out.len, b->out.len);
     assert_memory_equal(out.data, b->out.data, out.len);
@@ -348,7 +354,7 @@ static void test_what_has_none(void **state)
     struct solver *s = solver_create(b.sweep, isa_default());
     struct block piece = {0, 1, 0, 300};
     assert_int_equal(
-        solver_tile(s, &piece, b.field[0], b.error[0], b.status[0], &b.out, NULL, NULL), 0);
+        solve_block(&b, s, &piece, 0, &b.out), 0);
     assert_int_equal(b.out.len, 0);
     b.out.room = 100; /* too little for a leaf: then the points must be there */
     b.out.suffice = true;
@@ -379,7 +385,7 @@ static void test_leaves_that_do_not_suffice_after_all(void **state)
         struct block all = {0, 128, 0, 128};
         memset(b.status[1], 0, n);
         assert_int_equal(
-            solver_tile(s, &all, b.field[1], b.error[1], b.status[1], &out, NULL, NULL), 0);
+            solve_block(&b, s, &all, 1, &out), 0);
         assert_true(fits ? out.len == len && out.alone : out.len == 0 && !out.alone);
         if (!fits)
             compare(&b, 0);

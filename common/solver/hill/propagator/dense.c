@@ -12,7 +12,6 @@
 /* A window multiplies a state by less than 2^300, and the ellipses hold squares. Its length is even
  * because the columns of a forcing term come in pairs. */
 enum { WINDOW = 16 };
-#define MODERATE 0x1p100
 
 #define ROW_NORM     M_SQRT2 /* the weights of the parts are for 1-norms of the adjoint row */
 #define DENSE_GROWTH 3.0     /* of the state within a part that has dense output */
@@ -178,7 +177,7 @@ static void rescale_solution(struct solution *s, size_t lanes, double forced)
 {
     for (size_t k = 0; k < lanes; k++) {
         double size = fabs(s->state.z[k]) + fabs(s->state.p[k]) + forced * s->state.unit[k];
-        if ((size > MODERATE || size < 1 / MODERATE) && size > 0 && size <= DBL_MAX)
+        if ((size > DENSE_MODERATE || size < 1 / DENSE_MODERATE) && size > 0 && size <= DBL_MAX)
             rescale_lane(s, k, size);
     }
 }
@@ -261,7 +260,10 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
     const struct strip *strip = pass->points->strip;
     bool is_forced = parts_force(d->parts, vector);
     size_t last = pass->first + pass->count - 1;
-    rescale_solution(s, d->lanes.count, is_forced ? d->parts->force->size[last] : 0);
+    const struct dense_kernel *kernel = dense_kernel_for(d->kernel->isa);
+    const double forced = is_forced ? d->parts->force->size[last] : 0;
+    if (!kernel->is_moderate(&s->state, d->lanes.count, forced))
+        rescale_solution(s, d->lanes.count, forced);
     bool is_direct = pass->is_in_order && s->is_plain && !s->has_exponents && !strip->has_exponents;
     const struct dense_window window = {
         .count = pass->count,
@@ -272,7 +274,7 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
         .value = is_direct ? strip->value : d->value[0][0],
         .error = is_direct ? strip->error : d->error[0][0],
         .stride = is_direct ? strip->stride : LANES};
-    dense_kernel_for(d->kernel->isa)->advance(&window, &s->state, &d->lanes);
+    kernel->advance(&window, &s->state, &d->lanes);
     if (!is_direct)
         store_buffers(pass, vector);
 }

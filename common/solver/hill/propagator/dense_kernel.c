@@ -232,4 +232,14 @@ static void advance(const struct dense_window *w, struct dense_state *s, struct 
         cross_window(w, false, s, lanes);
 }
 
-ISA_DEFINE(dense_kernel) = {advance};
+static bool is_moderate(const struct dense_state *s, size_t count, double forced)
+{
+    bits is_extreme = {0};
+    for (size_t at = 0; at < count; at += WIDTH) {
+        const vector size = size_before(s, at) + forced * load(s->unit, at);
+        is_extreme |= (size > DENSE_MODERATE) | ((size < 1 / DENSE_MODERATE) & (size > 0));
+    }
+    return !any(is_extreme);
+}
+
+ISA_DEFINE(dense_kernel) = {is_moderate, advance};

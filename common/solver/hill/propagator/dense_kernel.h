@@ -61,7 +61,11 @@ struct dense_window {
     size_t stride; /* of rows, a multiple of 8 */
 };
 
+#define DENSE_MODERATE 0x1p100 /* states beyond this size, or its reciprocal, are rescaled */
+
 struct dense_kernel {
+    /* May also return false for lanes beyond `count`. `forced` is added to the sizes. */
+    bool (*is_moderate)(const struct dense_state *s, size_t count, double forced);
     void (*advance)(const struct dense_window *w, struct dense_state *s, struct dense_lanes *lanes);
 };
 

@@ -1,0 +1,31 @@
+#ifndef COMMON_EXECUTOR_STAGING_H
+#define COMMON_EXECUTOR_STAGING_H
+
+#include "common/problem/arrays.h"
+#include "common/problem/slices.h"
+
+/* A buffer for parts of slices whose points are not adjacent in the results. Writing such points
+ * one by one would fetch a cache line for each number. Parts that are interleaved point by point
+ * are therefore collected, and are then transposed together. Zeros are a valid initial state; its
+ * memory belongs to the executor's arena. */
+
+struct staging {
+    const struct job *job;
+    const struct arrays *out;
+    struct arrays buffer;
+    size_t capacity, bytes;   /* of the buffer, which has room for errors, too */
+    struct slices_part first; /* the others have the same shape, and the places after it */
+    size_t part_count;
+};
+
+/* Discards what is staged. Borrows both until the last staging_flush. */
+void staging_begin(struct staging *s, const struct job *job, const struct arrays *out);
+
+/* Sets *to to the contiguous arrays that the part must be solved into before the next call. Returns
+ * false, and leaves *to, if the part is better solved in place. */
+bool staging_add(struct staging *s, const struct slices_part *part, struct arrays *to);
+
+/* Copies the staged parts to their places in the results. */
+void staging_flush(struct staging *s);
+
+#endif
