@@ -94,30 +94,30 @@ static bool is_stopped(const struct progress *progress)
     return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
 }
 
-static void copy_lane(const double *sheet, size_t length, double *restrict to)
+/* Copies a sheet to a column of the table. Whole runs go there directly. */
+static void copy_sheet(const struct interpolator *w, const struct lane *lane, size_t count,
+                       const double *sheet, double *column)
 {
-    for (size_t i = 0; i < length; i++)
-        to[i] = sheet[i * RUN_LANES];
+    double partial[RUN_LANES][RUN_LENGTH], *to[RUN_LANES];
+    for (size_t l = 0; l < RUN_LANES; l++) {
+        const struct run *run = l < count ? lane[l].run : NULL;
+        const bool is_whole = run != NULL && run->is_consecutive && run->length == RUN_LENGTH;
+        to[l] = is_whole ? column + run->point[0] : partial[l];
+    }
+    w->sheets.kernel->split_lanes(sheet, to);
+    for (size_t l = 0; l < count; l++)
+        for (size_t i = 0; to[l] == partial[l] && i < lane[l].run->length; i++)
+            if (lane[l].run->point[i] != NO_POINT)
+                column[lane[l].run->point[i]] = partial[l][i];
 }
 
 /* Also copies results that are not accurate, which are then replaced. */
-static void copy_results(struct interpolator *w, const struct run *run, size_t l)
+static void copy_results(const struct interpolator *w, const struct lane *lane, size_t count)
 {
-    for (const struct lane_result *r = w->sheets.result;
-         r < w->sheets.result + w->sheets.result_count; r++) {
-        const struct observed to = w->table->observed[r->observable];
-        const struct result_sheets from = r->sheets;
-        if (run->is_consecutive) {
-            copy_lane(from.value + l, run->length, to.value + run->point[0]);
-            copy_lane(from.error + l, run->length, to.error + run->point[0]);
-            continue;
-        }
-        for (size_t i = 0; i < run->length; i++) {
-            if (run->point[i] != NO_POINT) {
-                to.value[run->point[i]] = from.value[i * RUN_LANES + l];
-                to.error[run->point[i]] = from.error[i * RUN_LANES + l];
-            }
-        }
+    for (size_t k = 0; k < w->sheets.result_count; k++) {
+        const struct lane_result *r = &w->sheets.result[k];
+        copy_sheet(w, lane, count, r->sheets.value, w->table->observed[r->observable].value);
+        copy_sheet(w, lane, count, r->sheets.error, w->table->observed[r->observable].error);
     }
 }
 
@@ -129,7 +129,6 @@ static int finish_lane(struct interpolator *w, const struct lane *lane, size_t l
     const struct run *run = lane->run;
     bool *is_solved = w->is_solved;
     size_t solved = 0;
-    copy_results(w, run, l);
     if (run->is_consecutive && w->guards == NULL && !needs_multipliers &&
         (w->sheets.undecided_lanes >> l & 1) == 0) {
         memset(is_solved + run->point[0], true, run->length);
@@ -158,6 +157,7 @@ static int finish_lane(struct interpolator *w, const struct lane *lane, size_t l
 static int solve_lanes(struct interpolator *w, const struct lane *lane, size_t count)
 {
     sheets_solve(&w->sheets, lane, count);
+    copy_results(w, lane, count);
     for (size_t l = 0; l < count; l++)
         if (finish_lane(w, &lane[l], l) != 0)
             return -1;

@@ -3,11 +3,30 @@
 
 #include "common/leaf/chebyshev.h"
 #include "common/simd/elementary.h"
-#include "common/simd/vector.h"
+#include "common/simd/transpose.h"
 #include "common/solver/floquet/multipliers.h"
+#include <string.h>
 
 #define UNIT_ROUNDOFF 0x1p-53
 #define INLINE        static inline __attribute__((always_inline))
+
+/* ---- bounds ---- */
+
+/* Within 5e-6 of the square root of a normal number or 0, by two of Newton's steps for its
+ * reciprocal, which never overshoot. Errors need no more, and the divider limits these kernels. */
+INLINE vector root_below(vector x)
+{
+    typedef uint64_t unsigned_bits __attribute__((vector_size(VECTOR_BYTES)));
+    const vector half = 0.5 * x;
+    vector y = (vector)(0x5fe6eb50c7b537a9 - ((unsigned_bits)x >> 1));
+    y *= 1.5 - half * y * y;
+    return x * y * ((1.5 - 0x1p-50) - half * y * y);
+}
+
+INLINE vector root_above(vector x)
+{
+    return root_below(x) * (1 + 1e-5) + 0x1p-511;
+}
 
 /* ---- Chebyshev series ---- */
 
@@ -202,12 +221,12 @@ INLINE struct pair find_square_root(struct pair z)
     return (struct pair){choose(z.re >= 0, t, other), choose(z.re >= 0, other, t)};
 }
 
-INLINE void solve_quadratic(struct iteration *it)
+INLINE void solve_quadratic(const struct iteration *it, struct pair z[2])
 {
     const struct pair mean = {it->c[0].re / -2, it->c[0].im / -2};
     const struct pair half = find_square_root(subtract(multiply(mean, mean), it->c[1]));
-    it->z[0] = (struct pair){mean.re + half.re, mean.im + half.im};
-    it->z[1] = subtract(mean, half);
+    z[0] = (struct pair){mean.re + half.re, mean.im + half.im};
+    z[1] = subtract(mean, half);
 }
 
 /* Extrapolates the roots, or starts on a spiral. The nudge lets a pair of roots of a real
@@ -237,7 +256,7 @@ INLINE bits sweep(size_t n, struct iteration *it)
     bits is_open = {0};
     for (size_t i = 0; i < n; i++) {
         const struct pair z = it->z[i];
-        const vector size = root(find_square(z));
+        const vector size = root_above(find_square(z));
         struct pair value = {z.re + it->c[0].re, z.im + it->c[0].im}, product = {all(1), all(0)};
         vector noise = 4 * (double)n * UNIT_ROUNDOFF * size + it->c_error[0];
         for (size_t k = 1; k < n; k++) {
@@ -286,7 +305,7 @@ INLINE bits enclose_roots(const struct run_polynomials *p, size_t n, size_t at,
     vector low = radius, high = radius, widest = all(0);
     bits is_stable = ~(bits){0};
     for (size_t i = 0; i < n; i++)
-        sum += w[i] = (root(it->square[i]) + it->noise[i]) * root(it->inverse[i]);
+        sum += w[i] = (root_above(it->square[i]) + it->noise[i]) * root_above(it->inverse[i]);
     for (size_t i = 0; i < n; i++) {
         bits is_isolated = ~(bits){0};
         for (size_t k = 1; k < n; k++) {
@@ -323,12 +342,18 @@ INLINE bits enclose_roots(const struct run_polynomials *p, size_t n, size_t at,
 
 INLINE void follow_roots(const struct run_polynomials *p, size_t n)
 {
+    struct pair known[RUN_SHEET / WIDTH][2]; /* a loop of its own overlaps their long chains */
+    for (size_t at = 0; n == 2 && at < p->length * RUN_LANES; at += WIDTH) {
+        struct iteration it;
+        load_polynomial(p, n, at, &it);
+        solve_quadratic(&it, known[at / WIDTH]);
+    }
     for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH) {
         struct iteration it = {0};
         for (size_t at = lane; at < p->length * RUN_LANES; at += RUN_LANES) {
             load_polynomial(p, n, at, &it);
             if (n == 2)
-                solve_quadratic(&it);
+                memcpy(it.z, known[at / WIDTH], sizeof known[0]);
             else
                 guess_roots(n, &it);
             bits is_open;
@@ -437,33 +462,73 @@ INLINE void insert(vector *list, size_t n, vector x)
     list[n] = x;
 }
 
-static void find_quasienergies(const struct run_polynomials *p, struct result_sheets energy)
+/* Stores -arg(m) of each root m, and its error. */
+INLINE void find_phases(const struct run_polynomials *p, struct result_sheets phase)
 {
-    const vector limit = all(M_PI * (1 + 0x1p-51));
     const bits is_matrix_real = all(p->is_complex) < 1;
-    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
-        vector phase[DEGREE_MAX], low[DEGREE_MAX], high[DEGREE_MAX];
-        for (size_t i = 0, k = at; i < p->degree; i++, k += RUN_SHEET) {
+    for (size_t i = 0; i < p->degree; i++) {
+        const size_t first = i * RUN_SHEET, end = first + p->length * RUN_LANES;
+        for (size_t k = first; k < end; k += WIDTH) {
             const vector r = load(p->root_radius, k);
             const bits touches_axis = absolute(load(p->root_im, k)) <= r,
                        is_real = is_matrix_real & touches_axis;
             const struct pair z = {load(p->root_re, k),
                                    choose(is_real, all(0), load(p->root_im, k))};
-            const vector room = root(find_square(z)) - r, x = 0 - find_argument(z);
+            const vector room = root_below(find_square(z)) - r;
             const bits may_wrap = ~(room > 0) | (touches_axis & ~is_real & (z.re < 0));
-            const vector error =
-                choose(may_wrap, all(INFINITY), choose(is_real, all(0), r / room) + 0x1p-50);
+            store(phase.value, k, z.im);
+            store(phase.error, k,
+                  choose(may_wrap, all(INFINITY), choose(is_real, all(0), r / room) + 0x1p-50));
+        }
+        for (size_t k = first; k < end; k += WIDTH)
+            store(phase.value, k,
+                  0 - find_argument((struct pair){load(p->root_re, k), load(phase.value, k)}));
+    }
+}
+
+INLINE void sort_phases(const struct run_polynomials *p, size_t n, struct result_sheets energy)
+{
+    const vector limit = all(M_PI * (1 + 0x1p-51));
+    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
+        vector phase[DEGREE_MAX], low[DEGREE_MAX], high[DEGREE_MAX];
+        for (size_t i = 0, k = at; i < n; i++, k += RUN_SHEET) {
+            const vector x = load(energy.value, k), error = load(energy.error, k);
             insert(phase, i, x);
             insert(low, i, larger(x - error, -limit));
             insert(high, i, smaller(x + error, limit));
         }
-        for (size_t i = 0, k = at; i < p->degree; i++, k += RUN_SHEET) {
+        for (size_t i = 0, k = at; i < n; i++, k += RUN_SHEET) {
             store(energy.value, k, phase[i]);
             store(energy.error, k, larger(high[i] - phase[i], phase[i] - low[i]));
         }
-        divide_by_period(p, at, p->degree, energy);
+        divide_by_period(p, at, n, energy);
     }
 }
 
-ISA_DEFINE(floquet_kernel) = {combine,        evaluate, solve_quartic,     find_roots,
-                              find_undecided, find_mu,  find_quasienergies};
+/* Short loops let the processor overlap the long chains of successive vectors. */
+static void find_quasienergies(const struct run_polynomials *p, struct result_sheets energy)
+{
+    find_phases(p, energy);
+    if (p->degree == 2)
+        sort_phases(p, 2, energy);
+    else
+        sort_phases(p, p->degree, energy);
+}
+
+/* ---- results ---- */
+
+static void split_lanes(const double *sheet, double *const to[RUN_LANES])
+{
+    for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH)
+        for (size_t row = 0; row < RUN_LENGTH; row += WIDTH) {
+            vector square[WIDTH];
+            for (size_t k = 0; k < WIDTH; k++)
+                square[k] = load(sheet, (row + k) * RUN_LANES + lane);
+            transpose(square);
+            for (size_t k = 0; k < WIDTH; k++)
+                *(loose *)(void *)(to[lane + k] + row) = square[k];
+        }
+}
+
+ISA_DEFINE(floquet_kernel) = {combine,        evaluate, solve_quartic,      find_roots,
+                              find_undecided, find_mu,  find_quasienergies, split_lanes};

@@ -63,6 +63,8 @@ struct floquet_kernel {
     /* These follow, with the formulas of multipliers.c and findings.c. */
     void (*find_mu)(const struct run_polynomials *p, struct result_sheets mu);
     void (*find_quasienergies)(const struct run_polynomials *p, struct result_sheets energy);
+    /* Copies each lane of a sheet to to[lane][RUN_LENGTH], which may have any alignment. */
+    void (*split_lanes)(const double *sheet, double *const to[RUN_LANES]);
 };
 
 ISA_DECLARE(floquet_kernel)

@@ -65,6 +65,12 @@ void point_table_fini(struct point_table *t)
     *t = (struct point_table){0};
 }
 
+static void fill_with_nan(double *x, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        x[i] = NAN;
+}
+
 void point_table_reset(struct point_table *t, size_t count)
 {
     assert(count <= t->capacity);
@@ -74,10 +80,12 @@ void point_table_reset(struct point_table *t, size_t count)
     t->reason[0] = '\0';
     memset(t->is_limited, 0, count * sizeof *t->is_limited);
     memset(t->has_failed, 0, count * sizeof *t->has_failed);
-    for (size_t j = 0; j < t->model->observable_count; j++)
-        for (size_t i = 0; t->model->observable[j].length == 1 && !is_borrowed(t, j) && i < count;
-             i++)
-            t->observed[j].value[i] = t->observed[j].error[i] = NAN;
+    for (size_t j = 0; j < t->model->observable_count; j++) {
+        if (t->model->observable[j].length != 1 || is_borrowed(t, j))
+            continue;
+        fill_with_nan(t->observed[j].value, count);
+        fill_with_nan(t->observed[j].error, count);
+    }
 }
 
 void point_table_fail(struct point_table *t, size_t point, const char *format, ...)
