@@ -83,6 +83,17 @@ static void begin_call(struct listener *l)
     hillsweep_interrupt_set(check_signals, l);
 }
 
+/* The same with `progress`, a callable or None. Returns the callback for the library. */
+static hillsweep_progress *begin_followed_call(struct listener *l, PyObject *progress)
+{
+    begin_call(l);
+    if (progress == Py_None)
+        return NULL;
+    l->progress = progress;
+    hillsweep_interrupt_set(NULL, NULL); /* the callback runs the signal handlers */
+    return ask_python;
+}
+
 static void end_call(struct listener *l)
 {
     hillsweep_interrupt_set(NULL, NULL);
@@ -95,6 +106,7 @@ struct plan {
     PyObject_HEAD
     struct hillsweep_plan *plan;
     const struct hillsweep_layout *layout;
+    PyObject *outputs; /* the tuple of their names */
 };
 
 /* An array for each output, for so many points. Returns -1 with an exception. */
@@ -113,6 +125,17 @@ static int take_outputs(struct views *v, const struct plan *p, PyObject *arrays,
             return -1;
     }
     return 0;
+}
+
+static PyObject *list_outputs(const struct hillsweep_layout *l)
+{
+    PyObject *out = PyTuple_New((Py_ssize_t)l->output_count);
+    for (size_t i = 0; out && i < l->output_count; i++) {
+        PyObject *name = PyUnicode_FromString(l->outputs[i].name);
+        if (!name || PyTuple_SetItem(out, (Py_ssize_t)i, name) != 0)
+            Py_CLEAR(out);
+    }
+    return out;
 }
 
 static PyObject *plan_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
@@ -139,6 +162,9 @@ static PyObject *plan_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
     }
     self->plan = plan;
     self->layout = hillsweep_plan_layout(plan);
+    self->outputs = list_outputs(self->layout);
+    if (!self->outputs)
+        Py_CLEAR(self);
     return (PyObject *)self;
 }
 
@@ -146,6 +172,7 @@ static void plan_dealloc(PyObject *self)
 {
     PyTypeObject *type = Py_TYPE(self);
     hillsweep_plan_destroy(((struct plan *)self)->plan);
+    Py_XDECREF(((struct plan *)self)->outputs);
     ((freefunc)PyType_GetSlot(type, Py_tp_free))(self);
     Py_DECREF(type);
 }
@@ -171,15 +198,8 @@ static PyObject *plan_axes(PyObject *self, void *unused)
 
 static PyObject *plan_outputs(PyObject *self, void *unused)
 {
-    const struct hillsweep_layout *l = ((struct plan *)self)->layout;
-    PyObject *out = PyTuple_New((Py_ssize_t)l->output_count);
     (void)unused;
-    for (size_t i = 0; out && i < l->output_count; i++) {
-        PyObject *name = PyUnicode_FromString(l->outputs[i].name);
-        if (!name || PyTuple_SetItem(out, (Py_ssize_t)i, name) != 0)
-            Py_CLEAR(out);
-    }
-    return out;
+    return Py_NewRef(((struct plan *)self)->outputs);
 }
 
 /* How many values a point has in each output. */
@@ -278,11 +298,11 @@ static PyObject *plan_solve(PyObject *self, PyObject *args)
         release_views(&views);
         return NULL;
     }
-    struct listener listener = {NULL, progress != Py_None ? progress : NULL};
-    listener.thread = PyEval_SaveThread();
+    struct listener listener;
+    hillsweep_progress *follow = begin_followed_call(&listener, progress);
     int rc = hillsweep_solve(p->plan, value, errors != Py_None ? bound : NULL, state, threads,
-                             ask_python, &listener, &error);
-    PyEval_RestoreThread(listener.thread);
+                             follow, &listener, &error);
+    end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
 }
@@ -325,11 +345,11 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
         release_views(&views);
         return NULL;
     }
-    struct listener listener = {NULL, progress != Py_None ? progress : NULL};
-    listener.thread = PyEval_SaveThread();
+    struct listener listener;
+    hillsweep_progress *follow = begin_followed_call(&listener, progress);
     int rc = hillsweep_solve_points(p->plan, count, (const double *const *)at, value, bound, state,
-                                    threads, ask_python, &listener, &error);
-    PyEval_RestoreThread(listener.thread);
+                                    threads, follow, &listener, &error);
+    end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
 }
@@ -347,6 +367,14 @@ static int read_parameters(const struct plan *p, PyObject *args, double *out)
             return -1;
     }
     return 0;
+}
+
+static int put_number(PyObject *dictionary, PyObject *key, double value)
+{
+    PyObject *number = PyFloat_FromDouble(value);
+    int rc = number ? PyDict_SetItem(dictionary, key, number) : -1;
+    Py_XDECREF(number);
+    return rc;
 }
 
 /* One point without an array: a call takes microseconds. */
@@ -378,11 +406,11 @@ static PyObject *plan_point(PyObject *self, PyObject *args)
     end_call(&listener);
     if (rc != 0)
         return raise_plan_error(&error);
-    PyObject *numbers = PyTuple_New((Py_ssize_t)outputs),
-             *errors = PyTuple_New((Py_ssize_t)outputs);
+    PyObject *numbers = PyDict_New(), *errors = PyDict_New();
     for (size_t k = 0; numbers && errors && k < outputs; k++) {
-        PyTuple_SetItem(numbers, (Py_ssize_t)k, PyFloat_FromDouble(value[k]));
-        PyTuple_SetItem(errors, (Py_ssize_t)k, PyFloat_FromDouble((double)bound[k]));
+        PyObject *name = PyTuple_GetItem(p->outputs, (Py_ssize_t)k);
+        if (put_number(numbers, name, value[k]) != 0 || put_number(errors, name, (double)bound[k]) != 0)
+            Py_CLEAR(numbers);
     }
     return Py_BuildValue("(NNiN)", numbers, errors, (int)status, tell_failures(&error));
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -21,6 +22,8 @@ from hillsweep._job import JobLike, Source, read
 
 _LIMITED = 4  # a status
 _SCALARS = frozenset((float, int, np.float64, np.float32, np.int64))
+_HUGE_PAGE = 2 << 20  # bytes; numpy requests such pages for arrays of twice that size or more
+_SHARED_BYTES = range(_HUGE_PAGE, 32 << 20)
 
 Progress = Callable[[int, int], object] | bool | None
 
@@ -102,6 +105,17 @@ def prepare(source: Source) -> _core.Plan:
     return core
 
 
+def _allocate(shapes: list[tuple[int, ...]], types: list[Any]) -> list[NDArray[Any]]:
+    """Uninitialised arrays. Those of a medium-sized result share one block of huge pages, because
+    the faults of small pages can take as long as solving."""
+    sizes = [math.prod(x) * np.dtype(t).itemsize for x, t in zip(shapes, types, strict=True)]
+    if sum(sizes) not in _SHARED_BYTES:
+        return [np.empty(x, t) for x, t in zip(shapes, types, strict=True)]
+    block = np.empty(sum(sizes) + 2 * _HUGE_PAGE, np.uint8)
+    offsets = itertools.accumulate(sizes[:-1], initial=-block.ctypes.data % _HUGE_PAGE)
+    return [np.ndarray(x, t, block, at) for x, t, at in zip(shapes, types, offsets, strict=True)]
+
+
 def make_arrays(
     core: _core.Plan, shape: tuple[int, ...]
 ) -> tuple[dict[str, NDArray[np.float64]], dict[str, NDArray[np.float32]]]:
@@ -110,15 +124,16 @@ def make_arrays(
         name: shape + (n,) * (n > 1) for name, n in zip(core.outputs, core.values, strict=True)
     }
     try:
-        return (
-            {name: np.empty(x) for name, x in shapes.items()},
-            {name: np.empty(x, dtype=np.float32) for name, x in shapes.items()},
-        )
+        count = len(shapes)
+        arrays = _allocate(2 * list(shapes.values()), count * [np.float64] + count * [np.float32])
     except MemoryError:
         gigabytes = 12e-9 * sum(map(math.prod, shapes.values()))
         text = f"the results need {gigabytes:.3g} GB, which do not fit into memory"
         hint = "use fewer points or times, or write them to disk with hillsweep run"
         raise job_error("", text, hint, JobMemoryError) from None
+    return dict(zip(shapes, arrays[:count], strict=True)), dict(
+        zip(shapes, arrays[count:], strict=True)
+    )
 
 
 class Points(Mapping[str, Any]):
@@ -180,6 +195,7 @@ class Plan:
         self._core = prepare(source)
         self.parameters = tuple(name for name, _ in self._core.axes)
         self.outputs = self._core.outputs
+        self._has_series = max(self._core.values) > 1
 
     def __reduce__(self) -> tuple[type[Plan], tuple[Source]]:
         return Plan, (self._source,)
@@ -189,15 +205,16 @@ class Plan:
 
     def _order(self, parameters: dict[str, Any]) -> tuple[Any, ...]:
         """The values of the parameters, in the library's order."""
-        if parameters.keys() != set(self.parameters):
-            wanted = ", ".join(self.parameters) or "none"
-            unknown = [name for name in parameters if name not in self.parameters]
-            missing = [name for name in self.parameters if name not in parameters]
-            text = (
-                f"{'unknown' if unknown else 'missing'} parameter {', '.join(unknown or missing)}"
-            )
-            raise job_error("", text, f"the plan's parameters are: {wanted}", JobTypeError)
-        return tuple(parameters[name] for name in self.parameters)
+        try:
+            if len(parameters) == len(self.parameters):
+                return tuple(map(parameters.__getitem__, self.parameters))
+        except KeyError:
+            pass
+        wanted = ", ".join(self.parameters) or "none"
+        unknown = [name for name in parameters if name not in self.parameters]
+        missing = [name for name in self.parameters if name not in parameters]
+        text = f"{'unknown' if unknown else 'missing'} parameter {', '.join(unknown or missing)}"
+        raise job_error("", text, f"the plan's parameters are: {wanted}", JobTypeError)
 
     def __call__(
         self, /, *, threads: int = 0, progress: Progress = None, **parameters: ArrayLike
@@ -212,16 +229,11 @@ class Plan:
         (2, 3)
         """
         at = self._order(parameters)
-        is_plain = max(self._core.values) == 1
-        if is_plain and all(type(x) in _SCALARS for x in at):
+        if not self._has_series and _SCALARS.issuperset(map(type, at)):
             values, errors, state, failed = self._core.point(*at)
             if failed or state == _LIMITED:
-                warn_of_points(failed, errors)
-            return Points(
-                dict(zip(self.outputs, values, strict=True)),
-                dict(zip(self.outputs, errors, strict=True)),
-                state,
-            )
+                warn_of_points(failed, errors.values())
+            return Points(values, errors, state)
         arrays = _broadcast(dict(zip(self.parameters, at, strict=True)))
         shape = arrays[0].shape if arrays else ()
         values_of, errors_of = make_arrays(self._core, shape)
