@@ -11,8 +11,8 @@
 
 struct extremum_setup {
     struct peeled f;
-    size_t signal;
-    node_id outer; /* the observable as a function of state 0, which stands for the core */
+    size_t signal, sign; /* the slot of a further sign of f, or NO_SLOT */
+    node_id outer;       /* the observable as a function of state 0, which stands for the core */
 };
 
 /* A hill is a run of knots over which f rises and then falls. Its height includes the error. */
@@ -23,6 +23,7 @@ struct hills {
 };
 
 struct extremum_lane {
+    struct peeled f; /* with the sign at this point */
     double best, low, high;
     struct hills hills;
     struct uncertain sample; /* at the best knot */
@@ -40,7 +41,9 @@ static void plan_extremum(struct observer_plan *plan, const struct observable *w
     const struct observable *extremum = observable_timing(plan->model, what);
     struct expr_graph *g = &plan->shared->view.graph;
     struct extremum_setup *setup = own;
-    setup->f = peel_monotonic(g, extremum->node);
+    node_id sign;
+    setup->f = peel_monotonic(g, extremum->node, &sign);
+    setup->sign = observer_plan_point_node(plan, sign);
     setup->f.sign *= extremum->kind == OBSERVE_MAX ? 1 : -1;
     setup->signal = observer_plan_signal(plan, setup->f.core);
     const node_id placeholder = node_variable(g, NODE_STATE, 0);
@@ -73,10 +76,13 @@ static void destroy_extremum(struct observer *ob)
 
 static bool start_extremum(struct observer *ob, size_t lane)
 {
+    const struct extremum_setup *setup = ob->setup->own;
     struct extremum_workspace *w = ob->workspace;
     const double none = -INFINITY;
-    w->lane[lane] = (struct extremum_lane){
-        .best = none, .low = none, .high = none, .hills = {none, none, none, none, false, false}};
+    w->lane[lane] = (struct extremum_lane){setup->f, .best = none, .low = none, .high = none,
+                                           .hills = {none, none, none, none, false, false}};
+    if (setup->sign != NO_SLOT && observer_point_value(ob->owner, setup->sign, lane).value < 0)
+        w->lane[lane].f.sign *= -1;
     return scanner_start(&w->scanner, ob, lane);
 }
 
@@ -130,9 +136,9 @@ static struct uncertain find_peak_time(const struct observer *ob, const struct a
 
 static void add_candidate(struct observer *ob, const struct arcs *arcs, const struct knot *k)
 {
-    const struct peeled *peeled = &((const struct extremum_setup *)ob->setup->own)->f;
     struct extremum_workspace *w = ob->workspace;
     struct extremum_lane *l = &w->lane[arcs->lane];
+    const struct peeled *peeled = &l->f;
     struct uncertain f = {peeled->sign * (peeled->is_absolute ? fabs(k->value) : k->value),
                           k->error};
     if (arcs->exponent != 0)
@@ -182,7 +188,8 @@ static void narrow_band(struct extremum_workspace *w, const struct peeled *f,
 
 static void visit_arcs(struct observer *ob, const struct arcs *arcs)
 {
-    const struct peeled *f = &((const struct extremum_setup *)ob->setup->own)->f;
+    const struct peeled *f =
+        &((const struct extremum_workspace *)ob->workspace)->lane[arcs->lane].f;
     const bool seeks_zero = f->is_absolute && f->sign < 0;
     for (int i = 0; i < arcs->knot_count; i++) {
         const struct knot *k = &arcs->knot[i];
@@ -222,7 +229,6 @@ static struct uncertain apply_outer(const struct observer *ob, size_t lane, stru
 
 static struct uncertain read_extremum(const struct observer *ob, size_t lane)
 {
-    const struct extremum_setup *setup = ob->setup->own;
     const struct extremum_workspace *w = ob->workspace;
     const struct extremum_lane *l = &w->lane[lane];
     if (isnan(l->best))
@@ -234,10 +240,10 @@ static struct uncertain read_extremum(const struct observer *ob, size_t lane)
         return (struct uncertain){l->sample.value, is_ambiguous ? INFINITY : l->sample.error};
     }
     const double error = find_greater(l->high - l->best, l->best - l->low);
-    const struct uncertain core = {setup->f.sign * l->best, isinf(l->best) ? INFINITY
-                                                            : error > 0
-                                                                ? error + 0x1p-53 * fabs(l->best)
-                                                                : 0};
+    const struct uncertain core = {l->f.sign * l->best, isinf(l->best) ? INFINITY
+                                                        : error > 0
+                                                            ? error + 0x1p-53 * fabs(l->best)
+                                                            : 0};
     return w->outer != NULL ? apply_outer(ob, lane, core) : core;
 }
 

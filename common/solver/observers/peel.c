@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+enum { FACTOR_DEPTH_MAX = 6 };
+
 static bool varies(const struct expr_graph *g, node_id n)
 {
     return n != NODE_NONE && (g->node[n].uses & (USES_TIME | USES_STATE));
@@ -73,11 +75,38 @@ static struct layer find_layer(const struct expr_graph *g, node_id node)
     return (struct layer){is_left ? n->a : n->b, is_left ? n->b : n->a, find_slope(g, n, is_left)};
 }
 
-struct peeled peel_monotonic(const struct expr_graph *g, node_id node)
+/* Whether rounding cannot reverse the sign of a point node, as it can that of a difference. */
+static bool has_exact_sign(const struct expr_graph *g, node_id node, int depth)
+{
+    const struct expr_node *n = &g->node[node];
+    if (n->op == NODE_NEG || n->op == NODE_MUL || n->op == NODE_DIV || n->op == NODE_POWI)
+        return depth < FACTOR_DEPTH_MAX && has_exact_sign(g, n->a, depth + 1) &&
+               (n->b == NODE_NONE || has_exact_sign(g, n->b, depth + 1));
+    return n->op == NODE_PARAMETER || n->op == NODE_SQRT || n->op == NODE_EXP ||
+           n->op == NODE_ABS || (n->op == NODE_CONSTANT && fabs(n->value) > n->rounding);
+}
+
+/* The same as find_layer, but a factor may depend on the parameters: its sign joins *sign. */
+static struct layer find_signed_layer(struct expr_graph *g, node_id node, node_id *sign)
+{
+    struct layer layer = find_layer(g, node);
+    const struct expr_node n = g->node[node];
+    if (layer.slope != 0 || layer.inner == NODE_NONE ||
+        !(n.op == NODE_MUL || (n.op == NODE_DIV && layer.inner == n.a)) ||
+        !has_exact_sign(g, layer.other, 0))
+        return layer;
+    const node_id own = node_apply(g, NODE_SIGN, layer.other, NODE_NONE);
+    *sign = *sign != NODE_NONE ? node_mul(g, *sign, own) : own;
+    layer.slope = 1;
+    return layer;
+}
+
+struct peeled peel_monotonic(struct expr_graph *g, node_id node, node_id *sign)
 {
     struct peeled f = {node, 1, false};
-    struct layer layer = find_layer(g, node);
-    for (; layer.slope != 0; layer = find_layer(g, f.core)) {
+    *sign = NODE_NONE;
+    struct layer layer = find_signed_layer(g, node, sign);
+    for (; layer.slope != 0; layer = find_signed_layer(g, f.core, sign)) {
         f.core = layer.inner;
         f.sign *= layer.slope;
     }
@@ -105,6 +134,9 @@ static node_id invert_layer(struct expr_graph *g, enum node_op op, struct layer 
         return node_mul(g, level, layer.other);
     case NODE_SQRT:
         return node_mul(g, level, node_apply(g, NODE_ABS, level, NODE_NONE));
+    case NODE_EXP:
+        return sign_of_constant(g, level) > 0 ? node_apply(g, NODE_LOG, level, NODE_NONE)
+                                              : NODE_NONE;
     case NODE_SIGN:
         return node_is(g, level, 0) ? level : NODE_NONE;
     default:

@@ -13,8 +13,9 @@ struct peeled {
     bool is_absolute;
 };
 
-/* Returns a function of which the node is a nondecreasing function. */
-struct peeled peel_monotonic(const struct expr_graph *g, node_id node);
+/* Returns f and a point node *sign, which is added to the graph, such that the node is a
+ * nondecreasing function of *sign f. *sign is NODE_NONE if it is 1 at all points. */
+struct peeled peel_monotonic(struct expr_graph *g, node_id node, node_id *sign);
 
 /* Returns f and a point node *level, which is added to the graph, such that the node has the sign
  * of f - sign * level. */
