@@ -22,6 +22,8 @@
 #define RESOLVED_REACH  5.0 /* a mode with a larger |h lambda| must decay by e^-5 in a step */
 #define GROWTH_MAX      4.0 /* of the step size */
 #define SLOW_STEPS_MAX  3   /* implicit steps in a row that explicit ones would have beaten */
+#define DOUBTFUL_DELAY  (16 * STIFFNESS_INTERVAL) /* reached after four attempts in vain */
+#define TIME_PROBE      1024 /* rounding errors of t: the difference for the derivative of f by t */
 
 /* The implicit step of one lane. Arrays without a comment are [stage][state]. */
 struct lane_step {
@@ -199,6 +201,15 @@ static double limit_by_eigenvalues(const struct system_work *w, struct lane_step
 
 /* ---- Newton's method ---- */
 
+/* A long run of explicit steps has a much smaller local tolerance than a stiff one needs. Repeated
+ * trials of implicit steps must keep to it, or they would dominate the global error. */
+static double choose_tolerance(const struct system_work *w, size_t k)
+{
+    bool is_trial = w->lane[k].stiffness_delay >= DOUBTFUL_DELAY;
+    double tolerance = is_trial ? w->local_tolerance[k] : ldexp(1, (int)w->log_tolerance[k]);
+    return find_greater(tolerance, TOLERANCE_MIN);
+}
+
 static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
 {
     size_t n = w->state_count;
@@ -207,7 +218,7 @@ static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
     s->step = w->step[k] * unit;
     s->change = INFINITY;
     s->has_failed = false;
-    s->tolerance = find_greater(ldexp(1, (int)w->log_tolerance[k]), TOLERANCE_MIN);
+    s->tolerance = choose_tolerance(w, k);
     w->start_time[k] = w->program.time[k];
     for (size_t i = 0; i < n; i++) {
         s->start[i] = w->program.state[i][k];
@@ -233,13 +244,27 @@ static void read_node(const struct system_work *w, size_t k, size_t j, struct la
         s->value[j * functions + f] = find_function(w, f)->series[k];
 }
 
-/* Moves the lanes to a node, or back to the start for j = STAGES, and evaluates the tape. */
-static void visit_node(struct system_work *w, uint32_t lanes, size_t j)
+/* The largest rounding error of a time within the step. */
+static double find_time_rounding(const struct system_work *w, size_t k)
+{
+    return UNIT_ROUNDOFF * find_greater(fabs(w->start_time[k]), fabs(w->end_time[k]));
+}
+
+/* As a fraction of the step. */
+static double find_time_probe(const struct system_work *w, size_t k)
+{
+    return find_lesser(TIME_PROBE * find_time_rounding(w, k) / w->stiff->lane[k]->step, 0.25);
+}
+
+/* Moves the lanes to a node, or back to the start for j = STAGES, and evaluates the tape. A probe
+ * has the node's state, but a slightly later time. */
+static void visit_node(struct system_work *w, uint32_t lanes, size_t j, bool is_probe)
 {
     size_t n = w->state_count;
     FOR_LANES (k, lanes) {
         const struct lane_step *s = w->stiff->lane[k];
         double fraction = j < STAGES ? collocation_node[j] : 0;
+        fraction += is_probe ? find_time_probe(w, k) : 0;
         w->program.time[k] = w->start_time[k] + fraction * w->step[k] * w->program.unit[k];
         for (size_t i = 0; i < n; i++)
             w->program.state[i][k] = s->start[i] + (j < STAGES ? s->increment[j * n + i] : 0);
@@ -302,7 +327,7 @@ static void solve_stages(struct system_work *w, uint32_t all)
     uint32_t lanes = all;
     for (int iteration = 0; lanes != 0; iteration++) {
         for (size_t j = 0; j < STAGES; j++) {
-            visit_node(w, lanes, j);
+            visit_node(w, lanes, j, false);
             FOR_LANES (k, lanes)
                 read_node(w, k, j, w->stiff->lane[k]);
         }
@@ -311,7 +336,27 @@ static void solve_stages(struct system_work *w, uint32_t all)
             cancel_poll();
         }
     }
-    visit_node(w, all, STAGES);
+}
+
+/* The times of the nodes are rounded, which changes f by its derivative by time. Adds half of that
+ * to the noise of all nodes, from a difference at node j. Leaves the lanes at that node. */
+static void add_time_noise(struct system_work *w, uint32_t lanes, size_t j)
+{
+    size_t n = w->state_count;
+    visit_node(w, lanes, j, true);
+    FOR_LANES (k, lanes)
+        for (size_t i = 0; i < n; i++)
+            w->stiff->lane[k]->correction[i] = rate_of(w, i, k);
+    visit_node(w, lanes, j, false);
+    FOR_LANES (k, lanes) {
+        struct lane_step *s = w->stiff->lane[k];
+        double duration = 0.5 * find_time_rounding(w, k) / find_time_probe(w, k);
+        for (size_t i = 0; i < n; i++) {
+            double change = fabs(s->correction[i] - rate_of(w, i, k));
+            for (size_t node = 0; isfinite(change) && node < STAGES; node++)
+                s->noise[node * n + i] += duration * change;
+        }
+    }
 }
 
 /* ---- the polynomials ---- */
@@ -343,14 +388,13 @@ static void add_noise(const struct system_work *w, struct lane_step *s)
     }
 }
 
-/* The rounding error of a polynomial's values, including the effect of rounding the nodes' times.
- */
-static double find_rounding(const struct system_work *w, size_t k, double start, const double *c)
+/* The rounding error of a polynomial's values, if its argument has an error of so many units. */
+static double find_rounding(double start, const double *c, double argument_error)
 {
-    double variation = 0, steps = fabs(w->end_time[k]) / w->stiff->lane[k]->step;
+    double variation = 0;
     for (size_t order = 1; order <= STAGES; order++)
         variation += fabs(c[order]);
-    return UNIT_ROUNDOFF * (fabs(start) + (4 + steps) * variation);
+    return UNIT_ROUNDOFF * (fabs(start) + (4 + argument_error) * variation);
 }
 
 /* Writes the polynomials of the states. Returns their largest error over what is allowed. */
@@ -363,7 +407,7 @@ static double write_states(struct system_work *w, size_t k, struct lane_step *s)
         double error = collocation_interpolate(s->increment + i, n, c);
         const double *last = s->increment + (STAGES - 1) * n + i;
         write_series(w, k, c, w->program.state[i], w->program.order + 1);
-        s->local[i] += find_rounding(w, k, s->start[i], c);
+        s->local[i] += find_rounding(s->start[i], c, 0);
         s->trend[i] =
             (*last - last[-(ptrdiff_t)n]) / (s->step * (1 - collocation_node[STAGES - 2]));
         excess = find_greater((error - 2 * s->local[i]) / (s->tolerance * s->size[i]), excess);
@@ -389,7 +433,7 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
         size = find_greater(size, fabs(increment[j]));
     }
     double error = collocation_interpolate(increment, 1, c);
-    double noise = find_rounding(w, k, f->series[k], c);
+    double noise = find_rounding(f->series[k], c, fabs(w->end_time[k]) / s->step);
     noise += f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
         noise += fabs(d->series[k]) * s->local[d->state];
@@ -458,6 +502,8 @@ void implicit_step(struct system_work *w, uint32_t lanes)
     FOR_LANES (k, lanes)
         begin_step(w, k, w->stiff->lane[k]);
     solve_stages(w, lanes);
+    add_time_noise(w, lanes, STAGES / 2);
+    add_time_noise(w, lanes, STAGES); /* and back to the start */
     FOR_LANES (k, lanes)
         judge_step(w, k, w->stiff->lane[k]);
 }

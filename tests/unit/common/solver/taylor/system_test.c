@@ -250,6 +250,17 @@ static void test_stiff_systems_with_other_features(void **state)
     expect("x' = 1e9*(sin(t) - x); start x: 0; to: 9; out: max(x)", 1, 1e-8);
 }
 
+/* The times of the nodes are rounded. That matters only as far as the equations depend on time. */
+static void test_stiff_systems_at_late_times(void **state)
+{
+    (void)state;
+    expect("x' = 1e6*(cos(y) - x); y' = 1; z' = x; start x: 1; start y: 0; start z: 0; "
+           "from: 1e6; to: 1e6 + 10; out: z(1e6 + 10)",
+           (sin(10) + 1e-6 * (1 - cos(10))) / (1 + 1e-12), 1e-9);
+    expect("x' = 1e6*(cos(t) - x); start x: 1; from: 1e6; to: 1e6 + 10; out: x(1e6 + 10)",
+           (cos(1e6 + 10) + 1e-6 * sin(1e6 + 10)) / (1 + 1e-12), 1e-7);
+}
+
 static void test_lyapunov_exponent_of_a_decay(void **state)
 {
     (void)state;
@@ -362,6 +373,7 @@ int main(void)
         cmocka_unit_test(test_events),
         cmocka_unit_test(test_stiff_systems),
         cmocka_unit_test(test_stiff_systems_with_other_features),
+        cmocka_unit_test(test_stiff_systems_at_late_times),
         cmocka_unit_test(test_lyapunov_exponent_of_a_decay),
         cmocka_unit_test(test_failures_name_their_cause),
         cmocka_unit_test(test_inelastic_ball_does_not_pass_the_floor),
