@@ -15,22 +15,27 @@
 
 static const struct option_spec OPTIONS[] = {
     {"listen", 0, "ENDPOINT",
-     "tcp://host:port (host *: all addresses) or ipc://path (default tcp://127.0.0.1:7117)"},
+     "the address to listen on: tcp://host:port or ipc://path; the host * means all network "
+     "interfaces (default tcp://127.0.0.1:7117)"},
     {"data", 0, "DIR", "the folder for jobs and results (default $XDG_STATE_HOME/hillsweep)"},
-    {"keys", 0, "DIR", "admit only the keys in this folder, created by `hillsweep keys new`"},
-    {"insecure", 0, NULL, "accept connections from other machines without keys"},
+    {"keys", 0, "DIR",
+     "accept only clients and workers whose key is listed in this folder (see `hillsweep keys`)"},
+    {"insecure", 0, NULL, "accept connections from other machines without requiring a key"},
     {"quota", 0, "HOURS",
      "refuse jobs that would take more processor hours than this (default 100000)"},
-    {"keep", 0, "TIME", "delete jobs and their results this long after they have ended: 30d, 12h"},
+    {"keep", 0, "TIME",
+     "delete each job and its results this long after it has ended, such as 30d or 12h"},
     {"leaves", 0, "auto|all|none",
-     "which results workers may send compressed as polynomials (default auto: where that is "
-     "cheaper)"},
+     "whether workers may compress their results by sending polynomial fits (default auto: only "
+     "where that is faster)"},
     {"log", 0, "warn|info|debug", "how much to log on standard error (default info)"},
     {"results", 0, "DIR",
      "serve a single job and store its results in DIR (used by `hillsweep run`)"},
     {"guest", 0, NULL, "run at low priority (nice)"},
-    {"lifeline", 0, "FD", "exit when this pipe is closed"},
-    {"ready-fd", 0, "FD", "write a line to this descriptor once the broker is listening"},
+    {"lifeline", 0, "FD",
+     "exit when the pipe with this file descriptor is closed (used by `hillsweep run`)"},
+    {"ready-fd", 0, "FD",
+     "write a line to this file descriptor as soon as the broker accepts connections"},
     {"help", 'h', NULL, "show this help"},
     {"version", 'V', NULL, "show the version"},
     {"man", 0, NULL, NULL},
@@ -40,20 +45,19 @@ static const struct option_spec OPTIONS[] = {
 
 static const struct manual MANUAL = {
     .program = "hillsweep-broker",
-    .summary = "queues sweeps, leases their tiles to workers and stores the results",
+    .summary = "queues jobs, distributes them among workers and stores the results",
     .usage = "[OPTIONS]",
-    .examples = "  hillsweep-broker                                 on tcp://127.0.0.1:7117\n"
-                "  hillsweep-broker --data /srv/sweeps              keep jobs and results there\n"
-                "  hillsweep-broker --listen ipc:///run/hs/broker   on a Unix socket\n"
-                "  hillsweep-broker --listen tcp://0.0.0.0:7117 --keys /etc/hillsweep/keys   on "
-                "the network, with keys\n",
-    .about =
-        "The broker keeps a durable queue of jobs and stores their results.\n"
-        "Workers (hillsweep-worker) and clients (hillsweep) connect to it. Stop it with Ctrl-C\n"
-        "or SIGTERM at any time: the jobs resume when it is restarted.\n",
+    .examples = "  hillsweep-broker                                 listen on "
+                "tcp://127.0.0.1:7117\n  hillsweep-broker --data /srv/sweeps              keep "
+                "jobs and results there\n  hillsweep-broker --listen ipc:///run/hs/broker   listen "
+                "on a Unix socket\n  hillsweep-broker --listen tcp://0.0.0.0:7117 --keys "
+                "/etc/hillsweep/keys   listen on the network, and require keys\n",
+    .about = "The broker keeps a queue of jobs on disk, and stores their results.\nWorkers "
+             "(hillsweep-worker) and clients (hillsweep) connect to it. Stop it with Ctrl-C\nor "
+             "SIGTERM at any time: the jobs resume when it is restarted.\n",
     .options = OPTIONS,
-    .more = "For root, the default data folder is /var/lib/hillsweep. The results of job 7 are in "
-            "its subfolder jobs/7.\n",
+    .more = "If the broker runs as root, the default data folder is /var/lib/hillsweep. The "
+            "results of job 7 are in the subfolder jobs/7 of the data folder.\n",
 };
 
 /* Without HOME the folder would be another one wherever the broker is started. */
@@ -71,8 +75,9 @@ static int default_data(char *path, size_t size, struct err *err)
         snprintf(path, size, "%s", below);
     else {
         err_set(err, ERR_USAGE,
-                "HOME is not set, so there is no default folder for jobs and results");
-        return err_hint(err, "name a folder for them: --data DIR");
+                "the environment variable HOME is not set, so there is no default folder for jobs "
+                "and results");
+        return err_hint(err, "name a folder with --data DIR");
     }
     return 0;
 }
@@ -83,8 +88,10 @@ static int make_absolute(const char *path, char *out, size_t size, struct err *e
     char here[2048] = "";
     if (path[0] != '/' && !getcwd(here, sizeof here))
         return err_errno(err, ERR_STORAGE, "cannot determine the current folder");
-    if (snprintf(out, size, "%s%s%s", here, here[0] ? "/" : "", path) >= (int)size)
-        return err_set(err, ERR_STORAGE, "the path %s is too long", path);
+    if (snprintf(out, size, "%s%s%s", here, here[0] ? "/" : "", path) >= (int)size) {
+        err_set(err, ERR_STORAGE, "the path of the data folder, %s, is too long", path);
+        return err_hint(err, "choose a shorter path with --data");
+    }
     return 0;
 }
 
@@ -104,8 +111,8 @@ static int parse_keep(const char *text, int64_t *seconds, struct err *err)
     const char *unit = text + used;
     double scale = strcmp(unit, "d") == 0 ? 86400 : strcmp(unit, "h") == 0 ? 3600 : 0;
     if (used == 0 || scale == 0 || !(value * scale >= 1 && value * scale <= 1e10)) {
-        err_set(err, ERR_USAGE, "--keep takes days or hours, not \"%.20s\"", text);
-        return err_hint(err, "for example --keep 30d");
+        err_set(err, ERR_USAGE, "--keep must be a number of days or hours, not \"%.20s\"", text);
+        return err_hint(err, "for example, write --keep 30d or --keep 12h");
     }
     *seconds = (int64_t)(value * scale);
     return 0;

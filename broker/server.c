@@ -263,7 +263,7 @@ static void on_auth(void *arg)
 static void stop_loop(struct server *s, const char *why)
 {
     if (!s->stopping) {
-        log_info("leaving: %s", why);
+        log_info("the broker is stopping: %s", why);
         systemd_notify("STOPPING=1");
     }
     s->stopping = true;
@@ -286,7 +286,7 @@ static void on_lifeline(uv_poll_t *handle, int status, int events)
     uv_fileno((uv_handle_t *)handle, &fd);
     ssize_t n = status < 0 ? 0 : read(fd, &byte, 1);
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
-        stop_loop(s, "the pipe of --lifeline was closed");
+        stop_loop(s, "the program that started it has closed the --lifeline pipe");
 }
 
 static void open_handles(struct server *s)
@@ -324,7 +324,9 @@ static int open_server(struct server *s, struct err *err)
         return -1;
     unsigned room = limits_raise(PEERS);
     if (room < PEERS)
-        log_info("the limit on open files allows only %u connections", room);
+        log_info(
+            "the system's limit on open files (ulimit -n) allows the broker only %u connections",
+            room);
     struct storage_config storage_config = {.data = s->config->data,
                                             .results = s->config->results,
                                             .wake = wakeup_send,

@@ -132,7 +132,7 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         scheduler_tile_damaged(s->queue, s->now_ms, e->job, e->tile, e->points_failed);
         break;
     case STORAGE_MENDED:
-        log_warnx("a result file was damaged on disk and has been repaired job=%u file=\"%s\"",
+        log_warnx("a result file was damaged on disk, and has been repaired job=%u file=\"%s\"",
                   e->job, e->err.text);
         break;
     case STORAGE_CHECKED:
@@ -160,12 +160,12 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         note_deleted(s, e->job);
         break;
     case STORAGE_STALLED:
-        log_warnx("storage: %s", e->err.text);
+        log_warnx("the broker cannot store results: %s", e->err.text);
         scheduler_storage_stalled(s->queue, s->now_ms, e->err.text);
         answer_changed(s, s->answer_turn); /* they count already */
         break;
     case STORAGE_RESUMED:
-        log_info("storage works again");
+        log_info("the broker can store results again");
         scheduler_storage_stalled(s->queue, s->now_ms, NULL);
         break;
     }

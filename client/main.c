@@ -32,7 +32,7 @@ static int check_words(const struct command *command, const struct args *args, s
         err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args->words[command->most_words]);
     else
         return 0;
-    return err_hint(err, "hillsweep %s --help shows examples", command->name);
+    return err_hint(err, "run `hillsweep %s --help` to see examples", command->name);
 }
 
 /* Without a command: "help", "help COMMAND", or the help as an answer to nothing. */

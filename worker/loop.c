@@ -93,7 +93,7 @@ static void report_waiting(struct loop *l)
     if (l->heard || l->waiting_reported || now_ms(l) < l->start_ms + REPORT_WAITING_MS)
         return;
     l->waiting_reported = true;
-    log_info("no broker answers at %s; waiting for it", l->config->endpoint);
+    log_info("no broker answers at %s yet; the worker keeps trying", l->config->endpoint);
 }
 
 /* A broker that cannot be joined is reported, once, and tried again: it may be mended. Only a key
@@ -232,7 +232,7 @@ static void on_idle_exit(uv_timer_t *handle)
     struct loop *l = handle->data;
     systemd_notify("STOPPING=1");
     l->leaving = true;
-    begin_leaving(l, LEAVE_MS, "idle for longer than --idle-exit");
+    begin_leaving(l, LEAVE_MS, "the worker has been idle for longer than --idle-exit allows");
     run_turn(l);
 }
 
@@ -273,7 +273,8 @@ static int watch_lifeline(struct loop *l, struct err *err)
     if (fd < 0)
         return 0;
     if (uv_poll_init(&l->uv, &l->lifeline, fd)) /* makes it non-blocking, too */
-        return err_set(err, ERR_USAGE, "--lifeline %d is not an open pipe", fd);
+        return err_set(err, ERR_USAGE,
+                       "the file descriptor %d, given with --lifeline, is not an open pipe", fd);
     l->lifeline.data = l;
     uv_poll_start(&l->lifeline, UV_READABLE | UV_DISCONNECT, on_lifeline);
     if (!follow_parent())
@@ -334,7 +335,7 @@ static int open_session(struct loop *l, struct err *err)
         .silence_ms = c->silence_ms,
     };
     if (session.self_test == 0)
-        log_warnx("the self-test failed: %s", failure.text);
+        log_warnx("this machine computed a wrong result for a test problem: %s", failure.text);
     bool leaves_core = c->rules.used[RULE_CORE];
     enum pool_yielding yielding = c->full ? POOL_NORMAL : leaves_core ? POOL_YIELDING : POOL_IDLE;
     l->pool = pool_create(c->threads, yielding, yield_policy_core_share(&c->rules), &c->limits,
@@ -402,7 +403,7 @@ static void enter_sandbox(const struct loop_config *config)
     if (sandbox_enter(&why) == SANDBOX_ON)
         log_debug("sandbox enabled: cannot run programs, write files or listen on sockets");
     else
-        log_warnx("running without a sandbox: %s", why.text);
+        log_warnx("the worker is running without its security sandbox: %s", why.text);
 }
 
 int loop_run(const struct loop_config *config, struct err *err)

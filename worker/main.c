@@ -43,7 +43,7 @@ static int parse_limit(const char *text, double *share, struct err *err)
         !(percent >= 0.1 && percent <= 100)) {
         err_set(err, ERR_USAGE, "--limit must be a percentage of each core's time, not \"%s\"",
                 text);
-        return err_hint(err, "use 0.1%% to 100%%, for example --limit 5%%");
+        return err_hint(err, "use a value from 0.1%% to 100%%, for example --limit 5%%");
     }
     *share = percent / 100;
     return 0;
@@ -57,7 +57,9 @@ static int read_duration(const struct args *args, const char *name, int64_t *ms,
         return 0;
     if (duration_parse(text, ms, err))
         return err_prefix(err, "--%s", name);
-    return *ms > 0 ? 0 : err_set(err, ERR_USAGE, "--%s must be longer than 0 s", name);
+    return *ms > 0
+               ? 0
+               : err_set(err, ERR_USAGE, "the value of --%s must be a time longer than 0 s", name);
 }
 
 static int read_settings(const struct args *args, struct settings *s, struct err *err)
@@ -85,7 +87,7 @@ static int read_settings(const struct args *args, struct settings *s, struct err
     if (s->threads == 0)
         s->threads = quota_threads(s->full);
     if (s->name && strlen(s->name) > 63)
-        return err_set(err, ERR_USAGE, "--name takes at most 63 characters");
+        return err_set(err, ERR_USAGE, "the value of --name must have at most 63 characters");
     if (!yield && !s->full)
         yield = YIELD_POLICY_DEFAULT;
     if ((limit && parse_limit(limit, &s->share, err)) ||
@@ -100,20 +102,30 @@ static int read_settings(const struct args *args, struct settings *s, struct err
 }
 
 static const struct option_spec OPTIONS[] = {
-    {"broker", 0, "ENDPOINT", "tcp://host:port or ipc://path (default $HILLSWEEP_BROKER)"},
-    {"keys", 0, "FILE|DIR", "this worker's key (default $HILLSWEEP_KEYS, /etc/hillsweep/keys)"},
-    {"threads", 0, "N", "solver threads (default: all cores; one less on a desktop)"},
-    {"limit", 0, "P%", "use at most this share of each core (default 100%)"},
+    {"broker", 0, "ENDPOINT",
+     "the broker's address: tcp://host:port or ipc://path (default $HILLSWEEP_BROKER)"},
+    {"keys", 0, "FILE|DIR",
+     "this worker's key file (default $HILLSWEEP_KEYS, else /etc/hillsweep/keys)"},
+    {"threads", 0, "N",
+     "the number of solver threads (default: one per core; on a desktop computer, one core is left "
+     "free)"},
+    {"limit", 0, "P%", "use at most this percentage of each core's time (default 100%)"},
     {"name", 0, "NAME", "the name shown by `hillsweep workers` (default: the host name)"},
     {"yield", 0, "RULES",
-     "when to give way to other programs: all, none, or a list of owner=60s, load=50%, cpu=50%, "
-     "memory=10%, battery, core=1% (default memory=10%,battery,core)"},
+     "when to give way to other programs: all, none, or a list of these rules: owner=60s (someone "
+     "has used the machine within 60 s), load=50% (other programs use that much processor time), "
+     "cpu=50% and memory=10% (programs wait that often for the processor or for memory), battery "
+     "(the machine is on battery power), core=1% (vacate a core that another program needs); the "
+     "default is memory=10%,battery,core"},
     {"full", 0, NULL, "use all cores at normal priority, as on a dedicated machine"},
-    {"idle-exit", 0, "TIME", "exit with code 0 after this long without work: 30s, 10min, 2h"},
+    {"idle-exit", 0, "TIME",
+     "exit with code 0 after being idle for this long, such as 30s, 10min or 2h"},
     {"stall-limit", 0, "TIME",
-     "fail a job after this much processor time without progress (default 60s)"},
-    {"no-sandbox", 0, NULL, "disable the system call filter (for debuggers)"},
-    {"lifeline", 0, "FD", "exit when this pipe is closed"},
+     "mark a job as failed after this much processor time without progress (default 60s)"},
+    {"no-sandbox", 0, NULL,
+     "disable the security sandbox (a system call filter), for example to use a debugger"},
+    {"lifeline", 0, "FD",
+     "exit when the pipe with this file descriptor is closed (used by `hillsweep run`)"},
     {"log", 0, "warn|info|debug", "how much to log on standard error (default info)"},
     {"probe", 0, NULL, "read a job from standard input and estimate its cost on this machine"},
     {"boundaries", 0, NULL, "read a job from standard input and print its stability boundaries"},
@@ -132,13 +144,12 @@ static const struct manual MANUAL = {
         "  hillsweep-worker --broker tcp://office:7117              use all idle processor time\n"
         "  hillsweep-worker --broker tcp://office:7117 --limit 5%   use at most 5% of each core\n"
         "  hillsweep-worker --probe < job.json                      estimate the cost of a job\n",
-    .about =
-        "A worker solves the broker's jobs while no other program needs the processor,\n"
-        "and keeps each result until the broker has it on disk. It waits for a broker and for\n"
-        "work indefinitely, unless --idle-exit is given.\n"
-        "It also pauses while memory is short or the machine is on battery power; --yield sets\n"
-        "these rules. `hillsweep workers` shows why a worker is not solving.\n"
-        "Stop it with Ctrl-C or SIGTERM at any time: unfinished work returns to the queue.\n",
+    .about = "A worker solves the broker's jobs while no other program needs the processor.\nIt "
+             "keeps each result until the broker has stored it on disk. Unless --idle-exit is "
+             "given,\nit waits indefinitely for a broker and for work.\nIt pauses while memory is "
+             "short or the machine is on battery power; --yield changes\nthese rules. `hillsweep "
+             "workers` shows why a worker is not solving.\nStop it with Ctrl-C or SIGTERM at any "
+             "time: unfinished work returns to the queue.\n",
     .options = OPTIONS,
 };
 
@@ -212,8 +223,9 @@ static int probe(const struct settings *s, struct err *err)
     struct job *job = NULL;
     if (isatty(STDIN_FILENO)) {
         const char *option = s->boundaries ? "boundaries" : "probe";
-        err_set(err, ERR_USAGE, "--%s needs a job file on standard input", option);
-        return err_hint(err, "hillsweep-worker --%s < job.json", option);
+        err_set(err, ERR_USAGE,
+                "the option --%s reads a job from standard input, but none was supplied", option);
+        return err_hint(err, "for example, run: hillsweep-worker --%s < job.json", option);
     }
     int rc = read_all(&text, err);
     if (rc == 0)
@@ -236,8 +248,8 @@ static int work(const struct settings *s, struct err *err)
     char host[64] = "";
     gethostname(host, sizeof host - 1);
     if (!s->broker || !*s->broker) {
-        err_set(err, ERR_USAGE, "--broker is missing");
-        return err_hint(err, "for example --broker tcp://127.0.0.1:7117");
+        err_set(err, ERR_USAGE, "the required option --broker is missing");
+        return err_hint(err, "give the broker's address, as in --broker tcp://127.0.0.1:7117");
     }
     if (!s->full)
         priority_lower_process(yield_policy_core_share(&s->rules), s->threads);

@@ -30,7 +30,8 @@ static int format_path(const char *data, uint32_t job, const char *ending, char 
 {
     if (snprintf(path, PATH_MAX, "%s/copies/%" PRIu32 ".%s", data, job, ending) < PATH_MAX)
         return 0;
-    return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+    err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+    return err_hint(err, "choose a shorter path with --data");
 }
 
 /* --- bytes ----------------------------------------------------------------------------------- */
@@ -332,11 +333,13 @@ int backup_each(const char *data, enum backup_stage stage, backup_fn *fn, void *
                 struct err *err)
 {
     char folder[PATH_MAX];
-    if (snprintf(folder, sizeof folder, "%s/copies", data) >= PATH_MAX)
-        return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+    if (snprintf(folder, sizeof folder, "%s/copies", data) >= PATH_MAX) {
+        err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+        return err_hint(err, "choose a shorter path with --data");
+    }
     DIR *dir = opendir(folder);
     if (!dir)
-        return errno == ENOENT ? 0 : disk_fail(err, "read folder", folder);
+        return errno == ENOENT ? 0 : disk_fail(err, "read the folder", folder);
     int rc = 0;
     for (struct dirent *e; rc == 0 && (e = readdir(dir));) {
         char *end;

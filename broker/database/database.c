@@ -106,8 +106,10 @@ static int make_database(const char *path, const struct disk *disk, struct err *
 {
     char beside[PATH_MAX], wal[PATH_MAX], folder[PATH_MAX];
     if (snprintf(beside, sizeof beside, "%s.new", path) >= (int)sizeof beside ||
-        snprintf(wal, sizeof wal, "%s.new-wal", path) >= (int)sizeof wal)
-        return err_set(err, ERR_STORAGE, "the path %s is too long", path);
+        snprintf(wal, sizeof wal, "%s.new-wal", path) >= (int)sizeof wal) {
+        err_set(err, ERR_STORAGE, "the path of the database, %s, is too long", path);
+        return err_hint(err, "choose a shorter path with --data");
+    }
     unlink(beside);
     unlink(wal);
     struct database *d = create_handle(beside);
@@ -141,8 +143,8 @@ static int refuse_foreign(const char *path, struct err *err)
     if (n != HEADER || memcmp(h, "SQLite format 3", 16) != 0 ||
         __builtin_popcount(application ^ APPLICATION) <= 1)
         return 0;
-    err_set(err, ERR_STORAGE, "%s is not a database of hillsweep", path);
-    return err_hint(err, "choose another data folder");
+    err_set(err, ERR_STORAGE, "the file %s is not a hillsweep database", path);
+    return err_hint(err, "choose another data folder with --data");
 }
 
 static int check_kind(struct database *d, struct err *err)
@@ -153,11 +155,13 @@ static int check_kind(struct database *d, struct err *err)
         return -1;
     bool locked = sqlite3_db_readonly(d->db, "main") == 1 && access(d->path, W_OK) == 0;
     if (application != APPLICATION || __builtin_popcountll((uint64_t)version) % 2 == 0 || locked)
-        return database_note_damage(d, err, "its header");
+        return database_note_damage(d, err, "its header is invalid");
     if (version > SCHEMA_VERSION) {
-        err_set(err, ERR_VERSION,
-                "%s was written by a newer hillsweep (schema %" PRId64 ", not %d)", d->path,
-                version, SCHEMA_VERSION);
+        err_set(
+            err, ERR_VERSION,
+            "the database %s was written by a newer version of hillsweep (it has format %" PRId64
+            ", but this broker reads format %d)",
+            d->path, version, SCHEMA_VERSION);
         return err_hint(err, "upgrade this broker");
     }
     return 0;
@@ -208,7 +212,7 @@ static int open_existing(struct database *d, struct err *err)
         statement_get_meta(d, "next_job", &next_job, err) != 0)
         return -1;
     if (d->seq > INT64_MAX / 2 || next_job == 0 || next_job > UINT32_MAX)
-        return database_note_damage(d, err, "its counters");
+        return database_note_damage(d, err, "its counters are invalid");
     d->next_job = (uint32_t)next_job;
     return 0;
 }
@@ -233,8 +237,10 @@ int database_set_aside(const char *path, const struct disk *disk, struct err *er
     char from[PATH_MAX], to[PATH_MAX], folder[PATH_MAX];
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
         if (snprintf(from, sizeof from, "%s%s", path, endings[i]) >= PATH_MAX ||
-            snprintf(to, sizeof to, "%s.damaged%s", path, endings[i]) >= PATH_MAX)
-            return err_set(err, ERR_STORAGE, "the path %s is too long", path);
+            snprintf(to, sizeof to, "%s.damaged%s", path, endings[i]) >= PATH_MAX) {
+            err_set(err, ERR_STORAGE, "the path of the database, %s, is too long", path);
+            return err_hint(err, "choose a shorter path with --data");
+        }
         if (disk->rename(from, to) != 0 && errno != ENOENT)
             return disk_fail(err, "rename", from);
     }

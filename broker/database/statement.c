@@ -39,8 +39,8 @@ static const char *const SQL[STATEMENTS] = {
 int database_note_damage(struct database *d, struct err *err, const char *how)
 {
     d->damaged = true;
-    err_set(err, ERR_STORAGE, "the database %s is damaged (%s)", d->path, how);
-    return err_hint(err, "start the broker again: it rebuilds the database from the result files");
+    err_set(err, ERR_STORAGE, "the database %s is damaged: %s", d->path, how);
+    return err_hint(err, "restart the broker; it then rebuilds the database from the result files");
 }
 
 /* Returns the errno of the last failed access to the WAL or the database. SQLite has it for
@@ -67,24 +67,29 @@ int statement_fail(struct database *d, struct err *err)
         return database_note_damage(d, err, sqlite3_errmsg(d->db));
     switch (primary) {
     case SQLITE_FULL:
-        return err_set(err, ERR_STORAGE, "cannot write %s: %s", d->path, disk_words(ENOSPC));
+        return err_set(err, ERR_STORAGE, "cannot write the database %s: %s", d->path,
+                       disk_words(ENOSPC));
     case SQLITE_IOERR:
-        return err_set(err, ERR_STORAGE, "cannot read or write %s: %s", d->path,
+        return err_set(err, ERR_STORAGE, "cannot read or write the database %s: %s", d->path,
                        disk_words(last_errno(d)));
     case SQLITE_CANTOPEN:
-        if (strlen(d->path) + strlen("-journal") > (size_t)sqlite3_vfs_find(NULL)->mxPathname)
-            return err_set(err, ERR_STORAGE,
-                           "the path is too long for SQLite, with %zu characters: %s",
-                           strlen(d->path), d->path);
-        return err_set(err, ERR_STORAGE, "cannot open %s: %s", d->path,
+        if (strlen(d->path) + strlen("-journal") > (size_t)sqlite3_vfs_find(NULL)->mxPathname) {
+            err_set(err, ERR_STORAGE, "the path of the database is too long (%zu characters): %s",
+                    strlen(d->path), d->path);
+            return err_hint(err, "choose a shorter path with --data");
+        }
+        return err_set(err, ERR_STORAGE, "cannot open the database %s: %s", d->path,
                        system ? disk_words(system) : sqlite3_errmsg(d->db));
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-        return err_set(err, ERR_STORAGE, "another program has the database %s open", d->path);
+        err_set(err, ERR_STORAGE, "another program has the database %s open", d->path);
+        return err_hint(err, "stop that program, or choose another data folder with --data");
     case SQLITE_READONLY:
-        return err_set(err, ERR_STORAGE, "the database %s is not writable", d->path);
+        err_set(err, ERR_STORAGE, "the database %s is not writable", d->path);
+        return err_hint(err, "check the owner and the permissions of the data folder");
     default:
-        return err_set(err, ERR_STORAGE, "%s: %s (%d)", d->path, sqlite3_errmsg(d->db), code);
+        return err_set(err, ERR_STORAGE, "cannot use the database %s: %s (SQLite error %d)",
+                       d->path, sqlite3_errmsg(d->db), code);
     }
 }
 
@@ -118,8 +123,8 @@ int statement_set_meta(struct database *d, const char *name, uint64_t value, str
 
 int statement_get_meta(struct database *d, const char *name, uint64_t *value, struct err *err)
 {
-    char missing[32];
-    snprintf(missing, sizeof missing, "no %s", name);
+    char missing[64];
+    snprintf(missing, sizeof missing, "the entry \"%s\" is missing", name);
     sqlite3_stmt *st = statement_prepare(d, META_GET);
     statement_bind_text(st, 1, name);
     int rc = st ? sqlite3_step(st) : SQLITE_ERROR;

@@ -145,27 +145,30 @@ static size_t check_plane(const struct wire_msg *m, const struct assembly_shape 
     bool as_leaves = coding == WIRE_LEAVES;
     size_t claimed = m->result.plane_bytes, expected = count_raw_bytes(shape);
     if (coding > WIRE_LEAVES) {
-        err_set(err, ERR_OTHER, "a worker sent a result in an unknown encoding (number %u)",
+        err_set(err, ERR_OTHER,
+                "a worker sent a result in a format (number %u) that this broker does not know",
                 coding);
     } else if (as_leaves != (plane == WIRE_LEAVES_PLANE(shape->job->output_count)) ||
                (!as_leaves && !tile_has_plane(shape->job, plane))) {
-        err_set(err, ERR_OTHER, "a worker sent result array %u, which this job does not have",
-                plane);
+        err_set(err, ERR_OTHER,
+                "a worker sent results for array number %u, but the job has no such array", plane);
     } else if (as_leaves) {
         if (m->result.first == 0 && m->result.count == shape->tile_points && claimed > 0 &&
             claimed <= expected)
             return claimed;
         err_set(err, ERR_OTHER,
-                "a worker sent a compressed result of invalid size: %zu bytes, from point %u, for "
-                "%u of %u points",
+                "a worker sent a compressed result whose size is invalid (%zu bytes, starting at "
+                "point %u, for %u of %u points)",
                 claimed, m->result.first, m->result.count, shape->tile_points);
     } else {
         expected = coding == WIRE_SAME ? tile_element(shape->job, plane)
                                        : tile_point_bytes(shape->job, plane) * m->result.count;
         if (claimed == expected)
             return expected;
-        err_set(err, ERR_OTHER, "a worker announced %zu bytes for a %s array that must have %zu",
-                claimed, plane == tile_status_plane(shape->job) ? "status" : "field", expected);
+        err_set(err, ERR_OTHER,
+                "a worker sent a result of the wrong size: it has %zu bytes, but a %s array must "
+                "have %zu",
+                claimed, plane == tile_status_plane(shape->job) ? "status" : "value", expected);
     }
     return 0;
 }
@@ -176,8 +179,8 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
     uint32_t first = m->result.first, count = m->result.count;
     if (count == 0 || first >= shape->tile_points || count > shape->tile_points - first)
         return err_set(err, ERR_OTHER,
-                       "a worker sent points outside its block of the grid: from point %u, %u "
-                       "points of a block of %u",
+                       "a worker sent results for points that it was not assigned (starting at "
+                       "point %u, %u points, in a block of only %u)",
                        first, count, shape->tile_points);
     size_t expected = check_plane(m, shape, err);
     if (expected == 0)
@@ -187,10 +190,10 @@ static int check_part(const struct wire_msg *m, const struct assembly_shape *sha
     size_t len = m->result.data.len, offset = m->result.offset;
     if (len == 0 || len > WIRE_PART_MAX || offset > expected || len > expected - offset ||
         offset % element || len % element)
-        return err_set(
-            err, ERR_OTHER,
-            "a worker sent %zu bytes at offset %zu, which do not fit a result array of %zu bytes",
-            len, offset, expected);
+        return err_set(err, ERR_OTHER,
+                       "a worker sent %zu bytes of results for position %zu, but the result array "
+                       "has only %zu bytes",
+                       len, offset, expected);
     if (m->result.data_crc != m->result.crc)
         return err_set(err, ERR_OTHER,
                        "a part of a worker's result is corrupted: its checksum is wrong");
@@ -383,8 +386,8 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
     size_t need = 0;
     if (in->data.len > WIRE_WHOLE_MAX)
         return err_set(err, ERR_OTHER,
-                       "a worker sent a result of %zu bytes in a batch of small results, where the "
-                       "limit is %u",
+                       "a worker sent a result of %zu bytes in a message that allows at most %u "
+                       "bytes per result",
                        in->data.len, WIRE_WHOLE_MAX);
     if (is_in_leaves(in) && in->data.len > 0 && in->data.len <= count_raw_bytes(shape))
         return 0;
@@ -393,9 +396,10 @@ static int check_whole(const struct wire_whole *in, const struct assembly_shape 
                        in->planes, count_planes(shape));
     for (uint32_t i = 0; i < in->planes; i++) {
         if (in->codings[i] > WIRE_SAME)
-            return err_set(err, ERR_OTHER,
-                           "a worker sent a result in an unknown encoding (number %u)",
-                           in->codings[i]);
+            return err_set(
+                err, ERR_OTHER,
+                "a worker sent a result in a format (number %u) that this broker does not know",
+                in->codings[i]);
         need += count_plane_bytes(shape, get_plane(shape, i), in->codings[i]);
     }
     if (need != in->data.len)

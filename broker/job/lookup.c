@@ -45,8 +45,9 @@ static int find_abbreviated(const struct catalogue *c, const char *owner, const 
             *found = e;
         } else if (strcmp((*found)->job->name, e->job->name) != 0) {
             err_set(err, ERR_NO_SUCH_JOB,
-                    "\"%s\" is a prefix of several job names (%u \"%s\", %u \"%s\")", word, e->id,
-                    e->job->name, (*found)->id, (*found)->job->name);
+                    "\"%s\" is ambiguous, because the names of several jobs begin with it (job %u "
+                    "\"%s\" and job %u \"%s\")",
+                    word, e->id, e->job->name, (*found)->id, (*found)->job->name);
             return err_hint(err, "give the job's number");
         }
     }
@@ -73,12 +74,12 @@ static struct catalogue_job *suggest(const struct catalogue_job *e, const struct
                                      struct err *err)
 {
     if (!e)
-        err_hint(err, "hillsweep list shows the jobs");
+        err_hint(err, "run `hillsweep list` to see all jobs");
     else if (strcmp(e->owner, l->user) == 0)
-        err_hint(err, "did you mean %u \"%s\"?", e->id, e->job->name);
+        err_hint(err, "did you mean job %u, \"%s\"?", e->id, e->job->name);
     else
-        err_hint(err, "did you mean %u \"%s\" of %s? Give its number", e->id, e->job->name,
-                 e->owner);
+        err_hint(err, "did you mean job %u, \"%s\", which belongs to %s? If so, give its number",
+                 e->id, e->job->name, e->owner);
     return NULL;
 }
 
@@ -93,11 +94,12 @@ static struct catalogue_job *refuse_unknown(const struct catalogue *c, const str
                                             struct err *err)
 {
     if (catalogue_count(c) == 0) {
-        err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\": the broker has no jobs", l->word);
-        err_hint(err, "submit one: hillsweep submit JOB.json");
+        err_set(err, ERR_NO_SUCH_JOB,
+                "there is no job \"%s\", because the broker has no jobs at all", l->word);
+        err_hint(err, "submit a job with `hillsweep submit JOB.json`");
         return NULL;
     }
-    err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\"", l->word);
+    err_set(err, ERR_NO_SUCH_JOB, "there is no job \"%s\"", l->word);
     return suggest_similar(c, l, err);
 }
 
@@ -121,7 +123,8 @@ static struct catalogue_job *find_last(const struct catalogue *c, const struct l
         return refuse_unknown(c, l, err);
     if (!l->to_change || !catalogue_find_deleted(c, l->user, NULL))
         return e;
-    err_set(err, ERR_NO_SUCH_JOB, "no job \"last\": all your jobs have been deleted");
+    err_set(err, ERR_NO_SUCH_JOB,
+            "\"last\" selects no job, because all your jobs have been deleted");
     return suggest(e, l, err);
 }
 
@@ -139,10 +142,9 @@ static struct catalogue_job *find_by_prefix(const struct catalogue *c, const str
         return refuse_unknown(c, l, err);
     if (!l->to_change)
         return e;
-    err_set(
-        err, ERR_NO_SUCH_JOB,
-        "no job \"%s\" of yours exists; to change another user's job, give its number or full name",
-        l->word);
+    err_set(err, ERR_NO_SUCH_JOB,
+            "you have no job \"%s\"; to change another user's job, give its number or full name",
+            l->word);
     return suggest(e, l, err);
 }
 
@@ -157,7 +159,8 @@ static struct catalogue_job *find_by_name(const struct catalogue *c, const struc
         if (e && (i == 0 || !l->to_change || e->id > deleted))
             return e;
         if (deleted) {
-            err_set(err, ERR_NO_SUCH_JOB, "no job \"%s\": job %u had that name and was deleted",
+            err_set(err, ERR_NO_SUCH_JOB,
+                    "there is no job \"%s\" any more: job %u had that name, but was deleted",
                     l->word, deleted);
             return e ? suggest(e, l, err) : suggest_similar(c, l, err);
         }

@@ -92,22 +92,25 @@ int uploads_add(struct uploads *u, int64_t now_ms, uint32_t user, uint64_t key, 
 {
     *complete = false;
     if (total == 0 || total > WIRE_BLOB_MAX)
-        return err_set(err, ERR_OTHER, "the upload has %u bytes; the limit is %u", total,
+        return err_set(err, ERR_OTHER,
+                       "the data sent to the broker have %u bytes, but the limit is %u", total,
                        WIRE_BLOB_MAX);
     uint32_t expected = total - offset < WIRE_PART_MAX ? total - offset : WIRE_PART_MAX;
     if (offset >= total || offset % WIRE_PART_MAX || data.len != expected)
         return err_set(err, ERR_OTHER,
-                       "an upload to the broker is invalid: its part of %zu bytes at offset %u "
-                       "does not fit its total size of %u bytes",
+                       "the data sent to the broker are inconsistent: a part of %zu bytes at "
+                       "position %u lies beyond the total size of %u bytes",
                        data.len, offset, total);
     struct upload *set = find_set(u, key);
     if (set && set->total != total)
         return err_set(err, ERR_OTHER,
-                       "an upload to the broker is invalid: its size is now given as %u bytes, but "
-                       "was %u at its start",
+                       "the data sent to the broker are inconsistent: their total size is now "
+                       "stated as %u bytes, but was first stated as %u",
                        total, set->total);
-    if (!set && !(set = make_set(u, user, key, total, now_ms)))
-        return err_set(err, ERR_OTHER, "too many uploads are in progress");
+    if (!set && !(set = make_set(u, user, key, total, now_ms))) {
+        err_set(err, ERR_OTHER, "the broker is receiving too many jobs at once");
+        return err_hint(err, "try again in a moment");
+    }
     set->touched_ms = now_ms;
     unsigned char *part = &set->parts[offset / WIRE_PART_MAX];
     if (!*part) {

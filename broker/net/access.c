@@ -18,16 +18,16 @@ static int check_listen(const struct server_config *config, enum endpoint_kind *
         return err_set(err, ERR_USAGE, "--keys and --insecure cannot be combined");
     if (config->keys && *kind == ENDPOINT_IPC) {
         err_set(err, ERR_USAGE, "%s is a local Unix socket, which cannot use keys", config->listen);
-        return err_hint(err, "remove --keys, or listen on tcp://host:port");
+        return err_hint(
+            err, "remove --keys, or listen on a network address with --listen tcp://host:port");
     }
     if (*kind == ENDPOINT_NETWORK && !config->keys && !config->insecure) {
         err_set(err, ERR_USAGE,
                 "listening on %s without keys would let anyone on the network submit jobs and read "
                 "results",
                 config->listen);
-        return err_hint(
-            err,
-            "add --keys DIR (created by hillsweep keys new), or --insecure on a trusted network");
+        return err_hint(err, "add --keys DIR, after creating keys with `hillsweep keys new`; or "
+                             "add --insecure if you trust the network");
     }
     return 0;
 }
@@ -56,7 +56,7 @@ int access_open(struct server *s, struct err *err)
         auth_set_trial(s->auth, false);
     }
     if (rc == 0 && mine)
-        log_info("verified that unknown keys are refused public_key=%s", key.public);
+        log_info("the broker has checked that it refuses unknown keys public_key=%s", key.public);
     key_wipe(&key);
     return rc;
 }
@@ -71,9 +71,10 @@ void access_limit_connections(struct server *s)
     s->holding = hold;
     limits_hold_back(s->socket, hold);
     if (hold)
-        log_warnx("too many connections: new ones wait until others are closed");
+        log_warnx(
+            "the broker has too many connections; new ones must wait until others are closed");
     else
-        log_info("accepting new connections again");
+        log_info("the broker accepts new connections again");
 }
 
 void access_follow_key(struct server *s)
@@ -85,7 +86,8 @@ void access_follow_key(struct server *s)
         if (endpoint_rebind(s->socket, &key, &err))
             log_warnx("%s", err.text); /* no peer can connect until a restart */
         else
-            log_info("the broker's key has changed: all peers must reconnect public_key=%s",
+            log_info("the broker's key has changed, so all clients and workers must reconnect "
+                     "public_key=%s",
                      key.public);
         s->key_turn = turn;
     }
@@ -130,8 +132,9 @@ bool access_check(struct server *s, const struct route *from, const struct wire_
     char name[KEY_NAME_MAX + 1];
     struct err err;
     auth_name(s->auth, from->user, name);
-    err_set(&err, ERR_NOT_AUTHORISED, "the key \"%s\" has the role %s and may not %s", name,
-            roles & ROLE_WORKER ? "worker" : "client", works ? "solve" : "submit or read");
+    err_set(&err, ERR_NOT_AUTHORISED, "the key \"%s\" is a %s key, so it is not allowed to %s",
+            name, roles & ROLE_WORKER ? "worker" : "client",
+            works ? "solve jobs" : "submit jobs or read results");
     if (asks)
         reply_error(s, from, msg->tag, &err);
     else

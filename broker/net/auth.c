@@ -120,10 +120,11 @@ static bool follow_rights(struct auth *a)
     if (!has_changed(a->folder, "allowed", &a->allowed_stamp))
         return false;
     if (key_folder_read(a->folder, &k, &err))
-        log_warnx("refusing all connections: %s", err.text);
+        log_warnx("the broker is refusing all connections: %s", err.text);
     else if (k.broken > 0)
-        log_warnx("%s/allowed:%d: ignoring an invalid line count=%zu", a->folder, k.first_broken,
-                  k.broken);
+        log_warnx(
+            "%s/allowed:%d: ignoring an invalid line in the list of authorised keys count=%zu",
+            a->folder, k.first_broken, k.broken);
     pthread_mutex_lock(&a->lock);
     bool changed = set_rights(a, &k);
     pthread_mutex_unlock(&a->lock);
@@ -139,7 +140,8 @@ static bool follow_key(struct auth *a)
     if (!has_changed(a->folder, "broker.key", &a->key_stamp))
         return false;
     if (key_folder_broker(a->folder, &key, &err)) {
-        log_warnx("keeping the current key: %s", err.text);
+        log_warnx("the broker keeps its current key, because it cannot load the new one: %s",
+                  err.text);
         return false;
     }
     pthread_mutex_lock(&a->lock);
@@ -282,9 +284,12 @@ static int read_first(struct auth *a, struct err *err)
         return -1;
     int rc = 0;
     if (k.broken > 0) {
-        rc = err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", a->folder,
-                     k.first_broken);
-        err_hint(err, "write each line as ROLE NAME PUBLIC-KEY SINCE");
+        rc = err_set(err, ERR_NOT_AUTHORISED,
+                     "%s/allowed:%d: this line in the list of authorised keys is invalid",
+                     a->folder, k.first_broken);
+        err_hint(
+            err,
+            "correct or remove that line; each line must have the form ROLE NAME PUBLIC-KEY DATE");
     }
     set_rights(a, &k);
     key_folder_fini(&k);
@@ -304,7 +309,7 @@ int auth_open(void *zmq_ctx, const char *folder, auth_changed_fn *changed, void 
     if (a->zap)
         zmq_setsockopt(a->zap, ZMQ_LINGER, &linger, sizeof linger);
     if (rc == 0 && (!a->zap || zmq_bind(a->zap, "inproc://zeromq.zap.01")))
-        rc = err_set(err, ERR_OTHER, "cannot start the authentication handler: %s",
+        rc = err_set(err, ERR_OTHER, "cannot start the part of the broker that checks keys: %s",
                      zmq_strerror(zmq_errno()));
     int started = rc ? 0 : pthread_create(&a->thread, NULL, run_thread, a);
     if (started)
@@ -371,6 +376,7 @@ void auth_explain_revoked(struct auth *a, uint32_t user, struct err *err)
     char name[KEY_NAME_MAX + 1];
     auth_name(a, user, name);
     err_set(err, ERR_NOT_AUTHORISED, "the key \"%s\" has been revoked", name);
+    err_hint(err, "ask the broker's administrator for a new key");
 }
 
 unsigned auth_key(struct auth *a, struct key *key)

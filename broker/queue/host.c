@@ -76,10 +76,11 @@ static void find_old(struct queue *q)
     if (q->old_host_count > 0)
         return;
     q->old_hosts_ms = q->now_ms + LOOK_MS;
-    action_alarm(q,
-                 "the limit of %d machines is reached: results of new machines are not "
-                 "spot-checked until jobs are deleted or the broker is restarted",
-                 HOSTS_MAX);
+    action_alarm(
+        q,
+        "the broker can keep track of only %d machines, so it does not recheck results from "
+        "further machines; to restore these checks, delete old jobs or restart the broker",
+        HOSTS_MAX);
 }
 
 static void forget_host(struct queue *q, uint32_t number)
@@ -184,7 +185,8 @@ void host_quarantine(struct queue *q, uint32_t number, const char *fmt, ...)
     unsigned doublings = h->quarantines < DOUBLINGS_MAX ? h->quarantines : DOUBLINGS_MAX;
     h->quarantines++;
     h->quarantine_until_ms = q->now_ms + ((int64_t)QUARANTINE_MS << doublings);
-    action_alarm(q, "%s is set aside for %d minutes: %s", h->name, 10 << doublings, h->reason);
+    action_alarm(q, "the machine %s receives no work for the next %d minutes: %s", h->name,
+                 10 << doublings, h->reason);
     for (size_t i = 0; i < q->worker_count; i++) {
         struct worker *w = q->workers[i];
         if (w->host_id == number && w->state != WORKER_GONE)

@@ -156,7 +156,7 @@ void worker_free_all(struct queue *q)
 
 void worker_ban(struct worker *w, uint32_t job, const char *reason)
 {
-    err_abridge(w->reason, sizeof w->reason, "job %u: %s", job, reason);
+    err_abridge(w->reason, sizeof w->reason, "excluded from job %u: %s", job, reason);
     w->banned = mem_resize(w->banned, w->banned_count + 1, sizeof *w->banned);
     w->banned[w->banned_count++] = job;
 }

@@ -29,7 +29,9 @@ void delete_expired(struct server *s)
     s->expired_ms = s->now_ms + LOOK_MS;
     int64_t now_s = time(NULL), jump_s = steady_look(&s->clock, now_s, s->now_ms);
     if (jump_s != 0)
-        log_warnx("the system clock jumped by %" PRId64 " s, so --keep deletes nothing for an hour",
+        log_warnx("the system clock jumped by %" PRId64
+                  " s; as a precaution, the broker suspends the automatic deletion of old jobs "
+                  "(--keep) for an hour",
                   jump_s);
     if (!steady_holds(&s->clock, s->now_ms))
         return;
@@ -38,8 +40,8 @@ void delete_expired(struct server *s)
         int64_t at = delete_time_s(s, job);
         if (job->stage != CATALOGUE_READY || at == 0 || at > now_s)
             continue;
-        log_info("job deleted job=%u owner=%s: it ended longer ago than --keep", job->id,
-                 job->owner);
+        log_info("job deleted job=%u owner=%s: it has been stored for longer than --keep allows",
+                 job->id, job->owner);
         delete_job(s, job);
     }
 }

@@ -82,7 +82,7 @@ static void load_piece(struct page *p, int fd, uint64_t offset)
     size_t want = left < p->length ? (size_t)left : p->length, before = p->data.len;
     ssize_t have = disk_get(&disk_system, fd, buf_grow(&p->data, want), want, offset);
     if (have < 0)
-        err_errno(&p->err, ERR_STORAGE, "cannot read %s", p->path);
+        err_errno(&p->err, ERR_STORAGE, "cannot read the file %s", p->path);
     p->data.len = before + (have > 0 ? (size_t)have : 0);
 }
 
@@ -92,7 +92,7 @@ static void load_page(uv_work_t *work)
     int fd = open_file(p->path);
     struct stat st;
     if (fd < 0 || fstat(fd, &st)) {
-        err_errno(&p->err, ERR_STORAGE, "cannot read %s", p->path);
+        err_errno(&p->err, ERR_STORAGE, "cannot read the file %s", p->path);
         if (fd >= 0)
             close(fd);
         return;
@@ -128,10 +128,10 @@ static int find_file(struct server *s, struct page *p, const struct wire_msg *ms
     char file[64];
     struct catalogue_job *job = catalogue_get(s->catalogue, msg->fetch.job);
     if (!job || job->stage != CATALOGUE_READY)
-        return err_set(&p->err, ERR_NO_SUCH_JOB, "no job %u", msg->fetch.job);
+        return err_set(&p->err, ERR_NO_SUCH_JOB, "there is no job %u", msg->fetch.job);
     size_t len = msg->fetch.file.len;
     if (len >= sizeof file || memchr(msg->fetch.file.data, '\0', len))
-        return err_set(&p->err, ERR_USAGE, "invalid name of a result file");
+        return err_set(&p->err, ERR_USAGE, "the request names a result file with an invalid name");
     memcpy(file, msg->fetch.file.data, len);
     file[len] = '\0';
     if (storage_find_file(s->storage, job->id, job->job, file, p->path, sizeof p->path, &p->final))
@@ -250,7 +250,8 @@ static void load_snapshot(uv_work_t *work)
     int status = open(p->status, O_RDONLY | O_CLOEXEC);
     int values = status < 0 ? -1 : open_file(p->values);
     if (values < 0 || read_cells(p, status, values))
-        err_errno(&p->err, ERR_STORAGE, "cannot read %s", status < 0 ? p->status : p->values);
+        err_errno(&p->err, ERR_STORAGE, "cannot read the file %s",
+                  status < 0 ? p->status : p->values);
     if (status >= 0)
         close(status);
     if (values >= 0)

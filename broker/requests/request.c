@@ -28,8 +28,9 @@ static struct catalogue_job *find_job(struct request *r, bool to_change)
     if (v && message_integer(v, &id) == 0) {
         if (id <= UINT32_MAX && id > 0 && storage_has_skipped(r->s->storage, (uint32_t)id)) {
             err_set(&r->err, ERR_NO_SUCH_JOB,
-                    "job %" PRId64 " is stored, but this broker cannot read it", id);
-            err_hint(&r->err, "the broker's log says why; a newer version may have written it");
+                    "job %" PRId64 " exists, but this broker cannot read its stored data", id);
+            err_hint(&r->err, "see the broker's log for the reason; a newer version of hillsweep "
+                              "may have written the job");
             return NULL;
         }
         snprintf(number, sizeof number, "%" PRId64, id);
@@ -56,8 +57,9 @@ static struct catalogue_job *find_own_job(struct request *r)
     struct catalogue_job *job = find_job(r, true);
     if (!job || access_owns_job(r->s, r->from, job))
         return job;
-    err_set(&r->err, ERR_NOT_AUTHORISED, "job %u was submitted by %s", job->id, job->owner);
-    err_hint(&r->err, "only its owner or an admin can change it");
+    err_set(&r->err, ERR_NOT_AUTHORISED, "job %u belongs to %s, so you cannot change it", job->id,
+            job->owner);
+    err_hint(&r->err, "ask its owner or an administrator to change it");
     return NULL;
 }
 
@@ -210,10 +212,11 @@ static int op_delete(struct request *r)
         return -1;
     struct queue_job_info info;
     if (scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info))
-        return err_set(&r->err, ERR_NO_SUCH_JOB, "no job %u", job->id);
+        return err_set(&r->err, ERR_NO_SUCH_JOB, "there is no job %u", job->id);
     if (!job_state_is_over(info.state)) {
-        err_set(&r->err, ERR_USAGE, "job %u is %s", job->id, job_state_name(info.state));
-        return err_hint(&r->err, "cancel it first: hillsweep cancel %u", job->id);
+        err_set(&r->err, ERR_USAGE, "job %u cannot be deleted while it is %s", job->id,
+                job_state_name(info.state));
+        return err_hint(&r->err, "cancel it first with `hillsweep cancel %u`", job->id);
     }
     if (r->s->config->results)
         return err_set(&r->err, ERR_USAGE,
@@ -234,8 +237,10 @@ static int op_workers(struct request *r)
 static int control_workers(struct request *r, enum workers_order order)
 {
     if (!access_has_roles(r->s, r->from, ROLE_ADMIN)) {
-        err_set(&r->err, ERR_NOT_AUTHORISED, "only an admin can pause, resume or limit workers");
-        return err_hint(&r->err, "use a key of the role admin, or ipc:// on the broker's machine");
+        err_set(&r->err, ERR_NOT_AUTHORISED,
+                "only an administrator can pause, resume or limit workers");
+        return err_hint(&r->err, "use an admin key; the user who started the broker can also "
+                                 "connect through its local ipc:// socket");
     }
     cJSON *o = workers_control(r->s, order, r->args, &r->err);
     if (!o)
@@ -277,9 +282,10 @@ static int op_snapshot(struct request *r)
     const char *field = message_get_string(r->args, "field", "");
     int64_t q = message_get_integer(r->args, "q", 0), a = message_get_integer(r->args, "a", 0);
     if (q < 1 || a < 1 || q > SNAPSHOT_CELLS_MAX || a > SNAPSHOT_CELLS_MAX / q)
-        return err_set(&r->err, ERR_USAGE,
-                       "a request for a chart preview must ask for 1 to %d cells",
-                       SNAPSHOT_CELLS_MAX);
+        return err_set(
+            &r->err, ERR_USAGE,
+            "the live chart was requested with an invalid size: it must have 1 to %d cells",
+            SNAPSHOT_CELLS_MAX);
     return read_snapshot(r->s, r->from, r->tag, job, field, (uint32_t)q, (uint32_t)a, &r->err);
 }
 
@@ -293,7 +299,8 @@ static int op_pick(struct request *r)
             count = message_get_integer(r->args, "count", 0);
     if (length < 1 || count < 1 || count > WIRE_PICKS_MAX || length > WIRE_PART_MAX / count)
         return err_set(&r->err, ERR_USAGE,
-                       "a request for results must ask for 1 to %d pieces and at most %u bytes",
+                       "the request for results is invalid: it must ask for 1 to %d parts of a "
+                       "file, and for at most %u bytes",
                        WIRE_PICKS_MAX, WIRE_PART_MAX);
     struct wire_msg m = {.tag = r->tag};
     m.fetch.job = job->id;
@@ -375,7 +382,7 @@ static int run_operation(struct request *r, const struct wire_span *op)
             return operations[i].run(r);
     err_set(&r->err, ERR_VERSION, "this broker (hillsweep %s) does not know the operation \"%.*s\"",
             HILLSWEEP_VERSION, (int)(op->len < 40 ? op->len : 40), (const char *)op->data);
-    return err_hint(&r->err, "install the same version on both sides");
+    return err_hint(&r->err, "install the same version of hillsweep on both machines");
 }
 
 static void on_request(struct server *s, const struct route *from, const struct wire_msg *msg)

@@ -33,11 +33,12 @@ static int check_quota(struct request *r, const struct job *job)
     double hours = job_point_cost_ns(job) * (double)job_points(job) / 3.6e12;
     if (hours > config->quota_hours) {
         err_set(&r->err, ERR_JOB_REFUSED,
-                "%" PRIu64 " points would take about %.3g processor hours, more than this broker's "
-                "quota of %.3g",
+                "solving %" PRIu64 " points would take about %.3g processor hours, but this broker "
+                "allows only %.3g per job",
                 job_points(job), hours, config->quota_hours);
-        return err_hint(&r->err,
-                        "use fewer points or shorter times, or raise the broker's --quota");
+        return err_hint(
+            &r->err,
+            "use fewer points or a shorter time span, or restart the broker with a larger --quota");
     }
     uint64_t bytes = 0;
     size_t count = 0;
@@ -47,9 +48,10 @@ static int check_quota(struct request *r, const struct job *job)
     if (count < JOBS_MAX && bytes < documents_max)
         return 0;
     err_set(&r->err, ERR_JOB_REFUSED,
-            "the broker holds %zu jobs of %" PRIu64 " MiB in total, and has no room for another",
+            "the broker has no room for another job: it already holds %zu jobs, whose definitions "
+            "take %" PRIu64 " MiB",
             count, bytes >> 20);
-    return err_hint(&r->err, "delete jobs that have ended: hillsweep delete JOB");
+    return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
 }
 
 int submit_run(struct request *r)
@@ -61,9 +63,12 @@ int submit_run(struct request *r)
             &r->err, ERR_OTHER,
             "the client's request to submit a job is invalid: it lacks the field \"key\"");
     struct catalogue_job *known = catalogue_get_by_key(s->catalogue, key);
-    if (known && !access_owns_job(s, r->from, known))
-        return err_set(&r->err, ERR_OTHER,
-                       "another submission already uses this request identifier, \"key\"");
+    if (known && !access_owns_job(s, r->from, known)) {
+        err_set(&r->err, ERR_OTHER,
+                "the identifier of this submission (the field \"key\" of the request) is already "
+                "used by another user's job");
+        return err_hint(&r->err, "submit the job again");
+    }
     if (known) { /* repeated: the first one counts */
         if (known->stage == CATALOGUE_READY)
             reply_json(s, r->from, r->tag, job_status_format(s, known));
@@ -74,8 +79,8 @@ int submit_run(struct request *r)
     const char *stalled = scheduler_stall_reason(s->queue);
     if (stalled) {
         err_set(&r->err, ERR_STORAGE, "the broker cannot store a job now: %s", stalled);
-        return err_hint(&r->err,
-                        "submit it again once the disk works; hillsweep delete frees space");
+        return err_hint(&r->err, "submit the job again once the broker's disk is usable; to free "
+                                 "space, delete old jobs with `hillsweep delete`");
     }
     if (s->config->results && catalogue_at(s->catalogue, 0))
         return err_set(&r->err, ERR_JOB_REFUSED,

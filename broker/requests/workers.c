@@ -96,7 +96,8 @@ cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *
     int64_t percent = message_get_integer(args, "percent", order == WORKERS_LIMIT ? -1 : 100);
     size_t named = 0;
     if (percent < 1 || percent > 100) {
-        err_set(err, ERR_USAGE, "the limit must be an integer percentage from 1%% to 100%%");
+        err_set(err, ERR_USAGE,
+                "a worker's processor limit must be a whole percentage from 1%% to 100%%");
         return NULL;
     }
     for (uint64_t place = 0; scheduler_worker_next(s->queue, s->now_ms, &place, &w);) {
@@ -108,7 +109,7 @@ cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *
     if (named == 0 && strcmp(word, "all") != 0) {
         err_set(err, ERR_USAGE, "no worker is called \"%.60s\"", word);
         err_hint(err, "give a worker's number or host name, as listed by `hillsweep workers`, or "
-                      "the word all");
+                      "write \"all\"");
         return NULL;
     }
     return list_workers(s, word, 0, WIRE_PART_MAX - 64);

@@ -55,7 +55,7 @@ static const char *format_bytes(uint64_t bytes, char out[32])
 static int refuse_small_disk(const struct result_folder *f, uint64_t available, struct err *err)
 {
     char needed[32], left[32];
-    err_set(err, ERR_STORAGE, "the results need %s but only %s are free in %s",
+    err_set(err, ERR_STORAGE, "the results need %s of disk space, but only %s are free in %s",
             format_bytes(count_bytes(f->job), needed), format_bytes(available, left), f->path);
     return err_hint(err, "free some space, choose another folder, or use fewer points or outputs");
 }
@@ -163,8 +163,10 @@ static int check_case(const struct result_folder *f, struct err *err)
         file_name_each(f->job, compare_case, &search);
         if (!*search.found)
             continue;
-        err_set(err, ERR_STORAGE, "%s and %s would be the same file, because %s ignores case", name,
-                search.found, f->path);
+        err_set(err, ERR_STORAGE,
+                "the files %s and %s would overwrite each other, because the file system of %s "
+                "does not distinguish upper and lower case",
+                name, search.found, f->path);
         return err_hint(err, "rename the output \"%s\"", f->job->outputs[i].name);
     }
     return 0;
@@ -205,7 +207,7 @@ static void check_name(void *arg, const char *name)
     folder_path(look->f, name, path);
     if (look->rc != 0 || access(path, F_OK) != 0)
         return;
-    look->rc = err_set(look->err, ERR_STORAGE, "%s exists already", path);
+    look->rc = err_set(look->err, ERR_STORAGE, "the file %s already exists", path);
     err_hint(look->err, "the folder holds other results: move them away, or choose another folder");
 }
 

@@ -164,7 +164,7 @@ static int slot_missing(struct result_folder *f, const char *path, const char *w
                         struct err *err)
 {
     f->lost = true;
-    err_set(err, ERR_STORAGE, "%s is %s", path, what);
+    err_set(err, ERR_STORAGE, "the result file %s is %s", path, what);
     return err_hint(err, "restore the file and restart the broker, or delete the job");
 }
 
@@ -531,7 +531,7 @@ int folder_finish(struct result_folder *f, struct err *err)
         if (fd < 0)
             return -1;
         if (f->disk->fsync(fd) != 0)
-            return disk_fail(err, "sync the results in", f->path);
+            return disk_fail(err, "finish writing the results in", f->path);
     }
     for (unsigned slot = 0; slot < tile_status_plane(f->job); slot += 2)
         if (give_final_name(f, slot, err) != 0)

@@ -127,5 +127,7 @@ void folder_remove(struct result_folder *f, enum folder_stage stage)
     for (unsigned loader = 0; loader < LOADERS; loader++)
         remove_script(&r, loader);
     if (rmdir(f->path) != 0 && access(f->path, F_OK) == 0)
-        log_info("files that were added or changed are kept folder=\"%s\"", f->path);
+        log_info("the job's folder is kept, because it has files that someone added or changed "
+                 "folder=\"%s\"",
+                 f->path);
 }

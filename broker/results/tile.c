@@ -56,26 +56,30 @@ int tile_fits(const struct job *job, const struct result *result, uint32_t *send
     uint32_t nobody, *who = sender ? sender : &nobody;
     *who = result->worker;
     if (result->tile >= job_tile_count(job))
-        return err_set(err, ERR_OTHER, "a result refers to tile %u, which the job does not have",
-                       result->tile);
+        return err_set(
+            err, ERR_OTHER,
+            "a worker sent a result for tile (grid block) %u, but the job has no such tile",
+            result->tile);
     size_t points = job_tile_points(job, result->tile);
     uint64_t covered[2 * JOB_OUTPUTS_MAX + 1] = {0};
     for (size_t i = 0; i < result->part_count; i++) {
         const struct result_part *p = &result->parts[i];
         if (!part_fits(job, p, points)) {
             *who = p->worker ? p->worker : result->worker;
-            return err_set(
-                err, ERR_OTHER,
-                "a worker's result is invalid: its array %u does not fit block %u of the grid",
-                p->plane, result->tile);
+            return err_set(err, ERR_OTHER,
+                           "a worker sent an invalid result: its array %u has the wrong size for "
+                           "tile (grid block) %u",
+                           p->plane, result->tile);
         }
         covered[p->plane] +=
             p->coding == WIRE_SAME ? p->count * tile_point_bytes(job, p->plane) : p->len;
     }
     for (unsigned plane = 0; plane <= tile_status_plane(job); plane++)
         if (tile_has_plane(job, plane) && covered[plane] != points * tile_point_bytes(job, plane))
-            return err_set(err, ERR_OTHER, "result array %u of tile %u is incomplete", plane,
-                           result->tile);
+            return err_set(err, ERR_OTHER,
+                           "a worker sent an incomplete result: array %u of tile (grid block) %u "
+                           "has missing values",
+                           plane, result->tile);
     return 0;
 }
 

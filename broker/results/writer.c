@@ -277,7 +277,7 @@ struct writer *writer_create(const struct disk *disk, void (*done)(void *arg), v
     }
     if (w->thread_count > 0)
         return w; /* one will do */
-    err_set(err, ERR_OTHER, "cannot start the writer's threads: %s", err_start_words(rc));
+    err_set(err, ERR_OTHER, "cannot start the threads that write results: %s", err_start_words(rc));
     writer_destroy(w);
     return NULL;
 }

@@ -64,8 +64,8 @@ void scheduler_job_remove(struct queue *q, int64_t now_ms, uint32_t job)
 static int refuse_order(const struct job_entry *j, uint32_t job, const char *verb, struct err *err)
 {
     if (!j)
-        return err_set(err, ERR_NO_SUCH_JOB, "no job %u", job);
-    return err_set(err, ERR_USAGE, "job %u is %s: it cannot be %s", job,
+        return err_set(err, ERR_NO_SUCH_JOB, "there is no job %u", job);
+    return err_set(err, ERR_USAGE, "job %u is %s, so it cannot be %s", job,
                    j->state == JOB_FINISHING ? "finishing" : job_state_name(j->state), verb);
 }
 
@@ -157,7 +157,7 @@ void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint3
         s->deaths = 0;
     if (!job_can(j, JOB_EV_CORRUPT))
         return;
-    job_event(q, j, JOB_EV_CORRUPT, "recomputing damaged tiles");
+    job_event(q, j, JOB_EV_CORRUPT, "damaged results are being recomputed");
     job_ask_frontier(q, j);
     ready_note_work(q);
 }

@@ -20,8 +20,10 @@ static void fail_point(struct queue *q, struct job_entry *j, struct split_tile *
     for (; at > 0 && s->failed[at - 1] > p->first; at--)
         s->failed[at] = s->failed[at - 1];
     s->failed[at] = p->first;
-    action_alarm(q, "job %u tile %u point %u crashed its workers and is marked failed", j->id,
-                 s->tile, p->first);
+    action_alarm(q,
+                 "in job %u, one point repeatedly crashed the workers, and is marked as failed "
+                 "(tile %u, point %u)",
+                 j->id, s->tile, p->first);
     failure_check_pieces(q, j, s);
 }
 
@@ -48,8 +50,10 @@ static void cut_tile(struct queue *q, struct job_entry *j, struct split_tile *s)
     if (half > 0)
         piece_add(s, 0, half);
     piece_add(s, half, points - half);
-    action_alarm(q, "job %u tile %u was being solved when %d workers died: splitting it", j->id,
-                 s->tile, DEATHS_TO_CUT);
+    action_alarm(q,
+                 "%d workers crashed or hung while solving job %u; the broker is splitting their "
+                 "part of the grid (tile %u) to find the faulty point",
+                 DEATHS_TO_CUT, j->id, s->tile);
 }
 
 /* Takes the tile from all workers that have it, perhaps as a straggler. */
@@ -168,7 +172,7 @@ void failure_end_worker(struct queue *q, struct worker *w, bool broke)
     w->lost = true;
     for (size_t i = 0; i < w->blamed_count; i++)
         blame_one(q, &w->blamed[i]);
-    action_alarm(q, "worker %u (%s, process %u) is dead: %s", w->number, w->host, w->pid,
+    action_alarm(q, "worker %u (%s, process %u) has been lost: %s", w->number, w->host, w->pid,
                  w->reason);
 }
 
@@ -207,7 +211,9 @@ void failure_end_lease(struct queue *q, struct lease *l)
     while (b.tile < l->first_tile + l->tile_count &&
            l->tile[b.tile - l->first_tile] != LEASE_PENDING)
         b.tile++;
-    action_alarm(q, "worker %u (%s) hangs on job %u tile %u", w->number, w->host, b.job, b.tile);
+    action_alarm(
+        q, "worker %u (%s) has stopped making progress on job %u (tile %u); its work is reassigned",
+        w->number, w->host, b.job, b.tile);
     action_drop(q, w, l->job, l->first_tile, l->tile_count);
     bool verify = l->flags & WIRE_LEASE_VERIFY;
     lease_end(q, l);

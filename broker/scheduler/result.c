@@ -233,7 +233,9 @@ void scheduler_tile_compared(struct queue *q, int64_t now_ms, uint32_t job, uint
     if (w && tile_get(&j->tiles, tile) == TILE_DONE)
         scheduler_verify_compare(q, j, tile, w, same, crc);
     else if (!same)
-        action_alarm(q, "job %u tile %u: the result of worker %u (%s) differs from the stored one",
+        action_alarm(q,
+                     "a repeated computation of job %u (tile %u) by worker %u (%s) gave a result "
+                     "that differs from the stored one",
                      job, tile, worker, w ? w->host : "gone");
     if (tile_can(&j->tiles, tile, TILE_DURABLE)) { /* it was durable, and the queue did not know */
         j->recomputed++;
@@ -289,10 +291,13 @@ void scheduler_tile_dropped(struct queue *q, int64_t now_ms, uint32_t job, uint3
     if (w) {
         action_drop(q, w, job, tile, 1);
         worker_ban(w, job, reason);
-        action_alarm(q, "worker %u (%s) is excluded from job %u: tile %u: %s", w->number, w->host,
-                     job, tile, reason);
+        action_alarm(q,
+                     "worker %u (%s) receives no more work from job %u, because its result for "
+                     "tile %u was rejected: %s",
+                     w->number, w->host, job, tile, reason);
     } else {
-        action_alarm(q, "job %u tile %u is queued again: %s", job, tile, reason);
+        action_alarm(q, "a result of job %u (tile %u) was rejected, and will be computed again: %s",
+                     job, tile, reason);
     }
     ready_note_work(q);
 }

@@ -96,7 +96,7 @@ static void check_worker(struct queue *q, struct worker *w)
 {
     int64_t quiet = q->now_ms - w->heard_ms;
     if (quiet >= q->config.silence_ms) {
-        snprintf(w->reason, sizeof w->reason, "no message for %d ms", (int)quiet);
+        snprintf(w->reason, sizeof w->reason, "it sent no message for %d ms", (int)quiet);
         failure_end_worker(q, w, false);
         return;
     }

@@ -51,7 +51,7 @@ void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker)
     struct worker *w = worker_find(q, worker);
     if (!w || w->state == WORKER_GONE)
         return;
-    worker_event(q, w, WORKER_DIE, "it left");
+    worker_event(q, w, WORKER_DIE, "it disconnected");
     action_note(q, "worker left worker=%u host=%s tiles=%u", w->number, w->host, w->tiles_done);
 }
 
@@ -168,13 +168,13 @@ static bool is_host_sound(struct queue *q, const struct wire_msg *hello, uint32_
     uint32_t number = host_number(q, name);
     if (hello->hello.self_test == 0 && host_quarantine_ms(q, number) == 0)
         host_quarantine(q, number,
-                        "it fails the known-answer self-test: its numbers cannot be trusted");
+                        "it computed a wrong result for a test problem with a known solution");
     if (host_quarantine_ms(q, number) == 0 && hello->hello.self_test != 0)
         return true;
     const struct host *h = host_find(q, number);
     err_set(err, ERR_OTHER, "the broker has temporarily stopped giving work to this machine: %s",
-            h ? h->reason : "it fails the known-answer self-test");
-    err_hint(err, "check its memory and processor");
+            h ? h->reason : "it computed a wrong result for a test problem with a known solution");
+    err_hint(err, "check the machine's memory and processor for faults");
     *retry_ms = host_retry_ms(q, number);
     return false;
 }
@@ -478,7 +478,8 @@ void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
     if (!worker_can_work(w, j->id))
         return; /* known already */
     worker_ban(w, j->id, text);
-    action_alarm(q, "worker %u (%s) is excluded from job %u: %s", w->number, w->host, j->id, text);
+    action_alarm(q, "worker %u (%s) receives no more work from job %u: %s", w->number, w->host,
+                 j->id, text);
     struct lease *next;
     for (struct lease *l = w->first; l; l = next) {
         next = l->next;
@@ -486,7 +487,8 @@ void scheduler_worker_job_fail(struct queue *q, int64_t now_ms, uint32_t worker,
             lease_end(q, l);
     }
     if (j->state != JOB_DONE)
-        err_abridge(j->reason, sizeof j->reason, "worker %s cannot solve it: %s", w->host, text);
+        err_abridge(j->reason, sizeof j->reason, "the worker on %s cannot solve this job: %s",
+                    w->host, text);
     if (m->job_fail.code == ERR_NO_MEMORY && !can_any_worker_do(q, j->id))
         scheduler_job_fail(q, now_ms, j->id, text);
     ready_add_worker(q, w);

@@ -53,15 +53,17 @@ static void explain_job(const struct queue *q, const struct job_entry *j, char *
     else if (!job_is_live(j))
         out[0] = '\0';
     else if (q->stalled)
-        err_abridge(out, size, "storage: %s", q->stall_reason);
+        err_abridge(out, size, "the broker cannot store results: %s", q->stall_reason);
     else if (h)
-        err_abridge(out, size, "%s is set aside: %s", h->name, h->reason);
+        err_abridge(out, size, "the machine %s temporarily receives no work: %s", h->name,
+                    h->reason);
     else if (q->workers_up == 0)
-        snprintf(out, size, "no worker is connected; see hillsweep why");
+        snprintf(out, size, "no worker is connected; run `hillsweep why` for advice");
     else if (j->holders == 0 && everyone_rests(q))
-        snprintf(out, size, "no worker accepts work; see hillsweep workers");
+        snprintf(out, size, "no worker accepts work; run `hillsweep workers` to see why");
     else if (j->holders == 0 && j->tiles.in_state[TILE_HELD] > 0)
-        snprintf(out, size, "waiting for workers to reconnect after a restart");
+        snprintf(out, size,
+                 "the broker has restarted, and is waiting for its workers to reconnect");
     else if (j->holders == 0 && j->tiles.in_state[TILE_OPEN] > 0 && others_at_work(q, j))
         snprintf(out, size, "the workers are busy with other jobs");
     else
@@ -124,7 +126,7 @@ static const char *worker_reason(const struct worker *w)
     if (w->state == WORKER_GONE)
         return w->reason;
     if (w->paused)
-        return "paused by hillsweep workers";
+        return "paused by an administrator";
     if (w->hold_bytes == 0 && w->rest_reason[0])
         return w->rest_reason;
     return w->lease_count > 0 && !w->reason[0] ? w->sharing : w->reason;

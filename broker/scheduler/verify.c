@@ -89,9 +89,10 @@ static void convict_host(struct queue *q, struct job_entry *j, uint32_t tile, ui
                          uint32_t one, uint32_t other)
 {
     if (host_quarantine_ms(q, guilty) == 0)
-        host_quarantine(q, guilty,
-                        "job %u tile %u: its result differs from those of %s and %s, which agree",
-                        j->id, tile, host_name(q, one), host_name(q, other));
+        host_quarantine(
+            q, guilty,
+            "its result for job %u (tile %u) differs from the result that both %s and %s computed",
+            j->id, tile, host_name(q, one), host_name(q, other));
     draw_all_of(q, guilty);
 }
 
@@ -108,8 +109,10 @@ static void compare_third(struct queue *q, struct job_entry *j, struct verificat
         a->job = j->id;
         a->tile = was.tile;
     } else {
-        action_alarm(q, "job %u tile %u: %s, %s and %s computed three different results", j->id,
-                     was.tile, host_name(q, was.author), host_name(q, was.second),
+        action_alarm(q,
+                     "for the same part of job %u (tile %u), the machines %s, %s and %s computed "
+                     "three different results",
+                     j->id, was.tile, host_name(q, was.author), host_name(q, was.second),
                      host_name(q, w->host_id));
     }
 }
@@ -123,9 +126,10 @@ void scheduler_verify_compare(struct queue *q, struct job_entry *j, uint32_t til
     else if (v && (!may_check(w, v) || same))
         return; /* a straggler of the same host, or one that adds nothing */
     if (!same)
-        action_alarm(
-            q, "job %u tile %u: the result of worker %u (%s) differs from the one stored by %s",
-            j->id, tile, w->number, w->host, host_name(q, tile_author(&j->tiles, tile)));
+        action_alarm(q,
+                     "a repeated computation of job %u (tile %u) by worker %u (%s) gave a result "
+                     "that differs from the one computed by %s",
+                     j->id, tile, w->number, w->host, host_name(q, tile_author(&j->tiles, tile)));
     if (j->state == JOB_FAILED || j->state == JOB_CANCELLED) {
         return; /* it will not be read */
     } else if (v && v->second) {

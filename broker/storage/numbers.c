@@ -34,10 +34,12 @@ int numbers_check_unused(const struct storage *s, struct err *err)
     closedir(dir);
     if (id == 0)
         return 0;
-    err_set(err, ERR_STORAGE, "%s/%" PRIu32 " exists, but is not a job in the broker's database",
+    err_set(err, ERR_STORAGE,
+            "the folder %s/%" PRIu32
+            " exists, but the broker's database has no job with that number",
             path, id);
     err_hint(err,
-             "choose another data folder, or move the numbered folders out of the folder jobs/");
+             "choose another data folder, or move the numbered folders out of the subfolder jobs/");
     return -1;
 }
 

@@ -207,7 +207,9 @@ static int finish_job(struct reconciliation *t)
         return -1;
     t->s->seq += t->begun;
     if (t->found > 0)
-        log_info("tiles of an interrupted commit job=%" PRIu32 " tiles=%" PRIu32, j->id, t->found);
+        log_info("recovered results that were being stored when the broker stopped job=%" PRIu32
+                 " tiles=%" PRIu32,
+                 j->id, t->found);
     if (t->dropped + t->mended > 0)
         log_warnx("stored results are damaged on disk job=%" PRIu32 " tiles=%" PRIu32
                   " records=%" PRIu32,

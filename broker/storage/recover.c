@@ -67,10 +67,11 @@ static int add_job(struct recovery *r, const struct database_job *row)
     struct storage *s = r->s;
     struct job *spec;
     if (row->state < 0 || row->state > JOB_CANCELLED)
-        return err_set(r->err, ERR_STORAGE, "job %" PRIu32 " has the unknown state %d", row->id,
+        return err_set(r->err, ERR_STORAGE,
+                       "the stored state of job %" PRIu32 " has an unknown value (%d)", row->id,
                        row->state);
     if (job_decode_lean(row->document, row->document_bytes, &spec, r->err) != 0) {
-        err_prefix(r->err, "the document of job %" PRIu32 " cannot be read", row->id);
+        err_prefix(r->err, "the stored definition of job %" PRIu32 " cannot be read", row->id);
         r->err->code = ERR_STORAGE;
         return -1;
     }
@@ -147,7 +148,7 @@ static int add_row(void *arg, const struct database_job *row)
     } else if (copied) {
         rc = 0; /* it is intact, but of another version: add_backup reports it */
     } else {
-        database_note_damage(s->database, r->err, "a job");
+        database_note_damage(s->database, r->err, "the record of a job is unreadable");
     }
     buf_fini(&memory);
     buf_fini(&drive);
@@ -247,7 +248,7 @@ static int end_deletion(void *arg, uint32_t id)
 static void skip_job(struct recovery *r, uint32_t id)
 {
     struct storage *s = r->s;
-    log_warnx("%s; the job is skipped, and its files are left alone", r->err->text);
+    log_warnx("%s; the broker skips this job and does not change its files", r->err->text);
     s->skipped = mem_resize(s->skipped, s->skipped_count + 1, sizeof *s->skipped);
     s->skipped[s->skipped_count++] = id;
     if (id >= s->next_job)

@@ -32,7 +32,8 @@ static int refuse_second(const char *path, const char *data, int fd, struct err 
         return disk_fail(err, "lock", path);
     ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
     pid[n > 0 ? strspn(pid, "0123456789") : 0] = '\0';
-    err_set(err, ERR_STORAGE, "another broker (pid %s) uses %s", pid[0] ? pid : "unknown", data);
+    err_set(err, ERR_STORAGE, "another broker (process %s) is already using the data folder %s",
+            pid[0] ? pid : "unknown", data);
     return err_hint(err, "connect to that broker, or choose another folder with --data");
 }
 
@@ -118,8 +119,10 @@ static bool has_entry(const struct storage *s, const char *name)
 static int open_data(struct storage *s, struct err *err)
 {
     char path[PATH_MAX];
-    if (strlen(s->data) > PATH_MAX - 64)
-        return err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+    if (strlen(s->data) > PATH_MAX - 64) {
+        err_set(err, ERR_STORAGE, "the path of the data folder is too long");
+        return err_hint(err, "choose a shorter path with --data");
+    }
     if (!has_entry(s, "hillsweep.db") && !has_entry(s, "copies") &&
         numbers_check_unused(s, err) != 0)
         return -1;
@@ -159,7 +162,8 @@ int storage_start(struct storage *s, struct err *err)
     assert(!s->started);
     int rc = pthread_create(&s->thread, NULL, thread_main, s);
     if (rc != 0)
-        return err_set(err, ERR_OTHER, "cannot start the storage thread: %s", err_start_words(rc));
+        return err_set(err, ERR_OTHER, "cannot start the thread that stores results: %s",
+                       err_start_words(rc));
     s->started = true;
     return 0;
 }

@@ -286,7 +286,7 @@ bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile)
     if (!j || j->tiles_changed || (j->folder.lost && j->over)) {
         err_set(&end.err, ERR_STORAGE,
                 j ? "the job's files cannot be read by this version of the broker"
-                  : "the job was deleted meanwhile");
+                  : "the job was deleted while it was being verified");
         mailbox_add_event(s, &end);
         return true;
     }

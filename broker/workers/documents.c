@@ -96,8 +96,9 @@ void documents_put_table(struct server *s, uint32_t worker, const struct wire_ms
     struct err err;
     if (uploads_add(s->uploads, s->now_ms, from ? from->user : 0, key, msg->part.total,
                     msg->part.offset, msg->part.data, &complete, &err)) {
-        log_warnx("discarding the tabulated drive that worker %u sent for job %u: %s", worker,
-                  job->id, err.text);
+        log_warnx(
+            "worker %u sent an invalid table of the drive w(t) for job %u, which is discarded: %s",
+            worker, job->id, err.text);
         return;
     }
     if (!complete)

@@ -42,7 +42,7 @@ void failures_note_fatal(struct server *s, struct catalogue_job *job, uint32_t t
 {
     struct point_failure failure = {.point = point_failure_locate(job->job, tile, index)};
     snprintf(failure.reason, sizeof failure.reason,
-             "workers crashed or hung three times at the point with the flat index %" PRIu64,
+             "workers crashed or hung three times while solving grid point number %" PRIu64,
              failure.point);
     keep_first(s, job, &failure);
 }

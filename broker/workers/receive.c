@@ -46,10 +46,12 @@ static void on_hello(struct server *s, const struct route *from, const struct wi
 {
     struct err err = {0};
     if (!same_version(&msg->hello.version)) {
-        err_set(&err, ERR_VERSION, "this broker is hillsweep %s, the worker is %.*s",
+        err_set(&err, ERR_VERSION,
+                "the versions do not match: the broker is hillsweep %s, but the worker is "
+                "hillsweep %.*s",
                 HILLSWEEP_VERSION, (int)msg->hello.version.len,
                 (const char *)msg->hello.version.data);
-        err_hint(&err, "install the same version on both machines");
+        err_hint(&err, "install the same version of hillsweep on both machines");
         reply_refused(s, from, 0, &err, 0);
         return;
     }

@@ -113,9 +113,8 @@ void send_action(struct server *s, const struct queue_action *a)
         refuse_worker(s, a);
         break;
     case ACTION_DISTRUST:
-        log_warnx(
-            "recomputing a suspect result, which may come from a faulty machine job=%u tile=%u",
-            a->job, a->tile);
+        log_warnx("a result may come from a faulty machine, and is being recomputed job=%u tile=%u",
+                  a->job, a->tile);
         storage_distrust(s->storage, a->job, a->tile);
         break;
     case ACTION_FORGET:

@@ -133,8 +133,9 @@ static void advise_on_jump(const struct job *job, struct advice *list)
     if (largest > JUMP * median && largest > JUMP_PART * (high - low) &&
         !is_break(job, job->table_t[at], job->table_t[at + 1]))
         advice_add(list, "jump",
-                   "w jumps by %.3g between t = %.6g and %.6g: %s overshoots there; list the time "
-                   "in w.breaks, or use \"steffen\"",
+                   "the table of w jumps by %.3g between t = %.6g and %.6g, and the interpolation "
+                   "\"%s\" overshoots at jumps; add the time of the jump to w.breaks, or use "
+                   "\"interpolation\": \"steffen\"",
                    largest, job->table_t[at], job->table_t[at + 1],
                    job_interpolation_name(job->interpolation));
 }
@@ -143,13 +144,14 @@ static void advise_on_interpolation(const struct job *job, struct advice *list)
 {
     if (job->w_is && job->interpolation == JOB_LINEAR)
         advice_add(list, "linear",
-                   "linear interpolation on %zu knots: its error falls only as 1/knots^2; "
-                   "\"interpolation\": \"exact\" has no interpolation error and is as fast",
+                   "w is interpolated linearly between %zu sample points (knots), which is "
+                   "inaccurate; use \"interpolation\": \"exact\", which has no interpolation error "
+                   "and is just as fast",
                    job->knots);
     else if (!job->w_is && job->interpolation == JOB_LINEAR)
         advice_add(list, "linear",
-                   "linear interpolation of the table: \"cspline\" or \"steffen\" follow smooth "
-                   "data far more closely");
+                   "the table of w is interpolated linearly; if the data are smooth, "
+                   "\"interpolation\": \"cspline\" or \"steffen\" is far more accurate");
     if (!job->w_is)
         advise_on_jump(job, list);
 }
@@ -160,7 +162,7 @@ static void advise_on_outputs(const struct job *job, struct advice *list)
     for (size_t i = 0; i < job->output_count; i++)
         if (!name_in(job->outputs[i].text, scope.solutions) &&
             !name_in(job->outputs[i].text, scope.variables + QUANTITIES_GRID))
-            advice_add(list, "output", "%s = %.100s does not depend on the solution",
+            advice_add(list, "output", "the output %s = %.100s does not depend on the solution",
                        job->outputs[i].name, job->outputs[i].text);
 }
 
@@ -209,8 +211,8 @@ static void advise_on_list(const char *key, const struct job_values *v, bool has
     }
     number_format(count, number[2]);
     advice_add(list, "range",
-               "%s has only the values %s; for %s values from %s to %s, write {\"from\": %s, "
-               "\"to\": %s, \"count\": %s}",
+               "the list %s has only the values %s; if you meant a range of %s values from %s to "
+               "%s, write {\"from\": %s, \"to\": %s, \"count\": %s}",
                key, buf_text(&has), number[2], number[0], number[1], number[0], number[1],
                number[2]);
     buf_fini(&has);
@@ -234,8 +236,9 @@ static void advise_on_period(const struct job *job, struct advice *list)
         return;
     if (!period_fits_formula(&p.spec))
         advice_add(list, "period",
-                   "the formula of w does not have the period %.9g, so its first period is "
-                   "repeated; remove w.period to use the formula at all times",
+                   "the formula for w does not have the stated period %.9g, so hillsweep repeats "
+                   "the formula's values from the first period; to use the formula at all times, "
+                   "remove w.period",
                    p.spec.period);
     problem_fini(&p);
 }
@@ -259,10 +262,13 @@ static void advise_on_axes(const struct job *job, struct advice *list)
         const struct job_axis *axis = &job->axis[i];
         if (repeats(&axis->values))
             advice_add(list, "repeated",
-                       "grid.%s has a duplicate value, whose points are solved twice", axis->name);
-        if (!job_uses_axis(job, i))
-            advice_add(list, "unused", "grid.%s is unused: all its values give the same results",
+                       "the axis grid.%s lists a value twice, so some points are solved twice",
                        axis->name);
+        if (!job_uses_axis(job, i))
+            advice_add(
+                list, "unused",
+                "the axis grid.%s is not used in the job, so all its values give the same results",
+                axis->name);
     }
 }
 
@@ -273,13 +279,13 @@ static void advise_on_name(const char *name, struct advice *list)
     const struct expr_scope outputs = quantities_scope(true, NULL, 0, (struct expr_names){0});
     const struct {
         const char *const *names, *what;
-    } ours[] = {{constants, "the constant"},
-                {expr_function_names(), "the function"},
-                {outputs.variables + QUANTITIES_GRID, "the built-in output quantity"}};
+    } ours[] = {{constants, "the built-in constant"},
+                {expr_function_names(), "the built-in function"},
+                {outputs.variables + QUANTITIES_GRID, "the built-in output"}};
     for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
         if (name_in(name, ours[i].names))
-            advice_add(list, "name", "\"%s\" is defined by the job and hides %s", name,
-                       ours[i].what);
+            advice_add(list, "name", "the job defines \"%s\", so this name no longer refers to %s",
+                       name, ours[i].what);
 }
 
 static void advise_on_names(const struct job *job, struct advice *list)
@@ -294,7 +300,8 @@ static void advise_on_model(const struct model *m, struct advice *list)
 {
     for (size_t i = 0; i < m->output_count; i++)
         if ((m->graph.node[m->output[i].node].uses & USES_OBSERVABLE) == 0)
-            advice_add(list, "output", "%s does not depend on the solution", m->output[i].name);
+            advice_add(list, "output", "the output %s does not depend on the solution",
+                       m->output[i].name);
 }
 
 static void advise_on_z(const struct job *job, struct advice *list)
@@ -303,7 +310,9 @@ static void advise_on_z(const struct job *job, struct advice *list)
     advise_on_outputs(job, list);
     bool may_be_forced = job->ddz && (!job->form || job->form->is_forced);
     if (!may_be_forced && strcmp(job->z_start[0], "0") == 0 && strcmp(job->z_start[1], "0") == 0)
-        advice_add(list, "trivial", "z.start is [0, 0]: the solution is identically 0");
+        advice_add(
+            list, "trivial",
+            "the initial conditions z.start are [0, 0], so the solution is zero at all times");
 }
 
 void advice_of_job(const struct job *job, struct advice *list)
@@ -316,10 +325,11 @@ void advice_of_job(const struct job *job, struct advice *list)
     advise_on_axes(job, list);
     advise_on_names(job, list);
     if (!job->errors)
-        advice_add(list, "no_errors", "\"errors\": false: no error bounds or estimates are stored");
+        advice_add(list, "no_errors",
+                   "the job sets \"errors\": false, so no error bounds or estimates are stored");
     if (job->tolerance < TIGHTEST)
-        advice_add(list, "tolerance", "a tolerance below %.0e is beyond double precision",
-                   TIGHTEST);
+        advice_add(list, "tolerance",
+                   "a tolerance below %.0e cannot be reached in double precision", TIGHTEST);
 }
 
 /* --- with samples ---------------------------------------------------------------------------- */
@@ -333,19 +343,20 @@ static void advise_on_knots(const struct job *job, const struct probe_samples *s
     double needed = advice_knots(job->interpolation, oscillations, job->tolerance);
     if (s->w_turns > 0 && (double)job->knots < needed)
         advice_add(list, "knots",
-                   "%zu knots are only %.3g per oscillation of w; at this tolerance %s needs about "
-                   "%.0f knots, and \"interpolation\": \"exact\" needs none",
+                   "w is sampled at %zu points (knots), which is only %.3g per oscillation; to "
+                   "reach the tolerance, \"%s\" interpolation needs about %.0f knots; increase "
+                   "\"knots\", or use \"interpolation\": \"exact\"",
                    job->knots, (double)job->knots / oscillations,
                    job_interpolation_name(job->interpolation), needed);
     else if (s->worst_error > 1 && isnan(s->exact_stated))
         advice_add(list, "knots",
-                   "the %s interpolation on %zu knots has an error above the tolerance; "
-                   "\"interpolation\": \"exact\" has no such error",
+                   "the error of interpolating w (\"%s\" with %zu knots) exceeds the tolerance; "
+                   "use \"interpolation\": \"exact\" to avoid this error",
                    job_interpolation_name(job->interpolation), job->knots);
     if (s->worst_error > 1 && s->exact_stated < s->worst_stated / 2)
         advice_add(list, "interpolation",
-                   "%s interpolation on %zu knots limits the accuracy of %s to %.1e; with "
-                   "\"interpolation\": \"exact\" it is %.1e",
+                   "the interpolation of w (\"%s\" with %zu knots) causes an error in the output "
+                   "%s of up to %.1e; \"interpolation\": \"exact\" would reduce the error to %.1e",
                    job_interpolation_name(job->interpolation), job->knots, s->worst_field,
                    s->worst_stated, s->exact_stated);
 }
@@ -357,27 +368,29 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
     if (s->worst_error > 1 && !(s->exact_stated < s->worst_stated / 2))
         advice_add(
             list, "error",
-            "the stated error at some sample points is %.3g times the tolerance, mainly due to %s",
+            "in a trial run on a few grid points, the error reached %.3g times the tolerance, "
+            "mainly due to %s",
             s->worst_error,
-            job_has_equations(job)       ? "the sensitivity of the solution or the output"
+            job_has_equations(job) ? "the sensitivity of the solution or the output to small errors"
             : 2 * s->limited > s->points ? "round-off"
             : is_interpolated(job)       ? "the interpolation of w"
                                    : "the sensitivity of the output to the errors of z and z'");
     if (s->failed)
-        advice_add(list, "failed", "%s of %lld sample points failed: %s",
+        advice_add(list, "failed", "in a trial run, %s of %lld grid points failed: %s",
                    count_format((uint64_t)s->failed, text), (long long)s->points, s->failed_reason);
     if (s->overflow)
         advice_add(list, "overflow",
-                   "%s of %lld sample points are too large for a double; lnabs(T) never overflows",
+                   "in a trial run, the solution overflowed double precision at %s of %lld grid "
+                   "points; store its logarithm with the output lnabs instead",
                    count_format((uint64_t)s->overflow, text), (long long)s->points);
     if (s->limited && job_has_equations(job))
         advice_add(list, "limited",
-                   "at %s of %lld sample points the error exceeds the tolerance, because of "
-                   "round-off or a sensitive solution",
+                   "in a trial run, the error exceeded the tolerance at %s of %lld grid points, "
+                   "because of round-off or because the solution is sensitive to small errors",
                    count_format((uint64_t)s->limited, text), (long long)s->points);
     else if (s->limited)
-        advice_add(list, "limited",
-                   "at %s of %lld sample points the accuracy is limited by round-off, not by the "
-                   "tolerance",
-                   count_format((uint64_t)s->limited, text), (long long)s->points);
+        advice_add(
+            list, "limited",
+            "in a trial run, round-off errors exceeded the tolerance at %s of %lld grid points",
+            count_format((uint64_t)s->limited, text), (long long)s->points);
 }

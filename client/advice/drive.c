@@ -53,10 +53,13 @@ void drive_say(const struct session *s, const struct job *job)
     if (job->drive_file)
         session_say(s, "drive: %s", job->drive_file);
     double coarse = job->interpolation == JOB_PIECEWISE ? 0 : measure_coarseness(job);
-    session_say(s, "drive: between its %s rows, w is %s, %s", count_format(job->table_count, rows),
-                CURVES[job->interpolation],
-                job->table_error ? "with the error stated in the table" : "treated as exact");
+    session_say(s, "drive: between the %s rows of the table, w is %s, %s",
+                count_format(job->table_count, rows), CURVES[job->interpolation],
+                job->table_error ? "whose error is taken from the table"
+                                 : "which is treated as exact");
     if (coarse > 0)
-        session_say(s, "drive: dropping every second sample changes %s by up to %.2g",
-                    job->ddz ? "w" : "a + q w", coarse);
+        session_say(s,
+                    "drive: as a test of the sampling rate, dropping every second sample changes "
+                    "%s by up to %.2g",
+                    job->ddz ? "w" : "the coefficient a + q w", coarse);
 }

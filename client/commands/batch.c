@@ -98,7 +98,7 @@ static int add_range(struct selection *sel, const struct range *range, struct er
         return 0;
     err_set(err, ERR_NO_SUCH_JOB, "no job has a number in the range %.40s", range->word);
     return err_hint(err, range->first > range->last ? "write the lower number first"
-                                                    : "hillsweep list shows the jobs");
+                                                    : "run `hillsweep list` to see all jobs");
 }
 
 /* Asks whether the word is or begins the name of a job, present or deleted. */
@@ -131,13 +131,16 @@ static int check_unambiguous(struct selection *sel, const struct range *range, c
         job = job->next;
     if (!job)
         return 0;
-    char which[32] = "a present or deleted job";
+    char which[32] = "an existing or deleted job";
     if (named)
         snprintf(which, sizeof which, "job %" PRId64, id);
     err_set(err, ERR_NO_SUCH_JOB,
-            "\"%.40s\" is ambiguous: it is a range of numbers, and it matches the name of %s",
+            "\"%.40s\" is ambiguous: it can mean a range of job numbers, or the name of %s",
             range->word, which);
-    return err_hint(err, "give the job's number, or write the range as 0%.40s", range->word);
+    return err_hint(err,
+                    "to select the job with that name, give its number; to select the range, add a "
+                    "leading zero: 0%.40s",
+                    range->word);
 }
 
 /* Adds the job whose name matches a word that has the form of a range. */
@@ -189,8 +192,9 @@ static int add_selected(struct selection *sel, const struct args *args, struct e
 {
     size_t words = sel->choice->words;
     if (args_has(args, "all") && words > 0) {
-        err_set(err, ERR_USAGE, "--all cannot be combined with the job \"%.64s\"", args->words[0]);
-        return err_hint(err, "give either --all or the jobs");
+        err_set(err, ERR_USAGE, "--all cannot be combined with naming a job (\"%.64s\")",
+                args->words[0]);
+        return err_hint(err, "remove either --all or the job");
     }
     if (words == 0)
         return add_all(sel, err);
@@ -305,5 +309,6 @@ int batch_finish(const struct session *s, const struct batch *batch, struct err 
     if (!first)
         return 0;
     return err_set(err, first->err.code, "the command failed for %zu of %zu jobs%s%s", failed,
-                   batch->count, s->json ? ", first: " : "", s->json ? first->err.text : "");
+                   batch->count, s->json ? "; the first failure was: " : "",
+                   s->json ? first->err.text : "");
 }

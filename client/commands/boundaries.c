@@ -48,15 +48,20 @@ static int read_word(struct job *job, const char *word, double *at, size_t *x, s
     if (place_find(word, names, job->axis_count, &i, &text, err))
         return -1;
     if (*x == i || !isnan(at[i]))
-        return err_set(err, ERR_USAGE, "%s is given twice", names[i]);
+        return err_set(err, ERR_USAGE, "the parameter %s is given twice", names[i]);
     if (!strchr(text, ':') && real_parse(text, strlen(text), &at[i]))
         return 0;
     if (!strchr(text, ':')) {
-        err_set(err, ERR_USAGE, "%s must be a number or a range, not \"%.60s\"", names[i], text);
-        return err_hint(err, "for example %s=1.2 or %s=0:25:200", names[i], names[i]);
+        err_set(err, ERR_USAGE, "the value of %s must be a number or a range, not \"%.60s\"",
+                names[i], text);
+        return err_hint(err,
+                        "for example, write %s=1.2, or %s=0:25:200 for 200 values from 0 to 25",
+                        names[i], names[i]);
     }
     if (*x < job->axis_count)
-        return err_set(err, ERR_USAGE, "only one parameter can have a range: choose %s or %s",
+        return err_set(err, ERR_USAGE,
+                       "only one parameter can have a range of values; give a single value for "
+                       "either %s or %s",
                        names[*x], names[i]);
     *x = i;
     return replace_values(job, i, text, err);
@@ -79,7 +84,7 @@ static void fix_others(const struct request *r, const struct job *job, size_t x,
             place_add(&first, job->axis[i].name, at[i]);
         }
     if (first.len)
-        session_say(r->session, "not all parameters were given a value; using %s",
+        session_say(r->session, "you did not give a value for every parameter; using %s",
                     buf_text(&first));
     buf_fini(&first);
 }
@@ -147,17 +152,19 @@ static void say_edges(const struct request *r, const struct boundaries *e, const
                     e->axis[1], low, high);
     else if (e->damping > 0)
         session_say(r->session,
-                    "%zu curves: lower_m and upper_m are the boundaries of the m-th instability "
-                    "tongue, with damping",
+                    "found %zu stability boundaries of the damped equation; the curves lower_m and "
+                    "upper_m enclose the m-th instability tongue",
                     e->count);
     else if (isnan(e->even_about))
         session_say(r->session,
-                    "%zu curves: w has no time-reversal symmetry, so the boundaries of the m-th "
-                    "instability tongue are called lower_m and upper_m",
+                    "found %zu stability boundaries; the curves lower_m and upper_m enclose the "
+                    "m-th instability tongue (Mathieu's names a_m and b_m do not apply, because w "
+                    "has no time-reversal symmetry)",
                     e->count);
     else
         session_say(r->session,
-                    "%zu curves: the solution is even about t = %.6g on a_m, and odd on b_m",
+                    "found %zu stability boundaries; the periodic solution is an even function "
+                    "about t = %.6g on the curves a_m, and an odd function on the curves b_m",
                     e->count, e->even_about);
     if (!r->session->json || strcmp(r->file, "-") == 0)
         return;

@@ -144,19 +144,22 @@ static void advise_on_cost(struct check *c)
     char text[TEXT_MAX], more[TEXT_MAX];
     if (wire_s(c) > c->seconds && wire_s(c) > SHORT_RUN_S)
         advice_add(&c->advice, "at_home",
-                   "a local run is faster: sending the results over 1 GbE takes %s, computing them "
-                   "here %s",
+                   "`hillsweep run` is faster than using other machines: sending the results over "
+                   "gigabit Ethernet would take %s, but computing them here takes %s",
                    duration_format(wire_s(c), text), duration_format(c->seconds, more));
     if (c->seconds > LONG_RUN_S)
         advice_add(&c->advice, "long",
-                   "for a shorter run time, use a broker with more workers: hillsweep submit");
+                   "to shorten the run time, distribute the job over several machines with "
+                   "`hillsweep submit`");
     long others = lround(c->others);
     if (others > 0)
         advice_add(&c->advice, "busy",
-                   "%ld other program%s the processor; use run --full for normal priority", others,
-                   others == 1 ? " is using" : "s are using");
+                   "%ld other program%s the processor, which slows the job; use `hillsweep run "
+                   "--full` to run at normal priority",
+                   others, others == 1 ? " is using" : "s are using");
     if (c->free_bytes >= 0 && c->file_bytes > c->free_bytes)
-        advice_add(&c->advice, "disk", "the local disk has only %s free",
+        advice_add(&c->advice, "disk",
+                   "the results do not fit on the local disk, which has only %s free",
                    bytes_format(c->free_bytes, text));
 }
 
@@ -183,13 +186,16 @@ static void print_fleet(const struct fleet *f)
     if (!f->asked && strcmp(f->broker, CONFIG_DEFAULT_BROKER) == 0)
         return; /* nobody has spoken of one */
     if (!f->asked)
-        line("workers", "none: %s", f->why_not);
+        line("workers", "none are available: %s", f->why_not);
     else if (f->workers == 0)
-        line("workers", "none is connected at %s", f->broker);
+        line("workers", "no worker is connected to the broker at %s", f->broker);
     else if (f->share <= 0)
-        line("workers", "%lld at %s, all paused", (long long)f->workers, f->broker);
+        line("workers", "all %lld workers of the broker at %s are paused", (long long)f->workers,
+             f->broker);
     else
-        line("workers", "about %s on %lld worker%s, %lld thread%s, at %s; bottleneck: the %s",
+        line("workers",
+             "the job would take about %s on the %lld worker%s (%lld thread%s) of the broker at "
+             "%s, limited by the %s",
              duration_format(f->seconds, text), (long long)f->workers, f->workers == 1 ? "" : "s",
              (long long)f->threads, f->threads == 1 ? "" : "s", f->broker, f->binds);
 }
@@ -203,8 +209,9 @@ static void print_error(const struct check *c)
     };
     if (c->error == ERROR_UNKNOWN)
         return;
-    line("error", "mainly due to %s, up to %.3g times the tolerance (%lld samples)", LED[c->error],
-         c->probe.samples.worst_error, (long long)c->probe.samples.points);
+    line("error",
+         "the error is mainly due to %s, and reaches %.3g times the tolerance at %lld trial points",
+         LED[c->error], c->probe.samples.worst_error, (long long)c->probe.samples.points);
 }
 
 static void print_fields(const struct job *job)
@@ -227,10 +234,10 @@ static void print_time(const struct check *c)
     size_t unit = 0;
     for (; cost >= 999.5 && unit < 3; unit++)
         cost /= 1000;
-    line("time", "about %s here on %lld thread%s (%.3g %s per point, %s)",
+    line("time", "about %s on this machine with %lld thread%s (%.3g %s per point, %s)",
          duration_format(c->seconds, a), (long long)c->probe.threads,
          c->probe.threads == 1 ? "" : "s", cost, units[unit], c->probe.isa);
-    line("bottleneck", "the %s (over 1 GbE the results take %s)", c->binds,
+    line("bottleneck", "the %s (sending the results over gigabit Ethernet would take %s)", c->binds,
          duration_format(wire_s(c), b));
 }
 
@@ -273,7 +280,10 @@ static void print_system(const struct job *job)
     for (; *at == '_'; at += strcspn(at, "\n") + 1)
         shared++;
     if (shared > SHARED_MAX)
-        line("system", "_1 to _%zu are shared subexpressions, which --json lists", shared);
+        line("system",
+             "the names _1 to _%zu stand for repeated subexpressions; add --json to see their "
+             "definitions",
+             shared);
     else
         at = text;
     while (*at != '\0') {
@@ -289,19 +299,23 @@ static void print_equation(const struct job *job)
     if (job_has_equations(job))
         print_system(job);
     if (job->ddz)
-        line("equation", "%s",
-             !job->form             ? "general: integrated separately at each point"
-             : job->form->is_forced ? "linear in z, with a forcing term: as fast as Hill's equation"
-                                    : "linear in z: Hill's equation");
+        line(
+            "equation", "%s",
+            !job->form
+                ? "general second-order equation, which is integrated separately at each grid point"
+            : job->form->is_forced
+                ? "linear in z, with a forcing term; solved as fast as Hill's equation"
+                : "linear in z; solved as Hill's equation");
 }
 
 /* The planner's choice, and why it took no faster method. */
 static void print_method(const struct plan_summary *plan)
 {
-    line("method", "%s%s%s", plan->method, plan->reducer ? "; reductions by " : "",
+    line("method", "%s%s%s", plan->method,
+         plan->reducer ? "; maxima, means and other reductions are computed by " : "",
          plan->reducer ? plan->reducer : "");
     if (plan->integrator)
-        line("", "trajectories by %s", plan->integrator);
+        line("", "trajectories are computed by %s", plan->integrator);
     for (size_t i = 0; i < plan->rejected_count; i++) {
         const char *reason = plan->rejected[i].reason;
         char names[256];
@@ -309,7 +323,7 @@ static void print_method(const struct plan_summary *plan)
         while (i + 1 < plan->rejected_count && strcmp(plan->rejected[i + 1].reason, reason) == 0)
             length += snprintf(names + length, sizeof names - (size_t)length, ", %s",
                                plan->rejected[++i].method);
-        line("", "not %s, because %s", names, reason);
+        line("", "not used: %s, because %s", names, reason);
     }
 }
 
@@ -325,7 +339,7 @@ static double count_memory(const struct check *c)
 static void print_memory(const struct check *c)
 {
     char field[TEXT_MAX], worker[TEXT_MAX], thread[TEXT_MAX];
-    line("memory", "%s in NumPy for one output; a worker needs about %s, plus %s per thread",
+    line("memory", "one output takes %s in NumPy; a worker needs about %s, plus %s per thread",
          bytes_format(count_memory(c), field), bytes_format((double)c->probe.worker_bytes, worker),
          bytes_format((double)c->probe.thread_bytes, thread));
 }
@@ -353,7 +367,8 @@ static void print_plain(const struct session *s, const struct check *c)
     for (size_t i = 0; i < c->advice.count; i++)
         line(i ? "" : "advice", "%s", c->advice.items[i].text);
     const char *file = SHELL_WORD(s->file);
-    session_say(s, "next: hillsweep run %s, or hillsweep submit %s", file, file);
+    session_say(s, "to solve the job on this machine: hillsweep run %s", file);
+    session_say(s, "to queue it at a broker: hillsweep submit %s", file);
 }
 
 static void put_lists(cJSON *out, const struct check *c)

@@ -9,10 +9,11 @@
 #include <string.h>
 
 static const struct option_spec GLOBAL[] = {
-    {"broker", 0, "ENDPOINT", "the broker (default $HILLSWEEP_BROKER, else tcp://127.0.0.1:7117)"},
-    {"keys", 0, "FILE|DIR", "your key for the broker (default $HILLSWEEP_KEYS)"},
+    {"broker", 0, "ENDPOINT",
+     "the broker's address (default $HILLSWEEP_BROKER, else tcp://127.0.0.1:7117)"},
+    {"keys", 0, "FILE|DIR", "your key file for the broker (default $HILLSWEEP_KEYS)"},
     {"connect-timeout", 0, "TIME", "how long to try to reach the broker (default 3s)"},
-    {"json", 0, NULL, "print the answer and errors as JSON"},
+    {"json", 0, NULL, "print the result and any error message as JSON"},
     {"quiet", 'q', NULL, "print only data and errors"},
     {"help", 'h', NULL, "show this help"},
     {"version", 'V', NULL, "show the version"},
@@ -22,9 +23,12 @@ static const struct option_spec GLOBAL[] = {
 };
 
 static const struct option_spec RUN[] = {
-    {"output", 'o', "DIR", "the folder for the results (default: the job file without .json)"},
-    {"jobs", 'j', "N", "solver threads (default: all cores, one less on a desktop)"},
-    {"limit", 0, "P%", "use at most this share of each core"},
+    {"output", 'o', "DIR",
+     "the folder for the results (default: the job file's name without .json)"},
+    {"jobs", 'j', "N",
+     "the number of solver threads (default: one per core; on a desktop computer, one core is left "
+     "free)"},
+    {"limit", 0, "P%", "use at most this percentage of each core's time"},
     {"full", 0, NULL, "run at normal instead of low priority"},
     {"force", 0, NULL, "replace another job's results in the folder"},
     {"watch", 'w', NULL, "show a live chart as well as the progress line"},
@@ -33,187 +37,213 @@ static const struct option_spec RUN[] = {
 };
 
 static const struct option_spec SUBMIT[] = {
-    {"wait", 'w', NULL, "wait until the job ends; exit codes as for wait"},
-    {"watch", 0, NULL, "like --wait, and show a live chart"},
-    {"priority", 'p', "N", "from -1000 to 1000; a higher priority runs first (default 0)"},
+    {"wait", 'w', NULL, "wait until the job ends; the exit code reports its outcome"},
+    {"watch", 0, NULL, "wait until the job ends, and show a live chart meanwhile"},
+    {"priority", 'p', "N",
+     "the job's priority, from -1000 to 1000; a higher one runs first (default 0)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec ALL_UNFINISHED[] = {
-    {"all", 0, NULL, "all your unfinished jobs"},
+    {"all", 0, NULL, "select all your unfinished jobs"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec PAUSE[] = {
-    {"all", 0, NULL, "all your queued and running jobs"},
+    {"all", 0, NULL, "select all your queued and running jobs"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec RESUME[] = {
-    {"all", 0, NULL, "all your paused jobs"},
+    {"all", 0, NULL, "select all your paused jobs"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec DELETE[] = {
-    {"all", 0, NULL, "all your jobs that have ended"},
+    {"all", 0, NULL, "select all your jobs that have ended"},
     {"yes", 'y', NULL, "do not ask for confirmation"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec LIST[] = {
-    {"state", 0, "STATE,...", "only jobs in these states"},
-    {"owner", 0, "USER", "only this user's jobs"},
-    {"mine", 0, NULL, "only your own jobs"},
-    {"name", 0, "NAME", "only names with this prefix, or that match a pattern with * and ?"},
+    {"state", 0, "STATE,...", "list only jobs in these states"},
+    {"owner", 0, "USER", "list only this user's jobs"},
+    {"mine", 0, NULL, "list only your own jobs"},
+    {"name", 0, "NAME",
+     "list only jobs whose name begins with this text, or matches a pattern with * and ?"},
     {"names", 0, NULL, NULL}, /* numbers and names alone, for completion */
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec STATUS[] = {
     {"metrics", 0, NULL, "print the broker's jobs and workers as Prometheus metrics"},
-    {"output", 'o', "FILE", "the file for the metrics (default -, standard output)"},
+    {"output", 'o', "FILE", "the file for the metrics (default: standard output)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec WAIT[] = {
-    {"all", 0, NULL, "all your unfinished jobs"},
-    {"timeout", 't', "TIME", "give up after 30s, 10min, 2h, ... with exit code 6"},
+    {"all", 0, NULL, "select all your unfinished jobs"},
+    {"timeout", 't', "TIME",
+     "stop waiting after this time, such as 30s or 2h, and exit with code 6"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec VERIFY[] = {
-    {"timeout", 't', "TIME", "give up after 30s, 10min, 2h, ... with exit code 6"},
+    {"timeout", 't', "TIME",
+     "stop waiting after this time, such as 30s or 2h, and exit with code 6"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec WATCH[] = {
     {"field", 'f', "NAME", "the output to show (default: the first)"},
-    {"timeout", 't', "TIME", "give up after 30s, 10min, 2h, ... with exit code 6"},
+    {"timeout", 't', "TIME",
+     "stop waiting after this time, such as 30s or 2h, and exit with code 6"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec RESULTS[] = {
-    {"output", 'o', "FILE", "the output file (default -, standard output)"},
-    {"format", 0, "FORMAT", "npy, csv, txt, dat or nc (default: by the file extension, else txt)"},
-    {"field", 'f', "NAME", "only this output; may be repeated, except for npy"},
-    {"partial", 0, NULL, "do not wait for a running job; unsolved points are nan"},
+    {"output", 'o', "FILE", "the file to write (default: standard output)"},
+    {"format", 0, "FORMAT",
+     "the file format: npy, csv, txt, dat or nc (default: from the file extension, else txt)"},
+    {"field", 'f', "NAME",
+     "export only this output; repeat the option for several outputs (a .npy file holds only one)"},
+    {"partial", 0, NULL,
+     "export at once, even if the job is unfinished; unsolved points are written as nan"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec PLOT[] = {
-    {"output", 'o', "FILE", "chart.png (the default), .svg or .pdf; - is standard output"},
-    {"field", 'f', "NAME", "the output (default: the first); repeat it for several panels"},
-    {"log", 0, NULL, "logarithmic colour scale (default: chosen from the values)"},
-    {"linear", 0, NULL, "linear colour scale"},
+    {"output", 'o', "FILE",
+     "the file to write: .png, .svg or .pdf (default chart.png), or - for standard output"},
+    {"field", 'f', "NAME",
+     "the output to draw (default: the first); repeat the option for several panels"},
+    {"log", 0, NULL,
+     "use a logarithmic colour scale (by default, the scale is chosen from the values)"},
+    {"linear", 0, NULL, "use a linear colour scale"},
     {"range", 0, "LOW:HIGH", "the limits of the colour bar, or of a curve's vertical axis"},
-    {"colours", 0, "MAP", "viridis, cividis, blues-reds, stability, chaos (default: by output)"},
-    {"boundaries", 0, NULL, "draw the exact stability boundaries (requires a period)"},
+    {"colours", 0, "MAP",
+     "the colour map: viridis, cividis, blues-reds, stability or chaos (the default depends on the "
+     "output)"},
+    {"boundaries", 0, NULL,
+     "compute and draw the exact stability boundaries (for periodic equations)"},
     {"title", 0, "TEXT", "the title (default: the job's name)"},
-    {"xlabel", 0, "TEXT", "the label of the horizontal axis (default: its parameter)"},
-    {"ylabel", 0, "TEXT", "the label of the vertical axis (default: its parameter or output)"},
+    {"xlabel", 0, "TEXT", "the label of the horizontal axis (default: the parameter's name)"},
+    {"ylabel", 0, "TEXT",
+     "the label of the vertical axis (default: the name of the parameter or output)"},
     {"clabel", 0, "TEXT",
-     "the label of the colour bar (default: the output); labels may use $\\Omega_0$"},
+     "the label of the colour bar (default: the output's name); labels may contain TeX, such as "
+     "$\\Omega_0$"},
     {"transpose", 0, NULL, "swap the horizontal and vertical axes"},
-    {"size", 0, "WxH", "in pixels (default 960x720), or in mm, cm or in for print: 85x64mm"},
-    {"dpi", 0, "N", "resolution (default: 96 for a --size in pixels, else 300)"},
-    {"format", 0, "FORMAT", "png, svg or pdf (default: by the file extension)"},
+    {"size", 0, "WxH",
+     "the figure's size in pixels (default 960x720), or in mm, cm or in, such as 85x64mm"},
+    {"dpi", 0, "N",
+     "the resolution in dots per inch (default: 96 if --size is in pixels, else 300)"},
+    {"format", 0, "FORMAT", "the file format: png, svg or pdf (default: from the file extension)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec EXPLORE[] = {
     {"output", 'o', "FILE",
-     "the output file (default: the job file with .html; - is standard output)"},
-    {"no-open", 0, NULL, "write the page without opening it"},
+     "the file to write, or - for standard output (default: the job file's name with .html)"},
+    {"no-open", 0, NULL, "write the page without opening it in a browser"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec BOUNDARIES[] = {
-    {"output", 'o', "FILE", "curves.csv, .json or .txt (default -, standard output)"},
+    {"output", 'o', "FILE", "the file to write: .csv, .json or .txt (default: standard output)"},
     {"q", 0, "FROM:TO:COUNT", "the values of q to use (default: those of the grid)"},
-    {"format", 0, "FORMAT", "csv, json or txt (default: by the file extension, else txt)"},
+    {"format", 0, "FORMAT",
+     "the file format: csv, json or txt (default: from the file extension, else txt)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec CROSSCHECK[] = {
-    {"points", 0, "N", "the number of random points (default 50)"},
+    {"points", 0, "N", "the number of random points to compare (default 50)"},
     {"seed", 0, "N", "the seed for the choice of random points (default 0)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec CURVE[] = {
     {"output", 'o', "FILE",
-     "z.csv, .nc, .json, .txt, .png, .svg or .pdf (default -, standard output)"},
+     "the file to write: .csv, .nc, .json, .txt, .png, .svg or .pdf (default: standard output)"},
     {"t", 't', "FROM:TO:COUNT", "the output times (default: those of the job)"},
-    {"variable", 0, "NAME", "only this variable of a job with \"equations\"; may be repeated"},
-    {"format", 0, "FORMAT", "csv, nc, json, txt, png, svg or pdf (default: by the extension)"},
+    {"variable", 0, "NAME",
+     "show only this variable (for jobs with \"equations\"); repeat the option for several "
+     "variables"},
+    {"format", 0, "FORMAT",
+     "the file format: csv, nc, json, txt, png, svg or pdf (default: from the file extension)"},
     {NULL, 0, NULL, NULL},
 };
 
 static const struct option_spec KEYS[] = {
-    {"prepare", 0, NULL, "with rotate: create the broker's next key, but do not switch to it yet"},
+    {"prepare", 0, NULL,
+     "for `keys rotate`: create the broker's next key, but do not switch to it yet"},
     {NULL, 0, NULL, NULL},
 };
 
 #define SELECT_JOBS                                                                                \
-    "JOB is a number, a range of numbers such as 5-8, last, a name, or a unique prefix of a "      \
-    "name. If one JOB selects nothing, the command does nothing.\n"
+    "JOB is a job's number, a range of numbers such as 5-8, a job's name or the beginning of it, " \
+    "or the word last for the newest job. If any JOB argument matches no job, the command does "   \
+    "nothing.\n"
 #define CHANGE_JOBS                                                                                \
     SELECT_JOBS "If the command fails for one job, it still processes the others, and exits with " \
                 "the code of the first failure.\n"
 
 static const struct command COMMANDS[] = {
     {"run", "JOB.json", "solve a job locally and store the results in a folder",
-     "  hillsweep run driven.json                 results in driven/\n"
-     "  hillsweep run driven.json -o out -j 2     results in out/, two solver threads\n"
-     "  hillsweep run driven.json --limit 20%     leave most of each core to others\n",
-     "Starts a private broker and one worker, shows the progress, and stops both at the end. "
-     "Ctrl-C stops cleanly, and the same command resumes the job. If the job file's folder is not "
-     "writable, the results go into the current folder.\n\n"
-     "Running a changed job replaces the old results. On a terminal, results that took less than a "
-     "minute are replaced at once and others after confirmation; elsewhere --force is required. "
-     "Other files in the folder are kept.\n",
+     "  hillsweep run driven.json                 store the results in driven/\n  hillsweep run "
+     "driven.json -o out -j 2     store them in out/; use two solver threads\n  hillsweep run "
+     "driven.json --limit 20%     use at most 20% of each core\n",
+     "This command starts a broker and a worker on this machine, shows the progress, and stops "
+     "both at the end. Ctrl-C stops the job, and repeating the command resumes it. If the job "
+     "file's folder is not writable, the results go into the current folder.\n\nRunning a changed "
+     "job replaces the old results. In a terminal, the command first asks for confirmation if the "
+     "old results took more than a minute to compute. Without a terminal, as in a script, "
+     "replacing results requires --force. Other files in the folder are kept.\n",
      RUN, 1, 1, command_run},
     {"check", "JOB.json", "validate a job and estimate its run time and disk space",
      "  hillsweep check driven.json\n"
      "  hillsweep check driven.json --json\n",
-     "Nothing is queued. The run time is estimated by solving a few sample points.\n", NULL, 1, 1,
-     command_check},
+     "This command does not run or queue the job. It estimates the run time by solving a few grid "
+     "points.\n",
+     NULL, 1, 1, command_check},
     {"submit", "JOB.json", "queue a job and print its number",
      "  hillsweep submit driven.json\n"
      "  hillsweep submit driven.json --wait && hillsweep results last -o F.npy\n",
      "The job's number is printed on a line of its own once the broker has stored the job.\n",
      SUBMIT, 1, 1, command_submit},
-    {"status", "[JOB]", "show a job's progress (default: last)",
+    {"status", "[JOB]", "show the progress of a job (by default, the newest)",
      "  hillsweep status\n"
      "  hillsweep status 7 --json\n"
      "  hillsweep status --metrics -o /var/lib/prometheus/node-exporter/hillsweep.prom\n",
-     "JOB is a number, last, a name, or a unique prefix of a name. Your own jobs are preferred.\n\n"
-     "--metrics describes the whole broker in the Prometheus text format. If the broker cannot be "
-     "queried, hillsweep_up is 0.\n",
+     "JOB is a job's number, its name or the beginning of it, or the word last for the newest job. "
+     "If several jobs match, your own is selected.\n\n--metrics describes the whole broker in the "
+     "text format of the monitoring system Prometheus. If the broker does not answer, the metric "
+     "hillsweep_up is 0.\n",
      STATUS, 0, 1, command_status},
     {"watch", "[JOB]", "follow a job with a live chart",
-     "  hillsweep watch last\n"
-     "  hillsweep watch 7 --field F               show the output F\n"
-     "  hillsweep watch 7 --json                  a line of JSON for each change\n",
-     "Ctrl-C detaches while the job continues. Each cell shows the point at its centre, so a chart "
-     "of any size can be watched over a slow network. Without a terminal, a progress line is "
-     "printed periodically. The exit codes are those of wait.\n",
+     "  hillsweep watch last\n  hillsweep watch 7 --field F               show the output F\n  "
+     "hillsweep watch 7 --json                  print a line of JSON at each change\n",
+     "Ctrl-C stops watching, but the job continues. The live chart shows only a sample of the grid "
+     "points, so even a large job can be watched over a slow network. Without a terminal, a "
+     "progress line is printed periodically. The exit codes are the same as for `hillsweep "
+     "wait`.\n",
      WATCH, 0, 1, command_watch},
     {"wait", "JOB...", "wait until jobs have ended",
      "  hillsweep wait last\n"
      "  hillsweep wait 5-8 --timeout 10min\n"
      "  hillsweep wait --all\n",
-     "The exit code is that of the worst outcome: 6 timed out, 1 failed, 10 cancelled, 3 done "
-     "with\n"
-     "failed points, 0 done. The command keeps waiting while the broker is "
-     "unreachable.\n\n" SELECT_JOBS,
+     "The exit code reports the worst outcome among the jobs. From worst to best, the codes are 6 "
+     "(timed out), 1 (failed), 10 (cancelled), 3 (some points failed) and 0 (done). The command "
+     "keeps waiting while the broker is unreachable.\n\n" SELECT_JOBS,
      WAIT, 1, ARGS_WORDS_MAX, command_wait},
     {"why", "[JOB]", "explain why a job is waiting or slow",
      "  hillsweep why last\n"
      "  hillsweep why 7 --json\n",
-     "Lists the causes, the most important first: no workers, a pause, a full disk, jobs of higher "
-     "priority, or a few slow tiles at the end. For a running job it names the bottleneck: the "
-     "solver, the network, the disk, or other programs on the workers' machines.\n",
+     "This command lists the causes, the most important first: missing workers, a pause, a full "
+     "disk, jobs of higher priority, or a few slow parts of the grid at the end. For a running job "
+     "it names the bottleneck: the solver, the network, the disk, or other programs on the "
+     "workers' machines.\n",
      NULL, 0, 1, command_why},
     {"list", "", "list the broker's jobs",
      "  hillsweep list\n"
@@ -225,17 +255,16 @@ static const struct command COMMANDS[] = {
     {"top", "", "show all jobs and workers live on one screen",
      "  hillsweep top\n"
      "  hillsweep top --json                      print the current state once\n",
-     "Shows each job's owner, progress, rate and ETA, which worker runs which job, and why a\n"
-     "worker is idle. When there are more workers than lines, those with the same state and job\n"
-     "share a line. If the broker restarts, the command waits for it. Press q to quit. Without a "
-     "terminal it prints "
-     "once.\n",
+     "This command shows each job's owner, progress, speed and remaining time, which worker runs "
+     "which job, and why a worker is idle. If the workers do not fit on the screen, those with the "
+     "same state and job share a line. If the broker restarts, the command waits for it. Press q "
+     "to quit. Without a terminal, the overview is printed once.\n",
      NULL, 0, 0, command_top},
     {"usage", "", "show each user's disk usage on the broker",
      "  hillsweep usage\n"
      "  hillsweep usage --json\n",
-     "hillsweep list shows the size of each job.\n", NULL, 0, 0, command_usage},
-    {"cancel", "JOB...", "stop jobs and keep their results so far",
+     "To see the size of each job, run `hillsweep list`.\n", NULL, 0, 0, command_usage},
+    {"cancel", "JOB...", "stop jobs, keeping the results computed so far",
      "  hillsweep cancel 7\n"
      "  hillsweep cancel 5-8 12\n"
      "  hillsweep cancel --all\n",
@@ -246,126 +275,121 @@ static const struct command COMMANDS[] = {
     {"resume", "JOB...", "continue paused, cancelled or failed jobs", "  hillsweep resume 7\n",
      "Only the points that are not stored yet are solved.\n\n" CHANGE_JOBS, RESUME, 1,
      ARGS_WORDS_MAX, command_resume},
-    {"delete", "JOB...", "remove jobs that have ended, with their results",
-     "  hillsweep delete 7\n"
-     "  hillsweep delete 5-8 12\n"
-     "  hillsweep delete 7 --yes                  without confirmation\n",
-     "On a terminal the command asks for confirmation. Downloaded results and the folders of run\n"
-     "are not affected.\n\n" CHANGE_JOBS,
+    {"delete", "JOB...", "delete jobs that have ended, and their results",
+     "  hillsweep delete 7\n  hillsweep delete 5-8 12\n  hillsweep delete 7 --yes                  "
+     "do not ask for confirmation\n",
+     "In a terminal, the command asks for confirmation. It does not affect downloaded results, or "
+     "folders written by `hillsweep run`.\n\n" CHANGE_JOBS,
      DELETE, 1, ARGS_WORDS_MAX, command_delete},
     {"priority", "JOB... N", "set the priority of jobs",
-     "  hillsweep priority 7 10                   before jobs of priority 0\n"
-     "  hillsweep priority --all -5\n",
-     "N is between -1000 and 1000. Jobs of equal priority share the workers.\n\n" CHANGE_JOBS,
+     "  hillsweep priority 7 10                   run job 7 before jobs of priority below 10\n  "
+     "hillsweep priority --all -5\n",
+     "The priority N is an integer from -1000 to 1000. Jobs of higher priority run first, and jobs "
+     "of equal priority share the workers.\n\n" CHANGE_JOBS,
      ALL_UNFINISHED, 2, ARGS_WORDS_MAX, command_priority},
     {"results", "JOB|DIR|JOB.json", "export results as .npy, .csv, .txt, .dat or .nc",
-     "  hillsweep results 7 -o F.npy              for numpy.load\n"
-     "  hillsweep results out -o chart.nc         from a run's folder, for xarray.open_dataset\n"
-     "  hillsweep results out -o F.dat            for gnuplot: splot \"F.dat\"\n"
-     "  hillsweep results last | head             rows \"q a F\"; streamed while the job runs\n",
-     "Numbers are written with the fewest digits that read back as the same double. Failed points "
-     "are nan. If a folder could be mistaken for a job, write it with a slash: ./7.\n\n"
-     "An interrupted download leaves FILE.XXXXXXXX.part, and the same command resumes it.\n",
+     "  hillsweep results 7 -o F.npy              write the output F of job 7 for NumPy\n  "
+     "hillsweep results out -o chart.nc         export the folder out as NetCDF, for xarray\n  "
+     "hillsweep results out -o F.dat            write a table for gnuplot's splot\n  hillsweep "
+     "results last | head             print a table, even while the job runs\n",
+     "Numbers are written without loss of precision. Failed points are written as nan. If a "
+     "folder's name could be mistaken for a job number, write it as a path, such as ./7.\n\nAn "
+     "interrupted download leaves a file FILE.XXXXXXXX.part; repeat the command to resume it.\n",
      RESULTS, 1, 2, command_results},
     {"plot", "JOB|DIR|JOB.json [NAME=NUMBER ...]", "draw a chart as .png, .svg or .pdf",
-     "  hillsweep plot driven -o chart.png        from the folder of a run\n"
-     "  hillsweep plot 7 -f F --range -2:2        one output, colours from -2 to 2\n"
-     "  hillsweep plot last -o chart.pdf          also while the job runs\n"
-     "  hillsweep plot driven --size 85x64mm      for a column of a paper\n"
-     "  hillsweep plot driven q=1.2               a curve over a\n"
-     "  hillsweep plot beats t=30                 a time series at t = 30\n",
-     "The horizontal axis is q and the vertical axis is a. With more parameters, the two longest "
-     "axes are drawn in their order; each other axis is held at the value given as NAME=NUMBER, or "
-     "else at its first value. A pixel shows the mean of the points that it covers. Unsolved "
-     "points are hatched and failed points are magenta.\n\n"
-     "If trace, stable or mu is an output, stability boundaries are interpolated from the grid. "
-     "With --boundaries the solver traces them instead.\n\n"
-     "A sweep of one parameter is drawn as a curve, with pale error bars where they are large "
-     "enough to see. A time series has t as an additional axis; over two parameters it is drawn at "
-     "its last time, or at t=NUMBER.\n\n"
-     "A --size in mm, cm or in makes a figure for print, with an 8-point font and no title unless "
-     "--title is given. --title '' removes the title from any figure.\n",
+     "  hillsweep plot driven -o chart.png        draw the results in the folder driven\n  "
+     "hillsweep plot 7 -f F --range -2:2        draw the output F with colours from -2 to 2\n  "
+     "hillsweep plot last -o chart.pdf          draw the newest job, even if unfinished\n  "
+     "hillsweep plot driven --size 85x64mm      fit the figure to one column of a paper\n  "
+     "hillsweep plot driven q=1.2               fix q, and draw a curve against a\n  hillsweep "
+     "plot beats t=30                 draw a time series at t = 30\n",
+     "For a grid of q and a, the horizontal axis is q and the vertical axis is a. If the grid has "
+     "more than two parameters, the two with the most values are drawn. Each other parameter is "
+     "held at the value that you give as NAME=NUMBER, or else at its first value. A pixel shows "
+     "the mean of the points that it covers. Unsolved points are hatched and failed points are "
+     "magenta.\n\nIf trace, stable or mu is an output, stability boundaries are interpolated from "
+     "the grid. With --boundaries, they are computed exactly instead.\n\nA sweep of one parameter "
+     "is drawn as a curve, with pale error bars where they are large enough to see. For a time "
+     "series, t is an additional axis. If the grid has two parameters, a time series is drawn at "
+     "its last time, or at the time that you give as t=NUMBER.\n\nA --size in mm, cm or in makes a "
+     "figure for print, with an 8-point font and no title unless --title is given. --title '' "
+     "removes the title from any figure.\n",
      PLOT, 1, 1 + JOB_GRID_AXES_MAX, command_plot},
-    {"explore", "JOB.json", "write a page that solves the chart in a browser",
-     "  hillsweep explore strutt.json             writes strutt.html and opens it\n"
-     "  hillsweep explore driven.json -o page.html --no-open\n",
+    {"explore", "JOB.json", "write an interactive web page that solves the job in a browser",
+     "  hillsweep explore strutt.json             write strutt.html and open it\n  hillsweep "
+     "explore driven.json -o page.html --no-open\n",
      "The page is a single file that contains the solver. It needs no server and no network, so it "
      "can be sent by mail or published with a paper. Pan and zoom the chart, edit the equation, or "
      "click a point to see its solution over time.\n",
      EXPLORE, 1, 1, command_explore},
     {"boundaries", "JOB.json|JOB|DIR [NAME=RANGE] [NAME=NUMBER ...]",
-     "trace the stability boundaries as curves a(q)",
-     "  hillsweep boundaries strutt.json                   rows \"a_1 q a error\"\n"
-     "  hillsweep boundaries strutt.json --q 0:25:200 -o curves.csv\n"
-     "  hillsweep boundaries axion.json phi0=0.1:3:200\n"
-     "  hillsweep boundaries 7 -o curves.json              for the equation of job 7\n",
-     "Requires Hill's equation with a period, but no results. The boundaries (characteristic "
-     "curves) "
-     "are computed as eigenvalues to about 14 digits, each with its error, within the grid's range "
-     "of a. A curve that leaves this range is cut, and an empty line ends each piece.\n\n"
-     "If w, u and v are even about some time, the curves are called a_m (even solution) and b_m "
-     "(odd solution), where m counts the zeros in a period (DLMF 28.2; Mathieu's q corresponds to "
-     "w = -2*cos(2*t)). Otherwise lower_m and upper_m bound the m-th instability tongue. The "
-     "solution is periodic for even m and antiperiodic for odd m.\n\n"
-     "With damping, the boundaries lie where the larger Floquet multiplier is 1 or -1.\n",
+     "compute the stability boundaries as curves a(q)",
+     "  hillsweep boundaries strutt.json                   print the curves as a table\n  "
+     "hillsweep boundaries strutt.json --q 0:25:200 -o curves.csv\n  hillsweep boundaries "
+     "axion.json phi0=0.1:3:200\n  hillsweep boundaries 7 -o curves.json              use the "
+     "equation of job 7\n",
+     "This command needs a job that is Hill's equation with periodic coefficients; the job need "
+     "not have been run. The boundaries (characteristic curves) are computed as eigenvalues to "
+     "about 14 digits, each with its error. Only the parts within the grid's range of a are "
+     "written, and an empty line separates the parts.\n\nIf the coefficients are even functions "
+     "about some time, the curves are called a_m (even solution) and b_m (odd solution), where m "
+     "is the number of zeros of the solution in one period. This follows DLMF 28.2; Mathieu's "
+     "equation has w = -2*cos(2*t). Otherwise the curves lower_m and upper_m enclose the m-th "
+     "instability tongue. The solution is periodic for even m and antiperiodic for odd m.\n\nWith "
+     "damping, the boundaries lie where the larger Floquet multiplier is 1 or -1.\n",
      BOUNDARIES, 1, 1 + JOB_GRID_AXES_MAX, command_boundaries},
     {"curve", "JOB.json|JOB|DIR [q=NUMBER] [a=NUMBER]",
-     "solve one point over time, with error estimates",
-     "  hillsweep curve driven.json q=1.2 a=3     a plot; in a pipe, rows \"t z dz error\"\n"
-     "  hillsweep curve driven.json q=1.2 a=3 -o z.png\n"
-     "  hillsweep curve 7 a=3 --t 0:50:500        for the equation of job 7, at 500 times\n",
-     "The point may lie off the grid, and no results are required. A parameter that is not given "
-     "takes the first value of its axis. The times are those of z.t; if z.t gives only the ends, "
-     "enough times for a smooth curve are chosen. The error column refers to z; .nc and .json "
-     "files also contain the error of dz.\n\n"
-     "For a job with \"equations\", a row has the time, the variables, and then their errors. A "
-     "figure shows the first variable.\n",
+     "show the solution over time at one grid point, with its error",
+     "  hillsweep curve driven.json q=1.2 a=3     draw z(t); if piped, print a table\n  hillsweep "
+     "curve driven.json q=1.2 a=3 -o z.png\n  hillsweep curve 7 a=3 --t 0:50:500        solve job "
+     "7's equation at 500 times\n",
+     "The parameter values need not be on the grid, and the job need not have been run. A "
+     "parameter that you do not give takes the first value of its axis. The output times are those "
+     "of the job. If the job gives only a first and a last time, enough times for a smooth curve "
+     "are added.\n\nFor a job with \"equations\", a row has the time, the variables, and then "
+     "their errors. A figure shows the first variable. For other jobs, the error column refers to "
+     "z; .nc and .json files also contain the error of dz.\n",
      CURVE, 1, ARGS_WORDS_MAX, command_curve},
     {"verify", "JOB|DIR|JOB.json", "check stored results and repair damage",
-     "  hillsweep verify last\n"
-     "  hillsweep verify out/                     the folder of a run\n"
-     "  hillsweep verify 7 --json\n",
-     "Damaged data that can be derived from the job (file headers, axes, job.json, w, statuses, "
-     "checksums) are rewritten at once. Damaged blocks of results are solved again in place. Exit "
-     "code 0 means that the results are intact now, 11 that data are lost.\n",
+     "  hillsweep verify last\n  hillsweep verify out/                     check the results in "
+     "the folder out\n  hillsweep verify 7 --json\n",
+     "This command compares the stored files with their checksums. Damaged results are computed "
+     "again, and other damaged files, such as the axes and job.json, are restored. Exit code 0 "
+     "means that the results are intact or repaired, and 11 means that data are lost.\n",
      VERIFY, 1, 1, command_verify},
     {"crosscheck", "JOB|DIR|JOB.json", "compare results with an independent solver",
-     "  hillsweep crosscheck out/                 the folder of a run\n"
-     "  hillsweep crosscheck last --points 200\n",
-     "Solves random points, and those with the largest errors, again with the GNU Scientific "
-     "Library. For each output it prints the largest difference beside the stated error. Exit "
-     "code 0 means agreement, 12 disagreement, and 13 that nothing could be checked. Numbers that "
-     "could not be checked are listed and never count as agreement.\n",
+     "  hillsweep crosscheck out/                 check the results in the folder out\n  hillsweep "
+     "crosscheck last --points 200\n",
+     "This command uses the GNU Scientific Library (GSL) to solve some grid points again: random "
+     "ones, and those with the largest errors. For each output it prints the largest difference "
+     "beside hillsweep's own error estimate. Exit code 0 means agreement, 12 means disagreement, "
+     "and 13 means that nothing could be checked. Numbers that could not be checked are listed and "
+     "never count as agreement.\n",
      CROSSCHECK, 1, 1, command_crosscheck},
     {"workers", "[pause|resume|limit WORKER [P%]]", "list, pause, resume or limit workers",
-     "  hillsweep workers\n"
-     "  hillsweep workers pause lab-pc            returns its work within a second\n"
-     "  hillsweep workers resume all\n"
-     "  hillsweep workers limit 3 20%             at most 20% of each thread's time\n",
-     "WORKER is a worker's number, a host name (all workers on that host), or all. A pause or "
-     "limit lasts until the worker is restarted.\n",
+     "  hillsweep workers\n  hillsweep workers pause lab-pc            stop that machine's work "
+     "within a second\n  hillsweep workers resume all\n  hillsweep workers limit 3 20%             "
+     "let worker 3 use at most 20% of each core\n",
+     "WORKER is a worker's number, a host name (which selects all workers on that machine), or the "
+     "word all. A pause or limit lasts until you change it or the worker is restarted.\n",
      NULL, 0, 3, command_workers},
     {"keys", "new|list|revoke|rotate|pin ...", "manage the keys that give access to a broker",
-     "  hillsweep keys new admin me --keys /etc/hillsweep/keys      the first key creates the "
-     "folder\n"
-     "  hillsweep keys new worker lab3 --keys /etc/hillsweep/keys   copy lab3.key to that machine\n"
-     "  hillsweep keys list --keys /etc/hillsweep/keys\n"
-     "  hillsweep keys revoke lab3 --keys /etc/hillsweep/keys       takes effect within a second\n"
-     "  hillsweep keys rotate --prepare --keys /etc/hillsweep/keys   creates the broker's next "
-     "key\n"
-     "  hillsweep keys pin KEY --keys lab3.key                      makes a key file trust that "
-     "key\n"
-     "  hillsweep keys rotate --keys /etc/hillsweep/keys            switches the broker to that "
-     "key\n",
-     "ROLE is client (submits jobs and reads results), worker (solves) or admin (a client that may "
-     "also change any job and control workers). --keys names the broker's key folder. A running "
-     "broker picks up changes automatically.\n",
+     "  hillsweep keys new admin me --keys /etc/hillsweep/keys      create the key folder and a "
+     "first key\n  hillsweep keys new worker lab3 --keys /etc/hillsweep/keys   create a key for "
+     "the machine lab3\n  hillsweep keys list --keys /etc/hillsweep/keys\n  hillsweep keys revoke "
+     "lab3 --keys /etc/hillsweep/keys       withdraw that machine's access\n  hillsweep keys "
+     "rotate --prepare --keys /etc/hillsweep/keys   create the broker's next key\n  hillsweep keys "
+     "pin KEY --keys lab3.key                      make a key file accept that key\n  hillsweep "
+     "keys rotate --keys /etc/hillsweep/keys            switch the broker to that key\n",
+     "ROLE is client (may submit jobs and read results), worker (may solve jobs) or admin (a "
+     "client that may also change any job and control workers). --keys names the broker's key "
+     "folder. A running broker notices changes automatically.\n",
      KEYS, 1, 3, command_keys},
     {"completion", "bash|zsh|fish", "print a shell completion script",
-     "  hillsweep completion bash > ~/.local/share/bash-completion/completions/hillsweep\n"
-     "  hillsweep completion fish > ~/.config/fish/completions/hillsweep.fish\n"
-     "  hillsweep completion zsh > ~/.zfunc/_hillsweep   (a folder of $fpath)\n",
-     "An installed hillsweep already provides these scripts to each shell.\n", NULL, 1, 1,
+     "  hillsweep completion bash > ~/.local/share/bash-completion/completions/hillsweep\n  "
+     "hillsweep completion fish > ~/.config/fish/completions/hillsweep.fish\n  hillsweep "
+     "completion zsh > ~/.zfunc/_hillsweep   (~/.zfunc must be in $fpath)\n",
+     "If hillsweep is installed on the system, these scripts are already in place.\n", NULL, 1, 1,
      command_completion},
     {"version", "", "show the versions of this program and of the broker", "  hillsweep version\n",
      NULL, NULL, 0, 0, command_version},
@@ -422,10 +446,10 @@ int command_find(const char *name, const struct command **out, struct err *err)
     const char *known = translate(name), *near = known ? known : expr_nearest(name, names);
     size_t len = strlen(name);
     if (len > 5 && strcmp(name + len - 5, ".json") == 0)
-        return err_hint(err, "did you mean hillsweep run %.200s?", SHELL_WORD(name));
+        return err_hint(err, "did you mean `hillsweep run %.200s`?", SHELL_WORD(name));
     if (near)
-        return err_hint(err, "did you mean hillsweep %s?", near);
-    return err_hint(err, "hillsweep --help lists the commands");
+        return err_hint(err, "did you mean `hillsweep %s`?", near);
+    return err_hint(err, "run `hillsweep --help` to list the commands");
 }
 
 /* The table as common/cli/manual.h wants it, made at the first call. */
@@ -436,23 +460,20 @@ static const struct manual *manual(void)
         .program = "hillsweep",
         .summary = "solves ordinary differential equations over a grid of parameters",
         .usage = "COMMAND [ARGUMENTS] [OPTIONS]",
-        .examples =
-            "  hillsweep run driven.json                 solve locally; results in driven/\n"
-            "  hillsweep check driven.json               validate it and estimate its cost\n"
-            "  hillsweep submit driven.json              queue it at a broker\n"
-            "  hillsweep results last -o F.npy           download the results\n",
+        .examples = "  hillsweep run driven.json                 solve the job on this machine\n  "
+                    "hillsweep check driven.json               validate it and estimate its cost\n "
+                    " hillsweep submit driven.json              queue it at a broker\n  hillsweep "
+                    "results last -o F.npy           download the results\n",
         .about = "hillsweep solves a system of ordinary differential equations over a grid of up "
                  "to six parameters. It computes Floquet exponents, Lyapunov exponents or any "
                  "function of the solution, each with an error bound or estimate.\n",
         .options = GLOBAL,
         .commands = commands,
-        .more = "`hillsweep COMMAND --help` shows examples and options of one command.\n\n"
-                "Exit codes: 0 ok, 1 other error, 2 usage, 3 finished but points failed, 4 not "
-                "authorised,\n"
-                "5 no such job, 6 wait timed out, 7 broker unreachable, 8 job refused, 9 version "
-                "mismatch,\n"
-                "10 cancelled, 11 storage error, 12 crosscheck disagrees, 13 nothing checked, 130 "
-                "interrupted.\n",
+        .more = "`hillsweep COMMAND --help` shows examples and options of one command.\n\nExit "
+                "codes: 0 success, 1 other error, 2 invalid usage, 3 some points failed, 4 not "
+                "authorised,\n5 no such job, 6 timed out, 7 broker unreachable, 8 job refused, 9 "
+                "version mismatch,\n10 cancelled, 11 storage error, 12 crosscheck found a "
+                "disagreement, 13 crosscheck could check nothing, 130 interrupted.\n",
     };
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++)
         commands[i] = (struct manual_command){

@@ -70,11 +70,9 @@ static int control_jobs(struct session *s, const struct control *c, struct err *
 
 static void say_cancelled(const struct session *s, const struct job_status *job)
 {
+    session_say(s, "%s is cancelled", STATUS_LABEL(job));
     if (job->points_done > 0)
-        session_say(s, "%s is cancelled; for its results so far: hillsweep results %u --partial",
-                    STATUS_LABEL(job), job->id);
-    else
-        session_say(s, "%s is cancelled", STATUS_LABEL(job));
+        session_say(s, "  to export its results so far: hillsweep results %u --partial", job->id);
 }
 
 int command_cancel(struct session *s, struct err *err)
@@ -90,7 +88,8 @@ static bool is_active(const struct job_status *job)
 
 static void say_paused(const struct session *s, const struct job_status *job)
 {
-    session_say(s, "%s is paused; to continue it: hillsweep resume %u", STATUS_LABEL(job), job->id);
+    session_say(s, "%s is paused; to continue it, run: hillsweep resume %u", STATUS_LABEL(job),
+                job->id);
 }
 
 int command_pause(struct session *s, struct err *err)
@@ -106,7 +105,8 @@ static bool is_paused(const struct job_status *job)
 
 static void say_resumed(const struct session *s, const struct job_status *job)
 {
-    session_say(s, "%s is resumed; to follow it: hillsweep watch %u", STATUS_LABEL(job), job->id);
+    session_say(s, "%s is resumed; to follow its progress, run: hillsweep watch %u",
+                STATUS_LABEL(job), job->id);
 }
 
 int command_resume(struct session *s, struct err *err)
@@ -117,14 +117,14 @@ int command_resume(struct session *s, struct err *err)
 
 static void say_priority(const struct session *s, const struct job_status *job)
 {
-    session_say(s, "%s has priority %d", STATUS_LABEL(job), job->priority);
+    session_say(s, "%s now has priority %d", STATUS_LABEL(job), job->priority);
 }
 
 int command_priority(struct session *s, struct err *err)
 {
     long priority;
     const char *text = s->args->words[s->args->word_count - 1];
-    if (integer_parse(text, -1000, 1000, "a priority", &priority, err))
+    if (integer_parse(text, -1000, 1000, "the priority", &priority, err))
         return -1;
     const struct control c = {.op = "priority",
                               .in_all = batch_is_unfinished,
@@ -136,8 +136,9 @@ int command_priority(struct session *s, struct err *err)
 static bool confirm_one(const struct job_status *job)
 {
     char total[TEXT_MAX], done[TEXT_MAX];
-    return terminal_confirm("delete %s%s%s, %s of %s points, and its results?", STATUS_LABEL(job),
-                            *job->name ? " " : "", job->name, count_format(job->points_done, done),
+    return terminal_confirm("delete %s%s%s and its results (%s of %s points are solved)?",
+                            STATUS_LABEL(job), *job->name ? " " : "", job->name,
+                            count_format(job->points_done, done),
                             count_format(job->points_total, total));
 }
 
@@ -152,8 +153,8 @@ static bool confirm_several(const struct batch *batch)
                 job_state_name(job->state));
         points += job->points_done;
     }
-    return terminal_confirm("delete these %zu jobs and their results, %s points?", batch->count,
-                            count_format(points, text));
+    return terminal_confirm("delete these %zu jobs and their results (%s solved points)?",
+                            batch->count, count_format(points, text));
 }
 
 /* On a terminal the user is asked once, unless the broker will refuse every job anyway. */
@@ -170,7 +171,7 @@ static bool confirm_deletion(const struct session *s, const struct batch *batch)
 
 static void say_deleted(const struct session *s, const struct job_status *job)
 {
-    session_say(s, "%s is deleted with its results", STATUS_LABEL(job));
+    session_say(s, "%s and its results have been deleted", STATUS_LABEL(job));
 }
 
 int command_delete(struct session *s, struct err *err)

@@ -20,12 +20,13 @@ static const struct {
 static const struct {
     const char *key, *text;
 } reasons[UNCHECKED_REASONS] = {
-    [UNCHECKED_UNSOLVED] = {"unsolved", "the stored point is unsolved or has failed"},
+    [UNCHECKED_UNSOLVED] = {"unsolved", "the grid point is unsolved or has failed"},
     [UNCHECKED_NO_ERRORS] = {"no_errors", "the results have no error estimates"},
-    [UNCHECKED_INFINITE] = {"infinite", "the stated error is infinite (overflow or chaos)"},
+    [UNCHECKED_INFINITE] =
+        {"infinite", "hillsweep's error estimate is infinite, as after an overflow or in chaos"},
     [UNCHECKED_GSL_FAILED] = {"gsl_failed", "GSL could not solve the point"},
     [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
-                                  "GSL has fewer than six digits, as at a sensitive point"},
+                                  "GSL's own result is accurate to fewer than six digits"},
 };
 
 struct report {
@@ -62,7 +63,8 @@ static void print_disagreement(const struct job *job, size_t k, const struct out
 {
     const struct compared_number *n = &o->largest;
     char text[NUMBER_TEXT];
-    printf("%s disagrees in %zu of %zu numbers. It is %.17g, but GSL gives %.17g",
+    printf("The output %s disagrees with GSL in %zu of %zu numbers. In the worst case, hillsweep "
+           "gives %.17g, but GSL gives %.17g",
            job->outputs[k].name, o->disagreeing, o->disagreeing + o->agreeing, n->stored,
            n->reference);
     for (size_t i = 0; i < job->axis_count; i++) {
@@ -92,20 +94,22 @@ static void print_table(const struct report *r)
 
 static void print_plain(const struct session *s, const struct report *r)
 {
-    session_say(s, "points compared with GSL: %zu at random, and %zu with the largest errors",
+    session_say(s,
+                "compared with the GNU Scientific Library (GSL): %zu random points, and the %zu "
+                "points with the largest errors",
                 r->sample->count - r->sample->by_error, r->sample->by_error);
     print_table(r);
     for (size_t k = 0; k < r->job->output_count; k++) {
         const struct output_comparison *o = &r->comparison.output[k];
         for (size_t i = 0; i < UNCHECKED_REASONS; i++)
             if (o->unchecked[i] > 0)
-                printf("Not checked: %zu number%s of %s, because %s.\n", o->unchecked[i],
+                printf("Not checked: %zu number%s of the output %s, because %s.\n", o->unchecked[i],
                        o->unchecked[i] == 1 ? "" : "s", r->job->outputs[k].name, reasons[i].text);
         if (o->disagreeing > 0)
             print_disagreement(r->job, k, o);
     }
     if (r->comparison.gsl_failure[0] != '\0')
-        printf("GSL's first failure: %s\n", r->comparison.gsl_failure);
+        printf("The first point that GSL could not solve: %s\n", r->comparison.gsl_failure);
 }
 
 static void put_largest(cJSON *out, const struct job *job, size_t k,

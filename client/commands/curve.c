@@ -89,7 +89,7 @@ static int choose_point(struct curve *c, struct err *err)
         place_add(&place, names[i], c->at[i]);
     }
     if (first.len)
-        session_say(c->session, "not all parameters were given a value; using %s",
+        session_say(c->session, "you did not give a value for every parameter; using %s",
                     buf_text(&first));
     snprintf(c->place, sizeof c->place, "%s", buf_text(&place));
     buf_fini(&place);
@@ -114,14 +114,14 @@ static int choose_variable(struct curve *c, const char *wanted, struct err *err)
     size_t i = 0;
     for (size_t k = 0; k < c->variable_count; k++)
         if (strcmp(c->names[k], wanted) == 0)
-            return err_set(err, ERR_USAGE, "%s is given twice", wanted);
+            return err_set(err, ERR_USAGE, "the parameter %s is given twice", wanted);
     for (; (name = hillsweep_variable_name(c->plan, i)) && strcmp(name, wanted) != 0; i++)
         buf_printf(&list, "%s%s", i ? ", " : "", name);
     if (name) {
         add_variable(c, i, name);
     } else {
         err_set(err, ERR_USAGE, "the job has no variable \"%.40s\"", wanted);
-        err_hint(err, "available: %.200s", buf_text(&list));
+        err_hint(err, "the variables are: %.200s", buf_text(&list));
     }
     buf_fini(&list);
     return name ? 0 : -1;
@@ -135,7 +135,9 @@ static int choose_variables(struct curve *c, struct err *err)
     if (!job_has_equations(c->job)) {
         add_variable(c, 0, "z");
         add_variable(c, 1, "dz");
-        return is_named ? err_set(err, ERR_USAGE, "--variable requires a job with \"equations\"")
+        return is_named ? err_set(err, ERR_USAGE,
+                                  "--variable works only for jobs that use the key \"equations\"; "
+                                  "remove the option")
                         : 0;
     }
     for (size_t i = 0; !is_named && hillsweep_variable_name(c->plan, i); i++)
@@ -192,7 +194,8 @@ static int choose_times(struct curve *c, struct err *err)
         fill_times(c, SMOOTH + 1);
         return 0;
     }
-    err_set(err, ERR_USAGE, "the job lists no time later than %g, the initial time of %s",
+    err_set(err, ERR_USAGE,
+            "the job has no output time after %g, which is the initial time of the variable %s",
             c->t.from, c->names[0]);
     return err_hint(err, "give the times with --t FROM:TO:COUNT");
 }
@@ -263,14 +266,17 @@ static void say_limits(const struct curve *c)
     while (i < c->t.count && isfinite(c->values[i]))
         i++;
     if (i < c->t.count && job_has_equations(c->job) && isnan(c->values[i]))
-        session_say(c->session, "an event stops the solution before t = %.6g", c->t.values[i]);
-    else if (i < c->t.count)
-        session_say(c->session, "%s overflows the range of a double from t = %.6g on", c->names[0],
+        session_say(c->session,
+                    "an event stopped the integration before t = %.6g, so later values are nan",
                     c->t.values[i]);
+    else if (i < c->t.count)
+        session_say(c->session,
+                    "the variable %s exceeds the range of double precision from t = %.6g onward",
+                    c->names[0], c->t.values[i]);
     else if (!c->listed && !is_smooth(c))
         session_say(c->session,
-                    "%s oscillates too fast for %zu times; use --t FROM:TO:COUNT to show a shorter "
-                    "interval",
+                    "the variable %s oscillates too fast to be resolved by %zu output times; use "
+                    "--t FROM:TO:COUNT to show a shorter interval",
                     c->names[0], c->t.count);
 }
 
@@ -440,7 +446,7 @@ static void report_curve(const struct curve *c)
 {
     if (strcmp(c->file, "-") == 0)
         return;
-    session_say(c->session, "%s: the solution %s at %zu times, for %s", c->file, c->names[0],
+    session_say(c->session, "wrote %s: the solution %s at %zu times, for %s", c->file, c->names[0],
                 c->t.count, c->place);
     if (!c->session->json)
         return;

@@ -62,8 +62,9 @@ static int choose_path(const struct session *s, char path[RUN_FOLDER_PATH_MAX + 
     const char *word = s->args->words[0], *given = args_value(s->args, "output");
     char stem[RUN_FOLDER_PATH_MAX];
     if (!given && strcmp(word, "-") == 0) {
-        err_set(err, ERR_USAGE, "a job from standard input needs a file name for its page");
-        return err_hint(err, "add -o page.html");
+        err_set(err, ERR_USAGE,
+                "the page has no default file name, because the job was read from standard input");
+        return err_hint(err, "name the file, for example with -o page.html");
     }
     if (!given)
         run_folder_default(word, stem);
@@ -90,7 +91,9 @@ static void report_page(const struct session *s, const char *path, bool opened)
 {
     if (strcmp(path, "-") == 0)
         return;
-    session_say(s, opened ? "%s: opened in your browser" : "%s: open it in any browser", path);
+    session_say(
+        s, opened ? "wrote %s, and opened it in your browser" : "wrote %s; open it in any browser",
+        path);
     if (!s->json)
         return;
     cJSON *out = cJSON_CreateObject();
@@ -113,7 +116,8 @@ static int check_parameters(const struct job *job, struct err *err)
     err_set(err, ERR_JOB_REFUSED, "the page needs a parameter to vary, but the job has none");
     if (err)
         snprintf(err->path, sizeof err->path, "grid");
-    return err_hint(err, "add an axis, or draw the single solution with hillsweep curve");
+    return err_hint(
+        err, "add a parameter to \"grid\", or draw the single solution with `hillsweep curve`");
 }
 
 int command_explore(struct session *s, struct err *err)

@@ -27,12 +27,12 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
         return 0;
     }
     puts(path);
-    session_say(
-        s,
-        "copy this key securely (scp) to the machine of %s, keep its mode 0600, and run there:\n"
-        "  %s --broker tcp://THIS-MACHINE:7117 --keys %s.key%s",
-        name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", name,
-        role == ROLE_WORKER ? "" : " status");
+    session_say(s,
+                "copy this key file securely (for example with scp) to the machine of %s, keep it "
+                "private (chmod 600), and run this command there:\n  %s --broker "
+                "tcp://THIS-MACHINE:7117 --keys %s.key%s",
+                name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", name,
+                role == ROLE_WORKER ? "" : " status");
     return 0;
 }
 
@@ -62,8 +62,9 @@ static int keys_list(struct session *s, const char *folder, struct err *err)
         cJSON_Delete(o);
     int rc = 0;
     if (k.broken > 0)
-        rc =
-            err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", folder, k.first_broken);
+        rc = err_set(err, ERR_NOT_AUTHORISED,
+                     "%s/allowed:%d: this line in the list of authorised keys is invalid", folder,
+                     k.first_broken);
     key_folder_fini(&k);
     return rc;
 }
@@ -78,7 +79,7 @@ static int keys_revoke(struct session *s, const char *folder, struct err *err)
         message_put_string(o, "revoked", name);
         session_answer(s, o);
     }
-    session_say(s, "%s is revoked; a running broker applies this within a second", name);
+    session_say(s, "the key %s is revoked; a running broker refuses it within a second", name);
     return 0;
 }
 
@@ -98,13 +99,14 @@ static int keys_rotate(struct session *s, const char *folder, struct err *err)
     puts(public);
     if (first)
         session_say(s,
-                    "this is the broker's next key. The key files in %s already trust it; for "
-                    "every other key file, run:\n"
-                    "  hillsweep keys pin '%s' --keys FILE",
+                    "the key above will become the broker's key at the next rotation. The key "
+                    "files in %s already accept it. To make any other key file accept it, run:\n  "
+                    "hillsweep keys pin '%s' --keys FILE",
                     folder, public);
     else
-        session_say(s, "this is now the broker's key; a running broker switches within a second, "
-                       "and clients and workers that trust it reconnect");
+        session_say(s,
+                    "the key above is now the broker's key. A running broker switches to it within "
+                    "a second; clients and workers reconnect if their key files accept it");
     return 0;
 }
 
@@ -112,7 +114,7 @@ static int keys_pin(struct session *s, const char *file, struct err *err)
 {
     if (key_folder_pin(file, s->args->words[1], err))
         return -1;
-    session_say(s, "the key file %s now also trusts the broker key that you gave", file);
+    session_say(s, "the key file %s now also accepts a broker with the key that you gave", file);
     return 0;
 }
 
@@ -122,9 +124,11 @@ static const struct {
     const char *takes;
     int (*run)(struct session *s, const char *place, struct err *err);
 } ACTIONS[] = {
-    {"new", 3, "a role and a name", keys_new},     {"list", 1, "no argument", keys_list},
-    {"revoke", 2, "a name", keys_revoke},          {"rotate", 1, "no argument", keys_rotate},
-    {"pin", 2, "a broker's public key", keys_pin},
+    {"new", 3, "two arguments: a role and a name", keys_new},
+    {"list", 1, "no arguments", keys_list},
+    {"revoke", 2, "one argument: the name of a key", keys_revoke},
+    {"rotate", 1, "no arguments", keys_rotate},
+    {"pin", 2, "one argument: the broker's public key", keys_pin},
 };
 
 int command_keys(struct session *s, struct err *err)
@@ -134,13 +138,14 @@ int command_keys(struct session *s, struct err *err)
         if (strcmp(word, ACTIONS[i].word) != 0)
             continue;
         if (s->args->word_count != ACTIONS[i].words)
-            return err_set(err, ERR_USAGE, "keys %s takes %s", word, ACTIONS[i].takes);
+            return err_set(err, ERR_USAGE, "the command `hillsweep keys %s` takes %s", word,
+                           ACTIONS[i].takes);
         if (place && *place)
             return ACTIONS[i].run(s, place, err);
-        err_set(err, ERR_USAGE, "keys %s needs --keys", word);
+        err_set(err, ERR_USAGE, "the command `hillsweep keys %s` needs the option --keys", word);
         return err_hint(err, strcmp(word, "pin") == 0 ? "name the key file to change: --keys FILE"
                                                       : "name the broker's key folder: --keys DIR");
     }
-    err_set(err, ERR_USAGE, "unknown action \"%.40s\"", word);
+    err_set(err, ERR_USAGE, "`hillsweep keys` has no action \"%.40s\"", word);
     return err_hint(err, "use new, list, revoke, rotate or pin");
 }

@@ -41,7 +41,7 @@ static int parse_filter(const struct args *args, struct filter *f, struct err *e
     *f = (struct filter){.owner = args_value(args, "owner"), .name = args_value(args, "name")};
     if (f->owner && args_has(args, "mine")) {
         err_set(err, ERR_USAGE, "--mine cannot be combined with --owner");
-        return err_hint(err, "give one of the two");
+        return err_hint(err, "remove one of the two options");
     }
     for (size_t i = 0; i < args->option_count; i++)
         if (strcmp(args->options[i].spec->name, "state") == 0 &&
@@ -162,9 +162,9 @@ int command_list(struct session *s, struct err *err)
     else
         print_list(views, count);
     if (count == 0 && removed > 0)
-        session_say(s, "no job matches the filters; the broker has %zu in all", removed);
+        session_say(s, "no job matches the filters; the broker has %zu in total", removed);
     else if (count == 0)
-        session_say(s, "no jobs; queue one with: hillsweep submit JOB.json");
+        session_say(s, "the broker has no jobs; submit one with: hillsweep submit JOB.json");
     free(views);
     cJSON_Delete(list);
     return 0;

@@ -77,7 +77,7 @@ static int parse_range(struct plot *p, struct err *err)
         !real_parse(text + len + 1, strlen(text + len + 1), &p->wish.high) ||
         !(p->wish.low < p->wish.high)) {
         err_set(err, ERR_USAGE, "--range must be LOW:HIGH with LOW < HIGH, not \"%.60s\"", text);
-        return err_hint(err, "for example --range -2:2");
+        return err_hint(err, "for example, write --range -2:2");
     }
     p->wish.has_range = true;
     return 0;
@@ -386,8 +386,8 @@ static void say_what(const struct plot *p)
         buf_printf(&names, "%s%s", k ? ", " : "", points_name(&p->points, k));
     if (open > 0)
         snprintf(done, sizeof done, "%s of ", count_format(all - open, points));
-    session_say(p->session, "%s: %s of %s, %s%s points", p->file, buf_text(&names), p->source.label,
-                done, count_format(all, points));
+    session_say(p->session, "wrote %s: %s of %s, %s%s points", p->file, buf_text(&names),
+                p->source.label, done, count_format(all, points));
     buf_fini(&names);
     if (p->session->json)
         say_json(p);
@@ -401,7 +401,8 @@ static int find_frontier(struct plot *p, struct err *err)
     bool wanted = args_has(p->session->args, "boundaries");
     if (view_only_axis(&p->view) || p->view.over_time || is_section(p, 0)) {
         if (wanted)
-            session_say(p->session, "--boundaries requires a chart of two parameters");
+            session_say(p->session, "--boundaries has no effect, because it applies only to charts "
+                                    "over two parameters");
         return 0;
     }
     int rc = wanted ? stability_trace(p->source.job, q, a, &p->boundary, &p->boundary_label, err)

@@ -140,14 +140,17 @@ static int will_not_come(const struct export *x, struct err *err)
 {
     const struct job_status *v = &x->source.view;
     if (v->state == JOB_CANCELLED)
-        err_set(err, ERR_CANCELLED, "%s was cancelled when %llu of %zu rows of its grid were done",
-                x->source.label, (unsigned long long)x->source.rows_done, job_rows(x->source.job));
+        err_set(
+            err, ERR_CANCELLED,
+            "%s is incomplete: it was cancelled after %llu of the %zu rows of its grid were solved",
+            x->source.label, (unsigned long long)x->source.rows_done, job_rows(x->source.job));
     else
-        err_set(err, ERR_OTHER, "%s %s: %llu of %zu rows are done%s%s", x->source.label,
-                v->id ? "has failed" : "is unfinished, and no run is solving it",
+        err_set(err, ERR_OTHER, "%s %s; only %llu of the %zu rows of its grid are solved%s%s",
+                x->source.label, v->id ? "has failed" : "is unfinished and not running",
                 (unsigned long long)x->source.rows_done, job_rows(x->source.job),
                 *v->reason ? ": " : "", v->reason);
-    return err_hint(err, "add --partial to export the solved points; the others are nan");
+    return err_hint(err,
+                    "add --partial to export the solved points; the others are written as nan");
 }
 
 static int write_body(struct export *x, struct batch *b, struct err *err)
@@ -161,11 +164,12 @@ static int write_body(struct export *x, struct batch *b, struct err *err)
         if (x->done == all)
             return 0;
         bool late = x->done < durable; /* only status.npy is missing */
-        if (late && x->source.final && ++lates > LATES_MAX)
-            return err_set(
-                err, ERR_STORAGE,
-                "the file status.npy of %s is damaged: it marks solved points as unsolved",
-                x->source.label);
+        if (late && x->source.final && ++lates > LATES_MAX) {
+            err_set(err, ERR_STORAGE,
+                    "the file status.npy of %s is damaged: it marks solved points as unsolved",
+                    x->source.label);
+            return err_hint(err, "repair it with `hillsweep verify`");
+        }
         if (!late && status_ended(&x->source.view))
             return will_not_come(x, err);
         if (!x->on_screen)
@@ -237,7 +241,7 @@ static int carry_on(struct export *x, struct batch *b, struct err *err)
     if (resume_points(&x->save, &x->points, x->format, &b->text, &x->done, err))
         return -1;
     if (x->done > 0)
-        session_say(x->session, "%s: resuming after %" PRIu64 " of %" PRIu64 " points",
+        session_say(x->session, "resuming the export to %s after %" PRIu64 " of %" PRIu64 " points",
                     x->save.path, x->done, job_points(x->source.job));
     return count_failed(x, b, err);
 }
@@ -264,7 +268,8 @@ static int on_wake(void *arg, struct err *err)
     if (signals_interrupt(&x->signals, err))
         return -1;
     x->save.reader_gone = true;
-    return err_set(err, ERR_INTERRUPTED, "the output pipe was closed");
+    return err_set(err, ERR_INTERRUPTED,
+                   "the program that was reading the output has closed the pipe");
 }
 
 static int watch_ends(struct export *x, struct err *err)
@@ -275,7 +280,7 @@ static int watch_ends(struct export *x, struct err *err)
         return -1;
     x->wake_fd = epoll_create1(EPOLL_CLOEXEC);
     if (x->wake_fd < 0 || epoll_ctl(x->wake_fd, EPOLL_CTL_ADD, x->signals.fd, &in))
-        return err_errno(err, ERR_OTHER, "cannot wait for signals");
+        return err_errno(err, ERR_OTHER, "cannot set up the handling of signals such as Ctrl-C");
     struct stat st;
     if (x->save.direct && fstat(x->save.fd, &st) == 0 && S_ISFIFO(st.st_mode))
         epoll_ctl(x->wake_fd, EPOLL_CTL_ADD, x->save.fd, &none); /* EPOLLERR comes unasked */
@@ -305,7 +310,9 @@ static int export(struct export *x, struct err *err)
         rc = output_file_commit(&x->save, err);
     bool quiet = rc && x->save.reader_gone;
     if (rc && x->resumable && (err->code == ERR_INTERRUPTED || err->code == ERR_UNREACHABLE)) {
-        err_hint(err, "repeat the command to resume after %" PRIu64 " of %" PRIu64 " points",
+        err_hint(err,
+                 "repeat the command to resume the export; %" PRIu64 " of %" PRIu64
+                 " points are already written",
                  x->done, job_points(job));
         output_file_keep(&x->save);
     }
@@ -324,7 +331,8 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
     if (points_choose(&x->points, &x->source, x->session->args, all, err))
         return -1;
     if (x->points.count > 1 && x->format == FORMAT_NPY)
-        return err_set(err, ERR_USAGE, "a .npy file holds one output; select it with --field");
+        return err_set(err, ERR_USAGE,
+                       "a .npy file can hold only one output; select one with --field");
     if (x->format == FORMAT_NPY)
         points_choose_as_file(&x->points, x->session->args, to);
     return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);
@@ -346,14 +354,15 @@ static void say_result(const struct export *x, const char *to)
 {
     char points[TEXT_MAX], failed[TEXT_MAX];
     if (x->failed)
-        session_say(x->session, "%s of %s points failed (nan)", count_format(x->failed, failed),
-                    count_format(x->done, points));
+        session_say(x->session, "%s of %s points failed; their values are nan",
+                    count_format(x->failed, failed), count_format(x->done, points));
     if (x->failed && *x->source.view.first_failure)
-        session_say(x->session, "  first failed point: %s", x->source.view.first_failure);
+        session_say(x->session, "  reason for the first failed point: %s",
+                    x->source.view.first_failure);
     if (x->save.direct)
         return;
     bool has_one = x->format == FORMAT_NPY;
-    session_say(x->session, "%s: %s%s%s points of %s", to,
+    session_say(x->session, "wrote %s: %s%s%s points of %s", to,
                 has_one ? points_name(&x->points, 0) : "", has_one ? ", " : "",
                 count_format(x->done, points), x->source.label);
     if (!x->session->json)
@@ -407,8 +416,9 @@ int command_results(struct session *s, struct err *err)
     if (!to)
         to = s->args->word_count > 1 ? s->args->words[1] : "-";
     else if (s->args->word_count > 1)
-        session_say(s, "the argument \"%s\" is ignored: results exports the whole grid to %s",
-                    s->args->words[1], to);
+        session_say(
+            s, "the argument \"%s\" is ignored; `hillsweep results` writes the whole grid to %s",
+            s->args->words[1], to);
     struct connection *connection = NULL;
     struct export *x = mem_alloc(1, sizeof *x);
     int rc = source_open(s, word, &x->source, &connection, err);

@@ -59,7 +59,7 @@ static int check_limit(const char *text, struct err *err)
         return 0;
     err_set(err, ERR_USAGE, "--limit must be a percentage of each core's time, not \"%.20s\"",
             text);
-    return err_hint(err, "use 0.1%% to 100%%, for example --limit 50%%");
+    return err_hint(err, "use a value from 0.1%% to 100%%, for example --limit 50%%");
 }
 
 /* Before anything is made, and also where there is nothing left to do. */
@@ -144,7 +144,8 @@ static int solve_over(struct run *run, struct connection *connection, struct err
     if (run->points_before && !status_ended(&run->view)) {
         snprintf(percent, sizeof percent, "%d%%",
                  (int)(100.0 * (double)run->points_before / (double)run->view.points_total));
-        session_say(run->session, "resuming in %s at %s", run->folder.path, percent);
+        session_say(run->session, "resuming the unfinished job in %s at %s", run->folder.path,
+                    percent);
     }
     struct follow follow = {.connection = connection,
                             .job = run->view.id,
@@ -198,15 +199,15 @@ static void say_files(const struct run *run)
 {
     const struct job *job = run->job.job;
     char solved[TEXT_MAX], took[TEXT_MAX];
-    session_say(run->session, "%s points in %s: %s/%s.npy",
+    session_say(run->session, "solved %s points in %s; the results are in %s/%s.npy",
                 count_format(run->view.points_total - run->points_before, solved),
                 duration_format((double)(clock_now_ms() - run->started_ms) / 1000, took),
                 run->folder.path, job->outputs[0].name);
     const char *here = strchr(run->folder.path, '/') ? "" : "./";
     const char *path = SHELL_WORD(run->folder.path);
-    session_say(run->session, "  a chart: hillsweep plot %s%s -o %s.png", here, path,
+    session_say(run->session, "  to draw a chart: hillsweep plot %s%s -o %s.png", here, path,
                 job->outputs[0].name);
-    session_say(run->session, "  as text: hillsweep results %s%s -o %s.csv", here, path,
+    session_say(run->session, "  to export as text: hillsweep results %s%s -o %s.csv", here, path,
                 job->outputs[0].name);
 }
 
@@ -240,7 +241,7 @@ static void say_reason(const struct run *run)
     if (find_failed(&from, &point) == 0)
         failure_explain(from.job, point, reason, sizeof reason);
     if (*reason)
-        session_say(run->session, "  first failed point: %s", reason);
+        session_say(run->session, "  reason for the first failed point: %s", reason);
     source_close(&from);
 }
 
@@ -249,8 +250,10 @@ static void say_failed(const struct run *run, uint64_t points)
     char count[TEXT_MAX];
     if (points == 0)
         return;
-    session_say(run->session, "%s points failed: they are nan, and have status 2 in %s/status.npy",
-                count_format(points, count), run->folder.path);
+    session_say(
+        run->session,
+        "%s points failed; their values are nan, and they are marked with a 2 in %s/status.npy",
+        count_format(points, count), run->folder.path);
     say_reason(run);
 }
 
@@ -290,8 +293,8 @@ static void say_unknown(const struct run *run)
         uint64_t count = count_unknown(&from, k);
         if (count > 0)
             session_say(run->session,
-                        "%s values of %s have an infinite error and may be wrong in every digit, "
-                        "as in chaos",
+                        "%s values of %s have an infinite error estimate and may be completely "
+                        "wrong; a common cause is chaotic motion",
                         count_format(count, text), job->outputs[k].name);
     }
     source_close(&from);
@@ -310,8 +313,8 @@ static int report_end(const struct run *run, struct err *err)
                 *run->view.reason ? ": " : "", run->view.reason);
         if (!run_folder_is_there(&run->folder))
             return err_hint(err,
-                            "%s has been moved or unmounted: restore it, or name it with -o, and "
-                            "repeat the command to resume",
+                            "the folder %s has been moved or unmounted; restore it, or give its "
+                            "new path with -o, and repeat the command to resume",
                             run->folder.path);
         return err_hint(err,
                         "repeat the command to retry the remaining points; to start from scratch, "
@@ -351,8 +354,8 @@ static int already_done(const struct run *run)
 {
     if (run->session->json)
         print_done(run);
-    session_say(run->session, "%s is already done: %s/%s.npy", run->folder.path, run->folder.path,
-                run->job.job->outputs[0].name);
+    session_say(run->session, "the job in %s is already done; its results are in %s/%s.npy",
+                run->folder.path, run->folder.path, run->job.job->outputs[0].name);
     say_failed(run, run->folder.points_failed);
     return run->folder.points_failed ? ERR_POINTS_FAILED : 0;
 }
@@ -363,9 +366,10 @@ static void say_how_to_carry_on(const struct run *run, struct err *err)
     const char *to = args_value(run->session->args, "output");
     if (err->code != ERR_INTERRUPTED)
         return;
-    err_set(err, ERR_INTERRUPTED, "interrupted at %d%%; the results so far are saved in %s",
+    err_set(err, ERR_INTERRUPTED,
+            "the run was interrupted at %d%%; the results so far are saved in %s",
             total > 0 ? (int)(100.0 * (double)run->view.points_done / total) : 0, run->folder.path);
-    err_hint(err, "to resume: hillsweep run %s%s%s", SHELL_WORD(run->session->args->words[0]),
+    err_hint(err, "to resume, run: hillsweep run %s%s%s", SHELL_WORD(run->session->args->words[0]),
              to ? " -o " : "", to ? SHELL_WORD(to) : "");
 }
 
@@ -398,8 +402,8 @@ static bool may_replace(const struct run *run)
             f->path, duration_format(f->seconds, took));
         return true;
     }
-    return terminal_confirm("%s holds the results of another job%s%s. Replace them?", f->path,
-                            f->seconds < 0 ? "" : ", which took ",
+    return terminal_confirm("the folder %s holds the results of another job%s%s. Replace them?",
+                            f->path, f->seconds < 0 ? "" : ", which took ",
                             f->seconds < 0 ? "" : duration_format(f->seconds, took));
 }
 
@@ -422,11 +426,10 @@ static void abandon_job(struct run *run, int rc, struct err *err)
     if (restores)
         session_say(run->session, "the previous results in %s were kept", run->folder.path);
     if (rc < 0 && err->code == ERR_INTERRUPTED)
-        err_set(err, ERR_INTERRUPTED, "interrupted before the first point was solved");
+        err_set(err, ERR_INTERRUPTED, "the run was interrupted before the first point was solved");
     else if (rc < 0 && run->view.state == JOB_FAILED)
-        err_hint(
-            err,
-            "change the job and run it again; hillsweep check validates a job without solving it");
+        err_hint(err, "change the job and run it again; `hillsweep check` validates a job without "
+                      "solving it");
 }
 
 static int run_in_folder(struct run *run, const char *path, struct err *err)
@@ -444,7 +447,8 @@ static int run_in_folder(struct run *run, const char *path, struct err *err)
     }
     abandon_job(run, rc, err);
     if (run->folder.renamed.len > 0)
-        session_say(run->session, "files in %s that you may have changed were kept as %s",
+        session_say(run->session,
+                    "some files in %s may contain your own changes, so they were kept as %s",
                     run->folder.path, buf_text(&run->folder.renamed));
     run_folder_close(&run->folder);
     buf_fini(&run->status);

@@ -56,7 +56,7 @@ static void print_status(const struct job_status *view)
     if (*view->reason)
         wrap_line(stdout, buf_text(&line), 2);
     buf_clear(&line);
-    buf_printf(&line, "  first failed point: %s", view->first_failure);
+    buf_printf(&line, "  reason for the first failed point: %s", view->first_failure);
     if (*view->first_failure)
         wrap_line(stdout, buf_text(&line), 4);
     print_origin(view);
@@ -108,15 +108,15 @@ static int print_metrics(struct session *s, struct err *err)
 /* What one would type next. */
 static void say_next(const struct session *s, const struct job_status *view)
 {
-    if (view->state == JOB_DONE)
-        session_say(s, "next: hillsweep plot %u -o chart.png, or hillsweep results %u -o FILE.npy",
-                    view->id, view->id);
-    else if (view->state == JOB_PAUSED)
-        session_say(s, "next: hillsweep resume %u", view->id);
+    if (view->state == JOB_DONE) {
+        session_say(s, "to draw the results: hillsweep plot %u -o chart.png", view->id);
+        session_say(s, "to export them: hillsweep results %u -o FILE.npy", view->id);
+    } else if (view->state == JOB_PAUSED)
+        session_say(s, "to continue the job: hillsweep resume %u", view->id);
     else if (!status_ended(view) && (view->workers == 0 || *view->reason))
-        session_say(s, "next: hillsweep why %u", view->id);
+        session_say(s, "to see why the job is waiting: hillsweep why %u", view->id);
     else if (!status_ended(view))
-        session_say(s, "next: hillsweep watch %u", view->id);
+        session_say(s, "to follow the job's progress: hillsweep watch %u", view->id);
 }
 
 int command_status(struct session *s, struct err *err)
@@ -127,7 +127,8 @@ int command_status(struct session *s, struct err *err)
     if (args_has(s->args, "metrics"))
         return print_metrics(s, err);
     if (args_has(s->args, "output"))
-        return err_set(err, ERR_USAGE, "status -o requires --metrics");
+        return err_set(err, ERR_USAGE,
+                       "`hillsweep status` accepts -o only together with --metrics");
     if (session_link(s, &connection, err))
         return -1;
     const char *word = s->args->word_count ? s->args->words[0] : "last";

@@ -15,7 +15,7 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
     struct buf json = {0};
     long priority = 0;
     const char *text = args_value(s->args, "priority");
-    if (text && integer_parse(text, -1000, 1000, "a priority", &priority, err))
+    if (text && integer_parse(text, -1000, 1000, "the priority", &priority, err))
         return -1;
     int rc = submission_send(connection, job->job, random_u64() | 1, (int)priority, &view.id, &json,
                              err);
@@ -33,8 +33,8 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
         session_print_json(&json);
     } else if (rc == 0) {
         printf("%u\n", view.id);
-        session_say(s, "%s is queued; to follow it: hillsweep watch %u", STATUS_LABEL(&view),
-                    view.id);
+        session_say(s, "%s is queued; to follow its progress, run: hillsweep watch %u",
+                    STATUS_LABEL(&view), view.id);
     }
     buf_fini(&json);
     return rc;

@@ -40,7 +40,8 @@ static void draw_screen(struct top *top)
     layout_print(&top->overview, (size_t)terminal->width, (size_t)terminal->height - 1, out);
     if (top->silent_s > 0)
         snprintf(footer, sizeof footer,
-                 "the broker has not answered for %" PRId64 " s; this is its last known state",
+                 "the broker has not answered for %" PRId64
+                 " s; the screen shows its last known state",
                  top->silent_s);
     if (fclose(out) == 0)
         screen_draw(&top->screen, text,
@@ -132,7 +133,7 @@ static int show_live(struct top *top, struct err *err)
     static const int SIGNALS[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGWINCH, 0};
     top->events_fd = epoll_create1(EPOLL_CLOEXEC);
     if (top->events_fd < 0)
-        return err_errno(err, ERR_OTHER, "cannot watch the keyboard");
+        return err_errno(err, ERR_OTHER, "cannot read from the keyboard");
     if (signals_open(&top->signals, SIGNALS, err) == 0) {
         watch_input(top, EPOLL_CTL_ADD, top->signals.fd);
         connection_watch(top->connection, top->events_fd, on_event, top);

@@ -93,9 +93,10 @@ static void print_usage(const cJSON *usage)
     double total_bytes = message_get_number(usage, "total_bytes", -1);
     double free_bytes = message_get_number(usage, "disk_free_bytes", -1);
     if (total_bytes >= 0)
-        printf("%s in all, with the broker's database\n", bytes_format(total_bytes, size));
+        printf("%s is used in total, including the broker's database\n",
+               bytes_format(total_bytes, size));
     if (free_bytes >= 0)
-        printf("%s free on the broker's disk\n", bytes_format(free_bytes, size));
+        printf("%s is free on the broker's disk\n", bytes_format(free_bytes, size));
 }
 
 int command_usage(struct session *s, struct err *err)

@@ -118,10 +118,11 @@ static int timed_out(const struct verification *v, struct err *err)
 {
     const struct report *r = &v->report;
     err_set(err, ERR_TIMED_OUT,
-            "%s: %" PRId64 " of %" PRId64 " tiles checked, %" PRId64 " of %" PRId64
-            " damaged ones recomputed",
+            "the time limit expired while verifying %s: %" PRId64 " of %" PRId64
+            " tiles (blocks of the grid) are checked, and %" PRId64 " of the %" PRId64
+            " damaged tiles are recomputed",
             v->label, r->checked, r->total, r->repaired, r->damaged);
-    return err_hint(err, "the check continues; repeat the command to follow it");
+    return err_hint(err, "the broker continues the check; repeat the command to follow it");
 }
 
 static void say_damage(struct verification *v)
@@ -130,8 +131,8 @@ static void say_damage(struct verification *v)
     if (v->said || strcmp(r->state, "repairing") != 0)
         return;
     v->said = true;
-    session_say(v->session, "%s: %" PRId64 " tile%s damaged and %s being recomputed", v->label,
-                r->damaged, r->damaged == 1 ? " is" : "s are", r->damaged == 1 ? "is" : "are");
+    session_say(v->session, "%s: recomputing %" PRId64 " damaged block%s of the grid", v->label,
+                r->damaged, r->damaged == 1 ? "" : "s");
 }
 
 /* Asks under one key until the broker says that it is over. */
@@ -180,17 +181,18 @@ static void print_report(struct verification *v)
     printf("%s: %s tile%s checked", v->label, count_format((uint64_t)checked, tiles),
            checked == 1 ? "" : "s");
     if (r->damaged == 0 && r->mended.len == 0)
-        printf(", every byte is as it was stored");
+        printf(", and all are intact");
     if (r->damaged > 0)
-        printf("; %s: %s", r->repaired == r->damaged ? "damaged and recomputed" : "damaged",
-               buf_text(&r->tiles));
+        printf("; %s: tile%s %s", r->repaired == r->damaged ? "damaged and recomputed" : "damaged",
+               r->damaged == 1 ? "" : "s", buf_text(&r->tiles));
     if (r->mended.len > 0)
         printf("; repaired: %s", buf_text(&r->mended));
     if (v->open > 0)
-        printf("; not done yet: %s", count_format((uint64_t)v->open, tiles));
+        printf("; not solved yet: %s", count_format((uint64_t)v->open, tiles));
     printf("\n");
     if (r->kept.len > 0)
-        printf("files that you may have changed were kept as %s\n", buf_text(&r->kept));
+        printf("some files may contain your own changes, so they were kept as %s\n",
+               buf_text(&r->kept));
 }
 
 static int conclude(struct verification *v, struct err *err)
@@ -209,15 +211,16 @@ static int conclude(struct verification *v, struct err *err)
                 "%s was cancelled or has failed, so %" PRId64
                 " damaged tiles (blocks of the grid) cannot be recomputed",
                 v->label, r->damaged - r->repaired);
-        return err_hint(err, "their points have status 0 (not done) in status.npy");
+        return err_hint(err, "the points in those tiles are marked as unsolved (0) in status.npy");
     }
     if (r->differ > 0) {
-        err_set(err, ERR_OTHER, "%s: %" PRId64 " recomputed tiles differ from the original results",
+        err_set(err, ERR_OTHER,
+                "in %s, the recomputed results of %" PRId64
+                " tiles (blocks of the grid) differ from the original results",
                 v->label, r->differ);
-        return err_hint(
-            err,
-            "another version of hillsweep or a faulty machine computed one of the two results; "
-            "`hillsweep workers` lists the workers");
+        return err_hint(err,
+                        "either the old or the new results came from a faulty machine or from "
+                        "another version of hillsweep; `hillsweep workers` lists the machines");
     }
     return 0;
 }

@@ -19,28 +19,29 @@ static void say_end(const struct session *s, const struct job_status *view)
 {
     char total[TEXT_MAX], failed[TEXT_MAX];
     if (view->state == JOB_DONE && view->points_failed == 0)
-        session_say(s, "%s is done: %s points; hillsweep results %u -o FILE.npy",
+        session_say(s, "%s is done (%s points); export with: hillsweep results %u -o FILE.npy",
                     STATUS_LABEL(view), count_format(view->points_total, total), view->id);
     else if (view->state == JOB_DONE)
-        session_say(s, "%s is done: %s points, %s of them failed (nan)", STATUS_LABEL(view),
-                    count_format(view->points_total, total),
+        session_say(s, "%s is done, but of its %s points, %s failed; their values are nan",
+                    STATUS_LABEL(view), count_format(view->points_total, total),
                     count_format(view->points_failed, failed));
     else
         session_say(s, "%s has %s%s%s", STATUS_LABEL(view),
                     view->state == JOB_CANCELLED ? "been cancelled" : "failed",
                     *view->reason ? ": " : "", view->reason);
     if (view->state == JOB_DONE && *view->first_failure)
-        session_say(s, "  first failed point: %s", view->first_failure);
+        session_say(s, "  reason for the first failed point: %s", view->first_failure);
 }
 
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)
 {
     if (err->code == ERR_INTERRUPTED) {
-        err_set(err, ERR_INTERRUPTED, "detached; job %u continues", view->id);
-        err_hint(err, "to follow it again: hillsweep %s %u", verb, view->id);
+        err_set(err, ERR_INTERRUPTED, "stopped waiting for job %u, which continues to run",
+                view->id);
+        err_hint(err, "to follow it again, run: hillsweep %s %u", verb, view->id);
     }
     if (err->code == ERR_TIMED_OUT)
-        err_hint(err, "%.0f%% done; the job continues",
+        err_hint(err, "the job is %.0f%% done and continues to run",
                  view->points_total ? 100.0 * (double)view->points_done / (double)view->points_total
                                     : 0);
 }

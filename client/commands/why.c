@@ -77,12 +77,12 @@ static void judge_ended(const struct facts *f)
 {
     const struct job_status *v = &f->why->view;
     if (v->state == JOB_DONE)
-        advise(find(f, "done", "it is done"), "hillsweep results %u -o FILE.npy", v->id);
+        advise(find(f, "done", "the job is done"), "hillsweep results %u -o FILE.npy", v->id);
     else if (v->state == JOB_CANCELLED)
-        advise(find(f, "cancelled", "it was cancelled; its results so far are kept"),
+        advise(find(f, "cancelled", "the job was cancelled; the results computed so far are kept"),
                "hillsweep resume %u", v->id);
     else
-        find(f, "failed", "it has failed: %s",
+        find(f, "failed", "the job has failed: %s",
              *v->reason ? v->reason : "the broker gave no reason");
 }
 
@@ -90,7 +90,7 @@ static void judge_storage(const struct facts *f)
 {
     const char *reason = message_get_string(f->all, "storage", "");
     if (*reason)
-        advise(find(f, "storage", "results cannot be written: %s", reason),
+        advise(find(f, "storage", "the broker cannot write the results: %s", reason),
                "free space on the broker's disk; the job then resumes within seconds");
 }
 
@@ -101,11 +101,11 @@ static void judge_resting(const struct facts *f)
     long long paused = worker_fact(f, "paused"), resting = worker_fact(f, "resting") - paused;
     const char *reason = message_get_string(f->workers, "rest_reason", "");
     if (paused > 0)
-        advise(find(f, "resting", "%s %s paused by an admin", workers(paused, text),
+        advise(find(f, "resting", "%s %s paused by an administrator", workers(paused, text),
                     paused == 1 ? "is" : "are"),
                "hillsweep workers resume all");
     if (resting > 0)
-        advise(find(f, "resting", "%s accept%s no work%s%s", workers(resting, text),
+        advise(find(f, "resting", "%s currently accept%s no work%s%s", workers(resting, text),
                     resting == 1 ? "s" : "", *reason ? ": " : "", reason),
                "hillsweep workers");
 }
@@ -120,17 +120,18 @@ static void judge_workers(const struct facts *f)
         advise(find(f, "no_workers", "no worker is connected"), "hillsweep-worker --broker %s",
                f->endpoint);
     if (banned > 0)
-        advise(find(f, "banned", "%s no longer receive%s work of this job: %s",
+        advise(find(f, "banned", "%s no longer receive%s work from this job: %s",
                     workers(banned, text), banned == 1 ? "s" : "",
                     message_get_string(f->workers, "ban_reason", "")),
                "hillsweep workers");
     if (silent > 0)
-        find(f, "silent", "no answer from %s; the affected tiles are queued again within 4 s",
+        find(f, "silent", "%s stopped answering; the unfinished work is reassigned within 4 s",
              workers(silent, text));
     judge_resting(f);
     if (sharing > 0)
-        find(f, "others", "%s compete%s with other programs: %s", workers(sharing, text),
-             sharing == 1 ? "s" : "", message_get_string(f->workers, "sharing_reason", ""));
+        find(f, "others", "%s share%s the processor with other programs: %s",
+             workers(sharing, text), sharing == 1 ? "s" : "",
+             message_get_string(f->workers, "sharing_reason", ""));
 }
 
 /* Processor time is divided between owners first, then between an owner's jobs. */
@@ -145,9 +146,10 @@ static void judge_share(const struct facts *f, long long beside)
                  own > 0 ? " and " : "");
     if (own > 0)
         snprintf(with_jobs, sizeof with_jobs, "%lld other job%s%s", own, plural(own),
-                 owners > 0 ? " of its owner" : "");
+                 owners > 0 ? " of the same owner" : "");
     advise(find(f, "shared",
-                "it gets 1/%lld of the workers' time at its priority, which it shares with %s%s",
+                "the job gets only 1/%lld of the workers' time, because it shares the workers with "
+                "%s%s at the same priority",
                 (owners + 1) * (own + 1), with_owners, with_jobs),
            "hillsweep priority %u %d", v->id, v->priority + 1);
 }
@@ -162,18 +164,20 @@ static void judge_others(const struct facts *f)
     if (worker_fact(f, "connected") == 0)
         return;
     if (before > 0)
-        advise(find(f, "priority",
-                    "job %lld%s goes first: its priority is %lld, and this job's is %d",
-                    (long long)message_get_integer(f->all, "job_before", 0),
-                    before > 1 ? ", among others," : "", above, v->priority),
-               "hillsweep priority %u %lld", v->id, above < 1000 ? above + 1 : 1000);
+        advise(
+            find(
+                f, "priority",
+                "job %lld%s runs first, because its priority (%lld) is higher than this job's (%d)",
+                (long long)message_get_integer(f->all, "job_before", 0),
+                before > 1 ? ", among others," : "", above, v->priority),
+            "hillsweep priority %u %lld", v->id, above < 1000 ? above + 1 : 1000);
     if (beside > 0)
         judge_share(f, beside);
     long long here = worker_fact(f, "here"), queued = worker_fact(f, "queued");
     long long busy = queued + (tile_fact(f, "open") > 0 ? worker_fact(f, "elsewhere") : 0);
     char text[TEXT_MAX];
     if (before == 0 && beside == 0 && here == queued && busy > 0)
-        find(f, "busy", "%s %s finishing tiles of other jobs first", workers(busy, text),
+        find(f, "busy", "%s %s still busy with other jobs", workers(busy, text),
              busy == 1 ? "is" : "are");
 }
 
@@ -183,8 +187,8 @@ static void judge_restart(const struct facts *f)
     long long held = tile_fact(f, "held");
     if (held > 0)
         find(f, "restart",
-             "the broker was restarted, and holds back %lld tile%s for up to %s so that their "
-             "workers can reconnect",
+             "the broker was restarted; it keeps %lld block%s of the grid reserved for up to %s, "
+             "so that the workers that were solving them can reconnect",
              held, plural(held), duration_format(message_get_number(f->all, "hold_s", 0), text));
 }
 
@@ -196,18 +200,23 @@ static void judge_end(const struct facts *f)
     long long leased = tile_fact(f, "leased"), cut = tile_fact(f, "cut");
     if (cut > 0)
         find(f, "killers",
-             "%lld tile%s crashed workers; the broker is splitting %s to isolate the faulty points",
+             "workers crashed while solving %lld block%s of the grid; the broker is splitting %s "
+             "to find the faulty points",
              cut, plural(cut), cut == 1 ? "it" : "them");
     if (tile_fact(f, "open") == 0 && leased > 0 && worker_fact(f, "here") > 0 &&
         worker_fact(f, "queued") == worker_fact(f, "here"))
         find(f, "stragglers",
-             "all work is assigned, but waits until tiles of other jobs have ended");
+             "all remaining points are assigned to workers, but those workers must first finish "
+             "work for other jobs");
     else if (tile_fact(f, "open") == 0 && leased > 0)
-        find(f, "stragglers", "all work is assigned: the last %lld tile%s %s being solved%s",
-             leased, plural(leased), leased == 1 ? "is" : "are",
-             oldest > LATE_S ? ", also by idle workers" : "");
+        find(f, "stragglers",
+             "the job is almost done: its last %lld block%s of the grid %s being solved%s", leased,
+             plural(leased), leased == 1 ? "is" : "are",
+             oldest > LATE_S ? ", and idle workers are duplicating the slowest" : "");
     if (oldest > LATE_S)
-        find(f, "straggler", "the oldest unfinished tile was assigned %s ago",
+        find(f, "straggler",
+             "the slowest block of the grid was assigned to a worker %s ago, and is still "
+             "unfinished",
              duration_format(oldest, text));
 }
 
@@ -226,25 +235,26 @@ static void judge_pace(const struct facts *f)
     if (worker_fact(f, "without_window") > 0 ||
         message_get_number(f->all, "sink_share", 0) > FULL_SHARE)
         find(f, "disk",
-             "limited by the disk: the broker writes results more slowly than %s solve%s; more "
-             "workers would not help",
+             "the disk is the bottleneck: the broker writes results more slowly than %s compute%s "
+             "them; more workers would not help",
              workers(here, text), here == 1 ? "s" : "");
     else if (share >= BUSY_SHARE)
         advise(find(f, "solver",
-                    "limited by the solver: %lld thread%s of %s %s solving %.0f%% of the time; "
-                    "more workers "
-                    "make it faster",
+                    "computing is the bottleneck: %lld thread%s on %s %s busy %.0f%% of the time; "
+                    "more workers would make the job faster",
                     threads, plural(threads), workers(here, text), threads == 1 ? "is" : "are",
                     100 * share),
                "hillsweep-worker --broker %s", f->endpoint);
     else if (worker_fact(f, "sharing") == 0 && waiting > ON_THEIR_WAY_S * v->rate)
         find(f, "wire",
-             "limited by the network: %s solved points are in transit, which takes %s at this rate",
+             "the network is the bottleneck: %s solved points are waiting to be transferred to the "
+             "broker, which will take %s at the current rate",
              count_format((uint64_t)waiting, text), duration_format(waiting / v->rate, more));
     else
         advise(find(f, "processors",
-                    "limited by the machines: %lld solver thread%s of %s ran for %.0f%% of %s "
-                    "time; the rest went to other programs, to --limit, or to waiting for work",
+                    "the workers are not running at full speed: %lld solver thread%s on %s "
+                    "computed for only %.0f%% of %s time, because of other programs, the option "
+                    "--limit, or waiting for work",
                     threads, plural(threads), workers(here, text), 100 * share,
                     threads == 1 ? "its" : "their"),
                "hillsweep workers");
@@ -254,7 +264,7 @@ static void judge_live(const struct facts *f)
 {
     const struct job_status *v = &f->why->view;
     if (v->state == JOB_PAUSED)
-        advise(find(f, "paused", "it is paused by the user"), "hillsweep resume %u", v->id);
+        advise(find(f, "paused", "the job was paused by a user"), "hillsweep resume %u", v->id);
     judge_storage(f);
     judge_workers(f);
     if (v->state != JOB_PAUSED) {
@@ -268,9 +278,9 @@ static void judge_live(const struct facts *f)
     if (tile_fact(f, "open") == 0 && tile_fact(f, "arrived") > 0)
         find(f, "writing", "all points are solved; the last results are being written");
     else if (worker_fact(f, "here") > 0)
-        find(f, "beginning", "its first tiles are being solved");
+        find(f, "beginning", "the workers have just started on the job");
     else
-        find(f, "beginning", "it is about to start");
+        find(f, "beginning", "the job is about to start");
 }
 
 int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct err *err)
@@ -280,13 +290,14 @@ int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct 
                       out};
     out->count = 0;
     if (!status || status_read(status, &out->view, err))
-        return err_set(err, ERR_OTHER, "the broker's answer lacks the status of the job");
+        return err_set(err, ERR_OTHER,
+                       "the broker's answer does not contain the status of the job");
     if (status_ended(&out->view))
         judge_ended(&f);
     else
         judge_live(&f);
     if (*out->view.first_failure)
-        find(&f, "failed_points", "its first failed point: %s", out->view.first_failure);
+        find(&f, "failed_points", "reason for the first failed point: %s", out->view.first_failure);
     return 0;
 }
 

@@ -32,7 +32,7 @@ static void add_row(struct table *table, const cJSON *w)
     host_format(w, host);
     buf_str(&why, message_get_string(w, "reason", ""));
     if (strcmp(state, "lost") == 0)
-        buf_printf(&why, ", heard %s ago",
+        buf_printf(&why, ", last contact %s ago",
                    duration_format(message_get_number(w, "heard_s", 0), ago));
     const char *const cells[] = {number,        host,
                                  state,         job,
@@ -47,8 +47,9 @@ static void say_none(const struct session *s, bool some_lost)
 {
     char options[SESSION_OPTIONS_MAX];
     if (session_worker_options(s, options, NULL) == 0)
-        session_say(s, "%s; start one with: hillsweep-worker --broker %s",
-                    some_lost ? "all workers have disconnected" : "no workers", options);
+        session_say(s, "%s; start a worker with: hillsweep-worker --broker %s",
+                    some_lost ? "all workers have disconnected" : "no worker is connected",
+                    options);
 }
 
 static void print_workers(struct session *s, const cJSON *root)
@@ -73,9 +74,9 @@ static const struct wish {
     const char *word, *op, *done; /* done: what is said of the workers that it reached */
     size_t words;
 } WISHES[] = {
-    {"pause", "worker_pause", "is paused until hillsweep workers resume", 2},
+    {"pause", "worker_pause", "is paused; to continue, use `hillsweep workers resume`", 2},
     {"resume", "worker_resume", "resumes", 2},
-    {"limit", "worker_limit", "is limited", 3},
+    {"limit", "worker_limit", "now has a processor limit", 3},
 };
 
 static const struct wish *find_wish(const struct args *args, struct err *err)
@@ -86,14 +87,15 @@ static const struct wish *find_wish(const struct args *args, struct err *err)
             continue;
         if (args->word_count == wish->words)
             return wish;
-        err_set(err, ERR_USAGE, "workers %s takes %s", wish->word,
-                wish->words == 3 ? "a worker and a percentage" : "one worker");
-        err_hint(err, "for example hillsweep workers %s 3%s", wish->word,
+        err_set(err, ERR_USAGE, "the command `hillsweep workers %s` takes %s", wish->word,
+                wish->words == 3 ? "two arguments: a worker and a percentage"
+                                 : "one argument: a worker");
+        err_hint(err, "for example, for worker number 3: hillsweep workers %s 3%s", wish->word,
                  wish->words == 3 ? " 20%" : "");
         return NULL;
     }
-    err_set(err, ERR_USAGE, "unknown action \"%.40s\"", args->words[0]);
-    err_hint(err, "use pause, resume or limit, or no action to list the workers");
+    err_set(err, ERR_USAGE, "`hillsweep workers` has no action \"%.40s\"", args->words[0]);
+    err_hint(err, "use pause, resume or limit; to list the workers, give no action");
     return NULL;
 }
 
@@ -105,7 +107,7 @@ static int add_percent(const char *text, cJSON *request, struct err *err)
     if (len > 0 && text[len - 1] == '%')
         len--;
     snprintf(digits, sizeof digits, "%.*s", (int)(len < 7 ? len : 7), text);
-    if (integer_parse(digits, 1, 100, "the worker's limit in percent", &percent, err))
+    if (integer_parse(digits, 1, 100, "the worker's processor limit (in percent)", &percent, err))
         return -1;
     message_put_integer(request, "percent", percent);
     return 0;

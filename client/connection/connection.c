@@ -34,7 +34,8 @@ int connection_open(const char *endpoint, const char *from, const struct key *ke
         return -1;
     void *context = zmq_ctx_new();
     if (!context)
-        return err_set(err, ERR_OTHER, "cannot start ZeroMQ: %s", zmq_strerror(zmq_errno()));
+        return err_set(err, ERR_OTHER, "cannot start the network library ZeroMQ: %s",
+                       zmq_strerror(zmq_errno()));
     struct connector *connector;
     if (connector_open(context, endpoint, key, &connector, err)) {
         zmq_ctx_term(context);
@@ -141,13 +142,13 @@ int connection_unreachable(const struct connection *connection, struct err *err)
         connector_explain(connection->connector, view, err);
         return err_prefix(err, "%s", connection->from);
     }
-    err_set(err, ERR_UNREACHABLE, "no broker answers at %s (from %s)", connection->endpoint,
-            connection->from);
+    err_set(err, ERR_UNREACHABLE, "no broker answers at %s (this address comes from %s)",
+            connection->endpoint, connection->from);
     if (connection->met)
         return err_hint(err, "the broker was reachable earlier; check its log, then try again");
     return err_hint(err,
-                    "start one with: hillsweep-broker --listen %s; or solve locally with: "
-                    "hillsweep run JOB.json",
+                    "start a broker with `hillsweep-broker --listen %s`, or solve the job without "
+                    "one: hillsweep run JOB.json",
                     connection->endpoint);
 }
 
@@ -203,7 +204,7 @@ static int wait_for(struct connection *connection, short events, int64_t until, 
         int n = zmq_poll(items, connection->watch_fd >= 0 ? 2 : 1,
                          left < 0 ? 0 : (long)(left < slice ? left : slice));
         if (n < 0 && zmq_errno() != EINTR)
-            return err_set(err, ERR_OTHER, "cannot wait for the broker: %s",
+            return err_set(err, ERR_OTHER, "an error occurred while waiting for the broker: %s",
                            zmq_strerror(zmq_errno()));
         if (n > 0 && items[1].revents && connection->wake(connection->wake_arg, err))
             return -1;
@@ -225,7 +226,7 @@ int connection_transmit(struct connection *connection, const struct wire_msg *ms
     while (zmq_send(connection->socket, connection->frame.data, connection->frame.len,
                     ZMQ_DONTWAIT) < 0) {
         if (zmq_errno() != EAGAIN && zmq_errno() != EINTR)
-            return err_set(err, ERR_OTHER, "cannot send to the broker: %s",
+            return err_set(err, ERR_OTHER, "cannot send a message to the broker: %s",
                            zmq_strerror(zmq_errno()));
         int ready = wait_for(connection, ZMQ_POLLOUT, deadline, err);
         if (ready < 0)

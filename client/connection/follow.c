@@ -55,8 +55,8 @@ static int follow(const struct follow *f, struct job_status *view, struct buf *j
             return -1;
         now = clock_now_ms();
         if (!status_ended(view) && now >= f->until_ms)
-            return err_set(err, ERR_TIMED_OUT, "job %u is still %s", f->job,
-                           job_state_name(view->state));
+            return err_set(err, ERR_TIMED_OUT, "the time limit expired while job %u was still %s",
+                           f->job, job_state_name(view->state));
         int64_t until = now + f->again_ms;
         if (listen_until(f, until < f->until_ms ? until : f->until_ms, view, json, err))
             return -1;
@@ -94,8 +94,10 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
     int rc = follow(f, view, json, err);
     connection_on_silence(f->connection, NULL, NULL);
     if (rc && err->code == ERR_UNREACHABLE && clock_now_ms() >= f->until_ms)
-        return err_set(err, ERR_TIMED_OUT, "job %u was %s when the broker last answered", f->job,
-                       job_state_name(view->state));
+        return err_set(err, ERR_TIMED_OUT,
+                       "the time limit expired while the broker was unreachable; at the last "
+                       "contact, job %u was %s",
+                       f->job, job_state_name(view->state));
     return rc;
 }
 

@@ -139,7 +139,7 @@ void progress_silence(void *progress, int64_t ms)
         if (is_away)
             fputs("the broker does not answer; waiting until it is back\n", p->out);
         else
-            fprintf(p->out, "the broker answers again, after %s\n",
+            fprintf(p->out, "the broker is reachable again after %s\n",
                     duration_format((double)p->silent_ms / 1000, took));
         fflush(p->out);
     }

@@ -22,7 +22,8 @@ int shared_json_read_job(const struct buf *json, uint32_t *id, enum job_state *s
     *state = job_state_parse(json_get_string(root, "state", ""));
     json_destroy(root);
     if (number < 1 || number > UINT32_MAX || *state == JOB_UNKNOWN)
-        return err_set(err, ERR_OTHER, "the broker's answer lacks the status of the job");
+        return err_set(err, ERR_OTHER,
+                       "the broker's answer does not contain the status of the job");
     return 0;
 }
 

@@ -52,7 +52,8 @@ int status_read(const cJSON *status, struct job_status *out, struct err *err)
 {
     read_view(status, out);
     if (out->id == 0 || out->state == JOB_UNKNOWN)
-        return err_set(err, ERR_OTHER, "the broker's answer lacks the status of the job");
+        return err_set(err, ERR_OTHER,
+                       "the broker's answer does not contain the status of the job");
     return 0;
 }
 

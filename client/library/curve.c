@@ -7,20 +7,22 @@
 static int check_times(const double *t, size_t count, double first, struct err *err)
 {
     if (count == 0)
-        return err_set(err, ERR_USAGE, "a curve needs at least one time");
+        return err_set(err, ERR_USAGE,
+                       "the list of times for the curve is empty; give at least one time");
     for (size_t i = 0; i < count; i++) {
         if (!isfinite(t[i]))
-            return err_set(err, ERR_USAGE, "element %zu of the times is not a finite number", i);
+            return err_set(err, ERR_USAGE, "the time with index %zu is not a finite number", i);
         if (i > 0 && !(t[i] > t[i - 1]))
-            return err_set(
-                err, ERR_USAGE,
-                "the times must increase, but element %zu is %g and the previous one is %g", i,
-                t[i], t[i - 1]);
+            return err_set(err, ERR_USAGE,
+                           "the times must increase, but the time with index %zu is %g and the "
+                           "previous one is %g",
+                           i, t[i], t[i - 1]);
     }
     if (t[0] >= first)
         return 0;
-    err_set(err, ERR_USAGE, "the time %g is before the solution starts, at %g", t[0], first);
-    return err_hint(err, "start z.t earlier");
+    err_set(err, ERR_USAGE, "the requested time %g is earlier than the initial time %g", t[0],
+            first);
+    return err_hint(err, "request later times, or make the job's times (z.t) start earlier");
 }
 
 /* Returns an executor if the point's coordinates are valid. */
@@ -76,8 +78,10 @@ static int check_variables(const struct job *job, const struct trajectory_reques
                            struct err *err)
 {
     if (!job_has_equations(job)) {
-        err_set(err, ERR_USAGE, "hillsweep_trajectory requires a job with \"equations\"");
-        return err_hint(err, "call hillsweep_curve");
+        err_set(
+            err, ERR_USAGE,
+            "the function hillsweep_trajectory works only for jobs that use the key \"equations\"");
+        return err_hint(err, "call hillsweep_curve instead");
     }
     for (size_t k = 0; k < request->variable_count; k++)
         if (request->variable[k] >= job->model->state_count)

@@ -8,7 +8,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-enum { BANDS_EACH = 2 }; /* of a thread, at least, so that none waits long for the last one */
+enum { BANDS_EACH = 2 };   /* of a thread, at least, so that none waits long for the last one */
 enum { BANDS_ENOUGH = 8 }; /* of a thread, to balance the load */
 
 struct solve {
@@ -130,7 +130,9 @@ int hillsweep_solve_rows(const struct hillsweep_plan *plan, size_t from, size_t 
     tally_init(&s.tally, (to - from) * job_columns(plan->job), progress, arg);
     if (from < to && to <= job_rows(plan->job))
         return run_solve(&s, 1, error);
-    err_set(&err, ERR_USAGE, "invalid range of rows from %zu to %zu; the job has %zu rows", from,
-            to, job_rows(plan->job));
+    err_set(
+        &err, ERR_USAGE,
+        "the range of grid rows from %zu to %zu is empty or out of bounds; the grid has %zu rows",
+        from, to, job_rows(plan->job));
     return result_give(-1, &err, error);
 }

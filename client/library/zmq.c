@@ -46,9 +46,11 @@ int zmq_load(const char *path, struct err *err)
                 dlerror());
         return err_hint(err, "install " SYSTEM_ZMQ_LIBRARY " (on Debian: apt install libzmq5)");
     }
-    if (!find_functions(library, &found))
-        return err_set(err, ERR_OTHER,
-                       "the installed ZeroMQ library is too old, or lacks CURVE encryption");
+    if (!find_functions(library, &found)) {
+        err_set(err, ERR_OTHER,
+                "the installed ZeroMQ library is too old, or lacks CURVE encryption");
+        return err_hint(err, "install ZeroMQ 4.3.3 or later, built with CURVE");
+    }
     struct zmq_functions *kept = malloc(sizeof *kept);
     if (!kept)
         return arena_no_memory(err);

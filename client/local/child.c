@@ -135,7 +135,8 @@ int child_start(struct child *child, const char *const *argv, const struct child
     if (find_program(argv[0], path, sizeof path, err))
         return -1;
     if (pipe2(ends, O_CLOEXEC))
-        return err_errno(err, ERR_OTHER, "cannot make a pipe");
+        return err_errno(err, ERR_OTHER,
+                         "cannot create a pipe to communicate with a helper program");
     fcntl(ends[0], F_SETFL, O_NONBLOCK);
     signal(SIGCHLD, SIG_DFL); /* ignored, it would take their ends away before we ask */
     child->started_ms = clock_now_ms();
@@ -147,7 +148,7 @@ int child_start(struct child *child, const char *const *argv, const struct child
     }
     close(ends[0]);
     child->pid = 0;
-    return err_set(err, ERR_OTHER, "cannot start %s: %s", path, err_start_words(rc));
+    return err_set(err, ERR_OTHER, "cannot start the program %s: %s", path, err_start_words(rc));
 }
 
 static void keep_tail(struct child *child, const char *text, size_t len)
@@ -240,8 +241,8 @@ int child_error(const struct child *child, struct err *err)
     last_line(child, line, sizeof line);
     if (WIFSIGNALED(child->wait_status)) {
         int number = WTERMSIG(child->wait_status);
-        return err_set(err, ERR_OTHER, "%s was killed by signal %d (%s%s)%s%s", child->name, number,
-                       strsignal(number),
+        return err_set(err, ERR_OTHER, "the program %s was killed by signal %d (%s%s)%s%s",
+                       child->name, number, strsignal(number),
                        number == SIGKILL ? ", possibly because memory ran out" : "",
                        *line ? "; its last message: " : "", line);
     }
@@ -249,6 +250,6 @@ int child_error(const struct child *child, struct err *err)
     bool known = code > 0 && code <= ERR_STORAGE;
     if (*line)
         return err_set(err, known ? (enum err_code)code : ERR_OTHER, "%s: %s", child->name, line);
-    return err_set(err, known ? (enum err_code)code : ERR_OTHER, "%s ended with exit code %d",
-                   child->name, code);
+    return err_set(err, known ? (enum err_code)code : ERR_OTHER,
+                   "the program %s ended with exit code %d", child->name, code);
 }

@@ -106,7 +106,8 @@ static void say_death(struct processes *processes, const struct err *why)
     if (processes->quiet || processes->deaths_said > DEATHS_SAID_MAX)
         return;
     fprintf(stderr, "hillsweep: %s; starting it again%s\n", why->text,
-            processes->deaths_said++ == DEATHS_SAID_MAX ? " (and so on)" : "");
+            processes->deaths_said++ == DEATHS_SAID_MAX ? " (further restarts are not reported)"
+                                                        : "");
 }
 
 static int replace_broker(struct processes *processes, struct err *err)
@@ -148,7 +149,8 @@ static int await_ready(struct processes *processes, int ready_fd, struct err *er
         struct pollfd fds[2] = {{.fd = ready_fd, .events = POLLIN},
                                 {.fd = processes->events_fd, .events = POLLIN}};
         if (poll(fds, 2, -1) < 0 && errno != EINTR)
-            return err_errno(err, ERR_OTHER, "cannot wait for the broker");
+            return err_errno(err, ERR_OTHER,
+                             "an error occurred while waiting for the broker to start");
         if (take_signals(processes, err))
             return -1;
         child_listen(&processes->broker);
@@ -170,7 +172,8 @@ static int start_both(struct processes *processes, struct err *err)
         return -1;
     watch_process(processes, processes->dir.watch_fd);
     if (pipe2(ready, O_CLOEXEC))
-        return err_errno(err, ERR_OTHER, "cannot make a pipe");
+        return err_errno(err, ERR_OTHER,
+                         "cannot create a pipe to communicate with a helper program");
     int rc = start_broker(processes, ready[1], err);
     close(ready[1]);
     if (rc == 0)
@@ -184,7 +187,9 @@ static int start_both(struct processes *processes, struct err *err)
 static int move_socket(struct processes *processes, struct err *err)
 {
     if (!processes->quiet)
-        fprintf(stderr, "hillsweep: %s was removed; starting broker and worker again elsewhere\n",
+        fprintf(stderr,
+                "hillsweep: the temporary folder %s was removed; restarting the broker and the "
+                "worker with a new one\n",
                 processes->dir.path);
     child_signal(&processes->worker, SIGTERM);
     child_await(&processes->worker, WORKER_HURRY_MS);
@@ -225,9 +230,10 @@ int processes_start(struct processes *processes, const struct processes_plan *pl
              plan->threads ? plan->threads : "");
     snprintf(processes->limit, sizeof processes->limit, "%s", plan->limit ? plan->limit : "");
     processes->events_fd = epoll_create1(EPOLL_CLOEXEC);
-    int rc = processes->events_fd < 0 || pipe2(processes->lifeline, O_CLOEXEC)
-                 ? err_errno(err, ERR_OTHER, "cannot make a pipe")
-                 : signals_open(&processes->signals, SIGNALS, err);
+    int rc =
+        processes->events_fd < 0 || pipe2(processes->lifeline, O_CLOEXEC)
+            ? err_errno(err, ERR_OTHER, "cannot create a pipe to communicate with a helper program")
+            : signals_open(&processes->signals, SIGNALS, err);
     if (rc == 0) {
         watch_process(processes, processes->signals.fd);
         rc = start_both(processes, err);

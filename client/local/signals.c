@@ -18,7 +18,7 @@ int signals_open(struct signals *s, const int *list, struct err *err)
     if (s->fd >= 0)
         return 0;
     sigprocmask(SIG_SETMASK, &s->before, NULL);
-    return err_errno(err, ERR_OTHER, "cannot watch signals");
+    return err_errno(err, ERR_OTHER, "cannot set up the handling of signals such as Ctrl-C");
 }
 
 void signals_close(struct signals *s)

@@ -102,7 +102,7 @@ int socket_folder_create(struct socket_folder *dir, struct err *err)
     for (int attempt = 0; attempt < 5; attempt++) {
         snprintf(dir->path, sizeof dir->path, "%s/" PREFIX "XXXXXX", base);
         if (!mkdtemp(dir->path))
-            return err_errno(err, ERR_OTHER, "cannot create a folder under %s", base);
+            return err_errno(err, ERR_OTHER, "cannot create a temporary folder in %s", base);
         int rc = lock_folder(dir, err);
         if (rc < 0)
             rmdir(dir->path);
@@ -114,7 +114,7 @@ int socket_folder_create(struct socket_folder *dir, struct err *err)
         if (rc <= 0)
             return rc;
     }
-    return err_set(err, ERR_OTHER, "cannot lock a folder under %s", base);
+    return err_set(err, ERR_OTHER, "cannot lock a temporary folder in %s", base);
 }
 
 /* A broker that is started again makes its socket anew; the lock is there for as long as the

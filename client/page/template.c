@@ -24,10 +24,9 @@ int template_get(const char **text, size_t *len, struct err *err)
 int template_get(const char **text, size_t *len, struct err *err)
 {
     (void)text, (void)len;
-    err_set(err, ERR_OTHER, "this hillsweep was built without the page");
-    return err_hint(err,
-                    "install clang, lld, wasi-libc, libclang-rt-dev-wasm32 and xz-utils (as "
-                    "deploy/install-deps does), and build it again");
+    err_set(err, ERR_OTHER, "this copy of hillsweep was built without support for web pages");
+    return err_hint(err, "install clang, lld, wasi-libc, libclang-rt-dev-wasm32 and xz-utils (as "
+                         "deploy/install-deps does), and build it again");
 }
 
 #endif

@@ -77,7 +77,7 @@ int canvas_open(enum canvas_kind kind, const struct canvas_size *size, const cha
     c->surface = surface_of(kind, size, scale, out);
     c->cairo = cairo_create(c->surface);
     if (cairo_status(c->cairo) != CAIRO_STATUS_SUCCESS) {
-        err_set(err, ERR_OTHER, "cannot create a figure of %.0f x %.0f: %s", size->width,
+        err_set(err, ERR_OTHER, "cannot create a figure of size %.0f x %.0f: %s", size->width,
                 size->height, cairo_status_to_string(cairo_status(c->cairo)));
         canvas_close(c);
         return -1;

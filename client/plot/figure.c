@@ -45,7 +45,7 @@ static int check_side(const char *name, double side, double unit, struct err *er
         return 0;
     err_set(err, ERR_USAGE, "the %s in --size is %.6g, but must be from %.3g to %.4g", name,
             side / unit, SIDE_LEAST / unit, SIDE_MOST / unit);
-    return err_hint(err, "for more pixels, raise --dpi");
+    return err_hint(err, "to get more pixels, increase --dpi instead");
 }
 
 static int parse_size(const char *text, struct figure *f, struct err *err)
@@ -55,7 +55,7 @@ static int parse_size(const char *text, struct figure *f, struct err *err)
     if (cross >= end || !real_parse(text, cross, &f->size.width) ||
         !real_parse(text + cross + 1, end - cross - 1, &f->size.height)) {
         err_set(err, ERR_USAGE, "--size must be WIDTHxHEIGHT, not \"%.40s\"", text);
-        return err_hint(err, "for example --size 1600x1200, in pixels, or --size 85x64mm");
+        return err_hint(err, "for example, write --size 1600x1200 (in pixels) or --size 85x64mm");
     }
     f->size.width *= unit;
     f->size.height *= unit;
@@ -74,8 +74,10 @@ static int parse_dpi(const char *text, struct figure *f, struct err *err)
     double pixels = fmax(f->size.width, f->size.height) * f->size.dpi / CANVAS_DPI;
     if (pixels <= PIXELS_MOST)
         return 0;
-    err_set(err, ERR_USAGE, "--dpi %ld makes the figure %.0f pixels long; the limit is %d", dpi,
-            pixels, PIXELS_MOST);
+    err_set(
+        err, ERR_USAGE,
+        "with --dpi %ld, the longer side of the figure would have %.0f pixels, but the limit is %d",
+        dpi, pixels, PIXELS_MOST);
     return err_hint(err, "choose a smaller --size, for example 85x64mm, or write a .pdf");
 }
 

@@ -15,10 +15,10 @@ int heatmap_read(struct heatmap *map, size_t q, size_t a, const void *bytes, siz
 {
     const unsigned char *p = bytes;
     if (q == 0 || a == 0 || len / CELL_BYTES / q != a || len != q * a * CELL_BYTES)
-        return err_set(
-            err, ERR_OTHER,
-            "the broker sent %zu bytes for a chart preview, which do not fit %zu x %zu cells", len,
-            q, a);
+        return err_set(err, ERR_OTHER,
+                       "the broker's data for the live chart have the wrong size (%zu bytes for "
+                       "%zu x %zu cells)",
+                       len, q, a);
     map->values = mem_resize(map->values, q * a, sizeof *map->values);
     map->status = mem_resize(map->status, q * a, 1);
     map->q = q;

@@ -40,7 +40,7 @@ int live_open(struct live_picture *w, struct session *s, struct connection *conn
         return 0;
     err_set(err, ERR_USAGE, "the job has no output \"%.40s\"", field);
     const char *near = expr_nearest(field, names);
-    return err_hint(err, near ? "did you mean %s?" : "its first output is %s",
+    return err_hint(err, near ? "did you mean %s?" : "choose one of the job's outputs, such as %s",
                     near ? near : names[0]);
 }
 

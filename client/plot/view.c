@@ -56,9 +56,11 @@ static void say_place(const struct session *s, const struct job *job, const doub
             add_value(isnan(named[i]) ? &first : &nearest, job->axis[i].name, x);
     }
     if (nearest.len)
-        session_say(s, "using the nearest grid value: %s", buf_text(&nearest));
+        session_say(s,
+                    "the value that you gave is not on the grid; using the nearest grid value, %s",
+                    buf_text(&nearest));
     if (first.len)
-        session_say(s, "not all parameters were given a value; using %s", buf_text(&first));
+        session_say(s, "you did not give a value for every parameter; using %s", buf_text(&first));
     buf_fini(&first);
     buf_fini(&nearest);
 }
@@ -129,15 +131,18 @@ static void choose_time(const struct session *s, struct points *points, double v
         points_choose_time(points, find_nearest(t, value));
     view_time(points, text);
     if (isnan(value))
-        session_say(s, "time series are drawn at their last time, %s; use t=NUMBER for another",
+        session_say(s,
+                    "the time series is drawn at its last time, %s; to choose another time, add "
+                    "the argument t=NUMBER",
                     text);
     else if (job->time_axes)
         session_say(s,
-                    "the output times differ between grid points, so t is an index into the list "
-                    "of times, not a time: %s",
+                    "each grid point has its own output times, so your value of t is read as an "
+                    "index into the list of times; drawing %s",
                     text);
     else if (is_other(t->values[points->time], value))
-        session_say(s, "using the nearest stored time: %s", text);
+        session_say(s, "the time that you gave is not stored; using the nearest stored time, %s",
+                    text);
 }
 
 static void set_axis(struct view_axis *axis, const char *name, const struct job_values *values)
@@ -183,10 +188,11 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
             job->outputs[i].section_length == length)
             points->fields[points->count++] = i;
     if (points->count > 2 || points_series(points) != (1U << points->count) - 1) {
-        err_set(err, ERR_USAGE, "the figure of a single point shows one or two sections");
-        return err_hint(
-            err,
-            "select them with --field, or omit one NAME=NUMBER argument so that an axis varies");
+        err_set(err, ERR_USAGE,
+                "all parameters are fixed at one value, and for a single point only one or two "
+                "Poincaré sections can be drawn");
+        return err_hint(err, "select one or two sections with --field, or omit a NAME=NUMBER "
+                             "argument so that a parameter varies");
     }
     v->is_poincare_map = points->count == 2;
     points->count = 1;
@@ -252,9 +258,9 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     else if (!has_sections && points_series(points))
         choose_time(session, points, time);
     if (job->axis_count == 0 && !v->over_time && !has_sections) {
-        err_set(err, ERR_USAGE, "cannot draw a chart of a single point");
-        return err_hint(err, "omit one NAME=NUMBER argument so that an axis varies, or print the "
-                             "number with hillsweep results");
+        err_set(err, ERR_USAGE, "there is no chart to draw, because no parameter varies");
+        return err_hint(err, "omit a NAME=NUMBER argument so that a parameter varies, or print the "
+                             "values with `hillsweep results`");
     }
     axis_init(&v->q.cells, v->q.values);
     axis_init(&v->a.cells, v->a.values);

@@ -44,8 +44,8 @@ static void *take_view(struct views *v, PyObject *array, size_t count, size_t it
     v->count++;
     if ((size_t)view->len == count * item)
         return view->buf;
-    PyErr_Format(PyExc_ValueError, "an array has %zd bytes, but must have %zu", view->len,
-                 count * item);
+    PyErr_Format(PyExc_ValueError, "an array passed to the solver has %zd bytes, but must have %zu",
+                 view->len, count * item);
     return NULL;
 }
 
@@ -115,7 +115,8 @@ static int take_outputs(struct views *v, const struct plan *p, PyObject *arrays,
 {
     size_t outputs = p->layout->output_count;
     if (!PyTuple_Check(arrays) || (size_t)PyTuple_Size(arrays) != outputs) {
-        PyErr_Format(PyExc_TypeError, "a tuple of %zu arrays is needed", outputs);
+        PyErr_Format(PyExc_TypeError, "the solver needs a tuple of %zu arrays, one for each output",
+                     outputs);
         return -1;
     }
     for (size_t i = 0; i < outputs; i++) {
@@ -313,7 +314,8 @@ static int take_coordinates(struct views *v, const struct plan *p, PyObject *arr
 {
     size_t axes = p->layout->axis_count;
     if (!PyTuple_Check(arrays) || (size_t)PyTuple_Size(arrays) != axes) {
-        PyErr_Format(PyExc_TypeError, "a tuple of %zu arrays is needed", axes);
+        PyErr_Format(PyExc_TypeError,
+                     "the solver needs a tuple of %zu arrays, one for each parameter", axes);
         return -1;
     }
     for (size_t i = 0; i < axes; i++) {
@@ -358,7 +360,8 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
 static int read_parameters(const struct plan *p, PyObject *args, double *out)
 {
     if (!PyTuple_Check(args) || (size_t)PyTuple_Size(args) != p->layout->axis_count) {
-        PyErr_Format(PyExc_TypeError, "expected %zu numbers", p->layout->axis_count);
+        PyErr_Format(PyExc_TypeError, "the plan needs %zu numbers, one for each parameter",
+                     p->layout->axis_count);
         return -1;
     }
     for (size_t i = 0; i < p->layout->axis_count; i++) {
@@ -409,7 +412,8 @@ static PyObject *plan_point(PyObject *self, PyObject *args)
     PyObject *numbers = PyDict_New(), *errors = PyDict_New();
     for (size_t k = 0; numbers && errors && k < outputs; k++) {
         PyObject *name = PyTuple_GetItem(p->outputs, (Py_ssize_t)k);
-        if (put_number(numbers, name, value[k]) != 0 || put_number(errors, name, (double)bound[k]) != 0)
+        if (put_number(numbers, name, value[k]) != 0 ||
+            put_number(errors, name, (double)bound[k]) != 0)
             Py_CLEAR(numbers);
     }
     return Py_BuildValue("(NNiN)", numbers, errors, (int)status, tell_failures(&error));
@@ -436,7 +440,8 @@ static PyObject *plan_point_series(PyObject *self, PyObject *args)
         total += p->layout->outputs[k].values;
     int has_errors = error_array != Py_None;
     double *value = take_view(&views, value_array, total, sizeof(double), 1);
-    float *bound = value && has_errors ? take_view(&views, error_array, total, sizeof(float), 1) : NULL;
+    float *bound =
+        value && has_errors ? take_view(&views, error_array, total, sizeof(float), 1) : NULL;
     if (!value || (has_errors && !bound)) {
         release_views(&views);
         return NULL;
@@ -448,10 +453,12 @@ static PyObject *plan_point_series(PyObject *self, PyObject *args)
     }
     struct listener listener;
     begin_call(&listener);
-    int rc = hillsweep_points(p->plan, 1, coordinates, values, has_errors ? bounds : NULL, &status, &error);
+    int rc = hillsweep_points(p->plan, 1, coordinates, values, has_errors ? bounds : NULL, &status,
+                              &error);
     end_call(&listener);
     release_views(&views);
-    return rc == 0 ? Py_BuildValue("(iN)", (int)status, tell_failures(&error)) : raise_plan_error(&error);
+    return rc == 0 ? Py_BuildValue("(iN)", (int)status, tell_failures(&error))
+                   : raise_plan_error(&error);
 }
 
 static PyObject *plan_curve(PyObject *self, PyObject *args)
@@ -534,7 +541,8 @@ static PyObject *plan_trajectory(PyObject *self, PyObject *args)
     }
     struct listener listener;
     begin_call(&listener);
-    int rc = hillsweep_trajectory(p->plan, at, count, times, rows, variables, values, bounds, &error);
+    int rc =
+        hillsweep_trajectory(p->plan, at, count, times, rows, variables, values, bounds, &error);
     end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
@@ -586,9 +594,12 @@ static PyObject *plan_boundaries(PyObject *self, PyObject *unused)
 /* ---- the type ---- */
 
 static PyMethodDef plan_methods[] = {
-    {"solve", plan_solve, METH_VARARGS, NULL}, {"points", plan_points, METH_VARARGS, NULL},
-    {"point", plan_point, METH_VARARGS, NULL}, {"curve", plan_curve, METH_VARARGS, NULL},
-    {"span", plan_span, METH_O, NULL},         {"boundaries", plan_boundaries, METH_NOARGS, NULL},
+    {"solve", plan_solve, METH_VARARGS, NULL},
+    {"points", plan_points, METH_VARARGS, NULL},
+    {"point", plan_point, METH_VARARGS, NULL},
+    {"curve", plan_curve, METH_VARARGS, NULL},
+    {"span", plan_span, METH_O, NULL},
+    {"boundaries", plan_boundaries, METH_NOARGS, NULL},
     {"point_series", plan_point_series, METH_VARARGS, NULL},
     {"samples", plan_samples, METH_VARARGS, NULL},
     {"trajectory", plan_trajectory, METH_VARARGS, NULL},

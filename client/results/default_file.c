@@ -86,8 +86,8 @@ static int keep_foreign(const struct session *session, const char *path, struct 
         return 0;
     if (disk_back_up(path, path, backup) != 0)
         return disk_fail(err, "rename", path);
-    session_say(session, "the existing %s may contain your own changes, so it was kept as %s", path,
-                backup);
+    session_say(session, "the existing file %s may contain your own changes, so it was kept as %s",
+                path, backup);
     return 0;
 }
 

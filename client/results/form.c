@@ -35,8 +35,9 @@ int form_choose(const struct session *s, const char *const *names, const char **
     *path = file ? file : "-";
     bool piped = strcmp(*path, "-") == 0;
     if (name && s->json && piped && strcmp(name, "json") != 0)
-        return err_set(err, ERR_USAGE,
-                       "--json cannot be combined with --format %.40s on standard output", name);
+        return err_set(
+            err, ERR_USAGE,
+            "--json cannot be combined with --format %.40s when writing to standard output", name);
     if (!name)
         name = !piped ? output_file_ending(*path) : s->json ? "json" : "txt";
     int i = find_name(names, name);
@@ -45,7 +46,7 @@ int form_choose(const struct session *s, const char *const *names, const char **
         return 0;
     }
     if (name)
-        err_set(err, ERR_USAGE, "curves cannot be written as \"%.40s\"", name);
+        err_set(err, ERR_USAGE, "curves cannot be written in the format \"%.40s\"", name);
     else
         err_set(err, ERR_USAGE, "cannot determine the format from the file name \"%.200s\"", *path);
     return hint_formats(names, err);

@@ -27,7 +27,7 @@ static int read_all(int fd, const char *path, struct buf *out, struct err *err)
         if (n == 0)
             return 0;
         if (out->len > TEXT_BYTES_MAX)
-            return err_set(err, ERR_JOB_REFUSED, "the job is larger than %u MiB",
+            return err_set(err, ERR_JOB_REFUSED, "the job file is larger than the limit of %u MiB",
                            (unsigned)(TEXT_BYTES_MAX >> 20));
     }
 }
@@ -40,7 +40,7 @@ static bool has_ending(const char *path)
 
 static int refuse_missing(const char *path, struct err *err)
 {
-    err_errno(err, ERR_USAGE, "cannot read the job %s", path);
+    err_errno(err, ERR_USAGE, "cannot read the job file %s", path);
     char *near = nearest_path(path, has_ending);
     if (near)
         err_hint(err, "did you mean %s?", near);
@@ -58,10 +58,10 @@ static int read_file(const char *path, struct buf *out, struct err *err)
     if (fd < 0 && errno == ENOENT)
         return refuse_missing(path, err);
     if (fd < 0)
-        return err_errno(err, ERR_OTHER, "cannot read the job %s", path);
+        return err_errno(err, ERR_OTHER, "cannot read the job file %s", path);
     int rc = read_all(fd, path, out, err);
     if (rc && errno == EISDIR) {
-        err_set(err, ERR_USAGE, "%s is a folder, not a job", path);
+        err_set(err, ERR_USAGE, "%s is a folder, not a job file", path);
         size_t len = strlen(path);
         bool slash = len > 0 && path[len - 1] == '/';
         err_hint(err, "give the path of a job file such as %s%sjob.json", path, slash ? "" : "/");
@@ -87,10 +87,10 @@ int job_file_load(const char *path, struct job_file *out, struct err *err)
         rc = job_parse(buf_text(&out->text), out->text.len, folder, &out->job, err);
     free(folder);
     if (rc && is_table(path, buf_text(&out->text)))
-        err_hint(
-            err,
-            "to use a data file as the drive, name it in a job file: \"w\": {\"file\": \"%.100s\"}",
-            slash ? slash + 1 : path);
+        err_hint(err,
+                 "if this is a data file for the drive, write a job file that refers to it: \"w\": "
+                 "{\"file\": \"%.100s\"}",
+                 slash ? slash + 1 : path);
     if (rc == 0)
         job_format(out->job, &out->canonical);
     else

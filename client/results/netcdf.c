@@ -49,7 +49,8 @@ static int library_open(struct library *lib, struct err *err)
     if (!lib->handle) {
         err_set(err, ERR_OTHER,
                 "writing a .nc file requires the NetCDF library, which is not installed");
-        return err_hint(err, "install it (Debian: netcdf-bin), or use .npy, .csv or .txt");
+        return err_hint(err, "install NetCDF (on Debian: apt install netcdf-bin), or write a .npy, "
+                             ".csv or .txt file instead");
     }
     const char *missing = NULL;
 #define FIND(name)                                                                                 \
@@ -57,8 +58,12 @@ static int library_open(struct library *lib, struct err *err)
     missing = lib->name ? missing : #name;
     FUNCTIONS(FIND)
 #undef FIND
-    return missing ? err_set(err, ERR_OTHER, "the NetCDF library lacks the function %s", missing)
-                   : 0;
+    return missing
+               ? err_set(
+                     err, ERR_OTHER,
+                     "the installed NetCDF library lacks the function %s; install a newer version",
+                     missing)
+               : 0;
 }
 
 /* --- what the library does on a full disk ----------------------------------------------------
@@ -336,8 +341,8 @@ int netcdf_check(const struct output_file *to, struct err *err)
 {
     if (!to->direct)
         return 0;
-    err_set(err, ERR_USAGE, "NetCDF cannot be written to a stream");
-    return err_hint(err, "name a file: -o FILE.nc");
+    err_set(err, ERR_USAGE, "the NetCDF format cannot be written to standard output or to a pipe");
+    return err_hint(err, "name a file with -o FILE.nc");
 }
 
 /* Makes the file; NULL: err says why not. */

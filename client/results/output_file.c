@@ -25,7 +25,8 @@ static int failed(struct output_file *s, struct err *err)
 {
     s->reader_gone = errno == EPIPE;
     if (s->reader_gone)
-        return err_set(err, ERR_INTERRUPTED, "the output pipe was closed");
+        return err_set(err, ERR_INTERRUPTED,
+                       "the program that was reading the output has closed the pipe");
     err_errno(err, ERR_STORAGE, "cannot write %s", s->path);
     return errno == ENOSPC || errno == EDQUOT ? err_hint(err, "free some disk space and try again")
                                               : -1;
@@ -62,7 +63,7 @@ int output_file_open(struct output_file *s, const char *path, struct err *err)
         s->path = mem_strdup("standard output");
         s->fd = STDOUT_FILENO;
     } else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
-        rc = err_set(err, ERR_USAGE, "%s is a folder, not a file", path);
+        rc = err_set(err, ERR_USAGE, "%s is a folder; give the name of a file to write", path);
     } else if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
         s->direct = true;
         s->fd = open(path, O_WRONLY | O_CLOEXEC);

@@ -20,7 +20,9 @@ int place_find(const char *word, const char *const *names, size_t count, size_t 
         buf_printf(&list, "%s%s", i ? ", " : "", names[i]);
     err_set(err, ERR_USAGE, "the job has no parameter \"%.*s\"", length < 40 ? (int)length : 40,
             word);
-    err_hint(err, "available: %.200s; to change a constant of \"let\", edit the job",
+    err_hint(err,
+             "the parameters are: %.200s; to change a constant that is defined in \"let\", edit "
+             "the job file",
              count > 0 ? buf_text(&list) : "none");
     buf_fini(&list);
     return -1;
@@ -37,10 +39,11 @@ int place_read(const struct args *args, const char *const *names, size_t count, 
         if (place_find(args->words[w], names, count, &i, &text, err))
             return -1;
         if (!isnan(at[i]))
-            return err_set(err, ERR_USAGE, "%s is given twice", names[i]);
+            return err_set(err, ERR_USAGE, "the parameter %s is given twice", names[i]);
         if (!real_parse(text, strlen(text), &at[i])) {
-            err_set(err, ERR_USAGE, "%s must be a number, not \"%.60s\"", names[i], text);
-            return err_hint(err, "for example %s=1.2", names[i]);
+            err_set(err, ERR_USAGE, "the value of %s must be a number, not \"%.60s\"", names[i],
+                    text);
+            return err_hint(err, "for example, write %s=1.2", names[i]);
         }
     }
     return 0;

@@ -52,10 +52,10 @@ int points_check_lines(const struct points *p, struct err *err)
     for (size_t k = 0; k < p->count; k++)
         if (count_values(p, k) > 1 && section_length(p, k) != points_section_length(p)) {
             err_set(err, ERR_USAGE,
-                    "%s cannot be in the same table as the other outputs, which are sections of "
-                    "%zu values",
+                    "the output %s cannot share a table with the other outputs, which are Poincaré "
+                    "sections with %zu values per point",
                     points_name(p, k), points_section_length(p));
-            return err_hint(err, "select outputs with --field, or write a .nc file");
+            return err_hint(err, "export the outputs separately with --field, or write a .nc file");
         }
     return 0;
 }

@@ -110,7 +110,7 @@ static int list_folder(const char *path, entry_filter *filter, struct buf *names
     struct dirent **entries = NULL;
     int count = scandir(path, &entries, filter, alphasort);
     if (count < 0)
-        return errno == ENOENT ? 0 : disk_fail(err, "read folder", path);
+        return errno == ENOENT ? 0 : disk_fail(err, "read the folder", path);
     for (int i = 0; i < count; i++) {
         buf_add(names, entries[i]->d_name, strlen(entries[i]->d_name) + 1);
         free(entries[i]);

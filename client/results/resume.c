@@ -90,6 +90,6 @@ int resume_points(struct output_file *s, const struct points *p, enum format for
     if (*done == 0)
         end = 0;
     if (ftruncate(s->fd, (off_t)end) || lseek(s->fd, (off_t)end, SEEK_SET) < 0)
-        return err_errno(err, ERR_STORAGE, "cannot resume %s", s->temporary);
+        return err_errno(err, ERR_STORAGE, "cannot resume the export to %s", s->temporary);
     return 0;
 }

@@ -19,7 +19,7 @@ int format_parse(const char *name, enum format *out, struct err *err)
             *out = (enum format)i;
             return 0;
         }
-    err_set(err, ERR_USAGE, "unknown format \"%.20s\"", name);
+    err_set(err, ERR_USAGE, "unknown file format \"%.20s\"", name);
     const char *near = expr_nearest(name, NAMES);
     return near ? err_hint(err, "did you mean %s?", near)
                 : err_hint(err, "use npy, csv, txt, dat or nc");

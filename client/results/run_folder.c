@@ -93,8 +93,8 @@ static int make_folders(const char *path, bool *made, struct err *err)
 static int refuse_foreign(const struct run_folder *f, const char *name, struct err *err)
 {
     err_set(err, ERR_JOB_REFUSED,
-            "the folder %s holds another job, and its %s cannot be replaced: hillsweep did not "
-            "write that file, or it has been changed",
+            "the folder %s holds the results of another job, and its file %s cannot be replaced, "
+            "because you may have created or changed it",
             f->path, name);
     return err_hint(err, "move that file away, or name another folder with -o");
 }
@@ -114,7 +114,7 @@ static int refuse_other(struct run_folder *f, const struct job *job, const char 
     f->state = RUN_FOLDER_OTHER;
     err_set(err, ERR_JOB_REFUSED, "the folder %s holds the results of another job%s%s%s", f->path,
             *name ? " (\"" : "", name, *name ? "\")" : "");
-    return err_hint(err, "name another folder with -o, or replace them with --force");
+    return err_hint(err, "name another folder with -o, or replace the old results with --force");
 }
 
 /* Whether files that hillsweep wrote remain in a folder whose job.json was removed. */
@@ -174,7 +174,8 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
         if (err)
             err->line = err->column = 0;
         err_prefix(err, "%s/" FILE_NAME_JOB, f->path);
-        return err_hint(err, "this file was not written by a run; choose another folder with -o");
+        return err_hint(
+            err, "this file was not written by `hillsweep run`; choose another folder with -o");
     }
     if (!job_file_matches(job, there.job))
         rc = refuse_other(f, job->job, there.job->name, err);
@@ -193,10 +194,10 @@ static int count_failed(struct run_folder *f, struct err *err)
     int fd = open(file, O_RDONLY | O_CLOEXEC);
     ssize_t n;
     off_t at = NPY_HEAD_BYTES;
-    int rc = fd < 0 ? err_errno(err, ERR_STORAGE, "cannot read %s", file) : 0;
+    int rc = fd < 0 ? err_errno(err, ERR_STORAGE, "cannot read the file %s", file) : 0;
     while (rc == 0 && (n = pread(fd, bytes, sizeof bytes, at)) != 0) {
         if (n < 0)
-            rc = err_errno(err, ERR_STORAGE, "cannot read %s", file);
+            rc = err_errno(err, ERR_STORAGE, "cannot read the file %s", file);
         for (ssize_t i = 0; i < n; i++)
             f->points_failed += bytes[i] == POINT_FAILED;
         if (n > 0 && memchr(bytes, POINT_OPEN, (size_t)n))
@@ -221,7 +222,7 @@ static int lock_folder(struct run_folder *f, struct err *err)
     if (f->lock_fd < 0) {
         rc = cannot_create(file, err);
     } else if (flock(f->lock_fd, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK) {
-        rc = err_set(err, ERR_STORAGE, "another run is using %s", f->path);
+        rc = err_set(err, ERR_STORAGE, "another `hillsweep run` is using the folder %s", f->path);
         err_hint(err, "wait for it to finish, or name another folder with -o");
     }
     free(file);
@@ -320,17 +321,22 @@ int run_folder_open_whole(const char *path, struct run_folder *out, struct err *
         return -1;
     }
     if (has_run_state(out->path) && access(out->data, W_OK)) {
-        err_errno(err, ERR_OTHER, "verify repairs %s in place, but it cannot be written",
+        err_errno(err, ERR_OTHER,
+                  "`hillsweep verify` needs write access to the folder %s in order to repair it",
                   out->path);
-        return err_hint(err, "run verify as its owner, or on a writable copy: cp -r %s copy",
+        return err_hint(err,
+                        "run the command as the folder's owner, or verify a copy: cp -r %s copy",
                         out->path);
     }
     if (has_run_state(out->path))
         return lock_folder(out, err);
     run_folder_close(out);
-    err_set(err, ERR_USAGE, "%s is not the folder of a run: it has no " DATA_NAME "/" DATABASE_NAME,
+    err_set(err, ERR_USAGE,
+            "the folder %s was not written by `hillsweep run`: it lacks the file " DATA_NAME
+            "/" DATABASE_NAME,
             out->path);
-    return err_hint(err, "to verify a job on a broker, give its number, its name or `last`");
+    return err_hint(err,
+                    "to verify a job on a broker, give its number, its name or the word \"last\"");
 }
 
 int run_folder_open(const char *path, struct job_file *job, struct run_folder *out, struct err *err)

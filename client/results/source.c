@@ -60,7 +60,7 @@ static int open_in_folder(const struct source *s, const char *file, struct err *
         free(partial_path);
     }
     if (fd < 0)
-        err_errno(err, ERR_STORAGE, "cannot read %s", path);
+        err_errno(err, ERR_STORAGE, "cannot read the file %s", path);
     free(path);
     return fd;
 }
@@ -79,7 +79,7 @@ static int read_folder(const struct source *s, const char *file, uint64_t offset
         ssize_t n = pread(fd, buf_grow(out, want), want, (off_t)offset);
         out->len = start + (n > 0 ? (size_t)n : 0);
         if (n < 0 && errno != EINTR)
-            rc = err_errno(err, ERR_STORAGE, "cannot read %s of %s", file, s->label);
+            rc = err_errno(err, ERR_STORAGE, "cannot read the file %s of %s", file, s->label);
         if (n == 0)
             break;
         offset += n > 0 ? (uint64_t)n : 0;
@@ -107,7 +107,7 @@ int source_read(struct source *s, const char *file, uint64_t offset, size_t leng
     if (out->len - start == length)
         return 0;
     return err_set(err, ERR_STORAGE,
-                   "the file %s of %s is too short: %zu bytes are missing at offset %llu", file,
+                   "the file %s of %s is truncated: %zu bytes are missing at position %llu", file,
                    s->label, length - (out->len - start), (unsigned long long)offset);
 }
 
@@ -123,7 +123,7 @@ static int pick_pieces(struct source *s, const char *file, uint64_t offset, uint
     message_put_integer(args, "count", (int64_t)count);
     int rc = call_send(s->connection, "pick", args, &answer, err);
     if (rc == 0 && answer.len != count * length)
-        rc = err_set(err, ERR_STORAGE, "the file %s of %s is too short", file, s->label);
+        rc = err_set(err, ERR_STORAGE, "the file %s of %s is truncated", file, s->label);
     if (rc == 0)
         buf_add(out, answer.data, answer.len);
     buf_fini(&answer);
@@ -189,7 +189,8 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
     if (rc == 0 && (npy.kind != kind || npy.item_bytes != item_bytes ||
                     !has_shape(&npy, s->whole ? s->whole : s->job, values)))
         rc = err_set(err, ERR_STORAGE,
-                     "the file %s of %s does not have the shape and type that its job specifies",
+                     "the array in the file %s of %s does not have the shape and data type that "
+                     "the job requires",
                      file, s->label);
     if (rc == 0) {
         *data_offset = npy.data_offset;
@@ -326,7 +327,8 @@ static int open_beside(const char *file, const char *folder, struct source *out,
         return -1;
     int rc = source_open_folder(folder, out, err);
     if (rc == 0 && !job_file_matches(&job, out->job)) {
-        err_set(err, ERR_USAGE, "%s was changed after it was solved in %s", file, folder);
+        err_set(err, ERR_USAGE, "the job file %s has changed since the results in %s were computed",
+                file, folder);
         rc = err_hint(err,
                       "to solve the changed job: hillsweep run %s; to read the old results: "
                       "hillsweep results %s/",
@@ -351,7 +353,7 @@ void source_explain(const char *word, struct err *err)
         snprintf(err->text, sizeof err->text, "%.60s %s, and %.400s", word,
                  is_job ? "has not been run yet" : "is not a folder of results", why);
     if (is_job)
-        err_hint(err, "hillsweep run %.200s", SHELL_WORD(word));
+        err_hint(err, "solve it first: hillsweep run %.200s", SHELL_WORD(word));
     else if (near)
         err_hint(err, "did you mean %.200s?", near);
     else if (err->code == ERR_UNREACHABLE)
@@ -378,7 +380,7 @@ int source_open(struct session *session, const char *word, struct source *out,
     }
     session_set_job(session, &out->view);
     if (status_has_owner(&out->view)) /* rows on standard output do not say whose they are */
-        session_say(session, "reading %s", out->label);
+        session_say(session, "reading the results from %s", out->label);
     return 0;
 }
 

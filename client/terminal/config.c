@@ -32,8 +32,8 @@ static bool take(struct config *out, int name, const char *value, const char *fr
 
 static const char *what_it_is(int name)
 {
-    return name == BROKER ? "an endpoint such as " CONFIG_DEFAULT_BROKER
-                          : "a key file, or a folder of them";
+    return name == BROKER ? "an address such as " CONFIG_DEFAULT_BROKER
+                          : "a key file, or a folder of key files";
 }
 
 static char *trim(char *s)
@@ -55,7 +55,10 @@ static int read_line(char *line, const char *file, int number, const bool *said,
         return 0;
     char *equals = strchr(name, '=');
     if (!equals)
-        return err_set(err, ERR_USAGE, "%.200s:%d: expected \"name = value\"", file, number);
+        return err_set(
+            err, ERR_USAGE,
+            "%.200s:%d: this line of the settings file must have the form \"name = value\"", file,
+            number);
     *equals = '\0';
     char *value = trim(equals + 1);
     name = trim(name);
@@ -64,8 +67,8 @@ static int read_line(char *line, const char *file, int number, const bool *said,
             continue;
         if (said[i] || take(out, i, value, file))
             return 0;
-        return err_set(err, ERR_USAGE, "%.200s:%d: %s must be %s", file, number, name,
-                       what_it_is(i));
+        return err_set(err, ERR_USAGE, "%.200s:%d: the setting \"%s\" must be %s", file, number,
+                       name, what_it_is(i));
     }
     err_set(err, ERR_USAGE, "%.200s:%d: unknown setting \"%.40s\"", file, number, name);
     const char *near = expr_nearest(name, NAMES);
@@ -81,7 +84,7 @@ static int read_file(const char *file, struct config *out, struct err *err)
     if (!in && (errno == ENOENT || errno == ENOTDIR))
         return 0;
     if (!in)
-        return err_errno(err, ERR_OTHER, "cannot read %.256s", file);
+        return err_errno(err, ERR_OTHER, "cannot read the settings file %.256s", file);
     char line[2048];
     int rc = 0;
     for (int number = 1; rc == 0 && fgets(line, sizeof line, in); number++)
@@ -98,7 +101,7 @@ static int read_word(const char *value, int name, const char *from, bool empty, 
         return 0;
     if (take(out, name, value, from))
         return 0;
-    return err_set(err, ERR_USAGE, "%s must be %s", from, what_it_is(name));
+    return err_set(err, ERR_USAGE, "the value of %s must be %s", from, what_it_is(name));
 }
 
 int config_read(const struct config_places *p, struct config *out, struct err *err)
@@ -111,7 +114,7 @@ int config_read(const struct config_places *p, struct config *out, struct err *e
         (p->user_file && read_file(p->user_file, out, err)) ||
         (p->machine_file && read_file(p->machine_file, out, err)))
         return -1;
-    return read_word(CONFIG_DEFAULT_BROKER, BROKER, "the default", false, out, err);
+    return read_word(CONFIG_DEFAULT_BROKER, BROKER, "the default setting", false, out, err);
 }
 
 int config_load(const char *broker_flag, const char *keys_flag, struct config *out, struct err *err)

@@ -47,12 +47,12 @@ static const char *explain_facts(const cJSON *why)
 {
     const cJSON *tiles = message_get(why, "tiles");
     if (*message_get_string(why, "storage", ""))
-        return "the broker cannot write";
+        return "the broker cannot store results";
     if (tiles && message_get_integer(tiles, "open", 0) > 0)
         return "waiting for the disk";
     if (tiles && message_get_integer(tiles, "held", 0) > 0)
-        return "tiles held after a restart";
-    return "all tiles are leased";
+        return "waiting for workers to reconnect";
+    return "all work is already assigned";
 }
 
 /* A worker is idle only if no job has work for it, so the first job's reason stands for all. */

@@ -213,7 +213,7 @@ void arena_release(struct arena *arena)
 
 int arena_no_memory(struct err *err)
 {
-    err_set(err, ERR_NO_MEMORY, "out of memory");
+    err_set(err, ERR_NO_MEMORY, "hillsweep has run out of memory");
     return err_hint(err, "use a smaller grid or fewer threads");
 }
 

@@ -103,10 +103,10 @@ int disk_sync_folder(const struct disk *disk, const char *path, struct err *err)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
-        return disk_fail(err, "open folder", path);
+        return disk_fail(err, "open the folder", path);
     int rc = disk->fsync(fd);
     if (rc != 0)
-        disk_fail(err, "sync folder", path);
+        disk_fail(err, "finish writing the folder", path);
     close(fd);
     return rc;
 }
@@ -162,7 +162,7 @@ int disk_write_file(const struct disk *disk, const char *path, const void *data,
         return -1;
     }
     if (disk_publish(disk, fd, beside, path, kind == DISK_PRIVATE_NEW, err) != 0)
-        return errno == EEXIST ? err_set(err, ERR_OTHER, "%s already exists", path) : -1;
+        return errno == EEXIST ? err_set(err, ERR_OTHER, "the file %s already exists", path) : -1;
     return disk_sync_folder(disk, disk_folder_of(path, folder), err);
 }
 
@@ -192,7 +192,7 @@ static int make_level(const struct disk *disk, const char *path, bool *made, str
         saved = ENOTDIR;
     }
     errno = saved;
-    return disk_fail(err, "make folder", path);
+    return disk_fail(err, "create the folder", path);
 }
 
 int disk_make_folder(const struct disk *disk, const char *path, bool *made, struct err *err)
@@ -201,7 +201,7 @@ int disk_make_folder(const struct disk *disk, const char *path, bool *made, stru
     size_t len = strlen(path);
     if (len == 0 || len >= sizeof part) {
         errno = len ? ENAMETOOLONG : EINVAL;
-        return disk_fail(err, "make folder", path);
+        return disk_fail(err, "create the folder", path);
     }
     bool fresh = false;
     for (size_t i = 1; i <= len; i++) {

@@ -83,8 +83,8 @@ int err_errno(struct err *err, enum err_code code, const char *fmt, ...)
 
 const char *err_start_words(int errnum)
 {
-    return errnum == EAGAIN ? "the limit on processes and threads is reached (ulimit -u, a "
-                              "service's TasksMax, or a container's pids limit)"
+    return errnum == EAGAIN ? "the system's limit on processes and threads is reached; raise it "
+                              "(ulimit -u, a service's TasksMax, or a container's pids limit)"
                             : strerror(errnum);
 }
 

@@ -39,7 +39,7 @@ void npy_format_head(char out[NPY_HEAD_BYTES], const char *dtype, unsigned dimen
 
 static int refuse_head(struct err *err, const char *why)
 {
-    return err_set(err, ERR_STORAGE, "invalid .npy file of results: %s", why);
+    return err_set(err, ERR_STORAGE, "the .npy file is invalid: %s", why);
 }
 
 /* The characters after "'key':" and its blanks; NULL when the key is missing. */
@@ -59,16 +59,16 @@ static int parse_type(const char *dict, struct npy_head *out, struct err *err)
 {
     const char *d = find_value(dict, "'descr'");
     if (!d || d[0] != '\'' || !strchr("<|>", d[1]) || d[1] == '\0' || !strchr("fui", d[2]))
-        return refuse_head(err, "unsupported type");
+        return refuse_head(err, "its data type is not supported");
     out->kind = d[2];
     if (d[3] < '1' || d[3] > '8' || d[4] != '\'')
-        return refuse_head(err, "its numbers have an unsupported size in bytes");
+        return refuse_head(err, "its numbers have a size in bytes that is not supported");
     out->item_bytes = (size_t)(d[3] - '0');
     out->big_endian = d[1] == '>';
     const char *order = find_value(dict, "'fortran_order'");
     out->columns_first = order && strncmp(order, "True", 4) == 0;
     if (!order || (!out->columns_first && strncmp(order, "False", 5) != 0))
-        return refuse_head(err, "invalid fortran_order");
+        return refuse_head(err, "the entry fortran_order in its header is invalid");
     return 0;
 }
 
@@ -76,7 +76,7 @@ static int parse_shape(const char *dict, struct npy_head *out, struct err *err)
 {
     const char *s = find_value(dict, "'shape'");
     if (!s || *s++ != '(')
-        return refuse_head(err, "its shape");
+        return refuse_head(err, "the array shape in its header is invalid");
     for (size_t i = 0; i < NPY_DIMENSIONS_MAX; i++)
         out->shape[i] = 1;
     out->dimensions = 0;
@@ -87,11 +87,11 @@ static int parse_shape(const char *dict, struct npy_head *out, struct err *err)
             break;
         char *end;
         if (*s < '0' || *s > '9' || out->dimensions == NPY_DIMENSIONS_MAX)
-            return refuse_head(err, "its shape");
+            return refuse_head(err, "the array shape in its header is invalid");
         uint64_t n = strtoull(s, &end, 10);
         if (__builtin_mul_overflow(out->data_bytes, n, &out->data_bytes) ||
             out->data_bytes > INT64_MAX - NPY_HEAD_MAX) /* no file is that long */
-            return refuse_head(err, "its shape");
+            return refuse_head(err, "the array shape in its header is too large");
         out->shape[out->dimensions++] = n;
         s = end;
     }
@@ -102,13 +102,13 @@ int npy_parse_any_head(const void *head, size_t len, struct npy_head *out, struc
 {
     const unsigned char *b = head;
     if (len < 12 || memcmp(b, MAGIC, MAGIC_BYTES) != 0)
-        return refuse_head(err, "it does not begin with \\x93NUMPY");
+        return refuse_head(err, "it does not begin with NumPy's file signature");
     size_t start = b[6] == 1 ? PREFIX : PREFIX + 2;
     size_t dict_len = b[8] | (size_t)b[9] << 8;
     if (b[6] != 1)
         dict_len |= (size_t)b[10] << 16 | (size_t)b[11] << 24;
     if (b[6] < 1 || b[6] > 3 || dict_len > len - start || dict_len >= NPY_HEAD_MAX)
-        return refuse_head(err, "its head");
+        return refuse_head(err, "its header is damaged");
     char dict[NPY_HEAD_MAX];
     memcpy(dict, b + start, dict_len);
     dict[dict_len] = '\0';
@@ -121,7 +121,7 @@ int npy_parse_head(const void *head, size_t len, struct npy_head *out, struct er
     if (npy_parse_any_head(head, len, out, err))
         return -1;
     if (out->big_endian)
-        return refuse_head(err, "unsupported type");
+        return refuse_head(err, "its numbers are big-endian, which is not supported");
     return out->columns_first ? refuse_head(err, "its array is not stored in row-major (C) order")
                               : 0;
 }

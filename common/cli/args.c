@@ -72,14 +72,14 @@ static int refuse_unknown(const struct parser *p, const char *dashes, const char
     near = near ? near : translate(word, names);
     if (near)
         return err_hint(p->err, "did you mean --%s?", near);
-    return err_hint(p->err, "--help lists the options");
+    return err_hint(p->err, "add --help to list the options");
 }
 
 static int add(const struct parser *p, const struct option_spec *spec, const char *value)
 {
     struct args *out = p->out;
     if (out->option_count == ARGS_OPTIONS_MAX)
-        return err_set(p->err, ERR_USAGE, "too many options");
+        return err_set(p->err, ERR_USAGE, "the command line has too many options");
     out->options[out->option_count].spec = spec;
     out->options[out->option_count++].value = value;
     return 0;
@@ -94,14 +94,14 @@ static int parse_long(const struct parser *p, const char *text, const char *next
         return refuse_unknown(p, "--", text, len);
     if (!spec->value) {
         if (text[len] == '=')
-            return err_set(p->err, ERR_USAGE, "--%s takes no value", spec->name);
+            return err_set(p->err, ERR_USAGE, "the option --%s takes no value", spec->name);
         return add(p, spec, NULL);
     }
     if (text[len] == '=')
         return add(p, spec, text + len + 1);
     if (!next)
-        return err_set(p->err, ERR_USAGE, "--%s needs a value: --%s %s", spec->name, spec->name,
-                       spec->value);
+        return err_set(p->err, ERR_USAGE, "the option --%s needs a value, as in --%s %s",
+                       spec->name, spec->name, spec->value);
     *took = true;
     return add(p, spec, next);
 }
@@ -124,8 +124,8 @@ static int parse_short(const struct parser *p, const char *text, const char *nex
         if (text[1])
             return add(p, spec, text + 1);
         if (!next)
-            return err_set(p->err, ERR_USAGE, "-%c needs a value: -%c %s", *text, *text,
-                           spec->value);
+            return err_set(p->err, ERR_USAGE, "the option -%c needs a value, as in -%c %s", *text,
+                           *text, spec->value);
         *took = true;
         return add(p, spec, next);
     }
@@ -147,7 +147,7 @@ int args_parse(int argc, char *const *argv, const struct option_spec *own,
             break;
         if (word) {
             if (out->word_count == ARGS_WORDS_MAX)
-                return err_set(err, ERR_USAGE, "too many arguments");
+                return err_set(err, ERR_USAGE, "the command line has too many arguments");
             out->words[out->word_count++] = arg;
             continue;
         }
@@ -213,7 +213,8 @@ int args_choice(const struct args *args, const char *name, const char *const *wo
         buf_printf(&list, "%s%s", i == 0 ? "" : words[i + 1] ? ", " : " or ", words[i]);
     }
     if (text)
-        err_set(err, ERR_USAGE, "--%s takes %s, not \"%s\"", name, buf_text(&list), text);
+        err_set(err, ERR_USAGE, "the value of --%s must be %s, not \"%s\"", name, buf_text(&list),
+                text);
     buf_fini(&list);
     return text ? -1 : 0;
 }

@@ -99,7 +99,7 @@ int duration_parse(const char *text, int64_t *ms, struct err *err)
     double value;
     if (!read_clock(text, &value) && !read_units(text, &value)) {
         err_set(err, ERR_USAGE, "\"%.40s\" is not a duration", text);
-        return err_hint(err, "write it like 30s, 500ms, 2min, 1h30m or 1:30:00");
+        return err_hint(err, "write a duration such as 30s, 500ms, 2min, 1h30m or 1:30:00");
     }
     if (value > DURATION_MAX_MS)
         return err_set(err, ERR_USAGE, "the duration \"%.40s\" is too long", text);

@@ -192,17 +192,18 @@ static bool serves(const struct model_trajectory *d, const struct trajectory_req
 static int check_times(const struct trajectory_request *r, double start, struct err *err)
 {
     if (r->count == 0)
-        return err_set(err, ERR_USAGE, "a curve needs at least one time");
+        return err_set(err, ERR_USAGE,
+                       "the list of times for the curve is empty; give at least one time");
     double direction = r->t[r->count - 1] < start ? -1 : 1;
     for (size_t i = 0; i < r->count; i++) {
         double before = i > 0 ? r->t[i - 1] : start;
         if (!isfinite(r->t[i]))
-            return err_set(err, ERR_USAGE, "element %zu of the times is not a finite number", i);
+            return err_set(err, ERR_USAGE, "the time with index %zu is not a finite number", i);
         if ((r->t[i] - before) * direction > 0 || (i == 0 && r->t[0] == start))
             continue;
         err_set(err, ERR_USAGE,
-                "element %zu of the times, %g, is out of order; the initial time is %g", i, r->t[i],
-                start);
+                "the time with index %zu (t = %g) is out of order; the initial time is %g", i,
+                r->t[i], start);
         return err_hint(err, "use times that all increase, or all decrease, from the initial time");
     }
     return 0;

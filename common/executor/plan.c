@@ -46,7 +46,8 @@ static int check_solver(const struct plan_request *r, struct err *err)
         "the solver \"gsl\" is not available in the C library, in Python or in the browser page");
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "solver");
-    return err_hint(err, "remove \"solver\", or solve the job with hillsweep run or on a broker");
+    return err_hint(
+        err, "remove the key \"solver\", or solve the job with `hillsweep run` or on a broker");
 }
 
 /* ---- the model ---- */
@@ -113,7 +114,7 @@ static int replace_slices(const struct plan_request *r, struct err *err)
         return -1;
     const struct job_model *m = plan->model;
     plan->has_slices = plan->has_outer_axes = false;
-    plan->why_no_slices = "the problem exceeds their limits";
+    plan->why_no_slices = "the problem is too large for those methods";
     plan->grid = PLAN_MODEL;
     if (plan->hill == NULL && (m->route == NULL || job_has_period(plan->job) ||
                                !route_is_affordable(m->route, m->axis) || !solves_corners(plan)))

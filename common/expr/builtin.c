@@ -114,7 +114,7 @@ int parse_function(struct expr_parser *p, struct expr_word w, struct expr_value 
 
 static int refuse_count(struct expr_parser *p, struct expr_word w, int wanted, int given)
 {
-    parse_fail(p, w.at, "\"%.*s\" takes %d argument%s, not %d", EXPR_SHOW(w), wanted,
+    parse_fail(p, w.at, "the function \"%.*s\" takes %d argument%s, not %d", EXPR_SHOW(w), wanted,
                wanted == 1 ? "" : "s", given);
     for (const char *at = w.at + w.len; given > wanted && at + 2 < p->at; at++)
         if (expr_is_digit(at[0]) && at[1] == ',' && expr_is_digit(at[2]))
@@ -154,9 +154,10 @@ int parse_unknown(struct expr_parser *p, struct expr_word w, const struct expr_s
     char next = parse_peek(p);
     if (expr_op_find(w.at, w.len) != NULL) {
         bool has_power = next == '^';
-        parse_fail(p, w.at, "\"%.*s\" is a function and needs an argument", EXPR_SHOW(w));
+        parse_fail(p, w.at, "\"%.*s\" is a function, so it needs an argument in parentheses",
+                   EXPR_SHOW(w));
         return err_hint(p->err, "write %.*s(...)%s", EXPR_SHOW(w),
-                        has_power ? "^2, with the power at the end" : "");
+                        has_power ? "^2, with the power after the argument" : "");
     }
     parse_fail(p, w.at, "unknown %s \"%.*s\"", next == '(' || next == '[' ? "function" : "name",
                EXPR_SHOW(w));

@@ -81,8 +81,9 @@ int parse_join(struct expr_parser *p, const char *at, bool is_and, struct expr_v
 {
     struct expr_graph *g = p->graph;
     if (x->condition == CONDITION_NONE || y->condition == CONDITION_NONE) {
-        parse_fail(p, at, "\"%s\" needs a condition on each side", is_and ? "and" : "or");
-        return err_hint(p->err, "write comparisons, as in x > 0 and x < 1");
+        parse_fail(p, at, "the operator \"%s\" needs a condition on each side",
+                   is_and ? "and" : "or");
+        return err_hint(p->err, "put a comparison on each side, as in \"x > 0 and x < 1\"");
     }
     node_id a = is_and ? x->node.re : negate_truth(g, x->node.re);
     node_id both = node_mul(g, a, is_and ? y->node.re : negate_truth(g, y->node.re));
@@ -151,7 +152,7 @@ int parse_where(struct expr_parser *p, struct expr_word w, struct expr_value *ou
         return -1;
     for (int i = 0; i < 2; i++) {
         if (!parse_accept(p, ',')) {
-            parse_fail(p, w.at, "\"%.*s\" takes 3 arguments", EXPR_SHOW(w));
+            parse_fail(p, w.at, "the function \"%.*s\" takes 3 arguments", EXPR_SHOW(w));
             return err_hint(p->err, "write where(condition, value if true, value if false)");
         }
         if (parse_branch(p, open, condition.node.re, i == 0, &branch[i]))
@@ -170,7 +171,7 @@ int parse_conditional(struct expr_parser *p, const char *at, struct expr_value *
     parse_peek(p);
     if (!expr_word_is(expr_word_at(p->at), "else")) {
         parse_fail(p, at, "this \"if\" has no \"else\"");
-        return err_hint(p->err, "write x if condition else y");
+        return err_hint(p->err, "use the form \"x if condition else y\"");
     }
     p->at += strlen("else");
     if (parse_branch(p, at, condition.node.re, false, &no))

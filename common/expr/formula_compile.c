@@ -136,7 +136,7 @@ static int evaluate_constant(struct copy *c, node_id n, double *value)
     if (constant == NODE_NONE)
         return -1;
     if (!is_constant(c->graph, constant))
-        return err_set(c->err, ERR_JOB_REFUSED, "a time must be a constant");
+        return err_set(c->err, ERR_JOB_REFUSED, "the time argument must be a constant");
     *value = c->graph->node[constant].value;
     return 0;
 }
@@ -154,18 +154,22 @@ int expr_time_index(double k, size_t count, size_t *index, struct err *err)
         return err_set(err, ERR_JOB_REFUSED, "t[%s] does not exist: the list of times is empty",
                        text);
     if (k != floor(k)) {
-        err_set(err, ERR_JOB_REFUSED, "the index of t[%s] is not an integer", text);
-        return err_hint(err, "t[k] is element k of the list of times, counted from 0");
+        err_set(err, ERR_JOB_REFUSED, "the index in t[%s] must be an integer", text);
+        return err_hint(err, "t[k] is the output time with index k, counted from 0");
     }
     if (k < 0)
-        err_set(err, ERR_JOB_REFUSED, "t[%s] is before the first time, t[-%zu]", text, count);
+        err_set(err, ERR_JOB_REFUSED,
+                "the index in t[%s] is out of range; the lowest allowed index is -%zu", text,
+                count);
     else
         err_set(err, ERR_JOB_REFUSED,
-                "t[%s] is past the last time, t[%zu] (the list has %zu times)", text, count - 1,
-                count);
+                "the index in t[%s] is out of range; the last output time is t[%zu], because the "
+                "job has %zu times",
+                text, count - 1, count);
     if (count > 3)
         return -1;
-    return err_hint(err, "for 201 times, write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+    return err_hint(err, "to get more output times, give a count, as in \"t\": {\"from\": 0, "
+                         "\"to\": 10, \"count\": 201}");
 }
 
 static node_id copy_time(struct copy *c, const struct formula_term *term)

@@ -14,9 +14,17 @@
 static const struct {
     const char *foreign, *ours;
 } aliases[] = {
-    {"lg", "log10"},     {"signum", "sign"}, {"heaviside", "step"}, {"theta", "step"},
-    {"heavisidetheta", "step"}, {"fmod", "mod"}, {"remainder", "mod"}, {"tg", "tan"},
-    {"sh", "sinh"},      {"ch", "cosh"},     {"th", "tanh"},
+    {"lg", "log10"},
+    {"signum", "sign"},
+    {"heaviside", "step"},
+    {"theta", "step"},
+    {"heavisidetheta", "step"},
+    {"fmod", "mod"},
+    {"remainder", "mod"},
+    {"tg", "tan"},
+    {"sh", "sinh"},
+    {"ch", "cosh"},
+    {"th", "tanh"},
 };
 
 /* Functions that are not there, and what stands for them; the nearest name would mislead (cos for
@@ -44,8 +52,8 @@ static const struct {
     {"sinpi", "sin(pi*x)"},
     {"cospi", "cos(pi*x)"},
     {"exp10", "10^x"},
-    {"sqr", "x^2, or sqrt(x)"},
-    {"square", "x^2, or sign(sin(x)) for a square wave"},
+    {"sqr", "x^2 for a square, or sqrt(x) for a square root"},
+    {"square", "x^2 for a square, or sign(sin(x)) for a square wave"},
     {"sawtooth", "2*mod(x/(2*pi), 1) - 1"},
     {"int", "floor(x)"},
     {"trunc", "sign(x)*floor(abs(x))"},
@@ -76,15 +84,15 @@ static const struct {
 static const struct {
     const char *character, *write;
 } lookalikes[] = {
-    {"\xe2\x80\x93", "an ASCII minus sign, -"},
-    {"\xc3\xb7", "/ for a quotient"},
+    {"\xe2\x80\x93", "an ordinary minus sign (-)"},
+    {"\xc3\xb7", "/ for division"},
     {"\xe2\x88\x9a", "sqrt(...)"},
     {"=", "only the right-hand side of the equation"},
     {"''", "only the right-hand side of the equation, without z'' = or y'' ="},
-    {"'", "dz for z', dy for y'"},
+    {"'", "dz for z', and dy for y'"},
     {"|", "abs(...)"},
-    {"[", "parentheses, ( )"},
-    {"{", "parentheses, ( )"},
+    {"[", "parentheses ( )"},
+    {"{", "parentheses ( )"},
 };
 
 static int least(int a, int b, int c)
@@ -190,7 +198,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     struct buf text = {0};
     const char **names = all_names(scope);
     size_t own = count_own(scope);
-    buf_str(&text, functions ? "functions are" : "names in scope:");
+    buf_str(&text, functions ? "the functions are:" : "the known names are:");
     for (size_t i = functions ? own - scope->solution_count : 0; names[i]; i++) {
         if (!functions && i == own + 2)
             break;
@@ -200,7 +208,7 @@ static void list_names(struct err *err, const struct expr_scope *scope, const ch
     if (functions && scope->functions)
         buf_str(&text, " mean first last count");
     if (!functions && !expr_is_taken(word))
-        buf_printf(&text, "; to define it: \"let\": {\"%s\": 1}", word);
+        buf_printf(&text, "; to define a new constant, add \"let\": {\"%s\": 1}", word);
     err_hint(err, "%s", buf_text(&text));
     mem_free(names);
     buf_fini(&text);
@@ -216,7 +224,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
         return;
     }
     if (strcmp(word, "dt") == 0) {
-        err_hint(err, "write dz for dz/dt, dy for dy/dt");
+        err_hint(err, "write dz instead of dz/dt, and dy instead of dy/dt");
         return;
     }
     const char *dot = strrchr(word, '.');
@@ -225,7 +233,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     for (size_t i = 0; i < sizeof missing / sizeof missing[0]; i++)
         if (strcasecmp(bare, missing[i].foreign) == 0 && (bracket == '(' || bracket == '[')) {
             if (missing[i].write)
-                err_hint(err, "write %s", missing[i].write);
+                err_hint(err, "instead, write %s", missing[i].write);
             else
                 list_names(err, scope, word, true);
             return;
@@ -238,7 +246,7 @@ void expr_hint_name(struct err *err, const struct expr_scope *scope, const char 
     mem_free(names);
 
     if (!meant && bracket == '[' && scope->time_count > 0)
-        err_hint(err, "for the solution at the job's k-th time, write z(t[k])");
+        err_hint(err, "for the solution at the output time with index k, write z(t[k])");
     else if (!meant)
         list_names(err, scope, word, bracket == '(' || bracket == '[');
     else if (bracket == '[')
@@ -254,7 +262,7 @@ void expr_hint_character(struct err *err, const char *at)
     for (size_t i = 0; i < sizeof lookalikes / sizeof lookalikes[0]; i++) {
         const char *character = lookalikes[i].character;
         if (strncmp(at, character, strlen(character)) == 0) {
-            err_hint(err, "write %s", lookalikes[i].write);
+            err_hint(err, "instead, write %s", lookalikes[i].write);
             return;
         }
     }

@@ -24,7 +24,7 @@
 #define EXPR_NODES_MAX 512 /* numbers, names, operators and calls */
 #define EXPR_REGISTERS EXPR_PARTS
 
-#define EXPR_NOT_FINITE "this constant subexpression is not finite: it is %s"
+#define EXPR_NOT_FINITE "this part of the expression evaluates to %s, but must be a finite number"
 
 /* Gives an error, which may be NULL, its column in the text. Returns -1. */
 static inline int expr_locate_error(struct err *err, int column)

@@ -88,8 +88,9 @@ static void relocate_places(struct compiler *c, size_t first, struct expr_word w
     for (size_t i = first; i < c->parsed.place_count; i++) {
         struct formula_place *place = &c->parsed.place[i];
         char context[sizeof c->parser.err->text];
-        snprintf(context, sizeof context, "%.*s is \"%.100s\"%s%.200s", EXPR_SHOW(w), text,
-                 place->context != NULL ? ": " : "", place->context != NULL ? place->context : "");
+        snprintf(context, sizeof context, "in the definition %.*s = \"%.100s\"%s%.200s",
+                 EXPR_SHOW(w), text, place->context != NULL ? ": " : "",
+                 place->context != NULL ? place->context : "");
         mem_free(place->context);
         place->context = mem_strdup(context);
         place->column = (int)(w.at - c->parser.text) + 1;
@@ -98,11 +99,10 @@ static void relocate_places(struct compiler *c, size_t first, struct expr_word w
 
 static int not_constant(struct compiler *c, struct expr_word w)
 {
-    parse_fail(&c->parser, w.at, "%s must be a constant, but \"%.*s\" is not constant", c->constant,
-               EXPR_SHOW(w));
+    parse_fail(&c->parser, w.at, "%s must be a constant, so it cannot contain \"%.*s\"",
+               c->constant, EXPR_SHOW(w));
     if (c->scope->time_count > 0)
-        return err_hint(c->parser.err,
-                        "write a number, or t[k] for element k of the list of times");
+        return err_hint(c->parser.err, "write a number, or t[k] for the output time with index k");
     return err_hint(c->parser.err, "write a number");
 }
 
@@ -111,8 +111,9 @@ static int needs_time(struct compiler *c, struct expr_word w)
     struct expr_parser *p = &c->parser;
     parse_fail(p, w.at, "\"%.*s\" is a function of time and needs a time argument", EXPR_SHOW(w));
     if (c->scope->time_count > 0)
-        return err_hint(p->err, "write %.*s(t[%zu])", EXPR_SHOW(w), c->scope->time_count - 1);
-    return err_hint(p->err, "write %.*s(1.5)", EXPR_SHOW(w));
+        return err_hint(p->err, "for its value at the last output time, write %.*s(t[%zu])",
+                        EXPR_SHOW(w), c->scope->time_count - 1);
+    return err_hint(p->err, "for its value at t = 1.5, write %.*s(1.5)", EXPR_SHOW(w));
 }
 
 /* ---- a name by itself ---- */
@@ -167,7 +168,7 @@ static int parse_own(struct compiler *c, struct expr_word w, const struct expr_n
     relocate_places(c, first_place, w, name->text);
     if (failed && p->err) {
         p->err->column = (int)(w.at - text) + 1;
-        err_prefix(p->err, "%.*s is \"%.100s\"", EXPR_SHOW(w), name->text);
+        err_prefix(p->err, "in the definition %.*s = \"%.100s\"", EXPR_SHOW(w), name->text);
     }
     return failed;
 }
@@ -210,7 +211,8 @@ static int parse_plain(struct compiler *c, struct expr_word w, struct expr_value
             return 0;
         parse_fail(&c->parser, w.at,
                    "in an output, \"t\" is the whole list of times, not a single time");
-        return err_hint(c->parser.err, "write t[k] for a single time, with k counted from 0%s",
+        return err_hint(c->parser.err,
+                        "write t[k] for the output time with index k, counted from 0%s",
                         s->functions ? "; for a time series, write z instead of z(t)" : "");
     }
     if (!parse_find_constant(w, &value))
@@ -247,10 +249,10 @@ static int parse_reduction(struct compiler *c, struct expr_word w, enum expr_red
     const struct expr_scope *outer = c->scope;
     struct expr_scope inner = *outer;
     if (c->reduction.len > 0) {
-        parse_fail(&c->parser, w.at, "\"%.*s\" cannot be nested in \"%.*s\"", EXPR_SHOW(w),
+        parse_fail(&c->parser, w.at, "\"%.*s\" cannot be used inside \"%.*s\"", EXPR_SHOW(w),
                    EXPR_SHOW(c->reduction));
         return err_hint(c->parser.err,
-                        "combine reductions without nesting, as in max(z) - mean(z)");
+                        "apply each function to the solution separately, as in max(z) - mean(z)");
     }
     if (c->constant)
         return not_constant(c, w);
@@ -279,7 +281,7 @@ static int parse_solution(struct compiler *c, struct expr_word w, size_t solutio
         return not_constant(c, w);
     if (expr_word_is(w, "lnabs") && parse_check_lnabs(&c->parser, w))
         return -1;
-    c->constant = "a time";
+    c->constant = "the time argument";
     int failed = parse_arguments(&c->parser, w, 1, out);
     c->constant = NULL;
     if (failed)
@@ -315,22 +317,23 @@ static int not_a_function(struct compiler *c, struct expr_word w, const char *wh
     struct expr_parser *p = &c->parser;
     parse_fail(p, w.at, "\"%.*s\" is %s, not a function", EXPR_SHOW(w), what);
     if (is_times(c, w))
-        return err_hint(p->err, "write t[k]");
+        return err_hint(p->err, "use square brackets to select a time: t[k]");
     if (take_time_argument(p))
         return err_hint(p->err, "write %.*s instead of %.*s(t)", EXPR_SHOW(w), EXPR_SHOW(w));
-    return err_hint(p->err, "for a product, write %.*s*(...)", EXPR_SHOW(w));
+    return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
 /* z(3), where z is what it is all the time. */
 static int takes_no_time(struct compiler *c, struct expr_word w)
 {
-    parse_fail(
-        &c->parser, w.at,
-        "\"%.*s\" is taken over all times, so \"%.*s\" must not have a time argument inside it",
-        EXPR_SHOW(c->reduction), EXPR_SHOW(w));
-    return err_hint(c->parser.err,
-                    "write %.*s; a single value such as %.*s(1) can be used outside %.*s(...)",
-                    EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(c->reduction));
+    parse_fail(&c->parser, w.at,
+               "\"%.*s\" is computed over all times, so inside it \"%.*s\" must be written without "
+               "a time argument",
+               EXPR_SHOW(c->reduction), EXPR_SHOW(w));
+    return err_hint(
+        c->parser.err,
+        "write just %.*s; a value at one time, such as %.*s(1), is allowed only outside %.*s(...)",
+        EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(c->reduction));
 }
 
 static int parse_call(struct compiler *c, struct expr_word w, struct expr_value *out)
@@ -395,12 +398,15 @@ static int parse_bracket(struct compiler *c, struct expr_word w, struct expr_val
         return err_hint(p->err, "use t[k] only in outputs");
     }
     if (find(w, s->solutions, s->solution_count, &index)) {
-        parse_fail(p, w.at, "\"%.*s\" takes a time in parentheses", EXPR_SHOW(w));
-        return err_hint(p->err, "write %.*s(t[k])", EXPR_SHOW(w));
+        parse_fail(p, w.at,
+                   "\"%.*s\" takes its time argument in parentheses, not in square brackets",
+                   EXPR_SHOW(w));
+        return err_hint(p->err, "for example, write %.*s(t[k])", EXPR_SHOW(w));
     }
     if (find_own(c, w) || find(w, s->variables, s->variable_count, &index) ||
         parse_find_constant(w, &value))
-        return parse_fail(p, w.at, "\"%.*s\" is a scalar and cannot be indexed", EXPR_SHOW(w));
+        return parse_fail(p, w.at, "\"%.*s\" is a single number, so it cannot have an index",
+                          EXPR_SHOW(w));
     return parse_is_function(p, w) ? parse_function(p, w, out) : parse_unknown(p, w, s);
 }
 

@@ -97,8 +97,9 @@ static int missing_value(struct expr_parser *p)
     char shown[8];
     char c = parse_peek(p);
     if (c == '\0')
-        return parse_fail(p, p->at, "a value is missing at the end");
-    parse_fail(p, p->at, "a value is missing before \"%s\"", show_character(p->at, shown));
+        return parse_fail(p, p->at, "the expression ends where a number or a name is expected");
+    parse_fail(p, p->at, "the expression needs a number or a name before \"%s\"",
+               show_character(p->at, shown));
     expr_hint_character(p->err, p->at);
     return -1;
 }
@@ -109,30 +110,39 @@ static int unexpected(struct expr_parser *p)
     char shown[8];
     char c = parse_peek(p);
     if (c == ')' || c == ']')
-        return parse_fail(p, p->at, "unmatched \"%c\"", c);
+        return parse_fail(p, p->at, "the closing \"%c\" has no matching opening bracket", c);
+    if (c == '.' && (p->at[1] == '.' || (p->at > p->text && p->at[-1] == '.'))) {
+        parse_fail(p, p->at, "a range cannot be written with \"..\"");
+        return err_hint(
+            p->err, "write a time span as a list of two numbers, such as [0, 20], without quotes");
+    }
     bool is_letter = expr_word_at(p->at).len > 0;
     if (is_letter || expr_is_digit(c) || c == '.' || c == '(') {
         const char *before = p->at;
         while (before > p->text && before[-1] == ' ')
             before--;
         bool is_unit = is_letter && before > p->text && expr_is_digit(before[-1]);
-        parse_fail(p, p->at, "an operator is missing before \"%s\"", show_character(p->at, shown));
-        return err_hint(p->err, "write a product with *, as in 2*x%s",
-                        is_unit ? "; omit units" : "");
+        parse_fail(p, p->at, "the expression needs an operator, such as * or +, before \"%s\"",
+                   show_character(p->at, shown));
+        return err_hint(p->err, "write every product with *, as in 2*x%s",
+                        is_unit ? "; numbers must not have units" : "");
     }
     if (c == ',' && p->at > p->text && expr_is_digit(p->at[-1]) && expr_is_digit(p->at[1])) {
-        parse_fail(p, p->at, "a decimal comma is not allowed");
-        return err_hint(p->err, "use a decimal point: %c.%c", p->at[-1], p->at[1]);
+        parse_fail(p, p->at, "a number must not have a decimal comma");
+        return err_hint(p->err, "use a decimal point, as in %c.%c", p->at[-1], p->at[1]);
     }
     if (c == ',') {
-        parse_fail(p, p->at, "unexpected \",\" outside the arguments of a function");
-        return err_hint(p->err, "use \".\" as the decimal point");
+        parse_fail(p, p->at, "a comma is allowed only between the arguments of a function");
+        return err_hint(p->err, "if you meant a decimal number, write it with a point, as in 1.5");
     }
-    parse_fail(p, p->at, "unexpected character \"%s\"", show_character(p->at, shown));
+    parse_fail(p, p->at, "the character \"%s\" is not allowed at this place in the expression",
+               show_character(p->at, shown));
     if (p->dialect->has_primes && c == '\'')
         return err_hint(p->err, "write primes directly after the name of a variable, as in x''");
     if (p->dialect->has_primes && c == '=')
-        return err_hint(p->err, "an equation has one \"=\"; to compare, write ==, < or >");
+        return err_hint(
+            p->err,
+            "an equation must contain exactly one \"=\"; for a comparison, write ==, < or >");
     expr_hint_character(p->err, p->at);
     return -1;
 }
@@ -150,9 +160,11 @@ static int count_token(struct expr_parser *p, const char *at)
 {
     if (++p->tokens <= p->dialect->token_max)
         return 0;
-    return parse_fail(p, at,
-                      "the expression is too long; the limit is %zu numbers, names and operators",
-                      p->dialect->token_max);
+    parse_fail(
+        p, at,
+        "the expression is too long: it may contain at most %zu numbers, names and operators",
+        p->dialect->token_max);
+    return err_hint(p->err, "move parts of it into definitions in \"let\"");
 }
 
 int parse_nested(struct expr_parser *p, const char *open, int bind, struct expr_value *out)
@@ -180,11 +192,13 @@ int parse_close(struct expr_parser *p, const char *open)
     char c = *p->at;
     if (c == '\0') {
         parse_fail(p, open, "this \"%c\" is never closed", *open);
-        return err_hint(p->err, "add a \"%c\"", bracket);
+        return err_hint(p->err, "add the closing \"%c\"", bracket);
     }
     if (c == ')' || c == ']')
-        return parse_fail(p, p->at, "this \"%c\" does not close the \"%c\" of column %d", c, *open,
-                          (int)(open - p->text) + 1);
+        return parse_fail(p, p->at,
+                          "the closing \"%c\" does not match the opening \"%c\" at character %d of "
+                          "the expression",
+                          c, *open, (int)(open - p->text) + 1);
     return unexpected(p);
 }
 
@@ -232,7 +246,8 @@ int parse_require_real(struct expr_parser *p, const char *at, const struct expr_
     if (x->node.im == NODE_NONE)
         return 0;
     parse_fail(p, at, "%s must be real, but this value is complex", what);
-    return err_hint(p->err, "take re(...), im(...), abs(...) or arg(...) of it");
+    return err_hint(p->err, "use its real part, imaginary part, modulus or phase: re(...), "
+                            "im(...), abs(...) or arg(...)");
 }
 
 /* ---- expressions ---- */
@@ -245,7 +260,7 @@ static int parse_number(struct expr_parser *p, struct expr_value *out)
         return missing_value(p);
     p->at += w.len;
     if (!isfinite(value)) {
-        parse_fail(p, w.at, "%.*s is too large for a double", EXPR_SHOW(w));
+        parse_fail(p, w.at, "the number %.*s is too large", EXPR_SHOW(w));
         err_hint(p->err, "use a magnitude below 1.8e308, the limit of double precision");
         return -1;
     }
@@ -344,7 +359,7 @@ static int begin_text(struct expr_parser *p, const char *text)
     p->text = p->at = text;
     p->depth = p->tokens = 0;
     if (len > most)
-        return parse_fail(p, text + most, "the expression has %zu characters; the limit is %zu",
+        return parse_fail(p, text + most, "the expression has %zu characters, but the limit is %zu",
                           len, most);
     return parse_peek(p) == '\0' ? parse_fail(p, text, "the expression is empty") : 0;
 }
@@ -362,7 +377,7 @@ int parse_equation(struct expr_parser *p, const char *text, struct expr_value si
         return -1;
     if (parse_peek(p) == '\0') {
         parse_fail(p, p->at, "the equation has no \"=\"");
-        return err_hint(p->err, "write both sides, as in x'' + x = 0");
+        return err_hint(p->err, "write both sides of the equation, as in x'' + x = 0");
     }
     if (*p->at != '=')
         return unexpected(p);

@@ -37,13 +37,15 @@ bool parse_is_reduction(struct expr_parser *p, struct expr_word w, enum expr_red
 int parse_trigger(struct expr_parser *p, struct expr_word w, const struct expr_value *x)
 {
     if (x->condition == CONDITION_NONE) {
-        parse_fail(p, w.at, "\"%.*s\" needs a condition", EXPR_SHOW(w));
-        return err_hint(p->err, "write %.*s(%s > 1)", EXPR_SHOW(w),
+        parse_fail(p, w.at, "the argument of \"%.*s\" must be a condition", EXPR_SHOW(w));
+        return err_hint(p->err, "for example, write %.*s(%s > 1)", EXPR_SHOW(w),
                         p->dialect->has_primes ? "x" : "z");
     }
     if (x->margin != NODE_NONE)
         return 0;
-    parse_fail(p, w.at, "\"%.*s\" cannot combine an equality with another condition", EXPR_SHOW(w));
+    parse_fail(p, w.at,
+               "the condition in \"%.*s\" cannot combine an equality with another comparison",
+               EXPR_SHOW(w));
     return err_hint(p->err, "use only inequalities, or a single equality");
 }
 
@@ -93,6 +95,6 @@ int parse_window(struct expr_parser *p, const char *open, node_id time, unsigned
         if (relation == RELATION_NONE)
             return 0;
     }
-    parse_fail(p, at, "expected a time window: a comparison of t with numbers");
-    return err_hint(p->err, "write t > 300, or 10 < t < 20");
+    parse_fail(p, at, "this argument must be a time window, which compares t with numbers");
+    return err_hint(p->err, "for example, write t > 300, or 10 < t < 20");
 }

@@ -18,7 +18,7 @@ bool job_repeats_formulas(const struct job *job, const struct model *m);
  * `job`, if that has any. */
 struct job *job_to_hill(const struct job *job, const char **why_not);
 
-#define NOT_HILL_OUTPUTS "they cannot compute these outputs or events"
+#define NOT_HILL_OUTPUTS "those methods cannot compute this job's outputs or events"
 
 /* The same with the only output mu, whatever outputs the job has. */
 struct job *job_to_hill_chart(const struct job *job);

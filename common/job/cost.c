@@ -65,10 +65,11 @@ int job_check_cost(const struct job *job, struct err *err)
     if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "a reduction such as max(z) up to t = %g needs at least %.0f steps for each point; the "
-            "limit is %d",
+            "an output such as max(z) follows the whole solution up to t = %g, which needs at "
+            "least %.0f integration steps per grid point; the limit is %d",
             job->reduced_to, ceil(steps), limit);
     if (err)
         snprintf(err->path, sizeof err->path, "output");
-    return err_hint(err, "shorten z.t, or ask for values at given times or for mu instead");
+    return err_hint(err, "shorten the time span z.t, or request values at given times or the "
+                         "growth rate mu instead");
 }

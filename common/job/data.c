@@ -30,7 +30,7 @@ static int read_breakpoints(struct job_reader *r, const struct json *v)
     if (d->breakpoint_count >= 2)
         return job_check_increasing(r, v, d->breakpoint, d->breakpoint_count);
     job_refuse(r, v, "a piecewise polynomial needs at least two breakpoints");
-    return err_hint(r->err, "list the ends of its pieces: [0, 1, 2]");
+    return err_hint(r->err, "list the times at which the pieces begin and end, such as [0, 1, 2]");
 }
 
 /* A list for each piece; shorter ones are padded with zeros. */
@@ -39,14 +39,18 @@ static int read_nested_coefficients(struct job_reader *r, const struct json *v)
     struct job_data *d = r->function;
     size_t pieces = d->breakpoint_count - 1, terms = 1, piece = 0;
     if (json_length(v) != pieces) {
-        job_refuse(r, v, "there are %zu lists of coefficients for %zu pieces", json_length(v),
-                   pieces);
+        job_refuse(r, v, "the piecewise polynomial has %zu lists of coefficients, but %zu pieces",
+                   json_length(v), pieces);
         return err_hint(r->err, "give one list for each interval between two breakpoints");
     }
     for (const struct json *row = json_first(v); row != NULL; row = json_next(row)) {
         if (json_numbers(row) == NULL || json_length(row) > MODEL_TABLE_TERMS) {
-            job_refuse(r, row, "expected a list of 1 to %d numbers", MODEL_TABLE_TERMS);
-            return err_hint(r->err, "list the coefficients by ascending power: [1, 0, -0.5]");
+            job_refuse(
+                r, row,
+                "the coefficients of each polynomial piece must be a list of 1 to %d numbers",
+                MODEL_TABLE_TERMS);
+            return err_hint(
+                r->err, "list the coefficients in order of increasing power, as in [1, 0, -0.5]");
         }
         terms = json_length(row) > terms ? json_length(row) : terms;
     }
@@ -85,8 +89,9 @@ static int read_error(struct job_reader *r, const struct json *v)
         valid++;
     if (valid == count && count == d->breakpoint_count - 1)
         return 0;
-    job_refuse(r, v, "expected %zu error bounds, none of them negative", d->breakpoint_count - 1);
-    return err_hint(r->err, "give one bound for each piece");
+    job_refuse(r, v, "\"error\" must be a list of %zu numbers, none of them negative",
+               d->breakpoint_count - 1);
+    return err_hint(r->err, "give one error bound for each polynomial piece");
 }
 
 #define OUTSIDE_KEY {"outside", JOB_TYPE(STRING), read_outside, "\"outside\": \"constant\"", false}
@@ -119,7 +124,8 @@ static int read_function(struct job_reader *r, const struct json *v)
     if (job_check_name(r, v) != 0)
         return -1;
     if (s->data_count == MODEL_TABLES_MAX) {
-        job_refuse_key(r, v, "too many tabulated functions; the limit is %d", MODEL_TABLES_MAX);
+        job_refuse_key(r, v, "the job has too many tabulated functions; the limit is %d",
+                       MODEL_TABLES_MAX);
         return err_hint(r->err, "write some of the functions as formulas, or combine them");
     }
     bool is_polynomial = json_get(v, "breakpoints") || json_get(v, "coefficients");

@@ -30,8 +30,8 @@ int job_read_drive_expr(struct job_reader *r, const struct json *v, char **text)
     if (!uses_y || job_has_y(r->job))
         return 0;
     job_refuse(r, v, "the expression uses y, but the job has no key \"y\" that defines it");
-    return err_hint(r->err, "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}, or use "
-                            "an expression in t only");
+    return err_hint(r->err, "define y, as in \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, "
+                            "0]}, or use an expression in t only");
 }
 
 /* ---- w ---- */
@@ -51,7 +51,8 @@ static int read_w_is(struct job_reader *r, const struct json *v)
     if (job_read_drive_expr(r, v, &r->job->w_is) == 0)
         return 0;
     return names_file(json_string(v))
-               ? err_hint(r->err, "write {\"file\": \"%.100s\"}", json_string(v))
+               ? err_hint(r->err, "to read w from this file, write {\"file\": \"%.100s\"}",
+                          json_string(v))
                : -1;
 }
 
@@ -70,8 +71,8 @@ static int read_table_w(struct job_reader *r, const struct json *v)
         return -1;
     if (count == r->job->table_count)
         return 0;
-    job_refuse(r, v, "w has %zu values, but t has %zu", count, r->job->table_count);
-    return err_hint(r->err, "give one w for each t");
+    job_refuse(r, v, "the table has %zu values of w, but %zu times t", count, r->job->table_count);
+    return err_hint(r->err, "give one value of w for each time");
 }
 
 static int read_table_error(struct job_reader *r, const struct json *v)
@@ -81,8 +82,9 @@ static int read_table_error(struct job_reader *r, const struct json *v)
     if (job_read_list(r, v, &job->table_error, &count))
         return -1;
     if (count != job->table_count) {
-        job_refuse(r, v, "error has %zu values, but t has %zu", count, job->table_count);
-        return err_hint(r->err, "give one error for each t");
+        job_refuse(r, v, "the table has %zu values in \"error\", but %zu times t", count,
+                   job->table_count);
+        return err_hint(r->err, "give one error for each time");
     }
     for (size_t i = 0; i < count; i++)
         if (job->table_error[i] < 0) {
@@ -155,8 +157,9 @@ static int check_source(struct job_reader *r, const struct json *w)
     int found = job_find_one(r, w, names);
     if (found != 0)
         return found > 0 ? 0 : -1;
-    job_refuse_missing(r, w, "is", "w is not defined");
-    return err_hint(r->err, "add \"is\": \"cos(2*t)\", a \"table\" or a \"file\"");
+    job_refuse_missing(r, w, "is", "the drive w has no formula and no data");
+    return err_hint(r->err, "add a formula, such as \"is\": \"cos(2*t)\", or give data with the "
+                            "key \"table\" or \"file\"");
 }
 
 static int check_table_span(struct job_reader *r, const struct json *w)
@@ -171,9 +174,10 @@ static int check_table_span(struct job_reader *r, const struct json *w)
     }
     if (job->w_from >= first && job->w_to <= last)
         return 0;
-    job_refuse_at(r, t, job->w_from < first ? 0 : 1, "the table covers only t = %s to %s",
+    job_refuse_at(r, t, job->w_from < first ? 0 : 1,
+                  "the time span w.t extends beyond the table, which covers only t = %s to %s",
                   JOB_SHOW(first), JOB_SHOW(last));
-    return err_hint(r->err, "omit w.t, or write [%s, %s]", JOB_SHOW(first), JOB_SHOW(last));
+    return err_hint(r->err, "omit w.t, or set it to [%s, %s]", JOB_SHOW(first), JOB_SHOW(last));
 }
 
 static bool has_knots(enum job_interpolation kind)
@@ -202,12 +206,11 @@ static int check_pieces(struct job_reader *r, const struct json *source)
             row++;
         if (row == first_row || row - first_row > JOB_PIECE_ROWS_MAX) {
             job_refuse(r, source,
-                       "the table has a piece from t = %s to %s with %zu rows, but \"piecewise\" "
-                       "allows 1 to %d",
+                       "between t = %s and %s the table has %zu rows without a break, but the "
+                       "interpolation \"piecewise\" allows only 1 to %d rows per piece",
                        JOB_SHOW(from), JOB_SHOW(to), row - first_row, JOB_PIECE_ROWS_MAX);
-            return err_hint(
-                r->err,
-                "list the ends of the pieces in w.breaks, or use \"interpolation\": \"cspline\"");
+            return err_hint(r->err, "divide the table into pieces by listing times in w.breaks, or "
+                                    "use \"interpolation\": \"cspline\"");
         }
         from = to;
     }
@@ -222,27 +225,31 @@ static int check_table(struct job_reader *r, const struct json *w)
     if (!kind)
         job->interpolation = JOB_CSPLINE;
     if (!has_knots(job->interpolation)) {
-        job_refuse(r, kind, "\"%s\" cannot be used with a table, which must be interpolated",
+        job_refuse(r, kind, "the interpolation \"%s\" works only for a formula, not for a table",
                    job_interpolation_name(job->interpolation));
         return err_hint(r->err, "use \"cspline\", \"steffen\" or another interpolation");
     }
     if (knots) {
-        job_refuse_key(r, knots, "\"knots\" does not apply to a table, whose times are the knots");
+        job_refuse_key(r, knots,
+                       "the key \"knots\" applies only to a formula; a table is interpolated at "
+                       "its own times");
         return err_hint(r->err, "remove \"knots\"");
     }
     size_t n = job->table_count, fewest = fewest_knots(job->interpolation);
     if (n < fewest || n < 2) {
-        job_refuse(r, source, "the table has too few rows (%zu); %s needs at least %zu", n,
-                   job_interpolation_name(job->interpolation), fewest);
-        return err_hint(r->err, "add rows%s", n > 1 ? ", or use \"linear\"" : "");
+        job_refuse(r, source,
+                   "the table has too few rows (%zu); the interpolation \"%s\" needs at least %zu",
+                   n, job_interpolation_name(job->interpolation), fewest);
+        return err_hint(r->err, "add rows%s",
+                        n > 1 ? ", or use \"interpolation\": \"linear\"" : "");
     }
     double first = job->table_w[0], last = job->table_w[n - 1];
     if (job->interpolation == JOB_PERIODIC && first != last) {
-        job_refuse(
-            r, source,
-            "w is %s at the start and %s at the end, but a periodic spline needs equal end values",
-            JOB_SHOW(first), JOB_SHOW(last));
-        return err_hint(r->err, "write %s for both, or use \"interpolation\": \"cspline\"",
+        job_refuse(r, source,
+                   "the table of w begins with %s and ends with %s, but periodic interpolation "
+                   "needs these two values to be equal",
+                   JOB_SHOW(first), JOB_SHOW(last));
+        return err_hint(r->err, "make both values %s, or use \"interpolation\": \"cspline\"",
                         JOB_SHOW(first));
     }
     if (job->interpolation == JOB_PIECEWISE && check_pieces(r, source))
@@ -262,29 +269,36 @@ static int check_expression(struct job_reader *r, const struct json *w)
         !job_find_span(r, json_parent(w), &job->w_from, &job->w_to))
         return job_refuse_span(r, z);
     if (job->interpolation == JOB_PIECEWISE) {
-        job_refuse(r, json_get(w, "interpolation"), "\"piecewise\" requires a table");
-        return err_hint(r->err, "remove \"interpolation\": a formula needs none");
+        job_refuse(r, json_get(w, "interpolation"),
+                   "the interpolation \"piecewise\" works only for a table, but w is a formula");
+        return err_hint(r->err, "remove the key \"interpolation\"; w is then evaluated exactly");
     }
     if (!has_knots(job->interpolation) && knots) {
-        job_refuse_key(r, knots, "the interpolation \"%s\" does not use knots", kind);
+        job_refuse_key(r, knots, "the key \"knots\" has no meaning for the interpolation \"%s\"",
+                       kind);
         return err_hint(r->err, "remove \"knots\", or add \"interpolation\": \"cspline\"");
     }
     if (has_knots(job->interpolation) && !knots) {
-        job_refuse_missing(r, w, "knots", "%s interpolation requires \"knots\"", kind);
+        job_refuse_missing(r, w, "knots",
+                           "the interpolation \"%s\" needs the key \"knots\", the number of times "
+                           "at which w is sampled",
+                           kind);
         return err_hint(r->err, "add \"knots\": 2401, or use \"interpolation\": \"exact\"");
     }
     if (job->interpolation == JOB_COUPLED && !job->y_f) {
-        job_refuse(
-            r, json_get(w, "interpolation"),
-            "the interpolation \"coupled\" integrates y along with z, but the job has no y%s",
-            job_has_y(job) ? " with an f" : "");
-        return err_hint(r->err, "remove \"interpolation\": w is evaluated exactly");
+        job_refuse(r, json_get(w, "interpolation"),
+                   "the interpolation \"coupled\" integrates the equation y'' + f y = 0 together "
+                   "with z, but the job does not define y.f");
+        return err_hint(r->err, "remove the key \"interpolation\"; w is then evaluated exactly");
     }
     size_t fewest = fewest_knots(job->interpolation);
     if (job->knots < fewest) {
-        job_refuse(r, knots, "%zu knots are too few for %s, which needs at least %zu", job->knots,
-                   kind, fewest);
-        return err_hint(r->err, "write \"knots\": 2401, or use \"interpolation\": \"exact\"");
+        job_refuse(r, knots,
+                   "%zu sample points (knots) are too few for the interpolation \"%s\", which "
+                   "needs at least %zu",
+                   job->knots, kind, fewest);
+        return err_hint(r->err,
+                        "use more, such as \"knots\": 2401, or use \"interpolation\": \"exact\"");
     }
     return 0;
 }
@@ -310,10 +324,11 @@ static int check_period(struct job_reader *r, const struct json *w)
         return 0;
     job_refuse(r, period, "the period %s is longer than the time span of the drive, w.t = [%s, %s]",
                JOB_SHOW(job->period), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
-    return err_hint(r->err,
-                    job->w_is ? "extend w.t to %s"
-                              : "extend the table to %s; its last row must repeat the first value",
-                    JOB_SHOW(job->w_from + job->period));
+    return err_hint(
+        r->err,
+        job->w_is ? "extend w.t to %s"
+                  : "extend the table to t = %s, with a last value of w that equals the first",
+        JOB_SHOW(job->w_from + job->period));
 }
 
 static int check_breaks(struct job_reader *r, const struct json *w)
@@ -323,10 +338,11 @@ static int check_breaks(struct job_reader *r, const struct json *w)
         double t = job->breaks[i];
         if (t >= job->w_from && t <= job->w_to)
             continue;
-        job_refuse_at(r, json_get(w, "breaks"), i,
-                      "the break at %s is outside the time span of the drive, w.t = [%s, %s]",
-                      JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
-        return err_hint(r->err, "remove the break");
+        job_refuse_at(
+            r, json_get(w, "breaks"), i,
+            "the time %s in \"breaks\" is outside the time span of the drive, w.t = [%s, %s]",
+            JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
+        return err_hint(r->err, "remove that time from \"breaks\"");
     }
     return 0;
 }
@@ -342,14 +358,15 @@ static int check_y_covers(struct job_reader *r, const struct json *w)
     const struct json *y = json_get(json_parent(w), "y"), *y_t = json_get(y, "t");
     bool early = job->y_from > job->w_from;
     if (!y_t)
-        job_refuse_missing(
-            r, y, "t",
-            "the time span \"t\" of y is required, because w.t begins before both z.t and 0");
+        job_refuse_missing(r, y, "t",
+                           "y needs a time span of its own (the key y.t), because the drive's time "
+                           "span w.t begins before t = 0 and before z.t");
     else
         job_refuse_at(
-            r, y_t, early ? 0 : 1, "y is solved from %s to %s, but w is needed from %s to %s",
+            r, y_t, early ? 0 : 1,
+            "y is solved only from t = %s to %s, but the drive w needs it from t = %s to %s",
             JOB_SHOW(job->y_from), JOB_SHOW(job->y_to), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
-    return err_hint(r->err, "y.t must cover w.t: write [%s, %s]",
+    return err_hint(r->err, "extend the time span y.t to [%s, %s]",
                     JOB_SHOW(early ? job->w_from : job->y_from),
                     JOB_SHOW(job->y_to < job->w_to ? job->w_to : job->y_to));
 }

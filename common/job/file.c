@@ -51,9 +51,11 @@ static int load_table(const char *folder, const struct table_request *request, s
     struct buf text = {0};
     FILE *file = open_file(folder, request->name);
     if (!file) {
-        err_errno(err, ERR_JOB_REFUSED, "%.100s cannot be read", request->name);
-        return errno == ENOENT ? err_hint(err, "the path is relative to the folder of the job file")
-                               : -1;
+        err_errno(err, ERR_JOB_REFUSED, "cannot read the data file %.100s", request->name);
+        return errno == ENOENT
+                   ? err_hint(err,
+                              "check the path, which is relative to the folder of the job file")
+                   : -1;
     }
     struct arena_cleanup cleanup;
     arena_cleanup_push(&cleanup, close_file, file);
@@ -80,7 +82,8 @@ static int check_has_file(struct job_reader *r, const struct json *v)
 {
     if (json_get(json_parent(v), "file"))
         return 0;
-    job_refuse_key(r, v, "\"%s\" applies only to data that are read with \"file\"", json_key(v));
+    job_refuse_key(r, v, "the key \"%s\" applies only to data that are read from a file",
+                   json_key(v));
     return err_hint(r->err, "remove \"%s\"", json_key(v));
 }
 
@@ -113,8 +116,9 @@ int job_file_read_step(struct job_reader *r, const struct json *v)
     r->varies = varies;
     if (rc || (r->step > 0 && isfinite(r->step)))
         return rc;
-    job_refuse(r, v, "the step is %s, but it must be positive and finite", JOB_SHOW(r->step));
-    return err_hint(r->err, "give the time between two samples");
+    job_refuse(r, v, "the time step \"step\" is %s, but must be positive and finite",
+               JOB_SHOW(r->step));
+    return err_hint(r->err, "set it to the time between two samples");
 }
 
 int job_file_check_columns(struct job_reader *r, const struct json *v)
@@ -122,12 +126,15 @@ int job_file_check_columns(struct job_reader *r, const struct json *v)
     if (check_has_file(r, v))
         return -1;
     if (r->step > 0 && json_length(v) != 1) {
-        job_refuse(r, v, "with \"step\", \"columns\" must list only the column of w");
+        job_refuse(
+            r, v,
+            "if \"step\" is given, \"columns\" must list only one column, the one with the values");
         return err_hint(r->err, "remove \"step\" if the file has a column of times");
     }
     if (json_length(v) < 1 || json_length(v) > 2) {
-        job_refuse(r, v, "\"columns\" must list two columns, those of t and of w");
-        return err_hint(r->err, "write \"columns\": [\"Time\", \"CH2\"], or [1, 3]");
+        job_refuse(r, v, "\"columns\" must list two columns: first the times, then the values");
+        return err_hint(r->err, "give their names, as in \"columns\": [\"Time\", \"CH2\"], or "
+                                "their positions, as in [1, 3]");
     }
     for (size_t i = 0; i < json_length(v); i++) {
         char number[NUMBER_TEXT];
@@ -135,8 +142,11 @@ int job_file_check_columns(struct job_reader *r, const struct json *v)
         enum table_match match;
         if (read_selector(json_at(v, i), number, &text, &match))
             continue;
-        job_refuse(r, v, "entry %zu of \"columns\" is neither a name nor a position", i + 1);
-        return err_hint(r->err, "write \"CH2\", 3, {\"name\": \"2\"} or {\"position\": 2}");
+        job_refuse(r, v,
+                   "entry %zu of \"columns\" is neither the name nor the position of a column",
+                   i + 1);
+        return err_hint(r->err, "write a name such as \"CH2\", a position such as 3, or explicitly "
+                                "{\"name\": \"2\"} or {\"position\": 2}");
     }
     return 0;
 }
@@ -152,7 +162,8 @@ int job_file_read(struct job_reader *r, const struct json *v)
         job_refuse(
             r, v,
             "a broker or worker cannot read a data file; the job must contain the table itself");
-        return err_hint(r->err, "submit the job with hillsweep submit or hillsweep run");
+        return err_hint(r->err, "use `hillsweep submit` or `hillsweep run`, which copy the file's "
+                                "numbers into the job");
     }
     if (r->job->table_t)
         return 0; /* check_source complains */

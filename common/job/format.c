@@ -373,7 +373,7 @@ void job_encode(const struct job *job, struct buf *out)
 
 static int refuse_document(struct err *err, const char *text)
 {
-    err_set(err, ERR_JOB_REFUSED, "the job document is damaged: %s", text);
+    err_set(err, ERR_JOB_REFUSED, "the stored copy of the job is damaged: %s", text);
     return err_hint(err, "submit the job again");
 }
 
@@ -403,7 +403,7 @@ static int decode_document(const void *document, size_t len, bool lean, struct e
     if (json_len > JOB_JSON_MAX || count > JOB_LISTED_MAX)
         return refuse_document(err, "its header states a size above the limit");
     if (len != DOCUMENT_HEADER + json_len + count * sizeof(double))
-        return refuse_document(err, "the data have the wrong length");
+        return refuse_document(err, "its data have the wrong length");
     const unsigned char *from = bytes + DOCUMENT_HEADER + json_len;
     double *data = mem_alloc(count, sizeof *data);
     size_t bad = 0;
@@ -417,7 +417,7 @@ static int decode_document(const void *document, size_t len, bool lean, struct e
                            .is_plan = fixed.count > 0, /* the whole job has passed its limits */
                            .lean = lean,
                            .fixed = fixed};
-    int rc = bad ? refuse_document(err, "a number is not finite")
+    int rc = bad ? refuse_document(err, "one of its numbers is not finite")
                  : decode_json(&r, (const char *)bytes + DOCUMENT_HEADER, json_len, out);
     free(data);
     return rc;

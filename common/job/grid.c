@@ -46,8 +46,10 @@ static int check_axis_name(struct job_reader *r, const struct json *v)
     }
     for (size_t i = 0; i < r->job->axis_count; i++)
         if (strcasecmp(r->job->axis[i].name, name) == 0) {
-            job_refuse_key(r, v, "\"%s\" and \"%s\" differ only in case", r->job->axis[i].name,
-                           name);
+            job_refuse_key(r, v,
+                           "the names \"%s\" and \"%s\" differ only in upper and lower case, so "
+                           "their result files could overwrite each other",
+                           r->job->axis[i].name, name);
             return err_hint(r->err, "choose another name, such as \"%s0\"", name);
         }
     return 0;
@@ -109,11 +111,12 @@ static int check_hill(struct job_reader *r, const struct json *root)
         if (is_given(r, name))
             continue;
         if (!grid) {
-            job_refuse_missing(r, root, "grid", "\"grid\" is missing");
+            job_refuse_missing(r, root, "grid",
+                               "the job has no key \"grid\", which lists the parameters to sweep");
             return err_hint(r->err, "add \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": "
                                     "100}, \"a\": {\"from\": -2, \"to\": 7, \"count\": 100}}");
         }
-        job_refuse_missing(r, grid, name, "\"%s\" is missing", name);
+        job_refuse_missing(r, grid, name, "the grid has no axis \"%s\"", name);
         if (hint_equation(r, root))
             return -1;
         return err_hint(r->err,
@@ -156,8 +159,8 @@ int job_find_axes(struct job_reader *r, const struct json *root)
         if (job_is_remark(v))
             continue;
         if (axes++ == limit) {
-            job_refuse_key(r, v, "too many axes; the limit is %zu", limit);
-            return err_hint(r->err, "make some of the axes constants in \"let\"");
+            job_refuse_key(r, v, "the grid has too many axes; the limit is %zu", limit);
+            return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
         }
         if (is_fixed(r, json_key(v)))
             continue;
@@ -207,7 +210,8 @@ static int refuse_points(struct job_reader *r, const struct json *v, const char 
     for (size_t i = 0, n = 0; i < job->axis_count; i++)
         n += (size_t)snprintf(counts + n, sizeof counts - n, "%s%zu", i ? " x " : "",
                               job->axis[i].values.count);
-    job_refuse(r, v, "%s %s are too many; the limit is %lld", counts, what, most);
+    job_refuse(r, v, "the grid is too large: it has %s %s, but the limit is %lld", counts, what,
+               most);
     return -1;
 }
 
@@ -225,16 +229,17 @@ int job_read_grid(struct job_reader *r, const struct json *v)
         swept += job->axis[i].values.count > 1;
     }
     if (swept > JOB_GRID_AXES_MAX) {
-        job_refuse(r, v, "too many axes with several values; the limit is %d", JOB_GRID_AXES_MAX);
-        return err_hint(r->err, "make some of the axes constants in \"let\"");
+        job_refuse(r, v, "too many axes of the grid have more than one value; the limit is %d",
+                   JOB_GRID_AXES_MAX);
+        return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
     }
     if (points > JOB_POINTS_MAX) {
         refuse_points(r, v, "points", JOB_POINTS_MAX);
         return err_hint(r->err, "use fewer values, or split the job");
     }
     if (rows > JOB_ROWS_MAX) {
-        refuse_points(r, v, "rows (points on all axes but the last)", JOB_ROWS_MAX);
-        return err_hint(r->err, "put the longest axis last");
+        refuse_points(r, v, "combinations of all axes except the last", JOB_ROWS_MAX);
+        return err_hint(r->err, "list the axis with the most values last");
     }
     return 0;
 }

@@ -178,18 +178,21 @@ static int refuse_unknown(struct job_reader *r, const struct json *v, const stru
     job_refuse_key(r, v, "unknown key \"%.64s\"", json_key(v));
     for (size_t i = 0; !*level->path && !r->job->system && i < sizeof places / sizeof *places; i++)
         if (strcmp(json_key(v), places[i].key) == 0)
-            return err_hint(r->err, "move it into %s: \"%s\": {\"%s\": ...}", places[i].object,
-                            places[i].object, places[i].key);
+            return err_hint(r->err, "this key belongs inside \"%s\": write \"%s\": {\"%s\": ...}",
+                            places[i].object, places[i].object, places[i].key);
     const char *meant = meant_key(level, json_key(v));
     if (meant)
         return err_hint(r->err, "did you mean \"%s\"?", meant);
     if (!*level->path && (JOB_VALUES & (1u << json_type(v))) && json_type(v) != JSON_NUMBER)
-        return err_hint(r->err, "put an axis in the grid: \"grid\": {\"%.32s\": ...}", json_key(v));
+        return err_hint(
+            r->err,
+            "if this is a parameter to sweep, move it into the grid: \"grid\": {\"%.32s\": ...}",
+            json_key(v));
     char list[200] = "";
     for (size_t i = 0, n = 0; i < level->count && n < sizeof list; i++)
         n +=
             (size_t)snprintf(list + n, sizeof list - n, "%s %s", i ? "," : "", level->keys[i].name);
-    return err_hint(r->err, "valid keys:%s", list);
+    return err_hint(r->err, "the valid keys here are:%s", list);
 }
 
 static int refuse_type(struct job_reader *r, const struct json *v, const struct job_key *key)
@@ -200,9 +203,9 @@ static int refuse_type(struct job_reader *r, const struct json *v, const struct 
         if (key->types & (1u << type))
             n += (size_t)snprintf(wanted + n, sizeof wanted - n, "%s%s", n ? " or " : "",
                                   json_type_name((enum json_type)type));
-    job_refuse(r, v, "\"%s\" is %s, but must be %s", key->name, json_type_name(json_type(v)),
-               wanted);
-    return err_hint(r->err, "write %s", key->example);
+    job_refuse(r, v, "the value of \"%s\" is %s, but must be %s", key->name,
+               json_type_name(json_type(v)), wanted);
+    return err_hint(r->err, "for example, write %s", key->example);
 }
 
 static int read_key(struct job_reader *r, const struct json *object, const struct job_key *key)
@@ -212,8 +215,8 @@ static int read_key(struct job_reader *r, const struct json *object, const struc
         return key->types & (1u << json_type(v)) ? key->read(r, v) : refuse_type(r, v, key);
     if (!key->needed)
         return 0;
-    job_refuse_missing(r, object, key->name, "\"%s\" is missing", key->name);
-    return err_hint(r->err, "add %s", key->example);
+    job_refuse_missing(r, object, key->name, "the required key \"%s\" is missing", key->name);
+    return err_hint(r->err, "add it, for example as %s", key->example);
 }
 
 bool job_is_comment(const struct json *member)
@@ -255,7 +258,9 @@ int job_find_one(struct job_reader *r, const struct json *object, const char *co
     for (; *names; names++) {
         const struct json *v = json_get(object, *names);
         if (v && given) {
-            job_refuse_key(r, v, "%s has both \"%s\" and \"%s\"", json_key(object), given, *names);
+            job_refuse_key(
+                r, v, "\"%s\" has both of the keys \"%s\" and \"%s\", which cannot be combined",
+                json_key(object), given, *names);
             return err_hint(r->err, "remove one of them");
         }
         given = v ? *names : given;
@@ -271,14 +276,14 @@ int job_pick(struct job_reader *r, const struct json *v, const char *const *name
     for (int i = 0; names[i]; i++)
         if (strcmp(names[i], word) == 0)
             return i;
-    job_refuse(r, v, "unknown value \"%.64s\"", word);
+    job_refuse(r, v, "\"%.64s\" is not a valid value for this key", word);
     const char *meant = expr_nearest(word, names);
     if (meant)
         return err_hint(r->err, "did you mean \"%s\"?", meant);
     char list[200] = "";
     for (size_t i = 0, n = 0; names[i] && n < sizeof list; i++)
         n += (size_t)snprintf(list + n, sizeof list - n, "%s \"%s\"", i ? "," : "", names[i]);
-    return err_hint(r->err, "choose one of%s", list);
+    return err_hint(r->err, "choose one of these values:%s", list);
 }
 
 int job_read_expr(struct job_reader *r, const struct json *v, const struct expr_scope *scope,

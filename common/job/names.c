@@ -89,8 +89,10 @@ int job_check_name(struct job_reader *r, const struct json *v)
     if (job_is_name(name))
         return 0;
     job_refuse_key(r, v, "\"%.64s\" is not a valid name", name);
-    return err_hint(r->err, "use a letter followed by letters, digits or _, at most %d characters",
-                    JOB_FIELD_MAX);
+    return err_hint(
+        r->err,
+        "start with a letter, continue with letters, digits or _, and use at most %d characters",
+        JOB_FIELD_MAX);
 }
 
 bool job_names_use(struct expr_names names, const char *text, const char *word)
@@ -127,8 +129,7 @@ static int check_circles(struct job_reader *r, const struct json *let)
             const char *name = r->job->names.list[i].name;
             job_refuse(r, json_get(let, name),
                        "the definition of \"%s\" is circular: it depends on \"%s\"", name, name);
-            return err_hint(r->err,
-                            "give one of the names that depend on each other a numerical value");
+            return err_hint(r->err, "break the cycle by defining one of these names as a number");
         }
     return 0;
 }
@@ -137,10 +138,10 @@ static int read_name_text(struct job_reader *r, const struct json *v, struct exp
 {
     char number[NUMBER_TEXT];
     if (json_type(v) != JSON_NUMBER && json_type(v) != JSON_STRING) {
-        job_refuse(r, v, "\"%s\" is %s, but must be a number or an expression", json_key(v),
-                   json_type_name(json_type(v)));
-        return err_hint(r->err, "write \"%s\": 0.1, or \"%s\": \"2*pi/T\"", json_key(v),
-                        json_key(v));
+        job_refuse(r, v, "the definition of \"%s\" is %s, but must be a number or an expression",
+                   json_key(v), json_type_name(json_type(v)));
+        return err_hint(r->err, "for example, write \"%s\": 0.1, or \"%s\": \"2*pi/T\"",
+                        json_key(v), json_key(v));
     }
     if (!json_string(v))
         number_format(json_number(v), number);
@@ -157,7 +158,7 @@ int job_read_let(struct job_reader *r, const struct json *v)
 {
     size_t limit = r->job->system ? JOB_LET_MAX : JOB_NAMES_OWN_MAX;
     if (json_length(v) > limit) {
-        job_refuse(r, v, "\"let\" has %zu names; the limit is %zu", json_length(v), limit);
+        job_refuse(r, v, "\"let\" defines %zu names, but the limit is %zu", json_length(v), limit);
         return err_hint(r->err, "write some of the expressions directly where they are used");
     }
     struct expr_name *list = mem_alloc(json_length(v), sizeof *list);

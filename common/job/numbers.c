@@ -57,8 +57,10 @@ static int take_varying(struct job_reader *r, const struct json *v, size_t axis,
     keep_text(r->job, json_path(v, JSON_SELF, at.path, sizeof at.path), text);
     if (isfinite(value))
         return 0;
-    job_refuse(r, v, "the expression evaluates to %s at the end of the axis, %s = %s",
-               JOB_SHOW(value), name, JOB_SHOW(r->last[axis]));
+    job_refuse(
+        r, v,
+        "the expression evaluates to %s at the last value of an axis (%s = %s), but must be finite",
+        JOB_SHOW(value), name, JOB_SHOW(r->last[axis]));
     return err_hint(r->err, "restrict the axis to values at which the expression is finite");
 }
 
@@ -71,7 +73,8 @@ int job_read_number(struct job_reader *r, const struct json *v, double *out)
     if (!json_string(v))
         return 0;
     if (job_read_expr(r, v, &scope, &text, &e)) {
-        bool names = r->err && strncmp(r->err->hint, "names", 5) == 0;
+        bool names =
+            r->err && strncmp(r->err->hint, "the known names", strlen("the known names")) == 0;
         return names ? err_hint(r->err, "write a number, or an expression like \"2*pi\"") : -1;
     }
     size_t axis = job_note_axes(r->job, e, 0, expr_uses);
@@ -91,18 +94,20 @@ int job_read_integer(struct job_reader *r, const struct json *v, int64_t least, 
     if (job_read_number(r, v, &x))
         return -1;
     if (x < (double)least) {
-        job_refuse(r, v, "%s is %s, but must be at least %lld", key, JOB_SHOW(x), (long long)least);
+        job_refuse(r, v, "the value of %s is %s, but must be at least %lld", key, JOB_SHOW(x),
+                   (long long)least);
         return err_hint(r->err, "write an integer from %lld to %lld", (long long)least,
                         (long long)most);
     }
     if (x > (double)most) {
-        job_refuse(r, v, "%s is %s; the limit is %lld", key, JOB_SHOW(x), (long long)most);
+        job_refuse(r, v, "the value of %s is %s, but must be at most %lld", key, JOB_SHOW(x),
+                   (long long)most);
         return err_hint(r->err, "write an integer from %lld to %lld", (long long)least,
                         (long long)most);
     }
     if (x != floor(x)) {
-        job_refuse(r, v, "%s is %s, but must be an integer", key, JOB_SHOW(x));
-        return err_hint(r->err, "write %.0f", x);
+        job_refuse(r, v, "the value of %s is %s, but must be an integer", key, JOB_SHOW(x));
+        return err_hint(r->err, "write an integer, such as %.0f", x);
     }
     *out = (int64_t)x;
     return 0;

@@ -33,7 +33,10 @@ static int check_capitals(struct job_reader *r, const struct json *v, const char
         same = strcasecmp(name, job->outputs[i].name) == 0 ? job->outputs[i].name : same;
     if (!same || job_has_hill_axes(job))
         return 0;
-    job_refuse_key(r, v, "\"%s\" and \"%s\" differ only in case", same, name);
+    job_refuse_key(r, v,
+                   "the names \"%s\" and \"%s\" differ only in upper and lower case, so their "
+                   "result files could overwrite each other",
+                   same, name);
     return err_hint(r->err, "choose another name, such as \"%s_out\"", name);
 }
 
@@ -42,7 +45,7 @@ static int check_field_name(struct job_reader *r, const struct json *v)
     const char *name = field_name(v);
     for (size_t i = 0; !json_key(v) && i < r->job->output_count; i++)
         if (strcmp(name, r->job->outputs[i].name) == 0) {
-            job_refuse(r, v, "duplicate output \"%s\"", name);
+            job_refuse(r, v, "the output \"%s\" is listed twice", name);
             return err_hint(r->err, "remove one of the two");
         }
     if (is_taken(r->job, name)) {
@@ -53,9 +56,12 @@ static int check_field_name(struct job_reader *r, const struct json *v)
         return check_capitals(r, v, name);
     job_refuse_key(r, v, "\"%.64s\" is not a valid output name", name);
     if (!json_key(v))
-        return err_hint(r->err, "name the output: {\"F\": \"%.100s\"}", name);
-    return err_hint(r->err, "use a letter followed by letters, digits or _, at most %d characters",
-                    JOB_FIELD_MAX);
+        return err_hint(r->err, "to store an expression, give it a name, as in {\"F\": \"%.100s\"}",
+                        name);
+    return err_hint(
+        r->err,
+        "start with a letter, continue with letters, digits or _, and use at most %d characters",
+        JOB_FIELD_MAX);
 }
 
 /* Whether it would compile if w had a period: then that is what to say. If not, what was meant may
@@ -83,14 +89,14 @@ static int check_reduction(struct job_reader *r, const struct json *v,
     struct job *job = r->job;
     double first = job->times.values[0], last = job->times.values[job->times.count - 1];
     if (!(first < last)) {
-        job_refuse(r, v, "a reduction such as max(z) needs a time span, but z.t has only one time");
-        return err_hint(r->err, "give z.t a first and a last time: \"t\": [%s, %s]",
+        job_refuse(r, v, "an output such as max(z) needs a time span, but z.t has only one time");
+        return err_hint(r->err, "give a first and a last time in z, as in \"t\": [%s, %s]",
                         JOB_SHOW(first), JOB_SHOW(first + 10));
     }
     if (!(fmax(what->from, first) < fmin(what->to, last))) {
-        job_refuse(r, v, "the time window lies outside z.t");
-        return err_hint(r->err, "choose a window that overlaps z.t, from %s to %s", JOB_SHOW(first),
-                        JOB_SHOW(last));
+        job_refuse(r, v, "the time window of this output lies outside the time span z.t");
+        return err_hint(r->err, "choose a window that overlaps the time span from %s to %s",
+                        JOB_SHOW(first), JOB_SHOW(last));
     }
     job->reduced_to = fmax(job->reduces ? job->reduced_to : first, fmin(what->to, last));
     job->reduces = true;
@@ -104,11 +110,12 @@ static int check_times_table(struct job_reader *r, const struct json *v)
     const struct job *job = r->job;
     if (job_times_count(job) <= JOB_TIMES_TABLE_MAX)
         return 0;
-    job_refuse(
-        r, v,
-        "%s differs between grid points, which gives too many distinct output times in total: %zu",
-        job->system ? "t" : "z.t", job_times_count(job));
-    return err_hint(r->err, "the limit is %u; use fewer times", JOB_TIMES_TABLE_MAX);
+    job_refuse(r, v,
+               "the output times (%s) depend on the grid's parameters, and there are too many of "
+               "them over the whole grid: %zu",
+               job->system ? "t" : "z.t", job_times_count(job));
+    return err_hint(r->err, "use fewer times or fewer grid points; the limit is %u times in total",
+                    JOB_TIMES_TABLE_MAX);
 }
 
 /* An output without a time, which has a value for each one. */
@@ -118,7 +125,8 @@ static int check_series(struct job_reader *r, const struct json *v)
     job->series |= UINT64_C(1) << job->output_count;
     if (job->times.count < 2) {
         job_refuse(r, v, "a time series needs at least two times, but z.t has only one");
-        return err_hint(r->err, "add times to z.t, or state the time: z(%s)",
+        return err_hint(r->err,
+                        "add more times to z.t, or request the value at that one time: z(%s)",
                         JOB_SHOW(job->times.values[0]));
     }
     job->time_axes = job_times_axes(job);
@@ -131,7 +139,7 @@ static int check_values(struct job_reader *r, const struct json *v)
     size_t values = job_point_values(r->job);
     if (values <= JOB_VALUES_MAX || r->is_plan)
         return 0;
-    job_refuse(r, v, "the outputs have %zu values per point in total; the limit is %u", values,
+    job_refuse(r, v, "the outputs store %zu values per grid point, but the limit is %u", values,
                JOB_VALUES_MAX);
     return err_hint(r->err, "use fewer times, or split the outputs among several jobs");
 }
@@ -142,15 +150,18 @@ static int check_time(struct job_reader *r, const struct json *v, const char *na
     const struct job *job = r->job;
     double first = job->times.values[0];
     if (t < first) {
-        job_refuse(r, v, "%s(%s) cannot be computed, because the initial time is %s", name,
-                   JOB_SHOW(t), JOB_SHOW(first));
+        job_refuse(r, v,
+                   "%s(%s) cannot be computed, because that time is before the initial time, %s",
+                   name, JOB_SHOW(t), JOB_SHOW(first));
         return err_hint(r->err, "use a time from %s to %s", JOB_SHOW(first), JOB_SHOW(job->w_to));
     }
     if (job->period > 0 && !((t - first) / job->period <= JOB_PERIODS_MAX)) {
-        job_refuse(r, v, "%s(%s) is more than %g periods after the initial time", name, JOB_SHOW(t),
-                   JOB_PERIODS_MAX);
-        return err_hint(r->err,
-                        "use an earlier time; trace, mu and nu describe the long-term behaviour");
+        job_refuse(r, v,
+                   "%s(%s) cannot be computed, because that time is more than %g periods after the "
+                   "initial time",
+                   name, JOB_SHOW(t), JOB_PERIODS_MAX);
+        return err_hint(r->err, "use an earlier time; for the long-term behaviour, request the "
+                                "Floquet outputs trace, mu or nu");
     }
     if (job->period == 0 && !(t <= job->w_to)) {
         const char *times = job->w_t_left_out ? "z.t" : "w.t"; /* which says how far z is known */
@@ -174,8 +185,10 @@ static int check_solution(struct job_reader *r, const struct json *v, const char
     struct job *job = r->job;
     bool is_each = t == EXPR_EACH_TIME;
     if (job->ddz && !job->form && of->vector != VECTOR_START) {
-        job_refuse(r, v, "%s is a fundamental solution, which requires a linear equation", name);
-        return err_hint(r->err, "use z and dz, with the initial conditions in z.start");
+        job_refuse(r, v, "the fundamental solution %s is available only for a linear equation",
+                   name);
+        return err_hint(r->err,
+                        "request z and dz instead, and give their initial conditions in z.start");
     }
     t = is_each ? job->times.values[job->times.count - 1] : t;
     job->last_time = t > job->last_time ? t : job->last_time;
@@ -215,23 +228,27 @@ static int read_field(struct job_reader *r, const struct json *v)
     if (check_field_name(r, v))
         return -1;
     if (json_type(v) != JSON_STRING && json_type(v) != JSON_NUMBER) {
-        job_refuse(r, v, "\"%s\" is %s, but must be an expression", json_key(v),
-                   json_type_name(json_type(v)));
-        return err_hint(r->err, "write \"%s\": \"1 + z(t[%zu])\"", json_key(v),
+        job_refuse(r, v, "the output \"%s\" is %s, but must be an expression in double quotes",
+                   json_key(v), json_type_name(json_type(v)));
+        return err_hint(r->err, "for example, write \"%s\": \"1 + z(t[%zu])\"", json_key(v),
                         job->times.count - 1);
     }
     if (job_read_expr(r, v, &scope, &out->text, &e)) {
         if (!needs_period(r, v))
             return -1;
         if (job->ddz && !job->form) {
-            job_refuse(r, v,
-                       QUANTITIES_OF_PERIOD_TEXT
-                       " require a linear ddz, and this one is not recognised as linear");
-            return err_hint(r->err, "write ddz linear in z and dz, such as -(a + q*w)*z; for a "
-                                    "nonlinear equation, store z(T) or max(abs(z)) instead");
+            job_refuse(
+                r, v,
+                "the outputs " QUANTITIES_OF_PERIOD_TEXT
+                " need a linear equation, but the expression in ddz is not recognised as linear");
+            return err_hint(r->err,
+                            "write ddz as a linear function of z and dz, such as -(a + q*w)*z; for "
+                            "a nonlinear equation, request z(T) or max(abs(z)) instead");
         }
-        job_refuse(r, v, QUANTITIES_OF_PERIOD_TEXT " require a period, but w has none");
-        return err_hint(r->err, "state the period in w: \"period\": \"pi\"");
+        job_refuse(r, v,
+                   "the outputs " QUANTITIES_OF_PERIOD_TEXT
+                   " need a periodic drive, but the job states no period for w");
+        return err_hint(r->err, "add the period to w, as in \"period\": \"pi\"");
     }
     snprintf(out->name, sizeof out->name, "%s", field_name(v));
     int rc = expr_is_series(e) ? check_series(r, v) : 0;
@@ -260,10 +277,12 @@ static int read_system_field(struct job_reader *r, const struct json *v)
 
 static int refuse_no_output(struct job_reader *r, const struct json *v)
 {
-    job_refuse(r, v, "the job has no output");
+    job_refuse(r, v, "the job does not list any output");
     if (r->job->system)
-        return err_hint(r->err, "write \"output\": {\"F\": \"x(t[-1])\"}");
-    return err_hint(r->err, "write \"output\": {\"F\": \"z(t[%zu])\"}", r->job->times.count - 1);
+        return err_hint(r->err,
+                        "name a quantity to store, as in \"output\": {\"F\": \"x(t[-1])\"}");
+    return err_hint(r->err, "name a quantity to store, as in \"output\": {\"F\": \"z(t[%zu])\"}",
+                    r->job->times.count - 1);
 }
 
 static int read_fields(struct job_reader *r, const struct json *v,

@@ -14,24 +14,24 @@ static int read_name(struct job_reader *r, const struct json *v)
     const unsigned char *name = (const unsigned char *)json_string(v);
     size_t n = json_length(v);
     if (n > JOB_NAME_MAX) {
-        job_refuse(r, v, "the name has %zu bytes; the limit is %d", n, JOB_NAME_MAX);
+        job_refuse(r, v, "the job's name is %zu bytes long, but the limit is %d", n, JOB_NAME_MAX);
         return err_hint(r->err, "shorten it");
     }
     for (size_t i = 0; i < n; i++)
         if (name[i] < 0x20 || name[i] == 0x7F || (name[i] == 0xC2 && name[i + 1] < 0xA0)) {
-            job_refuse(r, v, "the name contains a control character");
+            job_refuse(r, v, "the job's name contains a control character");
             return err_hint(r->err, "remove that character");
         }
     if (n > 0 &&
         (strspn(json_string(v), "0123456789") == n || strcmp(json_string(v), "last") == 0)) {
         job_refuse(r, v,
-                   "\"%s\" cannot be a job name, because commands read it as a job number or as "
-                   "the last job",
+                   "\"%s\" cannot be a job name, because commands use numbers and the word "
+                   "\"last\" to select jobs",
                    name);
-        return err_hint(r->err, "put a letter before it: \"job %s\"", name);
+        return err_hint(r->err, "choose a name such as \"job %s\"", name);
     }
     if (name[0] == '-' || name[0] == ' ' || (n > 0 && name[n - 1] == ' ')) {
-        job_refuse(r, v, "a name must not begin with - or a space, or end with a space");
+        job_refuse(r, v, "a job's name must not begin with \"-\" or a space, or end with a space");
         return err_hint(r->err, "remove that character");
     }
     snprintf(r->job->name, sizeof r->job->name, "%s", json_string(v));
@@ -64,9 +64,11 @@ static int read_solver(struct job_reader *r, const struct json *v)
     r->job->errors = r->job->solver != JOB_GSL;
     if (r->job->system || !job_is_general(r->job) || r->job->solver != JOB_TILE)
         return 0;
-    job_refuse(r, v, "the solver \"tile\" does not apply, because %s is solved point by point",
-               r->job->ddz ? "z.ddz" : "a coupled drive");
-    return err_hint(r->err, "remove \"solver\"");
+    job_refuse(r, v,
+               "\"solver\": \"tile\" interpolates between grid points, which is not possible for a "
+               "job with %s",
+               r->job->ddz ? "z.ddz" : "\"interpolation\": \"coupled\"");
+    return err_hint(r->err, "remove the key \"solver\"");
 }
 
 static int read_errors(struct job_reader *r, const struct json *v)
@@ -74,8 +76,11 @@ static int read_errors(struct job_reader *r, const struct json *v)
     r->job->errors = json_bool(v);
     if (!r->job->errors || r->job->solver != JOB_GSL)
         return 0;
-    job_refuse(r, v, "the solver \"gsl\" does not estimate errors");
-    return err_hint(r->err, "remove \"errors\", or remove \"solver\" and use hillsweep crosscheck");
+    job_refuse(r, v,
+               "\"errors\": true cannot be combined with the solver \"gsl\", which does not "
+               "estimate errors");
+    return err_hint(r->err, "remove the key \"errors\"; or remove the key \"solver\", and compare "
+                            "with GSL by running `hillsweep crosscheck`");
 }
 
 static int read_blocks(struct job_reader *r, const struct json *v, const char *what, size_t count,
@@ -89,7 +94,8 @@ static int read_blocks(struct job_reader *r, const struct json *v, const char *w
         *blocks = (uint32_t)x;
         return 0;
     }
-    job_refuse(r, v, "cannot make %s blocks from the grid's %zu %s", JOB_SHOW(x), count, what);
+    job_refuse(r, v, "\"tiles\" asks for %s blocks, which is not possible for a grid with %zu %s",
+               JOB_SHOW(x), count, what);
     return err_hint(r->err, "use an integer from %zu to %zu, or remove \"tiles\"", fewest, count);
 }
 
@@ -99,7 +105,9 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     if (r->fixed.count > 0)
         return 0; /* these were for all axes */
     if (json_length(v) != 2) {
-        job_refuse(r, v, "expected two numbers: the counts of row blocks and column blocks");
+        job_refuse(r, v,
+                   "\"tiles\" must be two numbers: how many blocks the grid's rows are divided "
+                   "into, and how many its columns");
         return err_hint(r->err, "write \"tiles\": [8, 8], or remove \"tiles\"");
     }
     const uint32_t rows_max = job->axis_count > 2 ? JOB_TILE_POINTS_MAX : JOB_TILE_ROWS_MAX;
@@ -110,24 +118,29 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     job->names_tiles = true;
     uint64_t tiles = (uint64_t)job->row_blocks * job->column_blocks;
     if (tiles > JOB_TILES_MAX) {
-        job_refuse(r, v, "the grid is divided into %llu tiles (blocks of points); the limit is %u",
+        job_refuse(r, v, "\"tiles\" divides the grid into %llu blocks, but the limit is %u",
                    (unsigned long long)tiles, JOB_TILES_MAX);
-        return err_hint(r->err, "remove \"tiles\"");
+        return err_hint(r->err, "use smaller numbers, or remove the key \"tiles\"");
     }
     if (job_largest_tile(job) > JOB_TILE_POINTS_MAX) {
-        job_refuse(r, v, "a tile has %zu points; the limit is %u", job_largest_tile(job),
-                   JOB_TILE_POINTS_MAX);
-        return err_hint(r->err, "use more blocks, or remove \"tiles\"");
+        job_refuse(
+            r, v,
+            "\"tiles\" divides the grid into blocks of %zu points, but a block may have at most %u",
+            job_largest_tile(job), JOB_TILE_POINTS_MAX);
+        return err_hint(r->err, "increase the numbers in \"tiles\", or remove that key");
     }
     if (job_largest_tile(job) > 1 &&
         job_largest_tile(job) * job_point_bytes(job) > JOB_TILE_BYTES) {
-        job_refuse(r, v, "tiles of %zu points have results of more than %u MiB each",
+        job_refuse(r, v,
+                   "the results are too large: each tile (block of the grid) of %zu points would "
+                   "exceed the limit of %u MiB",
                    job_largest_tile(job), JOB_TILE_BYTES >> 20);
         if (job_points(job) * job_point_bytes(job) > (uint64_t)JOB_TILES_MAX * JOB_TILE_BYTES)
             return err_hint(
-                r->err, "%.1f TB of results exceed the limit; use fewer points, times or outputs",
+                r->err,
+                "the results would take %.1f TB in total; use fewer points, times or outputs",
                 (double)job_points(job) * (double)job_point_bytes(job) / 1e12);
-        return err_hint(r->err, "use more blocks, or remove \"tiles\"");
+        return err_hint(r->err, "increase the numbers in \"tiles\", or remove that key");
     }
     return 0;
 }
@@ -202,9 +215,11 @@ static int check_one_form(struct job_reader *r, const struct json *root)
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (json_get(root, keys[i])) {
             job_refuse_key(r, json_get(root, keys[i]),
-                           "\"%s\" cannot be combined with \"equations\"", keys[i]);
-            return err_hint(r->err, "write it as an equation, a name in \"let\" or a table in "
-                                    "\"data\"; \"start\" and \"t\" are top-level keys");
+                           "the key \"%s\" cannot be combined with the key \"equations\"", keys[i]);
+            return err_hint(
+                r->err,
+                "move differential equations into \"equations\", formulas into \"let\" and tables "
+                "into \"data\"; put \"start\" and \"t\" at the top level of the job");
         }
     return 0;
 }
@@ -250,13 +265,16 @@ static int read_all(struct job_reader *r, const struct json *root)
 {
     if (json_type(root) != JSON_OBJECT) {
         job_refuse(r, root, "a job must be a JSON object, not %s", json_type_name(json_type(root)));
-        return err_hint(r->err, "write {\"equations\": ..., \"grid\": ..., \"output\": ...}");
+        return err_hint(
+            r->err,
+            "enclose the job in braces: {\"equations\": ..., \"grid\": ..., \"output\": ...}");
     }
     if (read_keys(r, root))
         return -1;
     if (r->data_used != r->data_count)
         return job_refuse(r, root,
-                          "the job document is damaged: %zu of its %zu stored numbers are unused",
+                          "the stored copy of the job is damaged: %zu of its %zu numbers belong to "
+                          "no list or table",
                           r->data_count - r->data_used, r->data_count);
     if (!r->job->system && !r->job->needs_model && job_formulas_parse_rest(r->job, r->err))
         return -1;
@@ -332,8 +350,9 @@ static void explain_expression(const char *text, size_t len, struct err *err)
     double value;
     if (number_parse(word + sign, end - at - sign, 1, &value) < end - at - sign)
         if (expr_compile(word, &scope, &e, NULL) == 0) {
-            snprintf(err->text, sizeof err->text, "an expression needs double quotes");
-            err_hint(err, "write %s, or \"%s\"", JOB_SHOW(expr_eval(e, NULL)), word);
+            snprintf(err->text, sizeof err->text, "an expression must be in double quotes");
+            err_hint(err, "write the number %s, or the quoted expression \"%s\"",
+                     JOB_SHOW(expr_eval(e, NULL)), word);
             expr_destroy(e);
         }
     mem_free(word);

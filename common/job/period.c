@@ -49,16 +49,17 @@ int job_settle_period(struct job_reader *r, const struct json *root)
     const struct json *in_w = w ? json_get(w, "period") : NULL,
                       *in_z = z ? json_get(z, "period") : NULL, *given = in_w ? in_w : in_z;
     if (in_w && in_z) {
-        job_refuse_key(r, in_z, "the period is given twice, in w and in z");
+        job_refuse_key(r, in_z, "the period is given twice, as w.period and as z.period");
         return err_hint(r->err, "remove one of the two");
     }
     if (given && json_string(given) && strcmp(json_string(given), "find") == 0) {
         job->finds_period = true;
         if (!w || is_exact(w))
             return 0;
-        job_refuse(r, given,
-                   "the period of a table or an interpolated w cannot be found automatically");
-        return err_hint(r->err, "state the period as a number: \"period\": 3.2");
+        job_refuse(
+            r, given,
+            "the period cannot be found automatically, because w is a table or is interpolated");
+        return err_hint(r->err, "state the period as a number, as in \"period\": 3.2");
     }
     job->finds_period = !given && (!w || is_exact(w)) && asks_for_one(job, root);
     job->period_in_z = in_z != NULL;

@@ -11,7 +11,7 @@ int job_read_text(struct job_reader *r, const struct json *v, const char *name,
                   struct model_text *out)
 {
     if ((JOB_EXPRESSION & (1U << json_type(v))) == 0) {
-        job_refuse(r, v, "expected a number or an expression, not %s",
+        job_refuse(r, v, "this value must be a number or an expression, not %s",
                    json_type_name(json_type(v)));
         return err_hint(r->err, "write a number, or an expression in double quotes");
     }
@@ -93,7 +93,7 @@ int job_read_equations(struct job_reader *r, const struct json *v)
     if (s->equations.count > 0)
         return 0;
     job_refuse(r, v, "the list of equations is empty");
-    return err_hint(r->err, "write \"equations\": [\"x'' + x = 0\"]");
+    return err_hint(r->err, "add an equation, as in \"equations\": [\"x'' + x = 0\"]");
 }
 
 int job_read_start(struct job_reader *r, const struct json *v)
@@ -104,8 +104,9 @@ int job_read_start(struct job_reader *r, const struct json *v)
     s->starts_periodic = strcmp(json_string(v), "periodic") == 0;
     if (s->starts_periodic)
         return 0;
-    job_refuse(r, v, "unknown value \"%.64s\"", json_string(v));
-    return err_hint(r->err, "write \"periodic\", or the initial conditions: {\"x\": 1, \"x'\": 0}");
+    job_refuse(r, v, "\"%.64s\" is not a valid value for this key", json_string(v));
+    return err_hint(r->err, "give the initial conditions, as in {\"x\": 1, \"x'\": 0}, or write "
+                            "\"periodic\" for the periodic steady state");
 }
 
 int job_read_system_period(struct job_reader *r, const struct json *v)
@@ -156,12 +157,12 @@ static int read_event(struct job_reader *r, const struct json *v)
     if (job_check_name(r, v) != 0)
         return -1;
     if (r->job->event_count == JOB_EVENTS_MAX) {
-        job_refuse_key(r, v, "too many events; the limit is %d", JOB_EVENTS_MAX);
+        job_refuse_key(r, v, "the job has too many events; the limit is %d", JOB_EVENTS_MAX);
         return err_hint(r->err, "combine events that have the same effect");
     }
     if (json_type(v) != JSON_OBJECT) {
-        job_refuse(r, v, "an event must be an object, not %s", json_type_name(json_type(v)));
-        return err_hint(r->err, "write {\"when\": \"x < 0\", \"stop\": true}");
+        job_refuse(r, v, "an event must be a JSON object, not %s", json_type_name(json_type(v)));
+        return err_hint(r->err, "for example, write {\"when\": \"x < 0\", \"stop\": true}");
     }
     r->job->event_count++;
     return job_read_keys(r, v, &event_level);

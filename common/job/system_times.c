@@ -37,8 +37,8 @@ static int read_range(struct job_reader *r, const struct json *v)
         return 0;
     if (r->job->times.count == 1)
         return read_to(r, json_get(v, "from"));
-    job_refuse_missing(r, v, "to", "\"to\" is missing");
-    return err_hint(r->err, "add the last time, \"to\": 10");
+    job_refuse_missing(r, v, "to", "the range of times has no key \"to\"");
+    return err_hint(r->err, "add the final time, as in \"to\": 10");
 }
 
 /* One number T stands for the range from 0 to T. */
@@ -135,8 +135,8 @@ static int check_known(struct job_reader *r, const struct json *t)
     mem_free(is_used);
     if (!uses_observable)
         return 0;
-    job_refuse(r, t, "the times depend on a period that the job does not state");
-    return err_hint(r->err, "add it, such as \"period\": \"2*pi/omega\"");
+    job_refuse(r, t, "the output times use \"period\", but the job does not state a period");
+    return err_hint(r->err, "add the period, as in \"period\": \"2*pi/omega\"");
 }
 
 static int check_order(struct job_reader *r, const struct json *t)

@@ -284,7 +284,8 @@ static bool complete_job(struct writer *w, const struct job *from, const char **
     job->outer = w->translation.outer;
     job_form_find(job, job_has_period(job) || is_complex);
     if (job->form == NULL) {
-        *why_not = "the equation is nonlinear, or its axes do not enter as in Hill's equation";
+        *why_not = "the equation is nonlinear, or its swept parameters do not appear as they do in "
+                   "Hill's equation";
         return false;
     }
     if (job->form->w_offset != 0)
@@ -314,7 +315,7 @@ static struct job *write_job(struct writer *w, const struct job *from, const cha
     write_outputs(w);
     write_drive(w);
     write_settings(w, from);
-    *why_not = "they do not support these outputs, times, tables or tolerances";
+    *why_not = "those methods do not support this job's outputs, times, tables or tolerances";
     if (complete_job(w, from, why_not))
         return job;
     job_destroy(job);
@@ -335,8 +336,9 @@ static struct job *convert(const struct job *job, struct model *model, const cha
 
 struct job *job_to_hill(const struct job *job, const char **why_not)
 {
-    *why_not = job->event_count > 0 ? NOT_HILL_OUTPUTS
-                                    : "the outputs are not those of one second-order equation";
+    *why_not = job->event_count > 0
+                   ? NOT_HILL_OUTPUTS
+                   : "the outputs depend on more than a single second-order equation";
     return job->model->state_count <= STATES_MAX ? convert(job, model_copy(job->model), why_not)
                                                  : NULL;
 }

@@ -108,15 +108,16 @@ static const char *find_obstacle(const struct job *job)
     bool has_start_time =
         !has_varying(job, "z.t[0]") && !has_varying(job, "z.t.from") && !has_varying(job, "y.t[0]");
     if (job->knots > 0 || job->interpolation == JOB_COUPLED)
-        return "an interpolated formula for w";
+        return "a formula for w that is interpolated";
     if (job->solver == JOB_GSL)
         return "the solver \"gsl\"";
     if (has_varying(job, "w.table") || has_varying(job, "w.breaks"))
-        return "a table that depends on an axis";
+        return "a table that depends on a swept parameter";
     if (uses_background(job) && !(has_start_time && job->y_from == job_first_value(&job->times)))
-        return "a background that starts before z";
+        return "a background y whose initial time is earlier than that of z";
     if (hides_output_word(job) || has_inexact_table(job))
-        return "a background named like an output, or a table with large errors";
+        return "a background variable that has the name of a built-in output, or a table with "
+               "large errors";
     return NULL;
 }
 
@@ -140,12 +141,12 @@ static bool keeps_period(const struct job *job, const struct model *m)
 static int refuse(const char *obstacle, struct err *err)
 {
     err_set(err, ERR_JOB_REFUSED,
-            "events, sections, multipliers, lyapunov, diff and values at computed times cannot be "
-            "combined with %s",
+            "in a job with the keys y, w and z, events and advanced outputs (section, multiplier, "
+            "lyapunov, diff, values at computed times) cannot be combined with %s",
             obstacle);
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "output");
-    return err_hint(err, "write the job with \"equations\"");
+    return err_hint(err, "rewrite the job with the key \"equations\"");
 }
 
 /* ---- the description ---- */
@@ -304,7 +305,7 @@ int job_build_model(const struct job *job, struct model **out, struct model_text
         return 0;
     model_destroy(*out);
     *out = NULL;
-    return refuse("a \"period\" that is not a period of the formulas for w and z", err);
+    return refuse("a \"period\" that does not match the formulas for w and z", err);
 }
 
 struct model *job_to_model(const struct job *job)

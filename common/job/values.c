@@ -146,12 +146,13 @@ static int check_log(struct job_reader *r, const struct json *v, const struct jo
     const struct json *scale = json_get(v, "scale");
     double ratio = x->to / x->from;
     if (x->from == 0 || x->to == 0 || (x->from < 0) != (x->to < 0)) {
-        job_refuse(r, scale, "a logarithmic scale cannot go from %s to %s", JOB_SHOW(x->from),
+        job_refuse(r, scale, "a logarithmic range cannot go from %s to %s", JOB_SHOW(x->from),
                    JOB_SHOW(x->to));
-        return err_hint(r->err, "use nonzero ends of the same sign, or \"scale\": \"linear\"");
+        return err_hint(r->err, "both ends must be nonzero and have the same sign; otherwise use "
+                                "\"scale\": \"linear\"");
     }
     if (!(ratio <= LOG_SPAN_MAX && ratio >= 1 / LOG_SPAN_MAX)) {
-        job_refuse(r, scale, "a logarithmic scale from %s to %s is too wide", JOB_SHOW(x->from),
+        job_refuse(r, scale, "the logarithmic range from %s to %s is too wide", JOB_SHOW(x->from),
                    JOB_SHOW(x->to));
         return err_hint(r->err, "narrow the range to at most 280 powers of ten");
     }
@@ -165,13 +166,15 @@ static int read_range(struct job_reader *r, const struct json *v, struct job_val
         return -1;
     if (!json_get(v, "to")) {
         if (out->count > 1) {
-            job_refuse_missing(r, v, "to", "\"to\" is missing");
-            return err_hint(r->err, "add the last value, \"to\": 10, or use \"count\": 1");
+            job_refuse_missing(r, v, "to", "the range has no key \"to\"");
+            return err_hint(
+                r->err,
+                "add the last value, as in \"to\": 10; for a single value, set \"count\": 1");
         }
         out->to = out->from;
     }
     if (!isfinite(out->to - out->from)) {
-        job_refuse(r, json_get(v, "to"), "the range from %s to %s overflows a double",
+        job_refuse(r, json_get(v, "to"), "the range from %s to %s is too wide for double precision",
                    JOB_SHOW(out->from), JOB_SHOW(out->to));
         return err_hint(r->err, "narrow the range");
     }
@@ -190,7 +193,9 @@ static int read_placeholder(struct job_reader *r, const struct json *v, double *
     if (json_length(v) != 1 || json_type(data) != JSON_ARRAY || json_length(data) != 2 ||
         json_integer(json_at(data, 0), &offset) || json_integer(json_at(data, 1), &n) || n < 1 ||
         offset != (int64_t)r->data_used || n > (int64_t)(r->data_count - r->data_used))
-        return job_refuse(r, v, "invalid reference to the data of the job document");
+        return job_refuse(
+            r, v,
+            "the stored copy of the job is damaged: a list refers to numbers that are missing");
     double *x = mem_alloc((size_t)n, sizeof *x);
     memcpy(x, r->data + offset, (size_t)n * sizeof *x);
     r->data_used += (size_t)n;
@@ -213,8 +218,9 @@ static int read_elements(struct job_reader *r, const struct json *list, double *
     for (const struct json *v = numbers ? NULL : json_first(list); v; v = json_next(v)) {
         cancel_poll();
         if (json_type(v) != JSON_NUMBER && json_type(v) != JSON_STRING) {
-            job_refuse(r, v, "expected a number, not %s", json_type_name(json_type(v)));
-            return err_hint(r->err, "write numbers only: [0, 0.5, 1]");
+            job_refuse(r, v, "this element of the list must be a number, not %s",
+                       json_type_name(json_type(v)));
+            return err_hint(r->err, "write only numbers, as in [0, 0.5, 1]");
         }
         if (job_read_number(r, v, out++))
             return -1;
@@ -227,8 +233,8 @@ static int read_any_list(struct job_reader *r, const struct json *v, double **va
     if (job_is_placeholder(r, v))
         return read_placeholder(r, v, values, count);
     if (json_type(v) == JSON_OBJECT) {
-        job_refuse(r, v, "expected a list of numbers, not an object");
-        return err_hint(r->err, "write [0, 0.5, 1]");
+        job_refuse(r, v, "this value must be a list of numbers, not a JSON object");
+        return err_hint(r->err, "for example, write [0, 0.5, 1]");
     }
     *count = json_length(v);
     *values = mem_alloc(*count, sizeof **values);
@@ -257,9 +263,10 @@ int job_count_listed(struct job_reader *r, const struct json *v, size_t count)
 int job_read_pair(struct job_reader *r, const struct json *v, double out[2])
 {
     if (json_length(v) != 2) {
-        job_refuse(r, v, "%s must have two numbers, but has %zu", json_key(v), json_length(v));
+        job_refuse(r, v, "\"%s\" must be a list of two numbers, but has %zu", json_key(v),
+                   json_length(v));
         return err_hint(r->err, "write two numbers, as in \"%s\": [0, 1]%s", json_key(v),
-                        json_length(v) > 2 ? "; a decimal mark must be a point, not a comma" : "");
+                        json_length(v) > 2 ? "; write decimals with a point, not a comma" : "");
     }
     return read_elements(r, v, out);
 }
@@ -272,15 +279,15 @@ int job_read_span(struct job_reader *r, const struct json *v, double *from, doub
     if (!(pair[0] < pair[1])) {
         job_refuse_at(r, v, 1, "the time span ends at %s, which is not after its start, %s",
                       JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
-        return pair[0] == pair[1]
-                   ? err_hint(r->err, "make the second number larger than the first")
-                   : err_hint(r->err,
-                              "write [%s, %s], or substitute -t for t to integrate backward",
-                              JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
+        return pair[0] == pair[1] ? err_hint(r->err, "make the second number larger than the first")
+                                  : err_hint(r->err,
+                                             "write [%s, %s]; to integrate backward, substitute -t "
+                                             "for t in the equation",
+                                             JOB_SHOW(pair[1]), JOB_SHOW(pair[0]));
     }
     if (!isfinite(pair[1] - pair[0])) {
-        job_refuse_at(r, v, 1, "the length of the time span overflows a double");
-        return err_hint(r->err, "narrow the range");
+        job_refuse_at(r, v, 1, "the time span is too long for double precision");
+        return err_hint(r->err, "shorten the time span");
     }
     *from = pair[0];
     *to = pair[1];
@@ -312,7 +319,7 @@ int job_check_increasing(struct job_reader *r, const struct json *v, const doubl
 {
     for (size_t i = 1; i < n; i++)
         if (!(x[i] > x[i - 1])) {
-            job_refuse_at(r, v, i, "%s comes after %s, but the values must increase",
+            job_refuse_at(r, v, i, "the value %s is listed after %s, but the values must increase",
                           JOB_SHOW(x[i]), JOB_SHOW(x[i - 1]));
             return err_hint(r->err,
                             x[i] == x[i - 1] ? "remove the duplicate value" : "sort the list");

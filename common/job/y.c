@@ -56,7 +56,8 @@ static int check_name(struct job_reader *r, const struct json *v)
         where = "let";
     if (!where)
         return job_check_name(r, v);
-    job_refuse_key(r, v, "\"%s\" is defined twice, in %s and in system", name, where);
+    job_refuse_key(r, v, "the name \"%s\" is defined twice, in \"%s\" and in \"system\"", name,
+                   where);
     return err_hint(r->err, "rename one of the two");
 }
 
@@ -72,8 +73,10 @@ static int read_system(struct job_reader *r, const struct json *v)
         count++;
     }
     if (count == 0 || count > JOB_VARIABLES_MAX) {
-        job_refuse(r, v, "a system must have 1 to %d variables, not %zu", JOB_VARIABLES_MAX, count);
-        return err_hint(r->err, "write \"system\": {\"phi\": \"p\", \"p\": \"-sin(phi)\"}");
+        job_refuse(r, v, "\"system\" must define 1 to %d variables, not %zu", JOB_VARIABLES_MAX,
+                   count);
+        return err_hint(r->err, "give each variable's time derivative, as in \"system\": {\"phi\": "
+                                "\"p\", \"p\": \"-sin(phi)\"}");
     }
     for (const struct json *m = json_first(v); m; m = json_next(m))
         if (!job_is_comment(m))
@@ -81,9 +84,11 @@ static int read_system(struct job_reader *r, const struct json *v)
     for (size_t i = 0; i < count; i++) {
         const struct json *m = json_get(v, job->y_names[i]);
         if (json_type(m) != JSON_STRING && json_type(m) != JSON_NUMBER) {
-            job_refuse(r, m, "\"%s\" is %s, but must be an expression for the derivative",
-                       json_key(m), json_type_name(json_type(m)));
-            return err_hint(r->err, "write \"%s\": \"-%s\"", json_key(m), json_key(m));
+            job_refuse(
+                r, m,
+                "the time derivative of \"%s\" is %s, but must be an expression in double quotes",
+                json_key(m), json_type_name(json_type(m)));
+            return err_hint(r->err, "for example, write \"%s\": \"-%s\"", json_key(m), json_key(m));
         }
         if (read_rate(r, m, i))
             return -1;
@@ -101,7 +106,8 @@ static int refuse_variable(struct job_reader *r, const struct json *v)
     const char *names[JOB_VARIABLES_MAX + 1] = {NULL};
     for (size_t i = 0; i < r->job->y_count; i++)
         names[i] = r->job->y_names[i];
-    job_refuse_key(r, v, "the system has no variable \"%.64s\"", json_key(v));
+    job_refuse_key(r, v, "\"%.64s\" has an initial condition, but is not a variable of \"system\"",
+                   json_key(v));
     const char *meant = expr_nearest(json_key(v), names);
     return meant ? err_hint(r->err, "did you mean \"%s\"?", meant)
                  : err_hint(r->err,
@@ -124,12 +130,12 @@ static int read_named_start(struct job_reader *r, const struct json *v)
         const struct json *m = json_get(v, name);
         if (!m) {
             job_refuse_missing(r, v, name, "the initial condition of \"%s\" is missing", name);
-            return err_hint(r->err, "add \"%s\": 0", name);
+            return err_hint(r->err, "add it, for example as \"%s\": 0", name);
         }
         if (json_type(m) != JSON_STRING && json_type(m) != JSON_NUMBER) {
-            job_refuse(r, m, "\"%s\" is %s, but must be a number", name,
+            job_refuse(r, m, "the initial condition of \"%s\" is %s, but must be a number", name,
                        json_type_name(json_type(m)));
-            return err_hint(r->err, "write \"%s\": 0", name);
+            return err_hint(r->err, "for example, write \"%s\": 0", name);
         }
         if (job_read_number(r, m, &job->y_start[i]))
             return -1;
@@ -144,10 +150,10 @@ static int read_start(struct job_reader *r, const struct json *v)
         return is_named ? read_named_start(r, v) : job_read_pair(r, v, r->job->y_start);
     if (is_named) {
         job_refuse(r, v, "the initial conditions must be two numbers, y and y'");
-        return err_hint(r->err, "write \"start\": [1, 0]");
+        return err_hint(r->err, "for example, write \"start\": [1, 0]");
     }
     job_refuse(r, v, "the initial conditions of a system must be given by name");
-    return err_hint(r->err, "write \"start\": {\"%s\": 1, ...}", r->job->y_names[0]);
+    return err_hint(r->err, "for example, write \"start\": {\"%s\": 1, ...}", r->job->y_names[0]);
 }
 
 static const struct job_key keys[] = {
@@ -166,8 +172,10 @@ static int check_equation(struct job_reader *r, const struct json *y)
     int found = job_find_one(r, y, names);
     if (found != 0)
         return found > 0 ? 0 : -1;
-    job_refuse_missing(r, y, "f", "\"f\" is missing");
-    return err_hint(r->err, "add %s, or an expression for y'': \"ddy\": \"-sin(y)\"",
+    job_refuse_missing(r, y, "f", "y has no equation");
+    return err_hint(r->err,
+                    "for y'' + f y = 0, add the coefficient, as in %s; or give an expression for "
+                    "y'', as in \"ddy\": \"-sin(y)\"",
                     keys[0].example);
 }
 
@@ -179,8 +187,8 @@ int job_read_y(struct job_reader *r, const struct json *v)
     if (json_get(v, "t"))
         return 0;
     if (!job_find_span(r, json_parent(v), &job->y_from, &job->y_to) && !job->finds_period) {
-        job_refuse_missing(r, v, "t", "\"t\" is missing");
-        return err_hint(r->err, "add \"t\": [0, 20], the time span of y");
+        job_refuse_missing(r, v, "t", "y has no time span");
+        return err_hint(r->err, "add one, as in \"t\": [0, 20]");
     }
     job->y_from = job->y_from > 0 ? 0 : job->y_from;
     job->y_t_left_out = true;

@@ -12,16 +12,17 @@ static int read_z_start(struct job_reader *r, const struct json *v)
     const struct expr_scope scope = job_scope(r, NULL, 0);
     if (json_length(v) != 2) {
         job_refuse(r, v,
-                   "start has %zu value%s, but must have two: the initial conditions z and dz",
+                   "\"start\" has %zu value%s, but must have two: the initial values of z and of "
+                   "its derivative dz",
                    json_length(v), json_length(v) == 1 ? "" : "s");
-        return err_hint(r->err, "write \"start\": [1, 0]");
+        return err_hint(r->err, "for example, write \"start\": [1, 0]");
     }
     for (size_t i = 0; i < 2; i++) {
         const struct json *e = json_at(v, i);
         if (json_type(e) != JSON_NUMBER && json_type(e) != JSON_STRING) {
-            job_refuse(r, e, "expected a number or an expression, not %s",
+            job_refuse(r, e, "this value must be a number or an expression, not %s",
                        json_type_name(json_type(e)));
-            return err_hint(r->err, "write \"start\": [\"1/sqrt(2*sqrt(a))\", 0]");
+            return err_hint(r->err, "for example, write \"start\": [\"1/sqrt(2*sqrt(a))\", 0]");
         }
         if (job_read_expr(r, e, &scope, &r->job->z_start[i], NULL))
             return -1;
@@ -49,12 +50,12 @@ static int check_first_period(struct job_reader *r, const struct json *v)
     if (job_spans_period(job, t))
         return 0;
     snprintf(text, sizeof text,
-             "one period from the initial time %s does not fit into the time span of the drive, "
-             "w.t = [%s, %s]",
+             "the drive must be known for a whole period after the initial time %s, but its time "
+             "span is only w.t = [%s, %s]",
              JOB_SHOW(t), JOB_SHOW(job->w_from), JOB_SHOW(job->w_to));
     refuse_time(r, v, 0, text);
-    return err_hint(r->err, "start z.t at %s, or write w.t as [%s, %s]", JOB_SHOW(job->w_from),
-                    JOB_SHOW(t), JOB_SHOW(t + job->period));
+    return err_hint(r->err, "start the times z.t at %s, or change w.t to [%s, %s]",
+                    JOB_SHOW(job->w_from), JOB_SHOW(t), JOB_SHOW(t + job->period));
 }
 
 static int check_times_in_w(struct job_reader *r, const struct json *v)
@@ -72,8 +73,9 @@ static int check_times_in_w(struct job_reader *r, const struct json *v)
                  JOB_SHOW(t[at]), early ? "before" : "after", JOB_SHOW(job->w_from),
                  JOB_SHOW(job->w_to));
         refuse_time(r, v, at, text);
-        return err_hint(r->err, "%s z.t at %s, or extend w.t to %s", early ? "start" : "end",
-                        JOB_SHOW(early ? job->w_from : job->w_to), JOB_SHOW(t[at]));
+        return err_hint(r->err, "%s the times z.t at %s, or extend w.t to %s",
+                        early ? "start" : "end", JOB_SHOW(early ? job->w_from : job->w_to),
+                        JOB_SHOW(t[at]));
     }
     return 0;
 }
@@ -112,15 +114,16 @@ int job_refuse_span(struct job_reader *r, const struct json *z)
     const struct json *t = json_get(z, "t");
     struct job_values x = {0};
     if (!t || json_type(t) == JSON_NULL || json_type(t) == JSON_BOOL) {
-        job_refuse_missing(r, z, "t", "\"t\" is missing");
+        job_refuse_missing(r, z, "t", "z has no output times (the key \"t\" is missing)");
     } else {
         int rc = read_times(r, t, &x);
         free(x.values);
         if (rc)
             return -1;
-        job_refuse(r, t, "there is only one time; a first and a last time are required");
+        job_refuse(r, t, "z.t has only one time, but needs a first and a last time");
     }
-    return err_hint(r->err, "add \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+    return err_hint(
+        r->err, "give a range of times, as in \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
 }
 
 static int read_z_t(struct job_reader *r, const struct json *v)
@@ -136,8 +139,7 @@ static int read_z_t(struct job_reader *r, const struct json *v)
     for (size_t k = 1; k < x->count; k++)
         if (!(x->values[k] > x->values[k - 1])) {
             char text[128];
-            snprintf(text, sizeof text,
-                     "the times must increase, but %zu times from %s to %s are requested", x->count,
+            snprintf(text, sizeof text, "the %zu times from %s to %s do not increase", x->count,
                      JOB_SHOW(x->from), JOB_SHOW(x->to));
             refuse_time(r, v, x->count - 1, text);
             return err_hint(r->err, "make \"to\" greater than \"from\", or use \"count\": 1");
@@ -187,10 +189,12 @@ static int refuse_form(struct job_reader *r, const struct json *z)
         if (!v)
             continue;
         job_refuse_key(r, v,
-                       "\"%s\" is a coefficient of Hill's equation and cannot be combined with ddz",
+                       "the key \"%s\" cannot be combined with the key \"ddz\", which already "
+                       "gives the whole equation",
                        names[i]);
-        return err_hint(r->err,
-                        "write it into ddz, as in \"-0.1*dz - (t + a + q*w)*z\", or remove ddz");
+        return err_hint(
+            r->err,
+            "include this coefficient in ddz, as in \"-0.1*dz - (t + a + q*w)*z\", or remove ddz");
     }
     return 0;
 }
@@ -218,15 +222,19 @@ static int check_general(struct job_reader *r, const struct json *root)
     expr_destroy(e);
     if (uses_y) {
         job_refuse(r, json_get(json_get(root, "z"), "ddz"),
-                   "ddz may use y only if ddz is Hill's equation, such as -(a + q*y)*z");
-        return err_hint(r->err, "define w as the required function of y, and use w in ddz");
+                   "the expression for z'' (ddz) may use y directly only if it is Hill's equation, "
+                   "such as -(a + q*y)*z");
+        return err_hint(r->err,
+                        "define the drive w as a function of y, and use w instead of y in ddz");
     }
     if (!period)
         return 0;
     job_refuse_key(r, period,
-                   "a period requires a ddz that is Hill's equation, such as -(a + q*w)*z");
-    return err_hint(r->err, "for mu, trace, nu or stable, linearise the equation; otherwise remove "
-                            "\"period\" and make w.t cover z.t");
+                   "\"period\" is allowed only if the expression for z'' (ddz) is Hill's equation, "
+                   "such as -(a + q*w)*z");
+    return err_hint(r->err,
+                    "if you need the outputs mu, trace, nu or stable, linearise the equation; "
+                    "otherwise remove \"period\", and define w over the whole time span z.t");
 }
 
 static int check_ddz(struct job_reader *r, const struct json *v, const struct expr *e, size_t names)
@@ -234,14 +242,18 @@ static int check_ddz(struct job_reader *r, const struct json *v, const struct ex
     struct job *job = r->job;
     const struct json *root = json_parent(json_parent(v));
     if (expr_uses(e, DDZ_W) && !job->w_is && !job->table_t) {
-        job_refuse_missing(r, root, "w",
-                           "ddz uses w, but the job has no key \"w\" that defines it");
-        return err_hint(r->err, "add \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
+        job_refuse_missing(
+            r, root, "w",
+            "the expression for z'' (ddz) uses w, but the job has no key \"w\" that defines it");
+        return err_hint(r->err,
+                        "define the drive, as in \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
     }
     if (uses_background(e, names) && !job_has_y(job)) {
-        job_refuse_missing(r, root, "y",
-                           "ddz uses y, but the job has no key \"y\" that defines it");
-        return err_hint(r->err, "add \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}");
+        job_refuse_missing(
+            r, root, "y",
+            "the expression for z'' (ddz) uses y, but the job has no key \"y\" that defines it");
+        return err_hint(r->err,
+                        "define y, as in \"y\": {\"f\": \"1\", \"t\": [0, 20], \"start\": [1, 0]}");
     }
     return 0;
 }
@@ -267,8 +279,10 @@ static int make_times(struct job_reader *r, const struct json *z)
     if (job->times.count > 0)
         return 0;
     if (!job_has_period(job)) {
-        job_refuse_missing(r, z, "t", "\"t\" is missing");
-        return err_hint(r->err, "add \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+        job_refuse_missing(r, z, "t", "z has no output times (the key \"t\" is missing)");
+        return err_hint(
+            r->err,
+            "give a range of times, as in \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
     }
     job->times =
         (struct job_values){.values = mem_alloc(1, sizeof(double)), .count = 1, .listed = true};
@@ -283,12 +297,16 @@ static int make_w(struct job_reader *r, const struct json *z)
     if (job->w_is || job->table_t)
         return 0;
     if (!job->ddz) {
-        job_refuse_missing(r, json_parent(z), "w", "\"w\" is missing");
-        return err_hint(r->err, "add \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
+        job_refuse_missing(r, json_parent(z), "w",
+                           "the job has no key \"w\", which defines the drive");
+        return err_hint(r->err,
+                        "define the drive, as in \"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 12]}");
     }
     if (job->times.count < 2 && !job_has_period(job)) {
         job_refuse(r, json_get(z, "t"), "the final time of z is not given");
-        return err_hint(r->err, "write \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
+        return err_hint(
+            r->err,
+            "give a range of times, as in \"t\": {\"from\": 0, \"to\": 10, \"count\": 201}");
     }
     job->w_is = mem_strdup("0");
     job->w_t_left_out = true;
@@ -305,8 +323,9 @@ static int make_start(struct job_reader *r, const struct json *z)
     if (job->z_start[0])
         return 0;
     if (job->ddz && !job->linear) {
-        job_refuse_missing(r, z, "start", "\"start\" is missing");
-        return err_hint(r->err, "add \"start\": [1, 0]");
+        job_refuse_missing(r, z, "start",
+                           "z has no initial conditions (the key \"start\" is missing)");
+        return err_hint(r->err, "add the initial values of z and z', as in \"start\": [1, 0]");
     }
     job->z_start[0] = mem_strdup("1");
     job->z_start[1] = mem_strdup("0");

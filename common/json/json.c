@@ -36,7 +36,7 @@ static int check_keys(const struct json_document *d, struct err *err)
         const struct json *m = repeated_key(&d->nodes[i]);
         if (!m)
             continue;
-        err_set(err, ERR_OTHER, "duplicate key \"%.64s\"", m->key);
+        err_set(err, ERR_OTHER, "the key \"%.64s\" appears twice", m->key);
         err_hint(err, "remove one of the two");
         if (err) {
             json_place_key(m, &err->line, &err->column);
@@ -62,7 +62,7 @@ int json_parse(const char *text, size_t len, const struct json_limits *limits, s
     assert(limits->bytes < 1u << 30);
     *out = NULL;
     if (len > limits->bytes)
-        return err_set(err, ERR_OTHER, "the text has %zu bytes; the limit is %zu", len,
+        return err_set(err, ERR_OTHER, "the JSON text has %zu bytes, but the limit is %zu", len,
                        limits->bytes);
     struct json_document *d = mem_alloc(1, sizeof *d);
     buf_add(&d->text, text, len);

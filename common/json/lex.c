@@ -13,35 +13,41 @@
 static const struct slip {
     const char *text, *says, *hint;
 } slips[] = {
-    {"NaN", "NaN is not a number in JSON", "every number must be finite"},
-    {"nan", "nan is not a number in JSON", "every number must be finite"},
-    {"Infinity", "an infinity is not a number in JSON", "every number must be finite"},
-    {"inf", "an infinity is not a number in JSON", "every number must be finite"},
-    {"-Infinity", "an infinity is not a number in JSON", "every number must be finite"},
-    {"-inf", "an infinity is not a number in JSON", "every number must be finite"},
-    {"-NaN", "NaN is not a number in JSON", "every number must be finite"},
-    {"-nan", "NaN is not a number in JSON", "every number must be finite"},
-    {"True", "True is not JSON", "write true"},
-    {"False", "False is not JSON", "write false"},
-    {"None", "None is not JSON", "write null, or omit the key"},
-    {"'", "a string needs double quotes", "write \"...\" instead of '...'"},
-    {"//", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
-    {"/*", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
-    {"#", "JSON has no comments", "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"NaN", "JSON does not allow NaN", "write a finite number instead"},
+    {"nan", "JSON does not allow nan", "write a finite number instead"},
+    {"Infinity", "JSON does not allow infinite numbers", "write a finite number instead"},
+    {"inf", "JSON does not allow infinite numbers", "write a finite number instead"},
+    {"-Infinity", "JSON does not allow infinite numbers", "write a finite number instead"},
+    {"-inf", "JSON does not allow infinite numbers", "write a finite number instead"},
+    {"-NaN", "JSON does not allow NaN", "write a finite number instead"},
+    {"-nan", "JSON does not allow NaN", "write a finite number instead"},
+    {"True", "True is not valid JSON", "write true in lower case"},
+    {"False", "False is not valid JSON", "write false in lower case"},
+    {"None", "None is not valid JSON", "write null, or omit the key"},
+    {"'", "a string must be in double quotes", "write \"...\" instead of '...'"},
+    {"//", "JSON does not allow comments",
+     "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"/*", "JSON does not allow comments",
+     "remove the comment, or write it as a key: \"//\": \"...\""},
+    {"#", "JSON does not allow comments",
+     "remove the comment, or write it as a key: \"//\": \"...\""},
     {"+", "a number must not begin with +", "remove the +"},
-    {".", "a number must not begin with a point", "write a 0 before the point"},
-    {"-.", "a number must not begin with a point", "write a 0 before the point"},
-    {"\u03C0", "an expression needs double quotes", "write \"pi\", or \"2*pi\""},
-    {"```", "unexpected Markdown code fence", "remove the lines that begin with ```"},
-    {"\u2212", "unexpected typographic minus sign", "write an ASCII minus sign, -"},
-    {"\u2013", "unexpected dash", "write an ASCII minus sign, -"},
-    {"\u201C", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u201D", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u201E", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u00AB", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u2018", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u2019", "unexpected typographic quotes", "use straight quotes: \"...\""},
-    {"\u00A0", "unexpected no-break space", "write an ordinary space"},
+    {".", "a number must not begin with a decimal point", "write a 0 before the point"},
+    {"-.", "a number must not begin with a decimal point", "write a 0 before the point"},
+    {"\u03C0", "an expression must be in double quotes",
+     "write \"pi\" or \"2*pi\", with the quotes"},
+    {"```", "the text contains a Markdown code fence, which is not valid JSON",
+     "remove the lines that begin with ```"},
+    {"\u2212", "JSON does not allow a typographic minus sign", "type an ordinary minus sign (-)"},
+    {"\u2013", "JSON does not allow a dash in place of a minus sign",
+     "type an ordinary minus sign (-)"},
+    {"\u201C", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u201D", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u201E", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u00AB", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u2018", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u2019", "JSON does not allow typographic (curly) quotes", "use straight quotes: \"...\""},
+    {"\u00A0", "JSON does not allow a no-break space", "write an ordinary space"},
 };
 
 /* ---- complaints ---- */
@@ -113,7 +119,7 @@ static const struct slip *find_slip(const struct json_reader *s)
 int json_scan_unexpected(struct json_reader *s, const char *wanted, const char *hint)
 {
     if (s->at >= s->len)
-        return json_scan_fail(s, s->at, "add the missing end of the JSON text",
+        return json_scan_fail(s, s->at, "add the missing part, and close all brackets and braces",
                               "the JSON is incomplete: the text ends where %s is expected", wanted);
     const struct slip *slip = find_slip(s);
     if (slip)
@@ -121,12 +127,14 @@ int json_scan_unexpected(struct json_reader *s, const char *wanted, const char *
     unsigned char c = (unsigned char)s->text[s->at];
     size_t n = json_utf8((const unsigned char *)s->text + s->at, s->len - s->at);
     if (n == 0)
-        return json_scan_fail(s, s->at, "save the file as UTF-8", "byte 0x%02X is not UTF-8", c);
+        return json_scan_fail(s, s->at, "save the file as UTF-8",
+                              "the text is not valid UTF-8 (it contains the byte 0x%02X)", c);
     if (c < 0x20 || c == 0x7F)
         return json_scan_fail(s, s->at, hint,
-                              "%s is expected here, not the control character 0x%02X", wanted, c);
-    return json_scan_fail(s, s->at, hint, "%s is expected here, not '%.*s'", wanted, (int)n,
-                          s->text + s->at);
+                              "invalid JSON: %s is expected here, not the control character 0x%02X",
+                              wanted, c);
+    return json_scan_fail(s, s->at, hint, "invalid JSON: %s is expected here, not '%.*s'", wanted,
+                          (int)n, s->text + s->at);
 }
 
 /* ---- characters ---- */
@@ -196,20 +204,25 @@ static int scan_escape(struct json_reader *s)
         return 0;
     }
     if (c != 'u')
-        return json_scan_fail(s, s->at, "write \\\\ for a backslash", "invalid escape sequence");
+        return json_scan_fail(s, s->at, "write \\\\ for a backslash",
+                              "this backslash starts an invalid escape sequence");
     int unit = hex4(s, s->at);
     if (unit < 0)
-        return json_scan_fail(s, s->at, NULL, "\\u needs four hexadecimal digits");
+        return json_scan_fail(
+            s, s->at, NULL, "the escape sequence \\u must be followed by four hexadecimal digits");
     if (unit == 0)
-        return json_scan_fail(s, s->at, NULL, "\\u0000 is not accepted in a string");
-    if (unit >= 0xDC00 && unit <= 0xDFFF)
         return json_scan_fail(s, s->at, NULL,
-                              "a \\u escape is an incomplete Unicode surrogate pair");
+                              "a string must not contain the null character \\u0000");
+    if (unit >= 0xDC00 && unit <= 0xDFFF)
+        return json_scan_fail(
+            s, s->at, NULL,
+            "this \\u escape sequence is only one half of a Unicode surrogate pair");
     if (unit >= 0xD800 && unit <= 0xDBFF) {
         int second = hex4(s, s->at + 6);
         if (second < 0xDC00 || second > 0xDFFF)
-            return json_scan_fail(s, s->at, NULL,
-                                  "a \\u escape is an incomplete Unicode surrogate pair");
+            return json_scan_fail(
+                s, s->at, NULL,
+                "this \\u escape sequence is only one half of a Unicode surrogate pair");
         s->at += 6;
     }
     s->at += 6;
@@ -221,20 +234,21 @@ int json_scan_string(struct json_reader *s)
     size_t start = s->at++;
     for (;;) {
         if (s->at >= s->len)
-            return json_scan_fail(s, start, "close the string with \"", "unterminated string");
+            return json_scan_fail(s, start, "add the closing double quote",
+                                  "this string has no closing double quote");
         unsigned char c = (unsigned char)s->text[s->at];
         size_t n = json_utf8((const unsigned char *)s->text + s->at, s->len - s->at);
         if (n == 0)
-            return json_scan_fail(s, s->at, "save the file as UTF-8", "byte 0x%02X is not UTF-8",
-                                  c);
+            return json_scan_fail(s, s->at, "save the file as UTF-8",
+                                  "the text is not valid UTF-8 (it contains the byte 0x%02X)", c);
         if (c == '\n' || c == '\r')
             return json_scan_fail(s, start,
-                                  "close the string with \", or write \\n for a line break",
-                                  "unterminated string at the end of the line");
+                                  "add the closing double quote, or write \\n for a line break",
+                                  "this string is not closed before the end of the line");
         if (c < 0x20)
-            return json_scan_fail(s, s->at,
-                                  "write the character as an escape, such as \\t or \\u0001",
-                                  "control character 0x%02X in a string", c);
+            return json_scan_fail(
+                s, s->at, "write the character as an escape sequence, such as \\t or \\u0001",
+                "a string must not contain the control character 0x%02X", c);
         if (c == '\\') {
             if (scan_escape(s))
                 return -1;
@@ -305,7 +319,7 @@ int json_scan_number(struct json_reader *s, double *value)
     if (at < s->len && s->text[at] == '.') {
         if (!digit_at(s, ++at))
             return json_scan_fail(s, start, "write a digit after the point",
-                                  "a number must not end in a point");
+                                  "a number must not end with a decimal point");
         while (digit_at(s, at))
             at++;
     }
@@ -314,22 +328,22 @@ int json_scan_number(struct json_reader *s, double *value)
         if (at < s->len && (s->text[at] == '+' || s->text[at] == '-'))
             at++;
         if (!digit_at(s, at))
-            return json_scan_fail(s, start, "write 1e-9",
+            return json_scan_fail(s, start, "add the exponent, as in 1e-9",
                                   "the exponent of this number has no digits");
         while (digit_at(s, at))
             at++;
     }
     if (at - start > JSON_NUMBER_CHARS)
-        return json_scan_fail(s, start, "17 digits are enough for any double",
+        return json_scan_fail(s, start, "shorten it; 17 digits are enough for double precision",
                               "this number has %zu characters; the limit is %d", at - start,
                               JSON_NUMBER_CHARS);
     bool minus = s->text[start] == '-';
     if (number_parse(s->text + start + minus, at - start - minus, 0, value) != at - start - minus)
-        return json_scan_fail(s, start, NULL, "invalid number");
+        return json_scan_fail(s, start, NULL, "this number cannot be read");
     if (!isfinite(*value))
-        return json_scan_fail(
-            s, start, "use a magnitude below 1.8e308, the limit of double precision",
-            "the number %.*s is out of range", (int)(at - start), s->text + start);
+        return json_scan_fail(s, start,
+                              "use a magnitude below 1.8e308, the limit of double precision",
+                              "the number %.*s is too large", (int)(at - start), s->text + start);
     *value = minus ? -*value : *value;
     s->at = at;
     return 0;

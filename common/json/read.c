@@ -14,7 +14,7 @@ static int new_node(struct json_reader *s, enum json_type type, size_t *index)
 {
     struct json_document *d = s->d;
     if (d->node_count >= s->limits->values)
-        return json_scan_fail(s, s->at, NULL, "the JSON text has more than %zu values",
+        return json_scan_fail(s, s->at, NULL, "the JSON text exceeds the limit of %zu values",
                               s->limits->values);
     if (d->node_count == d->node_cap) {
         d->node_cap = d->node_cap ? 2 * d->node_cap : 64;
@@ -29,7 +29,8 @@ static int push_number(struct json_reader *s, double value)
 {
     struct json_document *d = s->d;
     if (d->number_count >= s->limits->numbers)
-        return json_scan_fail(s, s->at, NULL, "the JSON text has more than %zu numbers in lists",
+        return json_scan_fail(s, s->at, NULL,
+                              "the JSON text exceeds the limit of %zu numbers in lists",
                               s->limits->numbers);
     if (d->number_count == d->number_cap) {
         d->number_cap = d->number_cap ? 2 * d->number_cap : 64;
@@ -106,11 +107,12 @@ static int scan_elements(struct json_reader *s, size_t a)
         if (json_scan_peek(s) == ']')
             return 0;
         if (json_scan_peek(s) != ',')
-            return json_scan_unexpected(s, "a comma or ]", "is a comma missing before it?");
+            return json_scan_unexpected(s, "a comma or ]", "check whether a comma is missing");
         s->at++;
         json_scan_blanks(s);
         if (json_scan_peek(s) == ']')
-            return json_scan_fail(s, s->at, "remove the last comma", "trailing comma before ]");
+            return json_scan_fail(s, s->at, "remove the last comma",
+                                  "JSON does not allow a comma directly before ]");
         f->index++;
         if (!node(s, a)->separate)
             node(s, previous)->next = (uint32_t)(s->d->node_count - previous);
@@ -138,16 +140,18 @@ static int scan_member(struct json_reader *s, size_t object)
     const char *key;
     if (json_scan_peek(s) >= '0' && json_scan_peek(s) <= '9')
         return json_scan_unexpected(s, "a key in double quotes",
-                                    "use a decimal point, not a comma: 1.5");
+                                    "write decimals with a point, not a comma, as in 1.5");
     if (json_scan_peek(s) != '"')
-        return json_scan_unexpected(s, "a key in double quotes", "write \"key\": value");
+        return json_scan_unexpected(s, "a key in double quotes",
+                                    "write each entry as \"key\": value");
     if (read_string(s, &key))
         return -1;
     f->key_at = key_at + 1;
     f->key_len = s->at - key_at - 2;
     json_scan_blanks(s);
     if (json_scan_peek(s) != ':')
-        return json_scan_unexpected(s, "a colon after the key", "write \"key\": value");
+        return json_scan_unexpected(s, "a colon after the key",
+                                    "write each entry as \"key\": value");
     s->at++;
     json_scan_blanks(s);
     if (scan_value(s, &value))
@@ -171,11 +175,12 @@ static int scan_object(struct json_reader *s, size_t *index)
         if (json_scan_peek(s) == '}')
             break;
         if (json_scan_peek(s) != ',')
-            return json_scan_unexpected(s, "a comma or }", "is a comma missing before it?");
+            return json_scan_unexpected(s, "a comma or }", "check whether a comma is missing");
         s->at++;
         json_scan_blanks(s);
         if (json_scan_peek(s) == '}')
-            return json_scan_fail(s, s->at, "remove the last comma", "trailing comma before }");
+            return json_scan_fail(s, s->at, "remove the last comma",
+                                  "JSON does not allow a comma directly before }");
         node(s, previous)->next = (uint32_t)(s->d->node_count - previous);
     }
     s->at++;
@@ -200,7 +205,7 @@ static int scan_word(struct json_reader *s, size_t *index)
         s->at += strlen(words[i].text);
         return 0;
     }
-    return json_scan_unexpected(s, "a value", "a string needs double quotes");
+    return json_scan_unexpected(s, "a value", "if this is text, put it in double quotes");
 }
 
 static int scan_value(struct json_reader *s, size_t *index)
@@ -231,17 +236,18 @@ int json_scan(struct json_document *document, const struct json_limits *limits, 
     size_t root;
     if (json_scan_starts(&s, "\xEF\xBB\xBF"))
         return json_scan_fail(&s, 0, "save the file as UTF-8 without a byte-order mark",
-                              "unexpected byte-order mark");
+                              "the file begins with a byte-order mark, which JSON does not allow");
     if (json_scan_starts(&s, "\xFF\xFE") || json_scan_starts(&s, "\xFE\xFF"))
-        return json_scan_fail(&s, 0, "save the file as UTF-8", "this text is UTF-16");
+        return json_scan_fail(&s, 0, "save the file as UTF-8",
+                              "the file is encoded as UTF-16, which is not supported");
     json_scan_blanks(&s);
     if (s.at == s.len)
-        return json_scan_fail(&s, 0, NULL, "the text is empty");
+        return json_scan_fail(&s, 0, NULL, "the JSON text is empty");
     if (scan_value(&s, &root))
         return -1;
     json_scan_blanks(&s);
     if (s.at < s.len)
         return json_scan_unexpected(&s, "the end of the JSON text",
-                                    "remove the text after the first JSON value");
+                                    "remove the extra text after the closing brace");
     return 0;
 }

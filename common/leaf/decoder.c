@@ -201,10 +201,10 @@ static int head_check(const struct leaf_decoder *e, const struct head *h, struct
         return err_set(err, ERR_OTHER,
                        "a worker's compressed result has a format that this version cannot read");
     if ((h->flags & LEAVES_ERRORS) != wanted || !(h->flags & LEAVES_FACTS) != !derives)
-        return err_set(err, ERR_OTHER,
-                       "a worker's compressed result is invalid: its contents do not match the "
-                       "job's outputs (flags %u)",
-                       h->flags);
+        return err_set(
+            err, ERR_OTHER,
+            "a worker's compressed result does not match the job's outputs (its flags are %u)",
+            h->flags);
     return 0;
 }
 
@@ -217,7 +217,8 @@ static int take_facts(struct leaf_decoder *e, struct bytes *in, struct err *err)
     for (size_t i = 0; i < 8; i++)
         if (!isfinite(given[i]) || (i > 0 && given[i] < 0))
             return err_set(err, ERR_OTHER,
-                           "a result contains data about the period that are not finite");
+                           "a worker's compressed result is invalid: it contains an infinite or "
+                           "NaN value for the period");
     struct floquet_facts facts = {.period = e->spec.outputs.period,
                                   .damping = given[0],
                                   .damping_error = given[1],
@@ -244,8 +245,8 @@ static int take_sheet(struct leaf_decoder *e, size_t i, const struct nodes *node
         return cut_short(err);
     if (degree[0] >= nodes->in_a.n || degree[1] >= nodes->in_q.n)
         return err_set(err, ERR_OTHER,
-                       "a worker's compressed result is invalid: it has a polynomial whose degrees "
-                       "%u, %u do not fit its %d x %d nodes",
+                       "a worker's compressed result is invalid: a polynomial of degrees %u and %u "
+                       "cannot be defined by %d x %d interpolation points",
                        degree[0], degree[1], nodes->in_a.n, nodes->in_q.n);
     s->na = degree[0];
     s->nq = degree[1];
@@ -275,15 +276,15 @@ static int take_place(struct leaf_decoder *e, struct bytes *in, struct leaf_bloc
     *b = (struct leaf_block){side[0], side[1], side[2], side[3]};
     if (b->q0 >= b->q1 || b->a0 >= b->a1 || b->q1 > rows || b->a1 > columns)
         return err_set(err, ERR_OTHER,
-                       "a worker's compressed result is invalid: a block [%u, %u) x [%u, %u) does "
-                       "not fit its tile of %zu x %zu points",
+                       "a worker's compressed result is invalid: rows %u to %u and columns %u to "
+                       "%u lie outside the assigned block of %zu x %zu grid points",
                        side[0], side[1], side[2], side[3], rows, columns);
     if (degree[0] >= CHEBYSHEV_MAX || degree[1] >= CHEBYSHEV_MAX ||
         !leaf_encoder_fits(b, degree[0], degree[1]))
-        return err_set(
-            err, ERR_OTHER,
-            "a result has a block of %zu x %zu points with too many interpolation nodes, %u x %u",
-            b->q1 - b->q0, b->a1 - b->a0, degree[0] + 1u, degree[1] + 1u);
+        return err_set(err, ERR_OTHER,
+                       "a worker's compressed result is invalid: a block of %zu x %zu grid points "
+                       "cannot have %u x %u interpolation points",
+                       b->q1 - b->q0, b->a1 - b->a0, degree[0] + 1u, degree[1] + 1u);
     struct nodes_range range;
     const double *q = e->axis_q + e->tile.q0, *a = e->axis_a + e->tile.a0;
     axis_range(q, b->q0, b->q1, &range.q_low, &range.q_high);
@@ -340,7 +341,9 @@ static int expand_leaf(struct leaf_decoder *e, const struct leaf_block *b, struc
     for (size_t q = b->q0; q < b->q1; q++) {
         double at = e->axis_q[e->tile.q0 + q];
         if (!is_open(e->to.status + q * e->stride + b->a0, b->a1 - b->a0))
-            return err_set(err, ERR_OTHER, "the blocks of a result overlap");
+            return err_set(
+                err, ERR_OTHER,
+                "a worker's compressed result is invalid: it covers some grid points twice");
         for (size_t i = 0; i < STRIP; i++)
             e->q[i] = at;
         surface_row(e->reader->surface, at);
@@ -403,10 +406,10 @@ static int take_exceptions(struct leaf_decoder *e, size_t count, struct bytes *i
         uint32_t at;
         memcpy(&at, place + i * sizeof at, sizeof at);
         if (at >= points || at < before)
-            return err_set(
-                err, ERR_OTHER,
-                "a worker's compressed result is invalid: point %u of %zu is out of order", at,
-                points);
+            return err_set(err, ERR_OTHER,
+                           "a worker's compressed result is invalid: its points are not in order "
+                           "(at point %u of %zu)",
+                           at, points);
         before = (size_t)at + 1;
         size_t to = at / width * e->stride + at % width;
         for (size_t k = 0, earlier = 0; k < o->count; earlier += o->output[k++].values) {
@@ -438,7 +441,7 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
     if (in->left > 0)
         return err_set(
             err, ERR_OTHER,
-            "a worker's compressed result is invalid: it has %zu extra bytes after its polynomials",
+            "a worker's compressed result is invalid: it has %zu unexpected bytes at its end",
             in->left);
     return 0;
 }
@@ -472,7 +475,7 @@ static void note_failure(struct leaf_decoder *e)
     e->failed_point = (uint64_t)q * e->spec.a_count + a;
     e->failure_is_new = true;
     snprintf(e->failure, sizeof e->failure,
-             "output %.64s evaluates to NaN at %.32s = %.17g, %.32s = %.17g",
+             "the output %.64s evaluates to NaN at %.32s = %.17g, %.32s = %.17g",
              find_nan_output(e, place)->name, o->parameter[1], e->axis_q[q], o->parameter[0],
              e->axis_a[a]);
 }

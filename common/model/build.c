@@ -166,7 +166,8 @@ static int read_output(struct builder *b, const struct model_text *text)
         return -1;
     if (x.node.im != NODE_NONE) {
         build_fail(b, text, "this output is complex, but stored outputs must be real");
-        return err_hint(b->parser.err, "store re(...), im(...), abs(...) or arg(...) of it");
+        return err_hint(b->parser.err, "store its real part, imaginary part, modulus or phase: "
+                                       "re(...), im(...), abs(...) or arg(...)");
     }
     if (observables_sample(b, text->text, &x.node))
         return -1;

@@ -21,11 +21,13 @@ static struct variable *find_state(struct builder *b, const struct model_text *t
     for (size_t i = 0; i < b->variable_count; i++)
         for (unsigned k = 0; k < b->variable[i].order; k++)
             buf_printf(&names, " %s%.*s", b->variable[i].name, (int)k, "'''");
-    build_fail(b, text,
-               v != NULL ? "%.64s is determined by the equations, so it cannot be given a value"
-                         : "\"%.64s\" is not a state of the equations",
-               text->name);
-    err_hint(b->parser.err, "give values only to:%s", buf_text(&names));
+    build_fail(
+        b, text,
+        v != NULL
+            ? "the derivative %.64s is determined by the equations, so it cannot be given a value"
+            : "\"%.64s\" cannot be given a value, because it is not a variable of the equations",
+        text->name);
+    err_hint(b->parser.err, "only these can be given values:%s", buf_text(&names));
     buf_fini(&names);
     return NULL;
 }
@@ -40,7 +42,7 @@ static int read_state_value(struct builder *b, const struct model_text *text, co
     if (v == NULL || build_read(b, text, what, excluded, &x))
         return -1;
     if (node[state] != NODE_NONE) {
-        build_fail(b, text, "%.64s is given twice", text->name);
+        build_fail(b, text, "the value of %.64s is given twice", text->name);
         return err_hint(b->parser.err, "remove one of the two");
     }
     if (x.node.im != NODE_NONE && !v->is_complex)
@@ -101,7 +103,8 @@ static int refuse_missing(struct builder *b, size_t state)
     int order = (int)(state - v->state) / (v->is_complex ? 2 : 1);
     b->key = "start";
     build_fail(b, NULL, "the initial condition of %s%.*s is missing", v->name, order, "'''");
-    return err_hint(b->parser.err, "add it: \"start\": {\"%s%.*s\": 0}", v->name, order, "'''");
+    return err_hint(b->parser.err, "add it, for example as \"start\": {\"%s%.*s\": 0}", v->name,
+                    order, "'''");
 }
 
 int conditions_check_start(struct builder *b, struct model *m)
@@ -127,8 +130,11 @@ int conditions_check_start(struct builder *b, struct model *m)
 
 static int refuse_found_period(struct builder *b, const struct model_text *text)
 {
-    build_fail(b, text, "an event cannot use a period that is found numerically");
-    return err_hint(b->parser.err, "write the period as an expression of parameters");
+    build_fail(b, text,
+               "an event cannot use \"period\" when the period has to be found numerically");
+    return err_hint(
+        b->parser.err,
+        "state the period with the key \"period\", as a number or an expression in the parameters");
 }
 
 static int read_resets(struct builder *b, struct model_texts set, struct model_event *event)
@@ -153,7 +159,8 @@ static int read_resets(struct builder *b, struct model_texts set, struct model_e
 static int refuse_condition(struct builder *b, const struct model_text *text)
 {
     build_fail(b, text, "the condition of an event must be an inequality");
-    return err_hint(b->parser.err, "write x < 0 or x > 0; for both directions, use two events");
+    return err_hint(b->parser.err, "write an inequality such as x < 0; to detect crossings in both "
+                                   "directions, use two events");
 }
 
 static int read_event(struct builder *b, const struct model_event_text *text)
@@ -201,7 +208,7 @@ int conditions_read_atol(struct builder *b)
         if (build_read_real(b, text, "atol", USES_TIME | USES_STATE | USES_PARAMETER, &atol))
             return -1;
         if (m->graph.node[atol].op != NODE_CONSTANT || !(m->graph.node[atol].value >= 0)) {
-            build_fail(b, text, "atol must be a constant that is not negative");
+            build_fail(b, text, "the absolute tolerance \"atol\" must be a non-negative constant");
             return err_hint(b->parser.err, "write a number such as 1e-12");
         }
         for (size_t i = first; i < end; i++)

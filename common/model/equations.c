@@ -31,7 +31,7 @@ static int check_count(struct builder *b)
                equations.count == 1 ? "" : "s", n, n == 1 ? "" : "s", buf_text(&names));
     buf_fini(&names);
     return err_hint(b->parser.err, "write one equation for each name that has a prime%s",
-                    equations.count > n ? "; relations without derivatives belong in \"let\"" : "");
+                    equations.count > n ? "; put algebraic relations into \"let\"" : "");
 }
 
 struct node_pair variable_value(struct builder *b, const struct variable *v, unsigned order)
@@ -99,8 +99,9 @@ static int check_unknowns(struct builder *b, const struct model_text *text, cons
     if (has_unknown)
         return 0;
     build_fail(b, text, "this equation does not contain the highest derivative of any variable");
-    return err_hint(b->parser.err, "constraints are not supported: differentiate it, or solve it "
-                                   "for one variable and define that in \"let\"");
+    return err_hint(b->parser.err,
+                    "differentiate the equation, or solve it for one variable and define that "
+                    "variable in \"let\"; algebraic constraints are not supported");
 }
 
 static int read_equation(struct builder *b, const struct model_text *text, struct real_system *s)
@@ -197,10 +198,10 @@ int equations_read(struct builder *b)
         return 0;
     if (s.equation_count != s.unknown_count || !solve_system(&b->m->graph, &s, solution)) {
         build_fail(b, NULL,
-                   "the mass matrix is singular: the equations do not determine all "
-                   "highest derivatives");
-        return err_hint(b->parser.err, "look for a zero coefficient or a repeated equation; "
-                                       "eliminate constraints beforehand");
+                   "the equations cannot be solved for their highest derivatives, because the mass "
+                   "matrix is singular");
+        return err_hint(b->parser.err, "check for a zero coefficient or a repeated equation, and "
+                                       "eliminate any algebraic constraints");
     }
     set_right_sides(b, solution);
     update_definitions(b, &s, solution);

@@ -40,20 +40,20 @@ static int parse_t(struct builder *b, struct expr_word w, struct expr_value *out
     if (parse_peek(p) == '(') {
         parse_fail(p, w.at, "\"t\" is the time, not a function");
         return err_hint(p->err,
-                        "write t[k] for element k of the list of times, or t*(...) for a product");
+                        "write t[k] for the output time with index k, or t*(...) for a product");
     }
     *out = value_real(node_variable(p->graph, NODE_TIME, 0));
     if (*p->at != '[')
         return 0;
     if (b->stage <= STAGE_TIMES) {
-        parse_fail(p, w.at, "t[k] is not available here");
-        return err_hint(p->err, "use t[k] in initial conditions, events and outputs");
+        parse_fail(p, w.at, "an output time t[k] cannot be used in this part of the job");
+        return err_hint(p->err, "use t[k] only in initial conditions, events and outputs");
     }
     if (parse_arguments(p, w, 1, &index))
         return -1;
     const struct expr_node *x = &p->graph->node[index.node.re];
     if (x->op != NODE_CONSTANT || index.node.im != NODE_NONE) {
-        parse_fail(p, w.at, "the index of a time must be a constant");
+        parse_fail(p, w.at, "the index k in t[k] must be a constant");
         return err_hint(p->err, "write an integer, as in t[0] or t[-1]");
     }
     if (parse_time_index(p, w.at, x->value, b->m->times.count, &k))
@@ -74,9 +74,10 @@ static int parse_table(struct builder *b, struct expr_word w, size_t table, unsi
         return -1;
     if (x.node.im != NODE_NONE || (pair_uses(p->graph, x.node) & USES_STATE) != 0 ||
         !node_is_affine(p->graph, &x.node.re, 1, &time, 1)) {
-        parse_fail(p, w.at,
-                   "the argument of the table \"%.*s\" must be a real linear function of t",
-                   EXPR_SHOW(w));
+        parse_fail(
+            p, w.at,
+            "the argument of the tabulated function \"%.*s\" must be a real linear function of t",
+            EXPR_SHOW(w));
         return err_hint(p->err, "write %.*s(t) or %.*s(a*t + b)", EXPR_SHOW(w), EXPR_SHOW(w));
     }
     *out = value_real(node_table(p->graph, table, order, x.node.re));
@@ -87,8 +88,10 @@ static int refuse_order(struct builder *b, struct expr_word w, const struct vari
 {
     struct expr_parser *p = &b->parser;
     if (v == NULL) {
-        parse_fail(p, w.at, "\"%.*s\" has a prime, but it is not a variable of the equations",
-                   EXPR_SHOW(w));
+        parse_fail(
+            p, w.at,
+            "\"%.*s\" has a prime, but only the variables of the equations can be differentiated",
+            EXPR_SHOW(w));
         return err_hint(p->err, "write the derivative in terms of the variables, such as %s'",
                         b->variable[0].name);
     }
@@ -117,8 +120,8 @@ static int parse_symbol(struct builder *b, struct expr_word w, const struct symb
         if (parse_peek(p) == ')' || *p->at == ']')
             return parse_close(p, open);
     }
-    parse_fail(p, w.at, "\"%.*s\" does not depend on time, and takes no argument", EXPR_SHOW(w));
-    return err_hint(p->err, "for a product, write %.*s*(...)", EXPR_SHOW(w));
+    parse_fail(p, w.at, "\"%.*s\" does not depend on time, so it takes no argument", EXPR_SHOW(w));
+    return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
 /* ---- unknown names ---- */
@@ -139,11 +142,11 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
     if (w.at[0] == 'd' && (symbols_find_variable(b, rest) != NULL || expr_word_is(rest, "t")))
         return err_hint(p->err, "write derivatives with primes, as in %s'",
                         expr_word_is(rest, "t") ? "x" : symbols_find_variable(b, rest)->name);
-    if (strncmp(p->err->hint, "names in scope", strlen("names in scope")) == 0 &&
+    if (strncmp(p->err->hint, "the known names are", strlen("the known names are")) == 0 &&
         (b->stage == STAGE_EQUATIONS || n > NAMES_SHOWN_MAX))
         return err_hint(p->err,
-                        "define %.*s in \"let\" or \"grid\"; if it is a variable, add an equation "
-                        "for %.*s'",
+                        "if %.*s is a parameter, define it in \"let\" or \"grid\"; if it is a "
+                        "variable, add an equation for %.*s'",
                         EXPR_SHOW(w), EXPR_SHOW(w));
     return -1;
 }
@@ -172,7 +175,7 @@ static int parse_builtin(struct builder *b, struct expr_word w, struct expr_valu
     if (!is_bracket(*p->at))
         return 0;
     parse_fail(p, w.at, "\"%.*s\" is a number, not a function", EXPR_SHOW(w));
-    return err_hint(p->err, "for a product, write %.*s*(...)", EXPR_SHOW(w));
+    return err_hint(p->err, "if you meant a product, write %.*s*(...)", EXPR_SHOW(w));
 }
 
 static int resolve_name(struct builder *b, struct expr_word w, struct expr_value *out)
@@ -201,19 +204,22 @@ static int parse_name(struct expr_parser *p, struct expr_word w, struct expr_val
         b->length = LENGTH_SERIES;
     b->length = length > b->length ? length : b->length;
     if (p->graph->count > MODEL_NODES_MAX) {
-        parse_fail(p, w.at, "the job has more than %d distinct operations", MODEL_NODES_MAX);
+        parse_fail(p, w.at,
+                   "the job's expressions are too large: together they have more than %d distinct "
+                   "operations",
+                   MODEL_NODES_MAX);
         return err_hint(p->err, "simplify the equations, or split the outputs among several jobs");
     }
     unsigned uses = pair_uses(p->graph, out->node) & b->excluded;
     if (uses == 0)
         return 0;
-    parse_fail(p, w.at, "%s must not depend on %s, but \"%.*s\" does", b->what,
+    parse_fail(p, w.at, "%s must not depend on %s, so it cannot contain \"%.*s\"", b->what,
                uses & USES_STATE  ? "the variables"
                : uses & USES_TIME ? "time"
                                   : "the parameters",
                EXPR_SHOW(w));
     return err_hint(p->err, "write a number%s",
-                    b->excluded & USES_PARAMETER ? "" : " or an expression of parameters");
+                    b->excluded & USES_PARAMETER ? "" : ", or an expression in the parameters");
 }
 
 const struct expr_dialect model_dialect = {.parse_name = parse_name,

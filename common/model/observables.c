@@ -14,8 +14,8 @@ static int require_output(struct builder *b, struct expr_word w)
     parse_fail(&b->parser, w.at,
                "\"%.*s\" is computed from the solution, so it can be used only in outputs",
                EXPR_SHOW(w));
-    return err_hint(b->parser.err, "write the variables without a time argument; if you meant a "
-                                   "constant with this name, define it in \"let\"");
+    return err_hint(b->parser.err, "in equations, write variables without a time argument; if you "
+                                   "meant a constant with this name, define it in \"let\"");
 }
 
 static const struct expr_node *find_constant(const struct builder *b, node_id n)
@@ -44,9 +44,10 @@ static int find_dimension(struct builder *b, const char *at, struct node_pair x,
                     (pair_uses(&m->graph, x) & USES_TIME) == 0))
         return 0;
     parse_fail(&b->parser, at,
-               "a section(...) cannot be combined with a time series, or with a section of another "
-               "length");
-    return err_hint(b->parser.err, "move the whole expression into one section(...)");
+               "one output cannot combine section(...) with a time series, or with a section that "
+               "has a different number of points");
+    return err_hint(b->parser.err,
+                    "write the whole expression as the first argument of a single section(...)");
 }
 
 int observables_sample(struct builder *b, const char *at, struct node_pair *x)
@@ -56,8 +57,10 @@ int observables_sample(struct builder *b, const char *at, struct node_pair *x)
     bool is_series = b->length == LENGTH_SERIES;
     if (is_series && m->times.count < 2) {
         parse_fail(&b->parser, at, "a time series needs at least two times");
-        return err_hint(b->parser.err, "state the times in \"t\", or a single time, as in %s(10)",
-                        b->variable[0].name);
+        return err_hint(
+            b->parser.err,
+            "list at least two times in \"t\", or request the value at one time, as in %s(10)",
+            b->variable[0].name);
     }
     if (is_series) {
         x->re = sample_series(m, x->re);
@@ -78,16 +81,19 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
     const struct model *m = b->m;
     if (m->graph.node[time].uses & (USES_TIME | USES_STATE)) {
         parse_fail(p, w.at, "the argument of \"%.*s\" must be t or a fixed time", EXPR_SHOW(w));
-        return err_hint(p->err, "delays are not supported; for a product, write %.*s*(...)",
+        return err_hint(p->err,
+                        "delayed arguments such as x(t - 1) are not supported; if you meant a "
+                        "product, write %.*s*(...)",
                         EXPR_SHOW(w));
     }
     if (require_output(b, w))
         return -1;
     if (!sample_is_point_node(m, time) && !sample_is_found_time(m, time)) {
         parse_fail(p, w.at,
-                   "\"%.*s\" cannot be evaluated at a time that is an expression of other results",
+                   "the time argument of \"%.*s\" cannot be calculated from other results, as in "
+                   "x(first(y > 0) + 1)",
                    EXPR_SHOW(w));
-        return err_hint(p->err, "write first(...), last(...) or end as the whole argument");
+        return err_hint(p->err, "use first(...), last(...) or end by itself as the time argument");
     }
     const struct expr_node *t = find_constant(b, time), *from = find_constant(b, m->times.from);
     const struct expr_node *to = find_constant(b, m->times.to);
@@ -95,7 +101,8 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
         (t->value > from->value) == (to->value >= from->value))
         return 0;
     parse_fail(p, w.at, "the time %.15g is before the initial time, %.15g", t->value, from->value);
-    return err_hint(p->err, "use a time within \"t\"; to integrate backward, let \"t\" decrease");
+    return err_hint(p->err, "use a time within the job's time span \"t\"; to integrate backward, "
+                            "list the times in decreasing order");
 }
 
 /* f(a t + b), for a definition of time alone. */
@@ -111,7 +118,7 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
     struct expr_parser *p = &b->parser;
     const struct observable *dimension;
     struct expr_value time;
-    if (parse_arguments(p, w, 1, &time) || parse_require_real(p, w.at, &time, "a time"))
+    if (parse_arguments(p, w, 1, &time) || parse_require_real(p, w.at, &time, "the time argument"))
         return -1;
     const struct observable *found = sample_observable(b->m, time.node.re);
     node_id t = found != NULL && found->kind == OBSERVE_END ? sample_end(b->m) : time.node.re;
@@ -120,10 +127,12 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
     if (find_dimension(b, w.at, x->node, &dimension))
         return -1;
     if (dimension != NULL) {
-        parse_fail(p, w.at,
-                   "\"%.*s\" is already a time series or a section, so it takes no time argument",
-                   EXPR_SHOW(w));
-        return err_hint(p->err, "write the time in its definition, as in diff(x(10), k)");
+        parse_fail(
+            p, w.at,
+            "\"%.*s\" is already a time series or a Poincaré section, so it takes no time argument",
+            EXPR_SHOW(w));
+        return err_hint(p->err,
+                        "put the time argument into its definition instead, as in diff(x(10), k)");
     }
     if (!is_time_change(p->graph, x->node, t) && check_time(b, w, t))
         return -1;
@@ -173,8 +182,10 @@ static int require_span(struct builder *b, struct expr_word w)
 {
     if (b->m->times.from != b->m->times.to)
         return 0;
-    parse_fail(&b->parser, w.at, "\"%.*s\" needs a time span", EXPR_SHOW(w));
-    return err_hint(b->parser.err, "state the first and the last time: \"t\": [0, 100]");
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" is computed over a time span, but the job has only one time",
+               EXPR_SHOW(w));
+    return err_hint(b->parser.err, "give a first and a last time, as in \"t\": [0, 100]");
 }
 
 /* A signal is a function of time, states and parameters. */
@@ -183,10 +194,11 @@ static int check_signal(struct builder *b, struct expr_word w, node_id n)
     if (n == NODE_NONE || (b->m->graph.node[n].uses & USES_OBSERVABLE) == 0)
         return 0;
     parse_fail(&b->parser, w.at,
-               "\"%.*s\" is taken over all times, so its argument cannot contain a value such as "
-               "x(0) or mean(x)",
+               "\"%.*s\" is computed over all times, so its argument cannot contain another result "
+               "such as x(0) or mean(x)",
                EXPR_SHOW(w));
-    return err_hint(b->parser.err, "combine results without nesting, as in max(x) - x(0)");
+    return err_hint(b->parser.err,
+                    "move the other result outside the parentheses, as in max(x) - x(0)");
 }
 
 static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
@@ -202,7 +214,9 @@ static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
         if (bound[i] != NODE_NONE && !sample_is_point_node(b->m, bound[i])) {
             parse_fail(p, w.at, "the time window of \"%.*s\" must not depend on the solution",
                        EXPR_SHOW(w));
-            return err_hint(p->err, "write its bounds as numbers or expressions of parameters");
+            return err_hint(
+                p->err,
+                "write the ends of the window as numbers, or as expressions in the parameters");
         }
     const struct expr_node *first = find_constant(b, b->m->times.from);
     const struct expr_node *last = find_constant(b, b->m->times.to);
@@ -212,7 +226,7 @@ static int parse_bounds(struct builder *b, struct expr_word w, const char *open,
     double low = fmin(first->value, last->value), high = fmax(first->value, last->value);
     if (fmax(low, from != NULL ? from->value : low) < fmin(high, to != NULL ? to->value : high))
         return 0;
-    parse_fail(p, w.at, "the time window lies outside \"t\"");
+    parse_fail(p, w.at, "the time window of this output lies outside the job's time span \"t\"");
     return err_hint(p->err, "choose a window that overlaps the times from %.15g to %.15g", low,
                     high);
 }
@@ -278,7 +292,8 @@ static int parse_reduction(struct builder *b, struct expr_word w, enum expr_redu
 static int refuse_section(struct expr_parser *p, const char *at, const char *fault)
 {
     parse_fail(p, at, "%s", fault);
-    err_hint(p->err, "write section(x, x' < 0, 64), or section(x, period, 64)");
+    err_hint(p->err, "write section(x, x' < 0, 64) for the last 64 maxima of x, or section(x, "
+                     "period, 64) for x once per period");
     return -1;
 }
 
@@ -299,7 +314,9 @@ static int parse_section_trigger(struct builder *b, struct expr_word w, const ch
     const struct expr_node *constant = find_constant(b, x.node.re);
     if (x.node.im != NODE_NONE || !sample_is_point_node(b->m, x.node.re) ||
         (constant != NULL && !(constant->value > 0)))
-        return refuse_section(p, at, "expected a condition, an event or a positive period");
+        return refuse_section(p, at,
+                              "the second argument of \"section\" must be a condition, an event or "
+                              "a positive period");
     *trigger = (struct trigger){TRIGGER_PERIODIC, x.node.re, 0};
     return 0;
 }
@@ -307,7 +324,8 @@ static int parse_section_trigger(struct builder *b, struct expr_word w, const ch
 static int parse_section(struct builder *b, struct expr_word w, struct observable o,
                          struct expr_value *out)
 {
-    static const char arguments[] = "\"section\" takes 3 arguments";
+    static const char arguments[] =
+        "\"section\" takes 3 arguments: a quantity, when to record it, and the number of points";
     struct expr_parser *p = &b->parser;
     struct expr_value x, count;
     const char *open = p->at++;
@@ -326,7 +344,9 @@ static int parse_section(struct builder *b, struct expr_word w, struct observabl
     const struct expr_node *n = count.node.im == NODE_NONE ? find_constant(b, count.node.re) : NULL;
     if (n == NULL || !(n->value >= 1 && n->value <= SECTION_LENGTH_MAX) ||
         n->value != floor(n->value))
-        return refuse_section(p, at, "the length of a section must be an integer from 1 to 2^20");
+        return refuse_section(p, at,
+                              "the third argument of \"section\", the number of points, must be an "
+                              "integer from 1 to 2^20");
     o.length = (size_t)n->value;
     return observe_parts(b, w, o, x.node, out);
 }
@@ -377,8 +397,11 @@ static int parse_varied(struct builder *b, node_id *parameter)
         s != NULL && s->kind == SYMBOL_DEFINITION ? &b->definition[s->index] : NULL;
     if (k == NULL || k->value.node.im != NODE_NONE ||
         (pair_uses(p->graph, k->value.node) & (USES_TIME | USES_STATE | USES_OBSERVABLE)) != 0) {
-        parse_fail(p, w.at, "expected the name of a parameter, or of a real constant in let");
-        err_hint(p->err, "to vary an initial condition, name it: \"start\": {\"x\": \"x0\"}");
+        parse_fail(p, w.at,
+                   "the second argument of \"diff\" must be the name of a grid parameter, or of a "
+                   "real constant in \"let\"");
+        err_hint(p->err, "to differentiate with respect to an initial condition, make it a "
+                         "parameter, as in \"start\": {\"x\": \"x0\"}");
         return -1;
     }
     *parameter = k->shift;

@@ -183,17 +183,19 @@ static bool may_hold_at_points(const struct model *m, const struct period_terms 
 static int refuse_declared(const struct model *m, node_id truth, struct err *err)
 {
     if (truth == NODE_NONE) {
-        err_set(err, ERR_JOB_REFUSED, "the equations do not have the declared period");
-        return err_hint(err, "to repeat one period P of a formula, write mod(t, P) in place of t; "
-                             "to repeat a table, use the y/w/z form of a job and set w.period");
+        err_set(err, ERR_JOB_REFUSED, "the equations are not periodic with the stated period");
+        return err_hint(
+            err, "to make a formula periodic with period P, replace t by mod(t, P); to repeat a "
+                 "table periodically, write the job with the keys y, w and z, and set w.period");
     }
     const struct expr_node *n = &m->graph.node[truth];
     if (n->op == NODE_CONSTANT)
         err_set(err, ERR_JOB_REFUSED,
-                "the equations do not have the declared period: their period is %.15g", n->value);
+                "the stated period is wrong: the period of the equations is %.15g", n->value);
     else
-        err_set(err, ERR_JOB_REFUSED, "the equations do not have the declared period");
-    return err_hint(err, "remove \"period\", so that the period is derived from the equations");
+        err_set(err, ERR_JOB_REFUSED, "the equations are not periodic with the stated period");
+    return err_hint(
+        err, "remove the key \"period\"; hillsweep then derives the period from the equations");
 }
 
 /* Whether the declared period is an exact number, although the true one has been rounded. */
@@ -226,8 +228,10 @@ static int derive_undeclared(struct model *m, const struct period_terms *t, stru
     node_id period = period_derive(m, t->root, t->count);
     if (period == NODE_NONE && t->uses_time) {
         err_set(err, ERR_JOB_REFUSED, "the time-dependent terms have no common period");
-        return err_hint(err, "their frequencies must be in rational ratios; for tabulated "
-                             "functions, or ratios that depend on an axis, declare \"period\"");
+        return err_hint(
+            err,
+            "make the ratios of their frequencies rational; if the terms are tabulated, or the "
+            "ratios depend on a swept parameter, state the period with the key \"period\"");
     }
     m->period = t->has_background ? NODE_NONE : period;
     return 0;

@@ -15,7 +15,8 @@
 #define JUMP_EVENT     "jump of the right-hand side"
 #define TABLE_JUMP_MIN 1e-9 /* of the table's largest value: less is a rounding error */
 
-static const char difference[] = "use a finite difference between two points of the grid instead";
+static const char difference[] =
+    "estimate the derivative from the results at two neighbouring grid points instead";
 
 void sensitivity_refuse(struct variational *v, const char *fault, const char *remedy)
 {
@@ -236,18 +237,22 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
 {
     const struct model *m = v->model;
     if (sensitivity_has_jump(v, condition, false))
-        sensitivity_refuse(v, "diff does not support a condition that is discontinuous",
+        sensitivity_refuse(v, "it depends on a condition whose expression is discontinuous",
                            "write the condition with continuous functions");
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
         if (e == own || e->reset == NULL)
             continue;
         if (is_reset_by(m, e, condition))
-            sensitivity_refuse(
-                v, "an event changes variables, and may thereby make another condition true", NULL);
+            sensitivity_refuse(v,
+                               "an event changes the variables abruptly, which may trigger another "
+                               "condition at the same instant",
+                               NULL);
         if (own == NULL && !e->is_auxiliary &&
             compare_signs(&m->graph, e->condition, condition) != 0)
-            sensitivity_refuse(v, "a condition or a jump coincides with an event",
-                               "use the name of the event, as in first(impact)");
+            sensitivity_refuse(
+                v, "a condition or a discontinuity occurs at the same instant as an event",
+                "refer to the event by its name instead of repeating its condition, as in "
+                "first(impact)");
     }
 }
 
@@ -257,10 +262,9 @@ static void add_jump_events(struct variational *v, node_id jump)
     struct model *m = v->model;
     const struct expr_node x = m->graph.node[jump];
     if (x.op != NODE_STEP && x.op != NODE_SIGN) {
-        sensitivity_refuse(v,
-                           "diff does not support a parameter that shifts a discontinuity of "
-                           "floor, ceil, round, mod, arg or a table",
-                           "write jumps with step, sign or comparisons, as in sign(sin(omega*t))");
+        sensitivity_refuse(
+            v, "the parameter shifts a discontinuity of floor, ceil, round, mod, arg or a table",
+            "write jumps with step, sign or comparisons, as in sign(sin(omega*t))");
         return;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
@@ -271,10 +275,9 @@ static void add_jump_events(struct variational *v, node_id jump)
     take_side(&m->graph, &below, 1, x.a, -1);
     take_side(&m->graph, &above, 1, x.a, 1);
     if (below != above)
-        sensitivity_refuse(v,
-                           "diff does not support a solution that may stick to a discontinuity, as "
-                           "in dry friction",
-                           "smooth the jump, as in tanh(x'/0.001) for sign(x')");
+        sensitivity_refuse(
+            v, "the solution may stick to a discontinuity, as in dry friction",
+            "smooth the discontinuity, for example by replacing sign(x') with tanh(x'/0.001)");
     model_add_event(m, JUMP_EVENT, x.a)->is_auxiliary = true;
     model_add_event(m, JUMP_EVENT, node_neg(&m->graph, x.a))->is_auxiliary = true;
 }
@@ -381,10 +384,9 @@ static void add_initial_conditions(struct variational *v, const struct group *s,
     for (size_t j = 0; j < s->count; j++)
         uses |= g->node[varied[j]].uses;
     if (uses & USES_OBSERVABLE)
-        sensitivity_refuse(v,
-                           "diff does not support initial conditions that are found numerically, "
-                           "as with \"start\": \"periodic\"",
-                           "give initial conditions, and let the transient decay");
+        sensitivity_refuse(
+            v, "the initial conditions are found numerically, as with \"start\": \"periodic\"",
+            "give initial conditions, and let the transient decay");
     vary_nodes(v, varied, s->count, varied);
     vary_nodes(v, &m->times.from, 1, &shift);
     for (size_t j = 0; j < s->count; j++)
@@ -482,8 +484,9 @@ static void add_sensitivities(struct variational *v, node_id g)
             s.origin[kept++] = s.origin[j];
     s.count = kept;
     if (s.first + s.count > VARIATIONAL_STATES_MAX || m->graph.count > MODEL_NODES_MAX)
-        sensitivity_refuse(v, "the equations for the derivatives would make the system too large",
-                           "split the derivatives among several jobs");
+        sensitivity_refuse(
+            v, "the additional equations for the derivatives would make the system too large",
+            "split the derivatives among several jobs");
     if (s.count > 0 && v->fault == NULL)
         add_equations(v, &s, is_affected);
     mem_free(is_affected);

@@ -45,9 +45,10 @@ static int resolve_period_at(struct builder *b, struct expr_word w)
 
 static int refuse_no_period(struct builder *b, struct expr_word w)
 {
-    parse_fail(&b->parser, w.at, "\"%.*s\" needs a period, but no coefficient depends on time",
+    parse_fail(&b->parser, w.at,
+               "\"%.*s\" needs a period, but the equations have constant coefficients",
                EXPR_SHOW(w));
-    return err_hint(b->parser.err, "state one in \"period\"");
+    return err_hint(b->parser.err, "state a period with the key \"period\"");
 }
 
 static int parse_period(struct builder *b, struct expr_word w, struct expr_value *out)
@@ -73,9 +74,11 @@ static int parse_multiplier_index(struct builder *b, struct expr_word w, size_t 
         *index = (size_t)(x->value < 0 ? x->value + (double)count : x->value);
         return 0;
     }
-    parse_fail(p, w.at, "\"%.*s\" needs an integer index below %zu, the number of multipliers",
-               EXPR_SHOW(w), count);
-    return err_hint(p->err, "write %.*s[0] for the first", EXPR_SHOW(w));
+    parse_fail(
+        p, w.at,
+        "the index of \"%.*s\" must be an integer below %zu, the number of Floquet multipliers",
+        EXPR_SHOW(w), count);
+    return err_hint(p->err, "indices start at 0, as in %.*s[0]", EXPR_SHOW(w));
 }
 
 static int parse_floquet(struct builder *b, struct expr_word w, enum observable_kind kind,
@@ -91,12 +94,17 @@ static int parse_floquet(struct builder *b, struct expr_word w, enum observable_
     const bool is_complex = s.is_complex;
     structure_fini(&s);
     if (count == 0 || b->d->event_count > 0) {
-        parse_fail(p, w.at, "\"%.*s\" requires a linear system without events, but this one %s",
-                   EXPR_SHOW(w), count == 0 ? "is nonlinear" : "has events");
+        parse_fail(
+            p, w.at,
+            "the output \"%.*s\" requires a linear system without events, but this system %s",
+            EXPR_SHOW(w), count == 0 ? "is nonlinear" : "has events");
         if (b->d->event_count == 0)
-            return err_hint(p->err, "linearise the equations, or use lyapunov");
-        return err_hint(p->err, "remove the events%s, or use lyapunov",
-                        count == 0 ? " and linearise the equations" : "");
+            return err_hint(p->err, "linearise the equations, or request the Lyapunov exponent "
+                                    "(the output lyapunov) instead");
+        return err_hint(
+            p->err,
+            "remove the events%s, or request the Lyapunov exponent (the output lyapunov) instead",
+            count == 0 ? " and linearise the equations" : "");
     }
     if (resolve_period_at(b, w))
         return -1;
@@ -128,9 +136,10 @@ static int add_fundamental(struct builder *b, struct expr_word w, int k)
         own[i] = variable_value(b, z, i).re;
     if (!node_is_affine(&m->graph, &z->highest.re, 1, own, 2) || m->event_count > 0) {
         parse_fail(&b->parser, w.at,
-                   "%.*s is a fundamental solution, which requires a linear equation",
+                   "the fundamental solution %.*s is available only for a linear equation",
                    EXPR_SHOW(w));
-        return err_hint(b->parser.err, "use z and dz, with the initial conditions in z.start");
+        return err_hint(b->parser.err,
+                        "request z and dz instead, and give their initial conditions in z.start");
     }
     b->fundamental[k] = m->state_count;
     for (int i = 0; i < 2; i++) {

@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-static const char *const kind_names[] = {"a parameter", "a definition in let", "a table"};
+static const char *const kind_names[] = {"a parameter", "a definition in \"let\"",
+                                         "a tabulated function"};
 
 static int compare_symbols(const void *x, const void *y)
 {
@@ -51,10 +52,11 @@ static int list_symbols(struct builder *b)
         const struct model_text *text =
             s[i].kind == SYMBOL_DEFINITION ? &d->let.list[s[i].index] : NULL;
         if (strcmp(s[i].name, "t") == 0)
-            build_fail(b, text, "\"t\" is the time, and cannot be %s", kind_names[s[i].kind]);
-        else if (i > 0 && strcmp(s[i - 1].name, s[i].name) == 0)
-            build_fail(b, text, "\"%s\" is both %s and %s", s[i].name, kind_names[s[i - 1].kind],
+            build_fail(b, text, "\"t\" is reserved for the time, so it cannot be %s",
                        kind_names[s[i].kind]);
+        else if (i > 0 && strcmp(s[i - 1].name, s[i].name) == 0)
+            build_fail(b, text, "the name \"%s\" is used both for %s and for %s", s[i].name,
+                       kind_names[s[i - 1].kind], kind_names[s[i].kind]);
         else
             continue;
         return err_hint(b->parser.err, "choose another name");
@@ -81,7 +83,7 @@ static int refuse_cycle(struct builder *b, const struct model_text *text, struct
 {
     build_fail(b, text, "the definition of \"%s\" is circular: it depends on \"%s\"", text->name,
                text->name);
-    err_hint(b->parser.err, "give one of the names that depend on each other a numerical value");
+    err_hint(b->parser.err, "break the cycle by defining one of these names as a number");
     return fail_at(b, text, w.at);
 }
 
@@ -127,13 +129,14 @@ static int add_variable(struct builder *b, const struct model_text *text, struct
     if (s != NULL || expr_word_is(w, "t")) {
         build_fail(b, text, "\"%.*s\" has a prime, but it is %s, not a variable", EXPR_SHOW(w),
                    s != NULL ? kind_names[s->kind] : "the time");
-        return err_hint(err, "use different names for the variable and the parameter; initial "
-                             "values belong in \"start\"");
+        return err_hint(err, "give the variable and the parameter different names; if you meant an "
+                             "initial condition, put it into \"start\"");
     }
     if (order > VARIABLE_ORDER_MAX) {
         build_fail(b, text, "this derivative of \"%.*s\" has order %u; the limit is %d",
                    EXPR_SHOW(w), order, VARIABLE_ORDER_MAX);
-        return err_hint(err, "introduce a variable for a lower derivative, as in u = x''");
+        return err_hint(
+            err, "introduce a new variable for one of the lower derivatives, such as u for x''");
     }
     if (v == NULL && b->variable_count == MODEL_STATES_MAX) {
         build_fail(b, text, "the system has more than %d variables", MODEL_STATES_MAX);

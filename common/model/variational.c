@@ -79,8 +79,8 @@ static node_id vary_times(struct variational *v)
         for (size_t k = 0; k < t.count; k++)
             if (shift[k] != shift[0] || (g->node[t.node[k]].uses & USES_OBSERVABLE) != 0)
                 sensitivity_refuse(
-                    v, "diff(x, p) does not support a time series x whose output times depend on p",
-                    "write the times with from, to and count");
+                    v, "the output times of the time series depend on the parameter",
+                    "give the times as a range, with the keys \"from\", \"to\" and \"count\"");
         mem_free(shift);
     }
     node_id shift = interpolate(v, at, ends, is_logarithmic);
@@ -177,10 +177,10 @@ static node_id vary_mean(struct variational *v, const struct observable *o, size
                 integrand = node_where(g, is_inside, integrand, make_zero(v));
             }
         if (g->node[integrand].uses & USES_OBSERVABLE) {
-            sensitivity_refuse(
-                v,
-                "diff does not support a period that is found numerically instead of being stated",
-                NULL);
+            sensitivity_refuse(v,
+                               "it depends on a period that is found numerically instead of being "
+                               "stated in the job",
+                               NULL);
             return integrand;
         }
         integral = sensitivity_add_state(v, NODE_NONE, index);
@@ -214,8 +214,8 @@ static node_id vary_extremum(struct variational *v, const struct observable *o, 
         has_corner |= e->reset != NULL && !e->is_auxiliary;
     if (has_corner)
         sensitivity_refuse(
-            v, "diff does not support an extremum that may lie at a corner, a jump or an event",
-            "use the value at a turning point, as in x(first(x' < 0))");
+            v, "the maximum or minimum may lie at a kink, a jump or an event",
+            "differentiate the value at a turning point instead, such as x(first(x' < 0))");
     at.index = index;
     return sample_like(m, vary_moving(v, o->node, shift), at);
 }
@@ -270,11 +270,13 @@ static node_id vary_observable(struct variational *v, size_t index)
         return smoothness_guard_count(v, self);
     case OBSERVE_PERIOD:
         sensitivity_refuse(
-            v, "diff does not support a period that is found numerically instead of being stated",
+            v,
+            "it depends on a period that is found numerically instead of being stated in the job",
             NULL);
         return self;
     default:
-        sensitivity_refuse(v, "diff does not support lyapunov and the Floquet outputs", NULL);
+        sensitivity_refuse(
+            v, "derivatives of lyapunov and of Floquet outputs such as mu are not supported", NULL);
         return self;
     }
 }
@@ -318,6 +320,6 @@ int variational_differentiate(struct variational *v, node_id output, node_id par
     *out = node_add(&v->model->graph, derivative, smoothness_guard_output(v, output, vary_output));
     if (v->fault == NULL)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "this derivative is not available: %s", v->fault);
+    err_set(err, ERR_JOB_REFUSED, "diff cannot compute this derivative, because %s", v->fault);
     return err_hint(err, "%s", v->remedy);
 }

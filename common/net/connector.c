@@ -96,7 +96,8 @@ int connector_open(void *zmq_ctx, const char *endpoint, const struct key *key,
     d->pins = *d->key.pins[1] ? 2 : 1;
     int rc = 0;
     if (watch_socket(zmq_ctx, d))
-        rc = err_set(err, ERR_OTHER, "cannot watch a socket: %s", zmq_strerror(zmq_errno()));
+        rc = err_set(err, ERR_OTHER, "cannot monitor the network connection: %s",
+                     zmq_strerror(zmq_errno()));
     else if (zmq_connect(s, endpoint))
         rc = err_set(err, ERR_UNREACHABLE, "cannot connect to %s: %s", endpoint,
                      zmq_strerror(zmq_errno()));
@@ -235,16 +236,17 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
                 "the broker at %s has refused the key \"%s\": it is unknown or revoked",
                 d->endpoint, d->key.name);
         return err_hint(err,
-                        "ask the broker's administrator to create a key with: hillsweep keys new "
-                        "%s NAME --keys DIR",
+                        "ask the broker's administrator to create a new key with: hillsweep keys "
+                        "new %s NAME --keys DIR",
                         role_name(d->key.role));
     }
     if (view == CONNECTOR_STRANGER) {
         err_set(err, ERR_NOT_AUTHORISED,
-                "the broker at %s is not the one that the key \"%s\" was made for", d->endpoint,
-                d->key.name);
-        return err_hint(err, "check the address and the key file; if the broker's key was rotated, "
-                             "use hillsweep keys pin; otherwise the broker may be an impostor");
+                "the broker at %s is not the broker for which your key \"%s\" was created",
+                d->endpoint, d->key.name);
+        return err_hint(
+            err, "check the address and the key file; if the broker has a new key, add it to your "
+                 "key file with `hillsweep keys pin`; otherwise the broker may be an impostor");
     }
     if (d->has_key) {
         err_set(err, ERR_NOT_AUTHORISED,
@@ -255,7 +257,8 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
                              "trust the network");
     }
     err_set(err, ERR_NOT_AUTHORISED, "the broker at %s requires a key", d->endpoint);
-    return err_hint(err, "add --keys FILE; to create the key file: hillsweep keys new ROLE NAME");
+    return err_hint(err, "give your key file with --keys FILE; the broker's administrator can "
+                         "create one with `hillsweep keys new`");
 }
 
 enum connector_view connector_try(void *zmq_ctx, const char *endpoint, const struct key *key)

@@ -36,15 +36,17 @@ static int tcp_kind(const char *address, enum endpoint_kind *kind, struct err *e
     if (!colon || colon == address || colon[1] == '\0' || *end != '\0' || port < 1 ||
         port > 65535) {
         err_set(err, ERR_USAGE,
-                "tcp://%s is not an endpoint: it needs a host and a port from 1 to 65535", address);
-        return err_hint(err, "for example tcp://127.0.0.1:%d", WIRE_PORT);
+                "the address tcp://%s is invalid: it needs a host, and a port from 1 to 65535",
+                address);
+        return err_hint(err, "for example, write tcp://127.0.0.1:%d", WIRE_PORT);
     }
     size_t host = (size_t)(colon - address);
     /* With a ";" libzmq knows an address to come from, too: that colon is another one. */
     if (*address != '[' && memchr(address, ':', host) && !strchr(address, ';')) {
-        err_set(err, ERR_USAGE, "tcp://%s is not an endpoint: an IPv6 address needs brackets",
+        err_set(err, ERR_USAGE,
+                "the address tcp://%s is invalid: an IPv6 address must be in square brackets",
                 address);
-        return err_hint(err, "for example tcp://[::1]:%d", WIRE_PORT);
+        return err_hint(err, "for example, write tcp://[::1]:%d", WIRE_PORT);
     }
     *kind = is_loopback(address, host) ? ENDPOINT_LOOPBACK : ENDPOINT_NETWORK;
     return 0;
@@ -57,17 +59,19 @@ int endpoint_kind(const char *endpoint, enum endpoint_kind *kind, struct err *er
     if (strncmp(endpoint, "ipc://", 6) == 0) {
         size_t len = strlen(endpoint + 6);
         if (len == 0 || endpoint[6] == '@')
+            return err_set(err, ERR_USAGE,
+                           "the address %s is incomplete: it needs the path of a socket file, as "
+                           "in ipc:///run/broker",
+                           endpoint);
+        if (len > IPC_PATH_MAX)
             return err_set(
                 err, ERR_USAGE,
-                "the endpoint %s lacks the path of a socket file, as in ipc:///run/broker",
-                endpoint);
-        if (len > IPC_PATH_MAX)
-            return err_set(err, ERR_USAGE, "%s: the path has %zu characters; the limit is %d",
-                           endpoint, len, IPC_PATH_MAX);
+                "the address %s is too long: its path has %zu characters, but the limit is %d",
+                endpoint, len, IPC_PATH_MAX);
         *kind = ENDPOINT_IPC;
         return 0;
     }
-    err_set(err, ERR_USAGE, "\"%s\" is not an endpoint", endpoint);
+    err_set(err, ERR_USAGE, "\"%s\" is not a valid address for a broker", endpoint);
     return err_hint(err, "write tcp://host:port or ipc://path, for example tcp://127.0.0.1:%d",
                     WIRE_PORT);
 }

@@ -40,8 +40,10 @@ int endpoint_bind(void *zmq_ctx, const char *endpoint, const struct key *key, vo
     enum endpoint_kind kind;
     if (endpoint_kind(endpoint, &kind, err))
         return -1;
-    if (kind == ENDPOINT_IPC && ipc_is_served(endpoint + 6))
-        return err_set(err, ERR_OTHER, "%s is in use by another broker", endpoint);
+    if (kind == ENDPOINT_IPC && ipc_is_served(endpoint + 6)) {
+        err_set(err, ERR_OTHER, "the address %s is in use by another broker", endpoint);
+        return err_hint(err, "stop that broker, or choose another address with --listen");
+    }
     void *s = zmq_socket(zmq_ctx, ZMQ_ROUTER);
     int mandatory = 1; /* cannot be read back */
     if (!s || !options_set_limits(s, endpoint) || !options_set_keepalive(s) ||
@@ -57,10 +59,12 @@ int endpoint_bind(void *zmq_ctx, const char *endpoint, const struct key *key, vo
         err_set(err, ERR_OTHER, "cannot listen on %s: %s", endpoint, zmq_strerror(zmq_errno()));
         if (zmq_errno() == EADDRINUSE)
             err_hint(err,
-                     "to see whether a broker is already running: hillsweep --broker %.150s status",
+                     "to see whether a broker is already running there, run: hillsweep --broker "
+                     "%.150s status",
                      endpoint);
         if (zmq_errno() == ENODEV)
-            err_hint(err, "use an IP address or an interface of this machine, not a host name");
+            err_hint(err,
+                     "use an IP address or a network interface of this machine, not a host name");
         zmq_close(s);
         return -1;
     }
@@ -74,15 +78,16 @@ int endpoint_rebind(void *socket, const struct key *key, struct err *err)
     size_t len = sizeof endpoint;
     if (zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, endpoint, &len) || zmq_unbind(socket, endpoint) ||
         !options_set_broker_key(socket, key))
-        return err_set(err, ERR_OTHER, "cannot change the key: %s", zmq_strerror(zmq_errno()));
+        return err_set(err, ERR_OTHER, "cannot switch to the broker's new key: %s",
+                       zmq_strerror(zmq_errno()));
     int rc = zmq_bind(socket, endpoint);
     for (int i = 0; rc && zmq_errno() == EADDRINUSE && i < REBIND_TRIES; i++) {
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         rc = zmq_bind(socket, endpoint);
     }
     if (rc)
-        return err_set(err, ERR_OTHER, "cannot listen on %s again: %s", endpoint,
-                       zmq_strerror(zmq_errno()));
+        return err_set(err, ERR_OTHER, "cannot listen on %s after switching to the new key: %s",
+                       endpoint, zmq_strerror(zmq_errno()));
     return 0;
 }
 
@@ -115,8 +120,12 @@ int endpoint_self_test(void *zmq_ctx, void *socket, const struct key *key, struc
         return 0;
     if (with == CONNECTOR_IN || without == CONNECTOR_IN)
         return err_set(err, ERR_OTHER,
-                       "the installed ZeroMQ library accepts %s, so the broker cannot start safely",
-                       with == CONNECTOR_IN ? "an unknown key" : "a peer without a key");
-    err_set(err, ERR_OTHER, "cannot verify that %s refuses unknown keys", endpoint);
+                       "the broker refuses to start, because the installed ZeroMQ library fails a "
+                       "security test: it accepts %s",
+                       with == CONNECTOR_IN ? "a connection with an unknown key"
+                                            : "a connection without a key");
+    err_set(err, ERR_OTHER,
+            "the broker cannot connect to its own address %s to test that unknown keys are refused",
+            endpoint);
     return err_hint(err, "check that the firewall lets this machine connect to itself");
 }

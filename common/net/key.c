@@ -78,14 +78,14 @@ void key_wipe(struct key *key)
 
 static int no_key(struct err *err, const char *path, int line, const char *what)
 {
-    err_set(err, ERR_NOT_AUTHORISED, "%s is not a key file: line %d: %s", path, line, what);
-    return err_hint(err, "copy the whole file that hillsweep keys new created");
+    err_set(err, ERR_NOT_AUTHORISED, "the key file %s is invalid at line %d: %s", path, line, what);
+    return err_hint(err, "copy the complete file that `hillsweep keys new` created");
 }
 
 static const char *take_key(char *to, const char *value)
 {
     if (!key_is_z85(value))
-        return "a key must have 40 characters in Z85 encoding";
+        return "a key must be 40 characters of Z85-encoded text";
     memcpy(to, value, KEY_CHARS + 1);
     return NULL;
 }
@@ -95,7 +95,7 @@ static const char *take_pin(struct key *key, const char *value)
     for (size_t i = 0; i < KEY_PINS; i++)
         if (!*key->pins[i])
             return take_key(key->pins[i], value);
-    return "more than two broker keys";
+    return "the file lists more than two broker keys";
 }
 
 /* NULL, or what is wrong with the line. */
@@ -111,9 +111,9 @@ static const char *take_line(struct key *key, const char *name, const char *valu
     if (strcmp(name, "broker") == 0)
         return take_pin(key, value);
     if (strcmp(name, "name") != 0)
-        return "expected name, role, public, secret or broker";
+        return "a line must begin with name, role, public, secret or broker";
     if (!key_name_is_good(value))
-        return "invalid name";
+        return "the key's name is invalid";
     snprintf(key->name, sizeof key->name, "%s", value);
     return NULL;
 }
@@ -130,17 +130,18 @@ static int parse(const char *path, char *text, struct key *key, struct err *err)
             continue;
         char *equals = strstr(line, " = ");
         if (!equals)
-            return no_key(err, path, number, "expected \"name = value\"");
+            return no_key(err, path, number, "a line must have the form \"name = value\"");
         *equals = '\0';
         const char *wrong = take_line(key, line, equals + 3);
         if (wrong)
             return no_key(err, path, number, wrong);
     }
     if (!key->role || !*key->public || !*key->secret)
-        return no_key(err, path, number, "role, public or secret is missing");
+        return no_key(err, path, number,
+                      "one of the entries \"role\", \"public\" and \"secret\" is missing");
     char public[KEY_CHARS + 1];
     if (zmq_curve_public(public, key->secret) || strcmp(public, key->public) != 0)
-        return no_key(err, path, number, "the public key does not belong to the secret one");
+        return no_key(err, path, number, "the public key does not match the secret key");
     if (key->role != ROLE_BROKER && !*key->pins[0])
         return no_key(err, path, number, "the broker's public key is missing");
     return 0;
@@ -150,17 +151,21 @@ static int check_secrecy(int fd, const char *path, struct err *err)
 {
     struct stat st;
     if (fstat(fd, &st))
-        return err_errno(err, ERR_NOT_AUTHORISED, "cannot read %s", path);
+        return err_errno(err, ERR_NOT_AUTHORISED, "cannot read the file %s", path);
     if (!S_ISREG(st.st_mode))
-        return err_set(err, ERR_NOT_AUTHORISED, "%s is not a file", path);
-    if (geteuid() != 0 && st.st_uid != geteuid() && st.st_uid != 0)
-        return err_set(err, ERR_NOT_AUTHORISED, "%s belongs to another user", path);
+        return err_set(err, ERR_NOT_AUTHORISED, "the key %s is not a regular file", path);
+    if (geteuid() != 0 && st.st_uid != geteuid() && st.st_uid != 0) {
+        err_set(err, ERR_NOT_AUTHORISED, "the key file %s belongs to another user", path);
+        return err_hint(err, "use a copy of the key file that belongs to you");
+    }
     if (!SYSTEM_HAS_FILE_MODES || (st.st_mode & 077) == 0)
         return 0;
-    err_set(err, ERR_NOT_AUTHORISED,
-            "%s is accessible to other users (mode %04o); a secret key must have mode 0600", path,
-            (unsigned)st.st_mode & 07777);
-    return err_hint(err, "chmod 600 %.180s; if others may have seen it, make a new one", path);
+    err_set(
+        err, ERR_NOT_AUTHORISED,
+        "the key file %s is accessible to other users (mode %04o), but must be private (mode 0600)",
+        path, (unsigned)st.st_mode & 07777);
+    return err_hint(
+        err, "run `chmod 600 %.180s`; if others may have read the key, create a new one", path);
 }
 
 int key_read(const char *path, struct key *key, struct err *err)
@@ -169,14 +174,15 @@ int key_read(const char *path, struct key *key, struct err *err)
     *key = (struct key){0};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe must not hold us */
     if (fd < 0) {
-        err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key %s", path);
+        err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key file %s", path);
         return err_hint(
-            err, "copy it from the broker's key folder, where hillsweep keys new creates it");
+            err,
+            "copy the file from the broker's key folder, where `hillsweep keys new` creates it");
     }
     int rc = check_secrecy(fd, path, err);
     ssize_t n = rc ? 0 : read(fd, text, FILE_MAX);
     if (n < 0)
-        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key %s", path);
+        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key file %s", path);
     close(fd);
     text[n > 0 ? n : 0] = '\0';
     if (rc == 0)
@@ -205,8 +211,9 @@ static bool ends_in_key(const char *name)
 
 static int two_fit(struct err *err, const char *folder, const char *a, const char *b)
 {
-    err_set(err, ERR_NOT_AUTHORISED, "%s has several matching keys: %s, %s", folder, a, b);
-    return err_hint(err, "name one: --keys %.100s/%.100s", folder, a);
+    err_set(err, ERR_NOT_AUTHORISED,
+            "the folder %s has several suitable key files, including %s and %s", folder, a, b);
+    return err_hint(err, "choose one, as in --keys %.100s/%.100s", folder, a);
 }
 
 /* The only key that fits; *found false when there is none. */
@@ -217,7 +224,7 @@ static int search(const char *folder, unsigned roles, struct key *key, bool *fou
     DIR *dir = opendir(folder);
     *found = false;
     if (!dir)
-        return err_errno(err, ERR_NOT_AUTHORISED, "cannot read the folder of keys %s", folder);
+        return err_errno(err, ERR_NOT_AUTHORISED, "cannot read the key folder %s", folder);
     int rc = 0;
     while (rc == 0 && (e = readdir(dir))) {
         struct key one;
@@ -240,9 +247,10 @@ static int search(const char *folder, unsigned roles, struct key *key, bool *fou
 static int none_fits(struct err *err, const char *place, unsigned roles)
 {
     const char *wanted = roles & ROLE_WORKER ? "worker" : "client";
-    err_set(err, ERR_NOT_AUTHORISED, "%s has no key for a %s", place, wanted);
-    return err_hint(err, "on the broker's machine, run: hillsweep keys new %s NAME --keys DIR",
-                    wanted);
+    err_set(err, ERR_NOT_AUTHORISED, "the folder %s has no key file for a %s", place, wanted);
+    return err_hint(
+        err, "create one on the broker's machine with: hillsweep keys new %s NAME --keys DIR",
+        wanted);
 }
 
 int key_find(const char *place, unsigned roles, struct key *key, struct err *err)

@@ -92,21 +92,26 @@ int key_folder_read(const char *folder, struct key_folder *out, struct err *err)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), rc = 0;
     bool missing = fd < 0 && errno == ENOENT;
     if (fd < 0 || fstat(fd, &st))
-        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read %s", path);
+        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read the file %s", path);
     else if (!S_ISREG(st.st_mode) || (st.st_mode & 022))
         rc = err_set(err, ERR_NOT_AUTHORISED,
-                     "%s is writable by other users (mode %04o): chmod 600 it", path,
-                     (unsigned)st.st_mode & 07777);
+                     "the list of authorised keys, %s, is writable by other users (mode %04o); "
+                     "make it private with chmod 600",
+                     path, (unsigned)st.st_mode & 07777);
     else if (read_all(fd, &text))
-        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read %s", path);
+        rc = err_errno(err, ERR_NOT_AUTHORISED, "cannot read the file %s", path);
     else if (text.len > 0 && memchr(text.data, '\0', text.len))
-        rc = err_set(err, ERR_NOT_AUTHORISED, "%s is damaged: it is not a text file", path);
+        rc = err_set(err, ERR_NOT_AUTHORISED,
+                     "the list of authorised keys, %s, is damaged: it is not a text file", path);
     if (fd >= 0)
         close(fd);
     if (rc == 0)
         parse(&text, out);
     else if (missing)
-        err_hint(err, "make the first key: hillsweep keys new admin NAME --keys %.150s", folder);
+        err_hint(err,
+                 "set up the folder by creating a first key: hillsweep keys new admin NAME --keys "
+                 "%.150s",
+                 folder);
     buf_fini(&text);
     return rc;
 }
@@ -141,9 +146,12 @@ static int read_for_change(const char *folder, struct key_folder *k, struct err 
         return -1;
     if (k->broken == 0)
         return 0;
-    err_set(err, ERR_NOT_AUTHORISED, "%s/allowed:%d: invalid line", folder, k->first_broken);
+    err_set(err, ERR_NOT_AUTHORISED,
+            "%s/allowed:%d: this line in the list of authorised keys is invalid", folder,
+            k->first_broken);
     key_folder_fini(k);
-    return err_hint(err, "write it as ROLE NAME PUBLIC-KEY SINCE, or remove it");
+    return err_hint(
+        err, "correct or remove that line; each line must have the form ROLE NAME PUBLIC-KEY DATE");
 }
 
 static void now_as_text(char out[32])
@@ -162,15 +170,15 @@ static int lock(const char *folder, struct err *err)
     struct stat st;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
-        err_errno(err, ERR_STORAGE, "cannot open the folder of keys %s", folder);
+        err_errno(err, ERR_STORAGE, "cannot open the key folder %s", folder);
         return -1;
     }
     if (fstat(fd, &st) || (st.st_mode & 022)) {
-        err_set(err, ERR_NOT_AUTHORISED, "%s is writable by other users (mode %04o)", folder,
-                (unsigned)st.st_mode & 07777);
-        err_hint(err, "chmod 700 %.200s", folder);
+        err_set(err, ERR_NOT_AUTHORISED, "the key folder %s is writable by other users (mode %04o)",
+                folder, (unsigned)st.st_mode & 07777);
+        err_hint(err, "make it private with: chmod 700 %.200s", folder);
     } else if (flock(fd, LOCK_EX)) {
-        err_errno(err, ERR_STORAGE, "cannot lock %s", folder);
+        err_errno(err, ERR_STORAGE, "cannot lock the key folder %s", folder);
     } else {
         return fd;
     }
@@ -184,8 +192,10 @@ int key_folder_broker(const char *folder, struct key *key, struct err *err)
     if (path_in(folder, "broker", ".key", path, err))
         return -1;
     if (access(path, F_OK)) {
-        err_set(err, ERR_NOT_AUTHORISED, "the folder of keys %s has no file broker.key", folder);
-        return err_hint(err, "make the first key: hillsweep keys new admin NAME --keys %.150s",
+        err_set(err, ERR_NOT_AUTHORISED, "the key folder %s has no file broker.key", folder);
+        return err_hint(err,
+                        "set up the folder by creating a first key: hillsweep keys new admin NAME "
+                        "--keys %.150s",
                         folder);
     }
     if (key_read(path, key, err))
@@ -193,7 +203,7 @@ int key_folder_broker(const char *folder, struct key *key, struct err *err)
     if (key->role == ROLE_BROKER)
         return 0;
     key_wipe(key);
-    return err_set(err, ERR_NOT_AUTHORISED, "%s is not a broker's key", path);
+    return err_set(err, ERR_NOT_AUTHORISED, "the file %s does not contain a broker's key", path);
 }
 
 /* Makes what a new folder lacks. */
@@ -238,8 +248,8 @@ static int add(const char *folder, enum role role, const char *name, const char 
     int rc = 0;
     for (size_t i = 0; i < k.count && rc == 0; i++)
         if (k.entries[i].role && strcmp(k.entries[i].name, name) == 0)
-            rc = err_set(err, ERR_OTHER, "a key named %s already exists (%s)", name,
-                         role_name(k.entries[i].role));
+            rc = err_set(err, ERR_OTHER, "a key named %s already exists (%s); choose another name",
+                         name, role_name(k.entries[i].role));
     snprintf(key.name, sizeof key.name, "%s", name);
     key_make(&key);
     if (rc == 0)
@@ -266,13 +276,14 @@ int key_folder_new(const char *folder, enum role role, const char *name, char *p
     char full[PATH_SIZE];
     if (!key_name_is_good(name) || strcmp(name, "local") == 0 || strncmp(name, "broker", 6) == 0) {
         err_set(err, ERR_USAGE, "\"%.80s\" cannot be a key's name", name);
-        return err_hint(err, "use 1 to 32 characters of A-Z a-z 0-9 . _ -, beginning with a letter "
-                             "or digit; local and broker... are reserved");
+        return err_hint(
+            err, "use 1 to 32 letters, digits, \".\", \"_\" or \"-\", and begin with a letter or "
+                 "digit; \"local\" and names that begin with \"broker\" are reserved");
     }
     if (path_in(folder, name, ".key", full, err))
         return -1;
     if (mkdir(folder, 0700) && errno != EEXIST)
-        return err_errno(err, ERR_STORAGE, "cannot make the folder of keys %s", folder);
+        return err_errno(err, ERR_STORAGE, "cannot create the key folder %s", folder);
     int fd = lock(folder, err);
     if (fd < 0)
         return -1;
@@ -298,7 +309,7 @@ static int take_out(const char *folder, const char *name, struct err *err)
     int rc = 0;
     if (hits == 0) {
         rc = err_set(err, ERR_OTHER, "there is no authorised key named %.80s", name);
-        err_hint(err, "hillsweep keys list --keys %.150s", folder);
+        err_hint(err, "to see the names, run: hillsweep keys list --keys %.150s", folder);
     } else {
         rc = write_allowed(folder, &k, err);
     }
@@ -333,7 +344,8 @@ int key_folder_pin(const char *file, const char *public, struct err *err)
     struct key key;
     if (!key_is_z85(public))
         return err_set(err, ERR_USAGE,
-                       "\"%.80s\" is not a public key, which has 40 characters in Z85 encoding",
+                       "\"%.80s\" is not a public key; a public key has 40 characters, as printed "
+                       "by `hillsweep keys rotate`",
                        public);
     if (key_read(file, &key, err))
         return -1;
@@ -350,7 +362,7 @@ static int pin_everywhere(const char *folder, const char *public, bool only, str
     struct dirent *e;
     int rc = 0;
     if (!dir)
-        return err_errno(err, ERR_STORAGE, "cannot read %s", folder);
+        return err_errno(err, ERR_STORAGE, "cannot read the file %s", folder);
     while (rc == 0 && (e = readdir(dir))) {
         char path[PATH_SIZE];
         struct key key;

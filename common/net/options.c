@@ -114,7 +114,9 @@ int options_refuse(void *s, struct err *err)
 {
     if (s)
         zmq_close(s);
-    err_set(err, ERR_OTHER,
-            s ? "libzmq does not support the required security options" : "cannot make a socket");
-    return err_hint(err, "hillsweep needs libzmq 4.3.3 or later, built with CURVE");
+    err_set(
+        err, ERR_OTHER,
+        s ? "the installed ZeroMQ library (libzmq) does not support the required security options"
+          : "cannot create a network socket");
+    return err_hint(err, "install libzmq 4.3.3 or later, built with CURVE encryption");
 }

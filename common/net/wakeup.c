@@ -18,7 +18,9 @@ int wakeup_open(struct wakeup *w, uv_loop_t *loop, wakeup_fn *fn, void *arg, str
 {
     *w = (struct wakeup){.fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC), .fn = fn, .arg = arg};
     if (w->fd < 0)
-        return err_errno(err, ERR_OTHER, "cannot make an eventfd");
+        return err_errno(
+            err, ERR_OTHER,
+            "cannot create the file descriptor (eventfd) by which threads signal each other");
     w->poll.data = w;
     uv_poll_init(loop, &w->poll, w->fd);
     uv_poll_start(&w->poll, UV_READABLE, on_poll);

@@ -176,11 +176,11 @@ static void find_fault(const struct fields *f, const struct points *p, size_t k,
 {
     what[0] = '\0';
     if (!isfinite(p->start[0][i]) || !isfinite(p->start[1][i]))
-        snprintf(what, size, "z.start is not a finite number");
+        snprintf(what, size, "an initial condition in z.start is not a finite number");
     else if (isnan(field) && p->fault != NULL && p->fault[i][0] != '\0')
         snprintf(what, size, "%s", p->fault[i]);
     else if (isnan(field))
-        snprintf(what, size, "output %.64s evaluates to NaN", f->outputs->output[k].name);
+        snprintf(what, size, "the output %.64s evaluates to NaN", f->outputs->output[k].name);
 }
 
 /* Whether a value of point i is no number because a reduction has none: there is no such time. */
@@ -246,19 +246,18 @@ static bool put_shifted_series(const struct fields *f, size_t k, const struct po
     const struct output *o = &f->outputs->output[k];
     if (!f->is_shift[k] || o->values < TOGETHER || p->stride % TOGETHER != 0)
         return false;
-    const struct series_delivery delivery = {
-        .points = p->count,
-        .times = o->values,
-        .value = p->value,
-        .error = p->error,
-        .stride = p->stride,
-        .quantity = o->quantity + (f->shift[k].input - 2),
-        .quantity_stride = o->quantity_count,
-        .sign = f->shift[k].sign,
-        .constant = f->shift[k].constant,
-        .place = f->place,
-        .field = to->fields[k],
-        .errors = to->errors != NULL ? to->errors[k] : NULL};
+    const struct series_delivery delivery = {.points = p->count,
+                                             .times = o->values,
+                                             .value = p->value,
+                                             .error = p->error,
+                                             .stride = p->stride,
+                                             .quantity = o->quantity + (f->shift[k].input - 2),
+                                             .quantity_stride = o->quantity_count,
+                                             .sign = f->shift[k].sign,
+                                             .constant = f->shift[k].constant,
+                                             .place = f->place,
+                                             .field = to->fields[k],
+                                             .errors = to->errors != NULL ? to->errors[k] : NULL};
     return f->kernel->deliver_series(&delivery);
 }
 

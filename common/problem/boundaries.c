@@ -23,11 +23,13 @@ static int refuse_job(struct err *err, const char *path, const char *hint, const
 static int check_job(const struct job *job, struct err *err)
 {
     if (job->ddz && !job->form)
-        return refuse_job(
-            err, "z.ddz", "write ddz linear in z and dz, such as -(a + q*w)*z",
-            "stability boundaries require Hill's equation, z'' + [u + a v + q w] z = 0");
+        return refuse_job(err, "z.ddz",
+                          "write ddz as a linear function of z and dz, such as -(a + q*w)*z",
+                          "stability boundaries can be computed only for Hill's equation, z'' + "
+                          "[u(t) + a v(t) + q w(t)] z = 0");
     if (!job_has_period(job))
-        return refuse_job(err, "w.period", "state the period of w: \"period\": \"pi\" for cos(2*t)",
+        return refuse_job(err, "w.period",
+                          "state the period of w; for example, cos(2*t) has \"period\": \"pi\"",
                           "stability boundaries require a periodic drive");
     return 0;
 }
@@ -192,10 +194,11 @@ static int trace_drive(struct boundaries *e, const struct problem *p, const stru
     }
     if (a->of && !is_monotone(a, low, high)) {
         err_set(err, ERR_JOB_REFUSED,
-                "the coefficient that depends on %s is not monotonic between %.6g and %.6g",
+                "stability boundaries need a coefficient that changes monotonically with %s, but "
+                "it has an extremum between %.6g and %.6g",
                 a->name, low, high);
-        return err_hint(
-            err, "start or end the axis at the coefficient's extremum, such as k = 0 for k^2");
+        return err_hint(err, "restrict the axis to one side of the extremum; for example, use only "
+                             "k >= 0 if the coefficient is k^2");
     }
     if (boundary_trace(&wanted, &boundary, err) != 0)
         return -1;
@@ -223,10 +226,8 @@ static int trace_from(struct boundaries *e, const struct job *job, int x, size_t
         return -1;
     const struct sweep_spec *s = &p.spec;
     memset(p.spec.force, 0, sizeof p.spec.force); /* moves no edge */
-    int rc = period_settle(&p.spec, err) ||
-                     parameter_init(&q, s, VARIABLE_Q, err) ||
-                     parameter_init(&a, s, VARIABLE_A, err) ||
-                     drive_create(s, &drive, err)
+    int rc = period_settle(&p.spec, err) || parameter_init(&q, s, VARIABLE_Q, err) ||
+                     parameter_init(&a, s, VARIABLE_A, err) || drive_create(s, &drive, err)
                  ? -1
                  : trace_drive(e, &p, drive, &q, &a, first, err);
     drive_destroy(drive);
@@ -255,9 +256,9 @@ static int trace_job(const struct job *job, const struct job *named, struct boun
     if (check_job(job, err))
         return -1;
     if (y < 0)
-        return refuse_job(err, "grid", "use an axis as a coefficient of z, such as a or k^2",
-                          "stability boundaries require an axis that changes the natural "
-                          "frequency, like a in Hill's equation");
+        return refuse_job(
+            err, "grid", "sweep a parameter that multiplies z, as a does in z'' + (a + q*w)*z = 0",
+            "stability boundaries require a swept parameter that changes the natural frequency");
     *out = (struct boundaries){.axis = {x < 0 ? "" : named->axis[x].name, named->axis[y].name},
                                .x = x < 0 ? &nothing : named->axis[x].values.values,
                                .x_count = x < 0 ? 1 : job->axis[x].values.count};
@@ -275,8 +276,9 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
         return trace_job(job, job, out, err);
     struct job *hill = job_to_hill_chart(job);
     if (hill == NULL)
-        return refuse_job(err, "equations", "store \"stable\" or \"mu\", and plot that output",
-                          "stability boundaries require one second-order linear equation");
+        return refuse_job(
+            err, "equations", "request the output \"stable\" or \"mu\" and plot it instead",
+            "stability boundaries can be computed only for a single linear second-order equation");
     int rc = trace_job(hill, job, out, err);
     job_destroy(hill);
     return rc;

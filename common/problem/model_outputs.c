@@ -111,7 +111,7 @@ static float classify(const struct transfer *t, size_t at, double error, float r
     if (!isnan(absence))
         return absence;
     if (*status != POINT_FAILED)
-        point_table_fail(t->points, point, "output %.64s evaluates to NaN",
+        point_table_fail(t->points, point, "the output %.64s evaluates to NaN",
                          t->outputs->model->output[t->output].name);
     *status = POINT_FAILED;
     return NAN;

@@ -487,10 +487,12 @@ int wire_decode(const void *frame, size_t len, struct wire_msg *msg, struct err 
         return err_set(err, ERR_OTHER, "the data received are not a hillsweep message");
     msg->sender = h.sender;
     msg->tag = h.tag;
-    if (h.version != WIRE_VERSION)
-        return err_set(err, ERR_VERSION,
-                       "the other program uses protocol version %u, but this one uses version %u",
-                       h.version, WIRE_VERSION);
+    if (h.version != WIRE_VERSION) {
+        err_set(err, ERR_VERSION,
+                "the other program uses protocol version %u, but this one uses version %u",
+                h.version, WIRE_VERSION);
+        return err_hint(err, "install the same version of hillsweep on both machines");
+    }
     if (h.len != len - WIRE_HEADER)
         return err_set(err, ERR_OTHER,
                        "a network message is corrupted: its header announces %u bytes of content, "

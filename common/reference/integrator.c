@@ -118,7 +118,7 @@ static const char *cross_jump(struct integration *w, double end)
     double *rate = w->scale;
     drop_driver(w);
     if (evaluate_rates(t, w->y, rate, w) != GSL_SUCCESS)
-        return "the right-hand side is not finite";
+        return "the right-hand side of the equation is not finite";
     for (size_t i = 0; i < w->model->state_count; i++)
         w->y[i] += (t - w->t) * rate[i];
     w->step = t - w->t;
@@ -131,7 +131,8 @@ static const char *take_step(struct integration *w, double end)
 {
     const double before = w->t;
     if (++w->steps > STEPS_MAX + w->demand_count)
-        return "GSL needs too many steps (stiffness, sliding, a singularity, or a long span)";
+        return "GSL needs too many steps; the equation may be stiff, discontinuous or singular, or "
+               "the time span too long";
     w->step = copysign(fmin(fabs(w->step), w->step_max), end - w->t);
     if (!update_driver(w))
         return "GSL is out of memory";
@@ -163,9 +164,9 @@ static void list_demands(struct integration *w, const double *times)
         if (!observable_needs_trajectory(o))
             continue;
         if (!is_supported(m, o))
-            point_table_fail(
-                w->points, w->point,
-                "GSL computes no reductions, events, sections or Lyapunov exponents of systems");
+            point_table_fail(w->points, w->point,
+                             "for systems of equations, GSL cannot compute maxima, means, events, "
+                             "Poincaré sections or Lyapunov exponents");
         for (size_t k = 0; k < o->length; k++) {
             double t = o->kind == OBSERVE_SERIES ? times[k] : end;
             to->value[w->point * o->length + k] = to->error[w->point * o->length + k] = NAN;
@@ -223,7 +224,8 @@ static int solve_point(struct integration *w, const struct progress *progress)
         while (w->t != d->t) {
             const char *failure = take_step(w, d->t);
             if (failure != NULL) {
-                point_table_fail(w->points, w->point, "%s: stopped at t = %.9g", failure, w->t);
+                point_table_fail(w->points, w->point,
+                                 "the integration stopped at t = %.9g because %s", w->t, failure);
                 return 0;
             }
             cancel_poll();

@@ -62,8 +62,8 @@ static int check_integrals(const struct outputs *o, struct err *err)
     if (count <= INTEGRALS_MAX)
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "the solver \"gsl\" allows at most %d outputs of these kinds: means, and extrema or "
-            "crossings of expressions that contain t or w",
+            "the solver \"gsl\" allows at most %d outputs that are time averages, or that are "
+            "extrema or crossings of an expression containing t or w",
             INTEGRALS_MAX);
     return err_hint(err, "split the outputs between two jobs");
 }

@@ -43,7 +43,8 @@ static bool take_step(struct pass *pass)
     struct reference_stepper *s = &p->stepper;
     const char *failure = reference_stepper_step(s);
     if (failure != NULL) {
-        snprintf(p->fault, sizeof p->fault, "%s: stopped at t = %.9g", failure, s->state.t);
+        snprintf(p->fault, sizeof p->fault, "the integration stopped at t = %.9g because %s",
+                 s->state.t, failure);
         return false;
     }
     for (size_t i = 0; pass->reduces && i < p->problem->outputs->reduction_count; i++)
@@ -241,7 +242,8 @@ static bool solve_period(struct reference_point *p, const struct reference_state
         return false;
     *m = read_monodromy(&pass);
     if (reference_floquet(m, p->problem->tolerance, value, error) != 0) {
-        snprintf(p->fault, sizeof p->fault, "GSL found no eigenvalues of the monodromy matrix");
+        snprintf(p->fault, sizeof p->fault,
+                 "GSL could not compute the eigenvalues of the monodromy matrix");
         return false;
     }
     for (size_t i = 0; i < o->derived_count; i++)
@@ -282,7 +284,8 @@ static void read_reductions(struct reference_point *p)
             value = p->stepper.state.y[integral] / (r->to - r->from);
         integral += reference_needs_integral(r);
         if (r->what->kind == EXPR_MEAN && reference_accumulator_has_pole(a))
-            snprintf(p->fault, sizeof p->fault, "a mean diverges: its argument has a pole");
+            snprintf(p->fault, sizeof p->fault,
+                     "a time average diverges, because the averaged expression has a pole");
         else if (p->stepper.state.t >= r->to && a->sample_count > 0 && !a->is_undefined)
             put_quantity(p, r->quantity, value, p->problem->tolerance * scale);
     }

@@ -214,7 +214,7 @@ static const char *cross_jump(struct reference_stepper *s)
     *state = s->history[1];
     double t = fmin(state->t + 8 * DBL_EPSILON * fmax(fabs(state->t), s->step_max), state->to);
     if (evaluate_rate(t, state->y, rate, s) != GSL_SUCCESS)
-        return "the right-hand side is not finite";
+        return "the right-hand side of the equation is not finite";
     for (size_t i = 0; i < s->system->dimension; i++)
         state->y[i] += (t - state->t) * rate[i];
     s->step = t - state->t;
@@ -228,7 +228,8 @@ const char *reference_stepper_step(struct reference_stepper *s)
     struct reference_state *state = &s->state;
     s->steps++;
     if (s->steps > REFERENCE_STEPS_MAX || (s->steps % PROGRESS_INTERVAL == 0 && is_hopeless(s)))
-        return "GSL needs too many steps (sliding along a jump, a singularity, or a long span)";
+        return "GSL needs too many steps; the equation may be discontinuous or singular, or the "
+               "time span too long";
     if (!s->is_stiff && s->steps % STIFFNESS_INTERVAL == 0)
         detect_stiffness(s);
     if (s->steps % STIFFNESS_INTERVAL == 0)

@@ -52,7 +52,7 @@ static int read_head(struct table_reader *r, struct array *a)
         return table_refuse(r, 0, SAVE_HINT, "this .npy file cannot be read%s",
                             strchr(why.text, ':'));
     if (a->head.kind == 'f' && a->head.item_bytes != 4 && a->head.item_bytes != 8)
-        return table_refuse(r, 0, "convert it with .astype(float) before saving",
+        return table_refuse(r, 0, "convert the array with .astype(float) before saving it",
                             "%zu-byte floating-point numbers are not supported",
                             a->head.item_bytes);
     if (a->head.dimensions > 2)
@@ -81,23 +81,25 @@ static int choose_columns(struct table_reader *r, const struct array *a, size_t 
         column[i] = selector_position(request->columns[i], a->columns);
         if (column[i] == COLUMN_NONE || request->match[i] == TABLE_BY_NAME)
             return table_refuse(r, 0, "select columns by position, counting from 1",
-                                "there is no column \"%.40s\"; the array has %llu unnamed columns",
+                                "there is no column \"%.40s\", because the %llu columns of a .npy "
+                                "array have no names",
                                 request->columns[i], (unsigned long long)a->columns);
     }
     if (a->columns == 0)
-        return table_refuse(r, 0, "save two columns, t and w", "the file contains no numbers");
+        return table_refuse(r, 0, "provide two columns of numbers: the times and the values",
+                            "the file contains no numbers");
     if (has_times && (a->columns == 1 || (request->columns[1] && !request->columns[0])))
-        return table_refuse(r, 0, "add \"step\" with the time between samples",
-                            "the file has only one column of numbers, so the times t are missing");
+        return table_refuse(r, 0, "add the key \"step\" with the time between samples",
+                            "the file has only one column of numbers, so the times are missing");
     if (a->columns > 1 + (uint64_t)has_times && !request->columns[1])
         return table_refuse(
             r, 0,
             has_times
                 ? "select the columns of times and values, for example with \"columns\": [1, 2]"
-                : "select the column of w with \"columns\": [N], or remove \"step\" if a column "
-                  "holds times",
-            "there are %llu columns, and it is unclear which %s w", (unsigned long long)a->columns,
-            has_times ? "are t and" : "of them is");
+                : "select the column of values with \"columns\": [N]; or, if one column holds the "
+                  "times, remove \"step\"",
+            "the file has %llu columns, and it is unclear which %s", (unsigned long long)a->columns,
+            has_times ? "of them hold the times and the values" : "of them holds the values");
     return 0;
 }
 
@@ -140,7 +142,7 @@ static int add_items(struct series *s, const double *t, const double *w, size_t 
         if (*missing)
             return table_refuse(s->reader, (size_t)*missing,
                                 "replace the missing value with a number",
-                                "a value of w is not a number (NaN)");
+                                "one of the values is NaN");
         if (series_add(s, t[i], w[i], number))
             return -1;
     }
@@ -156,7 +158,7 @@ int array_read(struct table_reader *r)
     if (read_head(r, &a) || choose_columns(r, &a, column))
         return -1;
     if (a.row_step > BLOCK_ITEMS)
-        return table_refuse(r, 0, "save only the columns t and w",
+        return table_refuse(r, 0, "save only the columns of times and values",
                             "the array has too many columns");
     size_t most = BLOCK_ITEMS / (size_t)a.row_step;
     unsigned char *bytes = mem_alloc(BLOCK_ITEMS, a.head.item_bytes);
@@ -166,7 +168,7 @@ int array_read(struct table_reader *r)
         size_t n = a.rows - row < most ? (size_t)(a.rows - row) : most;
         if (read_times(r, &a, column[0], row, n, bytes, t) < n ||
             read_items(r, &a, column[1], row, n, bytes, w) < n)
-            rc = table_refuse(r, 0, "copy or save it again", "the file is truncated");
+            rc = table_refuse(r, 0, "copy or save the file again", "the file is truncated");
         else
             rc = add_items(&s, t, w, n, row, &missing);
         row += n;

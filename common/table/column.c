@@ -188,10 +188,10 @@ static int ask_for_step(struct table_reader *r, const struct candidates *c)
     bool has_step = r->request->step > 0 || l->steps.known;
     selector_format(l, propose_drive(l, c, COLUMN_NONE), &w);
     table_refuse(r, l->first_line, NULL,
-                 "the lines have %zu values, but no column of increasing times", c->count);
+                 "each line has %zu numbers, but no column contains increasing times", c->count);
     if (l->columns[c->all[0]].name[0] || r->request->step > 0)
         err_hint(r->err,
-                 "if the rows are evenly spaced in time, select the column of w, as in "
+                 "if the rows are evenly spaced in time, select the column of values, as in "
                  "\"columns\": [%s]%s",
                  buf_text(&w), has_step ? "" : ", and add \"step\" with the time between rows");
     else
@@ -207,8 +207,9 @@ static int ask_for_columns(struct table_reader *r, const struct candidates *c, b
     if (c->count > 3 && l->columns[c->all[0]].values == 2 && r->sample.whole && !is_wrapped(l, c))
         return table_refuse(
             r, l->first_line,
-            "if the lines are t and w, transpose them: numpy.savetxt(\"w.txt\", "
-            "numpy.loadtxt(\"old.txt\").T); if they are consecutive samples, add \"step\"",
+            "if one row holds the times and the other the values, transpose the file: "
+            "numpy.savetxt(\"w.txt\", numpy.loadtxt(\"old.txt\").T); if the numbers are "
+            "consecutive samples, add \"step\"",
             "the data are in rows of %zu numbers, but times and values must be in columns",
             c->count);
     size_t t = propose_time(l, c);
@@ -216,8 +217,10 @@ static int ask_for_columns(struct table_reader *r, const struct candidates *c, b
         return ask_for_step(r, c);
     struct buf text = {0};
     list_columns(l, c, &text);
-    table_refuse(r, 0, NULL, "there are %zu columns, %s, and it is unclear which %s w", c->count,
-                 buf_text(&text), time_is_named ? "of them is" : "are t and");
+    table_refuse(r, 0, NULL, "the file has %zu columns, %s, and it is unclear which %s", c->count,
+                 buf_text(&text),
+                 time_is_named ? "of them holds the values"
+                               : "of them hold the times and the values");
     buf_clear(&text);
     selector_format(l, t, &text);
     buf_str(&text, ", ");
@@ -278,22 +281,25 @@ static int check_commas(struct table_reader *r)
     look_at_commas(r, &c);
     int shown = (int)(c.first.len < 24 ? c.first.len : 24);
     if (l->column_count > 2 && c.zero)
-        return table_refuse(r, l->first_line, "separate the columns with semicolons or tabs",
-                            "in \"%.*s\" commas are used both as decimal marks and as separators",
-                            shown, c.first.at);
+        return table_refuse(
+            r, l->first_line, "separate the columns with semicolons or tabs",
+            "in \"%.*s\", commas are used both as decimal marks and as column separators", shown,
+            c.first.at);
     bool like_step = !c.signs && head_find_steps(&r->sample, l->first).has_decimal_comma;
     if (l->column_count == 2 && (c.zero || like_step || (c.wanders && c.width > 0)))
-        return table_refuse(r, l->first_line,
-                            "add \"step\" with the time between samples, or add a column of "
-                            "times separated by a semicolon or tab",
-                            "\"%.*s\" is one number with a decimal comma: t is missing", shown,
-                            c.first.at);
+        return table_refuse(
+            r, l->first_line,
+            "add \"step\" with the time between samples, or add a column of "
+            "times separated by a semicolon or tab",
+            "\"%.*s\" is a single number with a decimal comma, so the file has no column of times",
+            shown, c.first.at);
     if (l->column_count == 2 && c.width > 1 && c.rows > 1 && c.rows < LONG)
         return table_refuse(r, l->first_line,
                             "if the file has two columns, add the header t,w; if it has one "
                             "column, add \"step\" with the time between samples",
-                            "\"%.*s\" may be t and w, or one number with a decimal comma", shown,
-                            c.first.at);
+                            "\"%.*s\" is ambiguous: it may be a time and a value, or one number "
+                            "with a decimal comma",
+                            shown, c.first.at);
     return 0;
 }
 
@@ -330,8 +336,8 @@ static int choose_alone(struct table_reader *r, size_t column)
     return table_refuse(
         r, r->layout.first_line,
         "add \"step\" with the time between samples, or add a column of times",
-        r->layout.chosen ? "\"columns\" selects only w, so t is missing"
-                         : "the file has only one column of numbers, so the times t are missing");
+        r->layout.chosen ? "\"columns\" selects only the column of values, so the times are missing"
+                         : "the file has only one column of numbers, so the times are missing");
 }
 
 /* ---- the choice ---- */
@@ -345,7 +351,7 @@ static int choose_wanted(struct table_reader *r, const struct candidates *c)
         struct buf list = {0};
         list_columns(l, c, &list);
         table_refuse(r, 0, "select one of the available columns by its name or position",
-                     "there is no numeric column \"%.40s\"; available: %s",
+                     "the file has no column of numbers called \"%.40s\"; its columns are: %s",
                      r->request->columns[missing], buf_text(&list));
         buf_fini(&list);
         return -1;
@@ -380,8 +386,9 @@ static int choose_columns(struct table_reader *r)
     if (r->request->columns[1])
         return choose_wanted(r, &c);
     if (c.count == 0)
-        return table_refuse(r, l->first_line, "write two columns, t and w",
-                            "no column consists mainly of numbers");
+        return table_refuse(r, l->first_line,
+                            "provide two columns of numbers: the times and the values",
+                            "the file has no column that consists mainly of numbers");
     drop_index(l, &c);
     size_t time = find_only(l, &c, is_time), drive = find_only(l, &c, is_drive);
     if (time == COLUMN_NONE)
@@ -396,7 +403,7 @@ static int choose_columns(struct table_reader *r)
                    ? ask_for_step(r, &c)
                    : table_refuse(
                          r, l->first_line,
-                         "remove \"step\", or select the column of w with \"columns\": [N]",
+                         "remove \"step\", or select the column of values with \"columns\": [N]",
                          "\"step\" is given, but the file seems to have a column of times");
     if (c.count == 2) {
         bool second = time == c.all[1] && !l->columns[time].wanders; /* not of "# in real time" */

@@ -218,8 +218,8 @@ static void warn_of_dash(struct table_reader *r)
     cells_cut(&r->sample.lines[l->first], l->separator, &cells);
     if (l->w < cells.count && cell_is(&cells.all[l->w], "-"))
         table_warn(r,
-                   "the \"-\" on line %zu was read as a missing sample, which delays the others by "
-                   "one step; remove the line if it is a header",
+                   "the \"-\" on line %zu was read as a missing first sample, so all other samples "
+                   "are shifted by one time step; if that line is a header, remove it",
                    l->first_line);
 }
 
@@ -250,7 +250,7 @@ int first_check(struct table_reader *r)
         return table_refuse(
             r, l->first_line,
             "format the column of times as a time of day in the spreadsheet, and export it again",
-            "t looks like spreadsheet serial dates, which count days");
+            "the times look like a spreadsheet's date numbers, which count days");
     if (size || (numbers && certain))
         begin_at(r, l->first + 1);
     return numbers && !certain && !size ? refuse_labels(r) : 0;

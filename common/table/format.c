@@ -4,8 +4,8 @@
 #include <string.h>
 
 #define HDF5                                                                                       \
-    "in Python: numpy.savetxt(\"w.txt\", numpy.column_stack([t, w])), after reading t and w with " \
-    "h5py"
+    "read the times t and values w with h5py, then save them with numpy.savetxt(\"w.txt\", "       \
+    "numpy.column_stack([t, w]))"
 
 struct signature {
     const char *bytes;
@@ -36,40 +36,43 @@ static const struct signature signatures[] = {
     {BYTES("7z\xBC\xAF"), 0, "a 7-Zip archive", UNPACK},
     {BYTES("Rar!"), 0, "a RAR archive", UNPACK},
     {BYTES("MATLAB 5.0 MAT-file"), 0, "a .mat file",
-     "in MATLAB: writematrix([t(:) w(:)], \"w.txt\"); in Octave: dlmwrite(\"w.txt\", [t(:) w(:)], "
-     "\"precision\", 17)"},
+     "export it as text; in MATLAB: writematrix([t(:) w(:)], \"w.txt\"); in Octave: "
+     "dlmwrite(\"w.txt\", [t(:) w(:)], \"precision\", 17)"},
     {BYTES("MATLAB 7.3 MAT-file"), 0, "a .mat file",
-     "in MATLAB: writematrix([t(:) w(:)], \"w.txt\")"},
+     "export it as text; in MATLAB: writematrix([t(:) w(:)], \"w.txt\")"},
     {BYTES("\x89HDF"), 0, "an HDF5 file", HDF5},
     {BYTES("CDF\x01"), 0, "a NetCDF file",
-     "export t and w as text, for example with xarray or ncdump"},
+     "export the times and values as text, for example with xarray or ncdump"},
     {BYTES("CDF\x02"), 0, "a NetCDF file",
-     "export t and w as text, for example with xarray or ncdump"},
+     "export the times and values as text, for example with xarray or ncdump"},
     {BYTES("CDF\x05"), 0, "a NetCDF file",
-     "export t and w as text, for example with xarray or ncdump"},
+     "export the times and values as text, for example with xarray or ncdump"},
     {BYTES("WAVE"), 8, "an audio file",
-     "in Python: rate, w = scipy.io.wavfile.read(...); numpy.savetxt(\"w.txt\", "
+     "convert it in Python: rate, w = scipy.io.wavfile.read(...); numpy.savetxt(\"w.txt\", "
      "numpy.column_stack([numpy.arange(len(w))/rate, w]))"},
-    {BYTES("fLaC"), 0, "an audio file", "export t and w as text"},
-    {BYTES("OggS"), 0, "an audio file", "export t and w as text"},
-    {BYTES("ID3"), 0, "an audio file", "export t and w as text"},
+    {BYTES("fLaC"), 0, "an audio file", "export the times and values as text"},
+    {BYTES("OggS"), 0, "an audio file", "export the times and values as text"},
+    {BYTES("ID3"), 0, "an audio file", "export the times and values as text"},
     {BYTES("TDSm"), 0, "a LabVIEW TDMS file", "open it in Excel or DIAdem and save it as CSV"},
     {BYTES("AG10"), 0, "a binary Keysight waveform", EXPORT},
     {BYTES("AG01"), 0, "a binary Agilent waveform", EXPORT},
     {BYTES(":WFM"), 0, "a binary Tektronix waveform", EXPORT},
     {BYTES("WAVEDESC"), 0, "a binary LeCroy waveform", EXPORT},
     {BYTES("WAVEDESC"), 11, "a binary LeCroy waveform", EXPORT},
-    {BYTES("PAR1"), 0, "a Parquet file", "in Python: pandas.read_parquet(...).to_csv(\"w.csv\")"},
-    {BYTES("ARROW1"), 0, "a Feather file", "in Python: pandas.read_feather(...).to_csv(\"w.csv\")"},
-    {BYTES("SIMPLE  ="), 0, "a FITS file", "export t and w as text"},
+    {BYTES("PAR1"), 0, "a Parquet file",
+     "convert it in Python: pandas.read_parquet(...).to_csv(\"w.csv\")"},
+    {BYTES("ARROW1"), 0, "a Feather file",
+     "convert it in Python: pandas.read_feather(...).to_csv(\"w.csv\")"},
+    {BYTES("SIMPLE  ="), 0, "a FITS file", "export the times and values as text"},
     {BYTES("Title: "), 0, "a SPICE raw file",
-     "ngspice: wrdata w.txt v(out); LTspice: File, Export data as text"},
-    {BYTES("T\0i\0t\0l\0e\0:\0"), 0, "a SPICE raw file", "LTspice: File, Export data as text"},
-    {BYTES("%PDF-"), 0, "a PDF", "export t and w as text"},
-    {BYTES("\x89PNG"), 0, "an image", "export t and w as text"},
-    {BYTES("\xFF\xD8\xFF"), 0, "an image", "export t and w as text"},
+     "export it as text; in ngspice: wrdata w.txt v(out); in LTspice: File > Export data as text"},
+    {BYTES("T\0i\0t\0l\0e\0:\0"), 0, "a SPICE raw file",
+     "in LTspice, choose File > Export data as text"},
+    {BYTES("%PDF-"), 0, "a PDF", "export the times and values as text"},
+    {BYTES("\x89PNG"), 0, "an image", "export the times and values as text"},
+    {BYTES("\xFF\xD8\xFF"), 0, "an image", "export the times and values as text"},
     {BYTES("{\\rtf"), 0, "an RTF document", "save it as plain text"},
-    {BYTES("<?xml"), 0, "XML", "export t and w as text"},
+    {BYTES("<?xml"), 0, "XML", "export the times and values as text"},
     {BYTES("<!DOCTYPE"), 0, "a web page", "download the raw data file instead"},
     {BYTES("<html"), 0, "a web page", "download the raw data file instead"},
     {BYTES("\x80\x04\x95"), 0, "a Python pickle",
@@ -108,7 +111,7 @@ int format_check(struct table_reader *r)
                             s->name);
     }
     if (has_nul(head, len))
-        return table_refuse(r, 0, "export t and w as text, or with numpy.save",
+        return table_refuse(r, 0, "export the times and values as text, or with numpy.save",
                             "this is a binary file of an unknown format");
     return 0;
 }

@@ -380,12 +380,14 @@ static int check_units(struct table_reader *r, const struct steps *s)
     if (s->start == 0 || !s->start_unit)
         return 0;
     if (s->step_unit && strcmp(s->step_unit, s->start_unit) != 0)
-        return table_refuse(r, 0,
-                            "write the first time and the step in the unit that the job uses for t",
-                            "the header states the first time in %s, but the step in %s",
-                            s->start_unit, s->step_unit);
+        return table_refuse(
+            r, 0, "write the start time and the time step in the unit that the job uses for t",
+            "the file's header uses different units for the start time (%s) and the time step (%s)",
+            s->start_unit, s->step_unit);
     if (!s->step_unit && strcmp(s->start_unit, "s") != 0)
-        table_warn(r, "the header states the first time in %s, so the step was taken to be in %s",
+        table_warn(r,
+                   "the file's header gives the start time in %s but no unit for the time step, so "
+                   "the step is assumed to be in %s too",
                    s->start_unit, s->start_unit);
     return 0;
 }
@@ -400,7 +402,8 @@ int head_check_step(struct table_reader *r, const struct steps *stated)
     number_format(step, given);
     number_format(stated->step, found);
     return table_refuse(r, 0, "remove \"step\", or correct the header of the file",
-                        "\"step\" is %s, but the file states a step of %s", given, found);
+                        "the job's \"step\" is %s, but the file's header states a time step of %s",
+                        given, found);
 }
 
 static struct shortest decimal_of(double value)

@@ -357,7 +357,8 @@ int layout_find(struct table_reader *r)
             r->sample.lines[r->ignored_line - 1].len = 0;
         rule = choose_separator(r);
         if (rule == RULE_NONE && (r->sample.whole || bytes > SAMPLE_BYTES_MAX))
-            return table_refuse(r, 0, "write two columns, t and w", "the file contains no numbers");
+            return table_refuse(r, 0, "provide two columns of numbers: the times and the values",
+                                "the file contains no numbers");
     }
     find_first(r, rule);
     if (find_marks(r))

@@ -19,7 +19,7 @@ static const char *const FORMAT_NAMES[] = {
     [RECORD_SMC] = "SMC record",
     [RECORD_KNET] = "K-NET record",
     [RECORD_SLIST] = "SLIST record",
-    [RECORD_COUNT_STEP] = "record with a count and a step",
+    [RECORD_COUNT_STEP] = "plain-text record",
     [RECORD_PLAIN] = "evenly sampled record",
 };
 
@@ -103,14 +103,15 @@ static int refuse_fault(const struct record *x)
     const struct record_survey *s = &x->survey;
     if (x->header.count > 0 && s->values_before_fault >= x->header.count)
         return table_refuse(x->reader, s->fault_line, "save each record in a file of its own",
-                            "more data follow the %" PRIu64 " values of the record",
+                            "the file continues after the %" PRIu64 " values of its first record",
                             x->header.count);
     if (!*s->fault)
         return table_refuse(x->reader, s->fault_line, "write one value per line",
                             "the line is longer than %u MiB", TABLE_LINE_MAX >> 20);
-    return table_refuse(x->reader, s->fault_line,
-                        "correct the value; removing it would shift all later times",
-                        "\"%s\" is not a number", s->fault);
+    return table_refuse(
+        x->reader, s->fault_line,
+        "correct the value; do not remove it, because that would shift all later samples in time",
+        "\"%s\" is not a number", s->fault);
 }
 
 static int check_values(const struct record *x)
@@ -119,10 +120,11 @@ static int check_values(const struct record *x)
     if (s->fault_line > 0)
         return refuse_fault(x);
     if (!has_count(x))
-        return table_refuse(
-            x->reader, x->header.lines, "check that the file is complete and has a single record",
-            "the header of this %s announces %" PRIu64 " values, but %" PRIu64 " follow",
-            FORMAT_NAMES[x->header.format], x->header.count, s->values);
+        return table_refuse(x->reader, x->header.lines,
+                            "check that the file is complete and contains only one record",
+                            "the header of this %s announces %" PRIu64
+                            " values, but the file has %" PRIu64 "",
+                            FORMAT_NAMES[x->header.format], x->header.count, s->values);
     if (s->ambiguous_commas)
         return table_refuse(x->reader, s->first_line,
                             "use a decimal point and no thousands separators",
@@ -130,8 +132,8 @@ static int check_values(const struct record *x)
                             "or a thousands separator");
     if (x->header.format == RECORD_PLAIN && s->odd_line > 0)
         return table_refuse(x->reader, s->odd_line,
-                            "write the same number of values on every line but the last, and start "
-                            "header lines with #",
+                            "write the same number of values on every line except the last, and "
+                            "start header lines with #",
                             "this line has %zu values, but line %zu has %zu", s->odd_width,
                             s->first_line, s->width);
     return 0;
@@ -174,19 +176,19 @@ static int check_columns(const struct record *x)
             x->reader, s->first_line,
             "remove \"step\"; or, if the first column only numbers the samples, select "
             "the values with \"columns\": [N]",
-            "\"step\" is given, but the first column looks like times");
+            "\"step\" is given, but the first column seems to contain times");
     if (!is_rectangular(s))
         return 0;
     if (has_names(x))
         return table_refuse(x->reader, s->first_line - 1,
-                            "select the column of w with \"columns\": [N]; or, if each line holds "
-                            "consecutive samples, remove this line",
-                            "this line looks like a header of %zu columns, but \"step\" would read "
-                            "each row as consecutive samples",
+                            "select the column of values with \"columns\": [N]; or, if each line "
+                            "holds consecutive samples, remove the header line",
+                            "this line looks like a header for %zu columns, but with \"step\", all "
+                            "numbers in a row are read as consecutive samples",
                             s->width);
     table_warn(x->reader,
-               "the %zu values on each line were read as consecutive samples; if they are "
-               "separate columns, select the column of w with \"columns\": [N]",
+               "the %zu values on each line were read as consecutive samples; if they are separate "
+               "columns, select one with \"columns\": [N]",
                s->width);
     return 0;
 }
@@ -195,9 +197,10 @@ static int check_request(const struct record *x)
 {
     if (!x->reader->request->columns[1])
         return head_check_step(x->reader, &x->header.steps);
-    return table_refuse(x->reader, 0, "remove \"columns\"",
-                        "this %s lists consecutive samples and has no columns",
-                        FORMAT_NAMES[x->header.format]);
+    return table_refuse(
+        x->reader, 0, "remove \"columns\"",
+        "\"columns\" cannot be used, because this %s is a plain sequence of samples",
+        FORMAT_NAMES[x->header.format]);
 }
 
 /* ---- reading ---- */
@@ -220,16 +223,18 @@ static void describe_record(const struct record *x, uint64_t count, double sum)
     if (s->widest > 1)
         buf_printf(&table->remarks, ", %zu values per line", s->widest);
     if (count < s->values)
-        buf_printf(&table->remarks, "; %" PRIu64 " values of padding ignored", s->values - count);
+        buf_printf(&table->remarks, "; %" PRIu64 " padding values at the end were ignored",
+                   s->values - count);
     if (x->header.format != RECORD_KNET)
         return;
     char mean[NUMBER_TEXT];
     number_format(round(sum / (double)count * 1000) / 1000, mean);
-    buf_printf(&table->remarks, "; scaled, but the offset (mean %s) is not removed", mean);
+    buf_printf(&table->remarks,
+               "; the scale factor was applied, but the mean (%s) was not subtracted", mean);
     if ((double)count + x->header.rate < (double)x->header.count)
         table_warn(x->reader,
-                   "the duration in the header implies %" PRIu64 " values, but only %" PRIu64
-                   " follow; check that the file is complete",
+                   "the duration in the file's header implies %" PRIu64
+                   " values, but the file has only %" PRIu64 "; check that the file is complete",
                    x->header.count, count);
 }
 

@@ -30,7 +30,7 @@ struct reading {
 
 static int refuse_order(struct reading *x, const struct line *line, const struct cell *cell)
 {
-    return table_refuse(x->reader, line->number, "write dates as 2024-01-31",
+    return table_refuse(x->reader, line->number, "write dates as year-month-day, as in 2024-01-31",
                         "the date \"%.*s\" is ambiguous: the day or the month may come first",
                         CELL_SHOW(cell));
 }
@@ -109,13 +109,16 @@ static int refuse_pending(struct reading *x)
     if (p->what == MISSING_W)
         return table_refuse(x->reader, p->line,
                             x->reader->layout.t == COLUMN_NONE
-                                ? "fill in the value; removing the row would shift all later times"
+                                ? "fill in the value; do not remove the row, because that would "
+                                  "shift all later samples in time"
                                 : "fill in the value, or remove the row",
-                            *p->text ? "w is missing: the cell contains \"%s\"" : "w is missing%s",
+                            *p->text ? "this row has no value of w: the cell contains \"%s\""
+                                     : "this row has no value of w%s",
                             p->text);
-    return table_refuse(x->reader, p->line,
-                        "correct the value, or remove the row; # starts a comment",
-                        "\"%s\" is not a number", p->text);
+    return table_refuse(
+        x->reader, p->line,
+        "correct the value, remove the row, or make it a comment by starting it with #",
+        "\"%s\" is not a number", p->text);
 }
 
 static int refuse_cell(struct reading *x, const struct line *line, const struct cell *cell)
@@ -124,12 +127,13 @@ static int refuse_cell(struct reading *x, const struct line *line, const struct 
         return table_refuse(x->reader, line->number, "correct the cell, or remove the row",
                             "the cell contains the spreadsheet error %.*s", CELL_SHOW(cell));
     bool mark = cell_kind(cell) == CELL_NUMBER;
-    return table_refuse(x->reader, line->number,
-                        mark ? "write all numbers with a decimal point"
-                             : "correct the value, or remove the row; # starts a comment",
-                        mark ? "\"%.*s\" has a different decimal mark from the rows above"
-                             : "\"%.*s\" is not a number",
-                        CELL_SHOW(cell));
+    return table_refuse(
+        x->reader, line->number,
+        mark ? "write all numbers with a decimal point"
+             : "correct the value, remove the row, or make it a comment by starting it with #",
+        mark ? "\"%.*s\" has a different decimal mark from the rows above"
+             : "\"%.*s\" is not a number",
+        CELL_SHOW(cell));
 }
 
 /* A head that is there again, or a line drawn across the page. */
@@ -181,11 +185,11 @@ static int take_other(struct reading *x, const struct line *line, const struct c
         return 0; /* ##### drawn as a line */
     if (!has_t && (kt == CELL_EMPTY || kt == CELL_MISSING))
         return table_refuse(x->reader, line->number, "fill in the value, or remove the row",
-                            "t is missing");
+                            "this row has no time");
     if (!has_t)
         return refuse_cell(x, line, t);
     if (l->w >= cells->count)
-        return table_refuse(x->reader, line->number, "write t and w on every line",
+        return table_refuse(x->reader, line->number, "write a time and a value on every line",
                             "this line has one number, but two are needed");
     if (kw == CELL_TEXT || kw == CELL_NUMBER || kw == CELL_MOMENT || kw == CELL_ERROR)
         return refuse_cell(x, line, w);
@@ -200,11 +204,12 @@ static int take_other(struct reading *x, const struct line *line, const struct c
 
 static int refuse_sets(struct reading *x, size_t line)
 {
-    return table_refuse(x->reader, line,
-                        "keep only one data set in the file; if the second set continues the "
-                        "first, remove the lines that separate them",
-                        "there are two sets of data: one ends on line %zu, and another starts here",
-                        x->series.last_line);
+    return table_refuse(
+        x->reader, line,
+        "keep only one data set in the file; if the second set continues the "
+        "first, remove the lines that separate them",
+        "the file has two sets of data: one ends on line %zu, and another starts here",
+        x->series.last_line);
 }
 
 /* Two empty lines end a set of data, as gnuplot has it, unless the times go on in the same step. */
@@ -256,7 +261,7 @@ static int take_line(struct reading *x, const struct line *line, struct cells *c
         x->width = cells->count;
     if (l->separator >= SEPARATOR_BLANK && cells->count > x->width &&
         cell_kind(&cells->all[x->width]) == CELL_NUMBER)
-        return table_refuse(x->reader, line->number, "keep only the columns t and w",
+        return table_refuse(x->reader, line->number, "keep only the columns of times and values",
                             "this row has more columns than the rows above");
     x->taken++;
     x->empty_lines = 0;
@@ -276,9 +281,9 @@ static int check_above(struct table_reader *r)
             part |= numeral_read(&cells.all[c], r->layout.decimal, &value) && value != floor(value);
         }
         if (part && !texts)
-            return table_refuse(r, i + 1,
-                                "write t and w on every line, or start header lines with #",
-                                "this line has fewer numbers than the rows below");
+            return table_refuse(
+                r, i + 1, "write a time and a value on every line, or start header lines with #",
+                "this line has fewer numbers than the rows below");
     }
     return 0;
 }
@@ -297,7 +302,8 @@ static void write_remarks(struct reading *x)
     if (x->elsewhere > 0)
         buf_printf(out, "; %zu rows have no w", x->elsewhere);
     if (x->elsewhere > 0 && x->reader->out->warning.len == 0)
-        table_warn(x->reader, "rows without a value in the selected column were skipped: %zu",
+        table_warn(x->reader,
+                   "rows that have no value in the selected column were skipped (%zu in total)",
                    x->elsewhere);
 }
 

@@ -90,18 +90,19 @@ static void warn_of_ambiguity(struct table_reader *r, const size_t by_name[2],
                               const size_t by_position[2], bool uses_positions)
 {
     struct buf text = {0};
-    buf_str(&text, "by name, ");
+    buf_str(&text, "if its numbers are column names, ");
     describe_reading(&r->layout, by_name, &text);
-    buf_str(&text, "; by position, ");
+    buf_str(&text, "; if they are positions, ");
     describe_reading(&r->layout, by_position, &text);
     const char *number = r->request->columns[by_name[1] != by_position[1] ? 1 : 0];
-    table_warn(r,
-               "\"columns\" is ambiguous: %s. %s; write {\"position\": %s} or {\"name\": \"%s\"} "
-               "to choose",
-               buf_text(&text),
-               uses_positions ? "The positions were used, because the names give no valid times"
-                              : "The names were used",
-               number, number);
+    table_warn(
+        r,
+        "the key \"columns\" is ambiguous: %s. %s; write {\"position\": %s} or {\"name\": \"%s\"} "
+        "to choose",
+        buf_text(&text),
+        uses_positions ? "They were read as positions, because the named column has no valid times"
+                       : "They were read as names",
+        number, number);
     buf_fini(&text);
 }
 

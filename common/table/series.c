@@ -74,17 +74,18 @@ static int refuse_order(const struct series *s, double t, double before, size_t 
                         size_t line_before)
 {
     bool falls = s->direction < 0 && t > before;
-    const char *hint = "if this column is t, sort the rows by t; if the file has no times, add "
-                       "\"step\" with the time between samples";
+    const char *hint = "if this column holds the times, sort the rows by time; if the file has no "
+                       "times, add \"step\" with the time between samples";
     if (t == before)
-        hint = "write t with more digits, or keep one row for each t";
+        hint = "write the times with more digits, or keep only one row for each time";
     else if (s->reader->request->columns[0])
-        hint = "check that \"columns\" lists t first; if it does, sort the rows by t";
+        hint = "check that \"columns\" lists the column of times first; if it does, sort the rows "
+               "by time";
     else if (s->reader->out->rows == 2 && line_before == s->before_line && before == floor(before))
-        hint = "if the earlier line is a header, start it with #; otherwise sort the rows by t";
+        hint = "if the earlier line is a header, start it with #; otherwise sort the rows by time";
     return table_refuse(s->reader, line, hint,
-                        "the times are out of order: t = %s is not %s t = %s of line %zu", SHOW(t),
-                        falls ? "before" : "after", SHOW(before), line_before);
+                        "the times are out of order: t = %s should come %s t = %s on line %zu",
+                        SHOW(t), falls ? "before" : "after", SHOW(before), line_before);
 }
 
 static void widen_range(struct table_column *c, double value, bool first)
@@ -98,8 +99,8 @@ int series_add(struct series *s, double t, double w, size_t line)
     struct table *table = s->reader->out;
     bool first = table->rows == 0;
     if (!isfinite(t) || !isfinite(w))
-        return table_refuse(s->reader, line, "every number must be finite",
-                            "a number is out of range");
+        return table_refuse(s->reader, line, "replace it with a finite number",
+                            "one of the numbers is infinite or too large");
     if (!first && t == s->last_t && w == s->last_w) {
         s->repeated++;
         return 0;
@@ -131,16 +132,18 @@ int series_finish(struct series *s)
 {
     struct table *table = s->reader->out;
     if (table->rows == 0)
-        return table_refuse(s->reader, 0, "write two columns, t and w",
+        return table_refuse(s->reader, 0,
+                            "provide two columns of numbers: the times and the values",
                             "the file contains no numbers");
     if (s->full) {
         table_refuse(s->reader, 0, NULL,
                      "the job needs %llu of the file's %llu rows, but the limit is %zu",
                      (unsigned long long)s->needed, (unsigned long long)table->rows,
                      s->reader->request->rows_max);
-        return err_hint(s->reader->err,
-                        "set w.t to a shorter interval, or thin the file to one of every %llu rows",
-                        (unsigned long long)(s->needed / s->reader->request->rows_max + 1));
+        return err_hint(
+            s->reader->err,
+            "shorten the time span w.t, or keep only one of every %llu rows of the file",
+            (unsigned long long)(s->needed / s->reader->request->rows_max + 1));
     }
     for (size_t i = 0, j = table->count; s->direction < 0 && i + 1 < j; i++) {
         double t = table->t[i], w = table->w[i];

@@ -40,8 +40,8 @@ static int read_columns(struct table_reader *r)
         char hint[sizeof r->err->hint];
         memcpy(hint, r->err->hint, sizeof hint);
         err_hint(r->err,
-                 "a number in \"columns\" is also the name of another column, so first choose "
-                 "with {\"position\": N} or {\"name\": \"N\"}; if the error remains, %.110s",
+                 "a number in \"columns\" could be a name or a position, so write {\"position\": "
+                 "N} or {\"name\": \"N\"}; if the error remains, %.110s",
                  hint);
     }
     return rc;
@@ -100,6 +100,6 @@ void table_describe(const struct table *table, struct buf *out)
     describe_column(&table->columns[0], "t", out);
     describe_column(&table->columns[1], "w", out);
     if (table->rows > table->count)
-        buf_printf(out, "; the %zu rows around w.t are kept", table->count);
+        buf_printf(out, "; only the %zu rows needed for the time span w.t are used", table->count);
     buf_add(out, table->remarks.data, table->remarks.len);
 }

@@ -49,7 +49,7 @@ class Boundaries(unittest.TestCase):
         self.assertEqual(len(hs.boundaries(w="-2*cos(2*t)", q=1, a=[-9, -8])), 0)
 
     def test_refusals(self):
-        with self.assertRaisesRegex(hs.JobError, "^c: .*\nhint: pass a number: c=0"):
+        with self.assertRaisesRegex(hs.JobError, "^c: .*\nhint: pass one number, such as c=0"):
             hs.boundaries(ddz="-c*dz - (a + q*cos(t))*z", q=[1, 2, 3], a=[0, 1], c=[0, 0.1])
         with self.assertRaisesRegex(hs.JobError, "linear"):
             hs.boundaries(ddz="-(a + q*cos(t))*sin(z)", start=[1, 0], q=[1, 2], a=[0, 1])

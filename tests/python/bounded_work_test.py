@@ -45,7 +45,9 @@ class Refusals(Bounded):
 
     def test_the_segment_limit_has_its_true_reason(self):
         long = {"z": {"t": 1e8}, "output": {"F": "z(1e8)"}}
-        oscillations = "too many oscillations: the limit of 20000 segments"
+        oscillations = (
+            "too many oscillations to be approximated: the limit of 20000 polynomial pieces"
+        )
         self.assert_refused(oscillations, w="cos(t) + cos(pi*t)", **long)
         self.assert_refused(oscillations, y={"ddy": "-sin(y)", "start": [1, 0]}, w="y", **long)
         self.assert_refused(oscillations, y={"f": "1", "start": [1, 0]}, w="y", **long)
@@ -54,7 +56,7 @@ class Refusals(Bounded):
         self.assert_refused("too many jumps and kinks", w=w, solver="tile")
 
     def test_reductions_beyond_the_step_limit(self):
-        limit = "steps for each point; the limit is 20000000"
+        limit = "steps per grid point; the limit is 20000000"
         periodic = {"w": {"is": "cos(2*t)", "period": "pi"}, "z": {"t": 1e9}}
         self.assert_refused(limit, **periodic, output={"F": "max(z)"})
         self.assert_refused(limit, grid={"q": [0, 1], "a": [1e16, 2e16]}, output={"F": "mean(z)"})
@@ -63,7 +65,7 @@ class Refusals(Bounded):
 
     def test_counting_zeros_between_neighbouring_times(self):
         self.assert_refused(
-            "too often",
+            "too many times",
             w={"is": "cos(t)", "period": "find"},
             z={"t": [-0.68, 10]},
             grid={"q": [1e300], "a": [1]},
@@ -72,7 +74,7 @@ class Refusals(Bounded):
 
     def test_a_coefficient_whose_square_overflows(self):
         self.assert_refused(
-            "coefficients are too large",
+            "coefficients of the equation are too large",
             z={"t": 3, "damping": "1e308"},
             output={"F": "z(1e-310)"},
             solver="tile",
@@ -90,7 +92,7 @@ class Refusals(Bounded):
         self.assert_refused("w.is", w="t/(5e-324*t)")
 
     def test_a_pole_at_the_initial_time(self):
-        pole = "pole at the initial time"
+        pole = "pole at t = 0"
         self.assert_refused(pole, w="1/t")
         self.assert_refused(pole, w="1/sin(t/4)")
         self.assert_refused(pole, w="1/t^2", z={"t": 10, "start": [0, 1]})
@@ -98,7 +100,7 @@ class Refusals(Bounded):
 
     def test_results_beyond_the_address_space(self):
         plan = hs.plan(ddz="-k*z", t=np.linspace(0, 1, 100_000))
-        with self.assertRaisesRegex(hs.JobError, "do not fit into memory") as caught:
+        with self.assertRaisesRegex(hs.JobError, "is more than the available memory") as caught:
             plan(k=np.broadcast_to(1.0, 10**12))
         self.assertIsInstance(caught.exception, MemoryError)
 
@@ -108,7 +110,7 @@ class Refusals(Bounded):
 
         axis, t = hs.axis(np.linspace(1, 2, 100_000)), np.linspace(0, 1, 100_000)
         for count in 2, 4:
-            with self.assertRaisesRegex(hs.JobError, "do not fit into memory"):
+            with self.assertRaisesRegex(hs.JobError, "more than the available memory"):
                 hs.odeint(oscillator, [1, 0], t, args=(axis,) * count)
 
     def test_poles_that_have_a_solution(self):

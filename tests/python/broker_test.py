@@ -303,7 +303,10 @@ class Brokers(unittest.TestCase):
                 os._exit(0)
             print(os.wait()[1], job.cancel())
         """
-        said = "job 1 was unfinished when the process forked; use broker.job(1) queued"
+        said = (
+            "a forked process cannot wait for a job object of its parent; get a new object "
+            "with broker.job(1) queued"
+        )
         self.assertEqual(self.run_script(script).splitlines(), [said, "callback", "0 True"])
 
     def test_running_follows_the_state(self) -> None:

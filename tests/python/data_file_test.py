@@ -37,7 +37,7 @@ class DataFile(unittest.TestCase):
                 [(w.category, w.filename) for w in caught], [(hs.JobWarning, __file__)]
             )
             self.assertRegex(
-                str(caught[0].message), r"by name, .*column 3.*by position, .*column 2"
+                str(caught[0].message), r"column names, .*column 3.*positions, .*column 2"
             )
 
     def test_a_submission_gives_it_too(self) -> None:
@@ -60,7 +60,7 @@ class DataFile(unittest.TestCase):
 
     def test_skipped_rows_give_a_warning(self) -> None:
         job = self.job("t,f,g\n0,1,9\n0.25,,9\n0.5,3,9\n1,2,9\n", columns=["t", "f"])
-        with self.assertWarnsRegex(hs.JobWarning, "were skipped: 1"):
+        with self.assertWarnsRegex(hs.JobWarning, "were skipped .1 in total"):
             self.assertAlmostEqual(hs.solve(job)["area"], AREA)
 
     def test_the_step_is_a_key_of_w(self) -> None:

@@ -177,9 +177,9 @@ class Span(unittest.TestCase):
             saw = hs.solve(w=lambda t: t % 3, period=3, **job)
             hs.solve(w=lambda t: np.cos(2 * t), period=3.14159, **job)
         self.assertLessEqual(distance(saw, hs.solve(w="mod(t, 3)", period=3, **job)), 1)
-        with self.assertRaisesRegex(hs.JobError, "not periodic"):
+        with self.assertRaisesRegex(hs.JobError, "not have the stated period"):
             hs.solve(w=np.cos, period=3, **job)
-        with self.assertWarnsRegex(hs.JobWarning, "the first period is repeated"):
+        with self.assertWarnsRegex(hs.JobWarning, "repeats the values of the first period"):
             hs.solve(w=np.sin, period="pi", **job)
 
 
@@ -257,10 +257,13 @@ class Tables(unittest.TestCase):
         t = list(range(20))
         table, piecewise = {"t": t, "w": t}, {"interpolation": "piecewise"}
         cases = [
-            ({"table": table} | piecewise, "from t = 0 to 19 with 20 rows"),
-            ({"table": table, "breaks": [9.1, 9.2]} | piecewise, "9.1 to 9.2 with 0 rows"),
-            ({"is": "t"} | piecewise, "requires a table"),
-            ({"table": table | {"error": [1]}}, "error has 1 values"),
+            ({"table": table} | piecewise, "between t = 0 and 19 the table has 20 rows"),
+            (
+                {"table": table, "breaks": [9.1, 9.2]} | piecewise,
+                "9.1 and 9.2 the table has 0 rows",
+            ),
+            ({"is": "t"} | piecewise, "works only for a table, but w is a formula"),
+            ({"table": table | {"error": [1]}}, "1 values in"),
             ({"table": table | {"error": [-1] * 20}}, "must not be negative"),
         ]
         for w, words in cases:

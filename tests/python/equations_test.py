@@ -82,7 +82,7 @@ class Text(unittest.TestCase):
 
     def test_refusals(self):
         for changes, words in (
-            ({"start": [1, 0]}, "^start: expected a dictionary"),
+            ({"start": [1, 0]}, "^start: this argument must be a dictionary"),
             ({"ddz": "-z"}, "^ddz: .*\nhint: use equations"),
             ({"y0": 1}, "did you mean start"),
             ({"equations": "x' = 1"}, "given twice"),
@@ -111,7 +111,7 @@ class Text(unittest.TestCase):
 
     def test_hints_about_events(self):
         for when, output, words in (
-            ("x = 0", "end", "must be an inequality\nhint: write x < 0 or x > 0"),
+            ("x = 0", "end", "must be an inequality\nhint: write an inequality such as x < 0"),
             ("x < 0", "mu", "has events\nhint: remove the events, or"),
         ):
             events = {"ground": {"when": when, "stop": True}}
@@ -122,9 +122,9 @@ class Text(unittest.TestCase):
         f = interp1d([0, 5, 10, 15], [1, 1, 1, np.nan])
         for rate in f, lambda t: np.interp(t, f.x, f.y):
             assert_allclose(hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 4])[-1], 4)
-            with self.assertRaisesRegex(hs.JobError, "the table of .* holds NaN"):
+            with self.assertRaisesRegex(hs.JobError, "the data of .* contain NaN"):
                 hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 14])
-            with self.assertRaisesRegex(hs.JobError, "(?s)holds NaN.*hint: remove those samples"):
+            with self.assertRaisesRegex(hs.JobError, "(?s)contain NaN.*hint: remove those samples"):
                 hs.odeint(lambda y, t, g=rate: g(y[0]), 0, [0, 14])
 
 
@@ -156,7 +156,7 @@ class Functions(unittest.TestCase):
         common = {"start": [1], "t": 1, "output": "y0(1)"}
         assert_allclose(hs.solve(lambda time, u: -u, **common)["F"], np.exp(-1))
         assert_allclose(hs.solve(lambda s, u: -u, tfirst=True, **common)["F"], np.exp(-1))
-        with self.assertRaisesRegex(hs.JobError, "^tfirst: .* s or u is the time"):
+        with self.assertRaisesRegex(hs.JobError, "^tfirst: .* is the time, s or u"):
             hs.solve(lambda s, u: -u, **common)
 
     def test_arguments_that_are_no_parameters(self):
@@ -169,7 +169,9 @@ class Functions(unittest.TestCase):
         assert_allclose(chart["F"], 2 * K * (1 - j0(2)))
 
     def test_a_missing_argument(self):
-        with self.assertRaisesRegex(hs.JobError, "^k: this argument of the function has no value"):
+        with self.assertRaisesRegex(
+            hs.JobError, "^k: your function has this argument, but no value"
+        ):
             hs.solve(spring, start=[1, 0], t=1, output="y0")
 
 

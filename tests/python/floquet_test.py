@@ -64,11 +64,16 @@ class Periods(Case):
         for term in ("cos(t) + 1e-30*cos(sqrt(2)*t)", "1e-30*t", "cos(t^2)", "step(t - 1e6)"):
             with self.subTest(term):
                 self.refuse("no common period", driven(term), ["mu"])
-                self.refuse("declared period", driven(term), ["mu"], period="2*pi")
+                self.refuse("stated period", driven(term), ["mu"], period="2*pi")
 
     def test_a_declared_period_is_verified(self):
-        self.refuse("their period is 6.28", driven("cos(t)"), ["mu"], period="pi")
-        self.refuse("declared period", driven("cos(t)"), ["mu"], period=6.28)
+        self.refuse(
+            "stated period is wrong: the period of the equations is 6.28",
+            driven("cos(t)"),
+            ["mu"],
+            period="pi",
+        )
+        self.refuse("stated period", driven("cos(t)"), ["mu"], period=6.28)
         trace = np.exp(-8 * np.pi) + 2 * np.exp(-4 * np.pi)
         self.check(solve(driven("cos(t)"), ["trace"], period="4*pi"), "trace", trace)
         self.check(solve(driven("cos(t)"), ["trace"], period=12.56637), "trace", trace, 1e-6)
@@ -77,7 +82,7 @@ class Periods(Case):
         keys = {"period": "2*pi"}
         chart = solve(driven("cos(n*t)"), ["trace"], grid={"n": [1, 1.5, 2]}, **keys)
         self.assertEqual(np.isnan(chart["trace"]).tolist(), [False, True, False])
-        self.refuse("declared period", driven("cos(n*t)"), ["mu"], grid={"n": [0.3, 0.4]}, **keys)
+        self.refuse("stated period", driven("cos(n*t)"), ["mu"], grid={"n": [0.3, 0.4]}, **keys)
 
     def test_a_table_is_compared_with_itself(self):
         t = np.linspace(0, 4, 401)
@@ -85,7 +90,7 @@ class Periods(Case):
         trace = np.exp(-4) + 2 * np.exp(-2)
         chart = solve(driven("W(t)"), ["trace"], data=data, period=2)
         self.assertAlmostEqual(float(chart["trace"]), trace, 6)
-        self.refuse("declared period", driven("W(t)"), ["trace"], data=data, period=1.9)
+        self.refuse("stated period", driven("W(t)"), ["trace"], data=data, period=1.9)
 
     def test_forcing_is_left_out(self):
         equations = ["u' = -(1 + cos(2*t))*u + v + t", "v' = -2*v + w", "w' = -3*w + sin(t)"]
@@ -137,12 +142,17 @@ class Backgrounds(Case):
         start = {"y": 1, "y'": 0}
         self.check(self.solve("y'' = -y", start, period="4*pi"), "period", 4 * np.pi)
         self.check(self.solve("y'' = -y", start, period=6.283185), "period", 2 * np.pi, 1e-6)
-        with self.assertRaisesRegex(hs.JobError, "background does not have the declared period"):
+        with self.assertRaisesRegex(
+            hs.JobError, "background solution does not have the stated period"
+        ):
             self.solve("y'' = -y", start, period="pi")
 
     def test_a_background_without_a_period_is_refused(self):
         for equation in ("y'' = -y - 1e-8*y'", "y'' = -y - 3*y'", "y'' = -sin(y) + cos(t)"):
-            with self.subTest(equation), self.assertRaisesRegex(hs.JobError, "does not return"):
+            with (
+                self.subTest(equation),
+                self.assertRaisesRegex(hs.JobError, "solution never returns"),
+            ):
                 self.solve(equation, {"y": 1, "y'": 0})
 
     def test_the_linearisation_about_an_orbit_has_the_multiplier_one(self):

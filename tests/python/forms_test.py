@@ -61,7 +61,7 @@ class HillAsEquations(unittest.TestCase):
         released = hs.solve(ddz="-(a - 2*q*cos(2*t))*z", output=["nu", "mu"], **CHART)
         for name in ("nu", "mu"):
             assert_covered(chart, name, released[name], released.error[name] + 1e-13)
-        with self.assertRaisesRegex(hs.JobError, "one real, linear second-order equation"):
+        with self.assertRaisesRegex(hs.JobError, "a single real, linear second-order equation"):
             hs.solve([MATHIEU + " + y", "y' = x - y"], output="nu", **CHART)
 
     def test_stability_boundaries(self):

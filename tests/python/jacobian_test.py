@@ -62,13 +62,15 @@ class Jacobians(unittest.TestCase):
         released = hs.plan(ddz="-k*z", start=[1, 0], t=3)
         indexed = hs.plan("x' = -k*x", start={"x": "t[-1]"}, t=3)
         for plan in released, indexed:
-            with self.assertRaisesRegex(hs.JobError, "^wrt: derivatives are not available"):
+            with self.assertRaisesRegex(
+                hs.JobError, "^wrt: derivatives are (not available|available only)"
+            ):
                 plan.curve(k=1, t=[1, 2], wrt="k")
 
     def test_names(self):
         plan = hs.plan("x' = -k*x", start={"x": 1}, t=3)
         self.assertEqual(plan.curve(k=1).jacobian, {})
-        with self.assertRaisesRegex(hs.JobError, "^wrt: unknown parameter 'c'"):
+        with self.assertRaisesRegex(hs.JobError, "^wrt: the plan has no parameter 'c'"):
             plan.curve(k=1, wrt=["c"])
         with self.assertRaisesRegex(TypeError, "^wrt"):
             plan.curve(k=1, wrt=3)

@@ -136,9 +136,9 @@ class Objects(Case):
     def test_other_types_are_named(self):
         endless = []
         endless.append(endless)
-        self.assert_refused({"grid": 1}, "grid", "expected a dictionary, got int")
-        self.assert_refused({"a": object()}, "a", "got object")
-        self.assert_refused({"a": {1, 2}}, "a", "got set")
+        self.assert_refused({"grid": 1}, "grid", "this argument must be a dictionary, not int")
+        self.assert_refused({"a": object()}, "a", "not object")
+        self.assert_refused({"a": {1, 2}}, "a", "not set")
         self.assert_refused({"q": [[1], [1, 2]]}, "q", "rows have equal length")
         self.assert_refused({"q": np.ones((2, 2))}, "q", "hs.plan")
         self.assert_refused({"q": np.array([1, 1j])}, "q", "complex")
@@ -148,9 +148,9 @@ class Objects(Case):
         self.assert_refused({"tolerance": np.inf}, "tolerance", "must be finite")
         self.assert_refused({"w": object()}, "w", "a function of t")
         self.assert_refused({"w": pd.DataFrame(np.eye(3))}, "w", "two columns")
-        self.assert_refused({"progress": "bar"}, "progress", "got str")
-        self.assert_refused({"threads": 1.5}, "threads", "expected an integer")
-        with self.assertRaisesRegex(TypeError, "job: expected a file name"):
+        self.assert_refused({"progress": "bar"}, "progress", "not str")
+        self.assert_refused({"threads": 1.5}, "threads", "must be an integer")
+        with self.assertRaisesRegex(TypeError, "job: this argument must be a file name"):
             hs.solve(5)
 
 
@@ -205,12 +205,14 @@ class Advice(Case):
         for name, ours in meant.items():
             self.assert_refused({name: [0, 1]}, name, f"did you mean {ours}?")
         self.assert_refused({"output": ["floquet"]}, "output[0]", 'did you mean "mu"?')
-        self.assert_refused({"ddz": "-(a + q*cos(t))*x"}, "z.ddz", "function is called z")
-        self.assert_refused({"ddz": "-a*z - 2q*z"}, "z.ddz", "an operator is missing")
+        self.assert_refused(
+            {"ddz": "-(a + q*cos(t))*x"}, "z.ddz", "write z for the unknown function"
+        )
+        self.assert_refused({"ddz": "-a*z - 2q*z"}, "z.ddz", "needs an operator")
         self.assert_refused({"w": "1e-3*t", "e": 2}, "e", "unknown keyword")
 
     def test_functions_as_equations(self):
-        self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of t as w")
+        self.assert_refused({"ddz": "-(a + q*W(t))*z", "W": np.cos}, "W", "function of time as w")
         with self.assertRaisesRegex(hs.JobError, "by position.*\n.*hs.odeint"):
             hs.solve(lambda y, t, a: y, [1, 0], TIMES, args=(1,))
 

@@ -31,7 +31,7 @@ class LargeJobs(unittest.TestCase):
             with (
                 self.subTest(text),
                 mock.patch("hillsweep._job_text.json", None),
-                self.assertRaisesRegex(hs.JobError, f"^{text}.*the limit is 640,000"),
+                self.assertRaisesRegex(hs.JobError, f"^{text}.*at most 640,000"),
             ):
                 hs.solve(**keywords)
 

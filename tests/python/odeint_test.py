@@ -84,7 +84,7 @@ class Odeint(unittest.TestCase):
             with self.subTest(t):
                 y = hs.odeint(lambda t, y: -y, 1, t, tfirst=True)
                 assert_allclose(y, np.exp(t[0] - np.array(t))[:, None], rtol=1e-7, atol=2e-8)
-        with self.assertRaisesRegex(hs.JobError, "^t: .*increase or decrease"):
+        with self.assertRaisesRegex(hs.JobError, "^t: .*increasing or in decreasing order"):
             hs.odeint(oscillator, [1, 0], [0, 2, 1])
 
     def test_a_long_series(self):
@@ -107,7 +107,7 @@ class Odeint(unittest.TestCase):
             return -memory[0]
 
         for memory in [0.0], np.zeros(1), {0: 0.0}:
-            with self.assertRaisesRegex(hs.TraceError, "keeps state"):
+            with self.assertRaisesRegex(hs.TraceError, "result depends"):
                 hs.odeint(peak, 1, T, (memory,))
 
     def test_the_functions_own_errors(self):
@@ -115,7 +115,7 @@ class Odeint(unittest.TestCase):
             hs.odeint(oscillator, [1], T)
         with self.assertRaisesRegex(hs.JobError, "^func: .*returns 2 values instead of 3"):
             hs.odeint(oscillator, [1, 0, 0], T)
-        with self.assertRaisesRegex(hs.JobError, r"^func: .*called with \(y, t\)"):
+        with self.assertRaisesRegex(hs.JobError, r"^func: .*accept the arguments \(y, t\)"):
             hs.odeint(lambda y, t, k: y, [1], T)
         with self.assertRaisesRegex(hs.TraceError, "initial conditions are real"):
             hs.odeint(lambda y, t: 1j * y, [1], T)
@@ -206,7 +206,7 @@ class Axes(unittest.TestCase):
 
     def test_misuse(self):
         for call, words in (
-            (lambda: 2 * axis([1]), "compute the values first"),
+            (lambda: 2 * axis([1]), "calculate inside the parentheses: write"),
             (lambda: axis(np.ones((2, 2))), "one-dimensional"),
             (lambda: hs.odeint(oscillator, [1, 0], T, axis([1])), "needs a comma"),
             (lambda: hs.solve_ivp(falling, (0, 1), [axis([1]), 0]), "^t_eval"),

@@ -176,18 +176,22 @@ class Keywords(unittest.TestCase):
         chart = hs.solve(**job)
         cases: list[tuple[Callable[[], object], type[Exception], str]] = [
             (lambda: hs.solve(**without_a), hs.JobError, "add a=np.linspace(0, 4, 100), or"),
-            (lambda: hs.solve(**{**job, "w": "cos(om*t)"}), hs.JobError, "to define it: om=1"),
+            (
+                lambda: hs.solve(**{**job, "w": "cos(om*t)"}),
+                hs.JobError,
+                "to define a new constant, add om=1",
+            ),
             (
                 lambda: hs.solve(**{**job, "w": {"is": "t", "interpolation": "cspline"}}),
                 hs.JobError,
                 'add "knots": 2401',
             ),
-            (lambda: hs.solve(**job, b=3), hs.JobError, "nothing in the equation"),
+            (lambda: hs.solve(**job, b=3), hs.JobError, "neither the equations nor the outputs"),
             (lambda: hs.solve(**without_a, A=3), ValueError, "did you mean a?"),
             (lambda: hs.solve(**{**job, "a": [1, np.nan]}), ValueError, "a[1] is nan"),
             (lambda: hs.solve(ddz=np.sin, t=1, output="z"), TypeError, "not allowed here"),
-            (lambda: swing(c=1), TypeError, "missing parameter k"),
-            (lambda: swing(c=1, K=1), TypeError, "unknown parameter K"),
+            (lambda: swing(c=1), TypeError, "no value was given for the parameter k"),
+            (lambda: swing(c=1, K=1), TypeError, "the plan has no parameter K"),
             (lambda: swing.curve(c=1, k=np.ones(2)), ValueError, "single"),  # type: ignore[arg-type]
             (lambda: chart["G"], KeyError, "'G'; available: F"),
             (lambda: chart["q"], KeyError, "axes['q']"),
@@ -272,7 +276,7 @@ class Keywords(unittest.TestCase):
         for w in ((t, np.cos(2 * t)), lambda t: np.cos(2 * t), lambda t: float(np.cos(2 * t))):
             got = hs.solve(q=[1, 2], a=[0.5, 3], **{**MATHIEU, "w": w})["F"]
             np.testing.assert_allclose(got, wanted, atol=1e-6)
-        with self.assertRaisesRegex(ValueError, "its times and values"):
+        with self.assertRaisesRegex(ValueError, "a pair .times, values"):
             hs.solve(q=1, a=[1, 2], **{**MATHIEU, "w": np.cos(2 * t)})
 
     def test_names_are_ones_own(self) -> None:
@@ -293,7 +297,7 @@ class Keywords(unittest.TestCase):
             plan(q=[1, 2], a=[1, np.nan])
         with self.assertRaisesRegex(ValueError, "broadcast"):
             plan(q=[1, 2], a=[1, 2, 3])
-        with self.assertRaisesRegex(TypeError, "unknown parameter b\n.*: q, a"):
+        with self.assertRaisesRegex(TypeError, "the plan has no parameter b\n.*: q, a"):
             plan(q=1, b=2)
         with self.assertRaisesRegex(ValueError, "the times must increase"):
             plan.curve(q=1, a=2, t=[1, 3, 2])

@@ -70,12 +70,15 @@ class Periods(unittest.TestCase):
             "-(2 + cos(2*t) + exp(-100*(t - 50)^2))*z",
             "-(2 + cos(2*t))*z - step(t - 90)*dz",
         ):
-            with self.subTest(ddz), self.assertRaisesRegex(hs.JobError, "not have this period"):
+            with (
+                self.subTest(ddz),
+                self.assertRaisesRegex(hs.JobError, "not periodic with the stated period"),
+            ):
                 solve("z(100)", z={"ddz": ddz, "start": [1, 0], "t": 100, "period": "pi"})
 
     def test_a_later_pulse_is_not_lost_when_the_period_is_found(self):
         z = {"ddz": "-(2 + cos(2*t) + exp(-100*(t - 50)^2))*z", "t": 100}
-        with self.assertRaisesRegex(hs.JobError, "not have this period"):
+        with self.assertRaisesRegex(hs.JobError, "not periodic with the stated period"):
             solve("z(100) + 0*mu", z=z)
 
     def test_only_terms_that_an_output_uses_need_the_period(self):

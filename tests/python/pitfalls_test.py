@@ -72,7 +72,7 @@ class Pitfalls(unittest.TestCase):
 
     def test_a_function_without_the_declared_period(self):
         job = {"W": np.cos, "q": [0.5], "a": [0.25], "output": "mu"}
-        with self.assertRaisesRegex(hs.JobError, "not periodic"):
+        with self.assertRaisesRegex(hs.JobError, "does not have the stated period"):
             solve("x'' = -(a + q*W(t))*x", period=np.pi, **job)
         chart, said = solve("x'' = -(a + q*W(t))*x", period=2 * np.pi, **job)
         self.assertAlmostEqual(chart["mu"].item(), 0.226727, 5)

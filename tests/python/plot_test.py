@@ -110,7 +110,7 @@ class Plot(unittest.TestCase):
             ({"range": (2, 1)}, ValueError, "low < high"),
             ({"size": "85mm"}, ValueError, "85x64mm"),
             ({"size": 5}, ValueError, "85x64mm"),
-            ({"log": True, "linear": True}, ValueError, "cannot both be true"),
+            ({"log": True, "linear": True}, ValueError, "cannot be combined"),
         ):
             with self.subTest(words), self.assertRaises(kind) as caught:
                 self.chart.plot(**options)

@@ -69,8 +69,8 @@ class Sections(unittest.TestCase):
 
     def test_refusals(self):
         for output, options, text in (
-            (("X", "V"), {"A": 1}, "requires a single point"),
-            (("X", "long"), {"A": 1, "k": 1}, "different lengths, 6 and 20"),
+            (("X", "V"), {"A": 1}, "can be drawn against each other only for a single grid point"),
+            (("X", "long"), {"A": 1, "k": 1}, "different numbers of points, 6 and 20"),
             (("X", "Y"), {}, "the sections are: X, long, V"),
             ("X", {"t": 3}, "not a time series"),
         ):

@@ -100,7 +100,7 @@ class Save(Folder):
 
     def test_run_reads_the_same_manifest(self) -> None:
         hs.solve(job()).save(self.out)
-        self.assertIn("is not the folder of a run", self.client("verify", "out", code=2))
+        self.assertIn("was not written by `hillsweep run", self.client("verify", "out", code=2))
         self.run_job(job("G", w="sqrt(t - 0.5)"), code=1)
         hs.solve(job()).save(self.out)  # the refused run has left no trace
         np.save(self.out / "F.npy", np.zeros((2, 3)))

@@ -101,8 +101,8 @@ class Refusals(unittest.TestCase):
     def test_independent_branches(self):
         keys, _ = trace(independent_branches(8)).write(())
         self.assertEqual(str(keys).count("where"), 8)
-        self.assert_refused(independent_branches(9), f"more than {PATHS_MAX} paths", 3)
-        self.assert_refused(independent_branches(100), f"more than {PATHS_MAX} paths")
+        self.assert_refused(independent_branches(9), f"more than {PATHS_MAX} possible paths", 3)
+        self.assert_refused(independent_branches(100), f"more than {PATHS_MAX} possible paths")
 
     def test_a_loop_that_depends_on_the_state(self):
         def wrapped(y, t):
@@ -133,7 +133,7 @@ class Refusals(unittest.TestCase):
                 is_on = True
             return 1 if is_on else -y
 
-        self.assert_refused(thermostat, "keeps state between calls, in is_on")
+        self.assert_refused(thermostat, "depends on earlier calls, through is_on")
 
     def test_state_elsewhere(self):
         previous, array, history, queue = 0, np.zeros(1), [0], collections.deque([0])
@@ -162,11 +162,11 @@ class Refusals(unittest.TestCase):
                 self.level = max(self.level, y[0])
                 return -self.level
 
-        self.assert_refused(in_a_closure, "keeps state between calls, in previous")
-        self.assert_refused(in_an_array, "keeps state between calls, in array")
-        self.assert_refused(in_a_default, "keeps state")
+        self.assert_refused(in_a_closure, "depends on earlier calls, through previous")
+        self.assert_refused(in_an_array, "depends on earlier calls, through array")
+        self.assert_refused(in_a_default, "depends on earlier calls")
         self.assert_refused(in_a_list, "changes the length of the list history")
-        self.assert_refused(Filter(), "keeps state between calls, in level")
+        self.assert_refused(Filter(), "depends on earlier calls, through level")
         self.assert_refused(lambda y, t: 1e-20 * next(counter), "iterator counter")
         self.assert_refused(lambda y, t: queue.append(y[0]) or queue.popleft(), "append")
         self.assertEqual((list(queue), history), ([0], [0]))
@@ -178,20 +178,22 @@ class Refusals(unittest.TestCase):
             except Exception:
                 return 0
 
-        self.assert_refused(lambda y, t: TABLE[int(y[0])], "indexing cannot be traced", 0)
-        self.assert_refused(lambda y, t: sum(range(int(y[0]))), "numerical value", 0)
-        self.assert_refused(lambda y, t: brentq(lambda x: x - y[0], -9, 9), "numerical value", 0)
-        self.assert_refused(caught, "numerical value", 2)
+        self.assert_refused(lambda y, t: TABLE[int(y[0])], "indexing cannot be converted", 0)
+        self.assert_refused(lambda y, t: sum(range(int(y[0]))), "needs a number", 0)
+        self.assert_refused(lambda y, t: brentq(lambda x: x - y[0], -9, 9), "needs a number", 0)
+        self.assert_refused(caught, "needs a number", 2)
 
     def test_compiled_code(self):
         cos = ctypes.CDLL(ctypes.util.find_library("m") or "ucrtbase").cos
         cos.argtypes, cos.restype = [ctypes.c_double], ctypes.c_double
-        self.assert_refused(lambda y, t: cos(y[0]), "cos cannot be traced", 0)
-        self.assert_refused(lambda y, t: scipy.special.j0(y), "j0 cannot be traced", 0)
+        self.assert_refused(lambda y, t: cos(y[0]), "cos cannot be converted", 0)
+        self.assert_refused(lambda y, t: scipy.special.j0(y), "j0 cannot be converted", 0)
         self.assertTrue(trace(lambda y, t: cos(t)).is_sampled)
 
     def test_a_function_that_behaves_differently_on_symbols(self):
-        self.assert_refused(lambda y, t: y if type(y) is np.ndarray else -y, "its trace is")
+        self.assert_refused(
+            lambda y, t: y if type(y) is np.ndarray else -y, "in your function, but"
+        )
 
     def test_a_large_table_of_a_state(self):
         x = np.linspace(-9, 9, 100)

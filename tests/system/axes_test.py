@@ -78,7 +78,7 @@ class Axes(House):
 
     def test_a_chart_shows_two_of_them(self):
         data = self.run_job(JOB)
-        self.assertIn("not all parameters were given a value; using Om = 1.5",
+        self.assertIn("you did not give a value for every parameter; using Om = 1.5",
                       self.client("plot", "out", broker=False).stderr)
         for words, part in (([], data["mu"][:, 0, :]),
                             (["Om=2"], data["mu"][:, 1, :]),
@@ -89,7 +89,7 @@ class Axes(House):
             self.assertEqual(said["points"], part.size)
         self.assertIn("the job has no parameter \"q\"",
                       self.client("plot", "out", "q=1", broker=False, code=2).stderr)
-        self.assertIn("cannot draw a chart of a single point",
+        self.assertIn("there is no chart to draw, because no parameter varies",
                       self.client("plot", "out", "k=1", "Om=2", "eps=0", broker=False, code=2).stderr)
 
     def test_edges_go_along_any_axis(self):

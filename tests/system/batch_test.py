@@ -27,7 +27,7 @@ class Batch(Users):
         self.assertEqual(self.outcomes("ann", "cancel", "2", "1", "3", "4", "2", code=2),
                          [(2, "cancelled", None), (1, "cancelled", 2), (3, "queued", 4), (4, "cancelled", None)])
         said = self.ask("ann", "delete", "3-5", code=4).stderr
-        for line in ("job 3 was submitted by bob", "job 4 of ann is deleted", "job 5 is queued", "2 of 3 jobs"):
+        for line in ("job 3 belongs to bob, so you cannot change it", "job 4 of ann and its results have been deleted", "job 5 cannot be deleted while it is queued", "2 of 3 jobs"):
             self.assertIn(line, said)
         self.assertEqual(self.states(), {1: "cancelled", 2: "cancelled", 3: "queued", 5: "queued"})
 
@@ -50,12 +50,12 @@ class Batch(Users):
         for name in ("a", "b", "c", "d", "2-4 GHz", "20-40 GHz", "7-9 GHz"):
             self.queue("ann", name)
         self.ask("ann", "cancel", "--all")
-        self.assertIn("matches the name of job 5", self.ask("ann", "delete", "2-4", code=5).stderr)
+        self.assertIn("or the name of job 5", self.ask("ann", "delete", "2-4", code=5).stderr)
         self.assertEqual(self.answer("ann", "wait", "2-4", code=None)["id"], 5)
         self.assertEqual(self.answer("ann", "delete", "20-40")["id"], 6)  # the range is empty
         self.assertEqual(self.answer("ann", "delete", "7-9")["id"], 7)  # both readings agree
         self.ask("ann", "delete", "2-4 G")
-        self.assertIn("write the range as 02-4", self.ask("ann", "delete", "2-4", code=5).stderr)
+        self.assertIn("add a leading zero: 02-4", self.ask("ann", "delete", "2-4", code=5).stderr)
         self.assertEqual(list(self.states()), [1, 2, 3, 4])
         self.ask("ann", "delete", "02-4")
         self.assertEqual(list(self.states()), [1])

@@ -177,7 +177,7 @@ class Boundaries(House):
         job = hill()
         job["w"] = {"is": "cos(2*t)", "t": [0, 4]}
         self.refused(job, "w.period", "period")
-        self.refused(hill(w_more={"period": 3}), "w.period", "does not have this period")
+        self.refused(hill(w_more={"period": 3}), "w.period", "is not periodic with the stated period")
         self.refused(hill(damping="-0.1"), "z.damping", "negative on average")
         self.refused(hill(v="cos(2*t)"), "z.v", "changes sign")
         job["z"]["ddz"] = "-a*dz - q*w*sin(z)"

@@ -222,7 +222,7 @@ class Chaos(House):
         for name, calm in read_folder(self.path("calm")).items():
             if name != "tiles.crc":  # says in which commit a tile became durable
                 self.assertEqual(results[name], calm, name)
-        self.assertIn("every byte is as it was stored", self.client("verify", self.number).stdout)
+        self.assertIn("and all are intact", self.client("verify", self.number).stdout)
         return before
 
 

@@ -67,7 +67,7 @@ class Systems(House):
         value, reduction = answer["outputs"]
         self.assertEqual((value["agreeing"], reduction["agreeing"]), (2, 0))
         self.assertEqual(reduction["unchecked"]["gsl_failed"], 2)
-        self.assertIn("no reductions", answer["gsl_failure"])
+        self.assertIn("compute maxima, means", answer["gsl_failure"])
         self.solve(job | {"events": {"kick": {"when": "t > 1", "set": {"u": "2*u"}}}})
         self.check(code=13)
 

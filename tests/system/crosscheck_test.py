@@ -63,7 +63,7 @@ class Crosscheck(House):
             array[11, 0] += change
             array.flush()
         text = self.client("crosscheck", "out", "--points", "1", code=12, broker=False).stdout
-        self.assertRegex(text, r"F disagrees in 1 of 2 numbers.* at q = 1, a = 1\.")
+        self.assertRegex(text, r"F disagrees with GSL in 1 of 2 numbers.* at q = 1, a = 1\.")
 
     def test_a_period_of_z_does_not_repeat_the_forcing_term(self):
         """Results that treat sin(t) as if it had the period pi, as release 0.2.0 did."""
@@ -85,7 +85,7 @@ class Crosscheck(House):
         self.assertEqual(self.check(code=13)["outputs"][0]["unchecked"]["infinite"], 1)
         self.solve({**MATHIEU, "errors": False})
         text = self.client("crosscheck", "out", code=13, broker=False).stdout
-        self.assertIn("Not checked: 50 numbers of F", text)
+        self.assertIn("Not checked: 50 numbers of the output F", text)
 
     def test_jobs_of_a_broker(self):
         self.broker()

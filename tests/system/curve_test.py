@@ -58,7 +58,7 @@ class Curve(House):
                 self.assertEqual([float(x) for x in data[mine].values], want[theirs])
             self.assertEqual((data.z.q, data.z.a), (1.2, 3))
             self.assertEqual(json.loads(data.attrs["job"])["grid"]["q"]["to"], 4)
-        self.assertIn("to a stream", self.client("curve", *point, "--format", "nc", broker=False, code=2).stderr)
+        self.assertIn("to standard output or to a pipe", self.client("curve", *point, "--format", "nc", broker=False, code=2).stderr)
         for name, start in (("z.png", b"\x89PNG"), ("z.svg", b"<?xml"), ("z.pdf", b"%PDF")):
             self.client("curve", *point, "-o", name, broker=False)
             with open(self.path(name), "rb") as f:
@@ -78,7 +78,7 @@ class Curve(House):
     def test_places_and_first_values(self):
         job = self.write_job(JOB)
         want = self.client("curve", job, "q=1", broker=False)
-        self.assertIn("not all parameters were given a value; using a = -2\n", want.stderr)
+        self.assertIn("you did not give a value for every parameter; using a = -2\n", want.stderr)
         self.assertEqual(want.stdout, self.client("curve", job, "a=-2", "q=1", broker=False).stdout)
         with open(job) as f:
             piped = self.client("curve", "-", "q=1", broker=False, stdin=f).stdout
@@ -104,9 +104,9 @@ class Curve(House):
         for code, words, *args in (
                 (2, 'no parameter "p"', job, "p=1"), (2, "q must be a number", job, "q=much"),
                 (2, "q must be a number", job, "q"), (2, "q is given twice", job, "q=1", "q=2"),
-                (2, "the time -1 is before", job, "--t", "-1:5:7"),
+                (2, "the requested time -1 is earlier than", job, "--t", "-1:5:7"),
                 (8, "the time 50 is outside", job, "--t", "0:50:2"),
-                (8, "too fast for this solver", job, "q=1e300"),
+                (8, "too fast: it would need", job, "q=1e300"),
                 (3, "cannot be continued beyond t = 1.5", blows_up)):
             with self.subTest(words):
                 p = self.client("curve", *args, "--json", broker=False, code=code)

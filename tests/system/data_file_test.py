@@ -29,7 +29,7 @@ class DataFile(House):
         return said
 
     def test_an_ambiguous_number_is_a_name_and_gives_a_warning(self):
-        readings = r'warning: w.csv: .*by name, .*column 3 \("2"\); by position, .*column 2 \("1"\)'
+        readings = r'warning: w.csv: .*are column names, .*column 3 \("2"\); if they are positions, .*column 2 \("1"\)'
         self.assertRegex(self.solve(CHANNELS, AREA + 10, columns=["x-axis", 2]), readings)
         self.assertRegex(self.client("check", "job.json", broker=False).stdout, readings)
         advice = json.loads(self.client("check", "job.json", "--json", broker=False).stdout)
@@ -50,12 +50,12 @@ class DataFile(House):
         for keys, words in (
             ({"step": 0}, "must be positive"),
             ({"step": "k"}, 'axis "k"'),
-            ({"step": 1, "columns": [1, 2]}, "only the column of w"),
+            ({"step": 1, "columns": [1, 2]}, "only one column, the one with the values"),
             ({"columns": []}, "must list two columns"),
             ({"columns": [2]}, 'add "step"'),
             ({"columns": [1, {"position": "2"}]}, "entry 2"),
             ({"columns": [{"position": 1, "name": "1"}, 2]}, "entry 1"),
-            ({"columns": [1, {"position": 4}]}, "no numeric column"),
+            ({"columns": [1, {"position": 4}]}, "no column of numbers called"),
         ):
             with self.subTest(keys):
                 refusal = self.client("check", self.write(CHANNELS, **keys), code=8, broker=False)

@@ -87,7 +87,7 @@ class Results(Case):
         self.client("curve", job, "-o", "curve.nc", broker=False)
         with xarray.open_dataset(self.path("curve.nc")) as file:
             np.testing.assert_allclose(file["x'"], -np.sin(file["t"]), atol=1e-8)
-        self.assertIn("available: x, x'", self.client("curve", job, "--variable", "y", broker=False, code=2).stderr)
+        self.assertIn("the variables are: x, x'", self.client("curve", job, "--variable", "y", broker=False, code=2).stderr)
 
 
 class Dynamics(Case):

@@ -25,7 +25,7 @@ class FirstFailure(House):
         reason = said.split("first failed point: ")[1].splitlines()[0]
         self.assertRegex(reason, "cannot be continued .* c = 0.65")
         again = self.client("run", path, broker=False, code=3).stderr
-        self.assertRegex(again, r"is already done: .*\n\d+ points failed")
+        self.assertRegex(again, r"is already done; .*\n\d+ points failed")
         self.assertIn(reason, again)
         self.assertIn(reason, self.client("submit", path, "--wait", code=3).stderr)
 
@@ -49,7 +49,7 @@ class FirstFailure(House):
         said = self.client("run", "job.json", "-j", "1", broker=False, code=3).stderr
         self.client("wait", job, code=3)
         self.assertIn("leaves=1", said_by(broker))
-        self.assertRegex(self.status()["first_failure"], "^output G evaluates to NaN at q = ")
+        self.assertRegex(self.status()["first_failure"], "^the output G evaluates to NaN at q = ")
         self.assertIn(f"first failed point: {self.status()['first_failure']}\n", said)
 
 

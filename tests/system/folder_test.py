@@ -50,7 +50,7 @@ class Folder(House):
         self.closed(self.path("out"))
         p = self.somebody("verify", "out", cwd=self.folder)
         self.assertEqual(p.returncode, 1, p.stderr)  # 11 would be damage
-        self.assertRegex(p.stderr, "cannot be written: Permission denied\n.*cp -r out copy")
+        self.assertRegex(p.stderr, "in order to repair it: Permission denied\n.*cp -r out copy")
 
     def test_a_path_that_is_too_long_for_the_database(self):
         deep = os.path.join(self.folder, *["d" * 50] * 9)
@@ -59,7 +59,7 @@ class Folder(House):
         p = subprocess.run([program("hillsweep"), "run", "job.json"], cwd=deep, env=self.env,
                            capture_output=True, text=True, timeout=HANGS_S)
         self.assertEqual(p.returncode, 11)
-        self.assertIn("too long for SQLite", p.stderr)
+        self.assertIn("the path of the database is too long", p.stderr)
 
     def half_way(self, count=300):
         """A run that has begun, and takes a while."""
@@ -84,7 +84,7 @@ class Folder(House):
         p = self.half_way()
         shutil.rmtree(runtime)
         self.assertEqual(p.wait(HANGS_S), 0, said_by(p))
-        self.assertRegex(said_by(p), "runtime/hillsweep-run.* was removed; starting broker and worker again")
+        self.assertRegex(said_by(p), "runtime/hillsweep-run.* was removed; restarting the broker and the worker")
         self.assertFalse(os.path.exists(runtime))
         self.client("run", "job.json", "-o", "calm", broker=False)
         for name in ("F.npy", "status.npy"):
@@ -104,7 +104,7 @@ class Folder(House):
         until(lambda: "recomputed" in said_by(p), "tiles are computed again")
         shutil.rmtree(runtime)
         self.assertEqual(p.wait(HANGS_S), 0, said_by(p))
-        self.assertIn("3 tiles checked; damaged and recomputed: 0, 1, 2", said_by(p))
+        self.assertIn("3 tiles checked; damaged and recomputed: tiles 0, 1, 2", said_by(p))
         with open(self.path("out/F.npy"), "rb") as f:
             self.assertEqual(f.read(), stored)
 

@@ -105,7 +105,7 @@ class Guest(House):
         worker = self.worker(yields="memory,battery")
         job = self.submit(long_job())
         until(lambda: [(w["state"], w["reason"]) for w in self.workers()] ==
-              [("resting", "it is running on battery power")], "it does not even begin, and says why")
+              [("resting", "the machine is running on battery power")], "it does not even begin, and says why")
         power("Charging")
         until(lambda: self.state() == "working", "it works by itself")
         self.assertEqual(self.workers()[0]["reason"], "")

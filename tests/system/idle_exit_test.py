@@ -45,7 +45,7 @@ class IdleExit(House):
         self.assertIn("--idle-exit", said_by(task))
 
     def test_wrong_times_are_refused(self):
-        for text, message in (("soon", '--idle-exit: "soon" is not a duration'), ("0", "must be longer than 0 s")):
+        for text, message in (("soon", '--idle-exit: "soon" is not a duration'), ("0", "must be a time longer than 0 s")):
             p = self.program("hillsweep-worker", "--broker", self.endpoint, "--idle-exit", text)
             self.assertEqual(p.returncode, 2)
             self.assertIn(message, p.stderr)

@@ -196,7 +196,7 @@ class Sandbox(Doors):
         worker.terminate()
         self.assertEqual(worker.wait(HANGS_S), 0)
         with open(worker.log_path) as f:
-            self.assertNotIn("without a sandbox", f.read())
+            self.assertNotIn("without its security sandbox", f.read())
 
     def test_who_knows_a_secret_leaves_no_core(self):
         broker = self.open()
@@ -226,7 +226,7 @@ class Rotation(Doors):
         self.client("keys", "rotate", "--keys", self.keys, broker=False)
         until(lambda: self.by("me", "list", code=None).returncode == 0, "the key is new")
         said = self.client("--connect-timeout", "10m", "--keys", dora, "list", code=4).stderr
-        self.assertIn("not the one", said)  # dora pins the old one, and need not wait to be told
+        self.assertIn("not the broker for which", said)  # dora pins the old one, and need not wait to be told
         self.client("--keys", carl, "list")
         job = self.by("me", "submit", self.write_job(SMALL)).stdout.strip()
         self.by("me", "wait", job)  # the worker has come back by its second pin

@@ -34,7 +34,7 @@ class Limits(House):
                 p = subprocess.run([self.copy(name), *args], **self.somebody, timeout=60 * SLOW,
                                    preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NPROC, (1, 1)))
                 self.assertEqual(p.returncode, 1, p.stderr)
-                self.assertRegex(p.stderr, rf"\A{name}: cannot start a thread: the limit on processes .*ulimit -u.*\n\Z")
+                self.assertRegex(p.stderr, rf"\A{name}: cannot start a thread: the system's limit on processes .*ulimit -u.*\n\Z")
 
     def test_no_threads_to_read_files(self) -> None:
         """libuv would abort the broker."""
@@ -44,7 +44,7 @@ class Limits(House):
         self.client("wait", job)
         limit = ["prlimit", f"--pid={broker.pid}"]  # a user may change those of his own processes
         subprocess.run([*limit, "--nproc=1:"], check=True, **self.user)
-        self.assertIn("the limit on processes", self.client("results", job, code=1).stderr)
+        self.assertIn("the system's limit on processes", self.client("results", job, code=1).stderr)
         subprocess.run([*limit, f"--nproc={resource.getrlimit(resource.RLIMIT_NPROC)[0]}:"], check=True, **self.user)
         self.client("results", job)
 

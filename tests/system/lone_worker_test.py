@@ -11,7 +11,7 @@ from house import HANGS_S, House, driven, program, said_by
 from peer import crc32c
 
 SMALL = driven(grid__q__count=5, grid__a__count=5)
-TRUNCATED = "the table of the drive that is stored with the job is truncated"
+TRUNCATED = "the stored table of the drive w(t) is truncated"
 
 
 def truncate_table(copy):
@@ -52,7 +52,7 @@ class LoneWorker(House):
 
     def test_a_worker_that_fails_its_self_test(self):
         self.env["FAULTY_SELF_TEST"] = "1"
-        self.assert_ends(self.run_with(program("faulty_worker")), 1, "known-answer self-test")
+        self.assert_ends(self.run_with(program("faulty_worker")), 1, "wrong result for a test problem")
 
 
 if __name__ == "__main__":

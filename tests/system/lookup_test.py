@@ -30,7 +30,7 @@ class Lookup(Users):
         for user in ("root", "ann"):
             for command, *more in (["cancel"], ["pause"], ["verify"], ["priority", "5"]):
                 refusal = self.ask(user, command, "sc", *more, code=5).stderr
-                self.assertIn('did you mean 1 "scan" of bob?', refusal)
+                self.assertIn('did you mean job 1, "scan", which belongs to bob?', refusal)
         self.ask("ann", "cancel", "scan", code=4)
         self.assertEqual(self.states(), {job: "queued"})
         self.assertIn("job 1 of bob", self.ask("root", "cancel", "scan").stderr)
@@ -40,7 +40,7 @@ class Lookup(Users):
             self.ask("ann", "cancel", str(self.queue("ann", name)))
         self.ask("ann", "delete", "run1", "scan")
         for _ in range(2):
-            self.assertIn('did you mean 1 "run10"?', self.ask("ann", "delete", "run1", code=5).stderr)
+            self.assertIn('did you mean job 1, "run10"?', self.ask("ann", "delete", "run1", code=5).stderr)
             self.assertIn("job 4 had that name", self.ask("ann", "delete", "scan", code=5).stderr)
             self.kill(self.server)
             self.server = self.broker("--keys", "keys")
@@ -51,7 +51,7 @@ class Lookup(Users):
         for user in ("ann", "ann", "bob"):
             self.ask(user, "cancel", str(self.queue(user, "twin")))
         self.assertEqual(self.answer("root", "delete", "twin")["id"], 3)
-        self.assertIn('did you mean 2 "twin" of ann?', self.ask("root", "delete", "twin", code=5).stderr)
+        self.assertIn('did you mean job 2, "twin", which belongs to ann?', self.ask("root", "delete", "twin", code=5).stderr)
         self.ask("root", "delete", "1")
         self.ask("root", "delete", "twin", code=5)
         self.assertEqual(self.answer("root", "status", "twin")["id"], 2)

@@ -107,8 +107,8 @@ class Metrics(House):
         lost, = json.loads(self.client("workers", "--json").stdout)["lost"]
         self.assertEqual((lost["pid"], lost["state"]), (worker.pid, "lost"))
         shown = self.client("workers")
-        self.assertRegex(shown.stdout, "lost .*(disconnected|no message).*, heard .* ago")
-        self.assertIn("all workers have disconnected; start one with", shown.stderr)
+        self.assertRegex(shown.stdout, "lost .*(disconnected|no message).*, last contact .* ago")
+        self.assertIn("all workers have disconnected; start a worker with", shown.stderr)
         self.worker()
         until(lambda: not self.alerts(self.metrics()), "another one has taken its place")
 

@@ -103,20 +103,20 @@ class UsersFiles(Folder):
         (self.out / "job.json").write_text(json.dumps(job("mine")))
         self.solve(job("mine"), code=11)  # leaves a database behind, but no job
         np.save(self.out / "mine.npy", [1.0])
-        self.assert_refused(job(), 8, "its job.json cannot be replaced")
+        self.assert_refused(job(), 8, "its file job.json cannot be replaced")
 
     def test_changed_files_stay(self):
         self.solve(job())
         stat = (self.out / "F.npy").stat()
         changed = flip_last_byte(self.out / "F.npy")
         os.utime(self.out / "F.npy", ns=(stat.st_atime_ns, stat.st_mtime_ns))
-        self.assert_refused(job(count=4), 8, "its F.npy cannot be replaced")
+        self.assert_refused(job(count=4), 8, "its file F.npy cannot be replaced")
         self.solve(job("G"))
         self.assertEqual(set(self.files()), files_of("G") | {"F.npy"})
         self.assertEqual(self.files()["F.npy"], changed)
         with (self.out / "job.json").open("a") as f:
             f.write("\n")
-        self.assert_refused(job("H"), 8, "its job.json cannot be replaced")
+        self.assert_refused(job("H"), 8, "its file job.json cannot be replaced")
         (self.out / "job.json").rename(self.out / "my job.json")  # as the hint says
         self.solve(job("H"))
         self.assertEqual(set(self.files()), files_of("H") | {"F.npy", "my job.json"})
@@ -150,7 +150,7 @@ class UsersFiles(Folder):
     def test_an_output_never_overwrites_an_axis_on_a_case_insensitive_disk(self):
         self.out.mkdir()
         (self.out / "JOB.JSON").symlink_to("job.json")  # how such a disk is recognised
-        self.assert_refused(job("A"), 11, "A.npy and a.npy would be the same file")
+        self.assert_refused(job("A"), 11, "the files A.npy and a.npy would overwrite each other")
         (self.out / "JOB.JSON").unlink()
         self.solve(job("A"))
         self.assertEqual(np.load(self.out / "a.npy").shape, (3,))
@@ -182,12 +182,12 @@ class OldResults(Folder):
     def test_they_survive_a_refusal(self):
         self.solve(job())
         (self.out / "G.npy").write_text("mine")
-        self.assert_refused(job("G"), 8, "its G.npy cannot be replaced")
+        self.assert_refused(job("G"), 8, "its file G.npy cannot be replaced")
         kept = "the previous results in out were kept"
         self.assert_refused(job(grid__q__count=1000000, grid__a__count=90000), 11, kept)
         self.assert_refused(job(w__is="sqrt(t - 6)"), 1, kept)
         self.assert_no_stash()
-        self.assertIn("every byte", self.client("verify", "out", broker=False).stdout)
+        self.assertIn("all are intact", self.client("verify", "out", broker=False).stdout)
 
     def start_without_worker(self, text):
         """Starts a run that can never solve a point, and waits until its files are complete."""
@@ -407,8 +407,8 @@ class DefaultNames(Folder):
     def test_explore_keeps_a_page_of_the_user(self):
         file = self.write_job(job())
         said = self.client("explore", file, "-o", "-", code=None, broker=False).stderr
-        if "without the page" in said:
-            self.skipTest("built without the page")
+        if "without support for web pages" in said:
+            self.skipTest("built without support for web pages")
         self.check_default_name("job.html", "explore", file, "--no-open")
 
 

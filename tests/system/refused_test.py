@@ -12,7 +12,7 @@ from house import House, driven
 WRONG = {
     "not json": ("F = 1", ["1:1"]),
     "unknown key": (driven(tolerence=1e-9), ["tolerence", "did you mean", "tolerance"]),
-    "duplicate key": ('{"name": "a",\n "name": "b"}', ["2:", "name", "duplicate key"]),
+    "appears twice": ('{"name": "a",\n "name": "b"}', ["2:", "name", "appears twice"]),
     "missing grid.q": (driven(grid__q=None), ["grid", "q"]),
     "count 0": (driven(grid__a__count=0), ["grid.a.count"]),
     "count negative": (driven(grid__a__count=-5), ["grid.a.count"]),

@@ -184,7 +184,7 @@ class Released(House):
         """It is carried on, with its tiles; what was there stays."""
         self.unpack()
         before = self.turns("turns.partial.npy")
-        self.assertRegex(self.solve("begun").stderr, r"resuming in begun at \d+%")
+        self.assertRegex(self.solve("begun").stderr, r"resuming the unfinished job in begun at \d+%")
         after, there = self.turns("turns.npy"), before != 0
         self.assertEqual(after[there].tobytes(), before[there].tobytes())
         self.assertTrue(after.all() and numpy.isfinite(after).all())

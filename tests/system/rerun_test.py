@@ -90,12 +90,12 @@ class Rerun(House):
 
     def test_a_job_file_names_its_results(self):
         changed = self.client("results", "job.json", code=2, broker=False)
-        self.assertIn("job.json was changed after it was solved in job", changed.stderr)
+        self.assertIn("the job file job.json has changed since the results in job were computed", changed.stderr)
         self.client("run", "job.json", "--force", broker=False)
         by_file = self.client("results", "job.json", broker=False).stdout
         self.assertEqual(by_file, self.client("results", "job/", broker=False).stdout)
         self.assertEqual(len(by_file.splitlines()), 40)
-        self.assertIn("every byte is as it was stored", self.client("verify", "job.json", broker=False).stdout)
+        self.assertIn("and all are intact", self.client("verify", "job.json", broker=False).stdout)
         self.client("plot", "job.json", "-o", "job.png", broker=False)
         self.write_job(driven(), "new.json")
         missing = self.client("--broker", "ipc://" + self.path("none"), "--connect-timeout", "20ms",

@@ -163,7 +163,7 @@ class Results(House):
         worker = self.worker("--full", "--limit", f"{SLOW / 2:g}%", yields=None)
         number = self.submit(job)
         total = job["grid"]["q"]["count"] * job["grid"]["a"]["count"]
-        until(lambda: 0 < self.status(number)["rows_done"], "rows are done")
+        until(lambda: 0 < self.status(number)["rows_done"], "rows of its grid are solved")
         self.kill(worker)
         done = self.status(number)["points_done"]
         self.assertLess(done, total, "the job was over too soon for this test")
@@ -210,7 +210,7 @@ class Results(House):
         waiting.send_signal(signal.SIGINT)
         self.assertEqual(waiting.wait(HANGS_S), 130)
         with open(waiting.log_path) as log:
-            self.assertRegex(log.read(), r"repeat the command to resume after [1-9]\d* of \d+ points")
+            self.assertRegex(log.read(), r"repeat the command to resume the export; [1-9]\d* of \d+ points")
         self.assertFalse(os.path.exists(self.path("late.csv")))
         with open(self.path(self.parts("late.csv")[0]), "a") as f:
             f.write("4.4,0.5")  # half a line, as a kill leaves it
@@ -231,7 +231,7 @@ class Results(House):
         self.assertFalse(numpy.isnan(whole).any())
         self.same(part[~open_points], whole[~open_points], "the part and the whole")
         late = self.client("results", number, "-o", "late.csv")
-        self.assertRegex(late.stderr, r"late.csv: resuming after [1-9]\d* of \d+ points")
+        self.assertRegex(late.stderr, r"resuming the export to late.csv after [1-9]\d* of \d+ points")
         self.export(number, "anew.csv")
         self.assertEqual(read_bytes(self.path("late.csv")), read_bytes(self.path("anew.csv")))
         self.assertEqual(self.parts("late.csv"), [])
@@ -315,7 +315,7 @@ class Results(House):
 
         self.assertIn('"q=2" is ignored', self.client("results", "out", "q=2", "-o", "all.csv", broker=False).stderr)
         refused(["results", "out", "-o", "x.nd"], "did you mean nc?")
-        refused(["results", "out", "--format", "nc"], "NetCDF cannot be written to a stream")
+        refused(["results", "out", "--format", "nc"], "the NetCDF format cannot be written to standard output or to a pipe")
         refused(["results", "out", "-o", "x.npy", "-f", "F", "-f", "slope"], "one output")
         refused(["results", "out", "-o", "no/x.nc"], "cannot create", 11)
         refused(["plot", "out", "-o", "x.jpg"], "unknown figure format \"jpg\"")

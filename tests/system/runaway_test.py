@@ -108,7 +108,7 @@ class Runaway(House):
         self.start_pool("faulty_worker", "--stall-limit", "1h")
         for name in ("grow-build", "grow-solve"):
             with self.subTest(name):
-                self.check_failure(name, "out of memory: the worker may use 859 MB")
+                self.check_failure(name, "the worker has run out of memory; its limit is 859 MB")
         for worker in self.workers:
             pages = int(pathlib.Path(f"/proc/{worker.pid}/statm").read_text().split()[0])
             self.assertLess(pages * resource.getpagesize(), ADDRESS_SPACE / 2)
@@ -142,7 +142,7 @@ class Runaway(House):
         os.symlink(program("faulty_worker"), self.path("hillsweep-worker"))  # run looks beside itself
         failed = self.start(shutil.copy(program("hillsweep"), self.folder), *arguments, preexec_fn=limit_address_space)
         self.assertEqual(failed.wait(HANGS_S), 1)
-        self.assertIn("the job has failed: out of memory", said_by(failed))
+        self.assertIn("the job has failed: the worker has run out of memory", said_by(failed))
         self.client(*arguments, broker=False)
         self.assertIn("x.npy", read_folder(self.path("job")))
 

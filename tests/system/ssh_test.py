@@ -129,7 +129,7 @@ class Ssh(House):
         os.symlink(re.search(r"libuv.so.1 => (\S+)", linked).group(1), f"{here}/libuv.so.9")
         self.env.update(PATH=f"{here}:{self.env['PATH']}", LD_LIBRARY_PATH=here)
         p = self.deploy("--broker", self.endpoint, "127.0.0.1", code=1)
-        self.assertIn("the worker lacks libuv.so.9 there", p.stdout)
+        self.assertIn("the worker needs libuv.so.9 but this machine", p.stdout)
         self.assertIn("deploy/packages/build", p.stdout)
 
     def test_a_worker_that_is_refused_says_why(self):

@@ -61,7 +61,7 @@ class Terminals(House):
         self.assertTrue(any(re.match(r"^-2 ", row) for row in rows))
         self.assertTrue(any(re.search(r"^ +0 +q +4", row) for row in rows), t.text())
         self.assertRegex(t.text(), r"F  -?[\d.e+]+ .* -?[\d.e+]+")
-        self.assertIn("job 1 is done: 40 points", t.text())
+        self.assertIn("job 1 is done (40 points)", t.text())
 
     def test_without_colours_it_is_text(self):
         job = self.done_job()
@@ -100,7 +100,7 @@ class Terminals(House):
         job = self.done_job()
         t = self.run_in("dumb", "watch", job)
         self.assertEqual(t.finish(), 0)
-        self.assertEqual(t.raw(), f"job {job} is done: 40 points; hillsweep results {job} -o FILE.npy\r\n")
+        self.assertEqual(t.raw(), f"job {job} is done (40 points); export with: hillsweep results {job} -o FILE.npy\r\n")
 
     def test_a_small_terminal_gets_the_line_alone(self):
         job = self.done_job()
@@ -122,7 +122,7 @@ class Terminals(House):
                 max(len(r) for r in t.text().splitlines()) < 50, "a smaller picture")
         t.type(b"\x03")
         self.assertEqual(t.finish(), 130)
-        self.assertIn("detached; job 1 continues", t.text())
+        self.assertIn("stopped waiting for job 1, which continues to run", t.text().replace("\n", ""))
         self.assertIn("hillsweep watch 1", t.text())
         self.assertNotIn("[", t.text().splitlines()[-2])  # the progress line is gone
         self.assertEqual(self.status("1")["state"], "running")
@@ -148,7 +148,7 @@ class Terminals(House):
         t.until(lambda t: re.search(r"\[[\d,]+/360,000  \d+%.*1 worker", t.text()), "its line")
         self.assertEqual(t.finish(), 0)
         lines = t.text().splitlines()
-        self.assertRegex(lines[0], r"^360,000 points in .*: .*job/F.npy$")
+        self.assertRegex(lines[0], r"^solved 360,000 points in .*; the results are in .*job/F.npy$")
         self.assertNotIn("[", t.text())
         t = self.run_in("truecolor", "run", "--full", "--watch", path, "-o", "again")
         self.assertEqual(t.finish(), 0)
@@ -159,11 +159,11 @@ class Terminals(House):
         job = self.done_job()
         for answer, code in ((b"n\n", 1), (b"\n", 1), (b"\x04", 1), (b"y\n", 0)):
             t = self.run_in("16", "delete", "last")
-            t.until(lambda t: "delete job 1 driven mode, 40 of 40 points, and its results? [y/N]"
+            t.until(lambda t: "delete job 1 driven mode and its results (40 of 40 points are solved)? [y/N]"
                     in t.text(), "the question")
             t.type(answer)
             self.assertEqual(t.finish(), code, answer)
-            self.assertIn("is deleted" if code == 0 else "nothing was deleted", t.text())
+            self.assertIn("have been deleted" if code == 0 else "nothing was deleted", t.text())
         self.client("status", job, code=5)
         self.client("submit", self.path("job.json"), "--wait")
         self.assertEqual(self.run_in("16", "delete", "last", "--yes").finish(), 0)
@@ -215,7 +215,7 @@ class Terminals(House):
         self.client("submit", self.write_job(driven(w__period="pi")), "--wait", code=None)
         for command, left in (("status", 2), ("why", 2)):
             piped = self.client(command).stdout.splitlines()
-            reason = [line for line in piped if "does not have this period" in line][0]
+            reason = [line for line in piped if "is not periodic with the stated period" in line][0]
             self.assertTrue(reason.endswith('"2*pi/3"'), reason)
             t = self.run_in("16", command, columns=60, lines=40)
             self.assertEqual(t.finish(), 0)

@@ -43,9 +43,9 @@ class UnreadableJob(House):
         before = self.stored(2)
 
         broker = self.broker()
-        self.assertRegex(said_by(broker), "job 2 cannot be read: .*new_thing.* skipped")
+        self.assertRegex(said_by(broker), "job 2 cannot be read: .*new_thing.* skips this job")
         self.assertEqual(self.status("1")["state"], "done")
-        self.assertIn("is stored, but this broker cannot read it", self.client("delete", "2", code=5).stderr)
+        self.assertIn("exists, but this broker cannot read its stored data", self.client("delete", "2", code=5).stderr)
         self.assertEqual(self.submit(driven(**SMALL)), "3")
         self.client("wait", "3")
         self.stop(broker)

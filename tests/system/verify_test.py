@@ -73,7 +73,7 @@ class Verify(House):
         number = self.submit(self.job())
         self.client("wait", number)
         out = self.client("verify", number).stdout
-        self.assertIn("every byte is as it was stored", out)
+        self.assertIn("and all are intact", out)
 
         def verify():
             return json.loads(self.client("verify", number, "--json").stdout)
@@ -103,7 +103,7 @@ class Verify(House):
         flip(self.path("run/F.npy"), 8 * HEAD + 5)
         said = self.client("verify", "run", broker=False).stdout
         self.assertIn("1 tile checked", said)
-        self.assertIn("not done yet: 1", said)
+        self.assertIn("not solved yet: 1", said)
         self.client("run", file, "-o", "run", broker=False)
         self.assertEqual(as_stored(read_folder(self.path("run"))), right)
 
@@ -114,14 +114,14 @@ class Verify(House):
         flip(os.path.join(out, "F.npy"), 8 * HEAD + 3)
         flip(os.path.join(out, "a.npy"), 8 * HEAD + 3)
         p = self.client("verify", out, broker=False)
-        self.assertRegex(p.stdout, r"tiles? checked; damaged and recomputed: 0; repaired: a.npy\n")
+        self.assertRegex(p.stdout, r"tiles? checked; damaged and recomputed: tile 0; repaired: a.npy\n")
         if p.stderr:  # said when it takes longer than a moment
-            self.assertIn("1 tile is damaged and is being recomputed", p.stderr)
+            self.assertIn("recomputing 1 damaged block", p.stderr)
         os.truncate(os.path.join(out, "F.npy"), 5000)
         p = self.client("verify", out, broker=False, code=11)
         self.assertIn("F.npy is truncated", p.stderr)
         p = self.client("verify", self.folder + "/nothing", broker=False, code=2)
-        self.assertIn("is not the folder of a run", p.stderr)
+        self.assertIn("was not written by `hillsweep run", p.stderr)
 
     def test_a_sound_database(self) -> None:
         """Rows longer than a page, of which SQLite 3.45 and later read parts."""

@@ -213,7 +213,7 @@ class Words(House):
                     self.assertIn("unknown option --no-such-option", p.stderr)
                     where = "--listen" if name.endswith("broker") else "--broker"
                     p = self.program(name, option, value, where, "nonsense")
-                    self.assertIn('"nonsense" is not an endpoint', p.stderr, (option, value))
+                    self.assertIn('"nonsense" is not a valid address for a broker', p.stderr, (option, value))
 
 
 if __name__ == "__main__":

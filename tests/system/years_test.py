@@ -103,7 +103,7 @@ class Years(House):
         size = sum(len(data) for name, data in self.results(job).items() if name in DATA_FILES[:5])
         self.assertEqual(self.status(job)["bytes"], size)
         self.assertRegex(self.client("usage").stdout,
-                         r"^OWNER +JOBS +SIZE\n\S+ +1 +\S+ .B\n\S+ .B in all, .*\n\S+ .B free on the broker's disk\n$")
+                         r"^OWNER +JOBS +SIZE\n\S+ +1 +\S+ .B\n\S+ .B is used in total, .*\n\S+ .B is free on the broker's disk\n$")
 
     @unittest.skipIf(SLOW > 1, "sanitizers take memory of their own")
     def test_memory_of_measured_data(self):

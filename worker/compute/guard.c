@@ -96,7 +96,8 @@ static int start_watchdog(struct err *err)
     const struct timespec tick = {.tv_nsec = TICK_MS * 1000000L};
     guard.has_timer = timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &guard.timer) == 0;
     if (!guard.has_timer || timer_settime(guard.timer, 0, &(struct itimerspec){tick, tick}, NULL))
-        return err_errno(err, ERR_OTHER, "cannot start the watchdog of a solver thread");
+        return err_errno(err, ERR_OTHER,
+                         "cannot start the timer that detects a stuck solver thread");
     return 0;
 }
 
@@ -147,7 +148,9 @@ int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, str
         return guard.exceeded == ERR_NONE ? 0 : guard_explain_memory(err);
     err_set(err, ERR_TIMED_OUT, "the solver made no progress in %g s of processor time",
             (double)guard.limits.stall_ms / 1000);
-    return err_hint(err, "check the job for singularities, or raise the workers' --stall-limit");
+    return err_hint(
+        err,
+        "check the equations for singularities, or start the workers with a larger --stall-limit");
 }
 
 void guard_note_progress(void)
@@ -162,7 +165,7 @@ size_t guard_count_milestones(void)
 
 int guard_explain_memory(struct err *err)
 {
-    err_set(err, ERR_NO_MEMORY, "out of memory: the worker may use %.0f MB",
+    err_set(err, ERR_NO_MEMORY, "the worker has run out of memory; its limit is %.0f MB",
             (double)guard.limits.memory_bytes / 1e6);
     return err_hint(err, "use fewer output times or threads, or a worker with more memory");
 }

@@ -68,9 +68,10 @@ static int make_table(void *arg, struct err *err)
         slice_plan_encode_drive(s->plan->shared->grid, &s->table);
     if (s->table.len <= WIRE_BLOB_MAX)
         return 0;
-    err_set(err, ERR_JOB_REFUSED, "the table of w(t) has %zu bytes; the limit is %u", s->table.len,
-            WIRE_BLOB_MAX);
-    return err_hint(err, "use fewer knots, or \"interpolation\": \"exact\"");
+    err_set(err, ERR_JOB_REFUSED,
+            "the sampled table of the drive w(t) takes %zu bytes, but the limit is %u",
+            s->table.len, WIRE_BLOB_MAX);
+    return err_hint(err, "reduce \"knots\", or use \"interpolation\": \"exact\"");
 }
 
 /* Replaces the plan, before any thread has solved with it. A refusal keeps the old one. */
@@ -130,13 +131,11 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
     const unsigned char *bytes = table;
     uint32_t count;
     if (len < sizeof count)
-        return err_set(err, ERR_OTHER,
-                       "the table of the drive that is stored with the job is truncated");
+        return err_set(err, ERR_OTHER, "the stored table of the drive w(t) is truncated");
     memcpy(&count, bytes, sizeof count);
     size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
     if (start > len)
-        return err_set(err, ERR_OTHER,
-                       "the table of the drive that is stored with the job is truncated");
+        return err_set(err, ERR_OTHER, "the stored table of the drive w(t) is truncated");
     if (!s->plan->shared || job_has_equations(s->job))
         return 0;
     struct err misfit = {0};

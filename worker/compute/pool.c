@@ -228,7 +228,7 @@ static void *run_thread(void *arg)
         priority_lower_thread(c->least_share);
     struct err err;
     if (guard_open(&c->limits, c->threads, &err) && m->number == 0)
-        log_warnx("%s; --stall-limit has no effect", err.text);
+        log_warnx("%s, so the option --stall-limit has no effect", err.text);
     for (;;) {
         wait_for_work(m);
         if (atomic_load(&c->stop))

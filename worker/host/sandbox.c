@@ -262,16 +262,18 @@ enum sandbox sandbox_enter(struct err *why)
     build(&p, (uint32_t)getpid());
     struct sock_fprog filter = {p.len, p.code};
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)) {
-        err_errno(why, ERR_OTHER, "cannot set no_new_privs");
+        err_errno(why, ERR_OTHER,
+                  "the kernel refused to restrict the worker's privileges (no_new_privs)");
         return SANDBOX_OFF;
     }
     long rc = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC, &filter);
     if (rc < 0)
-        err_errno(why, ERR_OTHER, "the kernel does not support seccomp filters");
+        err_errno(why, ERR_OTHER, "the kernel does not support system call filters (seccomp)");
     else if (rc > 0)
-        err_set(why, ERR_OTHER, "cannot apply the seccomp filter to a thread");
+        err_set(why, ERR_OTHER,
+                "the system call filter (seccomp) cannot be applied to all threads");
     else if (!holds())
-        err_set(why, ERR_OTHER, "the seccomp filter has no effect");
+        err_set(why, ERR_OTHER, "the system call filter (seccomp) has no effect");
     else
         return SANDBOX_ON;
     return SANDBOX_OFF;
@@ -281,7 +283,7 @@ enum sandbox sandbox_enter(struct err *why)
 
 enum sandbox sandbox_enter(struct err *why)
 {
-    err_set(why, ERR_OTHER, "this build has no seccomp filter");
+    err_set(why, ERR_OTHER, "this build of hillsweep has no system call filter (seccomp)");
     prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     return SANDBOX_OFF;
 }

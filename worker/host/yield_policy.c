@@ -24,10 +24,9 @@ static bool is_word(const char *text, size_t len, const char *word)
 
 static int refuse(const char *text, size_t len, const char *why, struct err *err)
 {
-    err_set(err, ERR_USAGE, "--yield: %s \"%.*s\"", why, (int)(len < 40 ? len : 40), text);
-    return err_hint(err, "give a comma-separated list of rules from owner=60s, load=50%%, "
-                         "cpu=50%%, memory=10%%, battery, core=1%%; or "
-                         "all, or none");
+    err_set(err, ERR_USAGE, "--yield has %s \"%.*s\"", why, (int)(len < 40 ? len : 40), text);
+    return err_hint(err, "write all, none, or a comma-separated list of rules such as owner=60s, "
+                         "load=50%%, cpu=50%%, memory=10%%, battery and core=1%%");
 }
 
 static int parse_threshold(enum rule rule, const char *text, size_t len, double *out)
@@ -60,10 +59,10 @@ static int parse_one(struct yield_policy *rules, const char *text, size_t len, s
         use(rules, (enum rule)r);
         if (equals &&
             parse_threshold((enum rule)r, equals + 1, len - name - 1, &rules->threshold[r]))
-            return refuse(text, len, "invalid threshold", err);
+            return refuse(text, len, "an invalid threshold in the rule", err);
         return 0;
     }
-    return refuse(text, len, "unknown rule", err);
+    return refuse(text, len, "the unknown rule", err);
 }
 
 int yield_policy_parse(const char *text, struct yield_policy *rules, struct err *err)
@@ -99,10 +98,13 @@ const char *yield_policy_explain_share(double share, double others, char *out, s
         return NULL;
     if (count > 0)
         snprintf(out, size,
-                 "%ld%% CPU, %ld other program%s running; use --full for normal priority", rough,
-                 count, count == 1 ? " is" : "s are");
+                 "the job gets only %ld%% CPU, as %ld other program%s running; use --full for "
+                 "normal priority",
+                 rough, count, count == 1 ? " is" : "s are");
     else
-        snprintf(out, size, "%ld%% CPU, other programs are running; use --full for normal priority",
+        snprintf(out, size,
+                 "the job gets only %ld%% CPU, as other programs are running; use --full for "
+                 "normal priority",
                  rough);
     return out;
 }
@@ -142,21 +144,23 @@ static void say_why(struct yield_policy *rules, enum rule rule, const struct act
     size_t size = sizeof rules->reason;
     switch (rule) {
     case RULE_OWNER:
-        snprintf(out, size, "the machine's owner is using it");
+        snprintf(out, size, "someone is working at the machine");
         break;
     case RULE_LOAD:
-        snprintf(out, size, "other programs use %.0f%% of its processor", 100 * s->others);
+        snprintf(out, size, "other programs use %.0f%% of the machine's processor time",
+                 100 * s->others);
         break;
     case RULE_CPU:
-        snprintf(out, size, "programs wait for its processor %.0f%% of the time",
+        snprintf(out, size, "the processor is overloaded: programs have to wait %.0f%% of the time",
                  100 * s->cpu_wait);
         break;
     case RULE_MEMORY:
-        snprintf(out, size, "programs wait for its memory %.0f%% of the time",
+        snprintf(out, size,
+                 "the machine is short of memory: programs have to wait %.0f%% of the time",
                  100 * s->memory_wait);
         break;
     case RULE_BATTERY:
-        snprintf(out, size, "it is running on battery power");
+        snprintf(out, size, "the machine is running on battery power");
         break;
     case RULE_CORE:
     case RULE_COUNT:

@@ -76,7 +76,7 @@ static void give_work_back(struct session *s, const char *reason)
     for (; leases_give_back(s->leases, &run); runs++)
         send_return(s, &run, reason);
     if (runs > 0)
-        log_info("returned unsolved work runs=%zu reason=\"%s\"", runs, reason);
+        log_info("returned unsolved work to the broker runs=%zu reason=\"%s\"", runs, reason);
 }
 
 static void set_paused(struct session *s, bool paused)
@@ -84,7 +84,7 @@ static void set_paused(struct session *s, bool paused)
     if (s->paused == paused)
         return;
     s->paused = paused;
-    log_info("%s by the broker", paused ? "paused" : "resumed");
+    log_info("this worker was %s by the broker", paused ? "paused" : "resumed");
     if (paused)
         give_work_back(s, "paused");
 }
@@ -112,7 +112,8 @@ static void on_welcome(struct session *s, const struct wire_msg *msg, int64_t no
     if (s->state != SESSION_CALLING || msg->tag != s->hello_tag)
         return; /* the answer to an earlier HELLO */
     if (s->store != 0 && s->store != msg->welcome.store) {
-        log_info("the broker has a different data folder; discarding all current work");
+        log_info("the broker was restarted with a different data folder, so the worker discards "
+                 "its current work");
         leases_clear(s->leases);
         jobs_clear(s->jobs);
     }
@@ -204,7 +205,7 @@ static void on_lease(struct session *s, const struct wire_msg *msg, int64_t now_
     else if (session_resting(s))
         send_return(s, &run, session_resting(s));
     else if (!leases_add(s->leases, &lease))
-        send_return(s, &run, "no such tiles");
+        send_return(s, &run, "the assigned tiles do not exist");
     else {
         jobs_want(s->jobs, lease.job);
         jobs_trim(s->jobs, job_is_used, s->leases);
@@ -290,7 +291,7 @@ static void fail_job(struct session *s, uint32_t job, const struct err *err)
 {
     char text[1024];
     err_format(err, text, sizeof text);
-    log_warnx("the job cannot be solved here: %s job=%u", text, job);
+    log_warnx("this worker cannot solve the job: %s job=%u", text, job);
     send_job_fail(s, job, err->code, text);
     leases_forget_job(s->leases, job);
 }
@@ -347,8 +348,8 @@ static void open_job(struct session *s, uint32_t job, const struct job_solver *s
 {
     size_t misfits = leases_open(s->leases, job, job_solver_job(solver));
     if (misfits > 0)
-        log_warnx("dropped work that the broker assigned, because it lies outside the job's grid "
-                  "job=%u leases=%zu",
+        log_warnx("the worker ignored an assignment from the broker, because it lies outside the "
+                  "job's grid job=%u leases=%zu",
                   job, misfits);
 }
 
@@ -441,7 +442,7 @@ static bool is_joined(const struct session *s)
 static void change_state(struct session *s, int64_t now_ms)
 {
     if (s->state == SESSION_JOINED && now_ms >= s->heard_ms + s->config.silence_ms) {
-        log_info("the broker does not answer; reconnecting");
+        log_info("the broker does not answer; the worker is reconnecting");
         start_calling(s, now_ms);
     }
     if (s->state == SESSION_REFUSED && now_ms >= s->retry_ms)
@@ -514,7 +515,7 @@ void session_rest(struct session *s, const char *reason)
     if (reason)
         log_info("resting reason=\"%s\"", reason);
     else
-        log_info("solving again");
+        log_info("the worker is solving again");
     if (s->state == SESSION_JOINED)
         report_rest(s);
     if (reason)

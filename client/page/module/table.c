@@ -6,8 +6,8 @@ int table_read(const struct table_source *source, const struct table_request *re
                struct table *out, struct err *err)
 {
     (void)source, (void)out;
-    err_set(err, ERR_JOB_REFUSED, "%s: the page cannot read files", request->name);
-    return err_hint(err, "copy the file's numbers into the job, as \"table\"");
+    err_set(err, ERR_JOB_REFUSED, "the web page cannot read the data file %s", request->name);
+    return err_hint(err, "copy the file's numbers into the job, under the key \"table\"");
 }
 
 void table_fini(struct table *table)

@@ -193,7 +193,7 @@ function wasi(memory) {
       view.setUint32(size, 0, true);
       return 0;
     },
-    proc_exit: () => { throw new Error("the solver has aborted"); },
+    proc_exit: () => { throw new Error("the solver has crashed; reload the page"); },
   };
   return new Proxy(known, { get: (_, name) => known[String(name)] || (() => BAD_DESCRIPTOR) });
 }

@@ -93,8 +93,8 @@ def boundaries(job: JobLike = None, /, *args: object, **keywords: Any) -> Bounda
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     for name, values in axes.items():
         if name not in (along, of) and values.size > 1:
-            text = f"the curves {of}({along}) need a single value of every other parameter"
-            raise job_error(name, text, f"pass a number: {name}={values[0]:g}")
+            text = f"the boundaries {of}({along}) need a single value of every other parameter"
+            raise job_error(name, text, f"pass one number, such as {name}={values[0]:g}")
     return Boundaries(
         {name: np.frombuffer(values).copy() for name, values, _ in curves},
         {name: np.frombuffer(errors).copy() for name, _, errors in curves},

@@ -177,7 +177,10 @@ class Job(Future[Any]):
         """Only the parent polls a pending job, and only the parent runs its callbacks."""
         Future.__init__(self)
         self._lock = threading.RLock()
-        text = f"job {self.id} was unfinished when the process forked; use broker.job({self.id})"
+        text = (
+            "a forked process cannot wait for a job object of its parent; get a new object "
+            f"with broker.job({self.id})"
+        )
         self._fail(ConnectionError(text))
 
 
@@ -336,7 +339,7 @@ class Broker:
                     return
             for job in jobs:
                 if self._closed:
-                    job._fail(ConnectionError("the connection was closed"))
+                    job._fail(ConnectionError("the connection to the broker was closed"))
                 elif not self._refresh(job):
                     break
 
@@ -396,7 +399,9 @@ class Broker:
         while at < data.size:
             length = self._read(job, file, stream.tell() + at, data[at : at + step])
             if length == 0:
-                raise RuntimeError(f"{file} of job {job} is truncated after {at} bytes")
+                raise RuntimeError(
+                    f"the result file {file} of job {job} is truncated after {at} bytes"
+                )
             at += length
         return array
 

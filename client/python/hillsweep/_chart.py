@@ -92,7 +92,9 @@ class Chart(Points):
 
     def __getitem__(self, name: str) -> Any:
         if isinstance(name, str) and name in self.axes and name not in self._values:
-            raise KeyError(f"{name} is an axis, not an output; use axes[{name!r}]")
+            raise KeyError(
+                f"{name} is an axis, not an output; its values are in chart.axes[{name!r}]"
+            )
         return super().__getitem__(name)
 
     def __eq__(self, other: object) -> bool:
@@ -264,7 +266,7 @@ def solve(
     Traceback (most recent call last):
         ...
     hillsweep.JobError: output.F: this "(" is never closed
-    hint: add a ")"
+    hint: add the closing ")"
     """
     if args:
         raise extra_arguments()

@@ -46,8 +46,12 @@ def is_array(value: Any) -> bool:
 def _complex_error(path: str) -> Exception:
     hint = "pass the real and imaginary parts separately"
     if "start" in path:
-        hint = "for a linear equation, combine the outputs z1 and z2: z = z(0)*z1 + dz(0)*z2"
-    return job_error(path, "complex numbers are not supported", hint, JobTypeError)
+        hint = (
+            "write the job with equations=, which allows complex initial conditions; or, for a "
+            "linear equation, request the fundamental solutions z1 and z2 and combine them: z "
+            "= z(0)*z1 + dz(0)*z2"
+        )
+    return job_error(path, "this argument must be real, not complex", hint, JobTypeError)
 
 
 def to_floats(path: str, value: Any) -> NDArray[np.float64]:
@@ -64,7 +68,7 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
             return np.where(value.mask, np.nan, floats) if np.ma.is_masked(value) else floats
     except (TypeError, ValueError, OverflowError):
         if is_array(value):
-            text = "expected an array of real numbers whose rows have equal length"
+            text = "this argument must be an array of real numbers whose rows have equal length"
             raise job_error(path, text, kind=JobTypeError) from None
         raise type_error(path, "a real number or an array", value) from None
     if array.imag.any():
@@ -77,7 +81,7 @@ def to_finite_floats(path: str, value: Any) -> NDArray[np.float64]:
     if not np.isfinite(array).all():
         index = np.argwhere(~np.isfinite(array))[0] if array.ndim else ()
         element = path + "".join(f"[{i}]" for i in index)
-        raise job_error(path, f"numbers must be finite, but {element} is {array[tuple(index)]}")
+        raise job_error(path, f"all numbers must be finite, but {element} is {array[tuple(index)]}")
     return array.view(np.float64)  # where longdouble has 64 bits, a conversion keeps that type
 
 
@@ -118,7 +122,10 @@ def to_json(path: str, value: Any, depth: int = 0) -> Any:
     if is_symbolic(value):
         return _from_sympy(path, value)
     if callable(value):
-        hint = "pass a function of t as w or in data, and a right-hand side as the first argument"
+        hint = (
+            "pass the right-hand side as the first argument, and a function of time as w= or "
+            "in data="
+        )
         raise job_error(path, "a Python function is not allowed here", hint, JobTypeError)
     if not is_array(value):
         return _scalar_to_json(path, value)
@@ -143,8 +150,11 @@ def to_values(path: str, values: Any) -> Any:
         return to_json(path, values)
     x = to_finite_floats(path, values)
     if x.ndim != 1 or x.size == 0:
-        hint = "pass the vectors instead of their meshgrid; hs.plan(...) takes arrays of any shape"
-        text = f"expected a non-empty one-dimensional array, got shape {x.shape}"
+        hint = (
+            "pass one-dimensional arrays instead of a meshgrid; to evaluate arrays of any "
+            "shape, use hs.plan"
+        )
+        text = f"this argument must be a non-empty one-dimensional array, but has shape {x.shape}"
         raise job_error(path, text, hint if x.ndim > 1 and path != "t" else "")
     with np.errstate(all="ignore"):
         is_range = x.size > 2 and np.array_equal(x, np.linspace(x[0], x[-1], x.size))
@@ -160,7 +170,9 @@ def to_integer(path: str, value: Any, least: int, most: int) -> int:
     except TypeError:
         raise type_error(path, "an integer", value) from None
     if not least <= number <= most:
-        raise job_error(path, f"{number} is out of range", f"use a value from {least} to {most}")
+        raise job_error(
+            path, f"the value {number} is out of range", f"use a value from {least} to {most}"
+        )
     return number
 
 
@@ -174,7 +186,7 @@ def to_dict(path: str, value: object) -> dict[str, Any]:
 def to_number(path: str, value: Any) -> float:
     number = to_finite_floats(path, value)
     if number.size != 1:
-        text = f"expected one number, got shape {number.shape}"
+        text = f"this argument must be one number, but is an array of shape {number.shape}"
         raise job_error(path, text, kind=JobTypeError)
     return float(number.item())
 
@@ -212,5 +224,8 @@ def check_signature(path: str, function: Any, *arguments: str) -> None:
     try:
         signature.bind(*arguments)
     except TypeError:
-        text = f"the function is called with ({', '.join(arguments)}), but takes {signature}"
+        text = (
+            f"the function must accept the arguments ({', '.join(arguments)}), but its "
+            f"signature is {signature}"
+        )
         raise job_error(path, text, kind=JobTypeError) from None

@@ -20,7 +20,7 @@ from hillsweep._convert import (
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._sample import Floats
 
-_FORMS = "a formula, a function of t, a file path, or its times and values: (t, w)"
+_FORMS = "a formula, a function of t, a file path, or a pair (times, values)"
 
 
 def _to_table(path: str, data: Any) -> dict[str, Any]:
@@ -29,13 +29,13 @@ def _to_table(path: str, data: Any) -> dict[str, Any]:
         names = [str(name).lower() for name in data.columns]
         if len(names) != 2:
             text = f"a table must have two columns, times and values, but has {len(names)}"
-            raise job_error(path, text, "select the times and values: w=(df.t, df.w)")
+            raise job_error(path, text, "select the two columns, as in w=(df.t, df.w)")
         data = to_floats(path, data).T[:: -1 if names[1] in ("t", "time") else 1]
     elif len(data) != 2:
         data = to_floats(path, data).T
     columns = list(data)
     if len(columns) != 2 or not all(map(is_array, columns)):
-        raise job_error(path, f"expected {_FORMS}")
+        raise job_error(path, f"this argument must be {_FORMS}")
     return dict(zip(("t", "w"), columns, strict=True))
 
 
@@ -70,7 +70,7 @@ class Function:
         values = to_floats("w(t)", [self._function(x) for x in t.tolist()])
         if values.size != t.size:
             text = f"the function returns {values.size // t.size} values per time instead of one"
-            raise job_error("w", text, "select one: w=lambda t: f(t)[0]")
+            raise job_error("w", text, "select one of the values, as in w=lambda t: f(t)[0]")
         return values.reshape(t.shape)
 
     def _call_once(self, t: Floats) -> Floats:
@@ -117,11 +117,14 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
     if mismatch <= negligible:
         return
     if abs(table.w[-1] - table.w[0]) > negligible:
-        text = f"w is not periodic: it is {table.w[0]:.9g} at t = {first:g}"
+        text = f"w does not have the stated period: it is {table.w[0]:.9g} at t = {first:g}"
         text += f" and {table.w[-1]:.9g} one period later"
         raise job_error("period", text, f"correct the period; if w has a jump, add breaks=[{last}]")
     if mismatch > negligible:
-        warn(f"w(t + period) differs from w(t) by {mismatch:.2g}; the first period is repeated")
+        warn(
+            f"w is not exactly periodic: w(t + period) differs from w(t) by {mismatch:.2g}; "
+            "hillsweep repeats the values of the first period"
+        )
 
 
 def sample_drive(
@@ -131,7 +134,7 @@ def sample_drive(
     drive = dict(drive)
     for key in ("table", "file", "interpolation", "knots"):
         if key in drive:
-            hint = f'remove "{key}": a function is sampled adaptively'
+            hint = f'remove "{key}"; hillsweep samples and interpolates a function automatically'
             raise job_error(f"w.{key}", "this option does not apply to a Python function", hint)
     check_signature("w", drive["is"], "t")
     function = Function(drive.pop("is"), first, last)
@@ -142,7 +145,10 @@ def sample_drive(
         text = f"the function has a non-integrable singularity at t = {pole.args[0]:.9g}"
         raise job_error("w", text, "choose a time span that excludes the pole") from None
     except _sample.UnresolvedError:
-        text = "the function is noisy, or has too many oscillations, jumps and kinks to sample"
+        text = (
+            "the function cannot be sampled accurately: it is noisy, or has too many "
+            "oscillations, jumps or kinks"
+        )
         hint = "increase the tolerance, shorten the time span, or pass data as w=(t, values)"
         raise job_error("w", text, hint) from None
     if is_one_period and not np.isin([first, last], breaks).any():

@@ -64,7 +64,7 @@ def _write_complex(path: str, value: Any) -> Any:
     if not isinstance(value, complex | np.complexfloating):
         return value
     if not np.isfinite(value):
-        raise job_error(path, f"numbers must be finite, but this is {value}")
+        raise job_error(path, f"all numbers must be finite, but this one is {value}")
     return format_number(complex(value))[0]
 
 
@@ -138,13 +138,14 @@ class EquationsWriter(Writer):
         if name in _RELEASED_KEYS:
             return job_error(
                 name,
-                "this keyword applies only to the y/w/z form, not to equations",
-                f"use {_RELEASED_KEYS[name]}",
+                "this keyword cannot be used for a job that is given as equations",
+                f"use {_RELEASED_KEYS[name]} instead",
             )
         if name in _DATA_KEYS and self.data:
             return job_error(
                 name,
-                "this setting belongs in the dictionary of a tabulated function",
+                "this setting applies to one tabulated function, so it must be given with that "
+                "function",
                 self._show_setting(name),
             )
         return super()._refuse_keyword(name, options, unset)
@@ -187,7 +188,7 @@ class EquationsWriter(Writer):
             self.job["start"] = (earlier if isinstance(earlier, dict) else {}) | named
         elif self.function is not None:
             if start is None or isinstance(start, str):
-                hint = 'pass them even if no output needs them: start={"x": 1, "v": 0}'
+                hint = 'pass them even if no output depends on them, as in start={"x": 1, "v": 0}'
                 raise job_error(
                     "start",
                     "a Python function needs initial conditions, one for each variable",
@@ -218,7 +219,10 @@ class EquationsWriter(Writer):
         if first == last and self.job.get("period", "find") != "find":
             last = first + self._evaluate("period", self.job["period"])[1]
         if not 1e3 * np.spacing(abs(first) + abs(last)) < last - first < np.inf:
-            text = f"cannot sample a function from t = {first:g} to {last:g}"
+            text = (
+                f"a Python function cannot be sampled over the time span from t = {first:g} to "
+                f"{last:g}"
+            )
             raise job_error("t", text, "pass a final time, such as t=10, or a period")
         return Span(first, last, self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0])
 
@@ -230,8 +234,10 @@ class EquationsWriter(Writer):
         for name in function.required:
             if name not in values and name not in constants:
                 if not self.free:
-                    hint = f"pass a number or an array: {name}=1"
-                    raise job_error(name, "this argument of the function has no value", hint)
+                    hint = f"pass a number or an array as a keyword, such as {name}=1"
+                    raise job_error(
+                        name, "your function has this argument, but no value was given for it", hint
+                    )
                 self.grid[name] = values[name] = [1]
         parameters = {name: values[name] for name in function.names if name in values}
         span = None
@@ -270,9 +276,11 @@ class EquationsWriter(Writer):
             try:
                 return {x for text in arguments for x in self._evaluate(name, text, t)}
             except JobError as e:
-                text = f"cannot find the range of the function's argument: {e.text}"
-                hint = "the argument may depend only on t and on parameters with values; "
-                hint += f'to state its range, write {name}={{"is": f, "t": [0, 10]}}'
+                text = f"cannot determine over which range the function must be sampled: {e.text}"
+                hint = (
+                    "call the function with an expression in t and in parameters that have values, "
+                )
+                hint += f'or state the range, as in {name}={{"is": f, "t": [0, 10]}}'
                 raise job_error(f"data.{name}", text, hint) from None
 
         start, end = evaluate(span.first), evaluate(span.last)
@@ -293,8 +301,13 @@ class EquationsWriter(Writer):
         if table is not None and table.is_storable():
             return table.to_json()
         if isinstance(value, str):
-            hint = f'for a formula, pass {name}="cos(t)" and omit (t); for a file, pass a Path'
-            raise job_error(path, "expected a function, a table or a path, got text", hint)
+            hint = (
+                f'for a formula, pass {name}="cos(t)" as a keyword, and write {name} instead of '
+                f"{name}(t) in the equations; for a file, pass a pathlib.Path"
+            )
+            raise job_error(
+                path, "this entry must be a function, a table or a path, not a string", hint
+            )
         drive = to_drive(value, path)
         if not is_function(drive.get("is")):
             return drive

@@ -29,12 +29,14 @@ def job_error(path: str, text: str, hint: str = "", kind: type[JobError] = JobEr
 
 
 def type_error(path: str, expected: str, value: object, hint: str = "") -> JobError:
-    return job_error(path, f"expected {expected}, got {type(value).__name__}", hint, JobTypeError)
+    return job_error(
+        path, f"this argument must be {expected}, not {type(value).__name__}", hint, JobTypeError
+    )
 
 
 def memory_error(count: int) -> JobError:
     """The error for results of `count` values, each with its error, that cannot be allocated."""
-    text = f"the results need {12e-9 * count:.3g} GB, which do not fit into memory"
+    text = f"the results need {12e-9 * count:.3g} GB, which is more than the available memory"
     hint = "use fewer points or times, or write them to disk with hillsweep run"
     return job_error("", text, hint, JobMemoryError)
 

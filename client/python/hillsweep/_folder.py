@@ -104,7 +104,7 @@ def _stage(file: Path, write: Writer, sync: bool) -> Entry:
     if file.exists():  # the staging folder was empty, so the disk must be case-insensitive
         other = next(path.name for path in file.parent.iterdir() if path.samefile(file))
         raise FileExistsError(
-            f"{other} and {file.name} would be the same file, because this disk ignores case; "
+            f"{other} and {file.name} would overwrite each other, because this disk ignores case; "
             'rename the output, or save as NetCDF: save("chart.nc")'
         )
     with file.open("xb") as f:

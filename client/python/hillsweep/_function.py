@@ -65,14 +65,22 @@ class RightHandSide:
         if len(named) < 2 or any(x.kind == x.KEYWORD_ONLY for x in named[:2]):
             text = "the function must take the state and the time as its first two arguments"
             raise job_error(
-                "job", text, "write def f(y, t, k): return [y[1], -k*y[0]]", JobTypeError
+                "job", text, "for example: def f(y, t, k): return [y[1], -k*y[0]]", JobTypeError
             )
         is_time = [x.name in _TIME_NAMES for x in named[:2]]
         if tfirst is None and sum(is_time) != 1:
-            text = f"cannot tell whether {named[0].name} or {named[1].name} is the time"
-            raise job_error("tfirst", text, "call the time t, or pass tfirst=True or tfirst=False")
+            text = (
+                f"cannot tell which argument of the function is the time, {named[0].name} or "
+                f"{named[1].name}"
+            )
+            raise job_error(
+                "tfirst",
+                text,
+                "name the time argument t; or pass tfirst=True if it is the first argument, "
+                "and tfirst=False if it is the second",
+            )
         if not isinstance(tfirst, bool | np.bool_ | int | None):
-            raise job_error("tfirst", "expected True or False", kind=JobTypeError)
+            raise job_error("tfirst", "this argument must be True or False", kind=JobTypeError)
         self._is_time_first = is_time[0] if tfirst is None else bool(tfirst)
         self._positional = [x.name for x in named[2:] if x.kind == x.POSITIONAL_ONLY]
         self.names = [x.name for x in named[2:]]

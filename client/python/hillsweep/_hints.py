@@ -43,7 +43,10 @@ def _advise_on_name(error: JobError, job: dict[str, Any]) -> str | None:
     if name and error.path.startswith("output") and name.lower() in _OUTPUT_SYNONYMS:
         return f'did you mean "{_OUTPUT_SYNONYMS[name.lower()]}"?'
     if name and error.path == "z.ddz" and not re.search(r"\bd?z\b", ddz):
-        return f"the unknown function is called z, and its derivative dz; a constant is {name}=1"
+        return (
+            f"in ddz, write z for the unknown function and dz for its derivative; if {name} is "
+            f"a constant, pass it as {name}=1"
+        )
     return None
 
 
@@ -65,22 +68,25 @@ def unknown_keyword(name: str, keywords: Iterable[str], unset: Iterable[str]) ->
     meant = [ours for ours, theirs in _SYNONYMS.items() if name in theirs and ours in known]
     meant += [other for other in unset if other.lower() == name.lower()]
     meant += difflib.get_close_matches(name, known, 1, 0.75)
-    hint = "remove it: nothing in the equation or the outputs has this name"
+    hint = "remove it; neither the equations nor the outputs use this name"
     if name in ("f", "ddy", "system") and "y" in known:
-        hint = f'pass it as part of the background: y={{"{name}": ...}}'
+        hint = (
+            f'if it describes the background equation, pass it inside y, as in y={{"{name}": ...}}'
+        )
     elif name == "args":
-        hint = "pass each parameter by its name: a=a, q=q"
+        hint = "pass each parameter as a keyword, as in a=a, q=q"
     elif name in ("threads", "progress"):
-        hint = "pass it to hs.solve, or when calling a plan"
+        hint = "this option belongs to hs.solve, or to the call of a plan"
     elif meant:
         hint = f"did you mean {meant[0]}?"
-    return job_error(name, "unknown keyword", hint)
+    return job_error(name, "unknown keyword argument", hint)
 
 
 def extra_arguments() -> JobError:
     text = "only the job may be passed by position; all other arguments are keywords"
     hint = (
-        "write hs.solve(f, start=[1, 0], t=t, a=a, output=...); hs.odeint takes SciPy's arguments"
+        "write hs.solve(f, start=[1, 0], t=t, a=a, output=...); for SciPy's order of "
+        "arguments, use hs.odeint"
     )
     return job_error("", text, hint, JobTypeError)
 

@@ -25,7 +25,7 @@ def to_names(wrt: object, parameters: tuple[str, ...]) -> list[str]:
     for name in names:
         if name not in parameters:
             hint = f"the plan's parameters are: {', '.join(parameters) or 'none'}"
-            raise job_error("wrt", f"unknown parameter {name!r}", hint)
+            raise job_error("wrt", f"the plan has no parameter {name!r}", hint)
     return names
 
 
@@ -34,7 +34,9 @@ def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _c
     """The plan of a job with other outputs and times. Cached, because a fit repeats the call."""
     job = parse_job(source.text)
     if re.search(r"\bt\s*\[", json.dumps([job.get(key) for key in ("let", "start", "events")])):
-        text = "derivatives are not available if let, start or events use t[k]"
+        text = (
+            "derivatives are not available if an output time t[k] appears in let, start or events"
+        )
         raise job_error("wrt", text, "write that time as a number")
     t = job.get("t", 0)
     first = t["from"] if isinstance(t, dict) else t[0] if isinstance(t, list) else 0
@@ -51,7 +53,9 @@ def solve_derivatives(
     states = core.variables
     if not states:
         hint = """write the job as equations: hs.plan("z'' = -k*z", start={"z": 1, "z'": 0}, ...)"""
-        raise job_error("wrt", "derivatives are not available for a job in the y/w/z form", hint)
+        raise job_error(
+            "wrt", "derivatives are available only for a job that is given as equations", hint
+        )
     first, last = core.span(at)
     skipped = int(t[0] != first)  # a series begins at the initial time, and has at least two
     later = t[1 - skipped :] if skipped or t.size > 1 else np.array([last])

@@ -35,7 +35,11 @@ def read(
     """
     if is_equations(job):
         if "equations" in keywords:
-            raise job_error("equations", "the equations are given twice")
+            raise job_error(
+                "equations",
+                "the equations are given twice, in the first argument and in the keyword equations",
+                "remove one of the two",
+            )
         job, keywords = None, {**keywords, "equations": job}
     if job is None or isinstance(job, Mapping):
         source = Source("", ".", "")
@@ -71,7 +75,9 @@ def _find(job: object) -> Source:
         with open(path, encoding="utf-8-sig", newline="") as f:
             return Source(f.read(), os.path.dirname(path) or ".", path)
     except UnicodeDecodeError:
-        raise job_error("job", f"{path} is not UTF-8 text", "save it as UTF-8") from None
+        raise job_error(
+            "job", f"the job file {path} is not UTF-8 text", "save it as UTF-8"
+        ) from None
     except OSError as e:
         is_no_file = e.errno in (errno.ENOENT, errno.ENAMETOOLONG, errno.EINVAL)  # * on Windows
         if is_no_file and isinstance(job, str) and _resembles_equation(job):

@@ -18,7 +18,7 @@ _SHORT_TEXT = 1 << 20  # characters that are parsed at once
 
 
 def _refuse_size(path: str, fault: str) -> JobError:
-    text = f"{fault}; the limit is {listed_max:,} in all lists and tables of a job"
+    text = f"{fault}, but all lists and tables of a job together may have at most {listed_max:,}"
     hint = (
         f"use fewer values; a table may have {listed_max // 2:,} samples, "
         "and an axis from np.linspace does not count"

@@ -73,7 +73,8 @@ def _ask_command(job: dict[str, Any]) -> Page:
         )
     except FileNotFoundError:
         raise FileNotFoundError(
-            "this package was built without the page; install a wheel, or build it again on Linux "
+            "this package was built without support for web pages; install a wheel, or build "
+            "it again on Linux "
             "after installing clang, lld, wasi-libc, libclang-rt-dev-wasm32 and xz-utils"
         ) from None
     if done.returncode != 0:

@@ -79,7 +79,7 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
         return list(np.broadcast_arrays(*arrays.values()))
     except ValueError:
         shapes = ", ".join(f"{name} {x.shape}" for name, x in arrays.items())
-        hint = "for all combinations, give each parameter a dimension of its own: x[:, None]"
+        hint = "to solve all combinations, give each parameter its own dimension, as in x[:, None]"
         raise job_error(
             "", f"the parameters cannot be broadcast together: {shapes}", hint
         ) from None
@@ -91,7 +91,10 @@ def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIM
     count = sum(int(np.count_nonzero(np.isinf(x))) for x in errors) if is_limited else 0
     if count > 0:
         values = "1 value has" if count == 1 else f"{count:,} values have"
-        noise = f"{values} an infinite error and may be wrong in every digit, as in chaos"
+        noise = (
+            f"{values} an infinite error estimate and may be completely wrong; a common cause "
+            "is chaotic motion"
+        )
         reason = f"{reason}; {noise}" if reason else noise
     if reason:
         warn(reason, PointsWarning)
@@ -128,7 +131,7 @@ def make_arrays(
         arrays = _allocate(2 * list(shapes.values()), count * [np.float64] + count * [np.float32])
     except MemoryError:
         gigabytes = 12e-9 * sum(map(math.prod, shapes.values()))
-        text = f"the results need {gigabytes:.3g} GB, which do not fit into memory"
+        text = f"the results need {gigabytes:.3g} GB, which is more than the available memory"
         hint = "use fewer points or times, or write them to disk with hillsweep run"
         raise job_error("", text, hint, JobMemoryError) from None
     return dict(zip(shapes, arrays[:count], strict=True)), dict(
@@ -170,7 +173,9 @@ class Points(Mapping[str, Any]):
         """The values of the only output."""
         first, *others = self
         if others:
-            raise TypeError(f"there are several outputs; select one, such as [{first!r}]")
+            raise TypeError(
+                f"the result has several outputs; select one by its name, as in result[{first!r}]"
+            )
         return np.array(self[first], dtype) if copy else np.asarray(self[first], dtype)
 
     def __repr__(self) -> str:
@@ -213,7 +218,9 @@ class Plan:
         wanted = ", ".join(self.parameters) or "none"
         unknown = [name for name in parameters if name not in self.parameters]
         missing = [name for name in self.parameters if name not in parameters]
-        text = f"{'unknown' if unknown else 'missing'} parameter {', '.join(unknown or missing)}"
+        text = f"no value was given for the parameter {', '.join(missing)}"
+        if unknown:
+            text = f"the plan has no parameter {', '.join(unknown)}"
         raise job_error("", text, f"the plan's parameters are: {wanted}", JobTypeError)
 
     def __call__(
@@ -275,7 +282,9 @@ class Plan:
         at = tuple(float(x) for x in self._order(numbers))
         times = np.frombuffer(self._core.times) if t is None else to_floats("t", t)
         if times.ndim > 1:
-            raise job_error("t", f"expected a one-dimensional array, got shape {times.shape}")
+            raise job_error(
+                "t", f"the times must be a one-dimensional array, but have shape {times.shape}"
+            )
         if t is None and times.size <= 2:
             times = np.linspace(*self._core.span(at), 1001)
         times = np.ascontiguousarray(np.atleast_1d(times))

@@ -73,17 +73,23 @@ def _convert_options(options: _Options) -> None:
     if options.range is not None:
         limits = to_floats("range", options.range)
         if limits.shape != (2,) or not -np.inf < limits[0] < limits[1] < np.inf:
-            raise job_error("range", f"expected (low, high) with low < high, got {options.range!r}")
+            raise job_error(
+                "range", f"the range must be (low, high) with low < high, not {options.range!r}"
+            )
         options.range = (float(limits[0]), float(limits[1]))
     if options.figsize is not None:
         inches = to_floats("figsize", options.figsize)
         if inches.shape != (2,) or not 0 < inches.min() <= inches.max() < np.inf:
-            raise job_error("figsize", f"expected (width, height), got {options.figsize!r}")
+            raise job_error(
+                "figsize", f"the figure size must be (width, height), not {options.figsize!r}"
+            )
         options.figsize = (float(inches[0]), float(inches[1]))
     if options.dpi is not None:
         options.dpi = to_number("dpi", options.dpi)
         if options.dpi < _DPI_MIN:
-            raise job_error("dpi", f"{options.dpi:g} is too small", f"use at least {_DPI_MIN}")
+            raise job_error(
+                "dpi", f"a resolution of {options.dpi:g} dpi is too low", f"use at least {_DPI_MIN}"
+            )
 
 
 def _take_options(given: dict[str, Any], artist: type) -> _Options:
@@ -96,7 +102,7 @@ def _take_options(given: dict[str, Any], artist: type) -> _Options:
             raise type_error(name, "True or False", given[name])
     if given.pop("linear", False):
         if given.get("log"):
-            raise ValueError("log and linear cannot both be true")
+            raise ValueError("log=True and linear=True cannot be combined")
         given["log"] = False
     options = _Options(**{name: given.pop(name) for name in names if name in given})
     _convert_options(options)
@@ -113,7 +119,10 @@ def _parse_size(size: str) -> tuple[float, float]:
     """Return the width and height in inches."""
     match = re.fullmatch(r"(\d+\.?\d*)[xX](\d+\.?\d*)(mm|cm|in|)", size)
     if not match:
-        raise job_error("size", f'expected "960x720" (pixels) or "85x64mm", got {size!r}')
+        raise job_error(
+            "size",
+            f'the size must be a string such as "960x720" (pixels) or "85x64mm", not {size!r}',
+        )
     return float(match[1]) / _PER_INCH[match[3]], float(match[2]) / _PER_INCH[match[3]]
 
 
@@ -453,7 +462,11 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     if isinstance(output, list | tuple) and chart.sections:
         if len(output) != 2 or not all(isinstance(x, str) and x in chart.sections for x in output):
             hint = f"the sections are: {', '.join(chart.sections)}"
-            raise job_error("output", f"expected one output or two sections, got {output!r}", hint)
+            raise job_error(
+                "output",
+                f"this argument must name one output or two Poincaré sections, not {output!r}",
+                hint,
+            )
         return list(output)
     return [to_text("output", output, "an output's name")]
 
@@ -474,7 +487,10 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
     labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
     options = _take_options(given, Line2D if len(view.axes) < 2 else QuadMesh)
     if ax is not None and (options.size or options.figsize or options.dpi):
-        raise ValueError("size, figsize and dpi cannot be combined with ax; omit them or ax")
+        raise ValueError(
+            "size, figsize and dpi cannot be combined with ax, which already belongs to a "
+            "figure; omit them, or omit ax"
+        )
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
     title = "\n".join(line for line in (heading, view.caption) if line)
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()

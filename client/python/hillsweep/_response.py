@@ -108,8 +108,8 @@ class ResponseWriter(Writer):
     def _sample_drive(self) -> None:
         period = self.w.get("period", self.z.get("period"))
         if isinstance(period, str) and period == "find":
-            text = "the period of a Python function cannot be found"
-            raise job_error("period", text, "pass it as a number, or write w as a formula")
+            text = "the period cannot be found automatically, because w is a Python function"
+            raise job_error("period", text, "pass the period as a number, or write w as a formula")
         shortest, longest = (0.0, 0.0) if period is None else self._evaluate("period", period)
         if shortest > 0 and "period" in self.w and not self._can_repeat_table(longest):
             # The function is sampled over all times instead, and outputs can still use the name.
@@ -121,7 +121,9 @@ class ResponseWriter(Writer):
             first, last = self._find_range("t", self.z.get("t", [0]))
             last = last if period is None else first + longest
         if not 1e3 * np.spacing(abs(first) + abs(last)) < last - first < np.inf:
-            text = f"cannot sample the function from t = {first:g} to {last:g}"
+            text = (
+                f"the function cannot be sampled over the time span from t = {first:g} to {last:g}"
+            )
             raise job_error("w", text, "pass increasing times, a final time or a positive period")
         tolerance = self._evaluate("tolerance", self.job.get("tolerance", 1e-9))[0]
         drive = self.w | {"is": self.function}

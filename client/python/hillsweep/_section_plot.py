@@ -49,12 +49,17 @@ def _check_pair(chart: Chart, names: list[str], view: View) -> None:
     if view.axes:
         (axis,) = view.axes
         hint = (
-            f"give every axis a value, such as {axis}={view.axes[axis][0]:g}, or draw one section"
+            f"fix every parameter at one value, such as {axis}={view.axes[axis][0]:g}, or draw "
+            "one section"
         )
-        raise job_error("output", "a Poincaré map of two sections requires a single point", hint)
+        raise job_error(
+            "output",
+            "two Poincaré sections can be drawn against each other only for a single grid point",
+            hint,
+        )
     first, second = (chart[name].shape[-1] for name in names)
     if first != second:
-        text = f"the sections have different lengths, {first} and {second}"
+        text = f"the two Poincaré sections have different numbers of points, {first} and {second}"
         raise job_error("output", text, "select two sections of the same length")
 
 

@@ -86,7 +86,10 @@ def _save_folder(chart: Chart, path: str) -> None:
     }
     writers[JOB_FILE] = lambda f: f.write(json.dumps(chart._complete_job(), indent=2).encode())
     if backups := _folder.replace_files(folder, writers, _list_unrecorded_chart):
-        message = f"files in {folder} that may have been changed were kept as {', '.join(backups)}"
+        message = (
+            f"some files in {folder} may contain your own changes, so they were kept as "
+            f"{', '.join(backups)}"
+        )
         warn(message, UserWarning)
 
 

@@ -62,7 +62,11 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
 
     def _print_pieces(self, pieces: Any) -> str:
         if not pieces:
-            raise job_error("equations", "a Piecewise does not cover all cases", "add (0, True)")
+            raise job_error(
+                "equations",
+                "a SymPy Piecewise expression does not cover all cases",
+                "add a default case, such as (0, True)",
+            )
         (value, condition), *others = pieces
         if condition is sympy.true:
             return self._print(value)
@@ -80,7 +84,10 @@ class Translator:
         derivatives = {d for x in symbolic for d in x.atoms(sympy.Derivative)}
         times = {t for d in derivatives for t in d.variables}
         if len(times) != 1 or not all(isinstance(d.expr, AppliedUndef) for d in derivatives):
-            text = "expected derivatives of unknown functions with respect to one variable"
+            text = (
+                "the equations must contain derivatives of unknown functions, all with respect "
+                "to the same variable"
+            )
             raise job_error("equations", text, "write them like Eq(x(t).diff(t, 2), -x(t))")
         self._printer = _Printer(times.pop(), {d.expr for d in derivatives})
 

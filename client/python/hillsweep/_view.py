@@ -64,7 +64,9 @@ def select(chart: Chart, dimensions: int, options: dict[str, Any]) -> View:
     """
     axes = dict(list(chart.axes.items())[:dimensions])
     if not axes:
-        raise ValueError("a figure needs an axis, but this chart is a single point")
+        raise ValueError(
+            "there is nothing to plot against, because this chart has no swept parameter"
+        )
     given = _take_values(axes, options)
     if "t" in axes and "t" not in given and len(axes) - len(given) > 2:
         given["t"] = axes["t"][-1]

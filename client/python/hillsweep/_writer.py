@@ -154,7 +154,10 @@ class Writer(abc.ABC):
         try:
             plan = Plan(format_job(job))
         except JobError as e:
-            hint = 'state the time span to sample: w={"is": f, "t": [0, 10]}'
+            hint = (
+                'state the time span over which to sample the function, as in w={"is": f, "t": '
+                "[0, 10]}"
+            )
             raise job_error(path, e.text, hint if self.free else e.hint) from None
         if plan.values != (1,):
             raise job_error(path, f'"{number}" must not depend on time', "pass a constant")

@@ -21,7 +21,10 @@ def load() -> None:
     try:
         backend = Backend()
     except ImportError as e:
-        raise RuntimeError(f"brokers require ZeroMQ: {e}\nhint: pip install pyzmq") from None
+        raise RuntimeError(
+            f"connecting to a broker requires the library ZeroMQ: {e}\nhint: install it with "
+            "pip install pyzmq"
+        ) from None
     _core.use_pyzmq(backend.call)
 
 

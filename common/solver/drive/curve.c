@@ -111,16 +111,17 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     size_t passed = SEARCH_FIRST(first, stop_count, i, !(stops[i] > t)) - first;
     if (curve_is_stalled(c)) {
         err_set(err, ERR_JOB_REFUSED,
-                "the function varies too fast near t = %.9g to be approximated by %d polynomial "
-                "segments",
+                "the function varies too fast near t = %.9g to be approximated, even with %d "
+                "polynomial pieces",
                 t, CURVE_SEGMENTS_MAX);
-        return err_hint(
-            err, "if the function is singular at this time, exclude the time from w.t and z.t");
+        return err_hint(err, "if the function is singular at that time, exclude the time from the "
+                             "time spans w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
-            "the function has too many %s: the limit of %d segments is reached at t = %.6g",
+            "the function has too many %s to be approximated: the limit of %d polynomial pieces is "
+            "reached at t = %.6g",
             passed > c->count / 2 ? "jumps and kinks" : "oscillations", CURVE_SEGMENTS_MAX, t);
-    return err_hint(err, "shorten z.t, or set w.period if the drive is periodic");
+    return err_hint(err, "shorten the time span z.t, or set w.period if the drive is periodic");
 }
 
 double curve_tail(const double *coef, int n)

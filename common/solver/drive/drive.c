@@ -44,9 +44,11 @@ static int refuse_pole(const struct curve *c, struct err *err)
     for (size_t k = 0; k < c->count; k++) {
         const struct segment *s = &c->segments[k];
         double h = s->t1 - s->t0;
-        if (h <= MOMENT * fabs(s->t0) && s->bound * h > POLE * whole)
-            return err_set(err, ERR_JOB_REFUSED,
-                           "the function has a non-integrable singularity at t = %.9g", s->t0);
+        if (h <= MOMENT * fabs(s->t0) && s->bound * h > POLE * whole) {
+            err_set(err, ERR_JOB_REFUSED,
+                    "the function has a non-integrable singularity at t = %.9g", s->t0);
+            return err_hint(err, "choose a time span that excludes the singularity");
+        }
     }
     return 0;
 }
@@ -218,8 +220,9 @@ static int measure_interpolation(struct drive *d, struct function *f, struct err
         mean = sum / (double)stretches;
         s->error = (double)(float)((s->error + mean) * (1 + 0x1p-23));
         if (!isfinite(s->error))
-            return err_set(err, ERR_JOB_REFUSED, "the interpolation error is %.3g near t = %.9g",
-                           mean, s->t0);
+            return err_set(err, ERR_JOB_REFUSED,
+                           "the interpolation error of w is not finite (%.3g) near t = %.9g", mean,
+                           s->t0);
     }
     return 0;
 }
@@ -242,7 +245,9 @@ static int build_knots(struct builder *b, struct err *err)
         double gap = fabs(d->knot_w[n - 1] - d->knot_w[0]);
         if (gap > 1e-9 * (1 + fabs(d->knot_w[0]))) {
             err_set(err, ERR_JOB_REFUSED,
-                    "w is not periodic: its values at the two ends of w.t differ by %.3g", gap);
+                    "periodic interpolation needs equal values of w at both ends of the time span "
+                    "w.t, but they differ by %.3g",
+                    gap);
             goto out;
         }
         d->knot_w[n - 1] = d->knot_w[0];
@@ -296,11 +301,12 @@ static int check_spec(const struct sweep_spec *spec, struct err *err)
 {
     if (spec->times[0] < spec->w_from || spec->times[0] > spec->w_to ||
         !(spec->w_from < spec->w_to)) {
-        err_set(err, ERR_JOB_REFUSED, "the times extend beyond the time span of the drive, w.t");
+        err_set(err, ERR_JOB_REFUSED,
+                "the initial time lies outside the time span of the drive, w.t");
         return at_path(err, "z.t");
     }
     if (has_knots(spec) && spec->knots < 2) {
-        err_set(err, ERR_JOB_REFUSED, "interpolation needs at least 2 knots");
+        err_set(err, ERR_JOB_REFUSED, "the interpolation needs at least 2 sample points (knots)");
         return at_path(err, "w.knots");
     }
     return 0;

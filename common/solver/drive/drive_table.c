@@ -156,8 +156,8 @@ static void get_curve(struct reader *r, const struct curve *own, struct curve *c
 static int differs(struct err *err, const char *what, double t, double own, double other)
 {
     return err_set(err, ERR_OTHER,
-                   "workers disagree about the drive: %s at t = %.9g is %.17g here, but %.17g in "
-                   "the table stored with the job",
+                   "two workers computed different values for the drive: %s at t = %.9g is %.17g "
+                   "on this machine, but %.17g in the table that the other worker stored",
                    what, t, own, other);
 }
 
@@ -297,8 +297,8 @@ int drive_adopt(struct drive *d, const unsigned char *table, size_t len, struct 
     else if (read_news(d, table, len, &news) != 0)
         rc = news.version == BLIND ? 0
                                    : err_set(err, ERR_OTHER,
-                                             "the table of the drive that is stored with the job "
-                                             "is damaged, or was written by another version");
+                                             "the stored table of the drive w(t) is damaged, or "
+                                             "was written by another version of hillsweep");
     else if ((rc = take_news(d, &news, err)) < 0 && news.version == BLIND)
         rc = 0;
     for (int c = 0; c < CURVES; c++)

@@ -20,7 +20,9 @@ static int add_pieces(struct curve *c, const struct knots *p, const struct cubic
             value[i] = piece == NULL ? w + s / h * rise
                                      : w + s * (piece[k].b + s * (piece[k].c + s * piece[k].d));
             if (!isfinite(value[i]))
-                return err_set(err, ERR_JOB_REFUSED, "the interpolation fails at t = %.9g", at);
+                return err_set(
+                    err, ERR_JOB_REFUSED,
+                    "the interpolation of the data gives an infinite or NaN value at t = %.9g", at);
             bound = fmax(bound, fabs(value[i]));
         }
         gauss_series(&g, value, coef);
@@ -37,8 +39,8 @@ static int check_knots(enum sweep_interpolation kind, const struct knots *p, str
                                     [SWEEP_STEFFEN] = 3,
                                     [SWEEP_PERIODIC] = 2};
     if (p->n < fewest[kind])
-        return err_set(err, ERR_JOB_REFUSED, "this interpolation needs at least %zu knots",
-                       fewest[kind]);
+        return err_set(err, ERR_JOB_REFUSED,
+                       "this interpolation needs at least %zu sample points (knots)", fewest[kind]);
     for (size_t k = 1; k < p->n; k++)
         if (!(p->t[k] > p->t[k - 1]))
             return err_set(err, ERR_JOB_REFUSED,

@@ -84,15 +84,15 @@ static int compare(const struct comparison *c, size_t at, double t, size_t at_la
     double allowed =
         ROUNDING * c->most + error_of(c, c->curve, at, t) + error_of(c, c->later, at_later, later);
     double periods = round((later - t) / c->spec->period);
-    char distance[40] = "a period";
+    char distance[40] = "one period";
     if (fabs(x - y) <= allowed)
         return 0;
     if (periods > 1)
         snprintf(distance, sizeof distance, "%.0f periods", periods);
     err_set(c->err, ERR_JOB_REFUSED,
-            "%s does not have this period: its value is %.9g at t = %.9g and %.9g %s later "
-            "(difference %.2g)",
-            c->name, x, t, y, distance, fabs(x - y));
+            "%s is not periodic with the stated period: its values at t = %.9g and %s later differ "
+            "by %.2g (they are %.9g and %.9g)",
+            c->name, t, distance, fabs(x - y), x, y);
     if (c->err != NULL)
         snprintf(c->err->path, sizeof c->err->path, "w.period");
     return -1;
@@ -105,7 +105,8 @@ static int compare_segment(const struct comparison *c, size_t k, double end)
     for (int i = 0; from < to && i < POINTS; i++) {
         double t = from + (to - from) * (i + 0.5) / POINTS, later = t + c->spec->period;
         if (compare(c, k, t, curve_find(c->curve, later, k), later) != 0)
-            return err_hint(c->err, "write the exact period of w, u, v and damping: \"2*pi/3\"");
+            return err_hint(c->err, "state the exact common period of all coefficients, as an "
+                                    "expression such as \"2*pi/3\"");
     }
     return 0;
 }
@@ -164,8 +165,8 @@ static int compare_curve(struct comparison *c)
         compare(c, curve_find(curve, d->t0, 0), d->t0, last_segment(curve, d->t1), d->t1) == 0)
         return 0;
     return err_hint(c->err,
-                    "write the exact period, such as \"pi\", or \"find\"; if w jumps at %.9g, add "
-                    "it to w.breaks",
+                    "state the period exactly, such as \"pi\", or write \"find\" to search for it; "
+                    "if w jumps at t = %.9g, add that time to w.breaks",
                     d->t1);
 }
 
@@ -181,7 +182,8 @@ static const struct curve *select_curve(const struct drive *d, size_t term)
 static struct comparison begin_comparison(const struct drive *d, const struct sweep_spec *spec,
                                           size_t term, struct err *err)
 {
-    static const char *const names[] = {"w", "z.u", "z.v", "z.damping"};
+    static const char *const names[] = {"w", "a term in the coefficient of z",
+                                        "the factor that multiplies a", "the damping"};
     const struct formula *const formulas[TERMS] = {
         spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     struct comparison c = {.drive = d,

@@ -130,7 +130,7 @@ static int integrate_background(struct search *s, double span, size_t segments, 
     const struct curve *c = &s->x.curves[0];
     if (c->count == 0) { /* from + span has rounded to from */
         refuse_search(err, "the initial time is too large to search for a period");
-        return err_hint(err, "state the period, or start z.t nearer to 0");
+        return err_hint(err, "state the period, or start the times z.t closer to 0");
     }
     s->to = c->segments[c->count - 1].t1;
     return 0;
@@ -381,14 +381,17 @@ static double confirm_with_errors(struct search *s)
 static int refuse_none(const struct search *s, struct err *err)
 {
     char text[300];
-    size_t n = (size_t)snprintf(text, sizeof text, "no period found up to t = %.6g", s->to);
+    size_t n = (size_t)snprintf(text, sizeof text, "no period was found up to t = %.6g", s->to);
     if (s->best < 1)
         snprintf(text + n, sizeof text - n,
-                 ": the best candidate is %.6g, but shifting t by this amount changes %s by %.2g "
-                 "of its range",
+                 ": the best candidate is %.6g, but shifting t by that amount changes %s by a "
+                 "fraction %.2g of its range",
                  s->best_time, s->x.names[s->best_variable], s->best);
-    refuse_search(err, s->is_still ? "no period found: the coefficients are constant" : text);
-    return err_hint(err, "state the period, or start z.t later, when any transient has decayed");
+    refuse_search(err, s->is_still ? "no period was found, because the coefficients are constant"
+                                   : text);
+    return err_hint(
+        err,
+        "state the period; or, if there is a transient, start the times z.t after it has decayed");
 }
 
 static int find_period(struct search *s, double *period, struct err *err)
@@ -486,7 +489,9 @@ static int find_linear(const struct search *s, double *period, struct err *err)
         formula_destroy(rates[k]);
     if (rc == 0)
         return 0;
-    refuse_search(err, "no period found: y is at an equilibrium without small oscillations");
+    refuse_search(
+        err,
+        "no period was found, because y starts at an equilibrium about which it cannot oscillate");
     return err_hint(err, "change the initial conditions of y, or state the period");
 }
 

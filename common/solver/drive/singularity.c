@@ -21,7 +21,6 @@ int singularity_check(struct function *f, double from, double to, double order, 
     if (log2(fabs(value[1] / value[0])) < (order - ORDER_SLACK) * (NEAR - FAR))
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "the function has a pole at the initial time t = 0, so initial conditions cannot be "
-            "imposed at t = 0");
-    return err_hint(err, "begin slightly later, such as at t = 1e-6");
+            "the function has a pole at t = 0, so the integration cannot start there");
+    return err_hint(err, "start slightly later, for example at t = 1e-6");
 }

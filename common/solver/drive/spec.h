@@ -38,8 +38,9 @@ enum period_check {
 /* What a parameter is to the user. */
 struct sweep_label {
     const char *name; /* for messages; NULL: "q" or "a"; "": it is no axis */
-    const struct formula *taken; /* the coefficient of Hill's form, a function of it; NULL: itself */
-    bool is_range;     /* the axis has what is taken, and points off the grid are solved alone */
+    const struct formula
+        *taken;    /* the coefficient of Hill's form, a function of it; NULL: itself */
+    bool is_range; /* the axis has what is taken, and points off the grid are solved alone */
 };
 
 /* What a force is made of: what is there for all points, and what a and q are factors of. */
@@ -58,9 +59,9 @@ struct sweep_spec {
 
     const struct formula *w; /* of t, y, dy; NULL when there is a table */
     double w_from, w_to;
-    double period;         /* of w, u, v, damping; 0: none. w.t has one from times[0] on */
-    bool period_defines_w; /* it is w.period: beyond it, w is its first period repeated */
-    bool period_is_found;  /* it is the result of period_settle */
+    double period;           /* of w, u, v, damping; 0: none. w.t has one from times[0] on */
+    bool period_defines_w;   /* it is w.period: beyond it, w is its first period repeated */
+    bool period_is_found;    /* it is the result of period_settle */
     bool period_is_unstated; /* the planner derived it, and the job knows nothing of it */
     enum period_check period_check;
     double period_used_to; /* the latest time that the job mentions */
@@ -74,10 +75,12 @@ struct sweep_spec {
     size_t break_count; /* jumps and kinks of w, increasing */
 
     const struct formula *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
-    const struct formula *force[FORCES];   /* the same; NULL: 0. Their sum is on the right-hand side */
+    const struct formula
+        *force[FORCES];        /* the same; NULL: 0. Their sum is on the right-hand side */
     const struct formula *ddz; /* z'' as a function of t, z, dz, a, q, w; NULL: the form above */
-    const struct formula *general;    /* the same where there is that form, for what it does not pay for */
-    const char *not_hill;   /* why there is a ddz; NULL: the equation has no other form */
+    const struct formula
+        *general;         /* the same where there is that form, for what it does not pay for */
+    const char *not_hill; /* why there is a ddz; NULL: the equation has no other form */
     const struct formula *z_start[2]; /* z, z' at times[0]: functions of a, q */
     const double *times;
     size_t time_count;
@@ -118,8 +121,8 @@ static inline const char *spec_not_hill(const struct sweep_spec *s)
     if (s->ddz == NULL)
         return NULL;
     return s->not_hill != NULL ? s->not_hill
-                               : "the equation is not linear in z, or its coefficients are not "
-                                 "separable in the axes";
+                               : "the equation is not linear in z, or its swept parameters do not "
+                                 "appear as they do in Hill's equation";
 }
 
 #endif

@@ -54,7 +54,9 @@ static int add_piece(struct curve *c, const struct sweep_spec *spec, const struc
     for (size_t i = 0; i < p->count; i++)
         bound = fmax(bound, fabs(spec->table_w[p->first + i]));
     if (!isfinite(magnitude))
-        return err_set(err, ERR_JOB_REFUSED, "the interpolation fails at t = %.9g", p->from);
+        return err_set(err, ERR_JOB_REFUSED,
+                       "the interpolation of the data gives an infinite or NaN value at t = %.9g",
+                       p->from);
     gauss_series(g, value, coef);
     double rounding = (2 + 0.25 * (double)p->count) * DBL_EPSILON * magnitude / g->n;
     curve_add(c, p->from, p->to, coef, g->n, rounding + largest_error(spec, p->first, p->count),

@@ -132,8 +132,11 @@ static int integrate(struct y_solution *s, const struct y_equation *equation, do
         if (good < 0)
             return -1;
         now = advance(&now, &p.step, end - t);
-        if (!isfinite(now.y) || !isfinite(now.dy))
-            return err_set(err, ERR_JOB_REFUSED, "y overflows near t = %.9g", t);
+        if (!isfinite(now.y) || !isfinite(now.dy)) {
+            err_set(err, ERR_JOB_REFUSED,
+                    "the background solution y overflows double precision near t = %.9g", t);
+            return err_hint(err, "shorten the time span y.t");
+        }
         int n = equation->gauss->n;
         curve_add(&s->curves[0], t, end, p.y_coef, n, 0, largest(p.y, n));
         curve_add(&s->curves[1], t, end, p.dy_coef, n, 0, largest(p.dy, n));

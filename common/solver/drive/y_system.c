@@ -350,13 +350,16 @@ static int refuse_end(const struct run *r, struct err *err)
                               r->names[k], r->now[k]);
     if (y_switches_jump(&r->switches)) {
         err_set(err, ERR_JOB_REFUSED,
-                "the background sticks at a discontinuity of its equation at t = %.9g, where %s",
+                "the background solution y sticks to a discontinuity of its equation at t = %.9g, "
+                "where %s",
                 r->t, state);
-        return err_hint(err, "smooth the discontinuity, such as with \"tanh(x/1e-3)\"");
+        return err_hint(
+            err, "smooth the discontinuity, for example by replacing sign(x) with tanh(x/1e-3)");
     }
-    err_set(err, ERR_JOB_REFUSED, "the background has no solution beyond t = %.9g, where %s", r->t,
-            state);
-    return err_hint(err, "end w.t and z.t earlier, or change the initial conditions");
+    err_set(err, ERR_JOB_REFUSED,
+            "the background solution y cannot be continued beyond t = %.9g, where %s", r->t, state);
+    return err_hint(
+        err, "end the time spans w.t and z.t earlier, or change the initial conditions of y");
 }
 
 /* Finds the end of the next step, and solves it. */

@@ -145,7 +145,8 @@ static struct found_period check_period(const struct fundamental_work *w, size_t
             found.value * period_verify(p->model, p->terms.root, p->terms.count, p->model->period,
                                         &w->point[i * p->model->parameter_count]);
         if (!(found.error < INFINITY))
-            found.failure = "the equations do not have the declared period; correct or remove it";
+            found.failure = "the equations are not periodic with the stated period; correct or "
+                            "remove the key \"period\"";
     }
     return found;
 }

@@ -36,7 +36,8 @@ static int note_multiplier(struct linear_problem *p, size_t j, size_t *index, bo
 {
     const size_t k = p->model->observable[j].index;
     if (k >= p->order) {
-        err_set(err, ERR_JOB_REFUSED, "there is no multiplier %zu: the system has %zu", k,
+        err_set(err, ERR_JOB_REFUSED,
+                "there is no Floquet multiplier with index %zu, because the system has only %zu", k,
                 p->order);
         return err_hint(err, "use an index from 0 to %zu", p->order - 1);
     }
@@ -67,8 +68,9 @@ static int note_observable(struct linear_problem *p, size_t j, struct err *err)
     case OBSERVE_QUASIENERGY:
         return note_multiplier(p, j, f->quasienergy, &p->needs_quasienergies, err);
     default:
-        err_set(err, ERR_JOB_REFUSED, "nu is defined for one real second-order equation only");
-        return err_hint(err, "use quasienergy[k] or multiplier[k]");
+        err_set(err, ERR_JOB_REFUSED,
+                "the output nu is defined only for a single real second-order equation");
+        return err_hint(err, "request quasienergy[k] or multiplier[k] instead");
     }
 }
 
@@ -89,10 +91,12 @@ static int note_observables(struct linear_problem *p, struct err *err)
         if (p->model->observable[j].kind <= OBSERVE_PERIOD)
             continue;
         if (p->order == 0) {
-            err_set(err, ERR_JOB_REFUSED,
-                    "Floquet outputs and \"start\": \"periodic\" require a linear system");
-            return err_hint(err, "add the linearised equations as further variables, or use "
-                                 "lyapunov");
+            err_set(
+                err, ERR_JOB_REFUSED,
+                "Floquet outputs such as mu, and \"start\": \"periodic\", require a linear system");
+            return err_hint(err,
+                            "add the linearised equations for a small perturbation to the system, "
+                            "or request the Lyapunov exponent (the output lyapunov) instead");
         }
         p->needs_matrix = true;
         if (note_observable(p, j, err) != 0)
@@ -118,8 +122,8 @@ static int check_initial_conditions(const struct linear_problem *p, struct err *
         if (p->terms.is_background[i] &&
             (initial == NODE_NONE || m->graph.node[initial].uses & USES_OBSERVABLE)) {
             err_set(err, ERR_JOB_REFUSED,
-                    "the period depends on the initial condition of %s, which is missing or itself "
-                    "depends on the period",
+                    "the period cannot be found, because the initial condition of %s is missing or "
+                    "itself uses the period",
                     m->state[i].name);
             return err_hint(err,
                             "give the initial condition in \"start\", without using the period");
@@ -128,7 +132,7 @@ static int check_initial_conditions(const struct linear_problem *p, struct err *
     if (m->graph.node[m->times.from].uses & USES_OBSERVABLE) {
         err_set(err, ERR_JOB_REFUSED,
                 "the initial time must not depend on a period that is found numerically");
-        return err_hint(err, "start the times at a number or a parameter");
+        return err_hint(err, "write the initial time as a number or a parameter");
     }
     return 0;
 }
@@ -144,8 +148,10 @@ static int settle_period(struct linear_problem *p, struct err *err)
         return -1;
     p->is_constant = m->period == NODE_NONE && !p->terms.has_background;
     if (p->is_constant && needs_period(p)) {
-        err_set(err, ERR_JOB_REFUSED, "the coefficients are constant, so there is no period");
-        return err_hint(err, "declare \"period\"; mu and stable do not need one");
+        err_set(err, ERR_JOB_REFUSED,
+                "the coefficients are constant, so the equations have no natural period");
+        return err_hint(err, "state a period with the key \"period\", or request only mu and "
+                             "stable, which need none");
     }
     return check_initial_conditions(p, err);
 }
@@ -158,7 +164,8 @@ static int check_events(const struct linear_problem *p, struct err *err)
                     "Floquet theory does not apply, because the event \"%s\" changes the values of "
                     "variables",
                     p->model->event[i].name);
-            return err_hint(err, "remove the event, or declare \"period\" and use section()");
+            return err_hint(err, "remove the event; or state the period, and request a Poincaré "
+                                 "section with section(...) instead");
         }
     }
     return 0;

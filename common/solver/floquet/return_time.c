@@ -23,12 +23,13 @@ enum {
 #define ERROR_MAX    1e-5 /* of a state, relative to the size of the orbit */
 #define ERROR_FACTOR 4    /* a state has returned if it is within this many errors */
 
-static const char not_periodic[] = "the background does not return to its initial state; start it "
-                                   "on a periodic orbit, to full precision";
-static const char not_declared[] = "the background does not have the declared period; remove "
-                                   "\"period\", or start on an orbit that has it";
-static const char at_rest[] = "no period found: the background is at an equilibrium without small "
-                              "oscillations; declare \"period\"";
+static const char not_periodic[] = "the background solution never returns to its initial state; "
+                                   "give initial conditions that lie exactly on a periodic orbit";
+static const char not_declared[] = "the background solution does not have the stated period; "
+                                   "remove the key \"period\", or change the initial conditions";
+static const char at_rest[] =
+    "no period was found, because the background starts at an equilibrium about which it cannot "
+    "oscillate; state the period with the key \"period\"";
 
 struct cache_entry {
     bool is_used;

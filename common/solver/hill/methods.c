@@ -71,12 +71,12 @@ static const char *why_not_phase(const struct ivp *ivp)
     if (ivp->not_hill != NULL)
         return ivp->not_hill;
     if (ivp->outputs.counts_zeros)
-        return "nu counts the zeros of a solution";
+        return "the output nu requires counting the zeros of the solution";
     if (drive_is_forced(d))
         return "the equation has a forcing term";
     struct subdivision s = subdivide_coarse(ivp);
     if (ivp->requested == SWEEP_TILE && s.count < TILE_SUBINTERVALS_MAX)
-        return "the job asks for tile interpolation";
+        return "the job sets \"solver\": \"tile\"";
     if (ivp->requested == SWEEP_PHASE || exceeds_limit(ivp, &s))
         return NULL;
     if (!(s.count >= PHASE_SUBINTERVALS_MIN) || is_mostly_dense(ivp, s.count))
@@ -106,9 +106,9 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
     if (ivp->not_hill != NULL)
         return estimate_declined(ivp->not_hill);
     if (o->counts_zeros)
-        return estimate_declined("nu counts the zeros of a solution");
+        return estimate_declined("the output nu requires counting the zeros of the solution");
     if (ivp->requested == SWEEP_POINT || ivp->requested == SWEEP_PHASE)
-        return estimate_declined("the job asks for single points");
+        return estimate_declined("the job's key \"solver\" asks to solve each point separately");
     if (count_series_times(ivp) > LEAF_TIMES_MAX)
         return estimate_declined("the time series is too long");
     double count = parts_estimate(ivp->drive, &ivp->grid, ivp->from, o->record, o->record_count,
@@ -116,7 +116,7 @@ static struct estimate estimate_tiles(const struct ivp *ivp, const struct estima
     if (ivp->requested == SWEEP_AUTO && is_mostly_dense(ivp, count))
         return estimate_declined("the output times are too close together");
     if (!(count > 0))
-        return estimate_declined("no output needs the solution at a later time");
+        return estimate_declined("no output needs the solution after the initial time");
     if (!(count < TILE_SUBINTERVALS_MAX))
         return estimate_declined("the solution has too many oscillations");
     return (struct estimate){.is_requested = ivp->requested == SWEEP_TILE,

@@ -153,7 +153,7 @@ static void fail_undefined_points(struct hill_workspace *w)
         if (!parameter_is_gap(&w->ivp->a_parameter, w->a[i]) &&
             !parameter_is_gap(&w->ivp->q_parameter, w->q[i]))
             continue;
-        snprintf(w->fault[i], sizeof w->fault[i], "z.ddz: the coefficient of z is not finite");
+        snprintf(w->fault[i], sizeof w->fault[i], "the coefficient of z in z.ddz is not finite");
         for (size_t j = 0; j < w->ivp->outputs.quantity_count; j++)
             strip->value[j * strip->stride + i] = strip->error[j * strip->stride + i] = (double)NAN;
     }

@@ -61,8 +61,9 @@ static int number_outputs(struct ivp *p, const struct outputs_spec *spec, struct
     mem_free(nodes);
     if (node_count < CYCLE_NODES_MAX)
         return 0;
-    refuse_period(err, "the solution oscillates too often per period to count its zeros for nu");
-    return err_hint(err, "reduce the range of grid.a or grid.q, or remove the output nu");
+    refuse_period(err, "the output nu cannot be computed, because the solution oscillates too many "
+                       "times per period");
+    return err_hint(err, "reduce the range of a or q, or remove the output nu");
 }
 
 /* Powers of the monodromy matrix, and the product of two half periods, amplify the errors of its

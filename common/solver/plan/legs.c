@@ -167,12 +167,13 @@ static int set_up(const struct reducer_problem *problem, void **shared, struct e
         l->time = find_nodes(spec, drive, to, &l->count);
     if (l->time == NULL) {
         err_set(err, ERR_JOB_REFUSED,
-                "reductions such as max(z) cannot be computed with this background y: %s",
-                to > drive->t1 ? "their time span extends beyond w.t"
+                "outputs such as max(z) cannot be computed for this job, because %s",
+                to > drive->t1 ? "they need times beyond the time span of the drive, w.t"
                                : "z has too many oscillations");
         destroy_legs(l);
-        return err_hint(err, to > drive->t1 ? "extend w.t to cover z.t, and remove the period"
-                                            : "shorten z.t, or reduce the parameters");
+        return err_hint(err, to > drive->t1
+                                 ? "extend w.t to cover z.t, and remove the period"
+                                 : "shorten the time span z.t, or use smaller parameter values");
     }
     if (create_nodes(problem, l, err) != 0) {
         destroy_legs(l);

@@ -70,12 +70,11 @@ static int check_observables(const struct model *m, struct err *err)
     for (size_t i = 0; i < m->observable_count; i++) {
         if (is_computed(&all, &m->observable[i]))
             continue;
-        err_set(
-            err, ERR_JOB_REFUSED,
-            "\"nu\" requires one real, linear second-order equation, with at most one table W(t) "
-            "as a term of its coefficient; it cannot be combined with events, sections, "
-            "multipliers, lyapunov or diff");
-        return err_hint(err, "use quasienergy[k], or ask for nu in a job of its own");
+        err_set(err, ERR_JOB_REFUSED,
+                "the output nu requires a single real, linear second-order equation with at most "
+                "one tabulated function, in a term such as q*W(t)*x; it cannot be combined with "
+                "events, Poincaré sections, multiplier, lyapunov or diff");
+        return err_hint(err, "request quasienergy[k] instead, or compute nu in a separate job");
     }
     return 0;
 }
@@ -280,9 +279,11 @@ static const char *why_general_first(const struct sweep_spec *spec)
     if (!spec_is_forced(spec))
         return NULL;
     if ((double)spec->q_count * (double)spec->a_count < FORCED_POINTS_MIN)
-        return "the grid is too small to repay the setup for a forced equation";
+        return "the equation has a forcing term, and on such a small grid the setup would take "
+               "more time than it saves";
     if (survey_outputs(spec).has_reductions)
-        return "reductions of a forced equation need Taylor steps anyway";
+        return "outputs such as max(z) of a forced equation need step-by-step integration in any "
+               "case";
     return NULL;
 }
 

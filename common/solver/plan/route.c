@@ -100,13 +100,16 @@ bool route_needs_model_for(const struct slicing *s, double points)
 const char *route_explain(const struct slicing *s)
 {
     if (s->is_general)
-        return "the equation is nonlinear, or its axes do not enter as in Hill's equation";
+        return "the equation is nonlinear, or its swept parameters do not appear as they do in "
+               "Hill's equation";
     if (s->has_series)
-        return "they are slower for a long time series";
+        return "those methods are slower for a long time series";
     if (s->has_reductions && !s->has_fast_reducer)
-        return "these reductions need Taylor steps anyway";
-    return s->slices > 1 ? "their setup would have to be repeated for too many values of the axes"
-                         : "the grid is too small to repay their setup";
+        return "the job's outputs, such as max(x), need step-by-step integration in any case";
+    return s->slices > 1 ? "the setup of those methods would have to be repeated for too many "
+                           "parameter values"
+                         : "on such a small grid, the setup of those methods would take more time "
+                           "than it saves";
 }
 
 /* ---- scales ---- */

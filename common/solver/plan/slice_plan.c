@@ -166,7 +166,7 @@ struct plan_summary slice_plan_summary(const struct slice_plan *plan)
         const struct estimate *e = &plan->choice.estimate[i];
         summary.rejected[summary.rejected_count].method = e->method->name;
         summary.rejected[summary.rejected_count++].reason =
-            e->declined != NULL ? e->declined : "it would not save time on this grid";
+            e->declined != NULL ? e->declined : "no time would be saved on this grid";
     }
     return summary;
 }

@@ -10,7 +10,7 @@ static struct estimate estimate_cost(const struct ivp *ivp, const struct estimat
 {
     (void)best;
     if (ivp->not_hill == NULL)
-        return estimate_declined("the Hill methods are faster");
+        return estimate_declined("the methods for Hill's equation are faster");
     return (struct estimate){.point_ns = (double)INFINITY};
 }
 

@@ -149,7 +149,7 @@ static int find_vectors(struct ode *o, struct err *err)
 {
     if (o->ddz != NULL && (o->outputs->uses[VECTOR_ONE] || o->outputs->uses[VECTOR_TWO])) {
         err_set(err, ERR_JOB_REFUSED,
-                "the fundamental solutions z1 and z2 require Hill's equation");
+                "the fundamental solutions z1 and z2 are available only for Hill's equation");
         if (err != NULL)
             snprintf(err->path, sizeof err->path, "output");
         return -1;

@@ -320,7 +320,7 @@ static int step_shortly(struct ode_work *w, size_t k)
     if (points_overflow(w, k))
         return 0;
     if (!ode_work_is_defined(w, k) && w->steps[k] == 0) {
-        fail_here(w, k, "ddz is not a finite number at");
+        fail_here(w, k, "the right-hand side ddz is not a finite number at");
         return 0;
     }
     l->shorts = w->steps[k] == l->short_at + 1 ? l->shorts + 1 : 1;

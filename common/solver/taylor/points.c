@@ -7,17 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TRIES       4
-#define SHARE_LEAST 1e-9    /* at a further try */
+#define TRIES        4
+#define SHARE_LEAST  1e-9    /* at a further try */
 #define FACTOR_LEAST 1e-6    /* from the share of one try to that of the next */
 #define ERROR_GOAL   0.3     /* of what is allowed, for a further try */
 #define TIGHT_STEPS  3       /* times the steps of the first try, at the smallest local tolerance */
-#define TERM_LEAST  0x1p-56 /* of the size: there is nothing below */
-#define Y_SHARE     1e-4    /* a y that is carried along is more exact than what it drives */
-#define DOUBTFUL    1e-2    /* of the size: an error that does not grow as one that is small */
-#define SIZE_LEAST  1e-135  /* the squared errors of a smaller state may underflow, ... */
-#define ERROR_LEAST 1e-145  /* ... and this error covers them */
-#define CAREFUL     1.5     /* times what the last terms tell of a rest */
+#define TERM_LEAST   0x1p-56 /* of the size: there is nothing below */
+#define Y_SHARE      1e-4    /* a y that is carried along is more exact than what it drives */
+#define DOUBTFUL     1e-2    /* of the size: an error that does not grow as one that is small */
+#define SIZE_LEAST   1e-135  /* the squared errors of a smaller state may underflow, ... */
+#define ERROR_LEAST  1e-145  /* ... and this error covers them */
+#define CAREFUL      1.5     /* times what the last terms tell of a rest */
 
 /* ---- departures ---- */
 
@@ -266,7 +266,7 @@ static void read_probe(struct ode_work *w, size_t index, size_t k, const struct 
         put_quantity(w, j, k, is_lost ? NAN : r->state[row] / unit, stated / unit);
         if (is_lost)
             snprintf(w->batch->fault[w->lane[k].point], FAULT_BYTES,
-                     "z is too small for lnabs (below %g)", SIZE_LEAST);
+                     "lnabs cannot be computed, because |z| has fallen below %g", SIZE_LEAST);
     }
 }
 
@@ -449,7 +449,9 @@ void points_arrive(struct ode_work *w, size_t k)
     if (!l->has_ended && !points_overflow(w, k) && w->ending[k] == ENDING_STOP)
         pass_stop(w, k);
     if (!l->has_ended && w->steps[k] >= ODE_STEPS)
-        points_fail(w, k, "too many steps (stiff or rapidly oscillating): stopped at");
+        points_fail(
+            w, k,
+            "the integration needs too many steps (stiffness or fast oscillation), and stopped at");
     if (!l->has_ended && l->record < w->o->record_count) {
         if (!repeat_early(w, k))
             find_next(w, k);

@@ -317,7 +317,7 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
     l->at_once = end - l->switched > soon ? 0 : l->at_once + 1;
     l->switched = end;
     if (l->at_once > NESTED_MOST) {
-        points_fail(w, k, "ddz switches infinitely often (chattering) at");
+        points_fail(w, k, "the right-hand side ddz switches infinitely often (chattering) at");
         return;
     }
     w->ending[k] = ENDING_SWITCH;

@@ -12,7 +12,8 @@
 
 static int refuse_y(struct err *err, double t, double unit)
 {
-    err_set(err, ERR_JOB_REFUSED, "y cannot be integrated beyond t = %.9g", t * unit);
+    err_set(err, ERR_JOB_REFUSED, "the background solution y cannot be continued beyond t = %.9g",
+            t * unit);
     if (err != NULL)
         snprintf(err->path, sizeof err->path, "y.f");
     return -1;

@@ -226,5 +226,5 @@ void *dlsym(void *library, const char *name)
 
 const char *dlerror(void)
 {
-    return "the DLL or one that it needs was not found";
+    return "the DLL, or another DLL that it needs, was not found";
 }

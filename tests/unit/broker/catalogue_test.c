@@ -89,9 +89,12 @@ static void test_a_slip_is_answered_by_a_name(void **state)
     static const struct {
         const char *word, *hint;
     } cases[] = {
-        {"mathieu", "did you mean 2 \"Mathieu\"?"}, {"MATH", "did you mean 2 \"Mathieu\"?"},
-        {"Mahtieu", "did you mean 2 \"Mathieu\"?"}, {"pendulum", "hillsweep list shows the jobs"},
-        {"17", "hillsweep list shows the jobs"},    {"", "hillsweep list shows the jobs"},
+        {"mathieu", "did you mean job 2, \"Mathieu\"?"},
+        {"MATH", "did you mean job 2, \"Mathieu\"?"},
+        {"Mahtieu", "did you mean job 2, \"Mathieu\"?"},
+        {"pendulum", "run `hillsweep list` to see all jobs"},
+        {"17", "run `hillsweep list` to see all jobs"},
+        {"", "run `hillsweep list` to see all jobs"},
     };
     (void)state;
     struct catalogue *c = catalogue_create();

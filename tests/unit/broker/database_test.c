@@ -198,12 +198,13 @@ static void test_others_are_refused(void **state)
     assert_int_equal(database_open(b->path, &disk_system, &second, &b->err), -1);
     assert_non_null(strstr(b->err.text, "another program has the database"));
     execute(b, "PRAGMA user_version = 4");
-    refused(b, ERR_VERSION, "newer hillsweep (schema 4, not 2)");
+    refused(b, ERR_VERSION,
+            "newer version of hillsweep (it has format 4, but this broker reads format 2)");
     execute(b, "PRAGMA user_version = 2; PRAGMA application_id = 7");
-    refused(b, ERR_STORAGE, "is not a database of hillsweep");
+    refused(b, ERR_STORAGE, "is not a hillsweep database");
     execute(b, "PRAGMA application_id = 1213421392; DELETE FROM meta WHERE name = 'seq'");
     assert_int_equal(database_open(b->path, &disk_system, &b->database, &b->err), 1);
-    assert_non_null(strstr(b->err.text, "is damaged (no seq)"));
+    assert_non_null(strstr(b->err.text, "is damaged: the entry \"seq\" is missing"));
 }
 
 static int no_room; /* errno of writes */
@@ -334,7 +335,7 @@ static void test_a_foreign_database(void **state)
     assert_int_equal(sqlite3_exec(db, "CREATE TABLE dogs(name)", NULL, NULL, NULL), SQLITE_OK);
     sqlite3_close(db);
     unsigned char *bytes = read_whole(b->path, &len);
-    refused(b, ERR_STORAGE, "is not a database of hillsweep");
+    refused(b, ERR_STORAGE, "is not a hillsweep database");
     unsigned char *now = read_whole(b->path, &after);
     assert_int_equal(len, after);
     assert_memory_equal(bytes, now, len);

@@ -17,7 +17,7 @@ static void test_a_job_is_done(void **state)
     uint32_t job = world_job(w, 8, 4, 0);
     assert_int_equal(world_info(w, job).state, JOB_QUEUED);
     assert_string_equal(world_info(w, job).reason,
-                        "no worker is connected; see hillsweep why");
+                        "no worker is connected; run `hillsweep why` for advice");
     world_hello(w, 0);
     assert_int_equal(w->workers[0].held_count, 0); /* the frontier is not durable yet */
     world_store(w, 0);

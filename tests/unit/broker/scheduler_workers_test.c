@@ -176,7 +176,7 @@ static void test_a_machine_that_fails_its_self_test_is_refused(void **state)
     struct err err = {0};
     assert_int_equal(scheduler_worker_hello(w->q, w->now_ms, 5, &m, &retry, &err), 0);
     assert_true(retry > 0);
-    assert_non_null(strstr(err.text, "self-test"));
+    assert_non_null(strstr(err.text, "wrong result for a test problem"));
 }
 
 static struct queue_worker_info machine_info(struct world *w, const char *host)
@@ -211,8 +211,9 @@ static void test_a_machine_that_fails_the_self_test_is_set_aside(void **state)
     assert_int_equal(retry_ms, 60000);
     assert_string_equal(machine_info(w, "bad").state, "set aside");
     assert_int_equal(machine_info(w, "bad").quarantine_ms, 600000);
-    assert_non_null(strstr(machine_info(w, "bad").reason, "self-test"));
-    assert_non_null(strstr(world_info(w, job).reason, "bad is set aside"));
+    assert_non_null(strstr(machine_info(w, "bad").reason, "wrong result for a test problem"));
+    assert_non_null(
+        strstr(world_info(w, job).reason, "the machine bad temporarily receives no work"));
     assert_int_equal(hello_of(w, "bad", 1, &retry_ms), 0); /* another of its workers */
     assert_int_not_equal(hello_of(w, "good", 1, &retry_ms), 0);
     world_advance(w, 600001);
@@ -353,7 +354,8 @@ static void test_a_third_machine_sets_the_second_aside(void **state)
     assert_int_equal(w->refused, 1);
     assert_int_equal(w->distrusted, 0);
     assert_string_equal(machine_info(w, "two").state, "set aside");
-    assert_non_null(strstr(machine_info(w, "two").reason, "from those of one and three"));
+    assert_non_null(
+        strstr(machine_info(w, "two").reason, "from the result that both one and three"));
 }
 
 static void test_a_third_machine_sets_the_first_aside_and_its_tile_is_computed_anew(void **state)

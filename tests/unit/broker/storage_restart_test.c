@@ -239,7 +239,7 @@ static void test_a_second_opener(void **state)
     rig_open(r);
     assert_int_equal(storage_open(&r->config, &second, &err), -1);
     assert_int_equal(err.code, ERR_STORAGE);
-    snprintf(pid, sizeof pid, "(pid %ld)", (long)getpid());
+    snprintf(pid, sizeof pid, "(process %ld)", (long)getpid());
     assert_non_null(strstr(err.text, pid));
     rig_close(r);
     rig_open(r);
@@ -274,7 +274,7 @@ static void test_a_job_too_large_for_the_disk(void **state)
     storage_submit(r->storage, 1, 5, 0, "", job);
     rig_wait(r, STORAGE_REFUSED);
     assert_int_equal(r->last.err.code, ERR_STORAGE);
-    assert_non_null(strstr(r->last.err.text, "need 1.2 TB but only"));
+    assert_non_null(strstr(r->last.err.text, "need 1.2 TB of disk space, but only"));
     snprintf(path, sizeof path, "%s/jobs", r->data);
     assert_false(exists(path, "1"));
     rig_close(r);
@@ -297,7 +297,7 @@ static void test_results_beside_other_files(void **state)
     rig_open(r);
     storage_submit(r->storage, 1, 5, 0, "", job);
     rig_wait(r, STORAGE_REFUSED);
-    assert_non_null(strstr(r->last.err.text, "field_0.npy exists already"));
+    assert_non_null(strstr(r->last.err.text, "field_0.npy already exists"));
     assert_false(exists(r->results, "job.json"));
     rig_close(r);
     rig_open(r); /* nor does a restart touch it */

@@ -127,7 +127,8 @@ static void a_wait_ends_in_time_whoever_is_away(void **state)
     r->follow.until_ms = clock_now_ms() + 60000;
     assert_int_equal(follow_job(&r->follow, &r->view, &r->json, &err), -1);
     assert_int_equal(err.code, ERR_TIMED_OUT);
-    assert_non_null(strstr(err.text, "job 1 was running when"));
+    assert_non_null(strstr(err.text, "the time limit expired while the broker was unreachable; at "
+                                     "the last contact, job 1 was running"));
     rig_close(r);
 }
 

@@ -492,7 +492,7 @@ static void a_broker_that_is_away_is_told_of_once(void **state)
         progress_silence(&p, silences[i]);
     fclose(out);
     assert_string_equal(text, "the broker does not answer; waiting until it is back\n"
-                              "the broker answers again, after 4 min 10 s\n");
+                              "the broker is reachable again after 4 min 10 s\n");
     free(text);
 }
 

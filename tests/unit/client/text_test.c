@@ -165,7 +165,7 @@ static void a_near_command_is_suggested(void **state)
     assert_string_equal(c->name, "submit");
     assert_int_equal(command_find("sumbit", &c, &err), -1);
     assert_int_equal(err.code, ERR_USAGE);
-    assert_string_equal(err.hint, "did you mean hillsweep submit?");
+    assert_string_equal(err.hint, "did you mean `hillsweep submit`?");
 }
 
 static void terminals_are_told_apart(void **state)

@@ -82,17 +82,19 @@ static void the_reason_is_named(void **state)
     (void)state;
     judge("queued", "\"connected\":3,\"resting\":3,\"paused\":1,\"rest_reason\":\"on battery\"",
           OPEN, "", &why);
-    assert_string_equal(why.findings[0].text, "1 worker is paused by an admin");
-    assert_string_equal(why.findings[1].text, "2 workers accept no work: on battery");
+    assert_string_equal(why.findings[0].text, "1 worker is paused by an administrator");
+    assert_string_equal(why.findings[1].text, "2 workers currently accept no work: on battery");
     judge("running", HERE, OPEN, "\"jobs_beside\":32,\"owners_beside\":1,\"own_jobs_beside\":2",
           &why);
-    assert_string_equal(why.findings[0].text,
-                        "it gets 1/6 of the workers' time at its priority, "
-                        "which it shares with 1 other user and 2 other jobs of its owner");
+    assert_string_equal(
+        why.findings[0].text,
+        "the job gets only 1/6 of the workers' time, because it shares the workers with 1 other "
+        "user and 2 other jobs of the same owner at the same priority");
     judge("running", "\"connected\":1,\"here\":1,\"queued\":1", "\"leased\":1",
           "\"jobs_beside\":1,\"owners_beside\":1", &why);
     assert_string_equal(why.findings[1].text,
-                        "all work is assigned, but waits until tiles of other jobs have ended");
+                        "all remaining points are assigned to workers, but those workers must "
+                        "first finish work for other jobs");
 }
 
 static void all_causes_at_once_fit(void **state)

@@ -27,8 +27,9 @@ static void test_unknown_names(void **state)
 {
     (void)state;
     assert_error("zz + 1", 1, "unknown name \"zz\"", "did you mean z?");
-    assert_error("1 + foo", 5, "unknown name \"foo\"",
-                 "names in scope: a q z dz pi e; to define it: \"let\": {\"foo\": 1}");
+    assert_error(
+        "1 + foo", 5, "unknown name \"foo\"",
+        "the known names are: a q z dz pi e; to define a new constant, add \"let\": {\"foo\": 1}");
     assert_error("a + sni(q)", 5, "unknown function \"sni\"", "did you mean sin?");
     assert_error("a*PI", 3, "unknown name \"PI\"", "did you mean pi?");
     assert_error("lg(a)", 1, "unknown function \"lg\"", "did you mean log10?");
@@ -37,26 +38,33 @@ static void test_unknown_names(void **state)
     assert_error("2*my.pi", 3, "unknown name \"my.pi\"", "did you mean pi? Omit the module prefix");
     assert_error("Sni[a]", 1, "unknown function \"Sni\"",
                  "did you mean sin(...), with parentheses?");
-    assert_error("ArcTan[a, q]", 1, "\"ArcTan\" takes 1 argument, not 2", "");
-    check_error(&bare, "z(1)", 1, "unknown function \"z\"",
-                "functions are sqrt pow abs sign step floor ceil round min max mod hypot cbrt exp "
-                "exp2 expm1 log log2 log10 log1p sin cos tan asin acos atan atan2 sinh cosh tanh "
-                "sech asinh acosh atanh erf erfc");
+    assert_error("ArcTan[a, q]", 1, "the function \"ArcTan\" takes 1 argument, not 2", "");
+    check_error(
+        &bare, "z(1)", 1, "unknown function \"z\"",
+        "the functions are: sqrt pow abs sign step floor ceil round min max mod hypot cbrt exp "
+        "exp2 expm1 log log2 log10 log1p sin cos tan asin acos atan atan2 sinh cosh tanh "
+        "sech asinh acosh atanh erf erfc");
 }
 
 static void test_wrong_use_of_names(void **state)
 {
     (void)state;
     assert_error("1 + z", 5, "\"z\" is a function of time and needs a time argument",
-                 "write z(t[200])");
-    assert_error("a(3)", 1, "\"a\" is a variable, not a function", "for a product, write a*(...)");
-    assert_error("pi(3)", 1, "\"pi\" is a number, not a function", "for a product, write pi*(...)");
-    assert_error("1+sin", 3, "\"sin\" is a function and needs an argument", "write sin(...)");
-    assert_error("z[157]", 1, "\"z\" takes a time in parentheses", "write z(t[k])");
-    assert_error("a[1]", 1, "\"a\" is a scalar and cannot be indexed", "");
+                 "for its value at the last output time, write z(t[200])");
+    assert_error("a(3)", 1, "\"a\" is a variable, not a function",
+                 "if you meant a product, write a*(...)");
+    assert_error("pi(3)", 1, "\"pi\" is a number, not a function",
+                 "if you meant a product, write pi*(...)");
+    assert_error("1+sin", 3, "\"sin\" is a function, so it needs an argument in parentheses",
+                 "write sin(...)");
+    assert_error("z[157]", 1,
+                 "\"z\" takes its time argument in parentheses, not in square brackets",
+                 "for example, write z(t[k])");
+    assert_error("a[1]", 1, "\"a\" is a single number, so it cannot have an index", "");
     assert_error("t*a", 1, "in an output, \"t\" is the whole list of times, not a single time",
-                 "write t[k] for a single time, with k counted from 0");
-    assert_error("t(3)", 1, "\"t\" is the list of times, not a function", "write t[k]");
+                 "write t[k] for the output time with index k, counted from 0");
+    assert_error("t(3)", 1, "\"t\" is the list of times, not a function",
+                 "use square brackets to select a time: t[k]");
     check_error(&bare, "a + t[3]", 5, "an output time t[k] cannot be used in this expression",
                 "use t[k] only in outputs");
 }
@@ -64,32 +72,43 @@ static void test_wrong_use_of_names(void **state)
 static void test_wrong_number_of_arguments(void **state)
 {
     (void)state;
-    assert_error("1 + sin()", 5, "\"sin\" takes 1 argument, not 0", "");
-    assert_error("sin(a, q)", 1, "\"sin\" takes 1 argument, not 2", "");
-    assert_error("pow(a)", 1, "\"pow\" takes 2 arguments, not 1", "");
-    assert_error("min(a, q, a, q)", 1, "\"min\" takes 2 arguments, not 4", "");
-    assert_error("z()", 1, "\"z\" takes 1 argument, not 0", "");
-    assert_error("z(1, 2)", 1, "\"z\" takes 1 argument, not 2", "");
+    assert_error("1 + sin()", 5, "the function \"sin\" takes 1 argument, not 0", "");
+    assert_error("sin(a, q)", 1, "the function \"sin\" takes 1 argument, not 2", "");
+    assert_error("pow(a)", 1, "the function \"pow\" takes 2 arguments, not 1", "");
+    assert_error("min(a, q, a, q)", 1, "the function \"min\" takes 2 arguments, not 4", "");
+    assert_error("z()", 1, "the function \"z\" takes 1 argument, not 0", "");
+    assert_error("z(1, 2)", 1, "the function \"z\" takes 1 argument, not 2", "");
 }
 
 static void test_times(void **state)
 {
     (void)state;
-    const char *number = "write a number, or t[k] for element k of the list of times";
-    assert_error("z(a)", 3, "a time must be a constant, but \"a\" is not constant", number);
-    assert_error("z(t[2]*a)", 8, "a time must be a constant, but \"a\" is not constant", number);
-    assert_error("z(1 + z(2))", 7, "a time must be a constant, but \"z\" is not constant", number);
-    assert_error("z(t[q])", 5, "the index of a time must be a constant, but \"q\" is not constant",
+    const char *number = "write a number, or t[k] for the output time with index k";
+    assert_error("z(a)", 3, "the time argument must be a constant, so it cannot contain \"a\"",
+                 number);
+    assert_error("z(t[2]*a)", 8, "the time argument must be a constant, so it cannot contain \"a\"",
+                 number);
+    assert_error("z(1 + z(2))", 7,
+                 "the time argument must be a constant, so it cannot contain \"z\"", number);
+    assert_error("z(t[q])", 5, "the index of a time must be a constant, so it cannot contain \"q\"",
                  number);
     assert_error("1 + z(t[201])", 7,
-                 "t[201] is past the last time, t[200] (the list has 201 times)", "");
+                 "the index in t[201] is out of range; the last output time is t[200], because the "
+                 "job has 201 times",
+                 "");
     assert_error("z(t[1e300])", 3,
-                 "t[1e+300] is past the last time, t[200] (the list has 201 times)", "");
-    assert_error("z(t[-202])", 3, "t[-202] is before the first time, t[-201]", "");
-    assert_error("z(t[1.5])", 3, "the index of t[1.5] is not an integer",
-                 "t[k] is element k of the list of times, counted from 0");
-    assert_error("z(1/0)", 4, "this constant subexpression is not finite: it is inf", "");
-    assert_error("z(t[1)", 6, "this \")\" does not close the \"[\" of column 4", "");
+                 "the index in t[1e+300] is out of range; the last output time is t[200], because "
+                 "the job has 201 times",
+                 "");
+    assert_error("z(t[-202])", 3,
+                 "the index in t[-202] is out of range; the lowest allowed index is -201", "");
+    assert_error("z(t[1.5])", 3, "the index in t[1.5] must be an integer",
+                 "t[k] is the output time with index k, counted from 0");
+    assert_error("z(1/0)", 4,
+                 "this part of the expression evaluates to inf, but must be a finite number", "");
+    assert_error(
+        "z(t[1)", 6,
+        "the closing \")\" does not match the opening \"[\" at character 4 of the expression", "");
     /* A time over, variables count again. */
     expr_destroy(compile("z(1) + a*z(t[t[20]]) + q", &scope));
 }
@@ -97,49 +116,65 @@ static void test_times(void **state)
 static void test_syntax(void **state)
 {
     (void)state;
-    const char *product = "write a product with *, as in 2*x";
-    const char *unit = "write a product with *, as in 2*x; omit units";
+    const char *product = "write every product with *, as in 2*x";
+    const char *unit = "write every product with *, as in 2*x; numbers must not have units";
     assert_error("", 1, "the expression is empty", "");
     assert_error(" \t ", 1, "the expression is empty", "");
-    assert_error("a +", 4, "a value is missing at the end", "");
-    assert_error("a + * q", 5, "a value is missing before \"*\"", "");
-    assert_error("()", 2, "a value is missing before \")\"", "");
-    assert_error("max(a,)", 7, "a value is missing before \")\"", "");
-    assert_error("1 + sin(a", 8, "this \"(\" is never closed", "add a \")\"");
-    assert_error("((a)", 1, "this \"(\" is never closed", "add a \")\"");
-    assert_error("a + q)", 6, "unmatched \")\"", "");
-    assert_error("(a]", 3, "this \"]\" does not close the \"(\" of column 1", "");
-    assert_error("a q", 3, "an operator is missing before \"q\"", product);
-    assert_error("2a", 2, "an operator is missing before \"a\"", unit);
-    assert_error("12 ms", 4, "an operator is missing before \"m\"", unit);
-    assert_error("2e", 2, "an operator is missing before \"e\"", unit);
-    assert_error("0x10", 2, "an operator is missing before \"x\"", unit);
-    assert_error("1.2.3", 4, "an operator is missing before \".\"", product);
-    assert_error("(a)(q)", 4, "an operator is missing before \"(\"", product);
-    assert_error("1,5", 2, "a decimal comma is not allowed", "use a decimal point: 1.5");
-    assert_error("cos(0,5*a)", 1, "\"cos\" takes 1 argument, not 2",
+    assert_error("a +", 4, "the expression ends where a number or a name is expected", "");
+    assert_error("a + * q", 5, "the expression needs a number or a name before \"*\"", "");
+    assert_error("()", 2, "the expression needs a number or a name before \")\"", "");
+    assert_error("max(a,)", 7, "the expression needs a number or a name before \")\"", "");
+    assert_error("1 + sin(a", 8, "this \"(\" is never closed", "add the closing \")\"");
+    assert_error("((a)", 1, "this \"(\" is never closed", "add the closing \")\"");
+    assert_error("a + q)", 6, "the closing \")\" has no matching opening bracket", "");
+    assert_error(
+        "(a]", 3,
+        "the closing \"]\" does not match the opening \"(\" at character 1 of the expression", "");
+    assert_error("a q", 3, "the expression needs an operator, such as * or +, before \"q\"",
+                 product);
+    assert_error("2a", 2, "the expression needs an operator, such as * or +, before \"a\"", unit);
+    assert_error("12 ms", 4, "the expression needs an operator, such as * or +, before \"m\"",
+                 unit);
+    assert_error("2e", 2, "the expression needs an operator, such as * or +, before \"e\"", unit);
+    assert_error("0x10", 2, "the expression needs an operator, such as * or +, before \"x\"", unit);
+    assert_error("1.2.3", 4, "the expression needs an operator, such as * or +, before \".\"",
+                 product);
+    assert_error("(a)(q)", 4, "the expression needs an operator, such as * or +, before \"(\"",
+                 product);
+    assert_error("1,5", 2, "a number must not have a decimal comma",
+                 "use a decimal point, as in 1.5");
+    assert_error("cos(0,5*a)", 1, "the function \"cos\" takes 1 argument, not 2",
                  "use a decimal point, not a comma: 0.5");
-    assert_error("1, 5", 2, "unexpected \",\" outside the arguments of a function",
-                 "use \".\" as the decimal point");
-    assert_error("a @ q", 3, "unexpected character \"@\"", "");
-    assert_error("a – 1", 3, "unexpected character \"–\"", "write an ASCII minus sign, -");
-    assert_error("2π", 2, "an operator is missing before \"π\"", unit);
-    assert_error("a = q", 3, "unexpected character \"=\"",
-                 "write only the right-hand side of the equation");
-    assert_error("a\xff", 2, "unexpected character \"\\xff\"", "");
-    assert_error("a\001", 2, "unexpected character \"\\x01\"", "");
-    assert_error("a\xe2", 2, "unexpected character \"\\xe2\"", "");
+    assert_error("1, 5", 2, "a comma is allowed only between the arguments of a function",
+                 "if you meant a decimal number, write it with a point, as in 1.5");
+    assert_error("a @ q", 3, "the character \"@\" is not allowed at this place in the expression",
+                 "");
+    assert_error("a – 1", 3, "the character \"–\" is not allowed at this place in the expression",
+                 "instead, write an ordinary minus sign (-)");
+    assert_error("2π", 2, "the expression needs an operator, such as * or +, before \"π\"", unit);
+    assert_error("a = q", 3, "the character \"=\" is not allowed at this place in the expression",
+                 "instead, write only the right-hand side of the equation");
+    assert_error("a\xff", 2,
+                 "the character \"\\xff\" is not allowed at this place in the expression", "");
+    assert_error("a\001", 2,
+                 "the character \"\\x01\" is not allowed at this place in the expression", "");
+    assert_error("a\xe2", 2,
+                 "the character \"\\xe2\" is not allowed at this place in the expression", "");
 }
 
 static void test_not_finite(void **state)
 {
     (void)state;
-    assert_error("a + 1e999", 5, "1e999 is too large for a double",
+    assert_error("a + 1e999", 5, "the number 1e999 is too large",
                  "use a magnitude below 1.8e308, the limit of double precision");
-    assert_error("a + 1/0", 6, "this constant subexpression is not finite: it is inf", "");
-    assert_error("a*log(0)", 3, "this constant subexpression is not finite: it is -inf", "");
-    assert_error("sqrt(-1)", 1, "this constant subexpression is not finite: it is nan", "");
-    assert_error("10^308*10", 7, "this constant subexpression is not finite: it is inf", "");
+    assert_error("a + 1/0", 6,
+                 "this part of the expression evaluates to inf, but must be a finite number", "");
+    assert_error("a*log(0)", 3,
+                 "this part of the expression evaluates to -inf, but must be a finite number", "");
+    assert_error("sqrt(-1)", 1,
+                 "this part of the expression evaluates to nan, but must be a finite number", "");
+    assert_error("10^308*10", 7,
+                 "this part of the expression evaluates to inf, but must be a finite number", "");
 }
 
 /* ---- limits ---- */
@@ -191,13 +226,15 @@ static void test_depth(void **state)
 static void test_length(void **state)
 {
     (void)state;
-    assert_limit("a+", "", 255, 513,
-                 "the expression is too long; the limit is 512 numbers, names and operators", "");
+    assert_limit(
+        "a+", "", 255, 513,
+        "the expression is too long: it may contain at most 512 numbers, names and operators",
+        "move parts of it into definitions in \"let\"");
     char *text = repeat(" ", 4095, "a", "");
     expr_destroy(compile(text, &scope));
     free(text);
     text = repeat(" ", 4096, "a", "");
-    assert_error(text, 4097, "the expression has 4097 characters; the limit is 4096", "");
+    assert_error(text, 4097, "the expression has 4097 characters, but the limit is 4096", "");
     free(text);
     static const char *const openings[] = {"(", "-", "sin(", "a^", "1+(", "z(", "t[", "2**"};
     for (size_t i = 0; i < sizeof openings / sizeof openings[0]; i++) {

@@ -67,20 +67,23 @@ static void test_refusals(void **state)
         int column;
         const char *says, *hint;
     } cases[] = {
-        {"max(max(z) - z)", 5, "\"max\" cannot be nested in \"max\"",
-         "combine reductions without nesting, as in max(z) - mean(z)"},
-        {"first(z)", 1, "\"first\" needs a condition", "write first(z > 1)"},
+        {"max(max(z) - z)", 5, "\"max\" cannot be used inside \"max\"",
+         "apply each function to the solution separately, as in max(z) - mean(z)"},
+        {"first(z)", 1, "the argument of \"first\" must be a condition",
+         "for example, write first(z > 1)"},
         {"first(z = 0 and dz > 0)", 1,
-         "\"first\" cannot combine an equality with another condition",
+         "the condition in \"first\" cannot combine an equality with another comparison",
          "use only inequalities, or a single equality"},
-        {"count(z = 0, z > 1)", 14, "expected a time window: a comparison of t with numbers",
-         "write t > 300, or 10 < t < 20"},
+        {"count(z = 0, z > 1)", 14,
+         "this argument must be a time window, which compares t with numbers",
+         "for example, write t > 300, or 10 < t < 20"},
         {"max(z*z(3))", 7,
-         "\"max\" is taken over all times, so \"z\" must not have a time argument inside it",
-         "write z; a single value such as z(1) can be used outside max(...)"},
-        {"max(z", 4, "this \"(\" is never closed", "add a \")\""},
-        {"z(max(z))", 3, "a time must be a constant, but \"max\" is not constant",
-         "write a number, or t[k] for element k of the list of times"},
+         "\"max\" is computed over all times, so inside it \"z\" must be written without a time "
+         "argument",
+         "write just z; a value at one time, such as z(1), is allowed only outside max(...)"},
+        {"max(z", 4, "this \"(\" is never closed", "add the closing \")\""},
+        {"z(max(z))", 3, "the time argument must be a constant, so it cannot contain \"max\"",
+         "write a number, or t[k] for the output time with index k"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct expr *e;

@@ -314,7 +314,7 @@ static void sample_make(struct sample *s, char *text, size_t size, uint64_t *see
     struct err err;
     if (expr_compile(text, &scope, &s->e, &err)) {
         assert_null(s->e);
-        assert_true(strstr(err.text, "not finite") || strstr(err.text, "too long"));
+        assert_true(strstr(err.text, "must be a finite number") || strstr(err.text, "too long"));
         return;
     }
     for (int k = 0; k < INPUTS; k++) {

@@ -216,7 +216,7 @@ static void test_refusals_name_their_place(void **state)
     } cases[] = {
         {"`equation`: `x' = x`", "equation", "did you mean \"equations\""},
         {"`equations`: []", "equations", "is empty"},
-        {"`equations`: [`x' = x`, true]", "equations[1]", "expected"},
+        {"`equations`: [`x' = x`, true]", "equations[1]", "must be a number or an expression"},
         {"`equations`: [`x' = x`, `y' = k`], `t`: 1, `output`: [`x`]", "equations[1]", "\"k\""},
         {GOOD "`z`: {}", "z", "cannot be combined"},
         {GOOD "`period`: -1", "period", "positive"},
@@ -231,7 +231,7 @@ static void test_refusals_name_their_place(void **state)
          "data.W.coefficients", "cannot be divided"},
         {ONE "`start`: `steady`", "start", "periodic"},
         {ONE "`start`: {`x`: 1}, `t`: [0, 2, 1]", NULL, "increase"},
-        {ONE "`start`: {`x`: 1}, `t`: {`from`: 0, `count`: 2}", "t.to", "missing"},
+        {ONE "`start`: {`x`: 1}, `t`: {`from`: 0, `count`: 2}", "t.to", "has no key"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

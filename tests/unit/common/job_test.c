@@ -508,18 +508,18 @@ static void placeholders_are_checked(void **state)
         const char *q, *says; /* NULL: accepted */
     } cases[] = {
         {"{\"data\": [0, 3]}", NULL},
-        {"{\"data\": [0, 2]}", "numbers are unused"},
-        {"{\"data\": [0, 4]}", "invalid reference"},
-        {"{\"data\": [1, 2]}", "invalid reference"},
-        {"{\"data\": [-1, 3]}", "invalid reference"},
-        {"{\"data\": [0, 9007199254740992]}", "invalid reference"},
-        {"{\"data\": [0, 0]}", "invalid reference"},
-        {"{\"data\": [0, -3]}", "invalid reference"},
-        {"{\"data\": [0, 2.5]}", "invalid reference"},
-        {"{\"data\": [0]}", "invalid reference"},
-        {"{\"data\": \"x\"}", "invalid reference"},
-        {"{\"data\": [0, 3], \"from\": 1}", "invalid reference"},
-        {"[1, 2]", "numbers are unused"},
+        {"{\"data\": [0, 2]}", "numbers belong to no list or table"},
+        {"{\"data\": [0, 4]}", "refers to numbers that are missing"},
+        {"{\"data\": [1, 2]}", "refers to numbers that are missing"},
+        {"{\"data\": [-1, 3]}", "refers to numbers that are missing"},
+        {"{\"data\": [0, 9007199254740992]}", "refers to numbers that are missing"},
+        {"{\"data\": [0, 0]}", "refers to numbers that are missing"},
+        {"{\"data\": [0, -3]}", "refers to numbers that are missing"},
+        {"{\"data\": [0, 2.5]}", "refers to numbers that are missing"},
+        {"{\"data\": [0]}", "refers to numbers that are missing"},
+        {"{\"data\": \"x\"}", "refers to numbers that are missing"},
+        {"{\"data\": [0, 3], \"from\": 1}", "refers to numbers that are missing"},
+        {"[1, 2]", "numbers belong to no list or table"},
     };
     double data[] = {1, 2, 3};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

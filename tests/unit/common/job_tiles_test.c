@@ -158,7 +158,8 @@ static void tiles_can_be_given(void **state)
         if (i < 3)
             assert_memory_equal(err.path, "tiles[", 6);
         else
-            assert_non_null(strstr(err.text, "a tile has 350000 points; the limit is 262144"));
+            assert_non_null(strstr(err.text, "\"tiles\" divides the grid into blocks of 350000 "
+                                             "points, but a block may have at most 262144"));
     }
 
     /* Two outputs with their errors: 512 x 512 points of 25 bytes are more than a lease carries. */
@@ -170,7 +171,7 @@ static void tiles_can_be_given(void **state)
     struct err err = {0};
     assert_int_equal(job_parse(a, strlen(a), NULL, &job, &err), -1);
     assert_string_equal(err.path, "tiles");
-    assert_non_null(strstr(err.text, "more than 4 MiB"));
+    assert_non_null(strstr(err.text, "limit of 4 MiB"));
     free(text);
     free(more);
     free(q);

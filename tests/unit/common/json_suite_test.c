@@ -19,8 +19,8 @@ static const struct {
     const char *name, *reason;
 } stricter[] = {
     {"y_number_double_close_to_zero.json", "the limit is 40"},
-    {"y_object_duplicated_key.json", "duplicate key"},
-    {"y_object_duplicated_key_and_value.json", "duplicate key"},
+    {"y_object_duplicated_key.json", "appears twice"},
+    {"y_object_duplicated_key_and_value.json", "appears twice"},
     {"y_object_escaped_null_in_key.json", "\\u0000"},
     {"y_string_null_escape.json", "\\u0000"},
 };

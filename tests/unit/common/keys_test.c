@@ -139,7 +139,7 @@ static void what_is_no_key_file_is_refused(void **state)
     assert_int_equal(
         disk_write_file(&disk_system, in("bad.key"), good, strlen(good), DISK_PRIVATE, &err), 0);
     assert_int_equal(key_read(in("bad.key"), &key, &err), -1);
-    assert_non_null(strstr(err.text, "does not belong"));
+    assert_non_null(strstr(err.text, "does not match"));
 }
 
 static void names_are_files_names(void **state)

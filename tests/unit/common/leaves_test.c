@@ -96,7 +96,9 @@ static struct leaf_decoder *expander(struct bench *b, enum isa set)
 static int solve_block(struct bench *b, struct solver *s, const struct block *block, size_t i,
                        struct leaf_encoder *out)
 {
-    const struct target to = {.fields = b->field[i], .errors = b->job->errors ? b->error[i] : NULL, .status = b->status[i]};
+    const struct target to = {.fields = b->field[i],
+                              .errors = b->job->errors ? b->error[i] : NULL,
+                              .status = b->status[i]};
     return solver_tile(s, block, &to, out, NULL, NULL);
 }
 
@@ -105,8 +107,7 @@ static void solve(struct bench *b, struct solver *s, uint32_t tile)
     struct job_tile t = job_tile(b->job, tile);
     struct block block = {t.row0, t.row1, t.column0, t.column1};
     uint32_t exceptions = 0;
-    assert_int_equal(solve_block(b, s, &block, 0, &b->out),
-                     0);
+    assert_int_equal(solve_block(b, s, &block, 0, &b->out), 0);
     if (b->out.len > 0)
         memcpy(&exceptions, b->out.data + 8, sizeof exceptions);
     b->exceptions += exceptions;
@@ -118,8 +119,7 @@ static void solve_leaves_alone(struct bench *b, struct solver *s, uint32_t tile)
     struct job_tile t = job_tile(b->job, tile);
     struct block block = {t.row0, t.row1, t.column0, t.column1};
     struct leaf_encoder out = {.data = mem_alloc(ROOM, 1), .room = ROOM, .suffice = true};
-    assert_int_equal(solve_block(b, s, &block, 1, &out),
-                     0);
+    assert_int_equal(solve_block(b, s, &block, 1, &out), 0);
     assert_int_equal(out.len, b->out.len);
     assert_memory_equal(out.data, b->out.data, out.len);
     b->alone += out.alone;
@@ -353,8 +353,7 @@ static void test_what_has_none(void **state)
                   300) ", \"output\": {\"F\": \"z(5)\"}}");
     struct solver *s = solver_create(b.sweep, isa_default());
     struct block piece = {0, 1, 0, 300};
-    assert_int_equal(
-        solve_block(&b, s, &piece, 0, &b.out), 0);
+    assert_int_equal(solve_block(&b, s, &piece, 0, &b.out), 0);
     assert_int_equal(b.out.len, 0);
     b.out.room = 100; /* too little for a leaf: then the points must be there */
     b.out.suffice = true;
@@ -384,8 +383,7 @@ static void test_leaves_that_do_not_suffice_after_all(void **state)
             .data = mem_alloc(len, 1), .room = len - 1 + (size_t)fits, .suffice = true};
         struct block all = {0, 128, 0, 128};
         memset(b.status[1], 0, n);
-        assert_int_equal(
-            solve_block(&b, s, &all, 1, &out), 0);
+        assert_int_equal(solve_block(&b, s, &all, 1, &out), 0);
         assert_true(fits ? out.len == len && out.alone : out.len == 0 && !out.alone);
         if (!fits)
             compare(&b, 0);
@@ -434,7 +432,7 @@ static void test_malformed(void **state)
         assert_int_equal(expand(&b, e, 0, bad, cut, &err), -1);
     }
     memcpy(bad, good, len);
-    refused(&b, e, bad, len + 1, "after its polynomials");
+    refused(&b, e, bad, len + 1, "at its end");
 #define SPOIL(at, bytes, why)                                                                      \
     do {                                                                                           \
         memcpy(bad, good, len);                                                                    \
@@ -443,14 +441,14 @@ static void test_malformed(void **state)
     } while (0)
     SPOIL(0, "HSL2", "this version cannot read");
     SPOIL(7, "\1", "this version cannot read");
-    SPOIL(6, "\1", "do not match the job");
+    SPOIL(6, "\1", "does not match the job");
     SPOIL(8, "\xff\xff\xff\xff", "truncated");
-    SPOIL(LEAVES_HEAD_BYTES + 8, "\0\0\0\0\0\0\xf8\x7f", "not finite");
-    SPOIL(LEAVES_HEAD_BYTES + 16, "\0\0\0\0\0\0\xf0\xbf", "not finite"); /* -1 */
-    SPOIL(leaf + 8, "\x40\1", "nodes");
-    SPOIL(leaf + 8, "\1\1", "a polynomial whose degrees");
-    SPOIL(leaf, "\5\0\5\0", "a block [5, 5)");
-    SPOIL(leaf + 2, "\xff\xff", "does not fit its tile");
+    SPOIL(LEAVES_HEAD_BYTES + 8, "\0\0\0\0\0\0\xf8\x7f", "infinite or NaN");
+    SPOIL(LEAVES_HEAD_BYTES + 16, "\0\0\0\0\0\0\xf0\xbf", "infinite or NaN"); /* -1 */
+    SPOIL(leaf + 8, "\x40\1", "cannot have 65 x 2 interpolation points");
+    SPOIL(leaf + 8, "\1\1", "a polynomial of degrees");
+    SPOIL(leaf, "\5\0\5\0", "rows 5 to 5");
+    SPOIL(leaf + 2, "\xff\xff", "outside the assigned block");
     memcpy(bad, good, len);
     put16(bad + leaf + 2, (unsigned)bad[leaf + 2] + 256u * bad[leaf + 3] - 1);
     refused(&b, e, bad, len, ""); /* a row is missing, or another number of nodes is */
@@ -461,10 +459,10 @@ static void test_malformed(void **state)
     size_t n = b.exceptions, first = len - n * (4 + 8 + 4 + 1);
     memcpy(bad, good, len);
     memcpy(bad + first + 4 * (n - 2), bad + first + 4 * (n - 1), 4);
-    refused(&b, e, bad, len, "out of order");
+    refused(&b, e, bad, len, "not in order");
     memcpy(bad, good, len);
     memset(bad + first + 4 * (n - 1), 0xff, 4);
-    refused(&b, e, bad, len, "out of order");
+    refused(&b, e, bad, len, "not in order");
 
     assert_int_equal(expand(&b, e, 0, good, len, &err), 0); /* none of that has done any harm */
     compare(&b, 0);
@@ -493,7 +491,7 @@ static void test_overlap(void **state)
     twice[4] = 2;
     put16(twice + LEAVES_HEAD_BYTES + 2, 20); /* [0, 20) twice */
     put16(twice + len + 2, 20);
-    refused(&b, e, twice, len + leaf, "overlap");
+    refused(&b, e, twice, len + leaf, "some grid points twice");
     put16(twice + len, 20);
     put16(twice + len + 2, 40);
     assert_int_equal(expand(&b, e, 0, twice, len + leaf, &err), 0);

@@ -72,11 +72,11 @@ static void what_cjson_would_accept_is_refused(void **state)
     static const struct {
         const char *text, *says;
     } cases[] = {
-        {"{\"job\": 1, \"job\": 2}", "duplicate key"},
+        {"{\"job\": 1, \"job\": 2}", "appears twice"},
         {"{\"job\": 01}", "must not begin with 0"},
-        {"{\"job\": 1e999}", "out of range"},
+        {"{\"job\": 1e999}", "too large"},
         {"{\"job\": \"a\\u0000b\"}", "\\u0000"},
-        {"{\"job\": \"\xFF\"}", "not UTF-8"},
+        {"{\"job\": \"\xFF\"}", "not valid UTF-8"},
         {"{\"job\": \"\t\"}", "control character"},
         {"\xEF\xBB\xBF{}", "byte-order mark"},
         {"{} {}", "the end of the JSON text"},

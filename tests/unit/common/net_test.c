@@ -312,9 +312,9 @@ static void a_door_that_lets_everybody_in_does_not_pass(void **state)
     struct err err;
     assert_int_equal(tried_with("400", true, &err), 0);
     assert_int_equal(tried_with("200", true, &err), -1);
-    assert_non_null(strstr(err.text, "accepts an unknown key"));
+    assert_non_null(strstr(err.text, "accepts a connection with an unknown key"));
     assert_int_equal(tried_with("300", true, &err), -1); /* nothing is proved */
-    assert_non_null(strstr(err.text, "cannot verify"));
+    assert_non_null(strstr(err.text, "to test that unknown keys are refused"));
 }
 
 static void a_door_without_a_handler_lets_nobody_in(void **state)

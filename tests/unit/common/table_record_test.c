@@ -53,7 +53,7 @@ static const struct example accepted[] = {
     {PEER "7    0.0100    NPTS, DT\n" THREE "*** End Data ***\n", "PEER", {0}},
     {"npts=7 dt=1e-2\n" ONE, "PEER", {.step = 0.01}},
     {"NPTS= 7, DT= 0,01\n0,25;-0,5;1\n0,75;-2;-1,25\n0,5;;\n", "PEER", {0}},
-    {"NPTS=7, DT=.01\n.25 -.5 1 .75\n-2 -1.25 .5 0\n", "1 values of padding", {0}},
+    {"NPTS=7, DT=.01\n.25 -.5 1 .75\n-2 -1.25 .5 0\n", "1 padding values at the end were", {0}},
     {"NPTS= 7, DT= .01\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {"NPTS= 14, DT= .01\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {"NPTS= 99, DT= .005\n" ROWS("", " ", "\n"), "7 rows", {0}},
@@ -61,8 +61,8 @@ static const struct example accepted[] = {
     {KNET("0", "2000(gal)/8000"), "(gal); K-NET", {0}},
     {KNET("60", "1(gal)/4"), "check that the file is complete", {0}},
     {SMC("1.0000000E+02"), "SMC", {0}},
-    {"A title\n7 0.0100\n" ONE, "a count and a step", {0}},
-    {"0.01,7\n" THREE, "a count and a step", {0}},
+    {"A title\n7 0.0100\n" ONE, "plain-text record", {0}},
+    {"0.01,7\n" THREE, "plain-text record", {0}},
     {"7 0.01\n0.25 -0.5\n1 0.75\n-2 -1.25\n0.5\n", "2 values per line", {0}},
     {" 7 0.01\n" ROWS("", " ", "\n"), "7 rows", {0}},
     {ONE, "step 0.01", {.step = 0.01}},
@@ -90,10 +90,11 @@ static const struct example accepted[] = {
     {"U,t,U max\n" ROWS("9,", ",", "\n"), "(\"U max\")", {.columns = {"t", "U max"}}},
     {"U (mV),t,U (V)\n" ROWS("9,", ",", "\n"), "(\"U\", V)", {.columns = {"t", "U (V)"}}},
     {CHANNELS,
-     "by name, t is column 2 (\"1\") and w is column 3 (\"2\"); by position, t is column 1 "
-     "(\"x-axis\") and w is column 2 (\"1\"). The positions were used",
+     "are column names, t is column 2 (\"1\") and w is column 3 (\"2\"); if they are positions, t "
+     "is column 1 "
+     "(\"x-axis\") and w is column 2 (\"1\"). They were read as positions",
      {.columns = {"1", "2"}}},
-    {CHANNELS, "The names were used", {.columns = {"x-axis", "1"}}},
+    {CHANNELS, "They were read as names", {.columns = {"x-axis", "1"}}},
     {CHANNELS, "7 rows", {.columns = {"x-axis", "2"}, .match = {[1] = TABLE_BY_POSITION}}},
     {CHANNELS, "7 rows", {.columns = {"x-axis", "1"}, .match = {[1] = TABLE_BY_NAME}}},
     {"t,w,w\n" ROWS("", ",", ",9\n"), "2 and 3 are both named", {.columns = {"t", "w"}}},
@@ -105,10 +106,10 @@ static const struct example accepted[] = {
 };
 
 static const struct example refused[] = {
-    {"# t0 = -1 ms\n# dt = 500 us\n" ONE, "first time in ms, but the step in us", {0}},
-    {"# t0=-1ms\n# dt=500µs\n" THREE, "first time in ms, but the step in us", {.step = 500}},
-    {"Start,-1,s\nIncrement,5,ms\nindex,w\n0,1\n1,3\n2,2\n", "in s, but the step in ms", {0}},
-    {"dt = 0,5\n0,1\n1,7\n2,25\n", "one number with a decimal comma", {0}},
+    {"# t0 = -1 ms\n# dt = 500 us\n" ONE, "start time (ms) and the time step (us)", {0}},
+    {"# t0=-1ms\n# dt=500µs\n" THREE, "start time (ms) and the time step (us)", {.step = 500}},
+    {"Start,-1,s\nIncrement,5,ms\nindex,w\n0,1\n1,3\n2,2\n", "(s) and the time step (ms)", {0}},
+    {"dt = 0,5\n0,1\n1,7\n2,25\n", "a single number with a decimal comma", {0}},
     {"w\n#VALUE!\n" ONE, "w:2:", {.step = 0.01}},
     {"# dt = 0.01\n#DIV/0!\nnan\n" ONE, "w:2:", {0}},
     {"w\nOVLD\n" ONE, "w:2:", {.step = 0.01}},
@@ -117,31 +118,35 @@ static const struct example refused[] = {
     {"x,y,z\n1,OVLD,2\n" XYZ, "w:2:", {.step = 0.01, .columns = {NULL, "y"}}},
     {"x,y,z\n1,#VALUE!,2\n" XYZ, "w:2:", {.step = 0.01, .columns = {NULL, "y"}}},
     {"t,v,v\n" ROWS("", ",", ",9\n"), "\"columns\": [\"t\", 2]", {0}},
-    {"# dt = 1 / 100\n" ONE, "t are missing", {0}},
-    {"# dt = 2 pi\n" ONE, "t are missing", {0}},
+    {"# dt = 1 / 100\n" ONE, "the times are missing", {0}},
+    {"# dt = 2 pi\n" ONE, "the times are missing", {0}},
     {"w\n0.1\n0.7\n\"\"\n0.9\n0.2\n", "w:4:", {.step = 0.01}},
-    {"x,y\n1,0.1\n2,0.7\n,\n4,0.9\n", "w:4: w is missing", {.step = 0.01, .columns = {NULL, "y"}}},
+    {"x,y\n1,0.1\n2,0.7\n,\n4,0.9\n",
+     "w:4: this row has no value of w",
+     {.step = 0.01, .columns = {NULL, "y"}}},
     {PEER "NPTS= 9, DT= .01\n" THREE, "w:4: the header of this PEER record announces 9", {0}},
-    {PEER "NPTS= 3, DT= .01\n" THREE, "announces 3 values, but 7 follow", {0}},
+    {PEER "NPTS= 3, DT= .01\n" THREE, "announces 3 values, but the file has 7", {0}},
     {PEER "NPTS= 7, DT= .01\n" THREE, "remove \"columns\"", {.columns = {"1", "2"}}},
-    {PEER "NPTS= 7, DT= .01\n" THREE, "the file states a step of 0.01", {.step = 0.02}},
+    {PEER "NPTS= 7, DT= .01\n" THREE,
+     "the file's header states a time step of 0.01",
+     {.step = 0.02}},
     {"NPTS= 7, DT= .01\n1 2 3\n0 ***** 6\n7\n", "w:3: \"*****\" is not a number", {0}},
-    {SLIST("7") THREE SLIST("7") THREE, "w:5: more data follow", {0}},
+    {SLIST("7") THREE SLIST("7") THREE, "w:5: the file continues after", {0}},
     {KNET("0", "broken"), "scale factor", {0}},
     {SMC("1.7000000E+38"), "unevenly spaced", {0}},
-    {"9 0.01\n" ONE, "announces 9 values, but 7 follow", {0}},
+    {"9 0.01\n" ONE, "announces 9 values, but the file has 7", {0}},
     {"7 1\n" ONE, "w:2: this line has 1 values, but line 1 has 2", {.step = 0.01}},
     {ONE, "add \"step\"", {0}},
     {THREE, "add \"step\"", {0}},
     {XYZ, "add \"step\"", {0}},
     {"x,y,z\n" XYZ, "\"columns\": [\"x\"], and add \"step\"", {0}},
-    {"x,y,z\n" XYZ, "header of 3 columns", {.step = 0.01}},
+    {"x,y,z\n" XYZ, "header for 3 columns", {.step = 0.01}},
     {"0,1,2\n" XYZ, "numbers the columns", {.step = 0.01, .columns = {NULL, "2"}}},
-    {XYZ "1,,3\n" XYZ, "w:8: w is missing", {.step = 0.01, .columns = {NULL, "2"}}},
-    {ROWS("", " ", "\n"), "the first column looks like times", {.step = 0.01}},
-    {ROWS("", " ", "\n") "0.07\n", "the first column looks like times", {.step = 0.01}},
-    {"# dt = 0.5\n" ONE, "the file states a step of 0.5", {.step = 0.01}},
-    {ONE "nan\n" ONE, "would shift all later times", {.step = 0.01}},
+    {XYZ "1,,3\n" XYZ, "w:8: this row has no value of w", {.step = 0.01, .columns = {NULL, "2"}}},
+    {ROWS("", " ", "\n"), "the first column seems to contain times", {.step = 0.01}},
+    {ROWS("", " ", "\n") "0.07\n", "the first column seems to contain times", {.step = 0.01}},
+    {"# dt = 0.5\n" ONE, "the file's header states a time step of 0.5", {.step = 0.01}},
+    {ONE "nan\n" ONE, "would shift all later samples in time", {.step = 0.01}},
     {"nan 1 2\n" THREE, "w:1: \"nan\" is not a number", {.step = 0.01}},
     {"1.5,,2\n1,2,3\n1,2\n", "w:2: this line has 3 values", {.step = 0.01}},
     {"1,234\n2,345\n", "1,234 is ambiguous", {.step = 0.01}},
@@ -151,7 +156,7 @@ static const struct example refused[] = {
     {"1.5 0 7\n3 1 5\n2 2 6\n", "\"columns\": [2, 1]", {0}},
     {CHANNELS, "\"columns\": [\"x-axis\", {\"position\": 2}]", {0}},
     {CHANNELS,
-     "no numeric column \"3\"",
+     "no column of numbers called \"3\"",
      {.columns = {"x-axis", "3"}, .match = {[1] = TABLE_BY_NAME}}},
 };
 
@@ -228,10 +233,10 @@ static void doubtful_first_lines_give_a_warning(void **state)
         size_t count;
     } cases[] = {
         {"0\n0.5\n1.0\n", "written by pandas", 1, 3},
-        {"w\n-\n0.5\n1\n", "if it is a header", 1, 2},
+        {"w\n-\n0.5\n1\n", "if that line is a header", 1, 2},
         {"0.0\n0.5\n1.0\n", "", 1, 3},
         {"0\n0.5\n1\n", "", 1, 3},
-        {"t0 = -1 ms\n0.5\n1\n", "taken to be in ms", 1, 2},
+        {"t0 = -1 ms\n0.5\n1\n", "assumed to be in ms too", 1, 2},
         {"dt,5\n0,1\n1,7\n2,25\n", "", 0, 3},
         {"dt = 0,5\n0,1\n1,7\n2,25\n", "", 0.5, 3},
         {"dt,5\n0.5\n1.5\n", "", 5, 2},
@@ -286,7 +291,7 @@ static void an_array_takes_its_times_from_the_step(void **state)
     buf_str(&file, head);
     buf_add(&file, VALUES, sizeof VALUES);
     assert_int_equal(read_text(file.data, file.len, (struct table_request){0}, &table, &said), -1);
-    assert_non_null(strstr(buf_text(&said), "add \"step\""));
+    assert_non_null(strstr(buf_text(&said), "add the key \"step\""));
     struct table_request request = {.step = 0.01};
     assert_int_equal(read_text(file.data, file.len, request, &table, &said), 0);
     assert_true(has_samples(&table));

@@ -261,10 +261,16 @@ static void each_rule_holds_for_its_own_sign(void **state)
         const char *rule, *word;
         struct activity signs;
     } cases[RULE_CORE] = {
-        {"owner=60s", "owner", {.owner_idle_s = 59}},
-        {"load=50%", "51% of its processor", {.owner_idle_s = INFINITY, .others = 0.51}},
-        {"cpu=50%", "processor 60%", {.owner_idle_s = INFINITY, .cpu_wait = 0.6}},
-        {"memory=10%", "memory 11%", {.owner_idle_s = INFINITY, .memory_wait = 0.11}},
+        {"owner=60s", "someone is working", {.owner_idle_s = 59}},
+        {"load=50%",
+         "51% of the machine's processor time",
+         {.owner_idle_s = INFINITY, .others = 0.51}},
+        {"cpu=50%",
+         "overloaded: programs have to wait 60%",
+         {.owner_idle_s = INFINITY, .cpu_wait = 0.6}},
+        {"memory=10%",
+         "memory: programs have to wait 11%",
+         {.owner_idle_s = INFINITY, .memory_wait = 0.11}},
         {"battery", "battery", {.owner_idle_s = INFINITY, .on_battery = true}},
     };
     (void)state;
@@ -295,7 +301,8 @@ static void it_goes_on_when_all_has_been_calm(void **state)
     assert_non_null(yield_policy_judge(&rules, &nobody, 8999));
     assert_null(yield_policy_judge(&rules, &nobody, 9000));
     assert_non_null(yield_policy_judge(&rules, &drained, 9250));
-    assert_string_equal(yield_policy_judge(&rules, &drained, 9500), "it is running on battery power");
+    assert_string_equal(yield_policy_judge(&rules, &drained, 9500),
+                        "the machine is running on battery power");
 }
 
 static void it_says_who_has_the_processor(void **state)
@@ -304,11 +311,14 @@ static void it_says_who_has_the_processor(void **state)
     char out[128];
     assert_null(yield_policy_explain_share(0.95, 3, out, sizeof out));
     assert_string_equal(yield_policy_explain_share(0.47, 1.8, out, sizeof out),
-                        "50% CPU, 2 other programs are running; use --full for normal priority");
-    assert_string_equal(yield_policy_explain_share(0.012, 1, out, sizeof out),
-                        "1% CPU, 1 other program is running; use --full for normal priority");
-    assert_string_equal(yield_policy_explain_share(0.5, 0, out, sizeof out),
-                        "50% CPU, other programs are running; use --full for normal priority");
+                        "the job gets only 50% CPU, as 2 other programs are running; use --full "
+                        "for normal priority");
+    assert_string_equal(
+        yield_policy_explain_share(0.012, 1, out, sizeof out),
+        "the job gets only 1% CPU, as 1 other program is running; use --full for normal priority");
+    assert_string_equal(
+        yield_policy_explain_share(0.5, 0, out, sizeof out),
+        "the job gets only 50% CPU, as other programs are running; use --full for normal priority");
 }
 
 #define ON_MACHINE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

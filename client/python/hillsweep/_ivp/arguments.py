@@ -29,9 +29,15 @@ class Axis:
         return f"axis({self.values!r})"
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:
-        text = "an axis is allowed only inside y0 or args, and cannot be used in a calculation"
+        text = (
+            "hs.axis(...) is allowed only as an element of y0 or args, and cannot be used in a "
+            "calculation"
+        )
         raise job_error(
-            "axis", text, "compute the values first: axis(2*x) instead of 2*axis(x)", JobTypeError
+            "axis",
+            text,
+            "calculate inside the parentheses: write axis(2*x) instead of 2*axis(x)",
+            JobTypeError,
         )
 
     __add__ = __radd__ = __sub__ = __rsub__ = __mul__ = __rmul__ = __neg__ = _refuse
@@ -53,8 +59,8 @@ def axis(values: ArrayLike) -> Axis:
     """
     array = to_finite_floats("axis", values)
     if array.ndim != 1 or array.size == 0:
-        text = f"expected a non-empty one-dimensional array, got shape {array.shape}"
-        raise job_error("axis", text, "use a separate hs.axis for each swept number")
+        text = f"the values must be a non-empty one-dimensional array, but have shape {array.shape}"
+        raise job_error("axis", text, "use a separate hs.axis for each swept parameter")
     return Axis(array.copy())
 
 
@@ -153,8 +159,11 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
     parts = (np.real(y0), np.imag(y0)) if is_complex else (y0,)
     columns = [np.atleast_1d(to_finite_floats("y0", part)) for part in parts]
     if columns[0].ndim != 1 or columns[0].size == 0:
-        text = f"expected a number or a one-dimensional array, got shape {columns[0].shape}"
-        raise job_error("y0", text, "flatten it; to sweep an initial condition, use hs.axis")
+        text = (
+            "the initial conditions must be a number or a one-dimensional array, but have "
+            f"shape {columns[0].shape}"
+        )
+        raise job_error("y0", text, "flatten the array; to sweep an initial condition, use hs.axis")
     values: list[Any] = np.column_stack(columns).ravel().tolist()
     for k, x in axes.items():
         values[k * len(parts)] = x
@@ -178,6 +187,8 @@ def to_args(args: Any) -> tuple[Any, ...]:
     if args is None:
         return ()
     if type(args) is Axis or not is_array(args):
-        text = f"expected a tuple, got {type(args).__name__}"
-        raise job_error("args", text, "a single argument needs a comma: args=(k,)", JobTypeError)
+        text = f"this argument must be a tuple, not {type(args).__name__}"
+        raise job_error(
+            "args", text, "a tuple with one element needs a comma, as in args=(k,)", JobTypeError
+        )
     return tuple(args)

@@ -83,7 +83,7 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
         count = 1
     if count > _INTERVALS_MAX:
         text = f"a step of {max_step:g} would give more than {_TIMES_MAX:,} output times"
-        raise job_error("max_step", text, "omit max_step; the accuracy is the same")
+        raise job_error("max_step", text, "omit max_step; it does not affect the accuracy")
     ends = np.linspace(first, last, count + 1)
     while True:
         times = _place_nodes(ends)
@@ -92,7 +92,8 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
             parts = _count_parts(problem, results, ends)
         if parts.sum() > _INTERVALS_MAX:
             warn(
-                f"the solution varies too fast for the limit of {_TIMES_MAX:,} output times; "
+                "the solution varies too fast to be resolved with the maximum of "
+                f"{_TIMES_MAX:,} output times; "
                 "shorten t_span, or use t_eval"
             )
         if not len(parts) < parts.sum() <= _INTERVALS_MAX:

@@ -34,7 +34,10 @@ def _to_tolerances(path: str, value: Any, count: int) -> tuple[float, ...]:
         return (value,)
     array = to_finite_floats(path, value)
     if array.shape not in ((), (1,), (count,)) or array.min() < 0:
-        text = f"expected one non-negative number, or one for each of the {count} variables"
+        text = (
+            f"the tolerance must be one non-negative number, or one for each of the {count} "
+            "variables"
+        )
         raise job_error(path, text)
     return tuple(array.ravel().tolist())
 
@@ -51,7 +54,7 @@ def _to_step(path: str, value: Any) -> float:
         return math.inf
     step = to_number(path, value)
     if step < 0:
-        raise job_error(path, f"{step:g} is negative")
+        raise job_error(path, f"the step size must not be negative, but is {step:g}")
     return step or math.inf
 
 
@@ -99,7 +102,9 @@ def _make_problem(
 def _to_times(path: str, t: Any) -> Floats:
     times = to_floats(path, t)
     if times.ndim != 1:
-        raise job_error(path, f"expected a one-dimensional array, got shape {times.shape}")
+        raise job_error(
+            path, f"the times must be a one-dimensional array, but have shape {times.shape}"
+        )
     return times
 
 
@@ -110,7 +115,7 @@ def _solve_at(
     all_times = np.append(first, to_finite_floats(path, times))
     steps = np.diff(all_times)
     if (steps > 0).any() and (steps < 0).any():
-        raise job_error(path, "the times must increase or decrease", "sort them")
+        raise job_error(path, "the times must be in increasing or in decreasing order", "sort them")
     distinct = all_times[np.append(True, steps != 0)]
     if distinct.size == 1:  # a job needs a time span
         distinct = np.append(distinct, first + 64 * math.ulp(max(abs(first), 1e-100)))
@@ -218,7 +223,7 @@ def odeint(
     times = _to_times("t", t)
     first, last = (times.item(0), times.item(-1)) if times.size else (math.nan, math.nan)
     if not math.isfinite(first + last):
-        raise job_error("t", "expected one or more finite times")
+        raise job_error("t", "the times must be one or more finite numbers")
     breaks = _find_breaks(first, last, _to_step("hmax", hmax))
     if tcrit is not None:
         breaks += tuple(to_finite_floats("tcrit", tcrit).ravel().tolist())
@@ -245,7 +250,9 @@ class OdeResult(dict[str, Any]):
 
     def __getattr__(self, name: str) -> Any:
         if name not in self:
-            raise AttributeError(f"the result has no {name!r}; available: {', '.join(self)}")
+            raise AttributeError(
+                f"the result has no attribute {name!r}; its attributes are: {', '.join(self)}"
+            )
         return self[name]
 
     def __setattr__(self, name: str, value: Any) -> None:
@@ -258,7 +265,9 @@ class OdeResult(dict[str, Any]):
 def _to_span(t_span: Any) -> tuple[float, float]:
     span = to_floats("t_span", t_span)
     if span.size != 2 or not np.isfinite(span.flat[0]) or np.isnan(span.flat[1]):
-        raise job_error("t_span", "expected two numbers, the initial and the final time")
+        raise job_error(
+            "t_span", "the time span must be two numbers, the initial and the final time"
+        )
     first, last = span.ravel().tolist()
     return first, max(min(last, _FOREVER), -_FOREVER)
 

@@ -63,7 +63,11 @@ def _invoke(
     pairs = zip(arguments, template, strict=True)
     if has_symbols(t) and not all(is_unchanged(*pair, parameters) for pair in pairs):
         hint = "copy the argument before changing it"
-        raise trace_error("the function must not modify its args", hint, find_definition(None))
+        raise trace_error(
+            "the function must not modify the objects passed to it in args",
+            hint,
+            find_definition(None),
+        )
     return result
 
 

@@ -110,7 +110,10 @@ class Recorder:
             self._bounds[larger] = bound, self.get_bounds(larger)[1]
 
     def _refuse_paths(self) -> NoReturn:
-        text = f"the function has more than {PATHS_MAX} paths through its if and while statements"
+        text = (
+            f"the function has more than {PATHS_MAX} possible paths through its if and while "
+            "statements"
+        )
         hint = "replace some of the if statements with np.where, min, max, abs or %"
         self.failure = trace_error(text, hint, self._place)
         raise self.failure
@@ -161,5 +164,8 @@ class Recorder:
     @staticmethod
     def _explain(error: Exception) -> TraceError:
         cause = traceback.format_exception_only(error)[-1].strip()
-        text = f"this line fails when hillsweep calls it with symbols instead of numbers ({cause})"
+        text = (
+            "hillsweep analyses your function by calling it with symbols instead of numbers, "
+            f"and this line then fails ({cause})"
+        )
         return trace_error(text, USE_OPERATORS, find_raising_place(error))

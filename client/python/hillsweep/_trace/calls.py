@@ -74,7 +74,10 @@ class Library:
 
     def call(self, function: Any, arguments: tuple[Any, ...], options: dict[str, Any]) -> Any:
         if _is_unpredictable(function):
-            text = f"{_describe(function)} returns a different value at every call"
+            text = (
+                f"{_describe(function)} returns a different value at every call, so the "
+                "equations are not deterministic"
+            )
             hint = "compute the values beforehand, and interpolate them"
             self._recorder.fail(text, hint, is_hopeless=True)
         is_pure = is_plain_function(function) and get_package(function) in _PURE
@@ -139,7 +142,7 @@ class Library:
 
     def _share(self, table: tables.Table) -> tables.Table:
         if not table.is_finite():
-            raise tables.NotFiniteError("the table of the interpolant holds NaN or infinity")
+            raise tables.NotFiniteError("the data of the interpolant contain NaN or infinity")
         if not table.is_valid():
             raise ValueError("the interpolant is not a piecewise polynomial of degree 15 or less")
         key = summarise_array(table.breakpoints), summarise_array(table.coefficients), table.outside
@@ -163,7 +166,10 @@ class Library:
         self, x: Any, xp: Any, fp: Any, left: Any = None, right: Any = None
     ) -> Any:
         if has_symbols((xp, fp, left, right)):
-            text = "the data of np.interp must not depend on a variable or parameter"
+            text = (
+                "the sample points and values given to np.interp must not depend on the "
+                "solution or on a parameter"
+            )
             self._recorder.fail(text, "interpolate constant data, and scale the result")
         xp, fp = (np.asarray(values) for values in self._unwrap((xp, fp)))
         table = tables.from_points(xp, fp, "constant")

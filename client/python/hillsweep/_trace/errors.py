@@ -14,7 +14,10 @@ from hillsweep._core import JobError
 _LIBRARIES = {"hillsweep", "numpy", "scipy", "pandas", "xarray", "sympy", "mpmath", "numba"}
 _LIBRARIES |= {"jax", "jaxlib", "torch", "astropy", "pint", *sys.stdlib_module_names}
 
-USE_OPERATORS = "write it with arithmetic and the functions of NumPy or math, or use SciPy's solver"
+USE_OPERATORS = (
+    "rewrite the code with arithmetic and the elementary functions of NumPy or math, or use "
+    "SciPy's solver"
+)
 
 
 class TraceError(JobError):

@@ -120,10 +120,13 @@ _MATH: dict[str, Function] = {
 def _to_matrix(matrix: Any) -> NDArray[Any]:
     rows = to_objects(matrix)
     if rows.ndim != 2 or rows.shape[0] != rows.shape[1]:
-        raise np.linalg.LinAlgError("expected one square matrix")
+        raise np.linalg.LinAlgError("the argument must be a single square matrix")
     if len(rows) > _MATRIX_MAX:
         text = f"a matrix that depends on the variables may have at most {_MATRIX_MAX} rows"
-        hint = "write the equations as text; each may contain several highest derivatives"
+        hint = (
+            "pass the equations as text instead; hillsweep then solves them for the highest "
+            "derivatives itself"
+        )
         next(find_symbols(rows)).recorder.fail(text, hint)
     return rows
 

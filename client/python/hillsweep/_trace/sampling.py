@@ -82,10 +82,13 @@ class Sampled:
             yield
         except Exception as e:
             cause = e.text if isinstance(e, JobError) else f"{type(e).__name__}: {e}"
-            text = f"{self._name} cannot be traced or sampled: {cause}"
+            text = (
+                f"the function {self._name} can neither be converted to a formula nor sampled: "
+                f"{cause}"
+            )
             hint = "compute its values beforehand, and interpolate them"
             if self._has_gaps:
-                text = f"the table of {self._name} holds NaN or infinity: {cause}"
+                text = f"the data of {self._name} contain NaN or infinity: {cause}"
                 hint = FILL_GAPS
             raise trace_error(text, hint, self._place) from e
 
@@ -116,7 +119,11 @@ class SamplingRecorder(Recorder):
 
     def _find_span(self, name: str) -> Span:
         if self._span is None:
-            self.fail(f"{name} must be sampled, but the times are unknown", "pass numbers as t")
+            self.fail(
+                f"the function {name} must be sampled over the time span, but the time span "
+                "depends on a parameter without a value",
+                "give the times t as numbers",
+            )
         low, high = self.get_bounds(self.time)
         first, last = max(low, self._span.first), min(high, self._span.last)
         return Span(first, last, self._span.tolerance, self._span.breaks)
@@ -132,7 +139,10 @@ class SamplingRecorder(Recorder):
         """The result of a call as data. `identity` is a name for messages, and a key."""
         name = identity[0]
         if not depends_on_time_alone((arguments, options)):
-            self.fail(f"{name} cannot be traced, and its arguments depend on more than time")
+            self.fail(
+                f"the function {name} cannot be converted to a formula, and cannot be sampled "
+                "because its arguments depend on more than the time"
+            )
         span = self._find_span(name)
         if span.last - span.first <= 1e3 * math.ulp(abs(span.first) + abs(span.last)):
             raise ZeroDivisionError  # the path is not taken for any length of time

@@ -75,7 +75,7 @@ def _get_contents(cell: types.CellType, _: None) -> Any:
 
 
 def _refuse_iterator(recorder: SamplingRecorder, name: str) -> Iterator[None]:
-    text = f"the function keeps state between calls, in the iterator {name}"
+    text = f"the function's result depends on earlier calls, through the iterator {name}"
     recorder.fail(text, "compute the values beforehand, and interpolate them", is_hopeless=True)
     yield
 

@@ -163,7 +163,9 @@ def _call_ufunc(ufunc: np.ufunc, method: str, *inputs: Any, **options: Any) -> A
         kept = {key: options[key] for key in ("axis", "keepdims", "initial") if key in options}
         result = getattr(function, method)(*map(to_objects, inputs), **kept)
     else:
-        next(find_symbols(inputs)).recorder.fail(f"{ufunc.__name__} cannot be traced")
+        next(find_symbols(inputs)).recorder.fail(
+            f"the function {ufunc.__name__} cannot be converted to a formula"
+        )
     if out is None:
         return to_traced(result)
     out[0][...] = result
@@ -227,7 +229,10 @@ class Symbol:
         return self.recorder.decide(to_condition(self).node)
 
     def _refuse_conversion(self) -> NoReturn:
-        self.recorder.fail("this operation needs the numerical value of a variable or parameter")
+        self.recorder.fail(
+            "this operation needs a number, but hillsweep analyses your function by passing "
+            "symbols for the variables and parameters"
+        )
 
     __float__ = __int__ = __index__ = __complex__ = __hash__ = _refuse_conversion
 
@@ -264,7 +269,9 @@ def look_up(table: Any, index: Any) -> Any:
     """An element of a list or array at a symbolic index, which must depend on time alone."""
     symbol = next(find_symbols(index))
     if has_symbols(table):
-        symbol.recorder.fail("an array of variables is indexed by a variable")
+        symbol.recorder.fail(
+            "an array that depends on the solution or on parameters must be indexed by a constant"
+        )
     values = to_numbers(np.asarray(table))
 
     def select(*indices: Any) -> Any:

@@ -111,9 +111,10 @@ class Table:
             return Symbol(x.recorder, x.recorder.graph.data(self, x.node))
         if len(self.coefficients) > _EXPANDED_MAX:
             text = (
-                f"an interpolant of more than {_EXPANDED_MAX} pieces needs an argument linear in t"
+                f"an interpolant with more than {_EXPANDED_MAX} pieces can be called only with "
+                "an argument that is a linear function of t"
             )
-            x.recorder.fail(text, "use fewer pieces, or fit a formula to the data")
+            x.recorder.fail(text, "use fewer sample points, or fit a formula to the data")
         first, last = self.breakpoints[[0, -1]]
         if self.outside == "constant":
             x = apply("min", apply("max", x, first), last)

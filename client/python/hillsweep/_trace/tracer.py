@@ -138,7 +138,10 @@ class _Tracer:
         for store in self.sandbox.stores:
             if store.has_changed_length():
                 message = f"the function changes the length of the list {store.name}"
-                hint = "the solver never calls the function; compute such values from the result"
+                hint = (
+                    "do not record values in the function, which is not called during the "
+                    "integration; compute them from the solution afterwards"
+                )
                 raise self.refuse(message, hint)
             store.reset()
 
@@ -165,9 +168,14 @@ class _Tracer:
                 if x.op == "variable" and x.depends == graph.STALE
             }
             message = (
-                f"the function keeps state between calls, in {', '.join(sorted(read or names))}"
+                "the function's result depends on earlier calls, through "
+                f"{', '.join(sorted(read or names))}"
             )
-            raise self.refuse(message, "make the stored quantity a variable, or use an event")
+            raise self.refuse(
+                message,
+                "make the remembered quantity a variable of the differential equations, or use "
+                "an event",
+            )
 
     def trace(self) -> Trace:
         system = self.system
@@ -181,7 +189,10 @@ class _Tracer:
         samples = verify.draw_samples(system.start, *system.times)
         mismatch = verify.find_mismatch(system, results, system.names, samples, system.parameters)
         if mismatch is not None:
-            hint = f"remove random numbers, hidden state and type checks; {USE_OPERATORS}"
+            hint = (
+                "remove random numbers, values kept between calls, and type checks; "
+                f"{USE_OPERATORS}"
+            )
             raise self.refuse(mismatch, hint)
         return Trace(system.names, results, self.sandbox.guards)
 

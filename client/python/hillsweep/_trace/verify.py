@@ -97,7 +97,8 @@ def find_mismatch(
             for i in np.flatnonzero(~(agrees | is_undefined))[:1]:
                 found = true[i] if true[i].imag else true[i].real
                 return (
-                    f"at t = {times[i]:.6g} and y = {states[:, i].tolist()}, element {k} of the "
-                    f"function is {found:.9g}, but that of its trace is {traced[i]:.9g}"
+                    "the equations that hillsweep derived from your function do not match it: "
+                    f"at t = {times[i]:.6g} and y = {states[:, i].tolist()}, component {k} is "
+                    f"{found:.9g} in your function, but {traced[i]:.9g} in the equations"
                 )
     return None

@@ -56,7 +56,7 @@ struct filler {
     int depth;
     struct series *folded[2][2]; /* products of the stack for dense output, and their forces */
     size_t start;                /* the node at which the part at hand begins */
-    double terms; /* of the largest step of the part at hand, their sum */
+    double terms;                /* of the largest step of the part at hand, their sum */
     entry_terms chebyshev[4];
     /* Of a force: */
     int is_forced, is_factor; /* a or q is a factor of it: that takes one degree more */
@@ -583,7 +583,8 @@ static int fill_step(struct filler *s, struct err *err)
     s->terms = s->pushed = 0;
     for (size_t k = s->start; k <= last; k++) {
         if (push_steps(s, k > s->start ? part[k - 1].t1 : part[k].t0, part[k].t1, n) != 0)
-            return err_set(err, ERR_JOB_REFUSED, "the coefficients are too large near t = %.9g",
+            return err_set(err, ERR_JOB_REFUSED,
+                           "the coefficients of the equation are too large near t = %.9g",
                            part[k].t0);
         while (k == last && s->depth > 1)
             merge(s, n);

@@ -99,11 +99,11 @@ static int refuse_cut(const struct drive *d, struct err *err)
         if (d->w.segments[k].bound > worst->bound)
             worst = &d->w.segments[k];
     err_set(err, ERR_JOB_REFUSED,
-            "the solution oscillates or grows too fast for this solver (more than %d "
-            "subintervals): |w| reaches %.3g near t = %.6g",
+            "the solution oscillates or grows too fast: it would need more than %d time steps, and "
+            "|w| reaches %.3g near t = %.6g",
             PARTS_MAX, worst->bound, worst->t0);
-    return err_hint(err,
-                    "reduce grid.a, grid.q or z.t, or exclude the times where w is large from w.t");
+    return err_hint(err, "reduce the ranges of a and q, shorten the time span z.t, or exclude the "
+                         "times at which w is large from w.t");
 }
 
 static int cut(struct parts *p, const struct drive *d, const struct grid *g, double from,

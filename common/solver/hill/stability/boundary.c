@@ -64,7 +64,7 @@ struct boundary_curve *tracer_curve(struct tracer *t, enum boundary_kind kind, i
                 "there are more than %zu stability boundaries in this range of a, too many to "
                 "compute for %zu values of q",
                 b->count, b->q_count);
-        err_hint(t->err, "narrow grid.a, or use fewer values of q");
+        err_hint(t->err, "narrow the range of a, or use fewer values of q");
         return NULL;
     }
     if (b->count == b->cap) {

@@ -62,16 +62,17 @@ static int check_v(const struct boundary_spec *spec, struct boundary_traits *out
     out->v_is_negative = s.high <= nothing;
     if (s.low < -nothing && s.high > nothing) {
         err_set(err, ERR_JOB_REFUSED,
-                "stability boundaries cannot be computed, because v(t), the factor of a, changes "
-                "sign from %.4g at t = %.6g to %.4g at t = %.6g",
+                "stability boundaries cannot be computed, because v(t), which multiplies a in the "
+                "equation, changes sign: it is %.4g at t = %.6g and %.4g at t = %.6g",
                 s.low, s.low_at, s.high, s.high_at);
-        return refuse(err, "z.v", "use a v of constant sign");
+        return refuse(err, "z.v", "use a function v(t) that does not change sign");
     }
     if (s.low < 0 || s.high > 0)
         return 0;
     err_set(err, ERR_JOB_REFUSED,
-            "the coefficient v is identically 0, so the equation does not depend on a");
-    return refuse(err, "z.v", "use a nonzero v: stability boundaries are curves a(q)");
+            "stability boundaries cannot be computed, because v(t) is zero, so the equation does "
+            "not depend on a");
+    return refuse(err, "z.v", "use a nonzero function v(t)");
 }
 
 static int check_damping(const struct boundary_spec *spec, struct boundary_traits *out,

@@ -194,23 +194,25 @@ static void test_refusals(void **state)
         {"x' = mod(t, a); start x: 0; out: diff(x(9), a)", "shifts a discontinuity of floor"},
         {"x' = J(a*t); start x: 0; out: diff(x(9), a)", "shifts a discontinuity of floor"},
         {DUFFING "to: 9; out: diff(first(floor(x) < 0), a)", "is discontinuous"},
-        {DUFFING "to: 9; out: diff(min(abs(x)), a)", "may lie at a corner"},
-        {DUFFING "to: 9; out: diff(lyapunov, a)", "not support lyapunov"},
+        {DUFFING "to: 9; out: diff(min(abs(x)), a)", "may lie at a kink"},
+        {DUFFING "to: 9; out: diff(lyapunov, a)", "of lyapunov"},
         {DUFFING "to: 9; out: diff(diff(max(x), a), a)", "second derivatives"},
-        {IMPACT "to: 9; out: diff(max(x'), a)", "may lie at a corner"},
-        {IMPACT "to: 9; out: diff(first(x' > 0), a)", "make another condition true"},
-        {IMPACT "to: 9; out: diff(first(x < 0), a)", "coincides with an event"},
-        {IMPACT "when up: x' > 1; set x: 2; out: diff(x(3), a)", "make another condition true"},
+        {IMPACT "to: 9; out: diff(max(x'), a)", "may lie at a kink"},
+        {IMPACT "to: 9; out: diff(first(x' > 0), a)",
+         "trigger another condition at the same instant"},
+        {IMPACT "to: 9; out: diff(first(x < 0), a)", "occurs at the same instant as an event"},
+        {IMPACT "when up: x' > 1; set x: 2; out: diff(x(3), a)",
+         "trigger another condition at the same instant"},
         {"x' = -x + a*cos(t); periodic:; out: diff(x(1), a)", "found numerically"},
-        {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "not support lyapunov"},
+        {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "of lyapunov"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_refused(cases[i].line, "out", 1, cases[i].fault, " ");
-    assert_refused(DUFFING "out: diff(x(1), t)", "out", 12, "name of a parameter", "x0");
+    assert_refused(DUFFING "out: diff(x(1), t)", "out", 12, "name of a grid parameter", "x0");
     assert_refused(DUFFING "let E: x^2; out: diff(x(1), E)", "out", 12, "real constant", "x0");
     assert_refused(DUFFING "out: diff(x(1))", "out", 1, "takes 2 arguments", "diff(x(10), k)");
-    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "cannot contain a value",
-                   "nesting");
+    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "cannot contain another result",
+                   "outside the parentheses");
 }
 
 int main(void)

@@ -14,12 +14,12 @@ static struct text_spec make_spec(const char *const rates[2], const char *w, dou
 {
     static const double times[] = {0};
     return (struct text_spec){.w = w,
-                               .times = times,
-                               .time_count = 1,
-                               .y_names = names,
-                               .y_rates = rates,
-                               .y_count = rates[1] != NULL ? 2 : 0,
-                               .y_start = {y, 0}};
+                              .times = times,
+                              .time_count = 1,
+                              .y_names = names,
+                              .y_rates = rates,
+                              .y_count = rates[1] != NULL ? 2 : 0,
+                              .y_start = {y, 0}};
 }
 
 static int find_period(const struct text_spec *spec, double *period, struct err *err)
@@ -68,11 +68,13 @@ static void what_has_none_says_why(void **state)
     static const struct {
         const char *ddy, *w, *text;
     } cases[] = {
-        {NULL, "1", "no period found: the coefficients are constant"},
-        {NULL, "cos(t) + cos(sqrt(2)*t)", "no period found up to t = "},
-        {"-y - 0.01*dy", "y", "no period found up to t = "},
-        {"y^2", "y", "the background has no solution beyond t = 2.97447743, where y ="},
-        {"sin(y - 1)", "y", "no period found: y is at an equilibrium without small oscillations"},
+        {NULL, "1", "no period was found, because the coefficients are constant"},
+        {NULL, "cos(t) + cos(sqrt(2)*t)", "no period was found up to t = "},
+        {"-y - 0.01*dy", "y", "no period was found up to t = "},
+        {"y^2", "y",
+         "the background solution y cannot be continued beyond t = 2.97447743, where y ="},
+        {"sin(y - 1)", "y",
+         "no period was found, because y starts at an equilibrium about which it cannot oscillate"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -394,10 +394,10 @@ static void test_refused(void **state)
     check_refused(&t, "e^-1571 per period");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0.5 + cos(2*t)";
-    check_refused(&t, "changes sign from -0.");
+    check_refused(&t, "changes sign: it is -0.");
     t = mathieu(0, 1, 2, 0, 5);
     t.spec.v = "0";
-    check_refused(&t, "v is identically 0");
+    check_refused(&t, "v(t) is zero");
     t = mathieu(0, 1, 100000, 0, 50);
     check_refused(&t, "more than 5 stability boundaries");
     t = mathieu(0, 1, 2, 0, 1e12);

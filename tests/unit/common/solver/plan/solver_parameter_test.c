@@ -82,7 +82,7 @@ static void check_gap(enum sweep_method method, double period)
     assert_int_equal(solver_points(s, 2, q, k, &field, NULL, status, NULL, NULL), 0);
     assert_true(status[0] == POINT_FAILED && status[1] != POINT_FAILED);
     assert_string_equal(solver_reason(s),
-                        "z.ddz: the coefficient of z is not finite at q = 0.5, k = 0");
+                        "the coefficient of z in z.ddz is not finite at q = 0.5, k = 0");
     solver_destroy(s);
     job_fini(&own);
     job_fini(&plain);
@@ -154,7 +154,7 @@ static void test_reason(void **state)
     struct block all = {0, 1, 0, 3};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
     assert_int_equal(j.status[1], POINT_FAILED);
-    assert_string_equal(solver_reason(s), "output F evaluates to NaN at mass = 1");
+    assert_string_equal(solver_reason(s), "the output F evaluates to NaN at mass = 1");
     solver_destroy(s);
     job_fini(&j);
 }
