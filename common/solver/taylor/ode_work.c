@@ -113,11 +113,12 @@ static uint32_t find_stopped(const struct ode_work *w)
     return lanes;
 }
 
+/* Only stopped lanes are not trusted, and all lanes start as stopped ones. */
 static void settle_steps(struct ode_work *w)
 {
+    for (uint32_t left = w->stopped; left != 0; left &= left - 1)
+        w->trusted[first_lane(left)] = 1;
     w->stopped = find_stopped(w);
-    for (size_t k = 0; k < LANES; k++)
-        w->trusted[k] = 1;
     for (uint32_t left = w->stopped; left != 0; left &= left - 1)
         w->trusted[first_lane(left)] = 0;
     for (int c = 0; c < w->equation.count; c++) /* a nonlinear z is the last component */

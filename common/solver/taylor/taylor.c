@@ -2,6 +2,7 @@
 #include "common/solver/taylor/taylor.h"
 
 #include "common/solver/taylor/lanes_vector.h"
+#include "common/solver/taylor/step_size.h"
 
 #define UNIT       0x1p-53
 #define REST_LEAST 0.2 /* of what follows the terms that are put right, in the second of them */
@@ -10,37 +11,14 @@
 #define UNUSUAL    16.0  /* times the last terms that a step may have */
 #define FADING     0.5   /* what a damped error may lose while it is made */
 #define STIFFEST   7.0   /* damping times step: where the polynomial still fades */
+#define LOG_UNIT   (1 / LOG_SCALE)
 #define NOTHING    0x1p-1000
 #define UNKNOWN    -1e9  /* logarithm of a step */
 #define TOO_LARGE  1e150 /* the squares of errors are kept */
 #define LINEAR_MAX 1e-5  /* of the range of z: a smaller error obeys the linearised equation */
 #define FASTEST    5.0   /* radians in a step: where Magnus's series holds */
 
-#define FOUR(k) 1.0 / (k), 1.0 / ((k) + 1), 1.0 / ((k) + 2), 1.0 / ((k) + 3)
-static const double inverse[TAPE_ORDER_MOST + 2] = {0,        1,        FOUR(2),  FOUR(6), FOUR(10),
-                                                    FOUR(14), FOUR(18), FOUR(22), FOUR(26)};
-
-typedef uint64_t counts __attribute__((vector_size(VECTOR_BYTES)));
-
 /* ---- the step ---- */
-
-/* log2 x, within 0.05 for x >= 0, from some number on and in units of 2^-40: a double's bits grow
- * like its logarithm. A step is a root of high order of what this is taken of. */
-#define LOG_UNIT 0x1p-40
-
-static inline vector find_log(vector x)
-{
-    return (vector)(((counts)x >> 12) | 0x4330000000000000);
-}
-
-static inline vector power_of_2(vector x)
-{
-    const double shift = 0x1.8p52;
-    x = larger(smaller(x, all(1000)), all(-1000));
-    vector shifted = x + shift, r = x - (shifted - shift);
-    vector scale = (vector)(((bits)shifted + 1023) << 52);
-    return (1 + r * (0.69314718 + r * (0.24022651 + r * (0.0555041 + r * 0.0096181)))) * scale;
-}
 
 /* Neither moves nor is pushed: then a later term tells how fast it gets. */
 static inline bits find_resting(const struct taylor_rows *c, const struct taylor_errors *e, int g)
@@ -55,18 +33,18 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
 {
     const double *last = c->dz + order * LANES;
     for (int g = 0; g < VECTORS; g++) {
-        vector force = absolute(get(c->dz + LANES, g)), share = get(tolerance, g) * (1 / LOG_UNIT);
-        vector speed = share + find_log(get(e->speed, g));
-        vector f = share + find_log(force), least = all(1000); /* the speed may be that of f h */
+        vector force = absolute(get(c->dz + LANES, g)), share = get(tolerance, g) * LOG_SCALE;
+        vector speed = share + raw_log2(get(e->speed, g));
+        vector f = share + raw_log2(force), least = all(1000); /* the speed may be that of f h */
         for (int i = 0; i < 3; i++) {
-            vector size = absolute(get(last - i * LANES, g)), term = find_log(size);
-            vector own = larger((speed - term) * (LOG_UNIT * inverse[order - i]),
-                                (f - term) * (LOG_UNIT * inverse[order - i - 1]));
+            vector size = absolute(get(last - i * LANES, g)), term = raw_log2(size);
+            vector own = larger((speed - term) * (LOG_UNIT * reciprocal[order - i]),
+                                (f - term) * (LOG_UNIT * reciprocal[order - i - 1]));
             vector slow = all(UNKNOWN);
             for (int j = 2; some_rest && j < order - 2; j++) {
                 vector later = absolute(get(c->dz + j * LANES, g));
                 vector reach =
-                    (share + find_log(later) - term) * (LOG_UNIT * inverse[order - i - j]);
+                    (share + raw_log2(later) - term) * (LOG_UNIT * reciprocal[order - i - j]);
                 slow = choose(later > NOTHING, larger(slow, reach), slow);
             }
             if (some_rest) /* a series of nothing but last terms tells nothing */
@@ -76,12 +54,12 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
         }
         if (c->by_z != NULL)
             least = smaller(
-                least, (find_log(all(FASTEST * FASTEST)) - find_log(absolute(get(c->by_z, g)))) *
+                least, (raw_log2(all(FASTEST * FASTEST)) - raw_log2(absolute(get(c->by_z, g)))) *
                            (0.5 * LOG_UNIT));
         if (c->by_dz != NULL)
             least = smaller(
-                least, (find_log(all(STIFFEST)) - find_log(absolute(get(c->by_dz, g)))) * LOG_UNIT);
-        vector step = smaller(power_of_2(least), get(h, g));
+                least, (raw_log2(all(STIFFEST)) - raw_log2(absolute(get(c->by_dz, g)))) * LOG_UNIT);
+        vector step = smaller(rough_exp2(least), get(h, g));
         bits has_series = force + absolute(get(last, g)) < INFINITY;
         put(h, g, choose(has_series & (get(e->size, g) <= TOO_LARGE), step, all(0)));
     }
@@ -140,7 +118,7 @@ static inline vector invert(vector x)
 /* The root of x / y, within 6 %, for positive numbers: half of their exponents' difference. */
 static inline vector root_of_ratio(vector x, vector y)
 {
-    return (vector)(((counts)x - (counts)y + 0x7fe0000000000000) >> 1);
+    return (vector)(((words)x - (words)y + 0x7fe0000000000000) >> 1);
 }
 
 /* All sums of what is in the ellipse and of errors up to z, dz. An error of z' counts as that of z
@@ -337,7 +315,7 @@ static inline __attribute__((always_inline)) int undamp(const struct taylor_rows
         for (int j = TAPE_FEW; j >= 0; j--) {
             k[j] -= (j + 1) * d[j + 1];
             sum = sum * h + d[j];
-            integral = integral * h + d[j] * inverse[j + 1];
+            integral = integral * h + d[j] * reciprocal[j + 1];
         }
         damping->to = sum;
         damping->unseen = (TAPE_FEW + 1) * absolute(d[TAPE_FEW]);
@@ -470,16 +448,16 @@ static inline __attribute__((always_inline)) void arrive(const struct taylor_row
         h[g] = step[g];
         df[g] = f[g] = all(0);
         dz[g] = get(row, at + g);
-        z[g] = dz[g] * inverse[order + 1];
+        z[g] = dz[g] * reciprocal[order + 1];
     }
     for (int k = order - 1; k > 0; k--) {
         row -= LANES;
         for (int g = 0; g < n; g++) {
-            vector x = get(row, at + g);
+            vector x = get_once(row, at + g);
             df[g] = df[g] * h[g] + f[g];
             f[g] = f[g] * h[g] + dz[g];
             dz[g] = dz[g] * h[g] + x;
-            z[g] = z[g] * h[g] + x * inverse[k + 1];
+            z[g] = z[g] * h[g] + x * reciprocal[k + 1];
         }
     }
     for (int g = 0; g < n; g++) {

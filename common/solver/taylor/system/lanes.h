@@ -2,11 +2,10 @@
 #define COMMON_SOLVER_TAYLOR_SYSTEM_LANES_H
 
 #include "common/solver/taylor/lanes_vector.h"
+#include "common/solver/taylor/step_size.h"
 #include "common/solver/taylor/system/work.h"
 
 /* Vector operations of the kernels. `at` is the first lane of a vector. */
-
-typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
 
 /* A function that is compiled again for each constant loop count that it is called with. With
  * sanitizers that would take minutes. */
@@ -66,40 +65,6 @@ static inline vector finite_magnitude(const double *row, size_t at)
 {
     vector x = absolute(load_or_zero(row, at));
     return keep(x < INFINITY, x);
-}
-
-/* The bits of x >= 0 as a number: LOG_SCALE log2 x plus a constant. Differences are exact. */
-#define LOG_SCALE 0x1p40
-static inline vector raw_log2(vector x)
-{
-    return (vector)((words)x >> 12 | 0x4330000000000000);
-}
-
-/* log2 |x| within 0.09. It is -1023 for 0, and at least 1024 unless x is finite. */
-static inline vector rough_log2(vector x)
-{
-    return (raw_log2(absolute(x)) - 0x1p52) * (1 / LOG_SCALE) - 1023;
-}
-
-/* 1 / k, for the orders of a series. */
-#define RECIPROCALS(k) 1.0 / (k), 1.0 / ((k) + 1), 1.0 / ((k) + 2), 1.0 / ((k) + 3)
-static const double reciprocal[TAPE_ORDER_MOST + 1] = {0,
-                                                       RECIPROCALS(1),
-                                                       RECIPROCALS(5),
-                                                       RECIPROCALS(9),
-                                                       RECIPROCALS(13),
-                                                       RECIPROCALS(17),
-                                                       RECIPROCALS(21),
-                                                       RECIPROCALS(25)};
-
-/* 2^x within 1e-4, with x limited to [-1000, 1000]. */
-static inline vector rough_exp2(vector x)
-{
-    const double shift = 0x1.8p52;
-    x = larger(smaller(x, all(1000)), all(-1000));
-    vector shifted = x + shift, r = x - (shifted - shift);
-    vector scale = (vector)(((words)shifted + 1023) << 52);
-    return (1 + r * (0.69314718 + r * (0.24022651 + r * (0.0555041 + r * 0.0096181)))) * scale;
 }
 
 /* The power of two at or below |x|, and its reciprocal; |x| must lie in [2^-1000, 2^1000]. */

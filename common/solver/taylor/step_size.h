@@ -1,0 +1,46 @@
+#ifndef COMMON_SOLVER_TAYLOR_STEP_SIZE_H
+#define COMMON_SOLVER_TAYLOR_STEP_SIZE_H
+
+/* Arithmetic for the step sizes of both Taylor methods. A step size is a root of high order, so a
+ * rough logarithm and exponential suffice, and cost far less than those of simd/elementary.h. */
+
+#include "common/simd/vector.h"
+#include "common/solver/taylor/tape.h"
+
+typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
+
+/* The bits of x >= 0 as a number: LOG_SCALE log2 x plus a constant. Differences are exact. */
+#define LOG_SCALE 0x1p40
+static inline vector raw_log2(vector x)
+{
+    return (vector)((words)x >> 12 | 0x4330000000000000);
+}
+
+/* log2 |x| within 0.09. It is -1023 for 0, and at least 1024 unless x is finite. */
+static inline vector rough_log2(vector x)
+{
+    return (raw_log2(absolute(x)) - 0x1p52) * (1 / LOG_SCALE) - 1023;
+}
+
+/* 1 / k, for the orders of a series. */
+#define RECIPROCALS(k) 1.0 / (k), 1.0 / ((k) + 1), 1.0 / ((k) + 2), 1.0 / ((k) + 3)
+static const double reciprocal[TAPE_ORDER_MOST + 1] = {0,
+                                                       RECIPROCALS(1),
+                                                       RECIPROCALS(5),
+                                                       RECIPROCALS(9),
+                                                       RECIPROCALS(13),
+                                                       RECIPROCALS(17),
+                                                       RECIPROCALS(21),
+                                                       RECIPROCALS(25)};
+
+/* 2^x within 1e-4, with x limited to [-1000, 1000]. */
+static inline vector rough_exp2(vector x)
+{
+    const double shift = 0x1.8p52;
+    x = larger(smaller(x, all(1000)), all(-1000));
+    vector shifted = x + shift, r = x - (shifted - shift);
+    vector scale = (vector)(((words)shifted + 1023) << 52);
+    return (1 + r * (0.69314718 + r * (0.24022651 + r * (0.0555041 + r * 0.0096181)))) * scale;
+}
+
+#endif
