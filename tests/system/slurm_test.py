@@ -234,7 +234,7 @@ class Words(House):
 
     def test_wrong_words_are_refused(self):
         self.write_job(JOB)
-        for args, word in ((["nothing.json"], "does not exist"), (["job.json", "--nodes", "0"], "from 1"),
+        for args, word in ((["nothing.json"], "does not exist"), (["job.json", "--nodes", "0"], "positive integers"),
                            (["job.json", "--nodes"], "value"), (["job.json", "--cpu", "3"], "--cpu"),
                            (["job.json", "job.json"], "unexpected argument")):
             with self.subTest(args):

@@ -28,7 +28,8 @@ export class Hand {
       else call.resolve(data.value);
     };
     // A browser that refuses the worker says so here alone.
-    worker.onerror = e => this.drop(new Error(e.message || "the browser cannot start the background threads (web workers) that run the solver"));
+    const fault = "the browser cannot start the background threads (web workers) that run the solver";
+    worker.onerror = e => this.drop(new Error(e.message || fault));
     return worker;
   }
 

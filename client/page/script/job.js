@@ -26,7 +26,7 @@ function withTwoAxes(job) {
   const drawn = longest.slice(0, 2);
   const others = names.filter(name => !drawn.includes(name)).map(name => [name, spanOf(grid[name]).first]);
   const numbers = formulasOf(job).filter(({ slides }) => slides).slice(0, drawn.length ? 0 : 2);
-  if (!drawn.length && !numbers.length) throw new Error("the page needs a parameter to vary: add an axis to the job's grid");
+  if (!drawn.length && !numbers.length) throw new Error("the page needs a parameter to vary: add a grid axis");
   const made = numbers.map(({ label, text }) => {
     const [from, to] = [0, 2 * Number(text) || 1].sort((x, y) => x - y);
     return [label, { from, to, count: 100 }];

@@ -149,7 +149,7 @@ static void outputs_decide_the_status(void **state)
     assert_true(isfinite(values[1][8]) && isinf(errors[1][8]));
     assert_true(isnan(values[1][14]) && isnan(errors[1][14]) && values[0][14] == -1);
     assert_int_equal(r.points.first_failure, 4);
-    assert_string_equal(r.points.reason, "output f evaluates to NaN");
+    assert_string_equal(r.points.reason, "the output f evaluates to NaN");
     model_outputs_destroy(o);
     rig_fini(&r);
 }
