@@ -131,6 +131,19 @@ static void include_jump(struct observer *ob, const struct dense_step *step, siz
         add_error(&to, k, l->jump);
 }
 
+/* Each lane writes to its own part of a large array. The processor does not follow so many streams
+ * by itself, and would wait for memory at every step. */
+static void prefetch_samples(const struct series_target *to, size_t first, size_t length)
+{
+    for (size_t k = first + 8; k <= first + 16 && k < length; k += 8) {
+        __builtin_prefetch(to->value + k, 1);
+        if (to->error != NULL)
+            __builtin_prefetch(to->error + k, 1);
+        else if (to->rounded_error != NULL)
+            __builtin_prefetch(to->rounded_error + k, 1);
+    }
+}
+
 /* Reads the samples from the lane's next one up to `end`. */
 static void read_samples(struct observer *ob, const struct dense_step *step, size_t lane,
                          size_t end)
@@ -139,6 +152,7 @@ static void read_samples(struct observer *ob, const struct dense_step *step, siz
     const struct series_lane *l = &w->lane[lane];
     const struct series_target to = find_target(ob, lane);
     double chunk[CHUNK];
+    prefetch_samples(&to, end, ob->what->length);
     for (size_t first = l->next; first < end;) {
         size_t room = ob->what->length - first;
         room = to.error == NULL && room > CHUNK ? CHUNK : room;
