@@ -5,14 +5,15 @@
 A NAME is a row, or one of the further tables "spellings" and "predictions".
 
 Each row is measured at its full size and at a tenth of it. hillsweep has its default tolerance and
-states errors. heyoka is precompiled, with fast_math, batches of 8 and a tolerance of 1e-12, which
-is about the true error of hillsweep. Making a plan and compiling a peer are not timed. Both sides
-get the same number of alternating runs, and the shortest counts. "MB" is hillsweep's peak memory
-beyond its inputs and results.
+states errors. heyoka is precompiled, with fast_math, the faster of two batch sizes and a tolerance
+of 1e-12, which is about the true error of hillsweep. Making a plan and compiling a peer are not
+timed. Both sides get the same number of alternating runs, and the shortest counts. "MB" is
+hillsweep's peak memory beyond its inputs and results.
 """
 
 from __future__ import annotations
 
+import functools
 import json
 import math
 import multiprocessing
@@ -22,6 +23,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import timeit
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from multiprocessing.connection import Connection
@@ -34,7 +36,8 @@ import numpy as np
 from numpy import geomspace, linspace
 from scipy import integrate, optimize, signal
 
-BATCH = 8  # heyoka's fastest batch size with AVX2
+BATCH_SIZES = (8, 16)  # heyoka's fastest ones with AVX2 and AVX-512
+TRIAL_POINTS = 128  # on which the batch size is chosen
 PEER_TOLERANCE = 1e-12
 AGREEMENT = 1e-6  # the largest difference allowed, relative to the largest value
 RUNS_MAX, RUNS_SECONDS = 7, 1.0
@@ -89,22 +92,26 @@ def batches(
 ) -> Callable[[], Values]:
     """A function that collects read(integrator) for all points. A start may name a parameter."""
     names = [name for name in points if name not in start]
-    integrator = taylor(rates, names, BATCH, **options)
     count = len(next(iter(points.values())))
-    padded = count + -count % BATCH
+    padded = count + -count % max(BATCH_SIZES)
     first = np.array([np.resize(points[x] if isinstance(x, str) else x, padded) for x in start])
     values = np.array([np.resize(points[x], padded) for x in names]).reshape(-1, padded)
-    state, parameters = integrator.state, integrator.pars
 
-    def run() -> Values:
+    def run(integrator: Any, end: int = count) -> Values:
+        size, state, parameters = integrator.batch_size, integrator.state, integrator.pars
         results = []
-        for i in range(0, count, BATCH):
+        for i in range(0, end, size):
             integrator.set_time(0.0)
-            state[:], parameters[:] = first[:, i : i + BATCH], values[:, i : i + BATCH]
+            state[:], parameters[:] = first[:, i : i + size], values[:, i : i + size]
             results.append(read(integrator))
-        return np.concatenate(results)[:count]
+        return np.concatenate(results)[:end]
 
-    return run
+    def time_trial(integrator: Any) -> float:
+        trial = functools.partial(run, integrator, min(count, TRIAL_POINTS))
+        return min(timeit.repeat(trial, timer=time.process_time, repeat=3, number=1))
+
+    fastest = min((taylor(rates, names, size, **options) for size in BATCH_SIZES), key=time_trial)
+    return functools.partial(run, fastest)
 
 
 def until(end: float, variable: int = 0) -> Callable[[Any], Values]:
@@ -219,10 +226,10 @@ def curve(ddz: str, end: float, count: int, fit: bool = False, **point: float) -
 
 def series(ddz: str, end: float, count: int, axes: Axes) -> Pair:
     times = linspace(0, end, count)
-    lanes = np.repeat(times[:, None], BATCH, 1)
+    lanes = {size: np.repeat(times[:, None], size, 1) for size in BATCH_SIZES}
 
     def read(integrator: Any) -> Values:
-        return integrator.propagate_grid(lanes)[-1][:, 0].T
+        return integrator.propagate_grid(lanes[integrator.batch_size])[-1][:, 0].T
 
     peer = batches(second_order(ddz), [1, 0], mesh(axes), read)
     return Pair(solve(ddz, times, "z", **axes), peer)
@@ -236,15 +243,16 @@ def mean_square(ddz: str, end: float, axes: Axes) -> Pair:
 
 def peak(ddz: str, end: float, after: float, axes: Axes) -> Pair:
     """max |z| after a time. The peer finds the zeros of z' as events."""
-    top = np.zeros(BATCH)
+    top = np.zeros(max(BATCH_SIZES))
 
     def turn(integrator: Any, t: float, _sign: int, lane: int) -> None:
         if t > after:
             top[lane] = max(top[lane], abs(integrator.update_d_output(t)[0, lane]))
 
     def read(integrator: Any) -> Values:
-        top[:] = abs(until(after)(integrator))
-        return np.maximum(abs(until(end)(integrator)), top)
+        used = top[: integrator.batch_size]
+        used[:] = abs(until(after)(integrator))
+        return np.maximum(abs(until(end)(integrator)), used)
 
     events = [hy.nt_event_batch(hy.expression("dz"), turn)]
     peer = batches(second_order(ddz), [1, 0], mesh(axes), read, nt_events=events)
