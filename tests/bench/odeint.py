@@ -6,14 +6,15 @@
 
   tests/bench/run odeint [TOOL ...] [linear] [spline] [z] [sin]
 
-The first run installs the peers. A tool that is not installed is reported and skipped.
+The first run installs the peers. A whole run takes about four minutes. A tool that is not installed,
+or that fails, is reported and skipped.
 
 Each tool runs in a process of its own, on one core; times are processor time. "first" is the first
 call for one point, with any compilation. hillsweep gets a new process for each case; the peers reuse
 what they have compiled. Each method runs at its loosest setting whose true error is at most GOAL,
 relative to max|z| of the trajectory, at a fixed random sample of the points. The time for 10,000
-points is the least of several runs, or is extrapolated from the sample (~). The last lines compare
-these times with the goals."""
+points is the least of several runs, or is extrapolated from up to 200 points of the sample (~). The
+last lines compare these times with the goals; the exit code is 1 if one of them is missed."""
 
 import importlib
 import multiprocessing
@@ -89,27 +90,36 @@ def time_tool(tool, sweeps):
 
 
 def compare(rows, force, drive):
-    """Prints the goals of one case for which both sides were measured."""
+    """Prints the goals of one case. Returns False if one is missed."""
     rows = [r for r in rows if (r.force, r.drive) == (force, drive)]
-    ours = {r.label: r for r in rows if r.tool == "hillsweep"}
+    ours = [r for r in rows if r.tool == "hillsweep"]
+    calls = [r for r in ours if r.label in ("one call", "one call, a before q")]
     accurate = [r for r in rows if r.error <= GOAL]
     libraries = [r for r in accurate if r.tool not in ("hillsweep", "numba")]
-    goals = [("one call", libraries, 0.5 if force == "z" else 1)]
+    goals = [("one call", calls, "the fastest library", libraries, 0.5 if force == "z" else 1)]
     if force == "z":
         is_linear = drive == "linear"
+        loop = [r for r in ours if r.label == "loop, unchanged"]
         compiled = [r for r in accurate if r.tool == "cyrk" and r.label.startswith("compiled")]
-        goals += [("one call", [r for r in accurate if r.tool == "numba"], 1),
-                  ("loop, unchanged", compiled, 1 if is_linear else 3),
-                  ("loop, unchanged", [r for r in rows if r.label.startswith("odeint loop")], 0.01 if is_linear else 0.04)]
-    for label, peers, limit in goals:
-        if ours and peers:
-            peer = min(peers, key=lambda r: r.seconds)
-            ratio = ours[label].seconds / peer.seconds
-            verdict = "met" if ratio <= limit and ours[label].error <= GOAL else "MISSED"
-            print(f"{force:4}{drive:7}{label:16}{ratio:7.3g} times {peer.tool:8} (goal {limit:g}): {verdict}")
+        scipy = [r for r in rows if r.label.startswith("odeint loop")]
+        goals += [("one call", calls, "RK4 in numba", [r for r in accurate if r.tool == "numba"], 1),
+                  ("loop", loop, "CyRK's compiled loop", compiled, 1 if is_linear else 3),
+                  ("loop", loop, "SciPy's loop", scipy, 0.01 if is_linear else 0.04)]
+    verdicts = []
+    for label, own, rival, peers, limit in goals:
+        start = f"{force:4}{drive:7}{label:11}against {rival:21}"
+        if not own or not peers:
+            print(f"{start}not measured")
+            continue
+        peer = min(peers, key=lambda r: r.seconds)
+        ratio = max(r.seconds for r in own) / peer.seconds  # the slower order of the axes
+        verdicts.append(ratio <= limit and all(r.error <= GOAL for r in own))
+        print(f"{start}{ratio:7.3g} ({peer.tool}; goal {limit:g}): {'met' if verdicts[-1] else 'MISSED'}")
     if ours:
-        first = max(r.first for r in ours.values())
-        print(f"{force:4}{drive:7}{'first call':16}{1e3 * first:7.0f} ms (goal 50): {'met' if first < 0.05 else 'MISSED'}")
+        first = max(r.first for r in ours)
+        verdicts.append(first < 0.05)
+        print(f"{force:4}{drive:7}{'first call':40}{1e3 * first:7.0f} ms (goal 50): {'met' if verdicts[-1] else 'MISSED'}")
+    return all(verdicts)
 
 
 def main(words):
@@ -127,11 +137,14 @@ def main(words):
     for tool in tools:
         for cases in [{case: sweeps[case]} for case in sweeps] if tool == "hillsweep" else [sweeps]:
             with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-                rows += process.submit(time_tool, tool, cases).result()
-    print()
-    for case in sweeps:
-        compare(rows, *case)
+                result = process.submit(time_tool, tool, cases)
+                if result.exception():
+                    print(f"{tool} failed: {result.exception()!r}", flush=True)
+                else:
+                    rows += result.result()
+    print("\n~: extrapolated from a part of the grid. Goals, as our time over the peer's:")
+    return int(not all([compare(rows, *case) for case in sweeps]))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    sys.exit(main(sys.argv[1:]))

@@ -1,7 +1,9 @@
 """The sweep of ../odeint.py, as the user of each tool would write it."""
 
+import contextlib
 import functools
 import math
+import tempfile
 from collections import namedtuple
 
 import numpy as np
@@ -186,7 +188,7 @@ def by_numbalsoda(sweep):
             out[i] = dop853(address, START.copy(), T.copy(), np.array([a[i], q[i]]), tol, tol, 100000)[0][:, 0]
         return out
 
-    yield Method("compiled, dop853", solve, TOLERANCES, 200)
+    yield Method("compiled, dop853", solve, TOLERANCES, 24 if sweep.is_linear else 200)
 
 
 def by_jitcode(sweep):
@@ -203,7 +205,8 @@ def by_jitcode(sweep):
     w, (q, a) = symengine.Function("W"), symengine.symbols("q a")
     force = symengine.sin(y(0)) if sweep.has_sine else y(0)
     ode = jitcode([y(1), -(a + q * w(t)) * force], control_pars=[q, a], callback_functions=[(w, drive, 1)], verbose=False)
-    ode.compile_C()
+    with contextlib.chdir(tempfile.gettempdir()):  # its setuptools would read our pyproject.toml
+        ode.compile_C()
 
     def one_point(q, a, tol):
         ode.set_parameters(q, a)
