@@ -141,6 +141,7 @@ void margin_lay(struct margin *m, const struct nodes *nodes, const double *a, si
     m->columns = count;
     m->intervals = (count + KERNEL_KNOT - 1) / KERNEL_KNOT;
     m->knots = m->intervals + 1;
+    margin_narrow(m, 0, count);
     make_room(m, count + MARGIN_PAD);
     place_columns(m, a);
     for (size_t i = 0; i < m->probe_count; i++) {
@@ -151,6 +152,12 @@ void margin_lay(struct margin *m, const struct nodes *nodes, const double *a, si
                 spread(m, p->doubt + r * NODE_STRIDE, p->doubt_knots + r * m->knots);
         }
     }
+}
+
+void margin_narrow(struct margin *m, size_t first, size_t end)
+{
+    m->first_knot = first / KERNEL_KNOT;
+    m->end_knot = (end + KERNEL_KNOT - 1) / KERNEL_KNOT + 1;
 }
 
 /* to = from at a spot between two rows, no longer rooted. */
@@ -167,11 +174,12 @@ static void mix(const double *from, size_t rows_apart, double share, int rooted,
 void margin_row(struct margin *m, double q, const double *constant)
 {
     struct spot row = find_spot(&m->nodes->in_q, nodes_y(m->nodes, q));
-    size_t at = (size_t)row.i * m->knots, apart = row.share > 0 ? m->knots : 0;
+    const size_t first = m->first_knot, n = m->end_knot - first;
+    size_t at = (size_t)row.i * m->knots + first, apart = row.share > 0 ? m->knots : 0;
     for (size_t i = 0; i < m->probe_count; i++) {
         struct margin_probe *p = &m->probe[i];
-        mix(p->stated_knots + at, apart, row.share, 1, constant[i], m->knots, p->stated_knot);
+        mix(p->stated_knots + at, apart, row.share, 1, constant[i], n, p->stated_knot + first);
         if (m->judges)
-            mix(p->doubt_knots + at, apart, row.share, 0, constant[i], m->knots, p->doubt_knot);
+            mix(p->doubt_knots + at, apart, row.share, 0, constant[i], n, p->doubt_knot + first);
     }
 }

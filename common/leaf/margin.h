@@ -27,6 +27,7 @@ struct margin {
     double *x; /* by column of the leaf, on [-1, 1]; MARGIN_PAD zeros follow */
     struct place *place;
     size_t columns, intervals, knots, cap;
+    size_t first_knot, end_knot; /* those that margin_row computes */
     int monotonic; /* x */
 };
 
@@ -37,6 +38,9 @@ void margin_fini(struct margin *m);
 
 /* Over the columns a[0..count) of a leaf whose bounds at the nodes are there. Borrows nodes. */
 void margin_lay(struct margin *m, const struct nodes *nodes, const double *a, size_t count);
+
+/* Until the next margin_lay, rows are needed for the columns [first, end) only. */
+void margin_narrow(struct margin *m, size_t first, size_t end);
 
 /* Turns to a row; constant[probe] is added to both bounds. */
 void margin_row(struct margin *m, double q, const double *constant);

@@ -36,19 +36,36 @@ void surface_destroy(struct surface *f)
     mem_free(f);
 }
 
+/* The sums of `count` <= 4 terms in a stay in registers. */
+static inline void contract_terms(struct sheet *s, const double *weight, size_t first, size_t count)
+{
+    const size_t width = (size_t)s->na + 1;
+    double sum[4] = {0};
+    for (int j = s->nq; j >= 0; j--)
+        for (size_t k = 0; k < count; k++)
+            sum[k] += weight[j] * s->coef[(size_t)j * width + first + k];
+    memcpy(s->row + first, sum, count * sizeof *sum);
+}
+
+/* The last four terms overlap those before them. */
+static void contract_sheet(struct sheet *s, const double *weight)
+{
+    const size_t width = (size_t)s->na + 1;
+    for (size_t first = 0; first + 4 < width; first += 4)
+        contract_terms(s, weight, first, 4);
+    if (width >= 4)
+        contract_terms(s, weight, width - 4, 4);
+    else
+        contract_terms(s, weight, 0, width);
+}
+
 void surface_row(struct surface *f, double q)
 {
     const struct nodes *nodes = f->margin->nodes;
     double weight[CHEBYSHEV_MAX];
     chebyshev_values(nodes_y(nodes, q), nodes->in_q.n, weight);
-    for (size_t i = 0; i < f->outputs->probe_count; i++) {
-        struct sheet *s = &f->sheet[i];
-        size_t width = (size_t)s->na + 1;
-        memset(s->row, 0, width * sizeof *s->row);
-        for (int j = s->nq; j >= 0; j--)
-            for (size_t k = 0; k < width; k++)
-                s->row[k] += weight[j] * s->coef[(size_t)j * width + k];
-    }
+    for (size_t i = 0; i < f->outputs->probe_count; i++)
+        contract_sheet(&f->sheet[i], weight);
     margin_row(f->margin, q, f->constant);
 }
 

@@ -133,6 +133,8 @@ static int solve_leaf(struct hill_workspace *w, const struct block *b, const str
         w->progress->done += (part.q1 - part.q0) * (part.a1 - part.a0);
         return hill_add_work(w, LEAF_FIT_NS);
     }
+    if (form != LEAF_POINTS)
+        tile_narrow(w->tile, part.a0 - leaf->a0, part.a1 - leaf->a0);
     if (form == LEAF_PRODUCTS)
         lanes_take_leaf(w->lanes, products_parts(tile_products(w->tile)), tile_margin(w->tile));
     for (size_t q = part.q0; q < part.q1; q++) {

@@ -94,6 +94,11 @@ enum leaf_form tile_fit(struct tile *t, const struct leaf *leaf)
     return t->leaf.form;
 }
 
+void tile_narrow(struct tile *t, size_t first, size_t end)
+{
+    margin_narrow(&t->node_values.margin, first, end);
+}
+
 struct surface *tile_surface(struct tile *t)
 {
     return t->surface;

@@ -22,6 +22,9 @@ const struct leaf *tile_at(struct tile *t, const struct leaf *root, size_t *coun
  * LEAF_POINTS when the check of the fit failed. */
 enum leaf_form tile_fit(struct tile *t, const struct leaf *leaf);
 
+/* Only these columns of the fitted leaf, counted from its first, will be solved next. */
+void tile_narrow(struct tile *t, size_t first, size_t end);
+
 /* Of the leaf that was fitted last, according to its form. */
 struct surface *tile_surface(struct tile *t);
 struct products *tile_products(struct tile *t);
