@@ -143,7 +143,8 @@ def main(words):
                 else:
                     rows += result.result()
     print("\n~: extrapolated from a part of the grid. Goals, as our time over the peer's:")
-    return int(not all([compare(rows, *case) for case in sweeps]))
+    verdicts = [compare(rows, *case) for case in sweeps]
+    return int(not all(verdicts))
 
 
 if __name__ == "__main__":
