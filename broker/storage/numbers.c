@@ -56,7 +56,7 @@ int numbers_find_occupied(struct storage *s, struct err *err)
     snprintf(path, sizeof path, "%s/jobs", s->data);
     DIR *dir = s->results ? NULL : opendir(path);
     if (!dir)
-        return s->results || errno == ENOENT ? 0 : disk_fail(err, "read folder", path);
+        return s->results || errno == ENOENT ? 0 : disk_fail(err, "read the folder", path);
     for (uint32_t id; (id = read_job_number(dir)) != 0;) {
         if (id < s->next_job)
             continue;
