@@ -441,10 +441,14 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
     write_series(w, k, c, f->series, f->terms);
     if (error == 0)
         return 0;
-    /* The polynomial of a mark must also resolve the distance to its level (margin.c). */
+    /* The polynomial of a mark must also resolve the distance to its level (margin.c). The argument
+     * of exp or tanh has the scale 1, even where it consists of rounding errors. */
+    size += is_mark && w->program.monitor[index].kind != GRAPH_FALL ? 1 : 0;
     double allowed =
         is_mark ? find_lesser(1e-6 * size, 0.1 + 1e-4 * fabs(f->series[k])) : s->tolerance * size;
-    error /= allowed + (isfinite(noise) ? 4 * noise : 0);
+    /* An error that consists of noise does not grow with the step, and must not hold it back. */
+    noise = isfinite(noise) ? 2 * noise : 0;
+    error = (error - noise) / (allowed + noise);
     return isnan(error) ? INFINITY : error;
 }
 

@@ -259,6 +259,10 @@ static void test_stiff_systems_at_late_times(void **state)
            (sin(10) + 1e-6 * (1 - cos(10))) / (1 + 1e-12), 1e-9);
     expect("x' = 1e6*(cos(t) - x); start x: 1; from: 1e6; to: 1e6 + 10; out: x(1e6 + 10)",
            (cos(1e6 + 10) + 1e-6 * sin(1e6 + 10)) / (1 + 1e-12), 1e-7);
+    /* A diode: the argument of exp is little more than rounding errors. */
+    expect("x' = 1e7*(exp(20*(sin(t) - x)) - 1) + cos(t); start x: sin(1000); from: 1000; "
+           "to: 1003; out: x(1003)",
+           sin(1003), 1e-9);
 }
 
 static void test_lyapunov_exponent_of_a_decay(void **state)
