@@ -215,10 +215,12 @@ static const char *const observed[] = {"X",         "X",         "abs(X - 0.01)"
 static const char *const conditions[] = {"X - 0.5*C", "abs(X - 0.01) - 0.3*K", "0.3*C*p - X",
                                          "X*Y - 0.1*C", "X - 0.3*cos(K*t)"};
 
-static void measure_reductions(struct draft *d)
+/* The sine of a solution that grows exponentially would have billions of extrema. */
+static void measure_reductions(struct draft *d, bool may_grow)
 {
     for (enum random_measure what = MEASURE_MAX; what <= MEASURE_SECTION; what++) {
         const char *node = what == MEASURE_AT_FIRST ? "Y" : ANY(d, observed);
+        node = may_grow && strncmp(node, "sin", 3) == 0 ? "X" : node;
         struct random_quantity *q = measure(d, what, node, ANY(d, conditions));
         if (what < MEASURE_AT_FIRST && choose(d, 2))
             q->first_time = choose(d, RANDOM_TIMES - 1);
@@ -227,11 +229,12 @@ static void measure_reductions(struct draft *d)
 
 static void reductions_family(struct draft *d)
 {
-    if (choose(d, 4) == 0)
-        (choose(d, 2) ? draw_linear : draw_nonlinear)(d, 0);
+    const bool is_general = choose(d, 4) == 0, is_linear = is_general && choose(d, 2);
+    if (is_general)
+        (is_linear ? draw_linear : draw_nonlinear)(d, 0);
     else
         draw_oscillators(d, 2, 0, "0");
-    measure_reductions(d);
+    measure_reductions(d, is_linear);
 }
 
 static void expressions_family(struct draft *d)
@@ -344,7 +347,7 @@ static void events_family(struct draft *d)
     measure_all_series(d);
     measure(d, MEASURE_FIRINGS, "", "");
     measure(d, MEASURE_END, "", "");
-    measure_reductions(d);
+    measure_reductions(d, false);
 }
 
 /* Jumps that move with p, and stops. Derivatives of extrema are refused with jumps and resets, and
