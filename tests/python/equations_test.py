@@ -5,6 +5,7 @@ import pickle
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
@@ -70,6 +71,11 @@ class Text(unittest.TestCase):
         assert_allclose(chart["nu"], wanted, atol=1e-9)
         chart = hs.solve("x'' = (0.4*W(t) - 2.5)*x", W=(t, w), period="pi", output="nu")
         assert_allclose(chart["nu"], wanted[0, 1], atol=1e-9)
+
+    def test_a_plan_is_prepared_once(self):
+        with mock.patch("hillsweep._source.Plan", side_effect=AssertionError):
+            plan = hs.plan("x'' + k*x = 0", start=START, t=3, output="x(3)")
+        assert_allclose(pickle.loads(pickle.dumps(plan))(k=K)["F"], TRUE)
 
     def test_complex_numbers(self):
         chart = hs.solve("c' = rate*c", start={"c": 2j}, rate=-1j, t=1, output="re(c(1))")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from typing import Any
 
 import numpy as np
@@ -13,6 +14,7 @@ from hillsweep._convert import to_key
 Floats = NDArray[np.float64]
 
 
+@functools.lru_cache(maxsize=16)
 def _find_parts(states: tuple[str, ...]) -> dict[str, list[int]]:
     """For each variable, the index of its real state, or those of its real and imaginary parts."""
     parts: dict[str, list[int]] = {}
@@ -55,7 +57,8 @@ class Curve:
 
     def _fill(self, states: tuple[str, ...], values: Floats, errors: NDArray[np.float32]) -> None:
         self.z, self.error = values[0], errors[0]
-        self.dz, self.dz_error = (x[1] if len(x) > 1 else x[0] * np.nan for x in (values, errors))
+        self.dz = values[1] if len(values) > 1 else self.z * np.nan
+        self.dz_error = errors[1] if len(errors) > 1 else self.error * np.nan
         for name, rows in _find_parts(states).items():
             self._values[name] = _join(values, rows)
             self.errors[name] = np.hypot(*errors[rows]) if len(rows) > 1 else errors[rows[0]]

@@ -100,6 +100,17 @@ def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIM
         warn(reason, PointsWarning)
 
 
+def _to_single(name: str, value: Any) -> float:
+    """The value of a curve's parameter."""
+    if isinstance(value, float):
+        return value
+    number = to_floats(name, value)
+    if number.ndim > 0:
+        text = "a curve needs a single value of each parameter"
+        raise job_error(name, text, "pass a number, not an array")
+    return float(number)
+
+
 def prepare(source: Source) -> _core.Plan:
     """Create the library's plan, and warn if the job's data file is ambiguous."""
     core = source.create()
@@ -271,15 +282,7 @@ class Plan:
         """
         wrt = None if "wrt" in self.parameters else parameters.pop("wrt", None)
         names = None if wrt is None else to_names(wrt, self.parameters)
-        numbers = {name: to_floats(name, x) for name, x in parameters.items()}
-        for name, x in numbers.items():
-            if x.ndim > 0:
-                raise job_error(
-                    name,
-                    "a curve needs a single value of each parameter",
-                    "pass a number, not an array",
-                )
-        at = tuple(float(x) for x in self._order(numbers))
+        at = self._order({name: _to_single(name, x) for name, x in parameters.items()})
         times = np.frombuffer(self._core.times) if t is None else to_floats("t", t)
         if times.ndim > 1:
             raise job_error(
@@ -287,7 +290,7 @@ class Plan:
             )
         if t is None and times.size <= 2:
             times = np.linspace(*self._core.span(at), 1001)
-        times = np.ascontiguousarray(np.atleast_1d(times))
+        times = np.ascontiguousarray(times)  # with one dimension at least
         curve, reason = solve_curve(self._core, at, times)
         if names is not None:
             derivatives, failure = solve_derivatives(self._source, self._core, at, times, names)

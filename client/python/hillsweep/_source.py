@@ -18,6 +18,9 @@ class Source:
     messages ("" if the text was generated, so that line numbers are meaningless).
     """
 
+    # A text and its plan, which create() takes. Sources pickled by 0.2.0 lack the attribute.
+    prepared: tuple[str, Plan] | None = None
+
     def __init__(self, text: str, folder: str, label: str) -> None:
         self.text = text
         self.folder = folder
@@ -27,6 +30,9 @@ class Source:
         self.options: dict[str, Any] = {}  # keywords for the caller; see _job.read
 
     def create(self) -> Plan:
+        prepared, self.prepared = self.prepared, None
+        if prepared is not None and prepared[0] == self.text:
+            return prepared[1]
         with self.explaining():
             return Plan(self.text, self.folder)
 

@@ -118,16 +118,18 @@ class Writer(abc.ABC):
 
     def _find_parameters(self, job: dict[str, Any]) -> None:
         """Give each name without a value an axis of one point, so that a plan can vary it."""
-        while True:
-            self.source.text = format_job(job)
-            try:
-                self.source.create()
-                return
-            except JobError as e:
-                unknown = _hints.find_unknown_name(e)
-                if unknown is None or unknown in job["grid"]:
-                    raise
-                job["grid"][unknown] = [1]
+        source = self.source
+        with source.explaining():
+            while True:
+                source.text = format_job(job)
+                try:
+                    source.prepared = source.text, Plan(source.text, source.folder)
+                    return
+                except JobError as e:
+                    unknown = _hints.find_unknown_name(e)
+                    if unknown is None or unknown in job["grid"]:
+                        raise
+                    job["grid"][unknown] = [1]
 
     # ---- times for sampling a function ----
 
