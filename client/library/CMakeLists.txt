@@ -3,6 +3,10 @@ file(GLOB LIBRARY_SOURCES CONFIGURE_DEPENDS *.c)
 list(FILTER LIBRARY_SOURCES EXCLUDE REGEX "/(alone|broker|zmq)\\.c$")
 add_library(library STATIC ${LIBRARY_SOURCES})
 target_link_libraries(library PUBLIC problem Threads::Threads PRIVATE own_math)
+file(STRINGS hillsweep.h HEADER_VERSION REGEX "^#define HILLSWEEP_VERSION_")
+if(NOT HEADER_VERSION MATCHES "MAJOR ${PROJECT_VERSION_MAJOR};.*MINOR ${PROJECT_VERSION_MINOR}$")
+    message(FATAL_ERROR "The version macros of hillsweep.h must be those of ${PROJECT_VERSION}")
+endif()
 # Thread-local variables in a shared library need it.
 set_source_files_properties(entry.c PROPERTIES COMPILE_OPTIONS -fPIC)
 set_source_files_properties(${PROJECT_SOURCE_DIR}/common/base/arena.c TARGET_DIRECTORY common

@@ -1,8 +1,9 @@
 #ifndef HILLSWEEP_H
 #define HILLSWEEP_H
 
-/* libhillsweep: solves Hill's equation, z'' + [a + q w(t)] z = 0, and any other z'' = f, for whole
- * grids of parameters, with an error for every number.
+/* libhillsweep: solves small systems of ordinary differential equations for whole grids of
+ * parameters, with an error bound or estimate for every number. Hill's equation,
+ * z'' + [a + q w(t)] z = 0, has faster methods of its own.
  *
  *     struct hillsweep_plan *plan;
  *     struct hillsweep_error error;
@@ -24,8 +25,10 @@
 extern "C" {
 #endif
 
+/* The release that this header belongs to. Later releases with the same major version only add to
+ * the interface. */
 #define HILLSWEEP_VERSION_MAJOR 0
-#define HILLSWEEP_VERSION_MINOR 2
+#define HILLSWEEP_VERSION_MINOR 3
 
 #if defined __GNUC__ && !defined HILLSWEEP_API
 #define HILLSWEEP_API __attribute__((visibility("default")))
