@@ -191,12 +191,28 @@ static bool is_missing(const struct cell *c)
     return false;
 }
 
+/* Whether it is like -12.345. Most cells are, and those of the sample are classified repeatedly. */
+static bool is_plain_decimal(const struct cell *c)
+{
+    enum { LENGTH_MAX = 32 }; /* too short for NUMERAL_SCPI_NAN */
+    size_t digits = 0, points = 0, sign = *c->at == '-';
+    if (c->len > LENGTH_MAX)
+        return false;
+    for (size_t i = sign; i < c->len; i++) {
+        digits += c->at[i] >= '0' && c->at[i] <= '9';
+        points += c->at[i] == '.';
+    }
+    return digits > 0 && points <= 1 && sign + digits + points == c->len;
+}
+
 enum cell_kind cell_kind(const struct cell *c)
 {
     double value;
     struct moment moment;
     if (c->len == 0)
         return CELL_EMPTY;
+    if (is_plain_decimal(c))
+        return CELL_NUMBER;
     if (isalpha((unsigned char)*c->at) && c->len > 9)
         return CELL_TEXT;
     if (numeral_read(c, '.', &value) || numeral_read(c, ',', &value))

@@ -95,7 +95,10 @@ void legendre_eval_batch(const double *coef, int n, size_t count, const double *
     legendre_kernel_for(isa_default())->evaluate(coef, n, count, x, out);
 }
 
-int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
+/* The loops of a step are short, so they are compiled for each number of points. */
+#define SPECIALISED static inline __attribute__((always_inline))
+
+SPECIALISED int invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
 {
     int pivot[GAUSS_MAX];
     for (int k = 0; k < n; k++) {
@@ -134,16 +137,23 @@ int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
     return 0;
 }
 
+int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
+{
+    return invert(a, n);
+}
+
 /* The unknowns are the accelerations f = z'' at the points: z = z0 + x z0' + twice f, z' = z0' +
  * once f, f = -(k z + d z' + r), hence (1 + k twice + d once) f = -(k (z0 + x z0') + d z0' + r). */
 /* What the step makes of each input: z = 1 or z' = 1 at its start, a load of 1 at one of its
  * points. The inner loops run over the inputs, each of which is summed in the order of the points.
  */
-static void answer(struct step *s, const struct gauss *g, const double *k, const double *d,
-                   double inverse[GAUSS_MAX][GAUSS_MAX])
+SPECIALISED void answer(struct step *s, const struct gauss *g, int n, const double *k,
+                        const double *d, double inverse[GAUSS_MAX][GAUSS_MAX])
 {
-    int n = g->n;
-    double f[GAUSS_MAX][STEP_MAX], out[STEP_MAX][STEP_MAX] = {0};
+    double f[GAUSS_MAX][STEP_MAX], out[STEP_MAX][STEP_MAX];
+    for (int i = 0; i < n + 2; i++)
+        for (int in = 0; in < n + 2; in++)
+            out[i][in] = 0;
     for (int i = 0; i < n; i++) {
         double one = 0, slope = 0;
         for (int j = 0; j < n; j++) {
@@ -178,17 +188,24 @@ static void answer(struct step *s, const struct gauss *g, const double *k, const
             s->m[in][i] = out[i][in];
 }
 
-int step_init(struct step *s, const struct gauss *g, const double *k, const double *d)
+SPECIALISED int solve_step(struct step *s, const struct gauss *g, int n, const double *k,
+                           const double *d)
 {
-    int n = g->n;
     double inverse[GAUSS_MAX][GAUSS_MAX];
     for (int i = 0; i < n; i++)
         for (int j = 0; j < n; j++)
             inverse[i][j] =
                 (i == j) + k[i] * g->twice[i][j] + (d != NULL ? d[i] * g->once[i][j] : 0);
-    if (gauss_invert(inverse, n) != 0)
+    if (invert(inverse, n) != 0)
         return -1;
     s->n = n;
-    answer(s, g, k, d, inverse);
+    answer(s, g, n, k, d, inverse);
     return 0;
+}
+
+int step_init(struct step *s, const struct gauss *g, const double *k, const double *d)
+{
+    return g->n == 4   ? solve_step(s, g, 4, k, d)
+           : g->n == 8 ? solve_step(s, g, 8, k, d)
+                       : solve_step(s, g, GAUSS_MAX, k, d);
 }
