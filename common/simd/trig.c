@@ -43,7 +43,7 @@ ALWAYS_INLINE struct sum cosine(double r, double e)
     return add_ordered(w, ((1 - w) - half) + (z * p - r * e));
 }
 
-/* Reduces x + x_low. Sets *is_hard to 1 if the relative error of the result may be large, else to 0. */
+/* Reduces x + x_low. Sets *is_hard to 1 if the relative error may be large, else to 0. */
 ALWAYS_INLINE struct quadrant reduce(double x, double x_low, uint64_t *is_hard)
 {
     double whole = x * TWO_BY_PI + ROUND, k = whole - ROUND;
@@ -86,12 +86,12 @@ ALWAYS_INLINE double find_tan(struct quadrant p)
     {                                                                                              \
         uint64_t is_hard, any_hard = 0;                                                            \
         for (size_t i = 0; i < n; i++) {                                                           \
-            struct quadrant p = reduce(x[i], -0.0, &is_hard);                                            \
+            struct quadrant p = reduce(x[i], -0.0, &is_hard);                                      \
             any_hard |= is_hard;                                                                   \
             statement;                                                                             \
         }                                                                                          \
         for (size_t i = 0; any_hard && i < n; i++) {                                               \
-            reduce(x[i], -0.0, &is_hard);                                                                \
+            reduce(x[i], -0.0, &is_hard);                                                          \
             if (is_hard) {                                                                         \
                 struct quadrant p = quadrant_reduce(x[i]);                                         \
                 statement;                                                                         \

@@ -456,7 +456,7 @@ static inline void leave_places(struct turns_search *t, enum turns_aim aim, cons
     lanes_out(t->left)->v[g] = choose(s <= TURNS_NEAR, last, all(INFINITY));
 }
 
-/* Newton's method, kept where the signs differ: root_refine on lanes, with a fixed number of steps. */
+/* Newton's method, kept where the signs differ: root_refine on lanes, with a fixed step count. */
 static void search_places(const struct turns_way *way, struct turns_search *t, enum turns_aim aim)
 {
     struct near p;

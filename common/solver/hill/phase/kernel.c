@@ -275,7 +275,8 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
         return ~w->failed;
     struct two phi = integrate(t, s, w, psi);
     weigh_integral(t, s, w, psi);
-    bits good = ~w->failed & (w->method <= target) & (phi.high <= ELEMENTARY_ANGLE_MAX), grows = w->sign < 0;
+    bits good = ~w->failed & (w->method <= target) & (phi.high <= ELEMENTARY_ANGLE_MAX);
+    bits grows = w->sign < 0;
     if (!any(good))
         return good;
     phi.high = choose(good, phi.high, all(1)); /* NaN and the like would be a detour */
