@@ -15,7 +15,7 @@ from hillsweep import _core
 from hillsweep._convert import check_signature, is_array, to_floats, to_integer, to_key
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
 from hillsweep._curve import solve_curve
-from hillsweep._errors import JobMemoryError, JobTypeError, job_error, type_error, warn
+from hillsweep._errors import JobTypeError, job_error, memory_error, type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
 from hillsweep._job import JobLike, Source, read
@@ -141,10 +141,7 @@ def make_arrays(
         count = len(shapes)
         arrays = _allocate(2 * list(shapes.values()), count * [np.float64] + count * [np.float32])
     except MemoryError:
-        gigabytes = 12e-9 * sum(map(math.prod, shapes.values()))
-        text = f"the results need {gigabytes:.3g} GB, which is more than the available memory"
-        hint = "use fewer points or times, or write them to disk with hillsweep run"
-        raise job_error("", text, hint, JobMemoryError) from None
+        raise memory_error(sum(map(math.prod, shapes.values()))) from None
     return dict(zip(shapes, arrays[:count], strict=True)), dict(
         zip(shapes, arrays[count:], strict=True)
     )
