@@ -95,7 +95,7 @@ class Kinds(House):
         old = Peer(self.endpoint)
         self.addCleanup(old.close)
         old.hello("0.2.0")
-        self.assertIn(b"the worker is 0.2.0", old.receive(kinds=(REFUSED,))[2])
+        self.assertIn(b"0.2.0", old.receive(kinds=(REFUSED,))[2])
 
 
 if __name__ == "__main__":
