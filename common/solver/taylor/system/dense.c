@@ -1,6 +1,7 @@
 /* Hands the accepted steps to the observers. */
 #include "common/solver/taylor/system/work.h"
 
+#include "common/simd/bits.h"
 #include "common/simd/elementary.h"
 #include <math.h>
 #include <string.h>
@@ -25,6 +26,36 @@ static void find_log_growth(struct system_work *w)
     elementary_log(w->lanes, w->log_growth, w->log_growth);
     for (size_t k = 0; k < w->lanes; k++)
         w->log_growth[k] = 0.5 * w->log_growth[k] + M_LN2 * w->growth_exponent[k];
+}
+
+/* Most steps have no such lane, and are settled by one comparison. */
+static uint32_t find_not_finite(const struct system_work *w, const double *row)
+{
+    uint64_t carry = 0; /* out of the exponent, if all its bits are set */
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < w->lanes; k++)
+        carry |= (bits_of(row[k]) & INT64_MAX) + ((uint64_t)1 << 52);
+    FOR_LANES (k, carry >> 63 != 0 ? w->observed : 0)
+        lanes |= isfinite(row[k]) ? 0 : lane_bit(k);
+    return lanes;
+}
+
+uint32_t dense_check_signals(struct system_work *w)
+{
+    size_t terms = (size_t)w->program.order + 1;
+    uint32_t returning = 0;
+    for (size_t s = 0; w->observed != 0 && s < w->system->observers.signal_count; s++) {
+        const struct function *f = &w->program.signal[s];
+        double *rows = row_of(w, w->dense, s * terms);
+        FOR_LANES (k, f->state == NO_INDEX ? find_not_finite(w, rows) : 0) {
+            double length = fabs(w->end_time[k] - w->start_time[k]);
+            if (isfinite(f->series[k]) && length > INSTANT_STEPS * round_min_step(w, k))
+                returning |= lane_bit(k);
+            for (size_t order = 1; order < terms; order++)
+                row_of(w, rows, order)[k] = 0;
+        }
+    }
+    return returning;
 }
 
 uint32_t dense_show(struct system_work *w, uint32_t accepted)

@@ -22,6 +22,8 @@
 #define RESOLVED_REACH  5.0 /* a mode with a larger |h lambda| must decay by e^-5 in a step */
 #define GROWTH_MAX      4.0 /* of the step size */
 #define SLOW_STEPS_MAX  3   /* implicit steps in a row that explicit ones would have beaten */
+#define SHORTEST_STEP   8   /* minimum steps (round_min_step) */
+#define LEAPS_MAX       512 /* shortest steps in a row: enough for a decay to STATE_NEGLIGIBLE */
 #define DOUBTFUL_DELAY  (16 * STIFFNESS_INTERVAL) /* reached after four attempts in vain */
 #define TIME_PROBE      1024 /* rounding errors of t: the difference for the derivative of f by t */
 
@@ -31,7 +33,7 @@ struct lane_step {
     double step, next_step;   /* lengths in time */
     double explicit_step;     /* the length that stability would allow an explicit step */
     double change, tolerance; /* of Newton's last iteration, and of the step; both relative */
-    int slow_steps;
+    int slow_steps, leaps;
     bool has_failed;
     double *increment, *correction, *noise;
     double *start, *size, *trend, *local; /* [state]; trend is the derivative after the last step */
@@ -138,6 +140,16 @@ static bool is_slow(const struct system_work *w, size_t k, double units)
     return true;
 }
 
+static void make_implicit(struct system_work *w, size_t k, double step, double explicit_step)
+{
+    struct lane_step *s = find_step(w, k);
+    s->next_step = find_greater(step, 16 * round_min_step(w, k));
+    s->explicit_step = explicit_step;
+    s->slow_steps = s->leaps = 0;
+    memset(s->trend, 0, w->state_count * sizeof *s->trend);
+    w->implicit |= lane_bit(k);
+}
+
 void implicit_detect(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes) {
@@ -145,21 +157,41 @@ void implicit_detect(struct system_work *w, uint32_t lanes)
         double rest = fabs(w->stop[k] - w->program.time[k]);
         w->stiffness_check[k] = w->steps[k] + STIFFNESS_INTERVAL;
         double units = find_greater(2 * find_cost_ratio(w), 4 * RESOLVED_REACH / decay);
-        if (!(decay > 0.01 && rest > 8 * units * unit && is_slow(w, k, 2 * units)))
-            continue;
-        struct lane_step *s = find_step(w, k);
-        s->next_step = find_greater(units * unit, 16 * round_min_step(w, k));
-        s->explicit_step = unit;
-        s->slow_steps = 0;
-        memset(s->trend, 0, w->state_count * sizeof *s->trend);
-        w->implicit |= lane_bit(k);
+        if (decay > 0.01 && rest > 8 * units * unit && is_slow(w, k, 2 * units))
+            make_implicit(w, k, units * unit, unit);
     }
+}
+
+bool implicit_rescue(struct system_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    double min = round_min_step(w, k), decay_time = fabs(w->program.unit[k]) / find_decay(w, k);
+    double progress = fabs(w->start_time[k] - l->rescue_time);
+    if (!(decay_time > 0 && decay_time < 2 * min && progress > 4 * LEAPS_MAX * SHORTEST_STEP * min))
+        return false;
+    l->rescue_time = w->start_time[k];
+    l->bridges = 0;
+    make_implicit(w, k, 0, EXPLICIT_REACH * decay_time);
+    return true;
+}
+
+/* Whether a decay is faster than the resolution of time, as it may be late in a long run. Explicit
+ * steps are then impossible, so implicit ones must leap over its transients. */
+static bool must_leap(const struct system_work *w, size_t k, const struct lane_step *s)
+{
+    return s->explicit_step < SHORTEST_STEP * round_min_step(w, k) && s->leaps < LEAPS_MAX;
 }
 
 /* Returns to explicit steps when they have been the faster ones for a while. The next attempt waits
  * the longer, the more attempts were in vain. */
 static void reconsider(struct system_work *w, size_t k, struct lane_step *s)
 {
+    if (must_leap(w, k, s)) {
+        double shortest = SHORTEST_STEP * round_min_step(w, k);
+        s->leaps = s->next_step < shortest ? s->leaps + (s->step < 2 * shortest) : 0;
+        s->next_step = find_greater(s->next_step, shortest);
+        return;
+    }
     bool is_short = s->next_step < find_cost_ratio(w) * s->explicit_step;
     s->slow_steps = is_short ? s->slow_steps + 1 : 0;
     if (s->next_step > 16 * find_cost_ratio(w) * s->explicit_step)
@@ -478,6 +510,23 @@ static void reject_step(struct system_work *w, size_t k, struct lane_step *s)
     w->stepping_implicitly &= ~lane_bit(k);
 }
 
+/* Takes a step that cannot resolve a transient. All that a state changes in it counts as error. */
+static bool leap(struct system_work *w, size_t k, struct lane_step *s)
+{
+    size_t n = w->state_count;
+    if (s->has_failed || !must_leap(w, k, s) || s->step >= 2 * SHORTEST_STEP * round_min_step(w, k))
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        double change = 0;
+        for (size_t j = 0; j < STAGES; j++)
+            change = find_greater(change, fabs(s->increment[j * n + i]));
+        s->local[i] += change;
+    }
+    for (size_t f = 0; f < count_functions(w); f++)
+        write_function(w, k, s, f);
+    return limit_by_eigenvalues(w, s) >= 1;
+}
+
 /* The error falls with the ninth power of the step size; its eighth root is a cautious guess. */
 static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
 {
@@ -491,7 +540,7 @@ static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
     if (!is_accepted || (w->stops & lane_bit(k)) == 0) /* a stop says nothing of the next step */
         s->next_step = s->step * factor;
     w->natural_step[k] = s->next_step / fabs(w->program.unit[k]);
-    if (is_accepted)
+    if (is_accepted || (excess > 1 && leap(w, k, s)))
         solve_tangents(w, k, s);
     else
         reject_step(w, k, s);

@@ -79,6 +79,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .final_time = end,
                                .checked_time = start,
                                .last_crossing = INFINITY,
+                               .rescue_time = INFINITY,
                                .attempts = attempts,
                                .crossing.monitor = NO_INDEX,
                                .released = NO_INDEX,

@@ -173,6 +173,7 @@ static uint32_t find_rejected(struct system_work *w)
             l->has_unresolved_step = true;
         }
     }
+    rejected |= dense_check_signals(w) & ~(w->bridging | w->standing);
     w->repeating = rejected;
     return rejected;
 }
@@ -185,7 +186,14 @@ static void restore_lane(struct system_work *w, size_t k)
     w->step_limit[k] = fabs(w->step[k] * w->start_unit[k]) / 8;
 }
 
-static void give_up(struct system_work *w, size_t k)
+static void repeat_implicitly(struct system_work *w, size_t k)
+{
+    restore_lane(w, k);
+    w->step_limit[k] = INFINITY;
+}
+
+/* Ends the point, unless implicit steps can continue it. */
+static void give_up(struct system_work *w, size_t k, bool is_undefined)
 {
     const struct model_table *table = tables_find_exceeded(w, k);
     bool is_huge = false;
@@ -199,8 +207,15 @@ static void give_up(struct system_work *w, size_t k)
                    table->name, t);
     else if (is_huge)
         point_finish(w, k, TRAJECTORY_OVERFLOW);
-    else if (w->start_time[k] == w->lane[k].initial_time)
+    else if (!is_undefined && implicit_rescue(w, k))
+        repeat_implicitly(w, k);
+    else if (is_undefined)
         point_fail(w, k, "the right-hand side is not a finite number at t = %.9g", t);
+    else if (t == w->lane[k].initial_time)
+        point_fail(w, k,
+                   "the solution changes too fast at t = %.9g for the shortest step, %.1g; start "
+                   "further from the singularity, or shorten the time span",
+                   t, round_min_step(w, k));
     else
         point_fail(w, k, "the solution cannot be continued beyond t = %.9g; it may diverge there",
                    t);
@@ -340,13 +355,13 @@ void round_run(struct system_work *w)
         jump_measure(w, k);
     uint32_t complete = dense_show(w, accepted);
 
-    changed = rejected | overflowed;
+    changed = rejected | overflowed | stuck;
     FOR_LANES (k, overflowed)
         overflowed &= drop_auxiliary_states(w, k) ? ~lane_bit(k) : overflowed;
     FOR_LANES (k, rejected & ~stuck)
         restore_lane(w, k);
     FOR_LANES (k, stuck)
-        give_up(w, k);
+        give_up(w, k, (undefined & lane_bit(k)) != 0);
     FOR_LANES (k, (complete | overflowed | w->crosses | w->stops | w->bridging) & accepted)
         end_step(w, k, complete, overflowed);
     FOR_LANES (k, w->scales_states ? accepted & w->live & ~(w->fresh | w->jumped) : 0)

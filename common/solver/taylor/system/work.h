@@ -67,6 +67,7 @@ struct lane {
     bool has_unresolved_step;               /* one was accepted with a large defect */
     double checked_steps, checked_time;     /* of the last extrapolation of the number of steps */
     double stiffness_delay;                 /* steps after implicit ones until the next check */
+    double rescue_time;                     /* of the last implicit_rescue */
     struct crossing crossing;
     size_t released;     /* the switch whose surface it has left last, or NO_INDEX, ... */
     double release_time; /* ... and when */
@@ -280,6 +281,9 @@ double round_min_step(const struct system_work *w, size_t k);
 
 /* Makes those of the lanes implicit whose step size is limited by a fast decay. */
 void implicit_detect(struct system_work *w, uint32_t lanes);
+/* Makes a lane implicit whose shortest explicit step has failed because of a fast decay. Returns
+ * false if there is none, or if that was tried a moment ago. */
+bool implicit_rescue(struct system_work *w, size_t k);
 /* Attempts an implicit step on the lanes. Where it fails, the lane stands still. */
 void implicit_step(struct system_work *w, uint32_t lanes);
 /* Abandons a lane's implicit step, to try one that is shorter than `step` time units. */
@@ -331,6 +335,10 @@ const struct model_table *tables_find_exceeded(const struct system_work *w, size
 
 /* ---- dense.c ---- */
 
+/* A signal without a finite value has no series, and does not limit the step. Makes its polynomial
+ * a constant. Returns the lanes on which it has a value again at the end of the step, which must
+ * then be repeated with a shorter one. */
+uint32_t dense_check_signals(struct system_work *w);
 /* Shows the accepted steps to the observers. Returns the lanes whose observables are complete. */
 uint32_t dense_show(struct system_work *w, uint32_t accepted);
 

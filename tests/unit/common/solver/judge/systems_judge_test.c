@@ -220,8 +220,10 @@ static void judge_known_hard_jobs(void **state)
         const char *family;
         size_t seed;
     } jobs[] = {
-        {"events", 50159},    /* a reset makes the stop condition true */
-        {"extremes", 200307}, /* the maximum is the initial value 0 */
+        {"events", 50159},      /* a reset makes the stop condition true */
+        {"extremes", 200307},   /* the maximum is the initial value 0 */
+        {"reductions", 310433}, /* the function overflows away from its minimum */
+        {"reductions", 310609}, /* the mean overflows */
     };
     struct tally t = {0};
     (void)state;

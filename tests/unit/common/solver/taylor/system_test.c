@@ -265,6 +265,30 @@ static void test_stiff_systems_at_late_times(void **state)
            sin(1003), 1e-9);
 }
 
+static void test_decays_faster_than_time_resolves(void **state)
+{
+    (void)state;
+    expect("x' = step(sin(t/1e4)) - 1e13*x; y' = 1e13*x; start x: 0; start y: 0; out: y(4e4*pi)",
+           2e4 * M_PI, 1e-5);
+    expect("x' = 1e10*(sin(t) - x); start x: 5; from: 1e7; to: 1e7 + 3; out: x(1e7 + 3)",
+           sin(1e7 + 3) - 1e-10 * cos(1e7 + 3), 1e-6);
+    expect("x' = 1e12*step(t - 1e6)*(2 - x); start x: 1; out: x(2e6)", 2, 1e-9);
+    expect_failure("x' = 1e13*(y - x); y' = 1e-6*y^2; start x: 1; start y: 1; out: x(2e6)",
+                   "cannot be continued");
+}
+
+static void test_signals_without_a_value(void **state)
+{
+    (void)state;
+    expect("x' = 1; start x: -1; to: 5; out: mean(sqrt(x), t > 2)", 14.0 / 9, 1e-9);
+    expect("x' = 1e9*(t - 1 - x) + 1; start x: -1; to: 5; out: mean(sqrt(x), t > 2)", 14.0 / 9,
+           1e-9);
+    struct solution s =
+        solve("x'' = -x; start x: 0; start x': 1e4; to: 9; out: mean(exp(x), t > 2)");
+    assert_true(isinf(*s.value));
+    release(&s);
+}
+
 static void test_lyapunov_exponent_of_a_decay(void **state)
 {
     (void)state;
@@ -284,6 +308,7 @@ static void test_failures_name_their_cause(void **state)
     expect_failure("x' = x^2; start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = 1/(1 - t); start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = log(x); start x: -a; out: x(2)", "not a finite number at t = 0");
+    expect_failure("x' = 1e-18/sqrt(x); start x: 1e-25; out: x(1e17)", "too fast at t = 0");
     expect_failure("x' = 1; start x: log(-a); out: x(2)", "initial condition of x");
     expect_failure(OSCILLATOR "out: x(1e12)", "steps");
 }
@@ -378,6 +403,8 @@ int main(void)
         cmocka_unit_test(test_stiff_systems),
         cmocka_unit_test(test_stiff_systems_with_other_features),
         cmocka_unit_test(test_stiff_systems_at_late_times),
+        cmocka_unit_test(test_decays_faster_than_time_resolves),
+        cmocka_unit_test(test_signals_without_a_value),
         cmocka_unit_test(test_lyapunov_exponent_of_a_decay),
         cmocka_unit_test(test_failures_name_their_cause),
         cmocka_unit_test(test_inelastic_ball_does_not_pass_the_floor),
