@@ -20,13 +20,14 @@ static const struct {
 static const struct {
     const char *key, *text;
 } reasons[UNCHECKED_REASONS] = {
-    [UNCHECKED_UNSOLVED] = {"unsolved", "the grid point is unsolved or has failed"},
+    [UNCHECKED_UNSOLVED] = {"unsolved", "those grid points are unsolved or have failed"},
     [UNCHECKED_NO_ERRORS] = {"no_errors", "the results have no error estimates"},
     [UNCHECKED_INFINITE] =
         {"infinite", "hillsweep's error estimate is infinite, as after an overflow or in chaos"},
-    [UNCHECKED_GSL_FAILED] = {"gsl_failed", "GSL could not solve the point"},
-    [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
-                                  "GSL's own result is accurate to fewer than six digits"},
+    [UNCHECKED_GSL_FAILED] = {"gsl_failed",
+                              "the reference solver (GSL) failed at those grid points"},
+    [UNCHECKED_GSL_INACCURATE] =
+        {"gsl_inaccurate", "the reference solver (GSL) has fewer than six correct digits there"},
 };
 
 struct report {
@@ -103,7 +104,7 @@ static void print_plain(const struct session *s, const struct report *r)
         const struct output_comparison *o = &r->comparison.output[k];
         for (size_t i = 0; i < UNCHECKED_REASONS; i++)
             if (o->unchecked[i] > 0)
-                printf("Not checked: %zu number%s of the output %s, because %s.\n", o->unchecked[i],
+                printf("Not checked: %zu value%s of the output %s, because %s.\n", o->unchecked[i],
                        o->unchecked[i] == 1 ? "" : "s", r->job->outputs[k].name, reasons[i].text);
         if (o->disagreeing > 0)
             print_disagreement(r->job, k, o);

@@ -245,8 +245,9 @@ int connector_explain(const struct connector *d, enum connector_view view, struc
                 "the broker at %s is not the broker for which your key \"%s\" was created",
                 d->endpoint, d->key.name);
         return err_hint(
-            err, "check the address and the key file; if the broker has a new key, add it to your "
-                 "key file with `hillsweep keys pin`; otherwise the broker may be an impostor");
+            err, "check the address and the key file. A broker proves its identity with its own "
+                 "key. If the administrator has replaced that key, accept the new one with "
+                 "`hillsweep keys pin`; otherwise the broker may be an impostor");
     }
     if (d->has_key) {
         err_set(err, ERR_NOT_AUTHORISED,

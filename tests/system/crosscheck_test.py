@@ -85,7 +85,7 @@ class Crosscheck(House):
         self.assertEqual(self.check(code=13)["outputs"][0]["unchecked"]["infinite"], 1)
         self.solve({**MATHIEU, "errors": False})
         text = self.client("crosscheck", "out", code=13, broker=False).stdout
-        self.assertIn("Not checked: 50 numbers of the output F", text)
+        self.assertIn("Not checked: 50 values of the output F", text)
 
     def test_jobs_of_a_broker(self):
         self.broker()

@@ -273,7 +273,8 @@ enum sandbox sandbox_enter(struct err *why)
         err_set(why, ERR_OTHER,
                 "the system call filter (seccomp) cannot be applied to all threads");
     else if (!holds())
-        err_set(why, ERR_OTHER, "the system call filter (seccomp) has no effect");
+        err_set(why, ERR_OTHER,
+                "this system accepts the worker's restrictions (seccomp) but does not enforce them");
     else
         return SANDBOX_ON;
     return SANDBOX_OFF;
