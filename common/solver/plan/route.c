@@ -22,7 +22,7 @@
 #define STEP_PHASE  1.2 /* radians per Taylor step, ... */
 #define STEP_DECAY  6.0 /* ... or e-folds of a decay that limits it */
 #define STEPS_MIN   4
-#define STIFF_STEPS 3000 /* of the implicit method, in units of explicit steps */
+#define STIFF_STEPS 3000 /* of the model plan's implicit method, in units of explicit steps */
 
 #define MODEL_POINT_NS   300
 #define MODEL_STEP_NS    110
@@ -32,13 +32,14 @@
 #define MODEL_FLOQUET_NS 2000
 #define MODEL_STEP_ERROR 5e-15 /* the least that a step adds to the stated relative error */
 
-#define GENERAL_SETUP_NS   1e6 /* with its trial points */
-#define GENERAL_STEP_NS    75
-#define GENERAL_LANES      32
-#define GENERAL_VALUE_NS   200
-#define GENERAL_STEPS_MAX  250e3
-#define REDUCER_POINTS_MIN 64 /* of a slice, for the fast reducer */
-#define REDUCER_STEP_NS    2000
+#define GENERAL_SETUP_NS    1e6 /* with its trial points */
+#define GENERAL_STEP_NS     75
+#define GENERAL_LANES       32
+#define GENERAL_VALUE_NS    200
+#define GENERAL_STIFF_STEPS 12000 /* as STIFF_STEPS; it solves one point at a time */
+#define GENERAL_STEPS_MAX   250e3
+#define REDUCER_POINTS_MIN  64 /* of a slice, for the fast reducer */
+#define REDUCER_STEP_NS     2000
 
 #define HILL_SETUP_NS      400e3
 #define HILL_STEP_SETUP_NS 20e3
@@ -88,7 +89,7 @@ static bool chooses_per_point(const struct slicing *s)
 bool route_needs_model(const struct slicing *s)
 {
     return !s->is_requested &&
-           (chooses_per_point(s) || s->points < (s->is_general ? GENERAL_LANES : SLICE_POINTS_MIN));
+           (chooses_per_point(s) || s->is_general || s->points < SLICE_POINTS_MIN);
 }
 
 bool route_needs_model_for(const struct slicing *s, double points)
@@ -319,17 +320,17 @@ static double find_span(const struct work *w)
 }
 
 /* Both Taylor methods take implicit steps where a decay is much faster than any oscillation. */
-static double count_taylor_steps(const struct route *r, const struct work *w)
+static double count_taylor_steps(const struct route *r, const struct work *w, double stiff_steps)
 {
     double span = find_span(w), steps = count_steps(w, span);
     if (w->scale[SCALE_DECAY] > w->scale[SCALE_FREQUENCY])
-        steps = fmin(steps, STIFF_STEPS + span * w->scale[SCALE_DRIVE] / STEP_PHASE);
+        steps = fmin(steps, stiff_steps + span * w->scale[SCALE_DRIVE] / STEP_PHASE);
     return steps + r->pieces;
 }
 
 static double estimate_model_ns(const struct route *r, const struct work *w)
 {
-    double steps = count_taylor_steps(r, w);
+    double steps = count_taylor_steps(r, w, STIFF_STEPS);
     if (steps > MODEL_STEPS_MAX)
         return INFINITY;
     double ns = MODEL_POINT_NS + MODEL_VALUE_NS * w->times;
@@ -342,8 +343,8 @@ static double estimate_model_ns(const struct route *r, const struct work *w)
 /* The implicit method does not compute reductions. */
 static double estimate_general_ns(const struct route *r, const struct work *w)
 {
-    double steps =
-        w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces : count_taylor_steps(r, w);
+    double steps = w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces
+                                       : count_taylor_steps(r, w, GENERAL_STIFF_STEPS);
     double points = fmax(w->points, GENERAL_LANES * w->slices);
     if (steps > GENERAL_STEPS_MAX)
         return INFINITY;
@@ -401,7 +402,8 @@ enum { GRID_SAMPLES = 8 };
  * cannot reach. */
 static double estimate_alternative_ns(const struct route *r, const struct work *w)
 {
-    bool is_too_tight = MODEL_STEP_ERROR * count_taylor_steps(r, w) > r->model->tolerance;
+    bool is_too_tight =
+        MODEL_STEP_ERROR * count_taylor_steps(r, w, STIFF_STEPS) > r->model->tolerance;
     return is_too_tight && !r->slicing.is_general ? (double)INFINITY : estimate_model_ns(r, w);
 }
 

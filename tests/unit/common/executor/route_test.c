@@ -187,6 +187,17 @@ static void test_many_small_slices_are_solved_as_a_model(void **state)
     expect_way(jobs, PLAN_MODEL, true);
 }
 
+#define VAN_DER_POL(from, to)                                                                      \
+    "`z`: {`ddz`: `k*(1 - z^2)*dz - z`, `start`: [1, 0], `t`: " from "}, `output`: {`x`: "         \
+    "`z(t[-1])`}, `grid`: {`k`: {`from`: " from ", `to`: " to ", `count`: 100}}"
+
+static void test_a_stiff_equation_is_solved_as_a_model(void **state)
+{
+    (void)state;
+    expect_way((const char *const[]){VAN_DER_POL("1000", "1100"), NULL}, PLAN_MODEL, true);
+    expect_way((const char *const[]){VAN_DER_POL("5", "6"), NULL}, PLAN_SLICES, true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +205,7 @@ int main(void)
         cmocka_unit_test(test_a_table_may_have_factors_and_offsets),
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
+        cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
