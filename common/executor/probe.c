@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SAMPLES = 9, BUDGET_MS = 450, LONGEST_MS = 10000, PARTS = 4 };
+enum { SAMPLES = 9, BUDGET_MS = 450, LONGEST_MS = 10000, PARTS = 4, FULL_LANES = 32 };
 
 struct estimate {
     const struct job *job;
@@ -36,6 +36,7 @@ struct estimate {
     size_t tile_points;             /* solved by the try that gives this tile's cost, */
     double tile_point_ns;           /* and the cost of a point in that try */
     double point_ns;                /* the mean over the tiles */
+    double scattered_ns;            /* a point, roughly; 0: not measured */
     double sent_bytes, sent_points; /* answers to whole tiles, as another machine would send them */
     size_t counts[POINT_LIMITED + 1];
     struct worst {
@@ -115,7 +116,6 @@ static void weigh_answer(struct estimate *s, struct tile_result *result, size_t 
  * point, the longest try is a lower bound. */
 static void note_cost(struct estimate *s, size_t points, int64_t ns)
 {
-    enum { FULL_LANES = 32 };
     if (points >= FULL_LANES || points > s->tile_points) {
         s->tile_points = points;
         s->tile_point_ns = (double)ns / (double)points;
@@ -195,7 +195,8 @@ static double *scatter_axis(const struct job *job, size_t axis, size_t count)
     return values;
 }
 
-/* Replaces the mean cost, unless too few points are solved to keep the solver's lanes busy. */
+/* Replaces the mean cost, unless too few points are solved to keep the solver's lanes busy. If no
+ * tile has ended either, the points still on the lanes count as half solved. */
 static void time_scattered_points(struct estimate *s)
 {
     enum { POINTS_MIN = 128, POINTS_MAX = 4096, RESULT_BYTES_MAX = 16 << 20 };
@@ -216,8 +217,11 @@ static void time_scattered_points(struct estimate *s)
     s->try_points = 0;
     if (executor_points(&s->executor, &points, &out, &(struct progress){on_yield, s, 0}, &err) == 0)
         s->try_points = count;
+    const double ns = (double)(clock_cpu_ns() - start);
     if (s->try_points >= POINTS_MIN)
-        s->point_ns = (double)(clock_cpu_ns() - start) / (double)s->try_points;
+        s->point_ns = s->scattered_ns = ns / (double)s->try_points;
+    else
+        s->scattered_ns = ns / ((double)s->try_points + FULL_LANES / 2.0);
     arrays_fini(&out);
     for (size_t axis = 0; axis < job->axis_count; axis++)
         mem_free(axes[axis]);
@@ -358,7 +362,7 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
 {
     uint64_t points = job_points(s->job);
     double planned = s->planned.point_ns;
-    double cost = s->points > 0 ? s->point_ns : planned;
+    double cost = s->points > 0 ? s->point_ns : fmax(planned, s->scattered_ns);
     size_t point_bytes = job_point_bytes(s->job);
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
     struct job_tile tile = job_tile(s->job, 0);

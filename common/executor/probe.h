@@ -29,7 +29,7 @@ struct probe_report {
     uint64_t wire_bytes;           /* as another machine's worker would send it: charts as leaves */
     double setup_ms;               /* to build w(t), its segments and the outputs, once a worker */
     double planned_ns;             /* a point, from the plan alone */
-    double point_ns;               /* a point, as measured; planned_ns where no sample has ended */
+    double point_ns;               /* a point, as measured; at least planned_ns if no sample ended */
     double seconds;                /* the whole grid on these threads */
     uint64_t worker_bytes;         /* memory of a worker without its solver threads, */
     uint64_t thread_bytes;         /* and of each of them */

@@ -499,7 +499,8 @@ def print_predictions() -> None:
         with tempfile.TemporaryDirectory() as folder:
             file = Path(folder, "job.json")
             file.write_text(json.dumps(hs.solve(**job).job))
-            report = json.loads(subprocess.check_output([COMMAND, "check", file, "--json"]))
+            check = [COMMAND, "check", file, "--json", "--broker", f"ipc://{folder}/no-broker"]
+            report = json.loads(subprocess.check_output(check))
             seconds, size = run_with_one_thread(file)
         predicted = report["seconds"] * min(report["threads"], os.cpu_count())
         memory = report["worker_memory_bytes"] + report["thread_memory_bytes"]
