@@ -191,6 +191,16 @@ class Interrupts(Bounded):
         job = {"w": {"is": "cos(t)", "breaks": [1e-300]}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
         self.assert_interrupted(lambda: hs.solve(job | {"output": {"F": "z(2)"}}))
 
+    def test_locating_events_among_subnormal_numbers(self):
+        job = {
+            "equations": ["x' = -x", "y' = -a*y"],
+            "start": {"x": 1, "y": -1e-305},
+            "t": 1000,
+            "events": {f"event{k}": {"when": f"{k + 1}*y > 0"} for k in range(16)},
+            "output": {"F": "y(1000)", **{f"n{k}": f"count(event{k})" for k in range(16)}},
+        }
+        self.assert_interrupted(lambda: hs.solve(job, a=np.linspace(1, 2, 640), threads=1))
+
     def test_tracing_boundaries(self):
         job = {"ddz": "-(a - 2*q*cos(2*t))*z", "q": np.linspace(0, 1e3, 200), "a": [-2, 2e5]}
         self.assert_interrupted(lambda: hs.boundaries(**job))

@@ -1,10 +1,13 @@
 /* See margin.h. */
 #include "common/solver/taylor/margin.h"
 
+#include "common/base/arena.h"
 #include "common/numeric/root.h"
 #include <math.h>
 
 #define LOOKS_MAX 200
+/* Usual searches end sooner. With subnormal coefficients a full one takes milliseconds. */
+#define LOOKS_PER_POLL 64
 
 /* A term that is smaller than e^-30 is invisible in a series, so the argument of exp may rise by no
  * more in one step, unless exp underflows. */
@@ -106,6 +109,8 @@ double margin_exit(struct margin *m, double from, double to)
             return -1;
         return margin_value(m, from) < 0 ? from : find_root(m, from, to);
     }
+    if (m->looks % LOOKS_PER_POLL == 0)
+        cancel_poll();
     double first = margin_exit(m, from, x);
     return first >= 0 ? first : margin_exit(m, x, to);
 }
