@@ -101,6 +101,13 @@ static void find_log_step(struct system_work *w, size_t at)
     store(w->natural_step, at, limit);
 }
 
+/* If the period of an oscillation depends on its amplitude, the tangents grow linearly. A relative
+ * error e per step stops that growth after 1 / sqrt(e) steps. Only long steps have such errors. */
+static inline bits is_sheared(const struct system_work *w, vector log_steps, vector tolerance)
+{
+    return w->program.is_linear ? (bits){0} : (tolerance > LOG_LONG_STEPS) & (log_steps > 7);
+}
+
 /* The truncation error of the tangents accumulates, so longer runs need a higher order. So
  * does a linear system, whose steps span more radians. The tangent of a Lyapunov exponent needs
  * more digits, and would shorten the long steps of a loose tolerance if its order were low. */
@@ -110,6 +117,7 @@ static vector choose_tangent_order(const struct system_work *w, vector log_steps
     if (w->tangent_count > w->error_tangents)
         order = choose(tolerance > LOG_LONG_STEPS, all(18), all(12));
     order = choose(log_steps > 9, larger(order, all(12)), order);
+    order = choose(is_sheared(w, log_steps, tolerance), all(20), order);
     order = choose(log_steps > 13, larger(order, all(16)), order);
     return smaller(choose(log_steps > 15, all(20), order), all(w->program.order - 2));
 }
@@ -141,10 +149,11 @@ static void adapt_to_run(struct system_work *w, size_t at)
     store(w->local_tolerance, at, rough_exp2(tolerance));
     vector order = choose_tangent_order(w, log_steps, tolerance);
     store(w->tangent_order, at, order);
-    store(w->log_last_term, at,
-          larger(smaller(all(LOG_LAST_TERM), -2 - log_steps), 2 - 1.5 * order));
+    vector last = choose(is_sheared(w, log_steps, tolerance), 2 - 2 * log_steps, -2 - log_steps);
+    store(w->log_last_term, at, larger(smaller(all(LOG_LAST_TERM), last), 2 - 1.5 * order));
     vector steps = load(w->steps, at);
     bits is_long = (log_steps > LOG_SINGLE_STEPS + 1) | (steps > 1 << LOG_SINGLE_STEPS);
+    is_long |= is_sheared(w, log_steps, tolerance) & (log_steps > LOG_SINGLE_STEPS - 2);
     w->fit_single &= ~(find_lanes(is_long) << at);
     w->unchecked |= find_lanes(steps >= load(w->stiffness_check, at)) << at;
 }
