@@ -37,10 +37,13 @@ void round_prepare(struct system_work *w)
 
 /* ---- step size ---- */
 
+/* A sensitivity may start from 0/0, as that of a drag v |v| from rest. A bridging step passes it.
+ */
 static bool has_finite_rates(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++)
-        if (!isfinite(w->program.state[i][w->lanes + k]))
+        if (!isfinite(w->program.state[i][w->lanes + k]) &&
+            !w->system->model->state[i].is_auxiliary)
             return false;
     return true;
 }
