@@ -38,6 +38,7 @@ struct lane_step {
     double *increment, *correction, *noise;
     double *start, *size, *trend, *local; /* [state]; trend is the derivative after the last step */
     double *value;                        /* [stage][function]: the monitors and the signals */
+    double *value_error;                  /* [function] of its polynomial between the nodes */
     double *tangent;                      /* [tangent][state][STAGES + 1] coefficients */
 };
 
@@ -64,7 +65,7 @@ static const struct function *find_function(const struct system_work *w, size_t 
 
 static struct lane_step *create_step(const struct system_work *w)
 {
-    size_t n = w->state_count, stages = STAGES * n, values = STAGES * count_functions(w);
+    size_t n = w->state_count, stages = STAGES * n, values = (STAGES + 1) * count_functions(w);
     struct lane_step *s = mem_alloc(1, sizeof *s);
     collocation_init(&s->collocation, n);
     s->increment = mem_alloc(3 * stages + 4 * n + values + w->tangent_count * n * (STAGES + 1),
@@ -76,6 +77,7 @@ static struct lane_step *create_step(const struct system_work *w)
     s->trend = s->size + n;
     s->local = s->trend + n;
     s->value = s->local + n;
+    s->value_error = s->value + STAGES * count_functions(w);
     s->tangent = s->value + values;
     return s;
 }
@@ -458,13 +460,14 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
 {
     const struct function *f = find_function(w, index);
     double increment[STAGES], c[STAGES + 1], size = fabs(f->series[k]);
+    s->value_error[index] = 0;
     if (f->terms != w->program.order || !isfinite(size))
         return 0;
     for (size_t j = 0; j < STAGES; j++) {
         increment[j] = s->value[j * count_functions(w) + index] - f->series[k];
         size = find_greater(size, fabs(increment[j]));
     }
-    double error = collocation_interpolate(increment, 1, c);
+    double error = s->value_error[index] = collocation_interpolate(increment, 1, c);
     double noise = find_rounding(f->series[k], c, fabs(w->end_time[k]) / s->step);
     noise += f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
@@ -599,6 +602,10 @@ void implicit_propagate(struct system_work *w, size_t k)
 
 void implicit_set_local_errors(struct system_work *w, size_t k)
 {
+    const struct lane_step *s = w->stiff->lane[k];
     for (size_t i = 0; i < w->state_count; i++)
-        row_of(w, w->local, i)[k] = w->stiff->lane[k]->local[i];
+        row_of(w, w->local, i)[k] = s->local[i];
+    /* The end of the step is a node, so no mismatch there shows the error of a signal. */
+    for (size_t i = 0; i < w->system->observers.signal_count; i++)
+        row_of(w, w->dense_error, i)[k] += 2 * s->value_error[w->program.monitor_count + i];
 }
