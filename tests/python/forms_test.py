@@ -204,7 +204,9 @@ class LongRuns(unittest.TestCase):
 
     @unittest.skipUnless(os.environ.get("LONG_RUNS"), "takes seconds; set LONG_RUNS=1")
     def test_a_collapsing_bubble(self):
-        assert_allclose(hs.solve(BUBBLE)["m"], 8.93955611559, rtol=1e-8)
+        chart = hs.solve(BUBBLE)
+        self.assertLess(chart.error["m"], 1e-7)
+        assert_allclose(chart["m"], 8.93955611559, rtol=0, atol=chart.error["m"].item() + 1e-11)
 
     def test_a_long_curve_with_a_reset_and_a_late_first_time(self):
         events = {"wrap": {"when": "x > 1", "set": {"x": "x - 1"}}}

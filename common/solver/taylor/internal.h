@@ -145,6 +145,7 @@ struct lane {
     double share; /* of the tolerance, for a step's error */
     double early_error; /* of the method in z, after FORECAST_EARLY steps */
     int is_limited, has_ended;
+    bool nears_pole; /* the last step ended just before a possible pole */
     bool is_lost;    /* the linearisation has failed */
     bool has_result; /* the last attempt gave finite errors */
 };

@@ -25,6 +25,8 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
+#define POLE_MIN 0x1p-49 /* a weaker pole may be the rounding error of a removable singularity */
+
 struct bound margin_bound(enum graph_op kind, double argument, double side, int upper)
 {
     double x = argument, sign = x < 0 ? -1 : 1;
@@ -158,4 +160,12 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     double from = to / 4; /* before that, the remainder is negligible */
     double at = margin_value(&lowest, from) > 0 ? margin_exit(&lowest, from, to) : -1;
     return at >= 0 ? SAFE_SHARE * at : -1;
+}
+
+int margin_shows_pole(const double *series, size_t stride, int last, double zero, double noise)
+{
+    double residue = last * fabs(series[(size_t)last * stride]);
+    for (int i = 0; i < last; i++)
+        residue *= zero;
+    return residue > POLE_MIN * (fabs(series[0]) + noise);
 }

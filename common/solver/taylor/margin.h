@@ -44,4 +44,9 @@ double margin_next_exit(struct margin *m, double h);
  * clear crossing, or else -1. `exit` is the result of the search over the step h. */
 double margin_find_safe_step(const struct margin *m, double exit, double h);
 
+/* Whether the zero of a divisor may be a pole of a state's rate that is too weak to limit the step,
+ * as that of x/(1e-9 + x). Its residue then shows in the term `last` of the state's series. `noise`
+ * is the integral of the rate's rounding error up to the zero, in units of 2^-53. */
+int margin_shows_pole(const double *series, size_t stride, int last, double zero, double noise);
+
 #endif

@@ -259,14 +259,30 @@ static uint32_t find_near(const struct ode_work *w, const struct switch_rows *s,
 struct change {
     double at, side, rate;
     size_t index; /* NONE: the step ends before a possible change */
+    bool nears_pole;
 };
 
-/* At a zero a series ends by itself, or at a switch. */
-static int falls_to_zero(const struct switch_rows *s, const struct limits *l, size_t k, double h)
+enum zero {
+    ZERO_NONE,
+    ZERO_HARMLESS, /* a removable singularity, or a switch ends the step there */
+    ZERO_POLE,     /* perhaps; the next series, from much closer, decides */
+};
+
+/* What the step meets where a divisor, or the argument of a root, falls. A switch may end
+ * the step at `end`. */
+static enum zero classify_zero(const struct ode_work *w, const struct switch_rows *s, const struct limits *l, size_t k, double end)
 {
-    struct margin m = margin_of(s, l, k, h, s->terms);
+    struct margin m = margin_of(s, l, k, w->h[k], s->terms);
     m.c[0] = fabs(s->argument[k]);
-    return margin_exit(&m, 0, h) >= 0;
+    double zero = margin_exit(&m, 0, w->h[k]);
+    bool is_passed = zero >= 0 && zero < (1 - 1e-6) * end;
+    for (int c = w->o->first; is_passed && c < w->equation.count; c++) {
+        const struct taylor_rows *r = &w->equation.component[c];
+        double noise = r->noise != NULL ? zero * r->noise[k] : 0;
+        if (margin_shows_pole(r->dz + k, LANES, w->equation.order - 1, zero, noise))
+            return ZERO_POLE;
+    }
+    return zero >= 0 ? ZERO_HARMLESS : ZERO_NONE;
 }
 
 static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
@@ -291,11 +307,13 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
             first[k] = (struct change){.at = safe, .index = NONE};
             continue;
         }
-        if (at < 0 || at >= first[k].at ||
-            (s->kind == GRAPH_FALL && falls_to_zero(s, &limits, k, w->h[k])))
+        if (at < 0 || at >= first[k].at)
+            continue;
+        enum zero zero = s->kind == GRAPH_FALL ? classify_zero(w, s, &limits, k, first[k].at) : ZERO_NONE;
+        if (zero == ZERO_HARMLESS)
             continue;
         double side = s->kind == GRAPH_FLOOR ? s->side[k] - sign : -sign;
-        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index};
+        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index, zero == ZERO_POLE};
     }
 }
 
@@ -334,18 +352,27 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
 void switches_find(struct ode_work *w)
 {
     struct change first[LANES];
-    for (size_t k = 0; k < LANES; k++)
+    for (size_t k = 0; k < LANES; k++) {
         first[k].at = INFINITY;
-    for (size_t i = 0; i < w->equation.switch_count; i++)
-        for (int upper = 0; upper <= (w->equation.switches[i].kind == GRAPH_FLOOR); upper++)
-            if (w->equation.switches[i].terms > 1)
-                look_at(w, i, upper, first);
+        first[k].nears_pole = false;
+    }
+    for (int is_fall = 0; is_fall <= 1; is_fall++) /* classify_zero needs the other ends */
+        for (size_t i = 0; i < w->equation.switch_count; i++) {
+            const struct switch_rows *s = &w->equation.switches[i];
+            for (int upper = 0; upper <= (s->kind == GRAPH_FLOOR); upper++)
+                if (s->terms > 1 && (s->kind == GRAPH_FALL) == is_fall)
+                    look_at(w, i, upper, first);
+        }
     for (size_t k = 0; k < LANES; k++) {
         struct lane *l = &w->lane[k];
         l->surface = l->leaves ? NONE : l->surface;
         l->leaves = 0;
-        if (first[k].at < INFINITY)
+        /* Beside a weak pole, z' is below this method's tolerance. The model plan takes over. */
+        if (first[k].nears_pole && l->nears_pole)
+            points_fail(w, k, "the right-hand side ddz comes too close to a pole at");
+        else if (first[k].at < INFINITY)
             end_step(w, k, &first[k]);
+        l->nears_pole = first[k].nears_pole;
     }
 }
 

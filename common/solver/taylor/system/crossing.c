@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
+#define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
 /* ---- sides ---- */
@@ -218,16 +219,35 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     return is_instant && is_entering ? -1 : at;
 }
 
+/* The polynomials of an implicit step show no residue, so it approaches every zero until explicit
+ * steps take over, unless it starts on that zero. */
+static bool may_be_pole(const struct system_work *w, double zero, size_t k)
+{
+    const struct program *p = &w->program;
+    double length = zero * fabs(p->unit[k]), min = round_min_step(w, k);
+    if ((w->stepping_implicitly & lane_bit(k)) != 0)
+        return length > 2 * min && w->step[k] * fabs(p->unit[k]) > LEAP_STEPS * min;
+    for (size_t i = 0; i < w->state_count; i++) {
+        double noise = p->rhs[i].noise != NULL ? length * p->rhs[i].noise[k] : 0;
+        if (margin_shows_pole(p->state[i] + k, w->lanes, p->order, zero, noise))
+            return true;
+    }
+    return false;
+}
+
 /* `slope` and `bend` are derivatives of the margin by time units. */
 static void note_exit(struct system_work *w, size_t index, struct search *s, size_t k, double at,
                       double slope, double bend)
 {
     const struct monitor *m = &w->program.monitor[index];
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
-    if (m->kind == GRAPH_FALL) { /* at a zero the series ends by itself, or a switch ends it */
+    if (m->kind ==
+        GRAPH_FALL) { /* a step may pass a removable singularity, or end at a switch there */
         struct margin to_zero = make_margin(w, m, s, k);
         to_zero.c[0] = fabs(m->argument.series[k]);
-        if (margin_exit(&to_zero, 0, w->step[k]) >= 0)
+        double zero = margin_exit(&to_zero, 0, w->step[k]);
+        bool is_cut_off = (s->found & lane_bit(k)) != 0 && zero >= (1 - 1e-6) * s->first[k];
+        if (zero >= 0 && (is_cut_off || !may_be_pole(w, zero, k)))
             return;
     }
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
@@ -322,8 +342,12 @@ void crossings_find(struct system_work *w)
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         for (int upper = 0; upper <= (m->kind == GRAPH_FLOOR) && m->argument.terms > 1; upper++)
-            search_monitor(w, i, upper, &s);
+            if (m->kind != GRAPH_FALL)
+                search_monitor(w, i, upper, &s);
     }
+    for (size_t i = 0; i < w->program.monitor_count; i++) /* last: a switch may cut off a zero */
+        if (w->program.monitor[i].kind == GRAPH_FALL && w->program.monitor[i].argument.terms > 1)
+            search_monitor(w, i, 0, &s);
     FOR_LANES (k, s.found) {
         bool is_mark = (s.unclear & lane_bit(k)) != 0 ||
                        w->program.monitor[w->lane[k].crossing.monitor].side == NULL;

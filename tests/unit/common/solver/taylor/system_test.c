@@ -277,6 +277,16 @@ static void test_decays_faster_than_time_resolves(void **state)
                    "cannot be continued");
 }
 
+/* Michaelis-Menten kinetics stop at 0, just before a pole that is weaker than the tolerance. */
+static void test_weak_poles(void **state)
+{
+    (void)state;
+    expect("x' = -x/(1e-14 + x); start x: 1; out: x(3)", 0, 1e-12);
+    expect("x' = -y*x/(1e-13 + x); y' = 1e8*(1 - y); start x: 1; start y: 1; out: x(3)", 0, 1e-12);
+    expect("x' = y*sin(t)/t; y' = 1e8*(1 - y); start x: 0; start y: 1; from: -1; to: 1; out: x(1)",
+           2 * 0.94608307036718301, 1e-9);
+}
+
 static void test_signals_without_a_value(void **state)
 {
     (void)state;
@@ -404,6 +414,7 @@ int main(void)
         cmocka_unit_test(test_stiff_systems_with_other_features),
         cmocka_unit_test(test_stiff_systems_at_late_times),
         cmocka_unit_test(test_decays_faster_than_time_resolves),
+        cmocka_unit_test(test_weak_poles),
         cmocka_unit_test(test_signals_without_a_value),
         cmocka_unit_test(test_lyapunov_exponent_of_a_decay),
         cmocka_unit_test(test_failures_name_their_cause),
