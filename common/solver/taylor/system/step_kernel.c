@@ -14,7 +14,7 @@
 #define RUN_MEMORY         16      /* steps over which the length of a run is averaged */
 #define LOG_LONG_STEPS     (-36.0) /* log2 of the local tolerance above which steps are long */
 #define LOG_DIAGONAL_MAX   2.5     /* of the step times a diagonal entry of the Jacobian */
-#define LOG_LAST_TERM      (-7.0)  /* of the tangents; it is also at most 1 / (4 steps) */
+#define LOG_LAST_TERM      (-7.0)  /* of the tangents; it is smaller in longer runs */
 #define LOG_SINGLE_STEPS   12      /* longer runs amplify the rounding errors of single precision */
 #define SINGLE_STEP_MAX    16      /* time units; in longer steps the last terms could underflow */
 #define STATE_MAX          1e290
@@ -102,7 +102,8 @@ static void find_log_step(struct system_work *w, size_t at)
 }
 
 /* If the period of an oscillation depends on its amplitude, the tangents grow linearly. A relative
- * error e per step stops that growth after 1 / sqrt(e) steps. Only long steps have such errors. */
+ * error e per step stops that growth after 1 / sqrt(e) steps, so in a nonlinear system their last
+ * term is at most 1 / steps^2. With long steps that needs the highest order. */
 static inline bits is_sheared(const struct system_work *w, vector log_steps, vector tolerance)
 {
     return w->program.is_linear ? (bits){0} : (tolerance > LOG_LONG_STEPS) & (log_steps > 7);
@@ -149,8 +150,8 @@ static void adapt_to_run(struct system_work *w, size_t at)
     store(w->local_tolerance, at, rough_exp2(tolerance));
     vector order = choose_tangent_order(w, log_steps, tolerance);
     store(w->tangent_order, at, order);
-    vector last = choose(is_sheared(w, log_steps, tolerance), 2 - 2 * log_steps, -2 - log_steps);
-    store(w->log_last_term, at, larger(smaller(all(LOG_LAST_TERM), last), 2 - 1.5 * order));
+    vector last = w->program.is_linear ? -2 - log_steps : -2 * log_steps;
+    store(w->log_last_term, at, larger(smaller(all(LOG_LAST_TERM), last), 2 - 1.8 * order));
     vector steps = load(w->steps, at);
     bits is_long = (log_steps > LOG_SINGLE_STEPS + 1) | (steps > 1 << LOG_SINGLE_STEPS);
     is_long |= is_sheared(w, log_steps, tolerance) & (log_steps > LOG_SINGLE_STEPS - 2);
