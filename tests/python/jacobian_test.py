@@ -2,6 +2,7 @@
 
 import pickle
 import unittest
+from unittest import mock
 
 import hillsweep as hs
 import numpy as np
@@ -40,6 +41,15 @@ class Jacobians(unittest.TestCase):
     def test_complex(self):
         plan = hs.plan("c' = i*k*c", start={"c": 1}, t=3, output="abs(c(3))")
         assert_columns(plan.curve(k=2, t=T, wrt="k").jacobian["c"], 1j * T * np.exp(2j * T))
+
+    def test_values_are_not_solved_again(self):
+        plan = hs.plan("x' = -k*x", start={"x": 1}, t=3)
+        plan.curve(k=1, t=T, wrt="k")
+        plan.curve(k=2, t=T)["x"][:] = 0
+        with mock.patch("hillsweep._curve.CurveSolver._integrate", side_effect=AssertionError):
+            assert_allclose(plan.curve(k=2, t=T, wrt="k")["x"], np.exp(-2 * T))
+        for k, t in (3, T), (2, T / 2):
+            assert_allclose(plan.curve(k=k, t=t, wrt="k")["x"], np.exp(-k * t))
 
     def test_a_fit(self):
         plan = hs.plan("x' = r*x*(1 - x)", start={"x": "x0"}, t=3)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -12,6 +12,7 @@ from hillsweep import _core
 from hillsweep._convert import to_key
 
 Floats = NDArray[np.float64]
+_KEPT_TIMES_MAX = 131_072  # a longer curve cannot have a Jacobian
 
 
 @functools.lru_cache(maxsize=16)
@@ -76,15 +77,48 @@ class Curve:
         return f"<Curve of {self.t.size} times from {self.t[0]:g} to {self.t[-1]:g}>"
 
 
-def solve_curve(core: _core.Plan, at: tuple[float, ...], t: Floats) -> tuple[Curve, str | None]:
-    """The curve, and why it failed, if it did."""
-    states = core.variables
-    values = np.empty((len(states) or 2, t.size))
-    errors = np.empty(values.shape, np.float32)
-    if states:
-        reason = core.trajectory(at, t, values, errors)
-    else:
-        reason = core.curve(at, t, values[0], values[1], errors)
-    curve = Curve(t)
-    curve._fill(states or ("z", "dz"), values, errors)
-    return curve, reason
+class _Solution(NamedTuple):
+    values: Floats
+    errors: NDArray[np.float32]
+    reason: str | None  # why it failed
+
+    def copy(self) -> _Solution:
+        return _Solution(self.values.copy(), self.errors.copy(), self.reason)
+
+
+class CurveSolver:
+    """Solves the curves of one plan.
+
+    An optimiser asks for the Jacobian where it has just asked for the values. From the first
+    Jacobian on, the last solution is therefore kept, and serves such a call.
+    """
+
+    def __init__(self, core: _core.Plan) -> None:
+        self._core = core
+        self._keeps_last = False
+        self._last: tuple[object, _Solution] | None = None
+
+    def _integrate(self, at: tuple[float, ...], t: Floats) -> _Solution:
+        state_count = len(self._core.variables)
+        values = np.empty((state_count or 2, t.size))
+        errors = np.empty(values.shape, np.float32)
+        if state_count > 0:
+            return _Solution(values, errors, self._core.trajectory(at, t, values, errors))
+        return _Solution(values, errors, self._core.curve(at, t, values[0], values[1], errors))
+
+    def solve(
+        self, at: tuple[float, ...], t: Floats, has_jacobian: bool
+    ) -> tuple[Curve, str | None]:
+        """The curve, and why it failed, if it did."""
+        self._keeps_last |= has_jacobian
+        key = (at, t.tobytes()) if self._keeps_last and t.size <= _KEPT_TIMES_MAX else None
+        last = self._last
+        if has_jacobian and last is not None and last[0] == key:
+            solution = last[1].copy()
+        else:
+            solution = self._integrate(at, t)
+        if key is not None and not has_jacobian:
+            self._last = key, solution.copy()  # the caller may change its arrays
+        curve = Curve(t)
+        curve._fill(self._core.variables or ("z", "dz"), solution.values, solution.errors)
+        return curve, solution.reason

@@ -14,7 +14,7 @@ from numpy.typing import ArrayLike, NDArray
 from hillsweep import _core
 from hillsweep._convert import check_signature, is_array, to_floats, to_integer, to_key
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
-from hillsweep._curve import solve_curve
+from hillsweep._curve import CurveSolver
 from hillsweep._errors import JobTypeError, job_error, memory_error, type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
@@ -207,6 +207,7 @@ class Plan:
         self._source = source
         self._core = prepare(source)
         self.parameters = tuple(name for name, _ in self._core.axes)
+        self._curves = CurveSolver(self._core)
         self.outputs = self._core.outputs
         self._has_series = max(self._core.values) > 1
 
@@ -288,7 +289,7 @@ class Plan:
         if t is None and times.size <= 2:
             times = np.linspace(*self._core.span(at), 1001)
         times = np.ascontiguousarray(times)  # with one dimension at least
-        curve, reason = solve_curve(self._core, at, times)
+        curve, reason = self._curves.solve(at, times, names is not None)
         if names is not None:
             derivatives, failure = solve_derivatives(self._source, self._core, at, times, names)
             curve._fill_jacobian(self._core.variables, derivatives)
