@@ -315,6 +315,7 @@ class Golden(House):
         return f"== {name}\n" + re.sub(rf"\b{number}\.json", "job.json", told)
 
     def test_command_lines(self):
+        del self.env["HILLSWEEP_BROKER"]  # the worker's usage error needs that
         self.compare("commands.txt", self.each(self.typed, COMMANDS))
 
     def test_jobs(self):

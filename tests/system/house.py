@@ -94,7 +94,8 @@ class House(unittest.TestCase):
         self.env = dict(os.environ, XDG_CONFIG_HOME=os.path.join(self.folder, "config"),
                         XDG_RUNTIME_DIR=self.folder, XDG_STATE_HOME=os.path.join(self.folder, "state"),
                         PATH=BIN + ":" + os.environ.get("PATH", ""))
-        self.env.pop("HILLSWEEP_BROKER", None)
+        # check asks the default broker for its workers, and this machine may have one.
+        self.env["HILLSWEEP_BROKER"] = f"ipc://{self.folder}/no-broker"
         self.env.pop("HILLSWEEP_KEYS", None)
         self.endpoint = f"tcp://127.0.0.1:{free_port()}"
         self.data = os.path.join(self.folder, "data")
