@@ -195,6 +195,14 @@ class Advice(Case):
         with self.assertWarnsRegex(hs.JobWarning, "has only two times"):
             solve(output="z")
 
+    def test_a_section_of_two_values_is_no_series(self):
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            chart = hs.solve(
+                "x'' = -x", start={"x": 1, "x'": 0}, t=20, output="section(x, x' > 0, 2)"
+            )
+        np.testing.assert_allclose(chart["F"], [-1, -1])
+
     def test_messages_are_not_cut_within_a_character(self):
         for prefix in "", "x", "xx":
             with self.assertRaisesRegex(hs.JobError, "unknown key"):

@@ -272,7 +272,8 @@ def solve(
         raise extra_arguments()
     source = read(job, keywords)
     core = prepare(source)
-    if source.has_end_time and 2 in core.values:
+    lengths = dict(zip(core.outputs, core.values, strict=True))
+    if source.has_end_time and any(lengths[x] == 2 for x in lengths.keys() - core.sections):
         warn(
             "t is a single number, so the time series has only two times; pass "
             't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'
