@@ -239,6 +239,27 @@ class SolveIvp(unittest.TestCase):
         )
         self.assert_like_scipy(lambda t, y: 1j * y * abs(y) ** 2, (0, 3), [1 + 1j], t_eval=T)
 
+    def test_assignments_to_the_state_are_refused(self):
+        def bounce(t, y):
+            if y[0] < 0 and y[1] < 0:
+                y[1] = -y[1]
+            return [y[1], -9.8]
+
+        def wrap(t, y):
+            y %= 2 * np.pi
+            return np.ones_like(y)
+
+        def clamp(t, y):
+            y[y < 0] = 0
+            return -y
+
+        for function in bounce, wrap, clamp:
+            with self.subTest(function), self.assertRaisesRegex(hs.TraceError, "assigns to y"):
+                hs.solve_ivp(function, (0, 2), [1.0, 0.0], vectorized=function is wrap)
+        copied = hs.solve_ivp(lambda t, y: clamp(t, y.copy()), (0, 2), [1.0, 0.0], **TIGHT)
+        assert_allclose(copied.y[:, -1], [math.exp(-2), 0])
+        assert_allclose(hs.odeint(clamp, [1.0, 0.0], [0, 2], tfirst=True)[-1], copied.y[:, -1])
+
     def test_default_times_resolve_the_solution(self):
         result = hs.solve_ivp(lambda t, y: oscillator(y, t), (0, 200), [1, 0])
         assert_allclose(result.y[0], np.cos(result.t), atol=1e-3)

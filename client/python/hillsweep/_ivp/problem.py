@@ -8,6 +8,7 @@ from __future__ import annotations
 import collections
 import functools
 import math
+import operator
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -44,6 +45,11 @@ class Form(NamedTuple):
     atol: tuple[float, ...]  # one number, or one per variable
     breaks: tuple[float, ...]
 
+    @property
+    def keeps_assignments(self) -> bool:
+        """Whether SciPy continues from a y that the function has changed. Its odeint does not."""
+        return self.argument == "fun"
+
 
 class Results(NamedTuple):
     """Outputs of equal length. The dimensions are the output, the axes, and the length."""
@@ -59,7 +65,14 @@ def _invoke(
 ) -> Any:
     arguments = [fill(x, parameters) for x in template]
     y = y[:, None] if form.is_vectorized else y
+    state = np.asarray(y).copy() if form.keeps_assignments and has_symbols(t) else None
     result = function(t, y, *arguments) if form.is_time_first else function(y, t, *arguments)
+    if state is not None and any(map(operator.is_not, state.flat, np.asarray(y).flat)):
+        raise trace_error(
+            "the function assigns to y, which changes the solution in SciPy's solve_ivp",
+            "to change the solution, use an event; otherwise begin the function with y = y.copy()",
+            find_definition(None),
+        )
     pairs = zip(arguments, template, strict=True)
     if has_symbols(t) and not all(is_unchanged(*pair, parameters) for pair in pairs):
         hint = "copy the argument before changing it"

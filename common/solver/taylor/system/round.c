@@ -206,7 +206,7 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
     if (table != NULL)
         point_fail(w, k,
                    "the tabulated function %.40s is needed outside its time range when t = %.9g; "
-                   "extend its table, or set its key \"outside\"",
+                   "extend its table, or set \"outside\" (SciPy: fill_value)",
                    table->name, t);
     else if (is_huge)
         point_finish(w, k, TRAJECTORY_OVERFLOW);
