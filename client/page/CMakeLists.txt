@@ -12,6 +12,8 @@ execute_process(COMMAND ${WASM_LINK} -msimd128 ${try}.c -lm -o ${try}.wasm RESUL
 
 add_library(page STATIC template.c)
 target_link_libraries(page PUBLIC house)
+# A compiler cache does not see the file that the assembler includes, and would return an old page.
+set_target_properties(page PROPERTIES C_COMPILER_LAUNCHER "")
 if(failed OR NOT XZ OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
     message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc, libclang-rt-dev-wasm32 or xz is missing")
     return()
@@ -65,8 +67,10 @@ foreach(source ${sources})
     if(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
         set(size -O2) # solves and paints
     endif()
+    # The SLP vectoriser of clang 14 produces wrong WebAssembly for some unrolled loops, such as those of
+    # drive/gauss.c. A later -O would enable it again.
     add_custom_command(OUTPUT ${object}
-        COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${WASM_CC} ${flags} ${size} -MD -MF ${object}.d
+        COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${WASM_CC} ${flags} ${size} -fno-slp-vectorize -MD -MF ${object}.d
                 -c ${CMAKE_SOURCE_DIR}/${source} -o ${object}
         DEPENDS ${CMAKE_SOURCE_DIR}/${source} DEPFILE ${object}.d
         COMMENT "Building WebAssembly object ${source}.o" VERBATIM)
