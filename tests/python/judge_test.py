@@ -22,6 +22,8 @@ from job_families import TOLERANCES, Draw
 
 FAILED, LIMITED = 2, 4
 REFERENCE_ROUNDING = 2e-18
+TIGHT, USELESS = 1e3, 1e8  # stated over true error
+SAMPLE_JOBS = 9  # the fewest from which a family is found not to be tight
 
 
 def solve(job):
@@ -79,10 +81,16 @@ class Tally:
     numbers: int = 0
     uncovered: int = 0
     infinite: int = 0
-    tight: int = 0  # at most 1,000 times the true error, or below the tolerance
+    tight: int = 0  # at most TIGHT times the true error, or below the tolerance
+    tight_jobs: int = 0  # most of whose numbers are tight
+    useless: int = 0  # finite, but above both USELESS times the true error and the tolerance
     disagreements: int = 0
     worst: float = 0  # the largest true error over the stated one
     ratios: list = dataclasses.field(default_factory=list)
+
+    def is_tight(self):
+        """Counts jobs: all numbers of one job may share a single lucky rounding of its drive."""
+        return self.tight_jobs > self.jobs / 2
 
     def __str__(self):
         median = np.median(np.concatenate(self.ratios))
@@ -123,8 +131,9 @@ def compare_truth(tally, job, chart, truth):
         tally.numbers += value.size
         tally.uncovered += len(misses)
         tally.infinite += np.isinf(error).sum()
-        tight = np.fmax(1000 * miss, job["tolerance"] * (1 + abs(value)))
-        tally.tight += ((error <= tight) | (error == 0)).sum()
+        allowed = job["tolerance"] * (1 + abs(value))
+        tally.tight += ((error <= np.fmax(TIGHT * miss, allowed)) | (error == 0)).sum()
+        tally.useless += (counts & (error > np.fmax(USELESS * miss, allowed))).sum()
         tally.ratios.append(error[counts] / miss[counts])
         tally.worst = max(tally.worst, np.max(1 / tally.ratios[-1], initial=0))
 
@@ -163,7 +172,12 @@ def judge_job(tally, family, seed):
     tally.failed += failed
     if failed > 0:
         yield f"{failed} points failed"
+    before = copy.copy(tally)
     yield from compare_truth(tally, job, charts[0], truth)
+    half = (tally.numbers - before.numbers) / 2
+    tally.tight_jobs += tally.tight - before.tight > half
+    if tally.useless - before.useless > half:
+        yield f"most stated errors are over {USELESS:g} times the true ones"
     yield from compare_variant(tally, *charts, truth)
 
 
@@ -174,13 +188,17 @@ class Judge(unittest.TestCase):
         jobs = int(os.environ.get("JUDGE_JOBS", jobs))
         numbers = int(os.environ.get("JUDGE_NUMBERS", 0))
         tally, faults, began = Tally(), [], time.process_time()
-        while tally.jobs < jobs or tally.numbers < numbers:
+        while (
+            tally.jobs < jobs
+            or tally.numbers < numbers
+            or (tally.jobs < SAMPLE_JOBS and not tally.is_tight())
+        ):
             seed = first + tally.jobs
             faults += [f"seed {seed}: {fault}" for fault in judge_job(tally, family, seed)]
         print(f"{family.__name__}: {tally}; {time.process_time() - began:.0f} s", file=sys.stderr)
         if faults:
             self.fail("\n".join(faults))
-        self.assertGreater(tally.tight, tally.numbers / 2)
+        self.assertTrue(tally.is_tight(), tally)
         self.assertLessEqual(tally.infinite, infinite_max * tally.numbers)
 
     def test_rare_misses_of_the_error_estimates(self):
@@ -188,6 +206,18 @@ class Judge(unittest.TestCase):
         flat_minimum = job_families.reductions, 90029
         for family, seed in (phase, 70002), (outputs, 70075), (outputs, 80010), flat_minimum:
             self.assertEqual(list(judge_job(Tally(), family, seed)), [])
+
+    def test_short_stretches_of_the_phase_method(self):
+        self.assertEqual(list(judge_job(Tally(), job_families.phase, 4473)), [])
+
+    def test_close_output_times(self):
+        """The stretch between them must add nothing to later errors."""
+        n, times = np.geomspace(10, 1e5, 100), [3, 3 + 1e-13, 3 + 1e-9, 3 + 1e-6, 10]
+        job = {"z": {"ddz": "-n^2*(2 + cos(t))*z", "t": 10}, "grid": {"n": n.tolist()}}
+        close = solve(job | {"output": {f"x{i}": f"z({t})" for i, t in enumerate(times)}})
+        apart = solve(job | {"output": {"x0": "z(3)", "x4": "z(10)"}})
+        self.assertEqual(list(compare_variant(Tally(), close, apart, ["x4"])), [])
+        self.assertLess(close.error["x4"].max(), 3 * apart.error["x4"].max())
 
     def test_periods(self):
         self.judge(job_families.periods, 2)

@@ -117,7 +117,7 @@ static void count_terms(const struct phase *p, struct phase_coefficients *s)
         int k = s->terms - 1;
         double size = fabs(s->taylor[PHASE_U][k]) + p->q_most * fabs(s->taylor[PHASE_W][k]) +
                       p->a_most * fabs(s->taylor[PHASE_V][k]);
-        if (!(0.25 * h * h * size < PHASE_LEAST))
+        if (!(h * size < PHASE_LEAST * p->ivp->slowest))
             break;
     }
 }
@@ -165,7 +165,8 @@ void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_
                                .rise = LEGENDRE_RISE,
                                .fall = LEGENDRE_FALL,
                                .a_most = p->a_most,
-                               .q_most = p->q_most};
+                               .q_most = p->q_most,
+                               .slowest = p->ivp->slowest};
     for (int c = 0; c < PHASE_CURVES; c++) {
         out->has[c] = p->has[c];
         take_piece(curve_of(p, (enum phase_curve)c), t, &out->curve[c]);
@@ -358,6 +359,7 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
     double size = fabs(q), h = s->t1 - s->t0;
     memset(out, 0, sizeof *out);
     out->h = h;
+    out->slowest = p->ivp->slowest;
     out->h_low = add_exactly(s->t1, -s->t0).low;
     out->has_v = p->has[PHASE_V];
     out->terms = s->terms;

@@ -95,7 +95,7 @@ static int put_taylor(const struct phase_atom *p, const struct stretches *e, dou
         const vector *w = e->taylor[PHASE_W], *u = e->taylor[PHASE_U], *v = e->taylor[PHASE_V];
         vector size = absolute(u[k]) + p->q_most * absolute(w[k]) + p->a_most * absolute(v[k]);
         if (k > 0)
-            trim &= (0.25 * e->h * e->h * size < PHASE_LEAST);
+            trim &= (e->h * size < PHASE_LEAST * p->slowest);
         else
             trim = (bits)all(0);
         if (any(~trim) && k + 1 > terms)
@@ -153,6 +153,7 @@ static void fill(const struct phase_atom *p, double q, const double *t0, const d
     b->has_v = p->has[PHASE_V];
     b->has_damping = p->has_damping;
     b->whole = 1;
+    b->slowest = p->slowest;
     for (size_t g = 0; g < PHASE_BLOCK; g += WIDTH) {
         struct stretches e = {.t0 = load(t0, g), .t1 = load(t1, g)};
         e.taylor[PHASE_V][0] = all(1);

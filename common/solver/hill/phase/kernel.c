@@ -17,6 +17,7 @@
 #define LEAF_ROUNDINGS 16.0 /* of one by Taylor series, whose terms grow before they cancel */
 #define NOISE          4.0  /* of a value of w that was read off its curve, the same */
 #define REFLECTS       3.0  /* radians in an atom, from which on what is smooth there fades */
+#define SHORT_LEAF     8.0  /* the largest scale of z' / z in a Taylor series, over the frequency */
 #define SHIFTED        0.6  /* a phase shifts by the integral of the error of K over 2 psi */
 
 /* Derivatives that are extrapolated to the ends of a stretch amplify what its polynomials lack, and
@@ -349,6 +350,15 @@ static inline struct leaf_ends expand(const struct phase_block *s, const vector 
     return out;
 }
 
+/* Returns the scale of z' / z in which the errors of a Taylor series are stated: 2 / h, unless the
+ * stretch is far shorter than a radian. The error of z' then shrinks with h, as its change does. */
+static inline vector find_leaf_scale(const struct phase_block *s, const struct work *w)
+{
+    vector size = OF(noise[0]) + absolute(w->a) * (s->has_v ? OF(noise[1]) : all(1));
+    vector frequency = root(size) + absolute(OF(d[0])) + s->slowest;
+    return smaller(SHORT_LEAF * frequency, 2 / OF(h));
+}
+
 /* From the end points to the propagator: Y(1) Y(-1)^-1, whose determinant is 1. */
 static inline bits by_series(const struct phase_block *s, struct work *w, bits wanted,
                              double target, size_t at, double (*out)[LANES])
@@ -364,16 +374,17 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
     if (s->has_damping)
         add_damping(s, w, m);
     vector off = OF(off[0]) + absolute(w->a) * OF(off[1]);
-    w->method = TERMS * y.tail + off * OF(h) * half;
+    vector scale = find_leaf_scale(s, w);
+    w->method = (TERMS * y.tail + off * OF(h) * half) * (per_half / scale);
     bits good = wanted & (w->method <= (target > 0.25 * UNIT ? target : 0.25 * UNIT));
     if (target == INFINITY) /* not even what is NaN may be refused */
         good = wanted;
     for (int e = 0; e < 4; e++)
         put(out, (enum phase_entry)e, at, good, m[e]);
     put(out, PHASE_EXPONENT, at, good, OF(drag_exponent));
-    put(out, PHASE_BEFORE, at, good, root(per_half));
-    put(out, PHASE_AFTER, at, good, root(per_half));
-    put_errors(s, w, at, good, per_half, all(LEAF_ROUNDINGS), 1, out);
+    put(out, PHASE_BEFORE, at, good, root(scale));
+    put(out, PHASE_AFTER, at, good, root(scale));
+    put_errors(s, w, at, good, scale, all(LEAF_ROUNDINGS), 1, out);
     return good;
 }
 
@@ -429,6 +440,7 @@ static void spread(const struct phase_stretch *s, struct phase_block *b)
     SPREAD(drag_noise);
     SPREAD(damping_error);
 #undef SPREAD
+    b->slowest = s->slowest;
     b->terms = s->terms;
     b->has_v = s->has_v;
     b->has_damping = s->has_damping;

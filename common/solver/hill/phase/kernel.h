@@ -43,6 +43,7 @@ void phase_legendre(double x, double *p, double *first, double *second);
  * q is in them. */
 struct phase_stretch {
     double h, h_low; /* its length, in two doubles */
+    double slowest;  /* the reciprocal of the job's time span */
     /* u + q w with its rounding, first and second derivative, at the points */
     double k[PHASE_POINTS], k_low[PHASE_POINTS], k1[PHASE_POINTS], k2[PHASE_POINTS];
     int has_v; /* v is not 1 throughout */
@@ -81,6 +82,7 @@ struct phase_block {
     double drive[2][PHASE_BLOCK], d[2][PHASE_BLOCK];
     double drag[PHASE_BLOCK], drag_exponent[PHASE_BLOCK], drag_noise[PHASE_BLOCK];
     double damping_error[PHASE_BLOCK];
+    double slowest;
     int terms, has_v, has_damping, whole;
 };
 
@@ -149,10 +151,11 @@ struct phase_atom {
     const double (*legendre)[GAUSS_MAX][PHASE_POINTS]; /* see struct phase */
     const double (*powers)[GAUSS_MAX];
     const double *rise, *fall; /* of Clenshaw's recurrence */
-    double a_most, q_most;
+    double a_most, q_most, slowest;
 };
 
-#define PHASE_LEAST 1e-20 /* Taylor coefficients below this do not matter */
+/* A Taylor coefficient of K does not matter if its product with h and the time span is less. */
+#define PHASE_LEAST 4e-20
 
 struct phase_coefficients_kernel {
     /* Stretches [t0, t1] of a block of lanes. */
