@@ -357,14 +357,15 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
     uint8_t *state = size < 0 ? NULL : take_view(&views, status, count, 1, 1);
     if (!state || take_coordinates(&views, p, coordinates, count, at) ||
         take_outputs(&views, p, values, count, sizeof(double), (void **)value) ||
-        take_outputs(&views, p, errors, count, sizeof(float), (void **)bound)) {
+        (errors != Py_None &&
+         take_outputs(&views, p, errors, count, sizeof(float), (void **)bound))) {
         release_views(&views);
         return NULL;
     }
     struct listener listener;
     hillsweep_progress *follow = begin_followed_call(&listener, progress);
-    int rc = hillsweep_solve_points(p->plan, count, (const double *const *)at, value, bound, state,
-                                    threads, follow, &listener, &error);
+    int rc = hillsweep_solve_points(p->plan, count, (const double *const *)at, value,
+                                    errors != Py_None ? bound : NULL, state, threads, follow, &listener, &error);
     end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);
@@ -398,8 +399,10 @@ static int read_keywords(const struct plan *p, PyObject *keywords, PyObject *typ
         if (is_number != 1)
             return is_number;
         out[i] = PyFloat_AsDouble(x);
-        if (out[i] == -1 && PyErr_Occurred())
-            return -1;
+        if (out[i] == -1 && PyErr_Occurred()) { /* a huge integer: the general call reports it */
+            PyErr_Clear();
+            return 0;
+        }
     }
     return 1;
 }

@@ -178,6 +178,10 @@ class WrongArguments(unittest.TestCase):
     def test_local_calls(self):
         self.check_calls(lambda chance, seed: chance.choice(CALLS) if seed % 50 else PLOT, SEEDS)
 
+    def test_integer_beyond_floats(self):
+        with self.assertRaisesRegex(hs.JobError, "^k"):
+            PLAN(k=10**400, c=0.5)
+
     def test_connect(self):
         """No valid text is tried as an endpoint: it could be the name of another host."""
         call = lambda **x: hs.connect(**x).close(), {"endpoint": self.start_broker()}, "keys"

@@ -223,8 +223,25 @@ class Axes(unittest.TestCase):
         assert_allclose(y[..., 0], c + (x0 - c) * np.cos(np.sqrt(k) * t), atol=1e-6)
         self.assertEqual((info["error"].shape, info["status"].shape), (y.shape, (2, 1, 3, 4)))
 
+    def test_complex_values(self):
+        z0, k, c = np.array([1j, 2 - 1j]), np.array([0, 0.5, 1]), np.array([1j, -1 + 2j, 3j, 0])
+        y0, args = [axis(z0), axis([3])], (axis(k), [axis(c)])
+        y = hs.odeint(lambda y, t, k, c: (c[0] - k) * y, y0, T, args, **TIGHT)
+        z0, _, k, c, t = np.ix_(z0, [3], k, c, T)
+        assert_allclose(y[..., 0], z0 * np.exp((c - k) * t), atol=1e-9)
+        assert_allclose(y[1, ..., 1], 3 * np.exp((c - k) * t)[0], atol=1e-9)
+
+    def test_complex_values_with_events(self):
+        angle = np.array([0.1, 0.5, 1])
+        y0, event = axis(np.exp(1j * angle)), lambda t, y: y[0].real
+        result = hs.solve_ivp(lambda t, y: 1j * y, (0, 2), y0, t_eval=[2], events=event, **TIGHT)
+        assert_allclose(result.t_events[0][:, 0], np.pi / 2 - angle)
+        assert_allclose(result.y[:, 0, 0], np.exp(1j * (angle + 2)))
+
     def test_misuse(self):
         for call, words in (
+            (lambda: axis([1, complex(0, np.inf)]), "must be finite"),
+            (lambda: hs.odeint(lambda y, t, k: k * y, 1, T, (axis([1j]),)), "complex initial"),
             (lambda: 2 * axis([1]), "calculate inside the parentheses: write"),
             (lambda: axis(np.ones((2, 2))), "one-dimensional"),
             (lambda: hs.odeint(oscillator, [1, 0], T, axis([1])), "needs a comma"),

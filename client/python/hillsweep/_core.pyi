@@ -53,7 +53,7 @@ class Plan:
         self,
         parameters: _Arrays,
         values: _Arrays,
-        errors: _Arrays,
+        errors: _Arrays | None,
         status: NDArray[Any],
         threads: int,
         progress: _Progress,

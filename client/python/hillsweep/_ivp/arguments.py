@@ -13,7 +13,7 @@ from numpy.typing import ArrayLike, NDArray
 
 from hillsweep._convert import is_array, to_finite_floats
 from hillsweep._errors import JobTypeError, job_error
-from hillsweep._trace.symbol import has_symbols, to_objects, to_traced
+from hillsweep._trace.symbol import Symbol, has_symbols, to_objects, to_traced
 
 _CONTAINER_MAX = 16  # elements; a longer list or array is data rather than parameters
 _DEPTH_MAX = 4
@@ -22,7 +22,7 @@ _DEPTH_MAX = 4
 class Axis:
     """The values over which an argument or an initial condition is swept; made by `axis`."""
 
-    def __init__(self, values: NDArray[np.float64]) -> None:
+    def __init__(self, values: NDArray[Any]) -> None:
         self.values = values
 
     def __repr__(self) -> str:
@@ -44,11 +44,22 @@ class Axis:
     __truediv__ = __rtruediv__ = __pow__ = __rpow__ = __float__ = __array__ = _refuse
 
 
+class ImaginaryAxis(Axis):
+    """The imaginary parts of a complex axis. They share the dimension of the preceding axis."""
+
+
+def _split(x: Axis) -> tuple[Axis, ...]:
+    """The axis as real ones."""
+    if x.values.dtype.kind != "c":
+        return (x,)
+    return Axis(x.values.real), ImaginaryAxis(x.values.imag)
+
+
 def axis(values: ArrayLike) -> Axis:
     """Mark an argument or an initial condition of `odeint` or `solve_ivp` as swept.
 
     Each axis adds a leading dimension to the result: first those in ``y0``, then those in ``args``.
-    All combinations are solved.
+    All combinations are solved. The values may be complex.
 
     >>> import numpy as np
     >>> from hillsweep import axis, odeint
@@ -57,7 +68,8 @@ def axis(values: ArrayLike) -> Axis:
     >>> odeint(decay, [axis([1, 2])], np.linspace(0, 1, 11), args=(axis([1, 2, 3]),)).shape
     (2, 3, 11, 1)
     """
-    array = to_finite_floats("axis", values)
+    parts = [to_finite_floats("axis", part) for part in _find_parts(values)]
+    array = parts[0] + 1j * parts[1] if len(parts) > 1 else parts[0]
     if array.ndim != 1 or array.size == 0:
         text = f"the values must be a non-empty one-dimensional array, but have shape {array.shape}"
         raise job_error("axis", text, "use a separate hs.axis for each swept parameter")
@@ -82,7 +94,7 @@ def _make_slot(index: int) -> _Slot:
 
 
 class _Packed(NamedTuple):
-    """A container with parameters in it."""
+    """A container with parameters in it, or a complex number made of two."""
 
     kind: str
     keys: tuple[Any, ...]
@@ -100,7 +112,11 @@ def lift(arguments: Any, level: Lift, values: list[Any], depth: int = 0) -> tupl
     lifts_floats = level > (depth > 0)
     for x in arguments:
         kind = type(x)
-        if kind is Axis or (lifts_floats and kind in _FLOATS and math.isfinite(x)):
+        if kind is Axis and x.values.dtype.kind == "c":
+            slots = _make_slot(len(values)), _make_slot(len(values) + 1)
+            template.append(_Packed("complex", (), slots))
+            values.extend(_split(x))
+        elif kind is Axis or (lifts_floats and kind in _FLOATS and math.isfinite(x)):
             template.append(_make_slot(len(values)))
             values.append(x)
         elif kind in _KINDS and depth < _DEPTH_MAX and _may_hold_parameters(x):
@@ -126,6 +142,8 @@ def fill(template: Any, parameters: Mapping[str, Any]) -> Any:
     if type(template) is not _Packed:
         return template
     elements = [fill(x, parameters) for x in template.elements]
+    if template.kind == "complex":
+        return elements[0] + 1j * elements[1]
     if template.kind == "dict":
         return dict(zip(template.keys, elements, strict=True))
     if template.kind == "array":
@@ -137,6 +155,8 @@ def is_unchanged(filled: Any, template: Any, parameters: Mapping[str, Any]) -> b
     """Whether a result of `fill` with symbols still has its contents."""
     if type(template) is not _Packed:
         return filled is fill(template, parameters)
+    if template.kind == "complex":
+        return type(filled) is Symbol and filled.node is fill(template, parameters).node
     elements = list(filled.values() if template.kind == "dict" else filled)
     return len(elements) == len(template.elements) and all(
         is_unchanged(*pair, parameters) for pair in zip(elements, template.elements, strict=True)
@@ -154,9 +174,8 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
         if y0 and all(type(x) in _REALS and abs(x) < 1e308 for x in y0):
             return list(y0), False  # a shortcut for loops
         axes = {k: x for k, x in enumerate(y0) if type(x) is Axis}
-        y0 = [0 if k in axes else _to_element(x) for k, x in enumerate(y0)]
-    is_complex = _is_complex(y0)
-    parts = (np.real(y0), np.imag(y0)) if is_complex else (y0,)
+        y0 = [axes[k].values[0] if k in axes else _to_element(x) for k, x in enumerate(y0)]
+    parts = _find_parts(y0)
     columns = [np.atleast_1d(to_finite_floats("y0", part)) for part in parts]
     if columns[0].ndim != 1 or columns[0].size == 0:
         text = (
@@ -166,19 +185,22 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
         raise job_error("y0", text, "flatten the array; to sweep an initial condition, use hs.axis")
     values: list[Any] = np.column_stack(columns).ravel().tolist()
     for k, x in axes.items():
-        values[k * len(parts)] = x
-    return values, is_complex
+        for place, part in enumerate(_split(x), k * len(parts)):
+            values[place] = part
+    return values, len(parts) > 1
 
 
 def _to_element(x: Any) -> Any:
     return x.item() if isinstance(x, np.ndarray) and x.size == 1 else x
 
 
-def _is_complex(y0: Any) -> bool:
+def _find_parts(value: Any) -> tuple[Any, ...]:
+    """The real and imaginary parts of complex numbers; any other value alone."""
     try:
-        return bool(np.asarray(y0).dtype.kind == "c")
+        is_complex = np.asarray(value).dtype.kind == "c"
     except (TypeError, ValueError):  # to_finite_floats reports it
-        return False
+        is_complex = False
+    return (np.real(value), np.imag(value)) if is_complex else (value,)
 
 
 def to_args(args: Any) -> tuple[Any, ...]:

@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 from hillsweep import _core
 from hillsweep._convert import check_signature, to_values
 from hillsweep._errors import memory_error, type_error
-from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
+from hillsweep._ivp.arguments import Axis, ImaginaryAxis, Lift, fill, is_unchanged, lift
 from hillsweep._ivp.data import DataText
 from hillsweep._job_text import format_job
 from hillsweep._source import Source
@@ -172,7 +172,7 @@ class Problem:
                 model = _Model(form, level, trace, span)
                 break
             except TraceError:
-                if level == Lift.NONE or all(type(x) is Axis for x in self._values):
+                if level == Lift.NONE or all(isinstance(x, Axis) for x in self._values):
                     raise
         if model.guards.is_complete:
             _models.appendleft(model)
@@ -182,7 +182,7 @@ class Problem:
         self, functions: Any, template: Any, times: tuple[float, float], span: Span
     ) -> tracer.System:
         start, values = (
-            [x.values[x.values.size // 2] if type(x) is Axis else x for x in numbers]
+            [x.values[x.values.size // 2] if isinstance(x, Axis) else x for x in numbers]
             for numbers in (self._start, self._values)
         )
         system = tracer.System(
@@ -207,15 +207,37 @@ class Problem:
         start = {f"x{k}": x for k, x in enumerate(self._start)}
         return start | {f"p{k}": x for k, x in enumerate(self._values)}
 
+    def _is_scattered(self) -> bool:
+        """Whether the points form no grid, because the two parts of an axis vary together."""
+        return ImaginaryAxis in map(type, self._coordinates)
+
+    def _list_points(self) -> tuple[Floats, ...]:
+        """The value of each real axis at all points."""
+        points, dimension = [], -1
+        for x in self._coordinates:
+            if isinstance(x, Axis):
+                dimension += type(x) is Axis
+                column = x.values.reshape(-1, *[1] * (len(self.shape) - 1 - dimension))
+                points.append(np.broadcast_to(column, self.shape).ravel())
+        return tuple(points)
+
+    def _sweep(self, plan: _core.Plan, values: Any, errors: Any) -> tuple[Any, str | None]:
+        """Fills an array for each output. Returns the status, and why points failed."""
+        status = np.empty(self.shape, np.uint8)
+        if self._is_scattered():
+            points = self._list_points()
+            return status, plan.points(points, values, errors, status.ravel(), self.threads, None)
+        return status, plan.solve(values, errors, status, self.threads, None)
+
     def _create_plan(
         self, times: Floats, outputs: list[str], changes: Mapping[str, Any], free: list[str]
     ) -> _core.Plan:
         """A plan with the axes, and with the coordinates in `free` as parameters."""
         model, form = self._model, self.form
-        let, grid = dict(model.let), {}
+        let, grid, is_scattered = dict(model.let), {}, self._is_scattered()
         for name, x in self._find_coordinates().items():
-            if type(x) is Axis:
-                grid[name] = to_values("axis", x.values)
+            if isinstance(x, Axis):
+                grid[name] = to_values("axis", x.values[:1] if is_scattered else x.values)
             elif name in free:
                 grid[name] = [float(x)]
             else:
@@ -248,8 +270,7 @@ class Problem:
         """Returns the outputs of the job with added equations, initial conditions and events."""
         plan = self._create_plan(times, outputs, changes, [])
         values, errors = zip(*(_allocate((*self.shape, n)) for n in plan.values), strict=True)
-        status = np.empty(self.shape, np.uint8)
-        reason = plan.solve(values, errors, status, self.threads, None)
+        status, reason = self._sweep(plan, values, errors)
         return [
             Results(x[None], e[None], status, reason) for x, e in zip(values, errors, strict=True)
         ]
@@ -273,10 +294,8 @@ class Problem:
         if not self.shape and len(self._coordinates) <= _PARAMETERS_MAX:
             return self._solve_point(self._get_plan(times), times.size)
         values, errors = _allocate((len(self._start), *self.shape, times.size), has_errors)
-        status = np.empty(self.shape, np.uint8)
         plan = self._create_plan(times, self.list_states(), {}, [])
-        each_error = tuple(errors) if has_errors else None
-        reason = plan.solve(tuple(values), each_error, status, self.threads, None)
+        status, reason = self._sweep(plan, tuple(values), tuple(errors) if has_errors else None)
         return self.join_states(Results(values, errors, status, reason))
 
     def solve_again(self, times: Floats) -> Results | None:
