@@ -1,7 +1,8 @@
 /* Points that failed by slices are tried by the model plan, and the other way round: each has
  * limits that the other lacks. A point that fails both ways keeps the result of the job's own form.
  * Points that overflow in the model plan are retried too, because the Hill methods rescale z.
- * Points that a slice's shortcut leaves limited are solved over the whole span. */
+ * Points that a slice's shortcut leaves limited are solved over the whole span. Points whose errors
+ * the second-order Taylor method cannot follow are referred to the model plan. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
@@ -142,22 +143,39 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
     return rc;
 }
 
-/* ---- shortcuts ---- */
+/* ---- limited points ---- */
+
+static void init_limited(struct failures *f, const struct job *job)
+{
+    *f = (struct failures){.capacity = count_fitting(job)};
+    f->place = mem_alloc(f->capacity, sizeof *f->place);
+    f->coordinate[0] = mem_alloc(2 * f->capacity, sizeof *f->coordinate[0]);
+    f->coordinate[1] = f->coordinate[0] + f->capacity;
+}
+
+static void fini_limited(struct failures *f)
+{
+    mem_free(f->coordinate[0]);
+    mem_free(f->place);
+}
+
+/* Adds a point of the part, as (q, a). */
+static void add_limited(struct failures *f, const struct solved_part *p, size_t i)
+{
+    const struct sweep_spec *spec = &p->slice->slice->problem.spec;
+    const struct block *b = p->block;
+    const size_t k = f->count++;
+    f->place[k] = layout_place(&p->layout, i);
+    f->coordinate[0][k] = b != NULL ? spec->q[b->q0 + i / (b->a1 - b->a0)] : p->q[i];
+    f->coordinate[1][k] = b != NULL ? spec->a[b->a0 + i % (b->a1 - b->a0)] : p->a[i];
+}
 
 /* Collects limited points from `from` on, as (q, a). Returns the point after the last one seen. */
 static size_t collect_limited(const struct solved_part *p, size_t from, struct failures *f)
 {
-    const struct sweep_spec *spec = &p->slice->slice->problem.spec;
-    const struct block *b = p->block;
-    for (f->count = 0; from < p->count && f->count < f->capacity; from++) {
-        const size_t place = layout_place(&p->layout, from);
-        if (p->out->status[place] != POINT_LIMITED)
-            continue;
-        const size_t k = f->count++;
-        f->place[k] = place;
-        f->coordinate[0][k] = b != NULL ? spec->q[b->q0 + from / (b->a1 - b->a0)] : p->q[from];
-        f->coordinate[1][k] = b != NULL ? spec->a[b->a0 + from % (b->a1 - b->a0)] : p->a[from];
-    }
+    for (f->count = 0; from < p->count && f->count < f->capacity; from++)
+        if (p->out->status[layout_place(&p->layout, from)] == POINT_LIMITED)
+            add_limited(f, p, from);
     return from;
 }
 
@@ -178,8 +196,8 @@ static int solve_without_shortcut(const struct job *job, struct solver *solver,
 }
 
 /* Solves the points by the model plan. A failure there is none of the job. */
-static int keep_done_points(struct executor *e, const struct failures *f, const struct arrays *out,
-                            struct progress *progress)
+static int keep_solved_points(struct executor *e, const struct failures *f, bool keeps_limited,
+                              const struct arrays *out, struct progress *progress)
 {
     const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
     struct progress waiting = {yield_without_progress, progress, 0};
@@ -192,7 +210,7 @@ static int keep_done_points(struct executor *e, const struct failures *f, const 
     arrays_init(&again, e->plan->job, f->count, out->error[0] != NULL);
     int rc = model_batch_points(e, &points, &again, &waiting, &err);
     for (size_t i = 0; rc == 0 && i < f->count; i++)
-        if (again.status[i] == POINT_DONE)
+        if (again.status[i] == POINT_DONE || (keeps_limited && again.status[i] == POINT_LIMITED))
             arrays_copy(e->plan->job, &again, i, 1, out, f->place[i]);
     arrays_fini(&again);
     memcpy(e->reason, reason, sizeof reason);
@@ -210,29 +228,36 @@ static void find_point(const struct executor *e, const struct solved_part *p,
             point[slot[k].axis] = f->coordinate[k][i];
 }
 
-/* A time series on a small grid would have gone to the model plan, but for the shortcut. That plan
- * gets those of the points for which it is faster than the whole span. */
-static int solve_by_model(struct executor *e, const struct solved_part *p, const struct failures *f,
-                          struct progress *progress)
+static bool is_model_faster(struct executor *e, const double *point)
 {
-    const struct job *job = e->plan->job;
     const struct slicing *s = &e->plan->slicing;
     struct router *router = executor_find_router(e);
+    if (router == NULL)
+        return false;
+    router_load(router, point, 0, 1);
+    return router_prefers_model(router, 0, false, (size_t)(s->points / s->slices));
+}
+
+/* A time series on a small grid would have gone to the model plan, but for the shortcut. That plan
+ * gets those of the points for which it is faster than the whole span, and all referred ones. */
+static int solve_by_model(struct executor *e, const struct solved_part *p, const struct failures *f,
+                          bool is_referred, struct progress *progress)
+{
+    const struct job *job = e->plan->job;
     double *room = mem_alloc(f->count * job->axis_count, sizeof *room);
     struct failures chosen = {.place = mem_alloc(f->count, sizeof *chosen.place)};
     for (size_t axis = 0; axis < job->axis_count; axis++)
         chosen.coordinate[axis] = room + axis * f->count;
-    for (size_t i = 0; router != NULL && i < f->count; i++) {
+    for (size_t i = 0; i < f->count; i++) {
         double point[JOB_AXES_MAX];
         find_point(e, p, f, i, point);
-        router_load(router, point, 0, 1);
-        if (!router_prefers_model(router, 0, false, (size_t)(s->points / s->slices)))
+        if (!is_referred && !is_model_faster(e, point))
             continue;
         for (size_t axis = 0; axis < job->axis_count; axis++)
             chosen.coordinate[axis][chosen.count] = point[axis];
         chosen.place[chosen.count++] = f->place[i];
     }
-    int rc = chosen.count > 0 ? keep_done_points(e, &chosen, p->out, progress) : 0;
+    int rc = chosen.count > 0 ? keep_solved_points(e, &chosen, is_referred, p->out, progress) : 0;
     mem_free(chosen.place);
     mem_free(room);
     return rc;
@@ -252,20 +277,38 @@ static bool has_limited_point(const struct solved_part *p)
 static int retry_limited(struct executor *e, const struct solved_part *part, struct solver *solver,
                          struct progress *progress)
 {
-    struct failures f = {.capacity = count_fitting(e->plan->job)};
-    f.place = mem_alloc(f.capacity, sizeof *f.place);
-    f.coordinate[0] = mem_alloc(2 * f.capacity, sizeof *f.coordinate[0]);
-    f.coordinate[1] = f.coordinate[0] + f.capacity;
+    struct failures f;
+    init_limited(&f, e->plan->job);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < part->count;) {
         i = collect_limited(part, i, &f);
         if (f.count > 0)
             rc = solver != NULL
                      ? solve_without_shortcut(e->plan->job, solver, &f, part->out, progress)
-                     : solve_by_model(e, part, &f, progress);
+                     : solve_by_model(e, part, &f, false, progress);
     }
-    mem_free(f.coordinate[0]);
-    mem_free(f.place);
+    fini_limited(&f);
+    return rc;
+}
+
+static int retry_referred(struct executor *e, const struct solved_part *part,
+                          struct progress *progress)
+{
+    const size_t *referred;
+    const size_t count =
+        solver_list_referred(executor_find_solver(part->slice, part->range, NULL), &referred);
+    struct failures f;
+    int rc = 0;
+    if (count == 0)
+        return 0;
+    init_limited(&f, e->plan->job);
+    for (size_t i = 0; rc == 0 && i < count;) {
+        for (f.count = 0; i < count && f.count < f.capacity; i++)
+            if (part->out->status[layout_place(&part->layout, referred[i])] == POINT_LIMITED)
+                add_limited(&f, part, referred[i]);
+        rc = solve_by_model(e, part, &f, true, progress);
+    }
+    fini_limited(&f);
     return rc;
 }
 
@@ -273,6 +316,8 @@ int executor_retry_limited(struct executor *e, const struct solved_part *part,
                            struct progress *progress)
 {
     const struct slicing *s = &e->plan->slicing;
+    if (s->is_general)
+        return retry_referred(e, part, progress);
     if (!slice_plan_is_shortcut(slice_find_plan(part->slice->slice, part->range, NULL)) ||
         !has_limited_point(part))
         return 0;

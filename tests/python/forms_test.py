@@ -197,6 +197,16 @@ class LongRuns(unittest.TestCase):
         chart = hs.solve(ddz=ddz, start=[1, 0], t=np.linspace(0, 1000, 5000), output="z")
         assert_allclose(chart["z"][-1], 7.39086175e11, rtol=1e-8)
 
+    def test_a_period_that_depends_strongly_on_the_amplitude(self):
+        """The second-order method loses these errors, and refers the points to the model plan."""
+        a = np.arange(32, 64) / 32
+        ddz = "-a^2*z*(1 + 4*(z^2 + dz^2/a^2 - 1)) + 1e-30*t*z"
+        job = {"ddz": ddz, "start": [1, 0], "t": 600, "output": {"x": "z(600)"}, "tolerance": 1e-6}
+        chart = hs.solve(**job, a=a, solver="point")
+        self.assertLess(chart.error["x"].max(), 1e-6)
+        self.assertTrue((abs(chart["x"] - np.cos(600 * a)) <= chart.error["x"]).all())
+        assert_array_equal(hs.plan(**job, a=a, solver="point")(a=a[::-3])["x"], chart["x"][::-3])
+
     def test_a_bilinear_spring(self):
         ddz = "-(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
         chart = hs.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})

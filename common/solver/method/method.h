@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_METHOD_METHOD_H
 #define COMMON_SOLVER_METHOD_METHOD_H
 
+#include "common/base/buf.h"
 #include "common/leaf/encoder.h"
 #include "common/outputs/fields.h"
 #include "common/solver/method/reducer.h"
@@ -33,6 +34,7 @@ struct results {
     struct target target;        /* arrays for the points of the batch */
     struct reducers *reducers;   /* for a method without computes_reductions; NULL: none needed */
     struct leaf_encoder *leaves; /* accepts a whole tile as polynomials; NULL: points only */
+    struct buf *referred;        /* receives size_t indices; see solver_list_referred */
 };
 
 struct method {

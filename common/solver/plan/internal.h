@@ -19,6 +19,7 @@ struct solver {
     void *method; /* its workspace */
     struct fields *fields;
     struct reducers reducers;
+    struct buf referred;
 };
 
 #endif

@@ -20,6 +20,7 @@ void solver_destroy(struct solver *s)
     s->plan->method->workspace_destroy(s->method);
     fields_destroy(s->fields);
     reducers_fini(&s->reducers);
+    buf_fini(&s->referred);
     mem_free(s);
 }
 
@@ -28,6 +29,8 @@ static int solve_batch(struct solver *s, const struct batch *batch, struct resul
 {
     results.fields = s->fields;
     results.reducers = s->reducers.chain->count > 0 ? &s->reducers : NULL;
+    results.referred = &s->referred;
+    buf_clear(&s->referred);
     fields_begin(s->fields);
     return s->plan->method->solve(s->method, batch, &results, &progress);
 }
@@ -65,4 +68,10 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 const char *solver_reason(const struct solver *s)
 {
     return fields_reason(s->fields);
+}
+
+size_t solver_list_referred(const struct solver *s, const size_t **points)
+{
+    *points = (const void *)s->referred.data;
+    return s->referred.len / sizeof **points;
 }

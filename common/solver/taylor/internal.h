@@ -20,6 +20,7 @@ enum { GRAPH_A = GRAPH_T + 1, GRAPH_Q, GRAPH_W, GRAPH_Z };
 #define LIMITS      32
 #define NESTED_MOST 8 /* switches within the arguments of others, or passed at once */
 #define UNIT        0x1p-53
+#define DOUBTFUL    1e-2 /* of the size: an error that does not grow as one that is small */
 #define STEPS_INTERVAL 32 /* between two checks of a lane; it divides the FORECAST constants */
 #define STEPS_MANY  1000 /* from here on, a lane is checked for stiffness */
 #define SAFE                                                                                       \
@@ -144,6 +145,9 @@ struct lane {
     double worst; /* stated error of the method over what is allowed, so far */
     double share; /* of the tolerance, for a step's error */
     double early_error; /* of the method in z, after FORECAST_EARLY steps */
+    double drift, drift_steps; /* see drift.c; the steps that it covers, or infinite */
+    double damping;            /* the mean contraction of areas per step, as a logarithm */
+    double expansion;          /* the largest one of areas in those steps */
     int is_limited, has_ended;
     bool nears_pole; /* the last step ended just before a possible pole */
     bool is_lost;    /* the linearisation has failed */
@@ -215,6 +219,17 @@ bool remainder_check(struct ode_work *w, uint32_t lanes);
 
 /* Whether f is a finite number where lane k stands. */
 int ode_work_is_defined(const struct ode_work *w, size_t k);
+
+/* ---- the errors of the propagators (drift.c) ---- */
+
+/* To be called once the errors of lane k are cleared. */
+void drift_start(struct ode_work *w, size_t k);
+/* To be called every few steps of a nonlinear equation. */
+void drift_update(struct ode_work *w, size_t k);
+/* Returns the factor by which the errors of lane k may be too small. */
+double drift_find_factor(const struct ode_work *w, size_t k);
+/* Whether the errors of lane k are infinite, and more accurate propagators may change that. */
+bool drift_explains_loss(const struct ode_work *w, size_t k);
 
 /* ---- the last terms of steps (shares.c) ---- */
 

@@ -85,6 +85,9 @@ static void store_points(const struct integrator_workspace *w, const struct resu
                                       .fault = b->fault + first};
         fields_put(results->fields, &points, &results->target, offset + first);
     }
+    for (size_t point = offset; point < offset + b->count; point++)
+        if (b->is_referred[point - offset])
+            buf_add(results->referred, &point, sizeof point);
 }
 
 static int solve_batch(void *workspace, const struct batch *batch, const struct results *results,

@@ -68,6 +68,7 @@ struct ode_batch {
     double *value, *error;
     size_t capacity; /* points that `value`, `error` and `fault` have room for */
     unsigned char limited[ODE_BATCH];
+    bool is_referred[ODE_BATCH]; /* its errors are infinite, perhaps needlessly */
     char (*fault)[FAULT_BYTES]; /* [capacity] */
 };
 

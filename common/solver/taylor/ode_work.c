@@ -367,6 +367,8 @@ static uint32_t count_steps(struct ode_work *w)
         size_t k = first_lane(left);
         double steps = w->steps[k];
         bool is_forecast = steps == FORECAST_EARLY || steps == FORECAST_LATE;
+        if (!w->equation.is_linear && w->lane[k].point != NONE)
+            drift_update(w, k);
         lanes |= (uint32_t)(is_forecast || steps >= ODE_STEPS) << k;
         w->long_running |= (uint32_t)(steps >= STEPS_MANY - STEPS_INTERVAL) << k;
     }
@@ -421,7 +423,7 @@ int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yi
     w->batch = batch;
     w->next_point = w->live = 0;
     for (size_t i = 0; i < batch->count; i++) {
-        batch->limited[i] = 0;
+        batch->limited[i] = batch->is_referred[i] = 0;
         batch->fault[i][0] = '\0';
         for (size_t j = 0; j < batch->quantities; j++)
             batch->value[ode_batch_at(batch, j, i)] = batch->error[ode_batch_at(batch, j, i)] = NAN;

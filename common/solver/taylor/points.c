@@ -14,7 +14,6 @@
 #define TIGHT_STEPS  3       /* times the steps of the first try, at the smallest local tolerance */
 #define TERM_LEAST   0x1p-56 /* of the size: there is nothing below */
 #define Y_SHARE      1e-4    /* a y that is carried along is more exact than what it drives */
-#define DOUBTFUL     1e-2    /* of the size: an error that does not grow as one that is small */
 #define SIZE_LEAST   1e-135  /* the squared errors of a smaller state may underflow, ... */
 #define ERROR_LEAST  1e-145  /* ... and this error covers them */
 #define CAREFUL      1.5     /* times what the last terms tell of a rest */
@@ -110,6 +109,7 @@ static void take_off(struct ode_work *w, size_t k)
     phases_reset(w, k);
     for (int c = 0; c < o->count; c++)
         start_component(w, c, k, l->point);
+    drift_start(w, k);
     if (o->drive_count > 0)
         enter_segment(w, k, o->stops[0].segment);
     for (l->stop = 0; l->stop + 1 < o->stop_count && o->stops[l->stop].t <= o->from;)
@@ -224,23 +224,25 @@ double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k,
                     const double *state, const struct points_error *error)
 {
     struct lane *l = &w->lane[k];
+    double factor = drift_find_factor(w, k);
     double omega = omega_of(w, e, k), size = fmax(e->size[k], fabs(state[0]));
     double most = fmin(1 + root_of_squares(state[0], state[1] / omega), size);
     double allowed = w->o->tolerance * most * (row == 0 ? 1 : omega);
-    double stated = error->method + error->rounding + error->drive;
+    double stated = factor * (error->method + error->rounding + error->drive);
     /* smaller steps make these smaller */
-    double counts = error->method + (w->o->first > 0 ? error->drive : 0);
-    if (!w->equation.is_linear && !(sqrt(e->largest[k]) <= DOUBTFUL * size)) {
+    double counts = factor * (error->method + (w->o->first > 0 ? error->drive : 0));
+    double rounding = factor * error->rounding;
+    if (!w->equation.is_linear && !(factor * sqrt(e->largest[k]) <= DOUBTFUL * size)) {
         counts = fmax(counts, 1e3 * allowed);
         stated = INFINITY;
         l->is_lost = true;
     }
     bool is_background_lost = (w->equation.t[k] + w->h[k]) * w->o->unit > w->o->background_lost;
-    l->is_limited |= !(error->rounding <= allowed) || l->is_lost || is_background_lost ||
+    l->is_limited |= !(rounding <= allowed) || l->is_lost || is_background_lost ||
                      error->drive > (1 + size) * (row == 0 ? 1 : omega);
     stated = is_background_lost ? INFINITY : stated;
     /* Smaller steps do not reduce rounding errors, which chaos may have made as large as z. */
-    double reachable = fmax(allowed, error->rounding);
+    double reachable = fmax(allowed, rounding);
     bool is_hopeless = l->is_lost && !(error->rounding <= DOUBTFUL * size);
     if (!is_hopeless && !(counts <= l->worst * reachable))
         l->worst = reachable > 0 ? counts / reachable : INFINITY;
@@ -406,6 +408,7 @@ static int judge_point(struct ode_work *w, size_t k)
         w->first[w->first_count++] = (struct first_try){
             l->worst, l->share, {w->batch->seen[0][l->point], w->batch->seen[1][l->point]}};
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
+    w->batch->is_referred[l->point] = drift_explains_loss(w, k);
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
     bool has_result = !l->is_lost;

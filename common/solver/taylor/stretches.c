@@ -126,7 +126,7 @@ static void fill_errors(struct ode_work *w, size_t k, struct stretch *to)
                                   SLOPE_OFF * cubic / time,
                               part[1] / time, part[2] / time};
     to->z.error = points_judge(w, e, k, 0, state, &z);
-    to->dz.error = (dz.method + dz.rounding + dz.drive) / w->o->unit;
+    to->dz.error = drift_find_factor(w, k) * (dz.method + dz.rounding + dz.drive) / w->o->unit;
     if (!(to->z.error < INFINITY)) /* nor is it a number */
         to->z.error = to->dz.error = INFINITY;
 }

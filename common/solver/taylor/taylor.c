@@ -22,6 +22,7 @@
 #define LAST_TERMS_MAX  8.0 /* of both, times the cube root of the local tolerance */
 #define LOOSEST         (-21.0) /* log2 of the largest local tolerance in that bound */
 #define DRIFT_MIN       0.1 /* relative effect of the propagators' errors that is worth correcting */
+#define AREA_MIN        0x1p-500 /* keeps products of determinants from becoming subnormal */
 #define CORRECTION_MAX  10.0 /* times a propagator's error: a larger mismatch has another cause */
 
 /* ---- the step ---- */
@@ -619,6 +620,17 @@ static inline __attribute__((always_inline)) void align_with_flow(const struct t
                          p->doubt};
 }
 
+/* Keeps what drift.c needs. */
+static inline void record_propagator(struct taylor_errors *e, int g, const struct matrix *p)
+{
+    const vector determinant = p->zz * p->dd - p->zd * p->dz;
+    const vector expansion = larger(get(e->expansion, g) * determinant, all(1));
+    put(e->doubts, g, get(e->doubts, g) + p->doubt);
+    put(e->area, g, larger(get(e->area, g) * determinant, all(AREA_MIN)));
+    put(e->expansion, g, expansion);
+    put(e->largest_expansion, g, larger(get(e->largest_expansion, g), expansion));
+}
+
 static void move_errors(const struct taylor_rows *c, struct taylor_errors *e, int order,
                         const double *h, const double *steps)
 {
@@ -631,6 +643,7 @@ static void move_errors(const struct taylor_rows *c, struct taylor_errors *e, in
         for (int g = 0; g < FLIGHT; g += FEW)
             arrive(c, order, step + g, at + g, FEW, a + g);
         make_propagators(c, step, at, FLIGHT, p);
+        EACH record_propagator(e, at + g, &p[g]);
         if (c->is_autonomous)
             EACH align_with_flow(c, &a[g], step[g], get(steps, at + g), at + g, &p[g]);
         EACH

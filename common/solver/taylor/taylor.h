@@ -44,6 +44,10 @@ struct taylor_errors {
     tape_row share;     /* of the speed, that the last terms of a step may have */
     tape_row doubted;   /* of put[1], as its propagator is not exact */
     tape_row stiffness; /* largest |df/dz| */
+    tape_row doubts;    /* the sum of the relative errors of the last propagators, ... */
+    tape_row area;      /* ... and the product of their determinants */
+    tape_row expansion; /* the largest such product that ends with the last step, ... */
+    tape_row largest_expansion; /* ... or with any */
 };
 
 struct taylor {

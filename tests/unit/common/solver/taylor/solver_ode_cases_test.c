@@ -96,6 +96,13 @@ static void test_strong_shear(void **state)
     check_cosine(ddz, 1, 2000, 1e-3);
 }
 
+/* With t in the equation the propagators are not aligned, and perturbations stop growing. */
+static void test_shear_with_time(void **state)
+{
+    (void)state;
+    check_cosine("-a^2*z*(z^2 + dz^2/a^2) + 1e-30*t*z", 1, 15000, 1e-3);
+}
+
 /* A solution that rests at z = 1 has no range, and its rounding error is no failed linearisation. */
 static void test_equilibrium(void **state)
 {
@@ -376,6 +383,7 @@ int main(void)
         cmocka_unit_test(test_few_digits),
         cmocka_unit_test(test_smoother_than_jacobian),
         cmocka_unit_test(test_strong_shear),
+        cmocka_unit_test(test_shear_with_time),
         cmocka_unit_test(test_equilibrium),
         cmocka_unit_test(test_narrow),
         cmocka_unit_test(test_gaps),
