@@ -23,7 +23,7 @@ void conditions_find(struct turns_work *w, size_t index)
 static int side_after(const struct turns_work *w, const struct wish *wish, size_t k)
 {
     double z = z_at(w, 0, k), rise = rise_at(w, 0, k);
-    if ((wish->is_size ? fabs(z) : z) != wish->level || wish->from != 0)
+    if ((wish->is_size ? fabs(z) : z) != wish->level || wish->from != 0 || wish->level_error > 0)
         return 0;
     rise *= wish->is_size && z < 0 ? -1 : 1;
     return rise > 0 ? wish->sign : rise < 0 ? -wish->sign : 0;

@@ -1,6 +1,8 @@
 /* The largest and least z, or |z|. */
 #include "common/solver/hill/extrema/internal.h"
 
+#include <float.h>
+
 /* y of the wish. */
 static double value_of(const struct wish *wish, double z)
 {
@@ -59,6 +61,18 @@ static double find_error(const struct turns_work *w, const struct wish *wish, si
     return off;
 }
 
+static void put_extremum(struct strip *strip, const struct wish *wish, size_t point, double y,
+                         double error)
+{
+    if (wish->is_square) {
+        error = (2 * y + error) * error + DBL_EPSILON * y * y;
+        y *= y;
+    }
+    if (fabs(wish->factor) != 1)
+        error = fabs(wish->factor) * (error + DBL_EPSILON * fabs(y));
+    put_answer(strip, wish, point, wish->factor * y, error);
+}
+
 void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const uint16_t *at,
                   size_t n)
 {
@@ -76,7 +90,7 @@ void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const
         int changes = wish->is_size && wish->kind == EXPR_MIN && low[k] <= 0 && high[k] >= 0;
         double best = best_of(wish, low[k], high[k]);
         double error = changes ? 0 : find_error(w, wish, k, best) + w->rest[k];
-        put_answer(strip, wish, at[k], best, error);
+        put_extremum(strip, wish, at[k], best, error);
         w->is_left[k] |= !(error <= promised * (1 + fabs(best)));
     }
 }

@@ -20,7 +20,9 @@ struct wish {
     int is_size,
         sign; /* |z|; or z times that. Of a condition: it holds above the level, or below */
     int is_passage;
-    double level;
+    double level, level_error;
+    bool is_square; /* an extremum is reported as factor * y^2, or else as factor * y */
+    double factor;
     size_t from, to; /* nodes */
     size_t quantity;
 };
@@ -30,6 +32,7 @@ struct turns {
     struct parts *parts;
     struct wish *wish;
     size_t count;
+    double level_error; /* the largest, which counts as an error of z */
     double w_most, w_lack;                    /* |w|, and what its series may lack */
     int order, terms;                         /* of z, and of w at most */
     double *length, *turning, *w[2], *series; /* see struct turns_way */
@@ -82,7 +85,7 @@ static inline double rise_at(const struct turns_work *w, size_t node, size_t k)
 /* What z of lane k is off by at most up to about the end of an interval. */
 static inline double error_at(const struct turns_work *w, size_t interval, size_t k)
 {
-    return TURNED * sqrt(w->square[(interval + 1) * LANES + k]);
+    return TURNED * sqrt(w->square[(interval + 1) * LANES + k]) + w->turns->level_error;
 }
 
 static inline void put_answer(struct strip *strip, const struct wish *wish, size_t point,

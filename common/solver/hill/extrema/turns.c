@@ -4,6 +4,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/drive/powers.h"
+#include <float.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,49 +20,108 @@
 
 /* ---- which reductions ---- */
 
-static int is_z(const struct expr_part *p)
+/* factor * g(z) + offset, where g(z) is z, |z| or z^2. */
+struct shape {
+    bool is_size, is_square; /* a square is a size, too */
+    double factor, offset;
+};
+
+/* Whether p is what the first `done` steps have made of z. */
+static bool is_made(const struct expr *e, size_t done, const struct expr_part *p)
 {
-    return p->kind == EXPR_PART_INPUT && p->index == FUNCTION_Z;
+    return done == 0 ? p->kind == EXPR_PART_INPUT && p->index == FUNCTION_Z
+                     : p->kind == EXPR_PART_RESULT && p->index == expr_step(e, done - 1).to;
 }
 
-/* Whether the steps of `e` from *i on make |z| or -z of z; else they are left. */
-static void read_size(const struct expr *e, size_t *i, struct wish *w)
+static bool is_named(const struct expr_step *s, const char *name)
 {
-    struct expr_step s =
-        *i < expr_step_count(e) ? expr_step(e, *i) : (struct expr_step){.name = ""};
-    w->sign = 1;
-    if (s.arguments != 1 || !is_z(&s.a))
-        return;
-    w->is_size = strcmp(s.name, "abs") == 0;
-    w->sign = strcmp(s.name, "neg") == 0 ? -1 : 1;
-    *i += (size_t)(w->is_size || w->sign < 0);
+    return strcmp(s->name, name) == 0;
 }
 
-/* Whether p is what steps [0, i) made of z. */
-static int is_made(const struct expr_part *p, size_t i)
+static void negate(struct shape *y)
 {
-    return i == 0 ? is_z(p) : p->kind == EXPR_PART_RESULT;
+    y->factor = -y->factor;
+    y->offset = -y->offset;
 }
 
-static int read_wish(const struct reduction *r, struct wish *w)
+/* Applies a step whose only operand is the shape. */
+static bool apply_function(const struct expr_step *s, struct shape *y)
 {
-    const struct expr *e = r->what->of;
-    struct expr_part result = expr_result(e);
-    size_t i = 0;
-    *w = (struct wish){.kind = r->what->kind, .is_passage = r->what->is_passage};
-    read_size(e, &i, w);
-    if (w->kind <= EXPR_MIN)
-        return i == expr_step_count(e) && is_made(&result, i);
-    if (w->kind == EXPR_MEAN || w->sign < 0 || i + 1 != expr_step_count(e))
-        return 0;
-    struct expr_step s = expr_step(e, i);
-    int above = is_made(&s.a, i) && s.b.kind == EXPR_PART_CONSTANT;
-    int below = is_made(&s.b, i) && s.a.kind == EXPR_PART_CONSTANT;
-    const struct expr_part *level = above ? &s.b : &s.a;
-    w->sign = above ? 1 : -1;
-    w->level = level->value;
-    return strcmp(s.name, "sub") == 0 && above != below && level->rounding == 0 &&
-           (!w->is_size || w->level > 0);
+    if (is_named(s, "neg"))
+        negate(y);
+    else if (y->offset == 0 && is_named(s, "abs"))
+        *y = (struct shape){true, y->is_square, fabs(y->factor), 0};
+    else if (y->offset == 0 && is_named(s, "mul") && !y->is_square && fabs(y->factor) == 1)
+        *y = (struct shape){true, true, 1, 0};
+    else if (y->offset == 0 && is_named(s, "sqrt") && y->is_square && y->factor == 1)
+        y->is_square = false;
+    else
+        return false;
+    return true;
+}
+
+/* Applies a step with an exact constant. Only the first factor and offset are exact. */
+static bool apply_constant(const struct expr_step *s, bool is_first, struct shape *y)
+{
+    const struct expr_part *c = is_first ? &s->a : &s->b;
+    if (c->kind != EXPR_PART_CONSTANT || c->rounding != 0 ||
+        (y->offset != 0 && (c->value != 0 || is_named(s, "mul"))))
+        return false;
+    if (is_named(s, "mul") && fabs(y->factor) == 1 && isnormal(c->value)) {
+        y->factor *= c->value;
+        return true;
+    }
+    if (is_named(s, "sub") && is_first)
+        negate(y);
+    y->offset += is_named(s, "sub") && !is_first ? -c->value : c->value;
+    return is_named(s, "add") || is_named(s, "sub");
+}
+
+static bool read_shape(const struct expr *e, struct shape *y)
+{
+    const struct expr_part result = expr_result(e);
+    *y = (struct shape){.factor = 1};
+    for (size_t i = 0; i < expr_step_count(e); i++) {
+        const struct expr_step s = expr_step(e, i);
+        const bool has_a = is_made(e, i, &s.a), has_b = is_made(e, i, &s.b);
+        if (!(has_a && has_b ? apply_function(&s, y)
+                             : (has_a || has_b) && apply_constant(&s, has_b, y)))
+            return false;
+    }
+    return is_made(e, expr_step_count(e), &result);
+}
+
+/* A root that is a float is exact if its square is the level. */
+static bool read_level(const struct shape *y, struct wish *w)
+{
+    const double level = 0 - y->offset * y->factor;
+    if (fabs(y->factor) != 1 || (y->is_size && !(level > 0)))
+        return false;
+    w->level = y->is_square ? sqrt(level) : level;
+    if (y->is_square &&
+        !(level < FLT_MAX && w->level == (float)w->level && w->level * w->level == level))
+        w->level_error = DBL_EPSILON * w->level;
+    return true;
+}
+
+static bool read_wish(const struct reduction *r, struct wish *w)
+{
+    struct shape y;
+    if (r->what->kind == EXPR_MEAN || !read_shape(r->what->of, &y))
+        return false;
+    *w = (struct wish){.kind = r->what->kind,
+                       .is_size = y.is_size,
+                       .sign = y.factor > 0 ? 1 : -1,
+                       .is_passage = r->what->is_passage,
+                       .is_square = y.is_square,
+                       .factor = y.is_size ? y.factor : fabs(y.factor)};
+    if (w->kind > EXPR_MIN)
+        return read_level(&y, w);
+    if (y.is_size && y.factor < 0) {
+        w->kind = w->kind == EXPR_MAX ? EXPR_MIN : EXPR_MAX;
+        w->sign = 1;
+    }
+    return y.offset == 0;
 }
 
 /* ---- nodes ---- */
@@ -273,6 +333,7 @@ struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
     for (size_t i = 0; i < t->count; i++) {
         const struct reduction *r = &o->reduction[i];
         read_wish(r, &t->wish[i]);
+        t->level_error = fmax(t->level_error, t->wish[i].level_error);
         t->wish[i].quantity = r->quantity;
         t->wish[i].from = find_node(time, count, t->parts->record, r->from);
         t->wish[i].to = find_node(time, count, t->parts->record, r->to);
