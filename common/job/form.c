@@ -76,6 +76,29 @@ static void subtract_from(struct expr_graph *g, node_id *sum, node_id x)
     *sum = *sum != NODE_NONE ? node_sub(g, *sum, x) : negate(g, x);
 }
 
+static bool depends_on_time(const struct expr_graph *g, node_id root)
+{
+    bool *is_used = node_reachable(g, &root, 1), depends = false;
+    for (size_t n = 0; n < g->count; n++)
+        depends |= is_used[n] && g->node[n].op == NODE_PARAMETER &&
+                   (g->node[n].index < VARIABLE_AXIS || g->node[n].index >= VARIABLE_Z);
+    mem_free(is_used);
+    return depends;
+}
+
+/* Two functions of one axis become one parameter if their coefficients are constant in time, as in
+ * (k^2 + 2 k) z. */
+static bool join_parameter(struct expr_graph *g, const struct product *x, struct group *group)
+{
+    if (x->kind != PRODUCT_Z || group->force != NODE_NONE || depends_on_time(g, x->time) ||
+        depends_on_time(g, group->coefficient))
+        return false;
+    group->parameter = node_sub(g, node_mul(g, group->parameter, group->coefficient),
+                                node_mul(g, x->parameter, x->time));
+    group->coefficient = node_constant(g, 1);
+    return true;
+}
+
 static bool add_product(struct expr_graph *g, const struct product *x, struct groups *all)
 {
     if (x->kind == PRODUCT_DZ) {
@@ -86,7 +109,7 @@ static bool add_product(struct expr_graph *g, const struct product *x, struct gr
         return false;
     struct group *group = x->uses == 0 ? &all->neither : &all->axis[x->uses - 1];
     if (group->parameter != NODE_NONE && group->parameter != x->parameter)
-        return false; /* two functions of one axis */
+        return join_parameter(g, x, group);
     group->parameter = x->parameter;
     if (x->kind == PRODUCT_Z)
         subtract_from(g, &group->coefficient, x->time);
@@ -137,16 +160,6 @@ static bool has_exact_w(const struct job *job)
 struct affine {
     node_id slope, rest;
 };
-
-static bool depends_on_time(const struct expr_graph *g, node_id root)
-{
-    bool *is_used = node_reachable(g, &root, 1), depends = false;
-    for (size_t n = 0; n < g->count; n++)
-        depends |= is_used[n] && g->node[n].op == NODE_PARAMETER &&
-                   (g->node[n].index < VARIABLE_AXIS || g->node[n].index >= VARIABLE_Z);
-    mem_free(is_used);
-    return depends;
-}
 
 /* Returns false unless the coefficient is affine in w, with a slope that is constant in time. */
 static bool split_at_w(struct expr_graph *g, node_id coefficient, struct affine *out)
