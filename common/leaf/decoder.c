@@ -11,7 +11,10 @@
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "numbers travel as they lie in memory");
 
-/* The outputs, numbered for a whole period or for half of one, and what evaluates them. */
+/* What the solver has integrated, which decides how the outputs are numbered. */
+enum span { SPAN_AS_STATED, SPAN_HALF_PERIOD, SPAN_WITHOUT_PERIOD, SPANS };
+
+/* The outputs, numbered for one span, and what evaluates them. */
 struct reader {
     struct outputs outputs;
     struct margin margin;
@@ -26,7 +29,7 @@ struct leaf_decoder {
     struct expr *start[2];
     int starts_alike;          /* they are in the strip already */
     double a_most, q_most;     /* largest |a| and |q| of the grid */
-    struct reader *readers[2]; /* by LEAVES_HALF; [1] is NULL without a monodromy matrix */
+    struct reader *readers[SPANS]; /* NULL where the outputs do not allow it */
     struct strip strip;
     double q[STRIP];
     uint16_t at[STRIP];
@@ -57,15 +60,20 @@ static void reader_destroy(struct reader *r)
     mem_free(r);
 }
 
-static struct reader *reader_create(const struct leaf_decoder *e, int half, struct err *err)
+static struct reader *reader_create(const struct leaf_decoder *e, enum span span, struct err *err)
 {
+    struct outputs_spec spec = e->spec.outputs;
     struct reader *r = mem_alloc(1, sizeof *r);
-    if (outputs_init(&r->outputs, &e->spec.outputs, err) != 0) {
+    if (span == SPAN_WITHOUT_PERIOD) {
+        spec.period = 0;
+        spec.w_to = INFINITY;
+    }
+    if (outputs_init(&r->outputs, &spec, err) != 0) {
         outputs_fini(&r->outputs);
         mem_free(r);
         return NULL;
     }
-    outputs_number(&r->outputs, &e->spec.outputs, half, NULL, 0);
+    outputs_number(&r->outputs, &spec, span == SPAN_HALF_PERIOD, NULL, 0);
     margin_init(&r->margin, r->outputs.probe_count, 0);
     r->surface =
         surface_create(&r->outputs, leaf_kernel_for(e->spec.isa), &r->margin, e->spec.tolerance);
@@ -111,15 +119,16 @@ static double *copy(const double *v, size_t n)
 
 static int create_readers(struct leaf_decoder *e, struct err *err)
 {
-    if ((e->readers[0] = reader_create(e, 0, err)) == NULL)
+    if ((e->readers[SPAN_AS_STATED] = reader_create(e, SPAN_AS_STATED, err)) == NULL)
         return -1;
-    if (e->readers[0]->outputs.counts_zeros)
+    if (e->readers[SPAN_AS_STATED]->outputs.counts_zeros)
         return err_set(
             err, ERR_OTHER,
             "a worker sent a compressed result, but the output nu must be sent uncompressed");
-    if (!e->readers[0]->outputs.has_monodromy)
+    if (!e->readers[SPAN_AS_STATED]->outputs.has_monodromy)
         return 0;
-    return (e->readers[1] = reader_create(e, 1, err)) != NULL ? 0 : -1;
+    e->readers[SPAN_WITHOUT_PERIOD] = reader_create(e, SPAN_WITHOUT_PERIOD, NULL);
+    return (e->readers[SPAN_HALF_PERIOD] = reader_create(e, SPAN_HALF_PERIOD, err)) != NULL ? 0 : -1;
 }
 
 struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, struct err *err)
@@ -142,8 +151,8 @@ void leaf_decoder_destroy(struct leaf_decoder *e)
 {
     if (e == NULL)
         return;
-    reader_destroy(e->readers[0]);
-    reader_destroy(e->readers[1]);
+    for (int span = 0; span < SPANS; span++)
+        reader_destroy(e->readers[span]);
     floquet_destroy(e->floquet);
     expr_destroy(e->start[0]);
     expr_destroy(e->start[1]);
@@ -192,9 +201,17 @@ struct head {
 };
 _Static_assert(sizeof(struct head) == LEAVES_HEAD_BYTES, "no padding");
 
+static struct reader *choose_reader(const struct leaf_decoder *e, unsigned flags)
+{
+    const enum span span = !(flags & LEAVES_FACTS) ? SPAN_WITHOUT_PERIOD
+                           : flags & LEAVES_HALF   ? SPAN_HALF_PERIOD
+                                                   : SPAN_AS_STATED;
+    return e->readers[e->readers[span] != NULL ? span : SPAN_AS_STATED];
+}
+
 static int head_check(const struct leaf_decoder *e, const struct head *h, struct err *err)
 {
-    int derives = e->readers[0]->outputs.derived_count > 0;
+    int derives = e->reader->outputs.derived_count > 0;
     unsigned known = LEAVES_ERRORS | LEAVES_FACTS | LEAVES_HALF | LEAVES_DAMPED;
     unsigned wanted = e->spec.errors || derives ? LEAVES_ERRORS : 0;
     if (h->magic != LEAVES_MAGIC || h->zero != 0 || (h->flags & ~known) != 0)
@@ -428,9 +445,9 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
     struct head head;
     if (take_into(in, &head, sizeof head) != 0)
         return cut_short(err);
+    e->reader = choose_reader(e, head.flags);
     if (head_check(e, &head, err) != 0)
         return -1;
-    e->reader = e->readers[(head.flags & LEAVES_HALF) != 0 && e->readers[1] != NULL];
     e->flags = head.flags;
     if ((e->flags & LEAVES_FACTS) && take_facts(e, in, err) != 0)
         return -1;

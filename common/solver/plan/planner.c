@@ -54,6 +54,9 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 #define PERIODS_MANY    32
 #define PERIODS_MAX     1e9
 
+#define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
+#define REDUCED_PERIODS_MAX 256   /* for which the fast reducer surely has enough nodes */
+
 #define SMALL_GRID_TIME   0.2 /* see weigh_time */
 #define LARGE_GRID_POINTS 2000
 
@@ -196,7 +199,7 @@ struct output_survey {
     size_t times; /* at which the solution is needed, at most */
     bool has_reductions;
     bool needs_steps; /* a reduction that the extrema reducer does not take */
-    double last;      /* the latest time of a value */
+    double last;      /* the latest time that an output may need */
 };
 
 static struct output_survey survey_outputs(const struct sweep_spec *spec)
@@ -214,34 +217,46 @@ static struct output_survey survey_outputs(const struct sweep_spec *spec)
             survey.times += isfinite(t) ? 1 : spec->time_count;
             survey.has_reductions |= reduction != NULL;
             survey.needs_steps |= reduction != NULL && !extrema_reducer_takes(reduction);
-            survey.last = fmax(survey.last, isfinite(t) ? t : spec->times[spec->time_count - 1]);
+            const bool is_value = reduction == NULL && isfinite(t);
+            survey.last = fmax(survey.last, is_value ? t : spec->times[spec->time_count - 1]);
         }
     outputs_fini(&o);
     return survey;
 }
 
-bool planner_has_fast_reducer(const struct sweep_spec *spec)
+static bool suits_fast_reducer(const struct sweep_spec *spec)
 {
     return spec_not_hill(spec) == NULL && !spec_has_coefficients(spec) && !spec->finds_period &&
            spec->times[spec->time_count - 1] <= spec->w_to && !survey_outputs(spec).needs_steps;
 }
 
-/* Returns the period of the formulas if the job states none and spans so many periods, else 0. */
-static double derive_period(const struct sweep_spec *spec, double periods_min)
+bool planner_has_fast_reducer(const struct sweep_spec *spec)
 {
-    double from = spec->times[0];
-    if (spec->period > 0 || spec->finds_period || spec->reference != NULL ||
-        spec_not_hill(spec) != NULL || spec->interpolation != SWEEP_EXACT || spec->f != NULL ||
+    struct sweep_spec whole;
+    return suits_fast_reducer(spec) ||
+           (planner_prefers_span(spec, &whole) && suits_fast_reducer(&whole));
+}
+
+/* Returns the period that the formulas of Hill's form have at all times, or 0. */
+static double find_formula_period(const struct sweep_spec *spec)
+{
+    if (spec->finds_period || spec->reference != NULL || spec_not_hill(spec) != NULL ||
+        spec->w == NULL || spec->interpolation != SWEEP_EXACT || spec->f != NULL ||
         spec->y_count > 0 || spec->break_count > 0)
         return 0;
     const struct formula_period formulas = formula_period_find(spec, false);
-    if (formulas.kind != FORMULA_PERIODIC || spec->w_to - from < periods_min * formulas.period)
+    return formulas.kind == FORMULA_PERIODIC ? formulas.period : 0;
+}
+
+/* Returns the period of the formulas if the job states none and spans so many periods, else 0. */
+static double derive_period(const struct sweep_spec *spec, double periods_min)
+{
+    const double from = spec->times[0], period = spec->period > 0 ? 0 : find_formula_period(spec);
+    if (period == 0 || spec->w_to - from < periods_min * period)
         return 0;
     const struct output_survey survey = survey_outputs(spec);
-    double periods = (survey.last - from) / formulas.period;
-    return !survey.has_reductions && periods >= periods_min && periods <= PERIODS_MAX
-               ? formulas.period
-               : 0;
+    double periods = (survey.last - from) / period;
+    return !survey.has_reductions && periods >= periods_min && periods <= PERIODS_MAX ? period : 0;
 }
 
 static struct sweep_spec periodic_form(const struct sweep_spec *spec, double period)
@@ -270,17 +285,55 @@ double planner_count_periods_needed(struct period_demand d)
     return fmax(fmin(fmax(1 + ns / PERIOD_SETUP_NS, least), PERIODS_MANY), d.times * weigh_time(d));
 }
 
+static bool spans_enough_periods(const struct sweep_spec *spec, const struct output_survey *survey,
+                                 double period, double tolerance)
+{
+    const struct period_demand demand = {(double)spec->q_count * (double)spec->a_count,
+                                         (double)survey->times, tolerance, spec_is_forced(spec)};
+    return planner_count_periods_needed(demand) * period <= survey->last - spec->times[0];
+}
+
 bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
 {
     const double period = derive_period(spec, PERIODS_FEW);
     if (period == 0)
         return false;
     const struct output_survey survey = survey_outputs(spec);
-    const struct period_demand demand = {(double)spec->q_count * (double)spec->a_count,
-                                         (double)survey.times, spec->tolerance,
-                                         spec_is_forced(spec)};
     *out = periodic_form(spec, period);
-    return planner_count_periods_needed(demand) * period <= survey.last - spec->times[0];
+    return spans_enough_periods(spec, &survey, period, spec->tolerance);
+}
+
+static bool has_output_of_period(const struct sweep_spec *spec)
+{
+    for (size_t k = 0; k < spec->output_count; k++)
+        for (size_t variable = VARIABLE_FLOQUET; variable <= VARIABLE_PERIOD; variable++)
+            if (formula_uses(spec->outputs[k].formula, variable))
+                return true;
+    return false;
+}
+
+/* A period that is only near that of the formulas defines another equation, or is refused. */
+static bool has_period_of_formulas(const struct sweep_spec *spec)
+{
+    const double own = find_formula_period(spec);
+    return own > 0 &&
+           fabs(round(spec->period / own) * own - spec->period) <= PERIOD_ROUNDING * spec->period;
+}
+
+/* The tolerance does not count, because no point of a stated period is solved again. */
+bool planner_prefers_span(const struct sweep_spec *spec, struct sweep_spec *out)
+{
+    if (!(spec->period > 0) || has_output_of_period(spec))
+        return false;
+    const struct output_survey survey = survey_outputs(spec);
+    const double periods = (survey.last - spec->times[0]) / spec->period;
+    *out = *spec;
+    out->period = 0;
+    out->w_to = fmax(spec->w_to, survey.last);
+    const bool is_cheaper =
+        survey.has_reductions ? periods <= REDUCED_PERIODS_MAX && suits_fast_reducer(out)
+                              : !spans_enough_periods(spec, &survey, spec->period, POWER_TOLERANCE);
+    return periods > 1 && is_cheaper && has_period_of_formulas(spec);
 }
 
 /* The equation as written has no period, and needs the parameters themselves: an axis that holds

@@ -77,7 +77,7 @@ struct route {
     struct slicing slicing;
     double pieces; /* of all tables */
     bool has_trajectory, has_floquet;
-    bool has_period; /* stated, or needed by an output */
+    bool has_period; /* needed by an output, or stated and not evident from the formulas */
 };
 
 struct router {
@@ -216,8 +216,12 @@ static void find_scales(struct route *r)
         rhs[i] = m->state[i].rhs;
     for (size_t i = 0; i < SCALES; i++)
         r->scale[i] = rate[i] = node_constant(&m->graph, 0);
-    if (period == NODE_NONE && is_found && o.background_count == 0 && !r->slicing.is_general)
-        period = period_derive(m, rhs, m->state_count);
+    if (is_found && o.background_count == 0 && !r->slicing.is_general &&
+        (period == NODE_NONE || !r->has_floquet)) {
+        const node_id derived = period_derive(m, rhs, m->state_count);
+        r->has_period = r->has_period && derived == NODE_NONE;
+        period = period != NODE_NONE ? period : derived;
+    }
     r->scale[SCALE_PERIOD] = period != NODE_NONE ? period : r->scale[SCALE_PERIOD];
     r->scale[SCALE_START] = m->times.from;
     r->scale[SCALE_END] = find_end(r, r->scale[SCALE_PERIOD]);

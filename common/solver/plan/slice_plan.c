@@ -72,12 +72,14 @@ int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table 
 int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
                                struct slice_plan **out, struct err *err)
 {
-    struct sweep_spec periodic;
-    *out = planner_prefers_period(wanted, &periodic) ? create_plan(wanted, &periodic, table, NULL)
-                                                     : NULL;
+    struct sweep_spec other;
+    const bool is_shortcut = planner_prefers_period(wanted, &other);
+    *out = is_shortcut || planner_prefers_span(wanted, &other)
+               ? create_plan(wanted, &other, table, NULL)
+               : NULL;
     if (*out == NULL)
         return slice_plan_create(wanted, table, out, err);
-    (*out)->is_shortcut = true;
+    (*out)->is_shortcut = is_shortcut;
     return 0;
 }
 

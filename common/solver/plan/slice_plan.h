@@ -25,7 +25,9 @@ int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table 
 
 /* As slice_plan_create, but takes a shortcut if there is one: a long span is reached by powers of
  * the monodromy matrix, although the job states no period. These amplify errors near stability
- * boundaries, so the caller must solve the `limited` points of a shortcut again without it. */
+ * boundaries, so the caller must solve the `limited` points of a shortcut again without it.
+ * Conversely, a short span is integrated in full although the job states a period; that is no
+ * shortcut. */
 int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
                                struct slice_plan **out, struct err *err);
 bool slice_plan_is_shortcut(const struct slice_plan *plan);
