@@ -210,13 +210,16 @@ static struct window make_window(const struct job_tile *at, const struct job_til
            q1 = at->row1 < band->row1 ? at->row1 : band->row1;
     size_t width = band->column1 - band->column0,
            row_bytes = (at->column1 - at->column0) * point_bytes;
-    return (struct window){
+    struct window w = {
         .origin = out + ((q0 - band->row0) * width + (at->column0 - band->column0)) * point_bytes,
         .row_bytes = row_bytes,
         .stride = width * point_bytes,
         .from = (q0 - at->row0) * row_bytes,
         .to = q1 > q0 ? (q1 - at->row0) * row_bytes : 0,
     };
+    if (w.row_bytes == w.stride && w.to > w.from) /* rows without gaps are copied as one */
+        w.row_bytes = w.stride = w.to - w.from;
+    return w;
 }
 
 /* The place of byte `pos` of the plane, and the bytes that follow in its row. */

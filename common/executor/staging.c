@@ -7,7 +7,7 @@ enum {
     BYTES_MAX = 16 << 20,
     POINT_BYTES_MAX = 512, /* larger points fill cache lines by themselves */
     PARTS_MAX = 32,
-    ROWS_TOGETHER = 256, /* their current cache lines fit the first-level cache */
+    ROWS_TOGETHER = 8, /* of doubles, they fill a cache line of the results */
 };
 
 void staging_begin(struct staging *s, const struct job *job, const struct arrays *out)
@@ -68,62 +68,79 @@ bool staging_add(struct staging *s, const struct slices_part *part, struct array
 
 /* ---- copying ---- */
 
-/* Some rows of the staged parts, by the places of their first points. */
-struct rows {
-    size_t from[ROWS_TOGETHER], to[ROWS_TOGETHER];
-    size_t count, width, right;
+/* Rows of staged points and their places in the results, in points. */
+struct matrix {
+    size_t from, to; /* of the first point */
+    size_t rows, width;
+    size_t from_down, to_down, to_right; /* to the next row and column */
 };
 
-static inline __attribute__((always_inline)) void
-copy_columns(const struct rows *r, char *restrict to, const char *restrict from, size_t bytes)
+#define INLINE static inline __attribute__((always_inline))
+
+INLINE void copy_columns(const struct matrix m, size_t rows, char *restrict to,
+                         const char *restrict from, size_t bytes)
 {
-    for (size_t column = 0; column < r->width; column++, to += r->right * bytes, from += bytes)
-        for (size_t i = 0; i < r->count; i++)
-            memcpy(to + r->to[i] * bytes, from + r->from[i] * bytes, bytes);
+    for (size_t column = 0; column < m.width; column++, to += m.to_right * bytes, from += bytes)
+#pragma GCC unroll 8
+        for (size_t i = 0; i < rows; i++)
+            memcpy(to + i * m.to_down * bytes, from + i * m.from_down * bytes, bytes);
+}
+
+/* Constant numbers of rows unroll the inner loop. */
+INLINE void transpose(const struct matrix m, char *to, const char *from, size_t bytes)
+{
+    for (size_t row = 0, n; row < m.rows; row += n) {
+        char *const next = to + row * m.to_down * bytes;
+        const char *const first = from + row * m.from_down * bytes;
+        n = m.rows - row >= ROWS_TOGETHER ? ROWS_TOGETHER : m.rows - row >= 2 ? 2 : 1;
+        if (n == ROWS_TOGETHER)
+            copy_columns(m, ROWS_TOGETHER, next, first, bytes);
+        else if (n == 2)
+            copy_columns(m, 2, next, first, bytes);
+        else
+            copy_columns(m, 1, next, first, bytes);
+    }
 }
 
 /* `bytes` are those of a point. The common sizes get loops without calls. */
-static void copy_rows(const struct rows *r, void *to, const void *from, size_t bytes)
+static void copy_plane(const struct matrix m, void *results, const void *staged, size_t bytes)
 {
-    if (r->right == 1)
-        for (size_t i = 0; i < r->count; i++)
-            memcpy((char *)to + r->to[i] * bytes, (const char *)from + r->from[i] * bytes,
-                   r->width * bytes);
+    char *to = (char *)results + m.to * bytes;
+    const char *from = (const char *)staged + m.from * bytes;
+    if (m.to_right == 1)
+        for (size_t i = 0; i < m.rows; i++)
+            memcpy(to + i * m.to_down * bytes, from + i * m.from_down * bytes, m.width * bytes);
     else if (bytes == sizeof(double))
-        copy_columns(r, to, from, sizeof(double));
+        transpose(m, to, from, sizeof(double));
     else if (bytes == sizeof(float))
-        copy_columns(r, to, from, sizeof(float));
+        transpose(m, to, from, sizeof(float));
     else if (bytes == 1)
-        copy_columns(r, to, from, 1);
+        transpose(m, to, from, 1);
     else
-        copy_columns(r, to, from, bytes);
+        transpose(m, to, from, bytes);
 }
 
-static void copy_results(const struct staging *s, const struct rows *r)
+static void copy_matrix(const struct staging *s, const struct matrix m)
 {
     for (size_t k = 0; k < s->job->output_count; k++) {
         const size_t n = job_output_values(s->job, k);
-        copy_rows(r, s->out->value[k], s->buffer.value[k], n * sizeof(double));
+        copy_plane(m, s->out->value[k], s->buffer.value[k], n * sizeof(double));
         if (s->out->error[k] != NULL)
-            copy_rows(r, s->out->error[k], s->buffer.error[k], n * sizeof(float));
+            copy_plane(m, s->out->error[k], s->buffer.error[k], n * sizeof(float));
     }
-    copy_rows(r, s->out->status, s->buffer.status, 1);
+    copy_plane(m, s->out->status, s->buffer.status, 1);
 }
 
+/* A matrix has the rows whose points are neighbours in the results: those of a single part, or
+ * else the same row of all parts. */
 void staging_flush(struct staging *s)
 {
-    const struct slices_part *first = &s->first;
-    const size_t height = first->q1 - first->q0, total = height * s->part_count;
-    struct rows r;
-    r.width = first->a1 - first->a0;
-    r.right = first->right;
-    for (size_t next = 0; next < total;) {
-        for (r.count = 0; r.count < ROWS_TOGETHER && next < total; r.count++, next++) {
-            const size_t row = next / s->part_count, part = next % s->part_count;
-            r.from[r.count] = (part * height + row) * r.width;
-            r.to[r.count] = first->place + part + row * first->down;
-        }
-        copy_results(s, &r);
-    }
+    const struct slices_part *p = &s->first;
+    const size_t height = p->q1 - p->q0, width = p->a1 - p->a0;
+    if (s->part_count == 1)
+        copy_matrix(s, (struct matrix){0, p->place, height, width, width, p->down, p->right});
+    for (size_t row = 0; s->part_count > 1 && row < height; row++)
+        copy_matrix(s, (struct matrix){row * width, p->place + row * p->down, s->part_count, width,
+                                       height * width, 1, p->right});
     s->part_count = 0;
 }
