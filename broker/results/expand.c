@@ -3,7 +3,8 @@
 #include "broker/results/expand.h"
 
 #include "common/base/buf.h"
-#include "common/job/formulas.h"
+#include "common/job/instance.h"
+#include "common/job/sliced.h"
 #include "common/leaf/decoder.h"
 #include "common/protocol/wire.h"
 #include "broker/results/tile.h"
@@ -25,50 +26,73 @@ bool expand_is_due(const struct job *job, const struct result *result)
 
 #define AXIS_MAX (1u << 20) /* values of an axis that are kept */
 
+/* A lean job lacks what decides whether equations are Hill's, so make_decoder has the last word. */
 bool expand_is_possible(const struct job *job)
 {
     bool is_long = job->series && job->times.count > LEAF_TIMES_MAX;
-    return job_is_plain(job) && !is_long && !job->finds_period && !job_is_general(job) &&
+    return (job_has_equations(job) || !job_is_general(job)) && !is_long &&
            job_may_interpolate(job) && job_rows(job) <= AXIS_MAX && job_columns(job) <= AXIS_MAX;
 }
 
-/* Returns the values of an axis, which the broker's jobs keep in short form. Owned. */
-static double *format_values(const struct job_values *v)
+static int refuse_leaves(struct err *err)
 {
-    double *out = mem_alloc(v->count, sizeof *out);
-    job_values_write(v, out);
-    return out;
+    return err_set(err, ERR_OTHER,
+                   "a worker sent a compressed result, but this job's results must be sent "
+                   "uncompressed");
 }
 
-static struct leaf_decoder *make_decoder(const struct job *job, struct err *err)
+static struct leaf_decoder *make_slice_decoder(const struct job *job, struct err *err)
 {
     struct output_formula outputs[JOB_OUTPUTS_MAX];
     const struct job_formulas *formulas = job->formulas;
+    const struct job_axis *q = &job->axis[job->slot[0].axis], *a = &job->axis[job->slot[1].axis];
+    struct job_instance slice;
+    if (job_instance_init(&slice, job, NULL, err) != 0)
+        return NULL;
     for (size_t i = 0; i < job->output_count; i++)
         outputs[i] = (struct output_formula){job->outputs[i].name, formulas->output[i]};
-    double *q = format_values(&job->axis[0].values), *a = format_values(&job->axis[1].values),
-           *times = format_values(&job->times);
     struct leaf_decoder_spec spec = {
-        .q = q,
-        .a = a,
-        .q_count = job_rows(job),
-        .a_count = job_columns(job),
+        .q = q->values.values,
+        .a = a->values.values,
+        .q_count = q->values.count,
+        .a_count = a->values.count,
         .outputs = {.outputs = outputs,
                     .output_count = job->output_count,
-                    .times = times,
+                    .bindings = {slice.axis, slice.axis_count},
+                    .times = slice.times.values,
                     .time_count = job->times.count,
-                    .w_to = job->w_to,
-                    .period = job->period,
-                    .parameter = {job->axis[1].name, job->axis[0].name}},
+                    .w_to = slice.w_to,
+                    .period = slice.period,
+                    .parameter = {a->name, q->name}},
         .start = {formulas->start[0], formulas->start[1]},
         .tolerance = job->tolerance,
         .errors = job->errors,
         .isa = isa_default(),
     };
     struct leaf_decoder *e = leaf_decoder_create(&spec, err);
-    free(q);
-    free(a);
-    free(times);
+    job_instance_fini(&slice);
+    return e;
+}
+
+/* Reads the lean job again in full, as a worker does. */
+static struct leaf_decoder *make_decoder(const struct job *lean, struct err *err)
+{
+    struct buf document = {0};
+    struct job *job;
+    struct sliced_job sliced;
+    struct leaf_decoder *e = NULL;
+    job_encode(lean, &document);
+    int rc = job_decode(document.data, document.len, &job, err);
+    buf_fini(&document);
+    if (rc != 0)
+        return NULL;
+    sliced_job_init(&sliced, job);
+    if (sliced_job_has_leaves(&sliced))
+        e = make_slice_decoder(sliced.job, err);
+    else
+        refuse_leaves(err);
+    sliced_job_fini(&sliced);
+    job_destroy(job);
     return e;
 }
 
@@ -176,10 +200,7 @@ static int decode_leaves(struct leaf_decoder **decoder, const struct job *job,
 
 static int check_job(const struct job *job, struct err *err)
 {
-    return expand_is_possible(job) ? 0
-                                   : err_set(err, ERR_OTHER,
-                                             "a worker sent a compressed result, but this job's "
-                                             "results must be sent uncompressed");
+    return expand_is_possible(job) ? 0 : refuse_leaves(err);
 }
 
 int expand_into(struct leaf_decoder **decoder, const struct job *job, const struct result *r,

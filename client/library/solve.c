@@ -86,12 +86,12 @@ static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *
 
 /* Joins tiles where each piece has a cost of its own: lanes that integrate point by point idle at
  * its end, and it visits every slice that is interleaved with others. The tiles of a time series are
- * too small to fill the lanes. */
+ * too small to fill the lanes, and those of a single column would each fit the same leaves. */
 static void choose_pieces(struct solve *s, unsigned threads)
 {
     const struct plan *plan = s->plan->core;
     bool is_pointwise = plan->grid == PLAN_MODEL || plan->slicing.is_general ||
-                        job_point_values(plan->job) > SERIES_VALUES;
+                        job_point_values(plan->job) > SERIES_VALUES || job_columns(plan->job) == 1;
     bool is_interleaved = plan->grid == PLAN_SLICES && plan->slices.are_interleaved;
     size_t enough = threads == 1 || is_interleaved ? threads : (size_t)threads * BANDS_ENOUGH;
     if (is_interleaved && threads > 1 && plan->slices.outer[plan->job->axis_count - 1] &&

@@ -92,12 +92,10 @@ static int solve_block(void *arg, struct err *err)
     return executor_retry(e, solved, call->progress, err);
 }
 
-/* Leaves are polynomials in the job's own two axes, so only plain jobs have them. */
 int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,
                    struct leaf_encoder *leaves, struct progress *progress, struct err *err)
 {
-    struct block_call call = {e, rectangle, out, job_is_plain(e->plan->job) ? leaves : NULL,
-                              progress};
+    struct block_call call = {e, rectangle, out, e->plan->has_leaves ? leaves : NULL, progress};
     if (leaves != NULL) {
         leaves->len = 0;
         leaves->alone = false;

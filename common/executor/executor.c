@@ -54,15 +54,19 @@ void executor_destroy_trajectory(struct trajectory_solver *t)
     mem_free(t);
 }
 
-static void destroy_cached(const struct executor *e, struct cached_slice *c)
+static void destroy_workspaces(struct cached_slice *c)
 {
-    if (c == NULL)
-        return;
     for (struct range_solver *r = c->solvers, *next; r != NULL; r = next) {
         next = r->next;
         solver_destroy(r->solver);
         mem_free(r);
     }
+    c->solvers = NULL;
+}
+
+static void destroy_cached(const struct executor *e, struct cached_slice *c)
+{
+    destroy_workspaces(c);
     for (size_t i = 0; i < CACHED_TRAJECTORIES; i++)
         executor_destroy_trajectory(c->trajectories[i]);
     if (c->slice != e->plan->shared)
@@ -105,6 +109,13 @@ static void make_room(struct executor *e, size_t capacity)
     }
 }
 
+/* A workspace is several times as large as its slice, and much sooner made again. */
+static bool keeps_workspaces(const struct executor *e)
+{
+    const struct slices *s = &e->plan->slices;
+    return !s->are_interleaved || s->count <= CACHED_WORKSPACE_SLICES;
+}
+
 struct cached_slice *executor_find_slice(struct executor *e, const double *point, size_t capacity)
 {
     struct executor_cache *c = e->cache;
@@ -112,6 +123,8 @@ struct cached_slice *executor_find_slice(struct executor *e, const double *point
     while (place < c->slice_count &&
            !has_outer_values(&e->plan->slices, c->slices[place]->at, point))
         place++;
+    if (place > 0 && !keeps_workspaces(e))
+        destroy_workspaces(c->slices[0]);
     if (place == c->slice_count) {
         make_room(e, capacity);
         c->slices[c->slice_count] = create_cached(e->plan, point);

@@ -11,10 +11,11 @@
  * slices, and model_batch.c and model_trajectory.c, which solve model plans. */
 
 enum {
-    CACHED_SLICES = 8,       /* for later calls with the same outer values */
-    CACHED_SLICES_MAX = 256, /* if they are interleaved, and fit into ... */
-    CACHED_BYTES = 32 << 20,
-    CACHED_TRAJECTORIES = 8, /* of a slice, for later calls with the same times */
+    CACHED_SLICES = 8,        /* for later calls with the same outer values */
+    CACHED_SLICES_MAX = 2048, /* if they are interleaved, and fit into ... */
+    CACHED_BYTES = 36 << 20,
+    CACHED_WORKSPACE_SLICES = 64, /* a job with more keeps only the workspaces in use */
+    CACHED_TRAJECTORIES = 8,      /* of a slice, for later calls with the same times */
 };
 
 /* A workspace for the plan of one range of a slice. */

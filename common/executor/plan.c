@@ -3,7 +3,6 @@
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
-#include "common/job/convert.h"
 #include "common/outputs/point_status.h"
 #include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
@@ -27,7 +26,7 @@ static int create_slice(const struct plan_request *r, size_t number, struct slic
 }
 
 /* If every trial is refused, the error is that of the first slice. */
-static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
+static int try_slices(const struct plan_request *r, struct slice **out, struct err *err)
 {
     size_t last = r->result->slices.count - 1;
     size_t trials = last < FURTHER_TRIALS ? last : FURTHER_TRIALS;
@@ -35,6 +34,20 @@ static int find_accepted_slice(const struct plan_request *r, struct slice **out,
     for (size_t i = 1; rc != 0 && i <= trials; i++)
         rc = create_slice(r, last / trials * i + last % trials * i / trials, out, NULL);
     return rc;
+}
+
+/* A refusal must name the terms as the job has them. */
+static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
+{
+    struct plan *plan = r->result;
+    if (plan->sliced.exchanged != NULL) {
+        if (try_slices(r, out, NULL) == 0)
+            return 0;
+        sliced_job_restore(&plan->sliced, plan->job);
+        slices_init(&plan->slices, plan->sliced.job);
+        plan->has_leaves = false;
+    }
+    return try_slices(r, out, err);
 }
 
 static int check_solver(const struct plan_request *r, struct err *err)
@@ -69,7 +82,7 @@ static void report_model(const struct plan *plan, struct plan_report *report)
     struct plan_summary *summary = &report->summary;
     summary->rejected[0].method = "the methods for Hill's equation";
     summary->rejected[0].reason =
-        plan->has_slices ? route_explain(&plan->slicing) : plan->why_no_slices;
+        plan->has_slices ? route_explain(&plan->slicing) : plan->sliced.why_no_slices;
     summary->rejected_count = 1;
 }
 
@@ -114,10 +127,11 @@ static int replace_slices(const struct plan_request *r, struct err *err)
         return -1;
     const struct job_model *m = plan->model;
     plan->has_slices = plan->has_outer_axes = false;
-    plan->why_no_slices = "the problem is too large for those methods";
+    plan->sliced.why_no_slices = "the problem is too large for those methods";
     plan->grid = PLAN_MODEL;
-    if (plan->hill == NULL && (m->route == NULL || job_has_period(plan->job) ||
-                               !route_is_affordable(m->route, m->axis) || !solves_corners(plan)))
+    if (plan->sliced.hill == NULL &&
+        (m->route == NULL || job_has_period(plan->job) || !route_is_affordable(m->route, m->axis) ||
+         !solves_corners(plan)))
         return -1;
     if (err != NULL)
         *err = (struct err){0};
@@ -138,7 +152,7 @@ static bool has_fast_reducer(const struct job *job)
 
 static void describe_slices(struct plan *plan)
 {
-    const struct job *job = plan->hill != NULL ? plan->hill : plan->job;
+    const struct job *job = plan->sliced.job;
     slices_init(&plan->slices, job);
     plan->has_slices = job->model == NULL;
     if (!plan->has_slices)
@@ -163,7 +177,7 @@ static int choose_slices(const struct plan_request *r, struct err *err)
     struct slice *slice;
     /* A stored drive table shows that slices have accepted the job: the fault is the table's. */
     bool may_replace = r->options.table == NULL && plan->reference == NULL &&
-                       (!plan->slicing.is_requested || plan->hill != NULL);
+                       (!plan->slicing.is_requested || plan->sliced.hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
     if (r->options.report != NULL)
@@ -202,8 +216,8 @@ static int build_plan(void *arg, struct err *err)
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
     plan->job = r->job;
     plan->reference = r->job->solver == JOB_GSL ? r->options.reference : NULL;
-    plan->why_no_slices = NOT_HILL_OUTPUTS;
-    plan->hill = job_has_equations(r->job) ? job_to_hill(r->job, &plan->why_no_slices) : NULL;
+    sliced_job_init(&plan->sliced, r->job);
+    plan->has_leaves = sliced_job_has_leaves(&plan->sliced);
     describe_slices(plan);
     return choose_ways(r, err);
 }
@@ -232,7 +246,7 @@ void plan_destroy(struct plan *plan)
     model_plan_destroy(plan->model_plan);
     job_model_destroy(plan->model);
     slice_destroy(plan->shared);
-    job_destroy(plan->hill);
+    sliced_job_fini(&plan->sliced);
     mem_free(plan);
 }
 
@@ -249,7 +263,7 @@ size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double
     struct problem p;
     if (plan->job->model != NULL || plan->slices.count > 1)
         return 0;
-    if (plan->shared != NULL)
+    if (plan_has_drive_table(plan))
         return slice_plan_drive_samples(plan->shared->grid, max, t, w);
     if (problem_init(&p, plan->job, NULL, NULL) != 0)
         return 0;

@@ -2,6 +2,7 @@
 #define COMMON_EXECUTOR_PLAN_H
 
 #include "common/executor/slice.h"
+#include "common/job/sliced.h"
 #include "common/problem/slices.h"
 #include "common/solver/plan/route.h"
 
@@ -18,9 +19,9 @@ struct plan {
     struct model_plan *model_plan;  /* NULL unless it solves the grid */
 
     bool has_slices;
-    const char *why_no_slices; /* static text */
-    struct job *hill;          /* the y/w/z form of a job with "equations", or NULL */
-    struct slices slices;      /* of that job, or else of `job` */
+    bool has_leaves; /* tiles may be sent as polynomials */
+    struct sliced_job sliced;
+    struct slices slices; /* of sliced.job */
     struct slicing slicing;
     bool has_outer_axes;  /* even one with a single value: scattered points may have others */
     struct slice *shared; /* the only slice of a grid that is solved by slices; else NULL */
@@ -54,6 +55,13 @@ int plan_check(const struct job *job, struct err *err);
 static inline bool plan_sorts_points(const struct plan *plan)
 {
     return plan->has_outer_axes && plan->points == PLAN_SLICES;
+}
+
+/* Whether all points share the drive that the job's own form describes, which workers exchange as a
+ * table. */
+static inline bool plan_has_drive_table(const struct plan *plan)
+{
+    return plan->shared != NULL && plan->sliced.job == plan->job;
 }
 
 /* As slice_plan_drive_samples. Returns 0 unless all points share one drive w. */

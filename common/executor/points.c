@@ -273,7 +273,8 @@ int executor_slice_points(struct executor *e, const struct point_set *points, si
                           const struct arrays *out, struct progress *progress, struct err *err)
 {
     const struct plan *plan = e->plan;
-    bool may_refuse = plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->hill == NULL;
+    bool may_refuse =
+        plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->sliced.hill == NULL;
     return executor_run(e, solve_points,
                         &(struct points_call){e, points, out, progress, may_refuse, total}, err);
 }
@@ -286,7 +287,7 @@ int executor_points(struct executor *e, const struct point_set *points, const st
 
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
 {
-    if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->hill != NULL)
+    if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->sliced.hill != NULL)
         return 0;
     return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL, true, 1}, err);
 }

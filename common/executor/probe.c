@@ -263,11 +263,11 @@ static void weigh_limited(struct estimate *s)
 }
 
 /* How often w turns within w.t, so that somebody can judge the knots. */
-static int64_t turning_points(const struct slice_plan *exact)
+static int64_t turning_points(const struct plan *exact)
 {
     enum { SAMPLES_MAX = 1 << 14 };
     double *t = mem_alloc(SAMPLES_MAX, sizeof *t), *w = mem_alloc(SAMPLES_MAX, sizeof *w);
-    size_t n = slice_plan_drive_samples(exact, SAMPLES_MAX, t, w);
+    size_t n = plan_drive_samples(exact, SAMPLES_MAX, t, w);
     int64_t turns = 0;
     for (size_t i = 2; i < n; i++)
         turns += (w[i - 1] - w[i - 2]) * (w[i] - w[i - 1]) < 0;
@@ -307,7 +307,7 @@ static void compare_with_exact(struct estimate *s)
     if (!spec || !spec->w || spec->interpolation == SWEEP_EXACT ||
         plan_create(&twin, NULL, &exact, NULL))
         return;
-    s->w_turns = turning_points(exact->shared->grid);
+    s->w_turns = turning_points(exact);
     if (s->worst.error >= 0)
         s->worst.exact_stated = exact_stated(s, exact);
     plan_destroy(exact);

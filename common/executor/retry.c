@@ -23,8 +23,8 @@ static bool may_help(struct executor *e, enum plan_way failed)
     const struct plan *plan = e->plan;
     if (failed == PLAN_MODEL)
         return plan->has_slices;
-    if (plan->hill == NULL && !plan->slicing.is_general && !plan->slicing.has_reductions &&
-        !e->cache->has_refused_slice)
+    if ((plan->sliced.hill == NULL || plan->has_leaves) && !plan->slicing.is_general &&
+        !plan->slicing.has_reductions && !e->cache->has_refused_slice)
         return false;
     return executor_find_model_plan(e) != NULL;
 }

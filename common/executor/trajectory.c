@@ -142,7 +142,7 @@ static struct cached_slice *find_accepted_slice(struct executor *e, const double
 static int solve_trajectory(void *arg, struct err *err)
 {
     struct trajectory_call *call = arg;
-    const struct job *job = call->executor->plan->job;
+    const struct job *job = call->executor->plan->slices.job;
     double room[2];
     call->cached = find_accepted_slice(call->executor, call->coordinates, err);
     if (call->cached == NULL)

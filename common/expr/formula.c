@@ -63,6 +63,28 @@ struct formula *formula_of_solution(size_t solution, double time)
     return f;
 }
 
+static void *copy_array(const void *array, size_t count, size_t size)
+{
+    return count > 0 ? memcpy(mem_alloc(count, size), array, count * size) : NULL;
+}
+
+struct formula *formula_exchange(const struct formula *f, size_t first, size_t second)
+{
+    if (f == NULL)
+        return NULL;
+    struct formula *copy = copy_array(f, 1, sizeof *f);
+    copy->node = copy_array(f->node, f->node_count, sizeof *f->node);
+    copy->term = copy_array(f->term, f->term_count, sizeof *f->term);
+    copy->place = copy_array(f->place, f->place_count, sizeof *f->place);
+    for (size_t i = 0; i < f->place_count; i++)
+        if (f->place[i].context != NULL)
+            copy->place[i].context = mem_strdup(f->place[i].context);
+    for (struct expr_node *n = copy->node; n < copy->node + f->node_count; n++)
+        if (n->op == NODE_PARAMETER && (n->index == first || n->index == second))
+            n->index = (uint32_t)(first + second - n->index);
+    return copy;
+}
+
 void formula_destroy(struct formula *f)
 {
     if (f == NULL)

@@ -49,6 +49,9 @@ struct formula *formula_of_variable(size_t variable);
 struct formula *formula_copy(const struct formula *f);
 /* Returns an owned formula for a solution at a time, which may be EXPR_EACH_TIME. */
 struct formula *formula_of_solution(size_t solution, double time);
+/* Returns an owned copy, with its terms, in which two variables have exchanged their numbers; NULL
+ * for NULL. */
+struct formula *formula_exchange(const struct formula *f, size_t first, size_t second);
 void formula_destroy(struct formula *f);
 
 /* Copies a formula without terms into a graph, and returns its root there. */

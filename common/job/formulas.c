@@ -110,24 +110,24 @@ int job_formulas_parse_rest(struct job *job, struct err *err)
 
 enum { FORMULAS_MAX = 10 + JOB_VARIABLES_MAX + JOB_OUTPUTS_MAX };
 
-static void list_formulas(const struct job_formulas *f, struct formula *list[FORMULAS_MAX])
+static void list_formulas(struct job_formulas *f, struct formula **list[FORMULAS_MAX])
 {
-    struct formula *const single[] = {f->f,   f->w,        f->u,        f->v, f->damping,
-                                      f->ddz, f->start[0], f->start[1], f->a, f->q};
+    struct formula **const single[] = {&f->f,   &f->w,        &f->u,        &f->v, &f->damping,
+                                       &f->ddz, &f->start[0], &f->start[1], &f->a, &f->q};
     size_t count = 0;
-    for (size_t i = 0; i < sizeof single / sizeof(struct formula *); i++)
+    for (size_t i = 0; i < sizeof single / sizeof *single; i++)
         list[count++] = single[i];
     for (size_t i = 0; i < JOB_VARIABLES_MAX; i++)
-        list[count++] = f->y_rate[i];
+        list[count++] = &f->y_rate[i];
     for (size_t i = 0; i < JOB_OUTPUTS_MAX; i++)
-        list[count++] = f->output[i];
+        list[count++] = &f->output[i];
     assert(count == FORMULAS_MAX);
 }
 
 /* The formulas of Hill's form and of numbers have outer axes only. */
 void job_formulas_name_slots(struct job *job)
 {
-    struct formula *list[FORMULAS_MAX];
+    struct formula **list[FORMULAS_MAX];
     list_formulas(job->formulas, list);
     for (size_t k = 0; k < 2; k++) {
         const struct job_slot *slot = &job->slot[k];
@@ -136,17 +136,28 @@ void job_formulas_name_slots(struct job *job)
         size_t from = VARIABLE_AXIS + (size_t)slot->axis, to = k == 0 ? VARIABLE_Q : VARIABLE_A;
         formula_rename(slot->taken, from, to);
         for (size_t i = 0; i < FORMULAS_MAX; i++)
-            formula_rename(list[i], from, to);
+            formula_rename(*list[i], from, to);
     }
+}
+
+struct job_formulas *job_formulas_exchange(const struct job_formulas *f)
+{
+    struct formula **list[FORMULAS_MAX];
+    struct job_formulas *copy = mem_alloc(1, sizeof *copy);
+    *copy = *f;
+    list_formulas(copy, list);
+    for (size_t i = 0; i < FORMULAS_MAX; i++)
+        *list[i] = formula_exchange(*list[i], VARIABLE_A, VARIABLE_Q);
+    return copy;
 }
 
 void job_formulas_destroy(struct job_formulas *f)
 {
-    struct formula *list[FORMULAS_MAX];
+    struct formula **list[FORMULAS_MAX];
     if (f == NULL)
         return;
     list_formulas(f, list);
     for (size_t i = 0; i < FORMULAS_MAX; i++)
-        formula_destroy(list[i]);
+        formula_destroy(*list[i]);
     mem_free(f);
 }

@@ -37,6 +37,9 @@ int job_formulas_parse_rest(struct job *job, struct err *err);
  * is VARIABLE_AXIS + i. */
 void job_formulas_name_slots(struct job *job);
 
+/* Returns an owned copy in which VARIABLE_Q and VARIABLE_A are exchanged. */
+struct job_formulas *job_formulas_exchange(const struct job_formulas *f);
+
 void job_formulas_destroy(struct job_formulas *f);
 
 #endif

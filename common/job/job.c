@@ -122,11 +122,9 @@ bool job_may_interpolate(const struct job *job)
     return job->solver == JOB_AUTO || job->solver == JOB_TILE;
 }
 
-bool job_is_plain(const struct job *job)
+bool job_may_need_monodromy(const struct job *job)
 {
-    const struct job_slot *slot = job->slot;
-    return !job->needs_model && job->axis_count == 2 && slot[0].axis == 0 && slot[1].axis == 1 &&
-           !slot[0].taken && !slot[1].taken;
+    return job->system != NULL ? job->system->period.text != NULL : job->monodromy;
 }
 
 size_t job_output_values(const struct job *job, size_t output)

@@ -15,7 +15,8 @@
  *      take the columns in lanes, and rows that are whole make long writes.
  *   4. Of a job with outer axes a tile has whole slices, as far as that is possible: each tile
  *      makes the sweeps of its slices anew. Where large slices of Hill's equation are interleaved,
- *      a tile has enough values of their first axis to fill the lanes, with any number of rows.
+ *      a tile has whole rows of the results, any number of them. It is narrower only to fill lanes
+ *      that lie along the first axis, or to cross fewer slices than an executor keeps.
  *   5. Points that are integrated one by one go through the solver's lanes, some of which idle
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
@@ -25,6 +26,7 @@
 
 #include "common/job/convert.h"
 #include "common/job/formulas.h"
+#include "common/job/sliced.h"
 #include <math.h>
 #include <string.h>
 
@@ -48,8 +50,9 @@
 #define GSL_RADIAN_NS          1e4
 #define HILL_POINTS_MIN        1000 /* fewer are not worth the analysis of their equations */
 #define INTERLEAVED_POINTS_MIN 2000 /* of a slice; smaller ones are often solved as a model */
+#define INTERLEAVED_SLICES_MAX 256  /* that a tile should cross */
 #define INTERLEAVED_VALUES     32   /* of a slice's first axis in a tile, which fill the lanes */
-#define INTERLEAVED_COLUMNS    32   /* the least that a tile is narrowed to for that */
+#define INTERLEAVED_COLUMNS    32   /* the least that a tile is narrowed to */
 #define COST_MAX_NS            1e12
 
 /* What is integrated point by point takes as long as its solution has it, which nobody knows
@@ -366,22 +369,41 @@ static uint64_t count_slice_points(const struct job *job)
     return points;
 }
 
-/* Gives each tile many values of the first inner axis. Returns false if that is of no use, or if
- * one value has too many points for a tile. */
+/* Returns the first inner axis with several values. */
+static size_t find_first_inner(const struct job *job)
+{
+    size_t axis = 0;
+    while (!is_inner(job, axis) || job->axis[axis].values.count == 1)
+        axis++;
+    return axis;
+}
+
+/* Returns how many values of the first inner axis a tile should have, rather than whole rows. */
+static size_t count_wanted_values(const struct job *job, size_t values)
+{
+    const size_t last = job->axis_count - 1;
+    if (!is_inner(job, last) && job_points(job) / count_slice_points(job) > INTERLEAVED_SLICES_MAX)
+        return values;
+    return sliced_job_lane_axis(job) == (int)find_first_inner(job) ? INTERLEAVED_VALUES : 1;
+}
+
+/* Gives each tile a range of the first inner axis. Returns false if that is of no use, or if one
+ * value has too many points for a tile. */
 static bool cut_interleaved(struct job *job)
 {
     const size_t last = job->axis_count - 1, columns = job_columns(job);
     if (job->axis_count <= 2 || job_is_general(job) ||
-        count_slice_points(job) < INTERLEAVED_POINTS_MIN || count_woven(job, 0) == 1)
+        count_slice_points(job) < INTERLEAVED_POINTS_MIN ||
+        (count_woven(job, 0) == 1 && is_inner(job, last)))
         return false;
     size_t value_rows = 1; /* for each value of that axis */
-    for (size_t i = 0, follows = false; i < last; follows |= is_inner(job, i), i++)
-        value_rows *= follows ? job->axis[i].values.count : 1;
+    for (size_t i = find_first_inner(job) + 1; i < last; i++)
+        value_rows *= job->axis[i].values.count;
     const size_t values = job_rows(job) / value_rows;
     const size_t most = (size_t)fmin(points_at_most(job, 1), JOB_TILE_POINTS_MAX) / value_rows;
-    size_t width = columns < JOB_TILE_COLUMNS_MAX ? columns : JOB_TILE_COLUMNS_MAX;
-    if (job->slot[1].axis != (int)last) /* not the lanes: narrow tiles only shorten the writes */
-        width = (size_t)fmin((double)width, fmax(INTERLEAVED_COLUMNS, (double)most / INTERLEAVED_VALUES));
+    const size_t narrow = most / count_wanted_values(job, values);
+    size_t width = narrow > INTERLEAVED_COLUMNS ? narrow : INTERLEAVED_COLUMNS;
+    width = (size_t)fmin((double)width, fmin((double)columns, JOB_TILE_COLUMNS_MAX));
     if (most < width)
         return false;
     const size_t column_blocks = longest(columns, (uint32_t)width);
@@ -404,7 +426,9 @@ static bool cut_as_hill(struct job *job)
     job->row_blocks = job->column_blocks = 0;
     struct job *hill =
         job->model != NULL && job->series == 0 ? job_to_hill(job, &(const char *){NULL}) : NULL;
-    if (hill != NULL && !hill->reduces && job_points(hill) == count_slice_points(hill)) {
+    if (hill != NULL && !hill->reduces &&
+        (job_points(hill) == count_slice_points(hill) ||
+         count_slice_points(hill) >= INTERLEAVED_POINTS_MIN)) {
         job->row_blocks = hill->row_blocks;
         job->column_blocks = hill->column_blocks;
     }
@@ -412,13 +436,17 @@ static bool cut_as_hill(struct job *job)
     return job->row_blocks > 0;
 }
 
+/* An outer axis with one value counts only if it is the last, and so has the columns. */
+static bool has_outer_axis(const struct job *job)
+{
+    return !job->system && !job->needs_model && job->axis_count > 0 &&
+           (job_points(job) > count_slice_points(job) || !is_inner(job, job->axis_count - 1));
+}
+
 void job_cut_tiles(struct job *job)
 {
     if (job->system && job_points(job) > HILL_POINTS_MIN && cut_as_hill(job))
         return;
-    bool has_slices = false;
-    for (size_t i = 0; !job->system && !job->needs_model && i < job->axis_count; i++)
-        has_slices |= !is_inner(job, i);
-    if (!has_slices || !(cut_interleaved(job) || cut_slices(job)))
+    if (!has_outer_axis(job) || !(cut_interleaved(job) || cut_slices(job)))
         cut_plain(job);
 }

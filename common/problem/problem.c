@@ -59,17 +59,29 @@ static void take_form(struct problem *p, const struct job *job)
     spec->knots = spec->table_count = 0;
 }
 
-/* Tiles of the sweep are those of the job, as far as these are cut along its parameters. */
+/* Whether each row of the results is a row of a sweep, and those of one sweep are adjacent. */
+static bool has_rows_of_sweep(const struct job *job)
+{
+    const int q = job->slot[0].axis, last = (int)job->axis_count - 1;
+    for (int i = q + 1; q >= 0 && i < last; i++)
+        if (job->axis[i].values.count > 1)
+            return false;
+    return job->slot[1].axis == last;
+}
+
+/* Tiles of the sweep are those of the job, as far as these are cut along its parameters. Otherwise
+ * their sides are limited, because each visit to a part of one passes over them. */
 static void cut_sweep(const struct job *job, struct sweep_spec *spec)
 {
-    const struct job_slot *slot = job->slot;
-    int last = (int)job->axis_count - 1;
-    size_t rows = job_rows(job);
-    uint32_t slices = spec->q_count > 0 ? (uint32_t)(rows / spec->q_count) : 1;
-    if (slot[1].axis != last || (slot[0].axis >= 0 && slot[0].axis != last - 1))
+    enum { SIDE_MAX = 4096 };
+    const uint32_t slices = spec->q_count > 0 ? (uint32_t)(job_rows(job) / spec->q_count) : 1;
+    spec->q_blocks = (uint32_t)((spec->q_count + SIDE_MAX - 1) / SIDE_MAX);
+    spec->a_blocks = (uint32_t)((spec->a_count + SIDE_MAX - 1) / SIDE_MAX);
+    if (!has_rows_of_sweep(job))
         return;
     spec->a_blocks = job->column_blocks;
-    spec->q_blocks = job->row_blocks % slices == 0 ? job->row_blocks / slices : 1;
+    if (job->row_blocks % slices == 0)
+        spec->q_blocks = job->row_blocks / slices;
 }
 
 /* A parameter of the sweep: an axis, or a number. */

@@ -41,6 +41,16 @@ LEAVES = {
     "outputs": driven(output={"E": "exp(z(3))*cos(q)", "L": "lnabs(7.85)"}, errors=False, **CHART),
     "period": driven(output={"T": "trace", "M": "mu", "S": "stable"}, tolerance=1e-11, **PERIOD, **CHART),
 }
+K, B = {"from": 1.5, "to": 3, "count": 256}, {"from": 0.1, "to": 0.4, "count": 300}
+MATHIEU = {"z": {"ddz": "-(k + b*cos(2*t))*z", "t": 10}, "grid": {"k": K, "b": B}, "output": {"F": "k*z(10)"},
+           "solver": "tile"}
+EQUATIONS = {"equations": "x'' + (k + b*cos(Om*t))*x = 0", "start": {"x": 1, "x'": 0}, "t": "5*Om",
+             "grid": {"k": K, "Om": [2], "b": B}, "output": {"F": "Om*x(5*Om)"}, "solver": "tile"}
+SPELLED_LEAVES = {
+    "a first": MATHIEU,
+    "a period that no output needs": dict(MATHIEU, z=dict(MATHIEU["z"], period="pi")),
+    "equations with an axis of one value": EQUATIONS,
+}
 LEAVES_SETS = (("portable", "avx512"), ("avx512", "avx2")) if SLOW == 1 else (("avx2", "portable"),)
 
 
@@ -128,6 +138,14 @@ class Bits(Runs):
                     self.assertEqual(arrived[0], [])
                     cells = job["grid"]["q"]["count"] * job["grid"]["a"]["count"]
                     self.assertLess(sum(arrived[1]), cells)
+
+    def test_leaves_of_other_spellings(self):
+        for name, job in SPELLED_LEAVES.items():
+            with self.subTest(name):
+                points, _ = self.over_a_wire(job, "none", "elsewhere")
+                files, arrived = self.over_a_wire(job, "auto", "elsewhere")
+                self.assertEqual(files, points)
+                self.assertTrue(arrived[1])
 
     def test_who_sends_leaves(self):
         """On the broker's own machine what is derived from a period comes as points."""

@@ -64,7 +64,7 @@ static int make_table(void *arg, struct err *err)
     }
     mem_free(t);
     mem_free(w);
-    if (s->plan->shared && !job_has_equations(s->job))
+    if (plan_has_drive_table(s->plan))
         slice_plan_encode_drive(s->plan->shared->grid, &s->table);
     if (s->table.len <= WIRE_BLOB_MAX)
         return 0;
@@ -136,7 +136,7 @@ int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct
     size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
     if (start > len)
         return err_set(err, ERR_OTHER, "the stored table of the drive w(t) is truncated");
-    if (!s->plan->shared || job_has_equations(s->job))
+    if (!plan_has_drive_table(s->plan))
         return 0;
     struct err misfit = {0};
     if (make_plan(s, &(struct drive_table){bytes + start, len - start}, &misfit) == 0 ||

@@ -171,7 +171,9 @@ static int build_curve(struct builder *b, struct curve *c, const struct formula 
                        const char *path, struct err *err)
 {
     struct function f = {.solution = &b->solution};
-    if (formula == NULL)
+    if (formula == &formula_one) /* exactly, as the v that is left out */
+        curve_add(c, b->drive->t0, b->drive->t1, (const double[]){1}, 1, 0, 1);
+    if (formula == NULL || formula == &formula_one)
         return 0;
     if (function_compile(&f, formula, b->spec->bindings, path, err) != 0)
         return -1;

@@ -403,6 +403,23 @@ SPELLINGS: dict[str, Sequence[Job]] = {
     ),
 }
 
+def reorder(ddz: str, counts: Mapping[str, int], orders: Sequence[str]) -> list[Job]:
+    """The job with each order of its axes, which have names of one letter."""
+    return [ddz_job(ddz, 20, spread(**{name: counts[name] for name in order})) for order in orders]
+
+
+LARGE_CHARTS = reorder(MATHIEU, {"k": 2000, "b": 2000}, ["kb", "bk"])
+
+RUN_SPELLINGS: dict[str, Sequence[Job]] = {
+    "`run`: axes k, b; b, k; as equations": [*LARGE_CHARTS, as_equations(LARGE_CHARTS[0])],
+    "`run`: 20 slices, axes c, k, b; k, c, b; k, b, c": reorder(
+        DAMPED, {"c": 20, "k": 400, "b": 400}, ["ckb", "kcb", "kbc"]
+    ),
+    "`run`: 300 slices, the same orders": reorder(
+        DAMPED, {"c": 300, "k": 64, "b": 64}, ["ckb", "kcb", "kbc"]
+    ),
+}
+
 PREDICTED: dict[str, Job] = {
     "k, c, b: 300 x 30 x 300": ddz_job(DAMPED, 20, spread(k=300, c=30, b=300)),
     "c, k, b: 300 x 100 x 100": ddz_job(DAMPED, 20, spread(c=300, k=100, b=100)),
@@ -469,19 +486,6 @@ def measure(name: str, size: int) -> Timing | None:
         child.join()
 
 
-def print_spellings() -> None:
-    print("\n| the same problem | ms | slowest over fastest |\n| --- | ---: | ---: |")
-    for name, jobs in SPELLINGS.items():
-        best = [math.inf] * len(jobs)
-        for _ in range(RUNS_MAX):
-            for i, job in enumerate(jobs):
-                start = time.process_time()
-                hs.solve(threads=1, **job)
-                best[i] = min(best[i], time.process_time() - start)
-        times = "; ".join(f"{x * 1e3:.2f}" for x in best)
-        print(f"| {name} | {times} | {max(best) / min(best):.2f} |", flush=True)
-
-
 def run_with_one_thread(file: Path) -> tuple[float, float]:
     """The processor seconds of `run` with its worker and broker, and the most bytes of any."""
     script = (
@@ -491,6 +495,28 @@ def run_with_one_thread(file: Path) -> tuple[float, float]:
     command = [COMMAND, "run", file, "-q", "-j", "1", "--full", "-o", file.with_suffix("")]
     words = subprocess.check_output([sys.executable, "-S", "-c", script, *command]).split()
     return float(words[-2]), 1024 * float(words[-1])
+
+
+def time_solve(job: Job) -> float:
+    start = time.process_time()
+    hs.solve(threads=1, **job)
+    return time.process_time() - start
+
+
+def time_run(job: Job) -> float:
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "job.json")
+        file.write_text(json.dumps(hs.solve(**job).job))
+        return run_with_one_thread(file)[0]
+
+
+def print_spellings() -> None:
+    print("\n| the same problem | ms | slowest over fastest |\n| --- | ---: | ---: |")
+    for table, time_job in (SPELLINGS, time_solve), (RUN_SPELLINGS, time_run):
+        for name, jobs in table.items():
+            best = np.min([list(map(time_job, jobs)) for _ in range(RUNS_MAX)], axis=0)
+            times = "; ".join(f"{x * 1e3:.2f}" for x in best)
+            print(f"| {name} | {times} | {max(best) / min(best):.2f} |", flush=True)
 
 
 def print_predictions() -> None:

@@ -316,8 +316,8 @@ static void costly_slices_fill_the_lanes(void **state)
     job_destroy(job);
 }
 
-/* The solver's lanes run along k, whichever axis follows it. The tiles must survive being stored.
- */
+/* With an interpolated w, the solver's lanes run along k, whichever axis follows it. The tiles must
+ * survive being stored. */
 static void interleaved_slices_fill_the_lanes(void **state)
 {
     static const struct {
@@ -327,7 +327,8 @@ static void interleaved_slices_fill_the_lanes(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct buf text = {0};
-        buf_printf(&text, "{\"z\": {\"ddz\": \"-c*dz - (k + b*cos(2*t))*z\", \"t\": 20},"
+        buf_printf(&text, "{\"w\": {\"is\": \"cos(2*t)\", \"interpolation\": \"cspline\", \"knots\": 99},"
+                          "\"z\": {\"ddz\": \"-c*dz - (k + b*w)*z\", \"t\": 20},"
                           "\"output\": {\"x\": \"z(20)\"}, \"grid\": {");
         for (int k = 0; k < 3; k++)
             buf_printf(&text, "\"%c\": {\"from\": 1, \"to\": 2, \"count\": %d}%s",
@@ -343,6 +344,38 @@ static void interleaved_slices_fill_the_lanes(void **state)
         job_destroy(job);
         buf_fini(&text);
     }
+}
+
+static struct job *parse_damped(const char *names, const int counts[3], bool as_equations)
+{
+    struct buf text = {0};
+    buf_printf(&text, "{%s, \"output\": {\"x\": \"z(20)\"}, \"grid\": {",
+               as_equations ? "\"equations\": \"z'' = -c*z' - (k + b*cos(2*t))*z\", \"t\": 20,"
+                              "\"start\": {\"z\": 1, \"z'\": 0}"
+                            : "\"z\": {\"ddz\": \"-c*dz - (k + b*cos(2*t))*z\", \"t\": 20}");
+    for (int k = 0; k < 3; k++)
+        buf_printf(&text, "\"%c\": {\"from\": 1, \"to\": 2, \"count\": %d}%s", names[k], counts[k],
+                   k < 2 ? ", " : "}}");
+    struct job *job = parse(buf_text(&text));
+    buf_fini(&text);
+    check_partition(job);
+    return job;
+}
+
+static void large_slices_get_large_tiles_in_any_order(void **state)
+{
+    static const struct {
+        const char *names;
+        int counts[3];
+    } cases[] = {{"kcb", {500, 30, 500}}, {"kbc", {500, 500, 30}}, {"bck", {1500, 1, 1500}}, {"bkc", {1500, 1500, 1}}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        for (int as_equations = 0; as_equations < 2; as_equations++) {
+            struct job *job = parse_damped(cases[i].names, cases[i].counts, as_equations);
+            assert_true(job_tile_count(job) <= 64);
+            assert_true(job->column_blocks == 1 || cases[i].counts[1] == 1);
+            job_destroy(job);
+        }
 }
 
 /* A tile has whole slices where these are small, and parts of one where they are large. */
@@ -398,6 +431,7 @@ int main(void)
         cmocka_unit_test(costly_points_fill_the_lanes),
         cmocka_unit_test(costly_slices_fill_the_lanes),
         cmocka_unit_test(interleaved_slices_fill_the_lanes),
+        cmocka_unit_test(large_slices_get_large_tiles_in_any_order),
         cmocka_unit_test(tiles_have_whole_slices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,35 @@
+#ifndef COMMON_JOB_SLICED_H
+#define COMMON_JOB_SLICED_H
+
+#include "common/job/job.h"
+
+/* A job as its slices solve it, for the executor and for whoever expands their leaves.
+ *
+ * Equations become the y/w/z form. Hill's form is symmetric in its terms a v(t) and q w(t), but the
+ * solver takes a along its lanes. So the two terms of a large slice are exchanged if that makes the
+ * points of a row adjacent in the results, or a very short row long. The job's own slots keep their
+ * meaning for stability boundaries and figures. Transparent. */
+
+struct sliced_job {
+    const struct job
+        *job;         /* the last of the three that exists; no slice solves it if it has a model */
+    struct job *hill; /* the y/w/z form of a job with "equations", or NULL */
+    struct job *exchanged;     /* borrows from `hill` or else from the job itself; or NULL */
+    const char *why_no_slices; /* static text */
+};
+
+/* Borrows the job, which must not be lean. */
+void sliced_job_init(struct sliced_job *s, const struct job *job);
+void sliced_job_fini(struct sliced_job *s);
+
+/* Goes back to the job's own slots; `job` is the one given to sliced_job_init. */
+void sliced_job_restore(struct sliced_job *s, const struct job *job);
+
+/* Returns the axis that slices of a job of the y/w/z form have along the lanes, or -1. */
+int sliced_job_lane_axis(const struct job *job);
+
+/* Whether the rows and the columns of the results are q and a of the only slice, and the job states
+ * any period that it has. Polynomials can then stand for its tiles. */
+bool sliced_job_has_leaves(const struct sliced_job *s);
+
+#endif
