@@ -50,6 +50,7 @@
 #define GSL_RADIAN_NS          1e4
 #define HILL_POINTS_MIN        1000 /* fewer are not worth the analysis of their equations */
 #define INTERLEAVED_POINTS_MIN 2000 /* of a slice; smaller ones are often solved as a model */
+#define INTERLEAVED_PART_MIN   512  /* points of a slice in a tile, which repay its workspace */
 #define INTERLEAVED_SLICES_MAX 256  /* that a tile should cross */
 #define INTERLEAVED_VALUES     32   /* of a slice's first axis in a tile, which fill the lanes */
 #define INTERLEAVED_COLUMNS    32   /* the least that a tile is narrowed to */
@@ -392,7 +393,7 @@ static size_t count_wanted_values(const struct job *job, size_t values)
 static bool cut_interleaved(struct job *job)
 {
     const size_t last = job->axis_count - 1, columns = job_columns(job);
-    if (job->axis_count <= 2 || job_is_general(job) ||
+    if (job_is_general(job) ||
         count_slice_points(job) < INTERLEAVED_POINTS_MIN ||
         (count_woven(job, 0) == 1 && is_inner(job, last)))
         return false;
@@ -401,7 +402,8 @@ static bool cut_interleaved(struct job *job)
         value_rows *= job->axis[i].values.count;
     const size_t values = job_rows(job) / value_rows;
     const size_t most = (size_t)fmin(points_at_most(job, 1), JOB_TILE_POINTS_MAX) / value_rows;
-    const size_t narrow = most / count_wanted_values(job, values);
+    const size_t values_max = job->axis_count > 2 || values < JOB_TILE_ROWS_MAX ? values : JOB_TILE_ROWS_MAX;
+    const size_t narrow = most / count_wanted_values(job, values_max);
     size_t width = narrow > INTERLEAVED_COLUMNS ? narrow : INTERLEAVED_COLUMNS;
     width = (size_t)fmin((double)width, fmin((double)columns, JOB_TILE_COLUMNS_MAX));
     if (most < width)
@@ -409,9 +411,10 @@ static bool cut_interleaved(struct job *job)
     const size_t column_blocks = longest(columns, (uint32_t)width);
     const size_t fitting = most / longest(columns, (uint32_t)column_blocks);
     const double wanted = tiles_to_share(job, (double)job_points(job) * job_point_cost_ns(job), 1);
-    const size_t shared =
-        (size_t)fmin(wanted / (double)column_blocks, (double)values / INTERLEAVED_VALUES);
-    const size_t needed = longest(values, (uint32_t)fitting);
+    const double parts = fmin((double)values / INTERLEAVED_VALUES,
+                              (double)count_slice_points(job) / INTERLEAVED_PART_MIN);
+    const size_t shared = (size_t)fmin(wanted / (double)column_blocks, parts);
+    const size_t needed = longest(values, (uint32_t)(fitting < values_max ? fitting : values_max));
     const size_t row_blocks = shared > needed ? shared : needed;
     if ((double)row_blocks * (double)column_blocks > JOB_TILES_MAX)
         return false;

@@ -378,6 +378,17 @@ static void large_slices_get_large_tiles_in_any_order(void **state)
         }
 }
 
+static void a_column_is_no_tile(void **state)
+{
+    (void)state;
+    struct job *job = parse("{\"z\": {\"ddz\": \"-(k + cos(f*t))*z\", \"t\": 20}, \"output\": {\"x\": "
+                            "\"z(20)\"}, \"grid\": {\"k\": {\"from\": 1, \"to\": 2, \"count\": 3000},"
+                            "\"f\": {\"from\": 1, \"to\": 3, \"count\": 100}}}");
+    check_partition(job);
+    assert_int_equal(job->column_blocks, 1);
+    job_destroy(job);
+}
+
 /* A tile has whole slices where these are small, and parts of one where they are large. */
 static void tiles_have_whole_slices(void **state)
 {
@@ -432,6 +443,7 @@ int main(void)
         cmocka_unit_test(costly_slices_fill_the_lanes),
         cmocka_unit_test(interleaved_slices_fill_the_lanes),
         cmocka_unit_test(large_slices_get_large_tiles_in_any_order),
+        cmocka_unit_test(a_column_is_no_tile),
         cmocka_unit_test(tiles_have_whole_slices),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
