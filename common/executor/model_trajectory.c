@@ -3,6 +3,7 @@
  * calls with the same span and number of times. */
 #include "common/executor/internal.h"
 
+#include "common/executor/periodic_curve.h"
 #include "common/outputs/point_status.h"
 #include <math.h>
 #include <string.h>
@@ -12,6 +13,7 @@ struct model_trajectory {
     struct model_plan *plan;
     struct model_solver *solver;
     struct point_table table;
+    struct periodic_curve *periodic; /* NULL unless one period may suffice */
     double span[2];
     size_t variable_count;
     size_t *variable, *observable; /* [variable_count] */
@@ -24,12 +26,12 @@ static const struct model *plan_model(struct executor *e)
     return executor_find_model(e)->model;
 }
 
-static void solve_point(struct model_solver *solver, struct point_table *t,
-                        const double *coordinates)
+static const struct progress polling = {executor_poll, NULL, 0};
+
+static void load_point(struct point_table *t, const double *coordinates)
 {
     for (size_t i = 0; i < t->model->parameter_count; i++)
         t->parameter[i][0] = coordinates[i];
-    model_solver_run(solver, t, &(struct progress){executor_poll, NULL, 0});
 }
 
 /* The node must not use observables. */
@@ -64,7 +66,8 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
         if (m->observable[i].kind != OBSERVE_PERIOD || executor_find_model_plan(e) == NULL)
             continue;
         struct point_table *t = model_batch_begin(&e->cache->batch, executor_find_model_plan(e), 1);
-        solve_point(e->cache->batch.solver, t, coordinates);
+        load_point(t, coordinates);
+        model_solver_run(e->cache->batch.solver, t, &polling);
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
     return 0;
@@ -138,6 +141,7 @@ void model_trajectory_destroy(struct model_trajectory *d)
 {
     if (d == NULL)
         return;
+    periodic_curve_destroy(d->periodic);
     point_table_fini(&d->table);
     model_solver_destroy(d->solver);
     model_plan_destroy(d->plan);
@@ -175,6 +179,8 @@ static struct model_trajectory *derive(struct executor *e, const struct trajecto
     }
     d->solver = model_solver_create(d->plan, isa_default());
     point_table_init_borrowing(&d->table, m);
+    if (e->plan->reference == NULL)
+        d->periodic = periodic_curve_create(model_plan_problem(d->plan));
     return d;
 }
 
@@ -258,7 +264,9 @@ int model_trajectory_solve(struct executor *e, const struct trajectory_request *
         return -1;
     point_table_reset(&d->table, 1);
     lend_arrays(d, r);
-    solve_point(d->solver, &d->table, r->coordinates);
+    load_point(&d->table, r->coordinates);
+    if (d->periodic == NULL || !periodic_curve_solve(d->periodic, &d->table, &polling))
+        model_solver_run(d->solver, &d->table, &polling);
     copy_duplicates(d, r);
     *status = find_status(&d->table, r);
     model_batch_note_failure(e, &d->table);

@@ -207,6 +207,31 @@ class LongRuns(unittest.TestCase):
         self.assertTrue((abs(chart["x"] - np.cos(600 * a)) <= chart.error["x"]).all())
         assert_array_equal(hs.plan(**job, a=a, solver="point")(a=a[::-3])["x"], chart["x"][::-3])
 
+    def test_a_curve_over_many_periods(self):
+        """The last span would take too many steps, were it not for the period."""
+        times = [np.linspace(2, 2e3, 5000), 2 + 2 * np.pi * np.arange(3000), np.array([3, 3e7])]
+        equations = ["x' = cos(t)*x + k*v", "v' = cos(t)*v - k*x + F*exp(sin(t))"]
+        start = {"x": "exp(sin(2))", "v": 0}
+        for force, times_of_curve in [*itertools.product((0, 0.25), times[:2]), (0.25, times[2])]:
+            with self.subTest(force=force, count=times_of_curve.size):
+                plan = hs.plan(equations, start=start, t=[2, 3], let={"F": force})
+                curve, t = plan.curve(t=times_of_curve, k=4), times_of_curve
+                angle, rest = 4 * (t - 2), force / 4
+                true = {"x": rest + (1 - rest) * np.cos(angle), "v": (rest - 1) * np.sin(angle)}
+                for name, x in true.items():
+                    error = curve.errors[name]
+                    self.assertLess(error.max(), 1e-12 * t[-1])
+                    miss = abs(curve[name] - x * np.exp(np.sin(t)))
+                    self.assertTrue((miss <= error).all())
+
+    def test_a_periodic_curve_that_grows_or_decays(self):
+        plan = hs.plan("x' = (k + cos(t))*x", start={"x": 1}, t=1)
+        t = np.linspace(0, 1000, 101)
+        with warnings.catch_warnings(action="ignore"):  # errors beyond single precision
+            for k in (-0.5, -0.0625, 0.5):
+                assert_allclose(plan.curve(t=t, k=k)["x"], np.exp(k * t + np.sin(t)), rtol=1e-9)
+            self.assertEqual(plan.curve(t=t, k=1)["x"][-1], np.inf)
+
     def test_a_bilinear_spring(self):
         ddz = "-(0.1045 + 0.0048685*cos(t))*z - 0.7*0.1045*abs(z)"
         chart = hs.solve(ddz=ddz, start=[0, 1], t=1e6, output={"x": "z(1e6)"})

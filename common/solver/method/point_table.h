@@ -20,8 +20,15 @@ struct observed {
 /* The series of one point in the caller's arrays, which may be too long to be copied. */
 struct borrowed_series {
     const double *time; /* instead of the model's times; the first may follow the initial time */
-    float **error;      /* [observable_count][length], rounded up; NULL where they are not wanted */
+    const double *time_error; /* NULL: the times are exact */
+    float **error; /* [observable_count][length], rounded up; NULL where they are not wanted */
 };
+
+/* The factor makes up for rounding to nearest, and the term for underflow. */
+static inline float borrowed_series_round(double error)
+{
+    return (float)(error * (1 + 0x1p-23) + (error > 0 ? 0x1p-149 : 0));
+}
 
 struct point_table {
     const struct model *model; /* borrowed */

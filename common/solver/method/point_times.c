@@ -72,7 +72,7 @@ struct variable_values point_times_get(struct point_times *p, size_t slot,
                                        const struct point_table *points, size_t point)
 {
     if (points->series != NULL)
-        return (struct variable_values){points->series->time, NULL, 1};
+        return (struct variable_values){points->series->time, points->series->time_error, 1};
     if (p->times->value != NULL)
         return (struct variable_values){p->times->value, NULL, 1};
     const size_t count = p->times->count;

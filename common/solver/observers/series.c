@@ -93,18 +93,12 @@ static struct series_target find_target(const struct observer *ob, size_t lane)
     return (struct series_target){result.value, result.error, NULL};
 }
 
-/* The factor makes up for rounding to nearest, and the term for underflow. */
-static float round_up(double error)
-{
-    return (float)(error * (1 + 0x1p-23) + (error > 0 ? 0x1p-149 : 0));
-}
-
 static void add_error(const struct series_target *to, size_t k, double more)
 {
     if (to->error != NULL)
         to->error[k] += more;
     else if (to->rounded_error != NULL)
-        to->rounded_error[k] = round_up((double)to->rounded_error[k] + more);
+        to->rounded_error[k] = borrowed_series_round((double)to->rounded_error[k] + more);
 }
 
 static bool is_near_event(const struct series_lane *l, size_t k)
@@ -165,7 +159,7 @@ static void read_samples(struct observer *ob, const struct dense_step *step, siz
             .error = to.error != NULL ? to.error + first : chunk};
         sampler_read(&w->sampler, ob->owner, step, lane, &request);
         for (size_t k = 0; to.rounded_error != NULL && k < request.count; k++)
-            to.rounded_error[first + k] = round_up(request.error[k]);
+            to.rounded_error[first + k] = borrowed_series_round(request.error[k]);
         first += request.count;
     }
 }
