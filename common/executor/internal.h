@@ -126,7 +126,8 @@ struct solved_part {
     struct layout layout; /* of a block in `out` */
 };
 
-/* Solves the limited ones again if their plan took a shortcut. Returns -1 if yield stopped it. */
+/* Solves the limited ones again if their plan took a shortcut, or has referred them to the model
+ * plan. Returns -1 if yield stopped it. */
 int executor_retry_limited(struct executor *e, const struct solved_part *part,
                            struct progress *progress);
 
