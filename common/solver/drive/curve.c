@@ -227,6 +227,20 @@ static int look_closer(const struct curve_span *span, int n, curve_fn *fn, void 
     return 0;
 }
 
+/* The roundings of the transform add up near the ends of a segment, and a nearly constant function
+ * has long ones. Only its differences from one sample are transformed. */
+static void expand_samples(const struct gauss *g, const double *value, double *coef)
+{
+    const double change_max = 0.01;
+    double middle = value[g->n / 2], difference[GAUSS_MAX];
+    for (int i = 0; i < g->n; i++)
+        middle = fabs(value[i] - middle) <= change_max * fabs(middle) ? middle : 0;
+    for (int i = 0; i < g->n; i++)
+        difference[i] = value[i] - middle;
+    gauss_series(g, difference, coef);
+    coef[0] += middle;
+}
+
 /* Series of one segment [t0, t1], `most` being the largest value before; -1 when the function
  * cannot be evaluated. */
 static int sample(const struct curve_span *span, double most, const struct gauss *g, curve_fn *fn,
@@ -244,7 +258,7 @@ static int sample(const struct curve_span *span, double most, const struct gauss
         s->error = fmax(s->error, error[i]);
         d->noise = fmax(d->noise, noise[i]);
     }
-    gauss_series(g, value, d->coef);
+    expand_samples(g, value, d->coef);
     d->tail = curve_tail(d->coef, g->n);
     double ends =
         fmax(fabs(legendre_eval(d->coef, g->n, -1)), fabs(legendre_eval(d->coef, g->n, 1)));
