@@ -3,7 +3,7 @@
 file(GLOB_RECURSE SOLVER_SOURCES CONFIGURE_DEPENDS *.c)
 add_library(solver STATIC ${SOLVER_SOURCES})
 target_link_libraries(solver PUBLIC house leaf m)
-set_source_files_properties(drive/gauss.c drive/legendre_kernel.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
+set_source_files_properties(drive/gauss.c drive/gauss_kernel.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "-O3")
 # Nobody looks at errno: sqrt is one instruction.
 set_source_files_properties(taylor/ode_work.c taylor/points.c taylor/shares.c taylor/slides.c taylor/switches.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c
     hill/phase/coefficients.c hill/phase/coefficients_kernel.c hill/phase/kernel.c hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/extrema/conditions.c hill/extrema/extremes.c hill/extrema/kernel.c hill/extrema/places.c hill/extrema/work.c
@@ -20,7 +20,7 @@ set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-ju
 isa_variants(solver ${SYSTEM_KERNELS}
              taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c
-             drive/legendre_kernel.c floquet/kernel.c hill/propagator/dense_series_kernel.c hill/propagator/series.c)
+             drive/gauss_kernel.c floquet/kernel.c hill/propagator/dense_series_kernel.c hill/propagator/series.c)
 # On x86, GCC does not interleave the long chains of operations in these loops unless it is asked to.
 set_property(SOURCE hill/propagator/dense_kernel.c hill/propagator/dense_series_kernel.c
              APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fschedule-insns>)

@@ -3,7 +3,7 @@
  * conditioned; the Lagrange polynomials are l_j = b_j sum_k (2k+1) P_k(x_j) P_k. */
 #include "common/solver/drive/gauss.h"
 
-#include "common/solver/drive/legendre_kernel.h"
+#include "common/solver/drive/gauss_kernel.h"
 #include <math.h>
 #include <stddef.h>
 
@@ -92,120 +92,15 @@ double legendre_eval(const double *coef, int n, double x)
 
 void legendre_eval_batch(const double *coef, int n, size_t count, const double *x, double *out)
 {
-    legendre_kernel_for(isa_default())->evaluate(coef, n, count, x, out);
-}
-
-/* The loops of a step are short, so they are compiled for each number of points. */
-#define SPECIALISED static inline __attribute__((always_inline))
-
-SPECIALISED int invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
-{
-    int pivot[GAUSS_MAX];
-    for (int k = 0; k < n; k++) {
-        int best = k;
-        for (int i = k + 1; i < n; i++)
-            if (fabs(a[i][k]) > fabs(a[best][k]))
-                best = i;
-        if (!(fabs(a[best][k]) > 1e-13))
-            return -1;
-        pivot[k] = best;
-        for (int j = 0; best != k && j < n; j++) {
-            double swap = a[k][j];
-            a[k][j] = a[best][j];
-            a[best][j] = swap;
-        }
-        double inverse = 1 / a[k][k];
-        a[k][k] = 1;
-        for (int j = 0; j < n; j++)
-            a[k][j] *= inverse;
-        for (int i = 0; i < n; i++) {
-            double factor = a[i][k];
-            if (i == k)
-                continue;
-            a[i][k] = 0;
-            for (int j = 0; j < n; j++)
-                a[i][j] -= factor * a[k][j];
-        }
-    }
-    for (int k = n - 1; k >= 0; k--) {
-        for (int i = 0; pivot[k] != k && i < n; i++) {
-            double swap = a[i][k];
-            a[i][k] = a[i][pivot[k]];
-            a[i][pivot[k]] = swap;
-        }
-    }
-    return 0;
+    gauss_kernel_for(isa_default())->evaluate(coef, n, count, x, out);
 }
 
 int gauss_invert(double a[GAUSS_MAX][GAUSS_MAX], int n)
 {
-    return invert(a, n);
-}
-
-/* The unknowns are the accelerations f = z'' at the points: z = z0 + x z0' + twice f, z' = z0' +
- * once f, f = -(k z + d z' + r), hence (1 + k twice + d once) f = -(k (z0 + x z0') + d z0' + r). */
-/* What the step makes of each input: z = 1 or z' = 1 at its start, a load of 1 at one of its
- * points. The inner loops run over the inputs, each of which is summed in the order of the points.
- */
-SPECIALISED void answer(struct step *s, const struct gauss *g, int n, const double *k,
-                        const double *d, double inverse[GAUSS_MAX][GAUSS_MAX])
-{
-    double f[GAUSS_MAX][STEP_MAX], out[STEP_MAX][STEP_MAX];
-    for (int i = 0; i < n + 2; i++)
-        for (int in = 0; in < n + 2; in++)
-            out[i][in] = 0;
-    for (int i = 0; i < n; i++) {
-        double one = 0, slope = 0;
-        for (int j = 0; j < n; j++) {
-            one += inverse[i][j] * k[j];
-            slope += inverse[i][j] * (k[j] * g->x[j] + (d != NULL ? d[j] : 0));
-        }
-        f[i][0] = -one;
-        f[i][1] = -slope;
-        for (int l = 0; l < n; l++)
-            f[i][2 + l] = -inverse[i][l];
-    }
-    for (int i = 0; i < n; i++)
-        for (int j = 0; j < n; j++)
-            for (int in = 0; in < n + 2; in++)
-                out[i][in] += g->twice[i][j] * f[j][in];
-    for (int i = 0; i < n; i++)
-        for (int in = 0; in < n + 2; in++) {
-            out[n][in] += g->b[i] * (1 - g->x[i]) * f[i][in];
-            out[n + 1][in] += g->b[i] * f[i][in];
-        }
-    s->change[0] = out[n][0];
-    s->change[1] = out[n + 1][1];
-    for (int i = 0; i < n; i++) {
-        out[i][0] += 1;
-        out[i][1] += g->x[i];
-    }
-    out[n][0] += 1;
-    out[n][1] += 1;
-    out[n + 1][1] += 1;
-    for (int in = 0; in < n + 2; in++)
-        for (int i = 0; i < n + 2; i++)
-            s->m[in][i] = out[i][in];
-}
-
-SPECIALISED int solve_step(struct step *s, const struct gauss *g, int n, const double *k,
-                           const double *d)
-{
-    double inverse[GAUSS_MAX][GAUSS_MAX];
-    for (int i = 0; i < n; i++)
-        for (int j = 0; j < n; j++)
-            inverse[i][j] =
-                (i == j) + k[i] * g->twice[i][j] + (d != NULL ? d[i] * g->once[i][j] : 0);
-    if (invert(inverse, n) != 0)
-        return -1;
-    s->n = n;
-    answer(s, g, n, k, d, inverse);
-    return 0;
+    return gauss_kernel_for(isa_default())->invert(a, n);
 }
 
 int step_init(struct step *s, const struct gauss *g, const double *k, const double *d)
 {
-    return g->n == 4   ? solve_step(s, g, 4, k, d)
-           : g->n == 8 ? solve_step(s, g, 8, k, d)
-                       : solve_step(s, g, GAUSS_MAX, k, d);
+    return gauss_kernel_for(isa_default())->init_step(s, g, k, d);
 }
