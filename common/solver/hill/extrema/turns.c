@@ -10,7 +10,6 @@
 
 #define REACH        3.0  /* radians between two nodes at most: z and z' have one zero each there */
 #define PART_SHARE   1e-4 /* of the tolerance, for a part */
-#define FINEST       0x1p-57
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
 #define NODES_MOST   4096
 #define LOOKS        64   /* at a segment of w, for its turns */
@@ -209,12 +208,12 @@ static size_t add_joints(const struct turns *t, const struct chebyshev *c, doubl
 static int make_parts(struct turns *t, const struct chebyshev *c, double *time, size_t *count)
 {
     const struct ivp *ivp = t->ivp;
-    double target = fmax(PART_SHARE * ivp->promised, FINEST);
     for (size_t before = 0; *count > before;) {
         parts_destroy(t->parts);
         t->parts = NULL;
-        if (!(parts_estimate(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH) <
-              NODES_MOST) ||
+        const double nodes = parts_estimate(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH);
+        const double target = parts_target(ivp->promised, PART_SHARE, nodes);
+        if (!(nodes < NODES_MOST) ||
             parts_create(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH, target, &t->parts,
                          NULL) != 0)
             return -1;

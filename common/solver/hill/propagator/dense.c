@@ -215,7 +215,10 @@ static void evaluate_parts(const struct pass *pass, const struct parts *all, con
 {
     const struct dense_points *points = pass->points;
     const struct kernel *kernel = pass->dense->kernel;
-    const struct parts some = {.part = all->part + first, .count = count, .coef = all->coef};
+    const struct parts some = {.part = all->part + first,
+                               .count = count,
+                               .coef = all->coef,
+                               .coef_count = all->coef_count};
     if (points->weight != NULL)
         kernel->propagate_each(&some, points->weight, points->x, points->count, out);
     else

@@ -64,7 +64,7 @@ struct filler {
     int depth;
     int folded; /* the number of entries whose products are valid */
     size_t start;                /* the node at which the part at hand begins */
-    double terms;                /* of the largest step of the part at hand, their sum */
+    double terms;                /* 1, and the other terms of all steps of the part at hand */
     entry_terms chebyshev[4];
     /* Of a force: */
     int is_forced, is_factor; /* a or q is a factor of it: that takes one degree more */
@@ -316,7 +316,7 @@ static int push_steps(struct filler *s, double t0, double t1, int n)
         steps = steps < 1 ? 1 : steps;
         if (steps > 1)
             m = majorant(s->parts, s->frame, &b, t, (end - t) / steps);
-        s->terms = fmax(s->terms, 1 + m.base / 2 * (1 + m.base / 12 * (1 + m.base / 30)));
+        s->terms += steps * m.base / 2 * (1 + m.base / 12 * (1 + m.base / 30));
         int own = majorant_find_degree(&m, NEGLIGIBLE, n, NULL);
         const struct gauss *g = rule_for(s, terms, reach, t, end);
         double from = t;
@@ -604,7 +604,8 @@ static int fill_step(struct filler *s, struct err *err)
         n = next > n ? next : n;
     }
     s->depth = s->folded = 0;
-    s->terms = s->pushed = 0;
+    s->terms = 1;
+    s->pushed = 0;
     for (size_t k = s->start; k <= last; k++) {
         if (push_steps(s, k > s->start ? part[k - 1].t1 : part[k].t0, part[k].t1, n) != 0)
             return err_set(err, ERR_JOB_REFUSED,

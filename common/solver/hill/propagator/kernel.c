@@ -80,6 +80,7 @@ static void contract(const struct parts *p, const double *weight, double *row)
         size_t i = 0, width = part->width, step = CHAINS * WIDTH;
         const double *c = p->coef + part->coef;
         double *out = row + part->row;
+        prefetch_coefficients(p, part);
         /* What is left after the full steps is split evenly: few chains are slow. */
         for (; width - i >= 2 * step; i += step)
             combine(c + i, width, part->nq, weight, out + i, CHAINS);
@@ -204,10 +205,12 @@ static void propagate_each(const struct parts *p, const double *weight, const do
         propagate_single(p, weight, x[0], matrix);
         return;
     }
-    for (size_t n = 0; n < p->count; n++)
+    for (size_t n = 0; n < p->count; n++) {
+        prefetch_coefficients(p, &p->part[n]);
         for (int g = 0; g < groups; g += 2)
             horner_each(p->coef + p->part[n].coef, &p->part[n], lanes_in(weight), lanes_in(x),
                         lanes_out(matrix + n * 4 * LANES), g);
+    }
 }
 
 static bits rescale(struct lanes *state, struct lanes *scale, int groups)
@@ -294,7 +297,8 @@ static int forward_forced(const struct parts *p, const double *matrix, const dou
 /* One vector of lanes on its way back. */
 struct back {
     vector z, p;                   /* the row */
-    vector cross, weighted, all;   /* sums */
+    vector cross, weighted;        /* sums */
+    vector most;                   /* the largest |row| |state| */
     vector force_own, force_drive; /* the same for a force */
 };
 
@@ -310,12 +314,25 @@ INLINE void step_back(struct back *b, const struct parts *p, const struct backwa
     b->p = z * m[1].v[g] + b->p * m[3].v[g];
     const vector early = absolute(b->z) + absolute(b->p);
     b->cross += late * size * p->cross[n];
-    b->all += early * size;
+    b->most = larger(b->most, early * size);
     b->weighted += early * size * pass->node[n];
     if (one == NULL)
         return;
     b->force_own += late * one->v[g] * p->force->own[n];
     b->force_drive += (late * one->v[g] + early * one->v[g]) * p->force->drive[n];
+}
+
+/* The matrices and states of a long job do not stay in the cache. */
+enum { FAR_NODE = 256, NODES_AHEAD = 6 };
+
+INLINE void prefetch_node(const struct backward_pass *pass, size_t n, int g, int count)
+{
+    for (int lane = g * WIDTH; lane < (g + count) * WIDTH; lane += 8) {
+        for (size_t e = 0; e < 4; e++)
+            __builtin_prefetch(pass->matrix + (n * 4 + e) * LANES + lane);
+        for (size_t e = 0; e < 2; e++)
+            __builtin_prefetch(pass->state + (n * 2 + e) * LANES + lane);
+    }
 }
 
 INLINE void pass_backward(const struct parts *p, const struct backward_pass *pass, bool is_forced,
@@ -328,7 +345,7 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
         b[k] = (struct back){.z = all(pass->row == 0),
                              .p = all(pass->row == 1),
                              .weighted = size * pass->node[pass->at],
-                             .all = size};
+                             .most = size};
     }
     for (size_t n = pass->at, scaling = n / p->every; n-- > 0;) {
         if (n + 1 == scaling * p->every) {
@@ -339,13 +356,15 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
             }
         }
         const struct lanes *one = is_forced ? lanes_in(pass->one + scaling * LANES) : NULL;
+        if (n >= FAR_NODE)
+            prefetch_node(pass, n - NODES_AHEAD, g, count);
         for (int k = 0; k < count; k++)
             step_back(&b[k], p, pass, n, one, g + k);
     }
     for (int k = 0; k < count; k++) {
         lanes_out(sum)[0].v[g + k] = b[k].cross + b[k].force_own;
         lanes_out(sum)[1].v[g + k] = b[k].weighted + b[k].force_drive;
-        lanes_out(sum)[2].v[g + k] = b[k].all;
+        lanes_out(sum)[2].v[g + k] = b[k].most;
     }
 }
 

@@ -13,7 +13,7 @@
 
 /* One number's values per lane, and how it is judged: with an S = 1 + hypot(z, z' / omega) that is
  * at most 8 % too small, times `tolerance`, against the method's error and against `rounding` times
- * the sum of all |row| |state|. The arrays are the caller's, [32]. */
+ * the largest |row| |state|. The arrays are the caller's, [32]. */
 struct reading {
     int row;                                 /* 0: z, 1: z' */
     double unit, slope, tolerance, rounding; /* of the number; omega of p over that of the point */
@@ -65,7 +65,7 @@ struct kernel {
                           size_t lanes, double *state, double *scale, double *one);
     /* From a node back to the start with row 0 (z) or 1 (p) at that node, and the states of
      * forward: sum[0][32] = sum over parts of cross[n] |row after n| |state before n|, sum[1][32] =
-     * sum over nodes of node[n] |row| |state|, sum[2][32] = the same without weights. Norms are
+     * sum over nodes of node[n] |row| |state|, sum[2][32] = the largest |row| |state|. Norms are
      * 1-norms, and everything is relative to the scale of the state at the node. A force adds
      * own[n] and drive[n] of its parts to sum[0] and sum[1]. */
     void (*backward)(const struct parts *p, const struct backward_pass *pass, double *sum);

@@ -344,7 +344,7 @@ static struct reading aim_reading(struct lanes_work *w, size_t index, struct str
                         .doubtful = w->doubtful};
     *straight = ivp->outputs.quantity_count;
     if (w->now != &w->level[LEVEL_LEAF]) {
-        /* kappa <= omega / rate times the sum of all |row| |state|. */
+        /* kappa <= omega / rate times the largest |row| |state|. */
         r.rounding = 8 * DBL_EPSILON * (p->omega / p->rate) * r.unit;
         return r;
     }
@@ -397,7 +397,7 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
 static void evaluate_parts(const struct lanes_work *w, const struct parts *all, const double *row,
                            size_t first, size_t count, double *out)
 {
-    const struct parts some = {.part = all->part + first, .count = count, .coef = all->coef};
+    const struct parts some = {.part = all->part + first, .count = count, .coef = all->coef, .coef_count = all->coef_count};
     if (w->q != NULL)
         w->kernel->propagate_each(&some, w->weight, w->x, w->lanes, out);
     else

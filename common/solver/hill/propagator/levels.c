@@ -6,8 +6,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define FINEST 0x1p-57 /* what rounding leaves of an entry of a part */
-
 /* Of the tolerance, for each part. Dense output has short steps, on which half a degree gains a
  * factor of 30, and looser error bounds. Its fine level costs as much as thousands of points. */
 #define SHARE       3e-4
@@ -15,14 +13,14 @@
 
 /* The coarse level has much less than the tolerance for each part, because an error made on the way
  * can grow faster than the solution does; the fine one has what rounding leaves. */
-struct levels *levels_create(const struct ivp *p, double reach, bool has_dense_output)
+struct levels *levels_create(const struct ivp *p, struct subdivision coarse, bool has_dense_output)
 {
     struct levels *l = mem_alloc(1, sizeof *l);
     l->ivp = p;
-    l->target = fmax((has_dense_output ? DENSE_SHARE : SHARE) * p->tolerance, FINEST);
-    l->reach = reach;
+    l->target = parts_target(p->tolerance, has_dense_output ? DENSE_SHARE : SHARE, coarse.count - coarse.dense);
+    l->reach = coarse.reach;
     l->has_dense_output = has_dense_output;
-    l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * FINEST);
+    l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * PARTS_FINEST);
     return l;
 }
 
@@ -41,7 +39,7 @@ static int create_parts(const struct levels *l, enum level level, struct parts *
     const struct ivp *p = l->ivp;
     const struct outputs *o = &p->outputs;
     int fine = level == LEVEL_FINE;
-    double reach = fine ? PARTS_REACH_FINE : l->reach, target = fine ? FINEST : l->target;
+    double reach = fine ? PARTS_REACH_FINE : l->reach, target = fine ? PARTS_FINEST : l->target;
     if (l->has_dense_output)
         return parts_create_dense(p, reach, target, out, err);
     return parts_create(p->drive, &p->grid, p->from, o->record, o->record_count, reach, target, out,

@@ -20,8 +20,8 @@ struct levels {
     _Atomic(struct parts *) parts[LEVEL_LEAF];
 };
 
-/* reach: of the coarse level (parts_subdivide). Borrows p; returns owned. */
-struct levels *levels_create(const struct ivp *p, double reach, bool has_dense_output);
+/* Borrows p; returns owned. */
+struct levels *levels_create(const struct ivp *p, struct subdivision coarse, bool has_dense_output);
 void levels_destroy(struct levels *l);
 
 /* Makes a level before there are other threads. Returns -1 with err set when the job cannot be

@@ -11,6 +11,9 @@
 
 #define CELLS 64 /* resolution at which lengths of parts follow w */
 
+/* Of the tolerance, for the targets of all parts together. Errors are a few times their sum. */
+#define SHARE_OF_ALL 0.1
+
 /* Limits of a step with dense output. A longer one raises the degree at all its output times. */
 #define DENSE_REACH 1.0
 enum { DENSE_PARTS_MAX = 128 };
@@ -347,6 +350,11 @@ double parts_estimate(const struct drive *d, const struct grid *g, double from,
     return parts;
 }
 
+double parts_target(double tolerance, double share, double count)
+{
+    return fmax(tolerance * fmin(share, SHARE_OF_ALL / count), PARTS_FINEST);
+}
+
 #define OPERATION_NS 0.07 /* of one core of a server, and */
 #define POINT_NS     15   /* what a point takes apart from them */
 
@@ -362,8 +370,9 @@ struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, 
         /* Rounding grows with the terms of the series; it may have a part of the tolerance. */
         if (c > 0 && 32 * DBL_EPSILON * growth(reach[c]) > 0.1 * tolerance)
             break;
-        double n = degree(longest[c] * longest[c], 1e-3 * tolerance);
-        double terms = n * n / 2, setup = (longest[c] / 3 + 1) * terms * (800 + terms);
+        double n = degree(longest[c] * longest[c], parts_target(tolerance, 1e-3, parts[c]));
+        double terms = g->a_min < g->a_max && g->q_min < g->q_max ? n * n / 2 : n;
+        double setup = (longest[c] / 3 + 1) * terms * (800 + terms);
         double cost = parts[c] * ((4 * n + 20) * g->points + setup);
         if (cost < best_cost) {
             best_cost = cost;

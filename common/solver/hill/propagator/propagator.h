@@ -96,6 +96,10 @@ struct subdivision {
 struct subdivision parts_subdivide(const struct drive *d, const struct grid *g, double from,
                                    const double *record, size_t record_count, double tolerance);
 
+/* The target of each of `count` parts: `share` of the tolerance, or less if their errors would add
+ * up to it. */
+double parts_target(double tolerance, double share, double count);
+
 /* The number of parts of a given reach. */
 double parts_estimate(const struct drive *d, const struct grid *g, double from,
                       const double *record, size_t record_count, double reach);
@@ -114,6 +118,7 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight);
 /* Multiplications of one point. */
 double parts_operations(const struct parts *p);
 
+#define PARTS_FINEST 0x1p-57 /* what rounding leaves of an entry of a part */
 #define PARTS_REACH_FINE 3.0 /* parts as short as this lose no digits */
 #define PARTS_MAX        32768 /* besides one for each output time */
 
