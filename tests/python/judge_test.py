@@ -219,6 +219,17 @@ class Judge(unittest.TestCase):
         self.assertEqual(list(compare_variant(Tally(), close, apart, ["x4"])), [])
         self.assertLess(close.error["x4"].max(), 3 * apart.error["x4"].max())
 
+    def test_output_times_near_the_end_of_a_segment(self):
+        """A nearly constant w has one segment, whose series is least accurate at its ends."""
+        t, rate, k = np.linspace(0, 8, 30), 2.0**-12, np.array([1e8, 3e8, 1e9])
+        ddz = f"-k*z/(1 + {rate}*t)^2"
+        chart = hs.solve(ddz=ddz, start=[1, 0], t=t, k=k, output={"x": "z"})
+        shift = rate * t.astype(np.longdouble)
+        mu = np.sqrt(k.astype(np.longdouble)[:, None] / rate**2 - 0.25)
+        phase = mu * np.log1p(shift)
+        exact = np.sqrt(1 + shift) * (np.cos(phase) - np.sin(phase) / (2 * mu))
+        self.assertTrue((abs(chart["x"] - exact) <= chart.error["x"]).all())
+
     def test_periods(self):
         self.judge(job_families.periods, 2)
 

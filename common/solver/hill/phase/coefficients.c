@@ -211,14 +211,17 @@ static void piece_of(const struct phase *p, const struct phase_coefficients *s, 
 
 /* P_k of the span at the Gauss points of an atom. */
 static void legendre_at(const struct phase *p, const struct phase_coefficients *s,
-                        const double *atom, double table[PHASE_NODES][GAUSS_MAX])
+                        const double *atom, double table[GAUSS_MAX][PHASE_NODES])
 {
-    double unused[2][GAUSS_MAX];
+    const double *x = table[1];
     for (int i = 0; i < PHASE_NODES; i++) {
         double t = atom[0], delay = p->gauss.x[i] * (atom[1] - t);
-        phase_legendre(((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0), table[i],
-                       unused[0], unused[1]);
+        table[0][i] = 1;
+        table[1][i] = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
     }
+    for (int k = 1; k + 1 < GAUSS_MAX; k++)
+        for (int i = 0; i < PHASE_NODES; i++)
+            table[k + 1][i] = ((2 * k + 1) * x[i] * table[k][i] - k * table[k - 1][i]) / (k + 1);
 }
 
 /* Adds up what a span has of its atoms. */
@@ -232,7 +235,7 @@ struct gathering {
 static void project(const struct phase *p, const struct phase_coefficients *s, size_t n,
                     size_t first, size_t last, struct gathering *g)
 {
-    double table[PHASE_NODES][GAUSS_MAX], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
+    double table[GAUSS_MAX][PHASE_NODES], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
     struct phase_coefficients atom;
     struct piece piece;
     cancel_poll();
@@ -245,7 +248,7 @@ static void project(const struct phase *p, const struct phase_coefficients *s, s
         for (int i = 0; i < PHASE_NODES; i++)
             for (int k = 0; k < GAUSS_MAX; k++)
                 g->series[c][k] +=
-                    (2 * k + 1) * share * p->gauss.b[i] * piece.value[i] * table[i][k];
+                    (2 * k + 1) * share * p->gauss.b[i] * piece.value[i] * table[k][i];
         for (int d = 0; d < 4; d++) {
             double jump = n > first ? piece.end[0][d] - g->last[c][d] : 0;
             g->squares[c][d] += jump * jump;
@@ -262,7 +265,7 @@ static void project(const struct phase *p, const struct phase_coefficients *s, s
 static void measure(const struct phase *p, const struct phase_coefficients *s, size_t n,
                     struct gathering *g)
 {
-    double table[PHASE_NODES][GAUSS_MAX], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
+    double table[GAUSS_MAX][PHASE_NODES], share = (p->atom[n + 1] - p->atom[n]) / (s->t1 - s->t0);
     double sharpness = 1;
     struct phase_coefficients atom;
     cancel_poll();
@@ -274,7 +277,7 @@ static void measure(const struct phase *p, const struct phase_coefficients *s, s
         for (int i = 0; p->has[c] && i < PHASE_NODES; i++) {
             double sum = 0;
             for (int k = 0; k < GAUSS_MAX; k++)
-                sum += g->series[c][k] * table[i][k];
+                sum += g->series[c][k] * table[k][i];
             double off = share * p->gauss.b[i] * fabs(atom.value[c][0][i] - sum);
             g->off[c] += off;
             g->sharp[c] += off * sharpness;

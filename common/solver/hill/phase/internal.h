@@ -29,8 +29,8 @@ struct phase_span {
     int depth;                               /* halvings of an atom */
     int skip;                                /* nobody gets through */
     size_t tried, passed;                    /* in the first look */
-    struct phase_coefficients *coefficients; /* NULL: to be made when it is needed, or, of several
-                                    atoms, none: no polynomial comes near the curves */
+    _Atomic(struct phase_coefficients *) coefficients; /* NULL: to be made when it is needed */
+    _Atomic bool is_rough; /* of several atoms: no polynomial comes near the curves */
 };
 
 #define PHASE_NONE   SIZE_MAX
@@ -38,7 +38,8 @@ struct phase_span {
 
 struct phase {
     const struct ivp *ivp;
-    const struct drive *drive;
+    const struct drive *drive; /* own_drive */
+    struct drive own_drive; /* borrows all of the problem's but the segments of w, u and v */
     double a_most, q_most;
     int has[PHASE_CURVES], has_damping;
     struct gauss gauss;
@@ -126,6 +127,10 @@ void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_
 /* A first look at the grid: pieces of atoms that are needed enter the tree, what nobody gets
  * through is skipped from now on. Returns the mean time of a point (phase_point_ns). */
 double phase_subdivide_samples(struct phase *p);
+
+/* Returns the coefficients of a span of several atoms, or NULL if it is rough. They are fitted at
+ * the first call, because few points need the short spans of a long table. Safe from any thread. */
+const struct phase_coefficients *phase_fit_span(const struct phase *p, size_t span);
 
 /* A new span; returns its index. */
 size_t phase_add_span(struct phase *p, const struct phase_span *span);

@@ -1,10 +1,12 @@
 /* See phase.h: the stretches of a job, and what a point costs with them. */
 #include "common/solver/hill/phase/internal.h"
 
+#include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/search.h"
 #include <float.h>
 #include <math.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -78,22 +80,41 @@ size_t phase_add_span(struct phase *p, const struct phase_span *span)
     return at;
 }
 
-/* Returns owned coefficients for several atoms together, or NULL where no polynomial fits. */
-static struct phase_coefficients *fit_atoms(const struct phase *p, size_t first, size_t last)
+struct fit_request {
+    const struct phase *phase;
+    const struct phase_span *span;
+    struct phase_coefficients *result; /* owned; NULL where no polynomial fits */
+};
+
+static int fit_atoms(void *arg, struct err *err)
 {
-    struct phase_coefficients *s = mem_alloc(1, sizeof *s);
-    if (phase_coefficients_fit(p, first, last, s))
-        return s;
-    mem_free(s);
-    return NULL;
+    struct fit_request *r = arg;
+    struct phase_coefficients fit;
+    (void)err;
+    if (phase_coefficients_fit(r->phase, r->span->first, r->span->last, &fit))
+        r->result = memcpy(mem_alloc(1, sizeof fit), &fit, sizeof fit);
+    return 0;
+}
+
+const struct phase_coefficients *phase_fit_span(const struct phase *p, size_t span)
+{
+    struct phase_span *s = &p->span[span];
+    struct phase_coefficients *known = atomic_load(&s->coefficients);
+    if (known != NULL || atomic_load(&s->is_rough))
+        return known;
+    struct fit_request mine = {p, s, NULL};
+    arena_run_for(p, fit_atoms, &mine, NULL);
+    atomic_store(&s->is_rough, mine.result == NULL);
+    if (atomic_compare_exchange_strong(&s->coefficients, &known, mine.result))
+        return mine.result;
+    mem_free(mine.result); /* another thread was faster */
+    return known;
 }
 
 static size_t add_tree(struct phase *p, size_t first, size_t last, int level)
 {
     struct phase_span span = {
         .t0 = p->atom[first], .t1 = p->atom[last], .first = first, .last = last};
-    if (last - first > 1)
-        span.coefficients = fit_atoms(p, first, last);
     size_t at = phase_add_span(p, &span);
     if (last - first > 1) {
         size_t middle = middle_of(p, first, last, level);
@@ -117,6 +138,44 @@ static void make_spans(struct phase *p)
         p->root[r] = to > from ? add_tree(p, from, to, 0) : PHASE_NONE;
         from = to;
     }
+}
+
+/* ---- the drive ---- */
+
+#define END_SHARE     0.15 /* of a segment */
+#define END_ROUNDINGS (8 * DBL_EPSILON)
+
+static bool is_near_end(const struct segment *s, double t)
+{
+    const double distance = fmin(t - s->t0, s->t1 - t);
+    return distance > 0 && distance < END_SHARE * (s->t1 - s->t0);
+}
+
+/* The roundings of a long series add up near the ends of its segment. They cancel over the whole
+ * segment, but not in a phase that starts or is read there. Returns owned segments that say so. */
+static struct segment *weigh_segments(const struct ivp *ivp, const struct curve *c)
+{
+    const struct outputs *o = &ivp->outputs;
+    struct segment *own = mem_alloc(c->count, sizeof *own);
+    for (size_t k = 0, r = 0; k < c->count; k++) {
+        bool is_read = is_near_end(&c->segments[k], ivp->from);
+        own[k] = c->segments[k];
+        for (; r < o->record_count && o->record[r] < own[k].t1; r++)
+            is_read |= is_near_end(&own[k], o->record[r]);
+        if (is_read && own[k].n == GAUSS_MAX)
+            own[k].error += END_ROUNDINGS * own[k].bound;
+    }
+    return own;
+}
+
+static void take_drive(struct phase *p)
+{
+    const struct drive *d = p->ivp->drive;
+    p->own_drive = *d;
+    p->own_drive.w.segments = weigh_segments(p->ivp, &d->w);
+    p->own_drive.u.segments = weigh_segments(p->ivp, &d->u);
+    p->own_drive.v.segments = weigh_segments(p->ivp, &d->v);
+    p->drive = &p->own_drive;
 }
 
 /* ---- life ---- */
@@ -146,7 +205,7 @@ struct phase *phase_create(const struct ivp *ivp)
 {
     struct phase *p = mem_alloc(1, sizeof *p);
     p->ivp = ivp;
-    p->drive = ivp->drive;
+    take_drive(p);
     p->has[PHASE_W] = 1;
     p->has_damping = ivp->drive->damping.count != 0;
     p->has[PHASE_U] = ivp->drive->u.count != 0 || p->has_damping;
@@ -166,6 +225,9 @@ void phase_destroy(struct phase *p)
         return;
     for (size_t k = 0; k < p->span_count; k++)
         mem_free(p->span[k].coefficients);
+    mem_free(p->own_drive.w.segments);
+    mem_free(p->own_drive.u.segments);
+    mem_free(p->own_drive.v.segments);
     mem_free(p->span);
     mem_free(p->atom);
     mem_free(p->root);

@@ -12,7 +12,7 @@
  *
  * What is halved depends on the point alone; lanes part and meet again. */
 
-struct phase; /* what all points share; immutable once made */
+struct phase; /* what all points share; safe from any thread */
 
 /* Borrows the problem. Few segments and knots become stretches on which w, u, v and the damping are
  * polynomials, or as good as. */

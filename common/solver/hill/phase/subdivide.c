@@ -96,7 +96,9 @@ static const struct phase_coefficients *coefficients_of(struct phase_work *w, co
         const struct phase_span *span = &w->p->span[p->span];
         if (span->skip)
             return NULL;
-        if (span->coefficients != NULL || span->last - span->first > 1)
+        if (span->last - span->first > 1)
+            return phase_fit_span(w->p, p->span);
+        if (span->coefficients != NULL)
             return span->coefficients;
     }
     phase_coefficients_read(w->p, p->t0, p->t1, &w->coefficients);
@@ -277,6 +279,16 @@ static double sample_of_axis(const double *x, size_t n, size_t i)
     return x[i * (n - 1) / (SAMPLES - 1)];
 }
 
+static void walk_row(struct phase_work *w, double q)
+{
+    const size_t records = w->p->ivp->outputs.record_count;
+    w->q = q;
+    w->phases = w->leaves = w->visits = 0;
+    w->limit = (double)SAMPLES * (PHASE_MOST + (double)records);
+    for (size_t r = 0; r < records && !(w->visits > w->limit); r++)
+        phase_subdivide_record(w, r);
+}
+
 /* Walks over the samples of the grid; returns the mean time of a point. */
 static double walk_samples(struct phase_work *w, double *stretches)
 {
@@ -287,11 +299,9 @@ static double walk_samples(struct phase_work *w, double *stretches)
     for (int v = 0; v < VECTOR_COUNT; v++)
         passes += ivp->outputs.uses[v] * (is_one_pass ? FORWARD_PASSES : 1);
     for (size_t i = 0; i < SAMPLES && ns < INFINITY; i++) {
-        w->q = sample_of_axis(ivp->q, ivp->q_count, i);
-        w->phases = w->leaves = w->visits = 0;
-        w->limit = (double)SAMPLES * (PHASE_MOST + (double)ivp->outputs.record_count);
-        for (size_t r = 0; r < ivp->outputs.record_count && !(w->visits > w->limit); r++)
-            phase_subdivide_record(w, r);
+        const double q = sample_of_axis(ivp->q, ivp->q_count, i);
+        if (i == 0 || q != w->q) /* a short axis has the same sample several times */
+            walk_row(w, q);
         *stretches += (w->phases + w->leaves) / (SAMPLES * SAMPLES);
         ns += w->visits > w->limit ? INFINITY
                                    : NS_PHASE * (w->visits - w->leaves) + NS_LEAF * w->leaves +
