@@ -19,12 +19,15 @@ static void find_block(size_t n, size_t blocks, size_t i, size_t *from, size_t *
 
 struct leaf hill_find_tile(const struct ivp *ivp, size_t q, size_t a)
 {
-    struct leaf tile;
-    memset(&tile, 0, sizeof tile);
+    const struct grid *g = &ivp->grid;
+    struct leaf tile = {
+        .q_low = g->q_min, .q_high = g->q_max, .a_low = g->a_min, .a_high = g->a_max};
     find_block(ivp->q_count, ivp->q_blocks, q, &tile.q0, &tile.q1);
     find_block(ivp->a_count, ivp->a_blocks, a, &tile.a0, &tile.a1);
-    axis_range(ivp->q, tile.q0, tile.q1, &tile.q_low, &tile.q_high);
-    axis_range(ivp->a, tile.a0, tile.a1, &tile.a_low, &tile.a_high);
+    if (ivp->q_blocks > 1) /* a long axis that is not cut would be searched for every block */
+        axis_range(ivp->q, tile.q0, tile.q1, &tile.q_low, &tile.q_high);
+    if (ivp->a_blocks > 1)
+        axis_range(ivp->a, tile.a0, tile.a1, &tile.a_low, &tile.a_high);
     return tile;
 }
 
