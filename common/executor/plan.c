@@ -150,6 +150,13 @@ static bool has_fast_reducer(const struct job *job)
     return is_fast;
 }
 
+/* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
+static bool requests_slices(const struct job *job)
+{
+    const bool is_long = job->series != 0 && job->times.count > PLANNER_SHORT_SERIES;
+    return job->solver == JOB_GSL || (job->solver == JOB_TILE && !is_long);
+}
+
 static void describe_slices(struct plan *plan)
 {
     const struct job *job = plan->sliced.job;
@@ -162,13 +169,23 @@ static void describe_slices(struct plan *plan)
     plan->slicing = (struct slicing){.slices = (double)plan->slices.count,
                                      .points = (double)job_points(job),
                                      .has_outer_axes = plan->has_outer_axes,
-                                     .is_requested = plan->job->solver == JOB_TILE ||
-                                                     plan->job->solver == JOB_GSL,
+                                     .is_requested = requests_slices(plan->job),
                                      .is_general = job_is_general(job),
                                      .is_forced = job->form != NULL && job->form->is_forced,
                                      .has_series = job->series != 0,
                                      .has_reductions = job->reduces,
                                      .has_fast_reducer = has_fast_reducer(job)};
+}
+
+static int choose_ways(const struct plan_request *r, struct err *err);
+
+/* Only its setup shows that a span or a table is too long for the fast reducer. */
+static int choose_without_fast_reducer(const struct plan_request *r, struct err *err)
+{
+    r->result->slicing.has_fast_reducer = false;
+    job_model_destroy(r->result->model);
+    r->result->model = NULL;
+    return choose_ways(r, err);
 }
 
 static int choose_slices(const struct plan_request *r, struct err *err)
@@ -180,6 +197,10 @@ static int choose_slices(const struct plan_request *r, struct err *err)
                        (!plan->slicing.is_requested || plan->sliced.hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
+    if (route_expects_fast_reducer(&plan->slicing) && !slice_plan_has_fast_reducer(slice->grid)) {
+        slice_destroy(slice);
+        return choose_without_fast_reducer(r, err);
+    }
     if (r->options.report != NULL)
         *r->options.report =
             (struct plan_report){.summary = slice_plan_summary(slice->grid),

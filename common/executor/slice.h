@@ -42,4 +42,8 @@ const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct
 int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsigned range,
                       struct slice_plan **out, struct err *err);
 
+/* The same for one point of Hill's form, with the parameter values (q, a). */
+int slice_create_point_plan(const struct sweep_spec *spec, const double value[2],
+                            struct slice_plan **out, struct err *err);
+
 #endif

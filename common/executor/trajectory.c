@@ -3,13 +3,18 @@
 #include "common/executor/internal.h"
 
 #include "common/job/convert.h"
+#include <limits.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 /* These bound the memory of a plan. The second-order Taylor method needs much more for each time.
  */
-enum { CHUNK_TIMES = 8192, GENERAL_CHUNK_TIMES = 500 };
+enum { CHUNK_TIMES = 32768, GENERAL_CHUNK_TIMES = 500 };
+
+/* A plan for a whole range of (q, a) is kept, and serves later calls. Beyond these sizes it would
+ * take too much memory, and a trajectory gets plans for its own point. */
+enum { RANGE_TIMES_MAX = 8192, RANGE_RADIANS_MAX = 2000 };
 
 /* Interpolation amplifies the errors at its nodes, so these get a tighter tolerance. */
 #define NODE_TIGHTENING    64
@@ -23,11 +28,15 @@ struct trajectory_call {
     uint8_t status;
     struct cached_slice *cached;
     double value[2]; /* the parameters (q, a) */
-    unsigned range;
+    unsigned range;  /* or OWN_POINT */
 };
 
-static int create_plan(const struct slice *slice, struct trajectory_solver *s, struct err *err)
+#define OWN_POINT UINT_MAX
+
+static int create_plan(const struct trajectory_call *call, struct trajectory_solver *s,
+                       struct err *err)
 {
+    const struct slice *slice = call->cached->slice;
     struct sweep_spec spec = slice->problem.spec;
     size_t first = s->times[0] > spec.times[0]; /* 1 if the initial time has to be added */
     double *times = mem_alloc(s->time_count + 1, sizeof *times), last = s->times[s->time_count - 1];
@@ -44,17 +53,28 @@ static int create_plan(const struct slice *slice, struct trajectory_solver *s, s
     /* A formula is defined beyond w.t, which ends where the job's own outputs do. */
     if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
         spec.w_to = last;
-    int rc = slice_create_plan(slice, &spec, s->range | SLICE_NO_SHORTCUT, &s->plan, err);
+    int rc = s->range == OWN_POINT
+                 ? slice_create_point_plan(&spec, call->value, &s->plan, err)
+                 : slice_create_plan(slice, &spec, s->range | SLICE_NO_SHORTCUT, &s->plan, err);
     formula_destroy(z);
     formula_destroy(dz);
     mem_free(times);
     return rc;
 }
 
+static void drop_newest(struct trajectory_solver **cache)
+{
+    executor_destroy_trajectory(cache[0]);
+    for (size_t i = 0; i < CACHED_TRAJECTORIES; i++)
+        cache[i] = i + 1 < CACHED_TRAJECTORIES ? cache[i + 1] : NULL;
+}
+
 static struct solver *find_solver(const struct trajectory_call *call, size_t count, const double *t,
                                   double tolerance, struct err *err)
 {
     struct trajectory_solver **cache = call->cached->trajectories;
+    if (cache[0] != NULL && cache[0]->range == OWN_POINT)
+        drop_newest(cache);
     for (size_t i = 0; i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
         if (cache[i]->range == call->range && cache[i]->tolerance == tolerance &&
             cache[i]->time_count == count && memcmp(cache[i]->times, t, count * sizeof *t) == 0)
@@ -65,7 +85,7 @@ static struct solver *find_solver(const struct trajectory_call *call, size_t cou
                                     .times = mem_alloc(count, sizeof *t),
                                     .time_count = count};
     memcpy(s->times, t, count * sizeof *t);
-    if (create_plan(call->cached->slice, s, err) != 0) {
+    if (create_plan(call, s, err) != 0) {
         executor_destroy_trajectory(s);
         return NULL;
     }
@@ -139,19 +159,31 @@ static struct cached_slice *find_accepted_slice(struct executor *e, const double
     return NULL;
 }
 
+static unsigned choose_range(const struct trajectory_call *call)
+{
+    const struct slice *slice = call->cached->slice;
+    const double *const value[] = {&call->value[0], &call->value[1]};
+    double room[2];
+    unsigned range;
+    if (!call->executor->plan->slicing.is_general &&
+        (call->count > RANGE_TIMES_MAX ||
+         slice_plan_radians(slice->grid, call->value, call->t[call->count - 1]) >
+             RANGE_RADIANS_MAX))
+        return OWN_POINT;
+    slice_find_ranges(slice, 1, value, room, &range);
+    return range;
+}
+
 static int solve_trajectory(void *arg, struct err *err)
 {
     struct trajectory_call *call = arg;
     const struct job *job = call->executor->plan->slices.job;
-    double room[2];
     call->cached = find_accepted_slice(call->executor, call->coordinates, err);
     if (call->cached == NULL)
         return -1;
     for (int k = 0; k < 2; k++)
         call->value[k] = job->slot[k].axis >= 0 ? call->coordinates[job->slot[k].axis] : 0;
-    slice_find_ranges(call->cached->slice, 1,
-                      (const double *const[]){&call->value[0], &call->value[1]}, room,
-                      &call->range);
+    call->range = choose_range(call);
     if (!smooth_fill(call->count, call->t, call->out, job->tolerance, solve_nodes, call))
         return solve_chunks(call, err);
     call->status = POINT_DONE;

@@ -105,6 +105,11 @@ bool route_needs_model_for(const struct slicing *s, double points)
            points < SLICE_POINTS_MIN;
 }
 
+bool route_expects_fast_reducer(const struct slicing *s)
+{
+    return s->has_fast_reducer && s->points >= REDUCER_POINTS_MIN * s->slices;
+}
+
 const char *route_explain(const struct slicing *s)
 {
     if (s->is_general)

@@ -32,6 +32,9 @@ bool route_needs_model(const struct slicing *s);
 /* The same for that many scattered points of one slice. */
 bool route_needs_model_for(const struct slicing *s, double points);
 
+/* Whether the estimates for the grid count on the fast reducer. */
+bool route_expects_fast_reducer(const struct slicing *s);
+
 /* Returns why the Hill methods were not chosen, as static text. */
 const char *route_explain(const struct slicing *s);
 

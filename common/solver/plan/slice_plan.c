@@ -149,6 +149,20 @@ double slice_plan_period(const struct slice_plan *plan)
     return ivp->period_is_unstated ? 0 : ivp->cycle.period;
 }
 
+double slice_plan_radians(const struct slice_plan *plan, const double value[2], double end)
+{
+    const struct ivp *ivp = &plan->ivp;
+    double room;
+    const double q = fabs(*parameter_take(&ivp->q_parameter, &value[0], 1, &room));
+    const double a = fabs(*parameter_take(&ivp->a_parameter, &value[1], 1, &room));
+    return (end - ivp->from) * sqrt(ivp->u_bound + a * ivp->v_bound + q * ivp->w_bound);
+}
+
+bool slice_plan_has_fast_reducer(const struct slice_plan *plan)
+{
+    return plan->reducers.count > 0 && !plan->reducers.reducer[0]->is_complete;
+}
+
 double slice_plan_point_cost_ns(const struct slice_plan *plan)
 {
     double ns = plan->method->point_cost_ns(plan->shared);

@@ -56,6 +56,12 @@ void slice_plan_range(const struct slice_plan *plan, double low[2], double high[
 /* The period of the drive, declared or found; 0 if there is none. */
 double slice_plan_period(const struct slice_plan *plan);
 
+/* A bound on the phase of Hill's form at the parameter values (q, a), up to the time `end`. */
+double slice_plan_radians(const struct slice_plan *plan, const double value[2], double end);
+
+/* Whether most points get their reductions without Taylor steps. */
+bool slice_plan_has_fast_reducer(const struct slice_plan *plan);
+
 /* The expected time per point on this machine, from operation counts. */
 double slice_plan_point_cost_ns(const struct slice_plan *plan);
 

@@ -198,6 +198,47 @@ static void test_a_stiff_equation_is_solved_as_a_model(void **state)
     expect_way((const char *const[]){VAN_DER_POL("5", "6"), NULL}, PLAN_SLICES, true);
 }
 
+static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **state)
+{
+    static const char *const jobs[] = {
+        "`w`: `cos(20*t) + cos(t^2/100)`, `z`: {`t`: 500}, `output`: {`top`: `max(abs(z))`}, "
+        "`grid`: {" TEN("q", "0.01", "0.02") ", " TEN("a", "1", "2") "}",
+        MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: {`from`: 0, `to`: 10, `count`: 20000}, "
+                "`solver`: `tile`, `output`: [`x`], "
+                "`grid`: {" TEN("q", "0", "1") ", " TEN("a", "1", "2") "}"};
+    (void)state;
+    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
+        struct rig r;
+        rig_init_members(&r, jobs[i]);
+        assert_int_equal(r.plan->grid, PLAN_MODEL);
+        rig_fini(&r);
+    }
+}
+
+static void test_a_long_curve_takes_little_memory(void **state)
+{
+    enum { TIMES = 40000 };
+    static double t[TIMES], z[TIMES];
+    static float error[2][TIMES];
+    struct rig r;
+    struct err err;
+    uint8_t status;
+    (void)state;
+    for (size_t i = 0; i < TIMES; i++)
+        t[i] = (double)i / 512;
+    rig_init_members(&r, "`w`: `1`, `z`: {`t`: 80}, `output`: {`F`: `z(80)`}, "
+                         "`tolerance`: 1e-14, " CHART);
+    const struct smooth_values curve = {z, NULL, error[0], error[1]};
+    assert_int_equal(
+        executor_trajectory(&r.executor, (const double[]){9, 7}, TIMES, t, &curve, &status, &err),
+        0);
+    for (size_t i = 0; i < TIMES; i++)
+        assert_true(fabs(z[i] - cos(4 * t[i])) <= (double)error[0][i] + 1e-15 &&
+                    error[0][i] < 1e-11F);
+    assert_in_range(r.executor.arena.peak_bytes, 1, 64 << 20);
+    rig_fini(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +247,8 @@ int main(void)
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
+        cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
+        cmocka_unit_test(test_a_long_curve_takes_little_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
