@@ -203,6 +203,13 @@ class Loops(unittest.TestCase):
             self.assertLess(integrate(lambda t: t, times), 2000)
         self.assertGreater(integrate(lambda t: t / 2, t), 100_000)
 
+    def test_a_spline_may_be_longer_than_a_job_allows(self):
+        knots = np.linspace(0, 2000, 200_001)
+        record = CubicSpline(knots, np.cos(knots))
+        for t in 1000 + T, 1500 + T:
+            y = hs.odeint(lambda y, t: record(t), np.sin(t[0]), t)
+            assert_allclose(y[:, 0], np.sin(t), atol=1e-7)
+
     def test_threads_share_the_cache(self):
         ks = np.linspace(1, 4, 40)
         with ThreadPoolExecutor(4) as pool:
@@ -312,6 +319,17 @@ class SolveIvp(unittest.TestCase):
             lambda t, y: oscillator(y, t), (0, 3), [1, 0], dense_output=True, **TIGHT
         )
         assert_allclose(hs.odeint(lambda y, t: drive.sol(t)[0], 0, T)[:, 0], np.sin(T), atol=1e-7)
+
+    def test_a_long_curve_is_one_small_job(self):
+        t = np.linspace(30, 0, 2 * 131072) ** 1.1
+        create = mock.Mock(wraps=problem.Source)
+        with mock.patch.object(problem, "Source", create):
+            result = hs.solve_ivp(
+                lambda t, y: [1j * y[0], -2j * y[1]], t[[0, -1]], [1j, 2], t_eval=t, **TIGHT
+            )
+        exact = [1j * np.exp(1j * (t - t[0])), 2 * np.exp(-2j * (t - t[0]))]
+        self.assertTrue((abs(result.y - exact) <= result.error + 1e-13).all())
+        self.assertLess(sum(len(call.args[0]) for call in create.call_args_list), 2000)
 
     def test_more_times_than_one_job_has(self):
         t = np.linspace(0, 30, 2 * 131072)

@@ -48,6 +48,13 @@ def _find_typical(name: str, value: Any) -> Any:
     return float(to_floats(name, value).flat[0]) if np.size(value) else _TYPICAL
 
 
+def _write(trace: tracer.Trace, taken: Collection[str]) -> dict[str, Any]:
+    keys = trace.write(taken)[0]
+    if "data" in keys:
+        keys["data"] = {name: function.to_json() for name, function in keys["data"].items()}
+    return keys
+
+
 class RightHandSide:
     """A function of the state, the time and named parameters."""
 
@@ -107,12 +114,12 @@ class RightHandSide:
         """The job's keys. Parameters that are numbers are passed as such if symbols fail."""
         fixed = {name: x for name, x in parameters.items() if isinstance(x, numbers.Real)}
         try:
-            return self._trace(start, constants, parameters, span).write(taken)[0]
+            return _write(self._trace(start, constants, parameters, span), taken)
         except TraceError:
             if not fixed:
                 raise
         others = {name: x for name, x in parameters.items() if name not in fixed}
-        return self._trace(start, {**constants, **fixed}, others, span).write(taken)[0]
+        return _write(self._trace(start, {**constants, **fixed}, others, span), taken)
 
     def _trace(
         self,

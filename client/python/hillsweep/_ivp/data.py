@@ -9,53 +9,41 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-import numpy as np
-
 from hillsweep._job_text import format_job
+from hillsweep._trace.tables import Floats, Table
 
 
-class _ListText:
-    """The first list of numbers in a text from some position on."""
-
-    def __init__(self, text: str, position: int) -> None:
-        start = text.index("[", position)
-        self.end = text.index("]", start)
-        characters = np.frombuffer(text[start : self.end].encode(), np.uint8)
-        commas = start + np.flatnonzero(characters == ord(","))
-        self._text = text
-        self._separators = np.concatenate([[start], commas, [self.end]])
-
-    def cut(self, first: int, end: int) -> str:
-        """The elements [first, end), without brackets."""
-        return self._text[self._separators[first] + 1 : self._separators[end]]
+def _find_pieces(times: Floats, low: float, high: float) -> tuple[int, int]:
+    """Keeps one more piece at each end. Messages about other times need the whole table."""
+    if not (times[0] <= low and high <= times[-1]):
+        return 0, times.size - 1
+    first, end = times.searchsorted((low, high)).tolist()
+    return max(first - 2, 0), min(end + 1, times.size - 1)
 
 
 class _TableText:
-    """A member of "data". It can be cut if it is a piecewise polynomial of t itself."""
+    """A member of "data". It is cut if it is an interpolant of t itself."""
 
-    def __init__(self, name: str, table: Mapping[str, Any], expressions: str) -> None:
-        self._whole = format_job({name: table})[1:-1]
-        self._can_be_cut = list(table) == ["breakpoints", "coefficients", "outside"]
-        self._can_be_cut &= not re.search(rf"\b{name}\((?!t\))", expressions)
-        if self._can_be_cut:
-            self._name, self._outside = name, table["outside"]
-            self._times = np.array(table["breakpoints"])
-            self._terms = len(table["coefficients"]) // (self._times.size - 1)
-            self._breakpoints = _ListText(self._whole, 0)
-            self._coefficients = _ListText(self._whole, self._breakpoints.end)
+    def __init__(self, name: str, function: Any, expressions: str) -> None:
+        self._name = name
+        is_of_time = not re.search(rf"\b{name}\((?!t\))", expressions)
+        self._table = function if is_of_time and isinstance(function, Table) else None
+        self._last = (0, 0), "" if self._table else self._format(function)
+
+    def _format(self, function: Any) -> str:
+        return format_job({self._name: function.to_json()})[1:-1]
 
     def format(self, low: float, high: float) -> str:
-        """Keeps one more piece at each end. Messages about other times need the whole table."""
-        if not (self._can_be_cut and self._times[0] <= low and high <= self._times[-1]):
-            return self._whole
-        first, last = self._times.searchsorted((low, high)).tolist()
-        first, last = max(first - 2, 0), min(last + 1, self._times.size - 1)
-        breakpoints = self._breakpoints.cut(first, last + 1)
-        coefficients = self._coefficients.cut(first * self._terms, last * self._terms)
-        return (
-            f'"{self._name}": {{"breakpoints": [{breakpoints}], '
-            f'"coefficients": [{coefficients}], "outside": "{self._outside}"}}'
-        )
+        """The last text is kept for further calls with the same span."""
+        table, (pieces, text) = self._table, self._last
+        if table is None:
+            return text
+        first, end = _find_pieces(table.breakpoints, low, high)
+        if (first, end) != pieces:
+            times, coefficients = table.breakpoints[first : end + 1], table.coefficients[first:end]
+            text = self._format(Table(times, coefficients, table.outside))
+            self._last = (first, end), text
+        return text
 
 
 class DataText:

@@ -15,14 +15,13 @@ from hillsweep._errors import job_error, type_error, warn
 from hillsweep._ivp import dense
 from hillsweep._ivp.arguments import to_args, to_start
 from hillsweep._ivp.events import EventSolver, describe
-from hillsweep._ivp.problem import JOB_TIMES_MAX, Floats, Form, Problem, Results
+from hillsweep._ivp.problem import FAILED, Floats, Form, Problem, Results, solve_in_parts
 from hillsweep._plan import to_threads, warn_of_points
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
 _TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
 _SAMPLING_GAP = 1 / 20_000  # of the time span; see _sample.py
 _STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband")  # have no effect
-_DONE, _FAILED = 1, (2, 3)  # statuses of a point
 _TIMES_MAX = 10_000_000
 _FOREVER = 1e15  # replaces an infinite end of t_span
 
@@ -109,29 +108,14 @@ def _to_times(path: str, t: Any) -> Floats:
     return times
 
 
-def _solve_in_parts(solve: Callable[[Floats], Results], times: Floats) -> Results:
-    """Solves for more times than one job may have.
-
-    Each part is integrated from the initial time, so its errors include those of all earlier steps.
-    """
-    whole = solve(times[:JOB_TIMES_MAX])
-    if times.size <= JOB_TIMES_MAX:
-        return whole
-    values, errors, status, reason = [whole.values], [whole.errors], whole.status, whole.reason
-    for begin in range(JOB_TIMES_MAX, times.size, JOB_TIMES_MAX - 1):
-        part = solve(np.append(times[0], times[begin : begin + JOB_TIMES_MAX - 1]))
-        values.append(part.values[..., 1:])
-        errors.append(part.errors[..., 1:])
-        status = np.where(np.isin(status, _FAILED) | (part.status == _DONE), status, part.status)
-        reason = reason or part.reason
-    return Results(np.concatenate(values, -1), np.concatenate(errors, -1), status[()], reason)
-
-
 def _solve_at(
     path: str, solve: Callable[[Floats], Results], times: Floats, first: float
 ) -> Results:
     """Solves from `first`, at monotonic times that may repeat and need not include it."""
-    all_times = np.append(first, to_finite_floats(path, times))
+    to_finite_floats(path, times)
+    if 1 < times.size <= _TIMES_MAX and times[0] == first and (times[:-1] < times[1:]).all():
+        return solve(times)
+    all_times = np.append(first, times)
     steps = np.diff(all_times)
     if (steps > 0).any() and (steps < 0).any():
         raise job_error(path, "the times must be in increasing or in decreasing order", "sort them")
@@ -141,7 +125,7 @@ def _solve_at(
     if distinct.size > _TIMES_MAX:
         text = f"there are {distinct.size:,} times, but the limit is {_TIMES_MAX:,}"
         raise job_error(path, text, "use fewer times")
-    results = _solve_in_parts(solve, distinct)
+    results = solve(distinct)
     if distinct.size == times.size and steps[0] == 0 and steps[1:].all():
         return results
     index = np.cumsum(steps != 0)
@@ -320,7 +304,7 @@ def _find_events(
 
 
 def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any) -> None:
-    has_failed = np.isin(results.status, _FAILED)
+    has_failed = np.isin(results.status, FAILED)
     status = np.where(has_failed, -1, np.where(is_stopped, 1, 0))
     y, error = (np.moveaxis(x, 0, -2) for x in results[:2])
     if status.ndim > 0:
@@ -424,7 +408,7 @@ def solve_ivp(
         solver = EventSolver(problem, [describe(function) for function in functions])
         end, is_stopped = _find_events(problem, solver, np.array([first, last]), result)
         if problem.shape:
-            solve = solver.solve_series
+            solve = functools.partial(solve_in_parts, solver.solve_series)
         else:
             times = times[np.abs(times - first) <= abs(end - first)]
             last = float(end)

@@ -9,7 +9,7 @@ import collections
 import functools
 import math
 import operator
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -31,6 +31,7 @@ Floats = NDArray[np.float64]
 
 _PARAMETERS_MAX = 32  # of a plan
 JOB_TIMES_MAX = 131_072
+_DONE, FAILED = 1, (2, 3)  # statuses of a point
 _CACHED_MODELS = 8
 _CACHED_PLANS = 4  # of each model
 
@@ -114,6 +115,25 @@ def _allocate(
         return np.empty(shape), np.empty(shape if has_errors else 0, np.float32)
     except (MemoryError, ValueError):  # ValueError: the size overflows
         raise memory_error(math.prod(shape)) from None
+
+
+def solve_in_parts(solve: Callable[[Floats], Results], times: Floats) -> Results:
+    """Solves at more times than a job may have. Each part starts from the initial time."""
+    """Solves for more times than one job may have.
+
+    Each part is integrated from the initial time, so its errors include those of all earlier steps.
+    """
+    whole = solve(times[:JOB_TIMES_MAX])
+    if times.size <= JOB_TIMES_MAX:
+        return whole
+    values, errors, status, reason = [whole.values], [whole.errors], whole.status, whole.reason
+    for begin in range(JOB_TIMES_MAX, times.size, JOB_TIMES_MAX - 1):
+        part = solve(np.append(times[0], times[begin : begin + JOB_TIMES_MAX - 1]))
+        values.append(part.values[..., 1:])
+        errors.append(part.errors[..., 1:])
+        status = np.where(np.isin(status, FAILED) | (part.status == _DONE), status, part.status)
+        reason = reason or part.reason
+    return Results(np.concatenate(values, -1), np.concatenate(errors, -1), status[()], reason)
 
 
 class Problem:
@@ -291,7 +311,11 @@ class Problem:
 
     def solve_series(self, times: Floats, has_errors: bool = True) -> Results:
         """All variables at two or more strictly monotonic times, starting with the initial one."""
-        if not self.shape and len(self._coordinates) <= _PARAMETERS_MAX:
+        is_point = not self.shape and len(self._coordinates) <= _PARAMETERS_MAX
+        if times.size > JOB_TIMES_MAX:
+            curve = self._solve_curve(times) if is_point else None
+            return curve or solve_in_parts(lambda x: self.solve_series(x, has_errors), times)
+        if is_point:
             return self._solve_point(self._get_plan(times), times.size)
         values, errors = _allocate((len(self._start), *self.shape, times.size), has_errors)
         plan = self._create_plan(times, self.list_states(), {}, [])
@@ -308,6 +332,20 @@ class Problem:
         values, errors = np.empty(shape), np.empty(shape, np.float32)
         status, reason = plan.point_series(self._coordinates, values, errors)
         return self.join_states(Results(values, errors, status, reason))
+
+    def _solve_curve(self, times: Floats) -> Results | None:
+        """One pass over any number of times. It has no status, so it must meet the tolerance."""
+        plan = self._get_plan(times[[0, -1]])
+        values, errors = _allocate((len(self._start), times.size))
+        try:
+            if plan.trajectory(self._coordinates, np.ascontiguousarray(times), values, errors):
+                return None
+        except _core.JobError:  # only the methods for Hill's equation accept the job
+            return None
+        results = self.join_states(Results(values, errors, _DONE, None))
+        sizes = np.array([abs(x).max() for x in results.values])
+        excess = results.errors.max(axis=1) - self.form.tolerance * sizes
+        return results if np.isfinite(sizes).all() and (excess <= self.form.atol).all() else None
 
     def _get_plan(self, times: Floats) -> _core.Plan:
         plans, key = self._model.plans, times.tobytes()

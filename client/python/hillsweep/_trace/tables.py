@@ -30,7 +30,7 @@ class Table:
     """
 
     def __init__(self, breakpoints: Any, coefficients: Any, outside: str) -> None:
-        self.breakpoints = np.asarray(breakpoints, dtype=float)
+        self.breakpoints = np.array(breakpoints, dtype=float)
         self.coefficients = np.asarray(coefficients) + 0.0
         self.outside = outside
         self._parts: dict[Any, Table] = {}

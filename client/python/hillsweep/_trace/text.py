@@ -97,5 +97,5 @@ def write(roots: list[Node], taken: Collection[str]) -> tuple[list[str], dict[st
             name = next(let_names)
             let[name], text = text[0], (name, _ATOM)
         texts[node] = text
-    data = {name: function.to_json() for function, name in functions.items()}
+    data = {name: function for function, name in functions.items()}
     return [texts[root][0] for root in roots], {"let": let, "data": data}

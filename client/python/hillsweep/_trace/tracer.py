@@ -94,7 +94,7 @@ class Trace:
     def write(self, taken: Collection[str]) -> tuple[dict[str, Any], list[str]]:
         """The keys "equations", "let" and "data" of a job, and the event functions.
 
-        New names avoid those in `taken`.
+        New names avoid those in `taken`. The members of "data" have a method `to_json`.
         """
         expressions, keys = text.write(self.results, {*taken, *self.names})
         equations = [f"{name}' = {x}" for name, x in zip(self.names, expressions, strict=False)]
