@@ -11,7 +11,6 @@
 enum { BANDS_EACH = 2 };   /* of a thread, at least, so that none waits long for the last one */
 enum { BANDS_ENOUGH = 8 }; /* of a thread, to balance the load */
 enum { SERIES_VALUES = 64 }; /* of a point; with more, it is solved in place (staging.h) */
-enum { LANE_ROWS = 32 };
 
 struct solve {
     const struct hillsweep_plan *plan;
@@ -85,26 +84,6 @@ static int run_solve(struct solve *s, unsigned threads, struct hillsweep_error *
     return tally_result(&s->tally, s->out.status, error);
 }
 
-/* Whether the Hill methods take the rows of a single slice on their lanes. */
-static bool has_rows_on_lanes(const struct plan *plan)
-{
-    return plan->grid == PLAN_SLICES && !plan->slicing.is_general && plan->slices.count == 1 &&
-           plan->job->axis_count == 2 && plan->slices.job->slot[1].axis == 0;
-}
-
-/* The tiles of costly points have too few rows to fill those lanes. Threads then share the columns.
- */
-static void join_rows(struct solve *s, unsigned threads)
-{
-    const size_t full = s->to / LANE_ROWS > 1 ? s->to / LANE_ROWS : 1;
-    const size_t width = job_columns(s->plan->job), shared = (size_t)threads * BANDS_ENOUGH;
-    if (s->bands <= full)
-        return;
-    s->bands = full;
-    if (s->columns < shared)
-        s->columns = width < shared ? width : shared;
-}
-
 /* Joins tiles where each piece has a cost of its own: lanes that integrate point by point idle at
  * its end, and it visits every slice that is interleaved with others. The tiles of a time series are
  * too small to fill the lanes, and those of a single column would each fit the same leaves. */
@@ -118,8 +97,6 @@ static void choose_pieces(struct solve *s, unsigned threads)
     if (is_interleaved && threads > 1 && plan->slices.outer[plan->job->axis_count - 1] &&
         s->columns / BANDS_EACH >= threads)
         return; /* the columns divide the slices among the threads */
-    if (!is_pointwise && has_rows_on_lanes(plan))
-        join_rows(s, threads);
     if (threads == 1 || s->bands / BANDS_EACH >= threads)
         s->columns = 1;
     if ((is_pointwise || is_interleaved) && s->bands > enough)

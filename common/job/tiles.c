@@ -12,7 +12,8 @@
  *      as many as still have 5 ms of work each. Solving a tile as a whole costs the less for a
  *      point the larger it is: such tiles are not cut below 256 x 256 points for that.
  *   3. The longer side of the tiles is cut, but not across its rows while they are short: solvers
- *      take the columns in lanes, and rows that are whole make long writes.
+ *      take the columns in lanes, and rows that are whole make long writes. Where the Hill methods
+ *      take the rows in lanes, it is the other way round.
  *   4. Of a job with outer axes a tile has whole slices, as far as that is possible: each tile
  *      makes the sweeps of its slices anew. Where large slices of Hill's equation are interleaved,
  *      a tile has whole rows of the results, any number of them. It is narrower only to fill lanes
@@ -229,6 +230,8 @@ static double points_at_most(const struct job *job, double woven)
     if (job_is_general(job))
         by_time = fmin(fmax(by_time / SERIES_LONGER, SERIES_FULL * woven),
                        job->system ? JOB_TILE_POINTS_MAX : SERIES_AT_ONCE);
+    else if (job->reduces)
+        by_time = fmax(by_time, SERIES_LANES);
     double most = by_time < by_bytes ? by_time : by_bytes;
     return most > 1 ? most : 1;
 }
@@ -238,7 +241,8 @@ static double tiles_to_share(const struct job *job, double ns, double woven)
 {
     double points = (double)job_points(job) / woven;
     if (!job_is_general(job))
-        return fmin(ns / SHARE_NS, SHARE_TILES);
+        return fmin(ns / SHARE_NS,
+                    job->reduces ? fmin(points / SERIES_LANES, SHARE_TILES) : SHARE_TILES);
     double most = fmax(fmin(points / SERIES_LANES, SERIES_FEW), points / SERIES_FULL);
     return fmin(fmin(ns / SERIES_SHARE_NS, SHARE_TILES), most);
 }
@@ -270,6 +274,17 @@ static size_t rows_at_most(const struct job *job)
     return rows < ROWS_LEAST ? ROWS_LEAST : rows < JOB_TILE_ROWS_MAX ? rows : JOB_TILE_ROWS_MAX;
 }
 
+/* Rule 3: whether tiles of this size are divided into fewer rows, or else into fewer columns. */
+static bool cuts_rows(const struct job *job, size_t height, size_t width)
+{
+    const bool has_rows_on_lanes = !job_is_general(job) && !job->needs_model &&
+                                   job->axis_count == 2 && job->slot[1].axis == 0 &&
+                                   sliced_job_lane_axis(job) == 0;
+    if (has_rows_on_lanes && height <= LANES)
+        return width == 1;
+    return height > 1 && (height >= width || width <= LANES);
+}
+
 static void cut_plain(struct job *job)
 {
     double most = points_at_most(job, 1);
@@ -286,7 +301,7 @@ static void cut_plain(struct job *job)
         bool whole = job_may_interpolate(job) && !job_is_general(job) && height <= whole_rows &&
                      width <= WHOLE_ROWS * WHOLE_ROWS / whole_rows;
         if ((height == 1 && width == 1) || (small && (shared || whole)) ||
-            !cut_more(job, height > 1 && (height >= width || width <= LANES), shared))
+            !cut_more(job, cuts_rows(job, height, width), shared))
             break;
     }
 }

@@ -428,6 +428,25 @@ static void tiles_have_whole_slices(void **state)
     }
 }
 
+static void costly_rows_fill_the_lanes_of_the_hill_methods(void **state)
+{
+    static const char *const outputs[] = {"z", "max(abs(z))"};
+    (void)state;
+    for (size_t i = 0; i < sizeof outputs / sizeof *outputs; i++) {
+        char text[512];
+        snprintf(text, sizeof text,
+                 "{\"z\": {\"ddz\": \"-(k + b*cos(t))*z\", \"start\": [1, 0],"
+                 "\"t\": {\"from\": 0, \"to\": 9000, \"count\": 9000}},"
+                 "\"grid\": {\"k\": {\"from\": 1, \"to\": 3, \"count\": 32},"
+                 "\"b\": {\"from\": 0, \"to\": 1, \"count\": 32}}, \"output\": {\"F\": \"%s\"}}",
+                 outputs[i]);
+        struct job *job = parse(text);
+        check_partition(job);
+        assert_int_equal(job->row_blocks, 1);
+        job_destroy(job);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -443,6 +462,7 @@ int main(void)
         cmocka_unit_test(costly_slices_fill_the_lanes),
         cmocka_unit_test(interleaved_slices_fill_the_lanes),
         cmocka_unit_test(large_slices_get_large_tiles_in_any_order),
+        cmocka_unit_test(costly_rows_fill_the_lanes_of_the_hill_methods),
         cmocka_unit_test(a_column_is_no_tile),
         cmocka_unit_test(tiles_have_whole_slices),
     };

@@ -397,7 +397,10 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
 static void evaluate_parts(const struct lanes_work *w, const struct parts *all, const double *row,
                            size_t first, size_t count, double *out)
 {
-    const struct parts some = {.part = all->part + first, .count = count, .coef = all->coef, .coef_count = all->coef_count};
+    const struct parts some = {.part = all->part + first,
+                               .count = count,
+                               .coef = all->coef,
+                               .coef_count = all->coef_count};
     if (w->q != NULL)
         w->kernel->propagate_each(&some, w->weight, w->x, w->lanes, out);
     else

@@ -17,7 +17,8 @@ struct levels *levels_create(const struct ivp *p, struct subdivision coarse, boo
 {
     struct levels *l = mem_alloc(1, sizeof *l);
     l->ivp = p;
-    l->target = parts_target(p->tolerance, has_dense_output ? DENSE_SHARE : SHARE, coarse.count - coarse.dense);
+    l->target = parts_target(p->tolerance, has_dense_output ? DENSE_SHARE : SHARE,
+                             coarse.count - coarse.dense);
     l->reach = coarse.reach;
     l->has_dense_output = has_dense_output;
     l->fine_is_coarse = !(l->reach > PARTS_REACH_FINE || l->target > 4 * PARTS_FINEST);
