@@ -61,7 +61,7 @@ add_library(leaf STATIC ${LEAF_SOURCES})
 target_link_libraries(leaf PUBLIC house common m)
 set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c PROPERTIES COMPILE_OPTIONS "-O3")
 # Nobody looks at errno: sqrt is one instruction.
-set_source_files_properties(outputs/floquet.c outputs/monodromy.c
+set_source_files_properties(outputs/end_step.c outputs/floquet.c outputs/monodromy.c
     PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
 isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
 add_subdirectory(solver)

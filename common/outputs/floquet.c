@@ -160,6 +160,19 @@ static void take_doubt(struct floquet *f, const struct strip *strip, const struc
     f->doubt.a = get_lanes(strip->a, p, f->a);
 }
 
+/* A zero of z2 within the step changes the number of zeros. */
+static void take_end_step(struct floquet *f)
+{
+    const struct end_step *step = &f->facts.end_step;
+    double before[LANES];
+    memcpy(before, f->entry[2].value, sizeof before);
+    for (int i = 0; i < 4; i += 2)
+        end_step_advance(step, f->doubt.a, f->doubt.q, &f->entry[i], &f->entry[i + 1]);
+    for (size_t k = 0; f->outputs->zeros != NO_QUANTITY && k < LANES; k++)
+        if ((before[k] < 0) != (f->entry[2].value[k] < 0))
+            f->zeros[k] += step->length > 0 ? 1 : -1;
+}
+
 static void take_chunk(struct floquet *f, const struct strip *strip, const struct places *p)
 {
     const struct outputs *o = f->outputs;
@@ -173,6 +186,8 @@ static void take_chunk(struct floquet *f, const struct strip *strip, const struc
     f->m.scaled = strip->has_exponents || (f->may_be_large && f->kernel->large(f->entry));
     if (f->m.scaled)
         monodromy_balance(f->entry, f->m.exponent);
+    if (f->facts.end_step.length != 0)
+        take_end_step(f);
     if (o->half)
         f->kernel->half(&f->m, f->entry, &f->doubt);
     else
@@ -432,12 +447,18 @@ static struct forced take_forced(const struct floquet *f, const struct derived *
 {
     struct forced out = {
         .periods = d->periods, .time_error = d->time_error, .force = f->facts.force};
+    double end[2];
+    for (int i = 0; i < 2; i++)
+        end[i] = read_lane(&f->end[i], k, &out.end_error[i]);
+    if (f->facts.end_step.length != 0)
+        end_step_advance_forced(&f->facts.end_step, f->doubt.a[k], f->doubt.q[k], end,
+                                out.end_error);
     for (int i = 0; i < 2; i++) {
         out.row[i] = d->row == i;
         if (d->own != NO_QUANTITY)
             out.row[i] = read_lane(&f->row[i], k, &out.row_error[i]);
         out.start[i] = f->start[i][k];
-        out.change[i] = read_lane(&f->end[i], k, &out.end_error[i]) - out.start[i];
+        out.change[i] = end[i] - out.start[i];
     }
     return out;
 }

@@ -1,6 +1,7 @@
 #ifndef COMMON_OUTPUTS_FLOQUET_H
 #define COMMON_OUTPUTS_FLOQUET_H
 
+#include "common/outputs/end_step.h"
 #include "common/outputs/kernel.h"
 #include "common/outputs/strip.h"
 
@@ -42,6 +43,7 @@ struct floquet_facts {
     double a_most, q_most; /* largest |a| and |q| of the grid */
     int damped;            /* there is a damping, whatever its integral */
     int refines;           /* a finer level may do better than a coarse one */
+    struct end_step end_step; /* from the time of the entries to the true end of their span */
 };
 
 /* Borrows the outputs; start are the expressions of z and z'. */

@@ -45,6 +45,13 @@ static const char *name_parameter(const char *const parameter[2], int i)
     return parameter[i] != NULL ? parameter[i] : usual[i];
 }
 
+static void add_inexact_time(struct outputs *o, double time, double error)
+{
+    o->inexact_time =
+        mem_resize(o->inexact_time, o->inexact_time_count + 1, sizeof *o->inexact_time);
+    o->inexact_time[o->inexact_time_count++] = (struct inexact_time){time, error};
+}
+
 static void note_inexact_times(struct outputs *o, const struct formula *f,
                                const struct formula_context *context)
 {
@@ -59,12 +66,8 @@ static void note_inexact_times(struct outputs *o, const struct formula *f,
             continue;
         const struct expr_part result = expr_result(e);
         expr_destroy(e);
-        if (!(result.rounding > 0))
-            continue;
-        o->inexact_time =
-            mem_resize(o->inexact_time, o->inexact_time_count + 1, sizeof *o->inexact_time);
-        o->inexact_time[o->inexact_time_count++] =
-            (struct inexact_time){result.value, result.rounding};
+        if (result.rounding > 0)
+            add_inexact_time(o, result.value, result.rounding);
     }
 }
 
@@ -144,6 +147,14 @@ static struct demand demand_of(const struct output *o, const struct outputs_spec
     return d;
 }
 
+/* A time just after the first period is read at its end. */
+static void note_moved_time(struct outputs *o, const struct outputs_spec *spec, double t)
+{
+    double within;
+    if (period_split(spec, t, &within) == 0 && t - within > TIME_ROUNDING * (t - spec->times[0]))
+        add_inexact_time(o, t, t - within + find_time_rounding(o, t));
+}
+
 static int survey_output(struct outputs *o, const struct output *out,
                          const struct outputs_spec *spec, struct err *err)
 {
@@ -156,6 +167,7 @@ static int survey_output(struct outputs *o, const struct output *out,
             if (!(want.t >= spec->times[0] && (want.t <= spec->w_to || with_period)))
                 return refuse_time(out, want.t, spec, err);
             o->has_monodromy |= !want.is_time && period_split(spec, want.t, NULL) > 0;
+            note_moved_time(o, spec, want.t);
         }
     return 0;
 }

@@ -25,6 +25,14 @@ class Boundaries(unittest.TestCase):
             np.testing.assert_allclose(curves[name], true, atol=1e-9)
             self.assertLess(curves.error[name].max(), 1e-9)
 
+    def test_errors_cover_the_rounded_end_of_a_late_period(self):
+        w = {"is": "cos(7*t)", "t": [1e5, 1e5 + 1], "period": "2*pi/7"}
+        curves = hs.boundaries({"w": w, "z": {"t": [1e5]}, "grid": {"q": [0, 0.5], "a": [1, 20]}})
+        self.assertEqual(len(curves), 2)
+        for name in curves:
+            self.assertLessEqual(abs(curves[name][0] - 12.25), curves.error[name][0])
+            self.assertLess(curves.error[name][0], 1e-9)
+
     def test_the_command_gives_the_same_bits(self):
         job = {
             "z": {"ddz": "-0.1*dz - (k^2 + eps*cos(2*t))*z", "period": "pi"},

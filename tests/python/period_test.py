@@ -10,6 +10,7 @@ import numpy as np
 from scipy import special
 
 FORCED = "-(2 + 0.5*cos(2*t))*z + sin(t)"
+STABLE, UNSTABLE = {"q": [0], "a": [25]}, {"q": [0], "a": [-25]}
 
 
 def solve(output, **job):
@@ -164,6 +165,40 @@ class Periods(unittest.TestCase):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}
         result = solve("z(100)", y=y, z={"ddz": "-(1 + y^2)*z", "t": 100})
         self.assert_covers(result, -0.779987994155571689639, 1e-8)
+
+    def test_floquet_outputs_far_from_time_zero(self):
+        period = 2 * math.pi / 7
+        for start in 1e5, -3e7:
+            for w in "cos(7*t)", f"cos(7*(t - {start}))":  # the second needs half a period
+                job = {"w": {"is": w, "t": [start, start + 1], "period": "2*pi/7"}}
+                z = {"start": [1, 0], "t": [start]}
+                with self.subTest(w, start=start):
+                    result = solve("trace", **job, z=z, grid=STABLE)
+                    self.assert_covers(result, 2 * math.cos(5 * period), 1e-12)
+                    self.assert_covers(solve("mu", **job, z=z, grid=UNSTABLE), 5, 1e-12)
+                    self.assert_covers(solve("nu", **job, z=z, grid=STABLE), 10 / 7, 1e-12)
+                    damped = solve("mu", **job, z={**z, "damping": "1"}, grid=STABLE)
+                    self.assert_covers(damped, -0.5, 1e-12)
+
+    def test_many_periods_far_from_time_zero(self):
+        for start in 100, 1e5, -300:
+            job = {"z": {"start": [1, 0], "t": [start, start + 300]}, "grid": STABLE}
+            job["w"] = {"is": "cos(7*t)"}
+            with self.subTest(start):
+                self.assert_covers(solve(f"z({start + 300})", **job), math.cos(1500), 1e-9)
+
+    def test_a_forced_equation_far_from_time_zero(self):
+        z = {"ddz": "-(25 + q*cos(7*t))*z + 50", "start": [1, 0], "t": [1e5, 1e5 + 300]}
+        result = solve("z(100300)", z={**z, "period": "2*pi/7"}, grid={"q": [0]})
+        self.assert_covers(result, 2 - math.cos(1500), 3e-9)
+
+    def test_a_time_just_after_the_first_period(self):
+        time = math.nextafter(1e5 + 2 * math.pi / 7, math.inf)
+        w = {"is": "cos(7*t)", "t": [1e5, 1e5 + 1], "period": "2*pi/7"}
+        result = solve(f"z({time!r}) + trace", w=w, z={"start": [1, 0], "t": [1e5]}, grid=STABLE)
+        self.assert_covers(
+            result, math.cos(5 * (time - 1e5)) + 2 * math.cos(10 * math.pi / 7), 1e-9
+        )
 
 
 if __name__ == "__main__":

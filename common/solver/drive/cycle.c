@@ -33,11 +33,47 @@ void cycle_init(struct cycle *c, const struct sweep_spec *spec)
         spec->damping == NULL && (spec->w == NULL || spec->interpolation == SWEEP_EXACT);
 }
 
-static void integrate_damping(struct cycle *c, const struct curve *curve)
+/* The value just before `end`. Its error covers the change within `length`, and a jump to the value
+ * at `next`, where the drive continues. */
+static struct end_value read_end_value(const struct curve *c, double end, double next,
+                                       double length, double otherwise)
 {
+    if (c->count == 0)
+        return (struct end_value){otherwise, 0};
+    const size_t last = curve_find(c, nextafter(end, -INFINITY), 0);
+    const double value = curve_eval(c, last, end);
+    const double change = curve_eval_after(c, last, end, length) - value;
+    const double jump = length > 0 ? curve_eval(c, curve_find(c, next, 0), next) - value : 0;
+    return (struct end_value){value, fabs(change) + fabs(jump) + c->segments[last].error +
+                                         4 * DBL_EPSILON * fabs(value)};
+}
+
+struct end_step cycle_end_step(const struct cycle *c, const struct drive *d, bool is_half)
+{
+    const double end = is_half ? 0.5 * c->from + 0.5 * c->to : c->to;
+    const double span = is_half ? 0.5 * c->period : c->period, length = span - (end - c->from);
+    const double next = is_half ? end : c->from;
+    if (fabs(length) <= DBL_EPSILON * span) /* the methods allow for this rounding of a time */
+        return (struct end_step){0};
+    return (struct end_step){
+        .length = length,
+        .u = read_end_value(&d->u, end, next, length, 0),
+        .v = read_end_value(&d->v, end, next, length, 1),
+        .w = read_end_value(&d->w, end, next, length, 0),
+        .damping = read_end_value(&d->damping, end, next, length, 0),
+        .force = read_end_value(&d->force[FORCE_ALONE], end, next, length, 0),
+        .force_by_a = read_end_value(&d->force[FORCE_BY_A], end, next, length, 0),
+        .force_by_q = read_end_value(&d->force[FORCE_BY_Q], end, next, length, 0)};
+}
+
+static void integrate_damping(struct cycle *c, const struct drive *d)
+{
+    const struct curve *curve = &d->damping;
+    const struct end_step step = cycle_end_step(c, d, false);
     struct gauss g;
     gauss_init(&g, GAUSS_MAX);
-    c->damping = c->damping_error = 0;
+    c->damping = step.length * step.damping.value + 0.0; /* not -0 */
+    c->damping_error = fabs(step.length) * step.damping.error;
     for (size_t k = 0; k < curve->count; k++) {
         const struct segment *s = &curve->segments[k];
         double from = fmax(s->t0, c->from), to = fmin(s->t1, c->to), value[GAUSS_MAX];
@@ -54,7 +90,7 @@ int cycle_measure(struct cycle *c, const struct drive *d)
 {
     if (!(c->period > 0))
         return 0;
-    integrate_damping(c, &d->damping);
+    integrate_damping(c, d);
     return symmetry_about(d, c->from, c->to - c->from, c->from, &c->symmetry) && c->may_mirror;
 }
 

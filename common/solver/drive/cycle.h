@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_DRIVE_CYCLE_H
 #define COMMON_SOLVER_DRIVE_CYCLE_H
 
+#include "common/outputs/end_step.h"
 #include "common/solver/drive/symmetry.h"
 
 /* What all points share of a period: its length, the damping over it, and whether it is its own
@@ -20,6 +21,9 @@ void cycle_init(struct cycle *c, const struct sweep_spec *spec);
 
 /* Fills in what depends on the drive. Returns whether the halves are alike (but for roundings). */
 int cycle_measure(struct cycle *c, const struct drive *d);
+
+/* Returns the step that completes the integration of the period, or of its first half. */
+struct end_step cycle_end_step(const struct cycle *c, const struct drive *d, bool is_half);
 
 /* Times within the period, increasing, so close that no solution has two zeros between two of them
  * (or an end), whatever |a| and |q| up to these bounds: Lyapunov's criterion. Returned owned;

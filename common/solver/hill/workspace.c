@@ -29,6 +29,7 @@ static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
         .q_most = fmax(fabs(g->q_min), fabs(g->q_max)),
         .damped = ivp->drive->damping.count != 0,
         .refines = drive_is_exact(ivp->drive),
+        .end_step = cycle_end_step(&ivp->cycle, ivp->drive, ivp->outputs.half),
     };
 }
 

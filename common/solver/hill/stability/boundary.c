@@ -17,6 +17,9 @@
 #define NEAR     1e-6      /* a step as short as this may be the last */
 #define SETTLED  0.25      /* of the error: one as short as this is */
 
+/* Stretching time by 1 + e changes the coefficients by 2 e of their size. This has a margin of 2. */
+#define SPAN_FACTOR 4.0
+
 void boundary_fini(struct boundary *b)
 {
     for (size_t k = 0; k < b->count; k++) {
@@ -94,6 +97,8 @@ double tracer_guess(const struct tracer *t, enum boundary_kind kind, int64_t m)
 
 void tracer_put(struct tracer *t, struct boundary_curve *c, double a, double error)
 {
+    double stiffness = t->u_bound + fabs(a) * t->v_bound + fabs(t->spec->q[t->index]) * t->w_bound;
+    error += SPAN_FACTOR * t->span_error * stiffness / t->v_mean;
     c->a[t->index] = fmin(fmax(a, t->spec->a_min), t->spec->a_max);
     c->error[t->index] = error + t->uneven + DBL_EPSILON * fabs(a);
 }
@@ -241,6 +246,17 @@ static struct grid grid_of(const struct boundary_spec *spec)
     return g;
 }
 
+/* Far from t = 0, the end time is rounded by more than the integration allows for. */
+static void measure_span_error(struct tracer *t, double from, double to, double span)
+{
+    const struct drive *d = t->spec->drive;
+    double error = fabs(span - (to - from)) / span, unused;
+    t->span_error = error > DBL_EPSILON ? error : 0;
+    drive_bounds(&d->u, from, to, 0, &t->u_bound, &unused);
+    drive_bounds(&d->v, from, to, 1, &t->v_bound, &unused);
+    drive_bounds(&d->w, from, to, 0, &t->w_bound, &unused);
+}
+
 /* v >= 0 here. */
 static int trace(const struct boundary_spec *spec, const struct boundary_traits *traits,
                  struct boundary *out, struct err *err)
@@ -255,8 +271,10 @@ static int trace(const struct boundary_spec *spec, const struct boundary_traits 
     if (!out->is_even)
         symmetry = (struct symmetry){.centre = spec->from};
     out->centre = symmetry.centre;
-    double end = out->centre + (out->is_even ? spec->period / 2 : spec->period);
-    int rc = shoot_create(spec->drive, &g, out->centre, fmin(end, spec->drive->t1), traits->loss,
+    double span = out->is_even ? spec->period / 2 : spec->period;
+    double end = fmin(out->centre + span, spec->drive->t1);
+    measure_span_error(&t, out->centre, end, span);
+    int rc = shoot_create(spec->drive, &g, out->centre, end, traits->loss,
                           &t.shoot, err);
     for (; rc == 0 && t.index < spec->q_count; t.index++) {
         take_q(&t, &symmetry);

@@ -26,6 +26,9 @@ struct tracer {
     struct shot low, high; /* at a_min and a_max */
     int low_in_gap, high_in_gap;
     double uneven; /* what is added to all errors at this q */
+    /* The relative error of the integration's span, whose end is rounded, and the bounds of the
+     * coefficients that it multiplies. */
+    double span_error, u_bound, v_bound, w_bound;
     struct err *err;
 };
 
