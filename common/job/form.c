@@ -99,12 +99,19 @@ static bool join_parameter(struct expr_graph *g, const struct product *x, struct
     return true;
 }
 
+static bool is_zero(const struct expr_graph *g, node_id x)
+{
+    return node_is(g, g->node[x].op == NODE_NEG ? g->node[x].a : x, 0);
+}
+
 static bool add_product(struct expr_graph *g, const struct product *x, struct groups *all)
 {
     if (x->kind == PRODUCT_DZ) {
         subtract_from(g, &all->damping, x->time);
         return x->uses == 0;
     }
+    if (x->kind == PRODUCT_FREE && x->uses == 0 && is_zero(g, x->time))
+        return true; /* as in "+ 0", which is no forcing term */
     if (x->uses == 3)
         return false;
     struct group *group = x->uses == 0 ? &all->neither : &all->axis[x->uses - 1];

@@ -181,12 +181,10 @@ static void start_solution(const struct pass *pass, enum vector_kind vector)
     }
 }
 
-static void rescale_lane(struct solution *s, size_t k, double size)
+static void rescale_lane(struct solution *s, size_t k, int shift)
 {
     struct dense_state *x = &s->state;
     double *const linear[] = {x->z, x->p, x->error[0], x->error[1]};
-    int shift;
-    frexp(size, &shift);
     for (size_t i = 0; i < sizeof linear / sizeof *linear; i++)
         linear[i][k] = ldexp(linear[i][k], -shift);
     for (size_t i = 0; i < 3; i++) {
@@ -199,13 +197,19 @@ static void rescale_lane(struct solution *s, size_t k, double size)
     s->has_exponents = true;
 }
 
+#define UNIT_MAX 0x1p900 /* a larger unit may be clamped, or overflow in a product */
+
 /* `forced` is the size of the response to the forcing term. */
 static void rescale_solution(struct solution *s, size_t lanes, double forced)
 {
     for (size_t k = 0; k < lanes; k++) {
-        double size = fabs(s->state.z[k]) + fabs(s->state.p[k]) + forced * s->state.unit[k];
-        if ((size > DENSE_MODERATE || size < 1 / DENSE_MODERATE) && size > 0 && size <= DBL_MAX)
-            rescale_lane(s, k, size);
+        const double own = fabs(s->state.z[k]) + fabs(s->state.p[k]), unit = s->state.unit[k];
+        const double size = own + forced * unit;
+        if (unit > UNIT_MAX && forced * unit > own) /* it sets in after a long decay */
+            rescale_lane(s, k, ilogb(forced) + 1 - s->exponent[k]);
+        else if ((size > DENSE_MODERATE || size < 1 / DENSE_MODERATE) && size > 0 &&
+                 size <= DBL_MAX)
+            rescale_lane(s, k, ilogb(size) + 1);
     }
 }
 
@@ -289,15 +293,25 @@ static void store_buffers(const struct pass *pass, enum vector_kind vector)
     }
 }
 
+/* The size of the response to the forcing term so far. Until it sets in, its errors count. */
+static double measure_forcing(const struct pass *pass)
+{
+    const struct dense_step *step = pass->dense->step + pass->first;
+    const double size = pass->dense->parts->force->size[pass->first + pass->count - 1];
+    double error = 0;
+    for (size_t n = 0; size == 0 && n < pass->count; n++)
+        error = fmax(error, step[n].force_own + step[n].force_drive);
+    return size + error;
+}
+
 static void advance_solution(const struct pass *pass, enum vector_kind vector)
 {
     struct dense *d = pass->dense;
     struct solution *s = &d->solution[vector];
     const struct strip *strip = pass->points->strip;
     bool is_forced = parts_force(d->parts, vector);
-    size_t last = pass->first + pass->count - 1;
     const struct dense_kernel *kernel = dense_kernel_for(d->kernel->isa);
-    const double forced = is_forced ? d->parts->force->size[last] : 0;
+    const double forced = is_forced ? measure_forcing(pass) : 0;
     if (!kernel->is_moderate(&s->state, d->lanes.count, forced))
         rescale_solution(s, d->lanes.count, forced);
     bool is_direct = pass->is_in_order && s->is_plain && !s->has_exponents && !strip->has_exponents;

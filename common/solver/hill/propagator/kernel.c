@@ -213,14 +213,19 @@ static void propagate_each(const struct parts *p, const double *weight, const do
     }
 }
 
-static bits rescale(struct lanes *state, struct lanes *scale, int groups)
+/* `unit` multiplies the forcing term, or is NULL. It must stay finite, so a forced state is scaled
+ * up only once. */
+static bits rescale(struct lanes *state, const struct lanes *unit, struct lanes *scale, int groups)
 {
     vector zero = {0}, one = zero + 1;
     bits any = {0};
     for (int g = 0; g < groups; g++) {
         vector size = absolute(state[0].v[g]) + absolute(state[1].v[g]);
         vector factor = choose(size > KERNEL_LARGE, zero + KERNEL_SHRINK, one);
-        factor = choose((size < KERNEL_SMALL) & (size > zero), zero + KERNEL_GROW, factor);
+        bits grows = (size < KERNEL_SMALL) & (size > zero);
+        if (unit != NULL)
+            grows &= unit->v[g] <= one;
+        factor = choose(grows, zero + KERNEL_GROW, factor);
         state[0].v[g] = state[0].v[g] * factor;
         state[1].v[g] = state[1].v[g] * factor;
         scale->v[g] = factor;
@@ -244,7 +249,7 @@ static int forward(const struct parts *p, const double *matrix, size_t lanes, do
             now[3].v[g] = m[2].v[g] * z + m[3].v[g] * s;
         }
         if (--wait == 0) {
-            any |= rescale(now + 2, lanes_out(scale + (n + 1) / p->every * LANES), groups);
+            any |= rescale(now + 2, NULL, lanes_out(scale + (n + 1) / p->every * LANES), groups);
             wait = p->every;
         }
     }
@@ -271,7 +276,7 @@ static int forward_forced(const struct parts *p, const double *matrix, const dou
         }
         if (--wait == 0) {
             struct lanes *factor = lanes_out(scale + (n + 1) / p->every * LANES);
-            any |= rescale(now + 2, factor, groups);
+            any |= rescale(now + 2, unit, factor, groups);
             for (int g = 0; g < groups; g++)
                 unit[1].v[g] = unit->v[g] * factor->v[g];
             unit++;
@@ -293,6 +298,9 @@ static int forward_forced(const struct parts *p, const double *matrix, const dou
         } else {                                                                                   \
             pass(__VA_ARGS__, g++, 1);                                                             \
         }
+
+/* What a part may lose of a forced state that cannot be scaled up any further. */
+#define UNDERFLOW_ERROR 0x1p-1000
 
 /* One vector of lanes on its way back. */
 struct back {
@@ -319,6 +327,7 @@ INLINE void step_back(struct back *b, const struct parts *p, const struct backwa
     if (one == NULL)
         return;
     b->force_own += late * one->v[g] * p->force->own[n];
+    b->force_own += late * choose(one->v[g] > 1, all(UNDERFLOW_ERROR), all(0));
     b->force_drive += (late * one->v[g] + early * one->v[g]) * p->force->drive[n];
 }
 
