@@ -297,13 +297,23 @@ static double try_products(const struct estimate *e, const struct leaf *piece, s
     return l.cost;
 }
 
+/* A lower bound on the cost of interpolating the piece, which takes no time to compute. */
+static double least_cost(const struct cost_model *model, const struct leaf *piece)
+{
+    struct leaf l = *piece;
+    l.na = l.nq = 0;
+    l.stretches = 1;
+    return fmin(model->spec.surfaces ? surface_cost(model, &l) : (double)INFINITY,
+                products_cost(model, &l));
+}
+
 void cost_model_choose(const struct cost_model *model, struct leaf *piece)
 {
     const struct cost_model_spec *spec = &model->spec;
     struct leaf best = *piece;
     best.form = LEAF_POINTS;
     best.cost = points_of(piece) * spec->point_ns * (spec->always ? 1e6 : 1);
-    if (spec->record_count > 0 && spec->fine->count > 0) {
+    if (spec->record_count > 0 && spec->fine->count > 0 && least_cost(model, piece) < best.cost) {
         struct estimate e;
         size_t step = 1;
         double dearer = INFINITY;
