@@ -28,6 +28,7 @@ struct range_solver {
 /* A plan whose outputs are z, and then z', at given times; with its workspace. */
 struct trajectory_solver {
     unsigned range;
+    bool is_large; /* only one such plan is kept */
     double tolerance;
     double *times;
     size_t time_count;

@@ -14,7 +14,10 @@ enum { CHUNK_TIMES = 32768, GENERAL_CHUNK_TIMES = 500 };
 
 /* A plan for a whole range of (q, a) is kept, and serves later calls. Beyond these sizes it would
  * take too much memory, and a trajectory gets plans for its own point. */
-enum { RANGE_TIMES_MAX = 8192, RANGE_RADIANS_MAX = 2000 };
+enum { RANGE_TIMES_MAX = 8192, RANGE_RADIANS_MAX = 20000 };
+
+/* A plan for more radians is large. Such a trajectory is not smooth enough to be interpolated. */
+enum { LARGE_RADIANS = 2000 };
 
 /* Interpolation amplifies the errors at its nodes, so these get a tighter tolerance. */
 #define NODE_TIGHTENING    64
@@ -29,6 +32,7 @@ struct trajectory_call {
     struct cached_slice *cached;
     double value[2]; /* the parameters (q, a) */
     unsigned range;  /* or OWN_POINT */
+    double radians;  /* 0 for a general equation */
 };
 
 #define OWN_POINT UINT_MAX
@@ -62,10 +66,10 @@ static int create_plan(const struct trajectory_call *call, struct trajectory_sol
     return rc;
 }
 
-static void drop_newest(struct trajectory_solver **cache)
+static void drop_solver(struct trajectory_solver **cache, size_t index)
 {
-    executor_destroy_trajectory(cache[0]);
-    for (size_t i = 0; i < CACHED_TRAJECTORIES; i++)
+    executor_destroy_trajectory(cache[index]);
+    for (size_t i = index; i < CACHED_TRAJECTORIES; i++)
         cache[i] = i + 1 < CACHED_TRAJECTORIES ? cache[i + 1] : NULL;
 }
 
@@ -74,13 +78,18 @@ static struct solver *find_solver(const struct trajectory_call *call, size_t cou
 {
     struct trajectory_solver **cache = call->cached->trajectories;
     if (cache[0] != NULL && cache[0]->range == OWN_POINT)
-        drop_newest(cache);
+        drop_solver(cache, 0);
     for (size_t i = 0; i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
         if (cache[i]->range == call->range && cache[i]->tolerance == tolerance &&
             cache[i]->time_count == count && memcmp(cache[i]->times, t, count * sizeof *t) == 0)
             return cache[i]->solver;
+    const bool is_large = call->radians > LARGE_RADIANS;
+    for (size_t i = 0; is_large && i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
+        if (cache[i]->is_large)
+            drop_solver(cache, i);
     struct trajectory_solver *s = mem_alloc(1, sizeof *s);
     *s = (struct trajectory_solver){.range = call->range,
+                                    .is_large = is_large,
                                     .tolerance = tolerance,
                                     .times = mem_alloc(count, sizeof *t),
                                     .time_count = count};
@@ -166,9 +175,7 @@ static unsigned choose_range(const struct trajectory_call *call)
     double room[2];
     unsigned range;
     if (!call->executor->plan->slicing.is_general &&
-        (call->count > RANGE_TIMES_MAX ||
-         slice_plan_radians(slice->grid, call->value, call->t[call->count - 1]) >
-             RANGE_RADIANS_MAX))
+        (call->count > RANGE_TIMES_MAX || call->radians > RANGE_RADIANS_MAX))
         return OWN_POINT;
     slice_find_ranges(slice, 1, value, room, &range);
     return range;
@@ -183,8 +190,12 @@ static int solve_trajectory(void *arg, struct err *err)
         return -1;
     for (int k = 0; k < 2; k++)
         call->value[k] = job->slot[k].axis >= 0 ? call->coordinates[job->slot[k].axis] : 0;
+    if (!call->executor->plan->slicing.is_general)
+        call->radians =
+            slice_plan_radians(call->cached->slice->grid, call->value, call->t[call->count - 1]);
     call->range = choose_range(call);
-    if (!smooth_fill(call->count, call->t, call->out, job->tolerance, solve_nodes, call))
+    if (call->radians > LARGE_RADIANS ||
+        !smooth_fill(call->count, call->t, call->out, job->tolerance, solve_nodes, call))
         return solve_chunks(call, err);
     call->status = POINT_DONE;
     return 0;

@@ -3,6 +3,7 @@
 
 #include "common/executor/internal.h"
 #include "common/outputs/point_status.h"
+#include <limits.h>
 #include <math.h>
 #include <stdio.h>
 
@@ -239,6 +240,38 @@ static void test_a_long_curve_takes_little_memory(void **state)
     rig_fini(&r);
 }
 
+/* Returns the only plan for trajectories that the executor has kept. */
+static const struct trajectory_solver *solve_long_curve(struct rig *r, double q, double a)
+{
+    enum { TIMES = 600 };
+    static double t[TIMES], z[TIMES];
+    const double at[] = {q, a};
+    struct err err;
+    uint8_t status;
+    for (size_t i = 0; i < TIMES; i++)
+        t[i] = (double)i;
+    const struct smooth_values curve = {.z = z};
+    assert_int_equal(executor_trajectory(&r->executor, at, TIMES, t, &curve, &status, &err), 0);
+    assert_true(fabs(z[TIMES - 1] - cos(sqrt(a + q) * t[TIMES - 1])) < 1e-10);
+    const struct cached_slice *c = executor_find_slice(&r->executor, at, CACHED_SLICES);
+    assert_null(c->trajectories[1]);
+    return c->trajectories[0];
+}
+
+static void test_long_curves_share_one_plan(void **state)
+{
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, "`w`: `1`, `z`: {`t`: 600}, `output`: {`F`: `z(600)`}, "
+                         "`tolerance`: 1e-14, " CHART);
+    const struct trajectory_solver *first = solve_long_curve(&r, 9, 7);
+    const unsigned range = first->range;
+    assert_int_not_equal(range, UINT_MAX); /* which stands for a single point */
+    assert_ptr_equal(solve_long_curve(&r, 10, 8), first);
+    assert_int_not_equal(solve_long_curve(&r, 10, 50)->range, range);
+    rig_fini(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +282,7 @@ int main(void)
         cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
+        cmocka_unit_test(test_long_curves_share_one_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
