@@ -192,6 +192,12 @@ class Periods(unittest.TestCase):
         result = solve("z(100300)", z={**z, "period": "2*pi/7"}, grid={"q": [0]})
         self.assert_covers(result, 2 - math.cos(1500), 3e-9)
 
+    def test_a_period_that_is_found_far_from_time_zero(self):
+        y = {"ddy": "-49*y", "start": [1, 0], "t": [1000.25, 1030.25]}
+        w = {"is": "y", "t": [1000.25, 1003.25], "period": "find"}
+        result = solve("trace", y=y, w=w, z={"t": [1000.25]}, grid=STABLE)
+        self.assert_covers(result, 2 * math.cos(10 * math.pi / 7), 1e-10)
+
     def test_a_time_just_after_the_first_period(self):
         time = math.nextafter(1e5 + 2 * math.pi / 7, math.inf)
         w = {"is": "cos(7*t)", "t": [1e5, 1e5 + 1], "period": "2*pi/7"}

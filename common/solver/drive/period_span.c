@@ -253,6 +253,9 @@ static void add_curve_error(struct curve *c, double shift, double relative)
  * as floats and compare them between machines, so its error is attributed to q. */
 void period_add_error(struct drive *d, double period, double mismatch, const struct y_solution *y)
 {
+    if (y != NULL && y->count > 0 &&
+        fabs(d->t0) > 4 * period) /* the search compares rounded times */
+        mismatch += DBL_EPSILON * fabs(d->t0);
     double relative = 4 * mismatch / period;
     d->period_error = mismatch;
     if (y != NULL && y->count > 0) /* the coefficients already have this error, through that of y */
