@@ -228,7 +228,8 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
     o->of_record = mem_alloc(distinct, sizeof *o->of_record);
     for (size_t i = 0; i < distinct; i++)
         o->of_record[i] = NO_PROBE;
-    bool may_be_sensitive = spec->has_start_error || o->inexact_time_count > 0;
+    bool may_be_sensitive = spec->has_start_error || o->inexact_time_count > 0 ||
+                            (spec->is_forced && spec->period > 0);
     total *= may_be_sensitive ? 4 : 1;
     o->sensitivity = may_be_sensitive ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
     o->quantity = mem_alloc(4 * total + 11, sizeof *o->quantity);
@@ -348,16 +349,26 @@ static size_t find_solution(struct outputs *o, const struct outputs_spec *spec,
                          of->is_log ? QUANTITY_LOG : QUANTITY_VALUE);
 }
 
+#define PERIOD_ROUNDING (2 * DBL_EPSILON) /* relative, of a period such as 2*pi/(2*pi*f) */
+
+/* A forced solution follows the phase of the forcing term, however much it is damped. The error of
+ * the period therefore adds up to an error of the output time. */
 static void add_sensitivity(struct outputs *o, const struct outputs_spec *spec,
                             const struct demand *want, struct sensitivity *s)
 {
     const struct quantity_of_time *of = &quantities_of_time[want->solution];
     struct quantity_of_time other = *of;
+    double within;
+    const uint64_t periods = period_split(spec, want->t, &within);
     s->row = of->row;
     s->is_log = of->is_log;
     s->has_start_error = spec->has_start_error && of->vector == VECTOR_START;
-    if (period_split(spec, want->t, NULL) == 0) /* later ones have it in struct derived */
+    if (periods == 0) /* later ones have it in struct derived */
         s->time_error = find_large_rounding(o, spec, want->t);
+    s->is_drift = periods > 0 && spec->is_forced && of->vector == VECTOR_START;
+    if (s->is_drift)
+        s->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t) +
+                        (double)periods * (spec->period_error + PERIOD_ROUNDING * spec->period);
     for (int i = 0; s->has_start_error && i < 2; i++) {
         other.vector = i == 0 ? VECTOR_ONE : VECTOR_TWO;
         s->fundamental[i] = find_solution(o, spec, &other, want);

@@ -89,6 +89,7 @@ struct sensitivity {
     size_t fundamental[2]; /* z1 and z2 in the same row */
     double time_error;     /* 0 if it is within the methods' own rounding errors */
     size_t other_row;
+    bool is_drift; /* time_error is that of the forcing term's phase: an error of the drive */
 };
 
 struct inexact_time {

@@ -126,7 +126,7 @@ static void add_rounding(const struct inputs *in, size_t quantity)
         if (isnan(added)) /* the point has failed, or the solution is 0 */
             continue;
         error[i] += !s->is_log ? added : added < 1 ? added / (1 - added) : INFINITY;
-        in->strip->limited[i] |= added > in->ivp->promised * scale;
+        in->strip->limited[i] |= added > (s->is_drift ? 1 : in->ivp->promised) * scale;
     }
 }
 
