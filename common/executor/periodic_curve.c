@@ -22,6 +22,10 @@ enum { STATES_MAX = 8, COLUMNS_MAX = STATES_MAX + 1, CHUNK_TIMES = 2048 };
 #define PERIOD_ERROR_MIN 1e-14
 #define PERIOD_ERROR_MAX 1e-11
 
+/* The errors of the columns cover a rounding of each term's phase within the first period. If the
+ * frequencies are commensurate only to machine precision, every period adds so much to those. */
+#define DRIFT_PER_PERIOD 2.0
+
 #define PERIODS_MAX  1e7         /* the whole span could not have more steps */
 #define TOLERANCE    1e-13       /* of one period: its local errors are those of rounding */
 #define MISMATCH_MAX DBL_EPSILON /* relative, between the periods of two terms */
@@ -49,6 +53,7 @@ struct periodic_curve {
     size_t state_count, column_count, chunk;
     struct model *columns; /* its last parameters select a column */
     struct evaluator *evaluator;
+    double drift; /* DRIFT_PER_PERIOD, or 0 */
     double node[POINT_NODES], node_error[POINT_NODES];
     double monodromy[STATES_MAX][COLUMNS_MAX], monodromy_error[STATES_MAX][COLUMNS_MAX];
     struct stroboscope now;
@@ -148,6 +153,7 @@ struct periodic_curve *periodic_curve_create(const struct model_problem *problem
     }
     struct periodic_curve *c = mem_alloc(1, sizeof *c);
     *c = (struct periodic_curve){problem, n, add_columns(m, x, rhs), .columns = m};
+    c->drift = period_is_exact(m, rhs, n) ? 0 : DRIFT_PER_PERIOD;
     c->chunk = m->times.count < CHUNK_TIMES ? m->times.count : CHUNK_TIMES;
     observe_period(m, node[NODE_PERIOD], c->chunk);
     c->evaluator = evaluator_create(m, node, NODE_INITIAL + n);
@@ -301,18 +307,24 @@ static void map_transposed(const struct periodic_curve *c, double (*from)[STATES
         }
 }
 
+/* Returns the factor for the errors of the columns in the current period. */
+static double weigh_drift(const struct periodic_curve *c)
+{
+    return 1 + c->drift * (double)c->now.periods;
+}
+
 /* Returns false if a state has left the range in which its error can be squared. */
 static bool advance_period(struct periodic_curve *c)
 {
     struct stroboscope *s = &c->now;
-    const double rounding = 0.5 * DBL_EPSILON * (double)c->column_count;
+    const double rounding = 0.5 * DBL_EPSILON * (double)c->column_count, weight = weigh_drift(c);
     double x[STATES_MAX], local[STATES_MAX], half[STATES_MAX][STATES_MAX];
     bool is_in_range = true;
     for (size_t i = 0; i < c->state_count; i++) {
         x[i] = local[i] = 0;
         for (size_t k = 0; k < c->column_count; k++) {
             x[i] += c->monodromy[i][k] * s->x[k];
-            local[i] += (c->monodromy_error[i][k] + rounding * fabs(c->monodromy[i][k])) *
+            local[i] += (weight * c->monodromy_error[i][k] + rounding * fabs(c->monodromy[i][k])) *
                         (fabs(s->x[k]) + s->error[k]);
         }
         is_in_range &= local[i] == 0 || (local[i] > 1 / STATE_RANGE && local[i] < STATE_RANGE);
@@ -331,7 +343,7 @@ static void combine_columns(struct periodic_curve *c, struct point_table *t, siz
                             size_t place)
 {
     const size_t series = t->model->observable_count;
-    const double rounding = 0.5 * DBL_EPSILON * (double)c->column_count;
+    const double rounding = 0.5 * DBL_EPSILON * (double)c->column_count, weight = weigh_drift(c);
     const struct stroboscope *s = &c->now;
     for (size_t j = 0; j < series; j++) {
         double value = 0, error = 0;
@@ -340,7 +352,7 @@ static void combine_columns(struct periodic_curve *c, struct point_table *t, siz
             const double size = fabs(s->x[k]);
             value += c->value[at] * s->x[k];
             error += fabs(c->value[at]) * (s->error[k] + rounding * size) +
-                     (double)c->error[at] * (size + s->error[k]);
+                     weight * (double)c->error[at] * (size + s->error[k]);
         }
         t->observed[j].value[index] = value;
         if (t->series->error[j] != NULL)
@@ -417,7 +429,7 @@ bool periodic_curve_solve(struct periodic_curve *c, struct point_table *t,
             return false;
     if (meets_tolerance(c, t->model->tolerance))
         return true;
-    const double periods = (double)c->now.periods;
+    const double periods = (double)c->now.periods * (1 + weigh_drift(c)) / 2; /* with weights */
     t->is_limited[0] = PERIOD_ERROR_MIN * periods > t->model->tolerance &&
                        meets_tolerance(c, PERIOD_ERROR_MAX * periods);
     return t->is_limited[0];

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/shift.h"
 #include "common/model/structure.h"
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -19,21 +20,32 @@ static unsigned find_uses(const struct expr_graph *g, const node_id *roots, size
 
 /* ---- derivation ---- */
 
+/* Returns the change of its argument after which an operation repeats up to its sign, or NODE_NONE
+ * if it is not periodic. */
+static node_id find_length(struct expr_graph *g, node_id id)
+{
+    const struct expr_node n = g->node[id];
+    if (n.op == NODE_SIN || n.op == NODE_COS || n.op == NODE_TAN)
+        return node_rounded(g, M_PI, 0x1.2p-53);
+    if (n.op == NODE_FLOOR || n.op == NODE_CEIL || n.op == NODE_ROUND)
+        return node_constant(g, 1);
+    return n.op == NODE_MOD ? n.b : NODE_NONE;
+}
+
+static node_id find_rate(struct expr_graph *g, node_id id)
+{
+    const node_id argument = g->node[id].a;
+    return node_derivative(g, argument, node_variable(g, NODE_TIME, 0));
+}
+
 /* Returns the time in which a periodic operation repeats up to its sign, if its argument is affine
  * in time; otherwise NODE_NONE. */
 static node_id find_own_cycle(struct expr_graph *g, node_id id)
 {
-    const struct expr_node n = g->node[id];
-    node_id length;
-    if (n.op == NODE_SIN || n.op == NODE_COS || n.op == NODE_TAN)
-        length = node_rounded(g, M_PI, 0x1.2p-53);
-    else if (n.op == NODE_FLOOR || n.op == NODE_CEIL || n.op == NODE_ROUND)
-        length = node_constant(g, 1);
-    else if (n.op == NODE_MOD)
-        length = n.b;
-    else
+    const node_id length = find_length(g, id);
+    if (length == NODE_NONE)
         return NODE_NONE;
-    node_id rate = node_derivative(g, n.a, node_variable(g, NODE_TIME, 0));
+    node_id rate = find_rate(g, id);
     node_id cycle = node_div(g, length, rate);
     return node_is(g, rate, 0) || g->node[cycle].uses & (USES_TIME | USES_STATE) ? NODE_NONE
                                                                                  : cycle;
@@ -108,6 +120,47 @@ double period_verify(const struct model *m, const node_id *roots, size_t count, 
     struct shift_query q = {roots, count, strip_abs(m, period), 1, parameter, 0};
     struct shift_result r = shift_analyse(m, &q);
     return r.is_invariant ? r.mismatch : INFINITY;
+}
+
+/* Returns the rate without its sign, and without the factors that keep a ratio of rates exact:
+ * powers of two, and constants with few bits. */
+static node_id strip_exact_factors(struct expr_graph *g, node_id rate)
+{
+    const struct expr_node n = g->node[rate];
+    int exponent;
+    if (n.op == NODE_NEG)
+        return strip_exact_factors(g, n.a);
+    if ((n.op == NODE_MUL || n.op == NODE_DIV) &&
+        (g->node[n.a].op == NODE_CONSTANT || g->node[n.b].op == NODE_CONSTANT)) {
+        const node_id a = strip_exact_factors(g, n.a), b = strip_exact_factors(g, n.b);
+        return node_apply(g, n.op, a, b);
+    }
+    if (n.op != NODE_CONSTANT || n.value == 0)
+        return rate;
+    const double mantissa = frexp(fabs(n.value), &exponent);
+    if (n.rounding == 0)
+        return node_constant(g, mantissa == (float)mantissa ? 1 : mantissa);
+    return node_rounded(g, mantissa, DBL_EPSILON);
+}
+
+bool period_is_exact(struct model *m, const node_id *roots, size_t count)
+{
+    struct expr_graph *g = &m->graph;
+    const node_id end = (node_id)g->count;
+    bool *reached = node_reachable(g, roots, count), is_exact = true;
+    node_id first_length = NODE_NONE, first_rate = NODE_NONE;
+    for (node_id i = 0; i < end; i++) {
+        if (!reached[i] || !(g->node[i].uses & USES_TIME) || find_length(g, i) == NODE_NONE)
+            continue;
+        const node_id length = find_length(g, i), rate = strip_exact_factors(g, find_rate(g, i));
+        if (first_rate == NODE_NONE) {
+            first_length = length;
+            first_rate = rate;
+        }
+        is_exact &= length == first_length && rate == first_rate;
+    }
+    mem_free(reached);
+    return is_exact;
 }
 
 /* ---- the terms ---- */

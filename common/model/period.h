@@ -34,6 +34,10 @@ node_id period_derive(struct model *m, const node_id *roots, size_t count);
 double period_verify(const struct model *m, const node_id *roots, size_t count, node_id period,
                      const double *parameter);
 
+/* For roots that have a period: whether their frequencies are evidently commensurate without any
+ * rounding, as w and 3*w are. The doubles 0.1 and 0.3 are not, so their phases drift apart. */
+bool period_is_exact(struct model *m, const node_id *roots, size_t count);
+
 /* Settles the period of a model whose equations are complete. On entry m->period is the declared
  * period or NODE_NONE. *period becomes the point node that stands for the period in expressions:
  *

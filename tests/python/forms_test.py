@@ -224,6 +224,28 @@ class LongRuns(unittest.TestCase):
                     miss = abs(curve[name] - x * np.exp(np.sin(t)))
                     self.assertTrue((miss <= error).all())
 
+    def test_frequencies_that_drift_apart(self):
+        """The mean of the coefficient depends on the phase (w - 3 u) t."""
+        u, w, t = 0.1, 0.30000000000000004, 6e6
+        plan = hs.plan(f"x' = cos({u}*t)^3*sin({w}*t)*x/8", start={"x": 1}, t=1)
+        with warnings.catch_warnings(action="ignore"):  # the tolerance is out of reach
+            curve = plan.curve(t=[0, t])
+        rates = np.longdouble(w) + np.longdouble(u) * np.array([3, -3, 1, -1])
+        exact = np.exp(np.dot([1, 1, 3, 3], np.sin(rates * t / 2) ** 2 / rates) / 32)
+        self.assertLess(abs(curve["x"][-1] - exact), curve.errors["x"][-1])
+        self.assertLess(curve.errors["x"][-1], 1e-2)
+
+    def test_a_forced_oscillation_after_many_periods(self):
+        """Damping does not shrink the phase error that the rounding of the period causes."""
+        k, t = np.linspace(3.9, 4.1, 600), 2.0**23
+        job = {"ddz": "-0.25*dz - k*z + cos(0.75*t)", "start": [1, 0], "t": t}
+        chart = hs.solve(**job, k=k, output={"x": f"z({t})", "v": f"dz({t})"})
+        z = np.exp(0.75j * t) / (k - 0.75**2 + 0.1875j)
+        self.assertTrue((chart.status == 1).all())
+        for name, exact in ("x", z.real), ("v", (0.75j * z).real):
+            self.assertTrue((abs(chart[name] - exact) <= chart.error[name]).all())
+            self.assertLess(chart.error[name].max(), 1e-7)
+
     def test_a_periodic_curve_that_grows_or_decays(self):
         plan = hs.plan("x' = (k + cos(t))*x", start={"x": 1}, t=1)
         t = np.linspace(0, 1000, 101)
