@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/simd/exact.h"
 #include "common/solver/drive/powers.h"
 #include <float.h>
 #include <stdlib.h>
@@ -22,7 +23,7 @@
 /* factor * g(z) + offset, where g(z) is z, |z| or z^2. */
 struct shape {
     bool is_size, is_square; /* a square is a size, too */
-    double factor, offset;
+    double factor, offset, offset_error;
 };
 
 /* Whether p is what the first `done` steps have made of z. */
@@ -49,9 +50,9 @@ static bool apply_function(const struct expr_step *s, struct shape *y)
     if (is_named(s, "neg"))
         negate(y);
     else if (y->offset == 0 && is_named(s, "abs"))
-        *y = (struct shape){true, y->is_square, fabs(y->factor), 0};
+        *y = (struct shape){true, y->is_square, fabs(y->factor), 0, 0};
     else if (y->offset == 0 && is_named(s, "mul") && !y->is_square && fabs(y->factor) == 1)
-        *y = (struct shape){true, true, 1, 0};
+        *y = (struct shape){true, true, 1, 0, 0};
     else if (y->offset == 0 && is_named(s, "sqrt") && y->is_square && y->factor == 1)
         y->is_square = false;
     else
@@ -59,21 +60,23 @@ static bool apply_function(const struct expr_step *s, struct shape *y)
     return true;
 }
 
-/* Applies a step with an exact constant. Only the first factor and offset are exact. */
+/* Applies a step with a constant. The factor stays exact, and so does an offset of 0. */
 static bool apply_constant(const struct expr_step *s, bool is_first, struct shape *y)
 {
     const struct expr_part *c = is_first ? &s->a : &s->b;
-    if (c->kind != EXPR_PART_CONSTANT || c->rounding != 0 ||
-        (y->offset != 0 && (c->value != 0 || is_named(s, "mul"))))
+    if (c->kind != EXPR_PART_CONSTANT)
         return false;
-    if (is_named(s, "mul") && fabs(y->factor) == 1 && isnormal(c->value)) {
+    if (is_named(s, "mul")) {
+        const bool is_exact = fabs(y->factor) == 1 && y->offset == 0 && c->rounding == 0;
         y->factor *= c->value;
-        return true;
+        return is_exact && isnormal(c->value);
     }
     if (is_named(s, "sub") && is_first)
         negate(y);
-    y->offset += is_named(s, "sub") && !is_first ? -c->value : c->value;
-    return is_named(s, "add") || is_named(s, "sub");
+    const double term = is_named(s, "sub") && !is_first ? -c->value : c->value;
+    y->offset_error += c->rounding + fabs(add_exactly(y->offset, term).low);
+    y->offset += term;
+    return (is_named(s, "add") || is_named(s, "sub")) && (y->offset != 0 || y->offset_error == 0);
 }
 
 static bool read_shape(const struct expr *e, struct shape *y)
@@ -93,13 +96,16 @@ static bool read_shape(const struct expr *e, struct shape *y)
 /* A root that is a float is exact if its square is the level. */
 static bool read_level(const struct shape *y, struct wish *w)
 {
-    const double level = 0 - y->offset * y->factor;
-    if (fabs(y->factor) != 1 || (y->is_size && !(level > 0)))
+    const double level = 0 - y->offset / y->factor;
+    const double error =
+        y->offset_error / fabs(y->factor) + (fabs(y->factor) != 1 ? DBL_EPSILON * fabs(level) : 0);
+    if (!(y->offset == 0 || isnormal(level)) || (y->is_size && !(level > error)))
         return false;
     w->level = y->is_square ? sqrt(level) : level;
+    w->level_error = y->is_square ? error / w->level : error;
     if (y->is_square &&
         !(level < FLT_MAX && w->level == (float)w->level && w->level * w->level == level))
-        w->level_error = DBL_EPSILON * w->level;
+        w->level_error += DBL_EPSILON * w->level;
     return true;
 }
 

@@ -4,8 +4,8 @@
 #include "common/outputs/strip.h"
 #include "common/solver/hill/propagator/kernel.h"
 
-/* What happens on the way, for z'' + [a + q w(t)] z = 0 and reductions of z, |z| or z^2 alone, such as
- * max(abs(z)), count(z = 0) or first(abs(z) > 2).
+/* What happens on the way, for z'' + [a + q w(t)] z = 0 and reductions of z, |z| or z^2 alone,
+ * such as max(abs(z)), count(z = 0) or first(abs(z) > 2).
  *
  * The parts' matrices (propagator/) carry a point from node to node, so near each other that
  * between two of them z' and z change their signs once at most, but for what is looked at. Where
