@@ -180,11 +180,20 @@ static node_id simplify_product(struct expr_graph *g, node_id a, node_id b)
     return node_is(g, b, -1) ? node_neg(g, a) : NODE_NONE;
 }
 
+/* Whether the operation is an even power of abs(x), which has no kink. */
+static bool is_even_in_abs(const struct expr_graph *g, enum node_op op, node_id a, node_id b)
+{
+    return g->node[a].op == NODE_ABS &&
+           (op == NODE_POWI ? fmod(g->node[b].value, 2) == 0 : op == NODE_MUL && a == b);
+}
+
 /* Returns a simpler node with the same value, or NODE_NONE. */
 static node_id simplify_operation(struct expr_graph *g, enum node_op op, node_id a, node_id b)
 {
     if (op == NODE_POWI && node_is(g, b, 1))
         return a;
+    if (is_even_in_abs(g, op, a, b))
+        return node_apply(g, op, g->node[a].a, op == NODE_MUL ? g->node[a].a : b);
     if (g->is_literal)
         return NODE_NONE;
     switch (op) {

@@ -8,10 +8,10 @@
 /* Real expressions as a directed acyclic graph. Equal subexpressions are one node, and every node
  * has a larger id than its operands, so a loop over the ids visits operands first.
  *
- * The constructors fold constants and remove operations with 0 and 1. They never reorder
- * operations, so a node has the value and the rounding error of the expression as written. Nodes
- * are never removed. Code that adds nodes to a shared graph works on a copy, in which all ids stay
- * valid. */
+ * The constructors fold constants, and remove operations with 0 and 1 and abs under an even power.
+ * They never reorder operations, so a node has the value and the rounding error of the expression
+ * as written. Nodes are never removed. Code that adds nodes to a shared graph works on a copy, in
+ * which all ids stay valid. */
 
 typedef int32_t node_id;
 #define NODE_NONE (-1)
