@@ -22,7 +22,8 @@ static bool takes_leaves(const struct server *s, uint32_t worker, uint32_t id, u
      * too. */
     if (flags & WIRE_LEASE_VERIFY)
         return false;
-    return which == SERVER_LEAVES_ALL || !job_may_need_monodromy(job->job) || routes_far(s->routes, worker);
+    return which == SERVER_LEAVES_ALL || !job_may_need_monodromy(job->job) ||
+           routes_far(s->routes, worker);
 }
 
 static void send_lease(struct server *s, const struct queue_action *a)

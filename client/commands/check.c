@@ -82,7 +82,8 @@ static int ask_solver(struct check *c, struct err *err)
         err->line = err->column = 0; /* places in an expression */
         return -1;
     }
-    c->seconds = fmax(c->probe.seconds, 0) + storing_s(c->job, &c->probe) / fmin(c->probe.threads, quota_cores());
+    c->seconds = fmax(c->probe.seconds, 0) +
+                 storing_s(c->job, &c->probe) / fmin(c->probe.threads, quota_cores());
     c->point_ns = fmax(c->probe.point_ns, 0);
     return 0;
 }

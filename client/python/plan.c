@@ -365,7 +365,8 @@ static PyObject *plan_points(PyObject *self, PyObject *args)
     struct listener listener;
     hillsweep_progress *follow = begin_followed_call(&listener, progress);
     int rc = hillsweep_solve_points(p->plan, count, (const double *const *)at, value,
-                                    errors != Py_None ? bound : NULL, state, threads, follow, &listener, &error);
+                                    errors != Py_None ? bound : NULL, state, threads, follow,
+                                    &listener, &error);
     end_call(&listener);
     release_views(&views);
     return rc == 0 ? tell_failures(&error) : raise_plan_error(&error);

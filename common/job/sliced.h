@@ -11,9 +11,9 @@
  * meaning for stability boundaries and figures. Transparent. */
 
 struct sliced_job {
-    const struct job
-        *job;         /* the last of the three that exists; no slice solves it if it has a model */
-    struct job *hill; /* the y/w/z form of a job with "equations", or NULL */
+    /* `exchanged`, or else `hill`, or else the job itself. Slices solve none that has a model. */
+    const struct job *job;
+    struct job *hill;          /* the y/w/z form of a job with "equations", or NULL */
     struct job *exchanged;     /* borrows from `hill` or else from the job itself; or NULL */
     const char *why_no_slices; /* static text */
 };

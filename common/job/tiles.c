@@ -408,8 +408,7 @@ static size_t count_wanted_values(const struct job *job, size_t values)
 static bool cut_interleaved(struct job *job)
 {
     const size_t last = job->axis_count - 1, columns = job_columns(job);
-    if (job_is_general(job) ||
-        count_slice_points(job) < INTERLEAVED_POINTS_MIN ||
+    if (job_is_general(job) || count_slice_points(job) < INTERLEAVED_POINTS_MIN ||
         (count_woven(job, 0) == 1 && is_inner(job, last)))
         return false;
     size_t value_rows = 1; /* for each value of that axis */
@@ -417,7 +416,8 @@ static bool cut_interleaved(struct job *job)
         value_rows *= job->axis[i].values.count;
     const size_t values = job_rows(job) / value_rows;
     const size_t most = (size_t)fmin(points_at_most(job, 1), JOB_TILE_POINTS_MAX) / value_rows;
-    const size_t values_max = job->axis_count > 2 || values < JOB_TILE_ROWS_MAX ? values : JOB_TILE_ROWS_MAX;
+    const size_t values_max =
+        job->axis_count > 2 || values < JOB_TILE_ROWS_MAX ? values : JOB_TILE_ROWS_MAX;
     const size_t narrow = most / count_wanted_values(job, values_max);
     size_t width = narrow > INTERLEAVED_COLUMNS ? narrow : INTERLEAVED_COLUMNS;
     width = (size_t)fmin((double)width, fmin((double)columns, JOB_TILE_COLUMNS_MAX));

@@ -128,7 +128,8 @@ static int create_readers(struct leaf_decoder *e, struct err *err)
     if (!e->readers[SPAN_AS_STATED]->outputs.has_monodromy)
         return 0;
     e->readers[SPAN_WITHOUT_PERIOD] = reader_create(e, SPAN_WITHOUT_PERIOD, NULL);
-    return (e->readers[SPAN_HALF_PERIOD] = reader_create(e, SPAN_HALF_PERIOD, err)) != NULL ? 0 : -1;
+    e->readers[SPAN_HALF_PERIOD] = reader_create(e, SPAN_HALF_PERIOD, err);
+    return e->readers[SPAN_HALF_PERIOD] != NULL ? 0 : -1;
 }
 
 struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, struct err *err)

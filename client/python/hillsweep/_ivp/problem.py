@@ -118,7 +118,6 @@ def _allocate(
 
 
 def solve_in_parts(solve: Callable[[Floats], Results], times: Floats) -> Results:
-    """Solves at more times than a job may have. Each part starts from the initial time."""
     """Solves for more times than one job may have.
 
     Each part is integrated from the initial time, so its errors include those of all earlier steps.
