@@ -15,10 +15,11 @@ static const char *const of_z[JOB_FIELDS] = {"max(abs(z))",     "min(z)",
                                              "max(z)",          "min(abs(z))",
                                              "first(z > 0.7)",  "last(abs(z) > .9)",
                                              "count(z < -0.4)", "count(abs(z) > 1.1)"};
-static const char *const of_twice_z[JOB_FIELDS] = {"max(abs(2*z))",     "min(2*z)",
-                                                   "max(2*z)",          "min(abs(2*z))",
-                                                   "first(2*z > 1.4)",  "last(abs(2*z) > 1.8)",
-                                                   "count(2*z < -0.8)", "count(abs(2*z) > 2.2)"};
+/* The extrema reducer does not recognise a sum. */
+static const char *const of_twice_z[JOB_FIELDS] = {"max(abs(z+z))",     "min(z+z)",
+                                                   "max(z+z)",          "min(abs(z+z))",
+                                                   "first(z+z > 1.4)",  "last(abs(z+z) > 1.8)",
+                                                   "count(z+z < -0.8)", "count(abs(z+z) > 2.2)"};
 
 struct chart {
     const char *w, *start[2];
