@@ -2,6 +2,7 @@
 
 #include "common/base/buf.h"
 #include "common/solver/course/course.h"
+#include "common/solver/drive/function.h"
 #include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <string.h>
@@ -11,6 +12,8 @@ enum {
     TRIAL_YIELDS_MAX = 64,  /* bounds the work of a trial */
     TUNED_POINTS_MIN = 1000 /* tuning does not pay for fewer points */
 };
+
+#define FORMULA_SHARE 1e-4 /* of the tolerance, for the rounding errors of w */
 
 /* Appends the segments of w, shifted by `shift`, as far as they extend the list. */
 static size_t append_segments(struct ode_segment *list, size_t count, const struct curve *w,
@@ -48,6 +51,26 @@ static void load_drive(struct integrator *in)
     mem_free(list);
 }
 
+/* Whether a ddz should compute w from its formula, which is faster than the segments of the drive.
+ * The formula must be short and smooth, and its rounding errors negligible: unlike those of the
+ * drive, they would count towards the status. */
+static bool prefers_formula(const struct ivp *ivp, const struct sweep_spec *spec)
+{
+    const struct drive *d = ivp->drive;
+    struct function w = {.solution = &(struct y_solution){0}};
+    double bound, error;
+    if (spec->ddz == NULL || spec->w == NULL || spec->interpolation != SWEEP_EXACT ||
+        spec->f != NULL || spec->y_count > 0 || ivp->cycle.period > 0)
+        return false;
+    drive_bounds(&d->w, d->t0, d->t1, 0, &bound, &error);
+    if (!(error <= FORMULA_SHARE * spec->tolerance * bound) ||
+        function_compile(&w, spec->w, spec->bindings, "", NULL) != 0)
+        return false;
+    const bool is_smooth = function_shows_all(w.expr);
+    function_fini(&w);
+    return is_smooth;
+}
+
 int integrator_init(struct integrator *in, const struct ivp *ivp, const struct outputs *outputs,
                     const struct sweep_spec *spec, struct err *err)
 {
@@ -56,7 +79,7 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
         .bindings = spec->bindings,
         .ddz = spec->ddz,
         .f = is_coupled || spec_has_coefficients(spec) ? spec->f : NULL,
-        .w = is_coupled ? spec->w : NULL,
+        .w = is_coupled || prefers_formula(ivp, spec) ? spec->w : NULL,
         .u = spec->u,
         .v = spec->v,
         .damping = spec->damping,
