@@ -1,5 +1,6 @@
 #include "common/executor/job_model.h"
 
+#include "common/base/buf.h"
 #include "common/job/convert.h"
 
 struct job_model *job_model_create(const struct job *job, const struct slicing *slicing)
@@ -26,4 +27,34 @@ void job_model_destroy(struct job_model *m)
     route_destroy(m->route);
     model_destroy(m->own_model);
     mem_free(m);
+}
+
+/* Returns owned flags for the nodes that appear in the exponents of general powers. */
+static bool *find_exponents(const struct expr_graph *g)
+{
+    node_id *exponent = mem_alloc(g->count, sizeof *exponent);
+    for (size_t i = 0; i < g->count; i++)
+        exponent[i] = g->node[i].op == NODE_POW ? g->node[i].b : NODE_NONE;
+    bool *is_used = node_reachable(g, exponent, g->count);
+    mem_free(exponent);
+    return is_used;
+}
+
+struct model *job_model_fix_exponents(const struct job_model *m)
+{
+    const struct expr_graph *g = &m->model->graph;
+    bool *is_exponent = find_exponents(g);
+    struct model *fixed = NULL;
+    for (node_id i = 0; i < (node_id)g->count; i++) {
+        const struct expr_node *n = &g->node[i];
+        if (!is_exponent[i] || n->op != NODE_PARAMETER || n->index >= m->model->parameter_count ||
+            m->axis[n->index].count != 1)
+            continue;
+        fixed = fixed != NULL ? fixed : model_copy(m->model);
+        const node_id value = node_constant(&fixed->graph, m->axis[n->index].value[0]);
+        for (struct model_state *s = fixed->state; s < fixed->state + fixed->state_count; s++)
+            node_substitute(&fixed->graph, &s->rhs, 1, &i, &value, 1, &s->rhs);
+    }
+    mem_free(is_exponent);
+    return fixed;
 }

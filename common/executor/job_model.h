@@ -19,4 +19,9 @@ struct job_model {
 struct job_model *job_model_create(const struct job *job, const struct slicing *slicing);
 void job_model_destroy(struct job_model *m);
 
+/* Returns an owned copy of the model that is valid on the grid only, or NULL if it would be the
+ * same. Exponents that are axes with one value become constants, because an integer power is
+ * several times faster than a general one. */
+struct model *job_model_fix_exponents(const struct job_model *m);
+
 #endif

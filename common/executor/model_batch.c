@@ -26,8 +26,10 @@ struct point_table *model_batch_begin(struct model_batch *b, const struct model_
     const struct model *m = model_plan_problem(plan)->model;
     size_t most = batch_points_max(m);
     count = count < most ? count : most;
-    if (b->solver == NULL)
+    if (b->table.model != m) { /* the first batch, or the other of an executor's two plans */
+        model_batch_fini(b);
         b->solver = model_solver_create(plan, isa_default());
+    }
     if (b->table.capacity < count) {
         point_table_fini(&b->table);
         point_table_init(&b->table, m, count);
@@ -100,9 +102,10 @@ int model_batch_block(struct executor *e, const struct job_tile *rectangle,
 {
     const struct job *job = e->plan->job;
     size_t count = (rectangle->row1 - rectangle->row0) * (rectangle->column1 - rectangle->column0);
+    const struct model_plan *plan =
+        e->plan->grid_plan != NULL ? e->plan->grid_plan : executor_find_model_plan(e);
     for (size_t first = 0; first < count;) {
-        struct point_table *t =
-            model_batch_begin(&e->cache->batch, executor_find_model_plan(e), count - first);
+        struct point_table *t = model_batch_begin(&e->cache->batch, plan, count - first);
         const struct arrays to = arrays_from(out, job, first);
         load_grid_points(t, job, rectangle, first);
         if (solve_batch(e, &to, progress, err) != 0)

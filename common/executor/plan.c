@@ -77,8 +77,9 @@ static int plan_model(struct plan *plan, struct err *err)
 
 static void report_model(const struct plan *plan, struct plan_report *report)
 {
-    *report = (struct plan_report){.summary = model_plan_summary(plan->model_plan),
-                                   .point_ns = model_plan_point_cost_ns(plan->model_plan)};
+    const struct model_plan *own = plan->grid_plan != NULL ? plan->grid_plan : plan->model_plan;
+    *report = (struct plan_report){.summary = model_plan_summary(own),
+                                   .point_ns = model_plan_point_cost_ns(own)};
     struct plan_summary *summary = &report->summary;
     summary->rejected[0].method = "the methods for Hill's equation";
     summary->rejected[0].reason =
@@ -92,6 +93,10 @@ static int choose_model(const struct plan_request *r)
     struct plan *plan = r->result;
     plan->grid = PLAN_MODEL;
     plan->points = plan->has_slices ? PLAN_EITHER : PLAN_MODEL;
+    plan->grid_model = job_model_fix_exponents(plan->model);
+    if (plan->grid_model != NULL)
+        model_plan_create(plan->grid_model, plan->model->axis, plan->reference, &plan->grid_plan,
+                          NULL);
     if (r->options.report != NULL)
         report_model(plan, r->options.report);
     return 0;
@@ -264,6 +269,8 @@ void plan_destroy(struct plan *plan)
 {
     if (plan == NULL)
         return;
+    model_plan_destroy(plan->grid_plan);
+    model_destroy(plan->grid_model);
     model_plan_destroy(plan->model_plan);
     job_model_destroy(plan->model);
     slice_destroy(plan->shared);

@@ -17,6 +17,8 @@ struct plan {
     enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
     struct job_model *model;        /* NULL if neither needs it */
     struct model_plan *model_plan;  /* NULL unless it solves the grid */
+    struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
+    struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
 
     bool has_slices;
     bool has_leaves; /* tiles may be sent as polynomials */
@@ -62,6 +64,12 @@ static inline bool plan_sorts_points(const struct plan *plan)
 static inline bool plan_has_drive_table(const struct plan *plan)
 {
     return plan->shared != NULL && plan->sliced.job == plan->job;
+}
+
+/* Whether the grid is one slice, with outputs that are derived from its monodromy matrix. */
+static inline bool plan_uses_monodromy(const struct plan *plan)
+{
+    return plan->shared != NULL && slice_plan_uses_monodromy(plan->shared->grid);
 }
 
 /* As slice_plan_drive_samples. Returns 0 unless all points share one drive w. */

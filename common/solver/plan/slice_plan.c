@@ -149,6 +149,11 @@ double slice_plan_period(const struct slice_plan *plan)
     return ivp->period_is_unstated ? 0 : ivp->cycle.period;
 }
 
+bool slice_plan_uses_monodromy(const struct slice_plan *plan)
+{
+    return plan->ivp.outputs.has_monodromy;
+}
+
 double slice_plan_radians(const struct slice_plan *plan, const double value[2], double end)
 {
     const struct ivp *ivp = &plan->ivp;

@@ -56,6 +56,9 @@ void slice_plan_range(const struct slice_plan *plan, double low[2], double high[
 /* The period of the drive, declared or found; 0 if there is none. */
 double slice_plan_period(const struct slice_plan *plan);
 
+/* Whether an output is derived from the monodromy matrix. */
+bool slice_plan_uses_monodromy(const struct slice_plan *plan);
+
 /* A bound on the phase of Hill's form at the parameter values (q, a), up to the time `end`. */
 double slice_plan_radians(const struct slice_plan *plan, const double value[2], double end);
 

@@ -141,6 +141,60 @@ static void test_spellings_get_the_same_methods(void **state)
     }
 }
 
+static void test_nonlinear_spellings_have_the_same_bits(void **state)
+{
+    static const char *const spellings[] = {"\"ddz\": \"-k*z - z*z^2 + b*cos(t)\"",
+                                            "\"ddz\": \"-k*z - z*abs(z)^2 + b*cos(t)\"",
+                                            "\"ddz\": \"-k*z - z*z^2 + b*w\"}, \"w\": {\"is\": "
+                                            "\"cos(t)\""};
+    struct solved s[2];
+    (void)state;
+    for (size_t c = 0; c < sizeof spellings / sizeof *spellings; c++) {
+        char text[512];
+        snprintf(text, sizeof text,
+                 "{\"z\": {\"t\": 5, \"start\": [1, 0], %s}, \"grid\": {" B ", " K "},"
+                 "\"output\": {\"x\": \"z(5)\"}}",
+                 spellings[c]);
+        solve_text(&s[c > 0], text);
+        assert_memory_equal(s[0].out.value[0], s[c > 0].out.value[0], POINTS * sizeof(double));
+        if (c > 0)
+            solved_fini(&s[1]);
+    }
+    solved_fini(&s[0]);
+}
+
+static void solve_power(struct solved *s, const char *exponent)
+{
+    char text[512];
+    snprintf(text, sizeof text,
+             "{\"equations\": [\"x'' = -k*x - x^%s\", \"y' = x - y^3\"], \"t\": 9,"
+             "\"start\": {\"x\": 1, \"x'\": 0, \"y\": 0}, \"grid\": {%s" K "},"
+             "\"output\": {\"F\": \"x(9) + y(9)\"}}",
+             exponent, exponent[0] == 'n' ? "\"n\": [3], " : "");
+    solve_text(s, text);
+}
+
+/* The grid gets an integer power, but scattered points keep their own exponent. */
+static void test_an_exponent_with_one_value_is_constant(void **state)
+{
+    static const double n = 5, k = 1.5, *const coordinates[] = {&n, &k};
+    struct solved general, cube, fifth;
+    struct err err;
+    (void)state;
+    solve_power(&general, "n");
+    solve_power(&cube, "3");
+    solve_power(&fifth, "5");
+    assert_memory_equal(general.out.value[0], cube.out.value[0], SIDE * sizeof(double));
+    assert_int_equal(executor_points(&general.rig.executor,
+                                     &(struct point_set){coordinates, NULL, 0, 1}, &general.out,
+                                     &(struct progress){0}, &err),
+                     0);
+    assert_point_agrees(&general, 0, &fifth, 0);
+    solved_fini(&general);
+    solved_fini(&cube);
+    solved_fini(&fifth);
+}
+
 static void test_a_period_that_no_output_needs_is_ignored(void **state)
 {
     struct solved without, with;
@@ -180,6 +234,8 @@ int main(void)
         cmocka_unit_test(test_the_last_axis_is_on_the_lanes),
         cmocka_unit_test(test_a_short_axis_is_not_on_the_lanes),
         cmocka_unit_test(test_spellings_get_the_same_methods),
+        cmocka_unit_test(test_nonlinear_spellings_have_the_same_bits),
+        cmocka_unit_test(test_an_exponent_with_one_value_is_constant),
         cmocka_unit_test(test_a_period_that_no_output_needs_is_ignored),
         cmocka_unit_test(test_interleaved_slices_stay_cached),
     };
