@@ -9,21 +9,22 @@
 #include "broker/results/expand.h"
 #include <string.h>
 
-/* Whether the lease may be answered in leaves. To expand values at a time costs storage less than
- * to take them off a socket. What follows from the monodromy matrix costs more: the many solver
- * threads do that, unless a network lies between. */
-static bool takes_leaves(const struct server *s, uint32_t worker, uint32_t id, uint16_t flags)
+/* Returns the flags that allow leaves as answers to a lease. To expand values at a time costs
+ * storage less than to take them off a socket. What follows from the monodromy matrix costs more:
+ * the many solver threads do that, unless a network lies between. */
+static uint16_t allow_leaves(const struct server *s, uint32_t worker, uint32_t id, uint16_t flags)
 {
     const struct catalogue_job *job = catalogue_get(s->catalogue, id);
     enum server_leaves which = s->config->leaves;
     if (which == SERVER_LEAVES_NONE || !job || !expand_is_possible(job->job))
-        return false;
+        return 0;
     /* A tile that is computed again to verify comes as points, so that the expansion is verified,
      * too. */
     if (flags & WIRE_LEASE_VERIFY)
-        return false;
-    return which == SERVER_LEAVES_ALL || !job_may_need_monodromy(job->job) ||
-           routes_far(s->routes, worker);
+        return 0;
+    return which == SERVER_LEAVES_ALL || routes_far(s->routes, worker)
+               ? WIRE_LEASE_LEAVES
+               : WIRE_LEASE_LEAVES | WIRE_LEASE_NO_MONODROMY;
 }
 
 static void send_lease(struct server *s, const struct queue_action *a)
@@ -35,9 +36,7 @@ static void send_lease(struct server *s, const struct queue_action *a)
     m.lease.first = a->first;
     m.lease.count = a->count;
     m.lease.token = a->token;
-    m.lease.flags = a->flags;
-    if (takes_leaves(s, a->worker, a->job, a->flags))
-        m.lease.flags |= WIRE_LEASE_LEAVES;
+    m.lease.flags = a->flags | allow_leaves(s, a->worker, a->job, a->flags);
     log_debug("leased worker=%u job=%u tile=%u tiles=%u flags=%u", a->worker, a->job, a->tile,
               a->tile_count, a->flags);
     send_to_worker(s, a->worker, &m);

@@ -69,11 +69,10 @@ static void measure_files(struct check *c)
 }
 
 /* The processor time that results take from a worker into the files. Results that are sent as
- * polynomials are expanded by the broker, but a local worker sends Floquet outputs as points. */
-static double storing_s(const struct job *job, const struct probe_report *p)
+ * polynomials are expanded by the broker. */
+static double storing_s(const struct probe_report *p)
 {
-    const uint64_t sent = job_may_need_monodromy(job) ? p->result_bytes : p->wire_bytes;
-    return 1e-9 * (SENT_BYTE_NS * (double)sent + STORED_BYTE_NS * (double)p->result_bytes);
+    return 1e-9 * (SENT_BYTE_NS * (double)p->local_bytes + STORED_BYTE_NS * (double)p->result_bytes);
 }
 
 static int ask_solver(struct check *c, struct err *err)
@@ -83,7 +82,7 @@ static int ask_solver(struct check *c, struct err *err)
         return -1;
     }
     c->seconds = fmax(c->probe.seconds, 0) +
-                 storing_s(c->job, &c->probe) / fmin(c->probe.threads, quota_cores());
+                 storing_s(&c->probe) / fmin(c->probe.threads, quota_cores());
     c->point_ns = fmax(c->probe.point_ns, 0);
     return 0;
 }

@@ -375,6 +375,8 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
         .points = points,
         .result_bytes = points * point_bytes,
         .wire_bytes = (uint64_t)((double)points * sent),
+        .local_bytes =
+            plan_uses_monodromy(s->plan) ? points * point_bytes : (uint64_t)((double)points * sent),
         .setup_ms = setup_ms,
         .planned_ns = planned,
         .point_ns = cost,

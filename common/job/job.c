@@ -122,11 +122,6 @@ bool job_may_interpolate(const struct job *job)
     return job->solver == JOB_AUTO || job->solver == JOB_TILE;
 }
 
-bool job_may_need_monodromy(const struct job *job)
-{
-    return job->system != NULL ? job->system->period.text != NULL : job->monodromy;
-}
-
 size_t job_output_values(const struct job *job, size_t output)
 {
     if (job->outputs[output].section_length > 0)

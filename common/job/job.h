@@ -266,8 +266,6 @@ bool job_may_interpolate(const struct job *job);
 bool job_has_equations(const struct job *job);
 bool job_has_y(const struct job *job);
 bool job_has_period(const struct job *job); /* also one that is to be found */
-/* Whether an output may need the monodromy matrix of a period that the job states. */
-bool job_may_need_monodromy(const struct job *job);
 uint32_t job_tile_count(const struct job *job);
 /* Values per point: 1, the number of times of a series, or the length of a section. */
 size_t job_output_values(const struct job *job, size_t output);

@@ -66,6 +66,7 @@ enum {
     WIRE_LEASE_STRAGGLER = 2,
     WIRE_LEASE_LEAVES = 4, /* answers may come as leaves */
     WIRE_LEASE_SAMPLE = 8, /* one tile out of order, to measure the cost of its region */
+    WIRE_LEASE_NO_MONODROMY = 16, /* leaves must not be those of a monodromy matrix */
 };
 
 struct token {

@@ -67,6 +67,12 @@ const struct job *job_solver_job(const struct job_solver *p)
     return p->job ? &p->job->shape : NULL;
 }
 
+bool job_solver_uses_monodromy(const struct job_solver *s)
+{
+    (void)s;
+    return false;
+}
+
 const struct buf *job_solver_table(const struct job_solver *p)
 {
     return &p->table;

@@ -156,6 +156,7 @@ class Bits(Runs):
                 _, arrived = self.over_a_wire(LEAVES[chart], take, name)
                 self.assertTrue(arrived[kind])
                 self.assertFalse(arrived[1 - kind])
+        self.assertTrue(self.over_a_wire(SPELLED_LEAVES["a period that no output needs"], "auto", here)[1][1])
 
     @unittest.skipUnless(OTHER, "HILLSWEEP_OTHER_BIN names no other build")
     def test_another_compiler(self):

@@ -121,6 +121,11 @@ const struct job *job_solver_job(const struct job_solver *s)
     return s->job;
 }
 
+bool job_solver_uses_monodromy(const struct job_solver *s)
+{
+    return plan_uses_monodromy(s->plan);
+}
+
 const struct buf *job_solver_table(const struct job_solver *s)
 {
     return &s->table;

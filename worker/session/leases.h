@@ -30,7 +30,7 @@ void leases_destroy(struct leases *all);
 struct lease_terms {
     uint32_t job, first_tile, tile_count, first, count; /* count 0: whole tiles */
     struct token token;
-    bool leaves; /* answers may come as leaves */
+    uint16_t flags; /* those of the LEASE */
 };
 
 /* A new lease. False when it makes no sense (no tiles, a piece of several tiles, too many). A token
@@ -44,7 +44,7 @@ size_t leases_open(struct leases *all, uint32_t job, const struct job *shape);
 struct lease_piece {
     uint64_t id;
     uint32_t job, tile, first, count;
-    bool leaves; /* a whole tile whose answer may come as leaves */
+    uint16_t flags; /* those of the LEASE for a whole tile, else 0 */
 };
 
 /* The next piece to solve, oldest lease first; it is then SOLVING. False: nothing waits in an open

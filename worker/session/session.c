@@ -195,7 +195,7 @@ static void on_lease(struct session *s, const struct wire_msg *msg, int64_t now_
                                 msg->lease.first,
                                 msg->lease.count,
                                 msg->lease.token,
-                                (msg->lease.flags & WIRE_LEASE_LEAVES) != 0};
+                                msg->lease.flags};
     struct wire_holding run = {.job = lease.job,
                                .first_tile = lease.first_tile,
                                .tile_count = lease.tile_count,
@@ -417,7 +417,8 @@ static void feed_pool(struct session *s)
         task->first_failed = jobs_first_failed(s->jobs, solver);
         const struct job *job = job_solver_job(solver);
         task->result = tile_result_create(job, pick.count);
-        if (pick.leaves)
+        if ((pick.flags & WIRE_LEASE_LEAVES) &&
+            !((pick.flags & WIRE_LEASE_NO_MONODROMY) && job_solver_uses_monodromy(solver)))
             tile_result_offer_leaves(task->result);
         submit_task(s, pick.job, task);
     }
