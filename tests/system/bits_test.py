@@ -25,12 +25,17 @@ JOBS = {
     "cspline": dict(w={"is": "y^2 - dy", "t": [0, 12], "interpolation": "cspline", "knots": 301}, **GRID),
     "long": dict(y__t=[0, 50], w__t=[0, 45], z__t={"from": 0, "to": 45, "count": 201},
                  tolerance=1e-12, **dict(GRID, output={"F": "1 + z(t[200])"})),
+    # The threads of the phase function share the fits of runs of knots, which they make on demand.
+    "fast": dict(w={"is": "cos(t)", "t": [0, 12], "interpolation": "cspline", "knots": 3001},
+                 grid={"q": {"from": 0, "to": 9e4, "count": 12}, "a": {"from": 1e5, "to": 1e8, "count": 16}},
+                 tiles=[6, 2], output={"F": "z(9)"}),
 }
 
 
 # Instruction set and threads; jobs and ways of solving.
 WAYS = (("portable", 1), ("avx2", 2), ("avx512", 1), ("avx512", 2)) if SLOW == 1 else (("portable", 2),)
-CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "auto"), ("long", "auto"))
+CASES = (("exact", "point"), ("exact", "tile"), ("exact", "auto"), ("cspline", "auto"), ("long", "auto"),
+         ("fast", "auto"))
 
 # Charts whose tiles are polynomials: values at a time, what follows from a period (some points of which are
 # solved by themselves), no errors, outputs with elementary functions.
