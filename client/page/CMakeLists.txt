@@ -51,7 +51,7 @@ if(HILLSWEEP_WERROR)
     list(APPEND flags -Werror)
 endif()
 set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|taylor/(graph|equation|switches|phases|y_start|stretches)|tile/(plan|cost)")
-string(APPEND once "|taylor/tape\\.c|system/(implicit|jump|linearity|method|program|sliding|system|table|translate|work)")
+string(APPEND once "|taylor/tape(_plan)?\\.c|system/(implicit|jump|linearity|method|program|sliding|system|table|translate|work)")
 string(APPEND once "|observers/plan|plan/model_plan|floquet/(findings|fundamental|linear_problem|method|return_time)")
 string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive_table)") # what runs once for a job may be slower
 set(objects)

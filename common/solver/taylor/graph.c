@@ -41,6 +41,7 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     case GRAPH_FALL:
     case GRAPH_EDGE:
     case GRAPH_STEP:
+    case GRAPH_MAGNITUDE:
     case GRAPH_SIZE:
         return 0;
     default:

@@ -28,21 +28,22 @@ enum graph_op {
     GRAPH_OVER, /* a / b of a power: 0 where b is 0 for ever */
     GRAPH_HELD, /* b where the node `value`, which is constant over a step, is not 0; else a */
     GRAPH_ROOT,
-    GRAPH_RATE,     /* da/dt */
-    GRAPH_FUNCTION, /* of a, which starts with `function` and has the derivative `slope` by a */
-    GRAPH_SINE,     /* sin a, whose slope is ... */
-    GRAPH_COSINE,   /* ... cos a; b is the sine: their series come together */
-    GRAPH_POWER,    /* a^b, b without time */
-    GRAPH_SIGN,     /* switches: -1, 0 or 1, and ... */
-    GRAPH_FLOOR,    /* ... a whole number */
-    GRAPH_LIFT,     /* 1 while a solution slides along the surface of switch b, until a > 0, ... */
-    GRAPH_DROP,     /* ... or this one's a < 0: what z'' has more on its upper and lower side */
-    GRAPH_RISE,     /* marks, which nothing uses: a may not rise by much in a step, ... */
-    GRAPH_EXPONENT, /* ... unless it is the argument of an e^a that has overflowed, ... */
-    GRAPH_FALL,     /* ... nor |a| fall to a fraction, for 1 / a, ... */
-    GRAPH_EDGE,     /* ... nor |a| come down from where tanh a is 1 */
-    GRAPH_STEP,     /* 1 where a switch is not negative, else 0 */
-    GRAPH_SIZE,     /* |a| where the step begins, for errors */
+    GRAPH_RATE,      /* da/dt */
+    GRAPH_FUNCTION,  /* of a, which starts with `function` and has the derivative `slope` by a */
+    GRAPH_SINE,      /* sin a, whose slope is ... */
+    GRAPH_COSINE,    /* ... cos a; b is the sine: their series come together */
+    GRAPH_POWER,     /* a^b, b without time */
+    GRAPH_SIGN,      /* switches: -1, 0 or 1, and ... */
+    GRAPH_FLOOR,     /* ... a whole number */
+    GRAPH_LIFT,      /* 1 while a solution slides along the surface of switch b, until a > 0, ... */
+    GRAPH_DROP,      /* ... or this one's a < 0: what z'' has more on its upper and lower side */
+    GRAPH_RISE,      /* marks, which nothing uses: a may not rise by much in a step, ... */
+    GRAPH_EXPONENT,  /* ... unless it is the argument of an e^a that has overflowed, ... */
+    GRAPH_FALL,      /* ... nor |a| fall to a fraction, for 1 / a, ... */
+    GRAPH_EDGE,      /* ... nor |a| come down from where tanh a is 1 */
+    GRAPH_STEP,      /* 1 where a switch is not negative, else 0 */
+    GRAPH_MAGNITUDE, /* |a| where the step begins */
+    GRAPH_SIZE,      /* the same in a bound on errors, where no term or factor is negative */
 };
 
 #define GRAPH_T       0    /* time, the first input of every graph */

@@ -79,7 +79,7 @@ static int add_floor(struct graph *g, int x)
 /* |x|, which on the surface of x is 0 and the same from both sides. */
 static int add_magnitude(struct graph *g, int x)
 {
-    return is_on_surface(g, x) ? graph_make(g, GRAPH_SIZE, x, GRAPH_NONE)
+    return is_on_surface(g, x) ? graph_make(g, GRAPH_MAGNITUDE, x, GRAPH_NONE)
                                : graph_multiply(g, add_sign(g, x), x);
 }
 
@@ -92,13 +92,13 @@ static int cancel_factor(struct graph *g, int a, int b)
     int rest = GRAPH_NONE;
     if (a == b)
         return graph_constant(g, 1);
-    if (y.op == GRAPH_SIZE && (rest = cancel_factor(g, a, y.a)) != GRAPH_NONE)
+    if (y.op == GRAPH_MAGNITUDE && (rest = cancel_factor(g, a, y.a)) != GRAPH_NONE)
         return graph_multiply(g, rest, add_sign(g, y.a));
     if (y.op == GRAPH_MULTIPLY && g->node[y.a].degree == 0 &&
         (rest = cancel_factor(g, a, y.b)) != GRAPH_NONE)
         return g->node[y.a].op == GRAPH_SIGN ? graph_multiply(g, rest, y.a)
                                              : graph_divide(g, rest, y.a);
-    if (x.op == GRAPH_SIZE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
+    if (x.op == GRAPH_MAGNITUDE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
         return graph_multiply(g, rest, add_sign(g, x.a));
     if (x.op == GRAPH_NEGATE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
         return graph_negate(g, rest);

@@ -20,79 +20,106 @@ static inline bool is_times_row(const struct tape_term *t)
     return ROW == TAPE_NARROW_LANES || t->kind == TERM_TIMES_ROW;
 }
 
-static inline void load_term(const struct tape_term *t, int at, vector *s)
+/* A sum works on `count` vectors of each of one or two rows at a time. */
+#define FOR_SUM(g, r, count, rows)                                                                 \
+    FOR_EACH (g, count)                                                                            \
+        FOR_EACH (r, rows)
+
+static inline void load_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
+    FOR_SUM(g, r, count, rows)
+    s[g][r] = get(t->row + r * ROW, at + g);
     if (is_times_row(t))
-        FOR_EACH (g, MANY)
-            s[g] = get(t->row, at + g) * get(t->by, at + g);
-    else if (t->kind == TERM_PLUS)
-        FOR_EACH (g, MANY)
-            s[g] = get(t->row, at + g);
-    else
-        FOR_EACH (g, MANY)
-            s[g] = get(t->row, at + g) * *t->by;
+        FOR_SUM(g, r, count, rows)
+    s[g][r] *= get(t->by, at + g);
+    else if (t->kind != TERM_PLUS) FOR_SUM(g, r, count, rows) s[g][r] *= *t->by;
 }
 
-static inline void add_term(const struct tape_term *t, int at, vector *s)
+static inline void add_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
     if (is_times_row(t))
-        FOR_EACH (g, MANY)
-            s[g] += get(t->row, at + g) * get(t->by, at + g);
-    else if (t->kind == TERM_TIMES_NUMBER)
-        FOR_EACH (g, MANY)
-            s[g] += get(t->row, at + g) * *t->by;
-    else if (t->kind == TERM_PLUS)
-        FOR_EACH (g, MANY)
-            s[g] += get(t->row, at + g);
-    else
-        FOR_EACH (g, MANY)
-            s[g] -= get(t->row, at + g);
+        FOR_SUM(g, r, count, rows)
+    s[g][r] += get(t->row + r * ROW, at + g) * get(t->by, at + g);
+    else if (t->kind == TERM_TIMES_NUMBER) FOR_SUM(g, r, count, rows) s[g][r] +=
+        get(t->row + r * ROW, at + g) * *t->by;
+    else if (t->kind == TERM_PLUS) FOR_SUM(g, r, count, rows) s[g][r] +=
+        get(t->row + r * ROW, at + g);
+    else FOR_SUM(g, r, count, rows) s[g][r] -= get(t->row + r * ROW, at + g);
 }
 
-static inline void put_scaled(const struct tape_code *c, int at, vector *s)
+/* Divides the sums by the orders from m on. */
+static inline void put_integrals(const struct tape_code *c, int at, int count, int rows,
+                                 vector s[][2])
 {
-    const double *a = c->a;
+    const double *a = c->a, *inverse = reciprocal + c->m;
     double *to = c->to, *to2 = c->to2;
-    vector scale = all(c->scale);
+    const vector scale[3] = {all(inverse[0]), all(inverse[1]), all(inverse[rows])};
     if (a != NULL && to2 != NULL) {
-        vector scale2 = all(c->scale2);
-        FOR_EACH (g, MANY) {
+        FOR_EACH (g, count) {
             vector unit = get_once(a, at + g);
-            put(to, at + g, s[g] *= scale * unit);
-            put(to2, at + g, s[g] * (scale2 * unit));
+            FOR_EACH (r, rows) {
+                put(to + r * ROW, at + g, s[g][r] *= scale[r] * unit);
+                put(to2 + r * ROW, at + g, s[g][r] * (scale[r + 1] * unit));
+            }
         }
     } else if (a != NULL) {
-        FOR_EACH (g, MANY)
-            put(to, at + g, s[g] * (scale * get(a, at + g)));
+        FOR_SUM(g, r, count, rows)
+        put(to + r * ROW, at + g, s[g][r] * (scale[r] * get(a, at + g)));
     } else {
-        FOR_EACH (g, MANY)
-            put(to, at + g, s[g] *= scale);
-        if (to2 != NULL) {
-            vector scale2 = all(c->scale2);
-            FOR_EACH (g, MANY)
-                put(to2, at + g, s[g] * scale2);
-        }
+        FOR_SUM(g, r, count, rows)
+        put(to + r * ROW, at + g, s[g][r] *= scale[r]);
+        if (to2 != NULL)
+            FOR_SUM(g, r, count, rows)
+        put(to2 + r * ROW, at + g, s[g][r] * scale[r + 1]);
     }
 }
 
 /* Returns the end of its terms. */
-static inline const struct tape_term *run_sum(const struct tape_code *c,
-                                              const struct tape_term *term, bool is_scaled)
+static inline const struct tape_term *
+sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool is_integral)
 {
     const struct tape_term *t = term;
+    const int count = rows == 1 ? MANY : FLIGHT;
     double *to = c->to;
-    for (int at = 0; at < VECTORS; at += MANY) {
-        vector s[MANY];
-        load_term(t = term, at, s);
+    for (int at = 0; at < VECTORS; at += count) {
+        vector s[MANY][2];
+        load_term(t = term, at, count, rows, s);
         while (!t++->is_last)
-            add_term(t, at, s);
-        if (is_scaled)
-            put_scaled(c, at, s);
+            add_term(t, at, count, rows, s);
+        if (is_integral)
+            put_integrals(c, at, count, rows, s);
         else
-            FOR_EACH (g, MANY)
-                put(to, at + g, s[g]);
+            FOR_SUM(g, r, count, rows)
+        put(to + r * ROW, at + g, s[g][r]);
     }
     return t;
+}
+
+static inline const struct tape_term *run_sum(const struct tape_code *c,
+                                              const struct tape_term *term, bool is_integral)
+{
+    return c->is_double ? sum_rows(c, term, 2, is_integral) : sum_rows(c, term, 1, is_integral);
+}
+
+static const struct tape_term *add_sizes(const struct tape_code *c, const struct tape_term *term)
+{
+    GROUPS
+    {
+        vector s[FLIGHT];
+        EACH s[g] = absolute(get(term->row, at + g) * get(term->by, at + g));
+        for (const struct tape_term *t = term + 1; t < term + c->n; t++)
+            EACH s[g] += absolute(get(t->row, at + g) * get(t->by, at + g));
+        EACH put(c->to, at + g, s[g]);
+    }
+    return term + c->n;
+}
+
+static void run_rate(const struct tape_code *c)
+{
+    const double *a = c->a;
+    double *to = c->to, scale = c->scale;
+    for (int g = 0; g < VECTORS; g++)
+        put(to, g, get(a, g) * scale);
 }
 
 static inline int count_swept(const struct tape_code *c, int last)
@@ -190,7 +217,12 @@ static void product_pair(const struct tape_code *c)
             x[g] += get(a, at + g) * v + u * get(b, at + g);
             y[g] += get(a + ROW, at + g) * v + u * get(b + ROW, at + g);
         }
-        EACH put(to, at + g, x[g] * scale);
+        if (c->is_double)
+            EACH y[g] = y[g] + get(a, at + g) * get(new_b + ROW, at + g) +
+                        get(new_a + ROW, at + g) * get(b, at + g);
+        else
+            EACH x[g] *= scale;
+        EACH put(to, at + g, x[g]);
         EACH put(to + ROW, at + g, y[g]);
     }
 }
@@ -213,6 +245,8 @@ static void square_pair(const struct tape_code *c)
             y[g] += get(a + ROW, at + g) * u;
             x[g] += x[g] + get(middle, at + g) * get(middle, at + g);
         }
+        if (c->is_double)
+            EACH y[g] += get(a, at + g) * get(newest + ROW, at + g);
         EACH put(to, at + g, x[g]);
         EACH put(to + ROW, at + g, y[g] + y[g]);
     }
@@ -236,15 +270,18 @@ static void start_quotient(const struct tape_code *c)
 {
     for (int g = 0; g < VECTORS; g++) {
         put(c->to, g, get(c->a, g) / get(c->b, g));
-        put(c->to2, g, 1 / get(c->b, g));
+        if (c->to2 != NULL)
+            put(c->to2, g, 1 / get(c->b, g));
     }
 }
 
-/* Stores order n of a quotient, given the sum of the products of its lower orders. */
-static inline void put_quotient(const struct tape_code *c, int g, vector sum)
+/* Stores order n + r of a quotient, given the sum of the products of its lower orders. */
+static inline vector put_quotient(const struct tape_code *c, int r, int g, vector sum)
 {
-    vector above = c->a != NULL ? get(c->a, g) : all(0);
-    put(c->to + c->n * ROW, g, (above - sum) * get(c->to2, g));
+    vector above = c->a != NULL ? get(c->a + r * ROW, g) : all(0);
+    vector quotient = (above - sum) * get(c->to2, g);
+    put(c->to + (c->n + r) * ROW, g, quotient);
+    return quotient;
 }
 
 static void run_quotient(const struct tape_code *c)
@@ -254,29 +291,39 @@ static void run_quotient(const struct tape_code *c)
         vector s[FLIGHT];
         EACH s[g] = all(0);
         add_products(c->b + ROW, c->to + (c->n - 1) * ROW, c->m, at, s);
-        EACH put_quotient(c, at + g, s[g]);
+        EACH put_quotient(c, 0, at + g, s[g]);
     }
 }
 
-/* Order n + 1 still lacks the terms with b[1] and b[n + 1]. */
-static void quotient_pair(const struct tape_code *c)
+/* Adds the terms with b[1] and b[k] to the sum of order k, given order k - 1 of the quotient. */
+static inline vector complete_quotient(const struct tape_code *c, int k, int g, vector sum,
+                                       vector previous)
 {
+    return sum + get(c->b + ROW, g) * previous + get(c->b + k * ROW, g) * get(c->to, g);
+}
+
+static void quotient_pair(const struct tape_code *code)
+{
+    const struct tape_code copy = *code, *c = &copy;
     const double *last = c->to + (c->n - 1) * ROW;
     GROUPS
     {
         vector x[FLIGHT], y[FLIGHT];
         sum_two_orders(c->b + ROW, last, c->n - 1, at, x, y);
-        EACH put_quotient(c, at + g, x[g]);
-        EACH put(c->to + (c->n + 1) * ROW, at + g, y[g]);
+        EACH x[g] = put_quotient(c, 0, at + g, x[g]);
+        if (c->is_double)
+            EACH put_quotient(c, 1, at + g, complete_quotient(c, c->n + 1, at + g, y[g], x[g]));
+        else
+            EACH put(c->to + (c->n + 1) * ROW, at + g, y[g]);
     }
 }
 
-static void quotient_rest(const struct tape_code *c)
+static void quotient_rest(const struct tape_code *code)
 {
-    const double *sum = c->to + c->n * ROW, *b = c->b + c->n * ROW;
+    const struct tape_code copy = *code, *c = &copy;
+    const double *sum = c->to + c->n * ROW;
     for (int g = 0; g < VECTORS; g++)
-        put_quotient(
-            c, g, get(sum, g) + get(c->b + ROW, g) * get(sum - ROW, g) + get(b, g) * get(c->to, g));
+        put_quotient(c, 0, g, complete_quotient(c, c->n, g, get(sum, g), get(sum - ROW, g)));
 }
 
 static void run_over(const struct tape_code *c)
@@ -330,12 +377,6 @@ static void run_hidden(const struct tape_code *c)
     }
 }
 
-static void run_size(const struct tape_code *c)
-{
-    for (int g = 0; g < VECTORS; g++)
-        put(c->to, g, absolute(get(c->a, g)));
-}
-
 static void run_step(const struct tape_code *c)
 {
     for (int g = 0; g < VECTORS; g++)
@@ -365,11 +406,12 @@ static void run_phase(const struct tape_code *c)
 }
 
 /* Stores an order of the sine and of the cosine, given their sums of products. */
-static inline void put_turn(const struct tape_code *c, int g, vector sine, vector cosine)
+static inline void put_turn(const struct tape_code *c, int order, int g, vector *sine,
+                            vector *cosine)
 {
-    vector scale = c->a != NULL ? get(c->a, g) * c->scale : all(c->scale);
-    put(c->to + c->n * ROW, g, sine * scale);
-    put(c->to2 + c->n * ROW, g, cosine * -scale);
+    vector scale = c->a != NULL ? get(c->a, g) * reciprocal[order] : all(reciprocal[order]);
+    put(c->to + order * ROW, g, *sine *= scale);
+    put(c->to2 + order * ROW, g, *cosine *= -scale);
 }
 
 /* Of an argument that grows steadily. */
@@ -412,15 +454,16 @@ static void run_turn(const struct tape_code *c)
                 x[g] += d * get(o - (j + 1) * ROW, at + g);
                 y[g] += d * get(s - (j + 1) * ROW, at + g);
             }
-        EACH put_turn(c, at + g, x[g], y[g]);
+        EACH put_turn(c, c->n, at + g, &x[g], &y[g]);
     }
 }
 
 /* Orders k = n and k + 1 of sin x and cos x from d = x': each row is loaded once for both. Of k + 1
  * the terms with d[0] and d[k] are missing, and added at its turn. The newest coefficients come
  * last, as in product_pair. */
-static void turn_pair(const struct tape_code *c)
+static void turn_pair(const struct tape_code *code)
 {
+    const struct tape_code copy = *code, *c = &copy;
     ptrdiff_t k = c->n;
     double *s = c->to + k * ROW, *o = c->to2 + k * ROW;
     for (int at = 0; at < VECTORS; at += FEW) {
@@ -448,22 +491,37 @@ static void turn_pair(const struct tape_code *c)
         }
         FOR_EACH (g, FEW) {
             vector u = get_once(newest, at + g);
-            put(s + ROW, at + g, x2[g] + u * get(o0 + ROW, at + g));
-            put(o + ROW, at + g, y2[g] + u * get(s0 + ROW, at + g));
-            put_turn(c, at + g, x[g] + u * get(o0, at + g), y[g] + u * get(s0, at + g));
+            x2[g] += u * get(o0 + ROW, at + g);
+            y2[g] += u * get(s0 + ROW, at + g);
+            x[g] += u * get(o0, at + g);
+            y[g] += u * get(s0, at + g);
+            put_turn(c, c->n, at + g, &x[g], &y[g]);
         }
+        if (c->is_double)
+            FOR_EACH (g, FEW) {
+                vector u = get_once(newest + ROW, at + g);
+                x2[g] = x2[g] + u * get(o0, at + g) + e[g] * y[g];
+                y2[g] = y2[g] + u * get(s0, at + g) + e[g] * x[g];
+                put_turn(c, c->n + 1, at + g, &x2[g], &y2[g]);
+            }
+        else
+            FOR_EACH (g, FEW) {
+                put(s + ROW, at + g, x2[g]);
+                put(o + ROW, at + g, y2[g]);
+            }
     }
 }
 
-static void turn_rest(const struct tape_code *c)
+static void turn_rest(const struct tape_code *code)
 {
+    const struct tape_code copy = *code, *c = &copy;
     ptrdiff_t k = c->n;
     double *s = c->to + k * ROW, *o = c->to2 + k * ROW;
     for (int g = 0; g < VECTORS; g++) {
         vector d0 = get_once(c->b, g), last = get_once(c->b + (k - 1) * ROW, g);
         vector x = get(s, g) + last * get(c->to2, g) + d0 * get(o - ROW, g);
         vector y = get(o, g) + last * get(c->to, g) + d0 * get(s - ROW, g);
-        put_turn(c, g, x, y);
+        put_turn(c, c->n, g, &x, &y);
     }
 }
 
@@ -541,6 +599,8 @@ static inline const struct tape_term *run_frequent(const struct tape_code *c,
     switch (c->op) {
     case TAPE_SUM:
         return run_sum(c, term, false);
+    case TAPE_SIZES:
+        return add_sizes(c, term);
     case TAPE_SUM_SWEEP:
         return sweep_sum(c, term, last);
     case TAPE_PRODUCT_PAIR:
@@ -579,8 +639,8 @@ static inline const struct tape_term *run_frequent(const struct tape_code *c,
     case TAPE_QUOTIENT:
         run_quotient(c);
         break;
-    case TAPE_SIZE:
-        run_size(c);
+    case TAPE_RATE:
+        run_rate(c);
         break;
     default:
         run_rare(c);
@@ -593,7 +653,7 @@ static __attribute__((flatten)) void run_code(const struct tape_code *c,
                                               const struct tape_term *term, int last)
 {
     for (; c < end; c++)
-        term = c->op == TAPE_SCALED_SUM ? run_sum(c, term, true) : run_frequent(c, term, last);
+        term = c->op == TAPE_INTEGRAL ? run_sum(c, term, true) : run_frequent(c, term, last);
 }
 
 const struct tape_kernel ISA_TABLE(KERNEL_NAME) = {.lanes = ROW, .run = run_code};

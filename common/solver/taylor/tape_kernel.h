@@ -11,9 +11,10 @@
 #define TAPE_SWEEP_FIRST  2
 
 enum tape_op {
-    /* to = scale a (the sum of n > 0 terms), and to2 = scale2 a to; a and to2 may be NULL */
-    TAPE_SCALED_SUM,
-    TAPE_SUM, /* to = the sum of n > 0 terms */
+    /* to = a (the sum of n > 0 terms) / m, and to2 = a to / (m + 1); a and to2 may be NULL */
+    TAPE_INTEGRAL,
+    TAPE_SUM,   /* to = the sum of n > 0 terms */
+    TAPE_SIZES, /* the same for their magnitudes */
     /* A sweep computes orders TAPE_SWEEP_FIRST to m, but none beyond the last one of the run. */
     TAPE_SUM_SWEEP, /* of a sum of n terms; `to` and the terms point to the first of these orders */
     TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term */
@@ -33,14 +34,14 @@ enum tape_op {
     TAPE_QUOTIENT_PAIR, /* with the terms of order n + 1 that are known by then */
     TAPE_QUOTIENT_REST, /* completes such an order n */
     TAPE_QUOTIENT,      /* b has m + 1 terms */
-    TAPE_QUOTIENT_0,    /* sets to2 */
+    TAPE_QUOTIENT_0,    /* sets to2, unless that is NULL */
     TAPE_OVER,   /* to = (a - sum_{1 <= j <= m} to[-j] b[j]) / b[0], where 0 / 0 is 0; a NULL: 0 */
     TAPE_ROOT,   /* to = (a - sum_{1 <= j < n} to[j - n] to[-j]) / (2 to[-n]) */
     TAPE_ROOT_0, /* to = sqrt(a) */
     TAPE_SEED,   /* to = function(a) */
     TAPE_POWER,  /* to = a^b */
     TAPE_HIDDEN, /* to = infinite where a power of a[-n] = 0 has no series: a is not 0 */
-    TAPE_SIZE,   /* to = |a| */
+    TAPE_RATE,   /* to = scale a */
     TAPE_STEP,   /* to = 1 where a >= 0, else 0 */
     TAPE_HELD,   /* to = a where to2 is 0, else b; NULL: 0 */
     TAPE_TURN_0, /* to = sin a, to2 = cos a */
@@ -58,13 +59,13 @@ struct tape_term {
 struct tape_code {
     enum tape_op op;
     int n, m; /* lengths of sums */
+    /* Order n + 1 of the operands is known too. A pair then completes that order, and a sum also
+     * computes the following rows from those of its terms. */
+    bool is_double;
     const double *a, *b;
     double *to, *to2;
     double scale;
-    union {
-        double scale2;
-        void (*function)(size_t n, const double *x, double *f);
-    };
+    void (*function)(size_t n, const double *x, double *f);
 };
 
 struct tape_kernel {

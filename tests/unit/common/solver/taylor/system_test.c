@@ -116,6 +116,16 @@ static void test_smooth_systems(void **state)
     expect("x'' = -sin(x); start x: pi/2; start x': 0; out: x(4001*1.8540746773013719)", 0, 1e-5);
 }
 
+/* The rows of a polynomial end where those of other series go on. */
+static void test_polynomial_rates(void **state)
+{
+    (void)state;
+    expect("x' = a; y' = t^2; z' = t^3 + x; start x: 0; start y: 0; start z: 0; out: z(3)",
+           81.0 / 4 + 9, 1e-12);
+    expect("x'' = t^2 - x; start x: -1; start x': 0; out: x(10)", 98 + cos(10), 1e-8);
+    expect("x'' = a*t^4; start x: 1; start x': 0; out: x(2)", 1 + 64.0 / 15, 1e-12);
+}
+
 static void test_each_variable_has_its_own_scale(void **state)
 {
     (void)state;
@@ -406,6 +416,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_smooth_systems),
+        cmocka_unit_test(test_polynomial_rates),
         cmocka_unit_test(test_each_variable_has_its_own_scale),
         cmocka_unit_test(test_features_that_a_series_hides),
         cmocka_unit_test(test_chain_of_32_states),

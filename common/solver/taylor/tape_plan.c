@@ -1,0 +1,412 @@
+/* See tape_plan.h. A tape is planned in rounds: which nodes are needed to which order, in which
+ * order they come, which of them are mere parts of sums, which are swept, which are known one order
+ * ahead, and where their rows are. */
+#include "common/solver/taylor/tape_plan.h"
+
+#include "common/base/buf.h"
+
+/* ---- what is needed, and when ---- */
+
+/* Terms of sums are products with what is constant over a step: -1 or 1 at least. Returns what that
+ * is with the other sign for the product n; GRAPH_NONE where it is none. */
+static int other_factor(struct graph *g, int n)
+{
+    const struct graph_node *x = &g->node[n];
+    int is_term = x->op == GRAPH_MULTIPLY && g->node[x->a].degree == 0;
+    return is_term ? graph_negate(g, x->a) : GRAPH_NONE;
+}
+
+static void add_factors(struct graph *g)
+{
+    graph_constant(g, 0);
+    graph_constant(g, 1);
+    graph_constant(g, -1);
+    for (int n = 0, end = g->count; n < end; n++)
+        other_factor(g, n);
+}
+
+/* What an instruction for node n, to an order of that level, reads of operand a. */
+static enum tape_need level_of(const struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (x->op == GRAPH_RATE)
+        return level > TAPE_START ? level : TAPE_SOME;
+    int starts = is_magnitude(x) || x->op == GRAPH_FUNCTION || x->op == GRAPH_SINE ||
+                 x->op == GRAPH_COSINE || x->degree == 0;
+    return starts ? TAPE_START : level;
+}
+
+static void need_node(struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (t->plan[n].need >= level)
+        return;
+    t->plan[n].need = level;
+    int factor = other_factor(t->graph, n);
+    if (factor >= 0)
+        need_node(t, factor, TAPE_START);
+    if (x->op == GRAPH_HELD)
+        need_node(t, (int)x->value, TAPE_START);
+    if (x->a >= 0)
+        need_node(t, x->a, level_of(t, n, level));
+    if (x->b >= 0)
+        need_node(t, x->b, x->op == GRAPH_COSINE ? level : level_of(t, n, level));
+    if (level > TAPE_START && t->plan[n].rate >= 0) {
+        need_node(t, x->slope, level);
+        need_node(t, t->plan[n].rate, level);
+    }
+}
+
+/* Returns the node of da/dt for a function of a. That is a state if a is its integral. A state
+ * lacks the factor of the time unit, which only the instructions of a sine can apply. */
+static int find_rate(struct tape *t, const struct graph_node *function)
+{
+    bool may_use_state = t->spec.time_unit == GRAPH_NONE || function->op == GRAPH_SINE;
+    for (size_t i = 0; may_use_state && i < t->spec.state_count; i++)
+        if (t->spec.state[i].integral == function->a)
+            return t->spec.state[i].node;
+    return graph_make(t->graph, GRAPH_RATE, function->a, GRAPH_NONE);
+}
+
+static void find_rates(struct tape *t)
+{
+    struct graph *g = t->graph;
+    int count = g->count;
+    t->plan = mem_alloc(2 * (size_t)count, sizeof *t->plan);
+    for (int i = 0; i < 2 * count; i++)
+        t->plan[i].rate = GRAPH_NONE;
+    for (int i = 0; i < count; i++) {
+        struct graph_node x = g->node[i];
+        int is_function = x.op == GRAPH_FUNCTION || x.op == GRAPH_POWER || x.op == GRAPH_SINE;
+        if (is_function && x.degree != 0)
+            t->plan[i].rate = find_rate(t, &x);
+    }
+}
+
+static void place_node(struct tape *t, int n)
+{
+    struct plan *p = &t->plan[n];
+    const struct graph_node *x = node_of(t, n);
+    if (p->need == TAPE_UNUSED || p->is_placed)
+        return;
+    p->is_placed = 1;
+    int factor = other_factor(t->graph, n);
+    if (factor >= 0)
+        place_node(t, factor);
+    if (x->op == GRAPH_HELD)
+        place_node(t, (int)x->value);
+    if (x->a >= 0)
+        place_node(t, x->a);
+    if (x->b >= 0)
+        place_node(t, x->b);
+    if (p->rate >= 0)
+        place_node(t, p->rate);
+    t->sequence[t->sequence_count++] = n;
+}
+
+static void find_state_users(struct tape *t)
+{
+    for (size_t i = 0; i < t->spec.state_count; i++) {
+        t->plan[t->spec.state[i].node].uses_state = true;
+        if (t->spec.state[i].integral != GRAPH_NONE)
+            t->plan[t->spec.state[i].integral].uses_state = true;
+    }
+    for (int n = 0; n < t->graph->count; n++) {
+        const struct graph_node *x = node_of(t, n);
+        const int of[] = {x->a, x->b, x->op == GRAPH_HELD ? (int)x->value : GRAPH_NONE};
+        for (int j = 0; j < 3; j++)
+            t->plan[n].uses_state |= of[j] >= 0 && t->plan[of[j]].uses_state;
+    }
+}
+
+/* ---- sums ---- */
+
+static int remove_size(const struct tape *t, int n, struct parts *parts)
+{
+    parts->are_sizes |= node_of(t, n)->op == GRAPH_SIZE;
+    return node_of(t, n)->op == GRAPH_SIZE ? node_of(t, n)->a : n;
+}
+
+/* Adds the parts of node n times `by`, which is constant over a step. Sums that nothing else uses
+ * are taken apart, and so is one product by such a constant. `pending` operands of enclosing sums
+ * still need room. */
+static void take_apart(const struct tape *t, int n, int by, bool is_top, int pending,
+                       struct parts *parts)
+{
+    struct graph *g = t->graph;
+    const struct graph_node x = g->node[n];
+    bool is_plain = graph_is(g, by, 1) || graph_is(g, by, -1);
+    bool splits = (is_top || t->plan[n].uses == 1) && is_sum(&x) && parts->count + 2 < PARTS_MOST &&
+                  (is_plain || parts->may_distribute);
+    if (splits && x.op == GRAPH_NEGATE) {
+        take_apart(t, x.a, graph_negate(g, by), false, pending, parts);
+    } else if (splits && parts->count + pending <= PARTS_MOST) {
+        take_apart(t, x.a, by, false, pending + 1, parts);
+        take_apart(t, x.b, x.op == GRAPH_ADD ? by : graph_negate(g, by), false, pending, parts);
+    } else if (is_plain && is_scaled(t, &x)) {
+        take_apart(t, x.b, graph_is(g, by, 1) ? x.a : graph_negate(g, x.a), false, pending, parts);
+    } else {
+        parts->part[parts->count++] =
+            (struct part){remove_size(t, n, parts), remove_size(t, by, parts)};
+    }
+}
+
+struct parts tape_find_parts(const struct tape *t, int n, bool is_value)
+{
+    struct parts parts = {.may_distribute = !is_value};
+    take_apart(t, n, graph_constant(t->graph, 1), true, 0, &parts);
+    return parts;
+}
+
+/* Where an operation begins with another's value alone, that is no use of the series, if that has
+ * one. */
+static void count_uses(struct tape *t)
+{
+    for (int i = 0; i < t->sequence_count; i++) {
+        int n = t->sequence[i];
+        const struct graph_node *x = node_of(t, n);
+        int is_start = t->plan[n].need == TAPE_START || is_magnitude(x);
+        const int of[] = {x->a, x->b};
+        for (int j = 0; j < 2; j++)
+            if (of[j] >= 0 && (!is_start || t->plan[of[j]].need == TAPE_START))
+                t->plan[of[j]].uses++;
+    }
+}
+
+/* Rows for what is read, and for all that is read to compute it. */
+static void read_node(struct tape *t, int n, enum tape_need level);
+
+static void read_parts(struct tape *t, int n, enum tape_need level)
+{
+    const struct parts parts = tape_find_parts(t, n, level == TAPE_START);
+    if (level > TAPE_START)
+        read_parts(t, n, TAPE_START);
+    for (int i = 0; i < parts.count; i++) {
+        read_node(t, parts.part[i].node, level);
+        read_node(t, parts.part[i].by, TAPE_START);
+    }
+}
+
+static void read_node(struct tape *t, int n, enum tape_need level)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (t->plan[n].read >= level)
+        return;
+    t->plan[n].read = level;
+    if (is_linear(t, x)) {
+        read_parts(t, n, level);
+        return;
+    }
+    if (x->op == GRAPH_HELD)
+        read_node(t, (int)x->value, TAPE_START);
+    if (x->a >= 0)
+        read_node(t, x->a, level_of(t, n, level));
+    if (x->b >= 0)
+        read_node(t, x->b, x->op == GRAPH_COSINE ? level : level_of(t, n, level));
+    if (x->op == GRAPH_SINE || (level > TAPE_START && t->plan[n].rate >= 0))
+        read_node(t, x->slope, level);
+    if (level > TAPE_START && t->plan[n].rate >= 0)
+        read_node(t, t->plan[n].rate, level);
+}
+
+/* ---- sweeps ---- */
+
+/* Whether all orders of a part that a sweep reads are known before it runs. */
+static bool is_complete(const struct tape *t, int reader, int n)
+{
+    int degree = node_of(t, n)->degree;
+    if (degree < GRAPH_ENDLESS)
+        return degree < TAPE_SWEEP_FIRST;
+    return t->plan[n].is_swept || t->plan[reader].read < t->plan[n].read;
+}
+
+static bool may_sweep(const struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (t->plan[n].read <= TAPE_START || x->degree < GRAPH_ENDLESS)
+        return false;
+    if (x->op == GRAPH_SINE)
+        return node_of(t, t->plan[n].rate)->degree == 0;
+    if (x->op == GRAPH_COSINE)
+        return t->plan[x->b].is_swept;
+    if (!is_linear(t, x))
+        return false;
+    const struct parts parts = tape_find_parts(t, n, false);
+    for (int i = 0; i < parts.count; i++)
+        if (!is_complete(t, n, parts.part[i].node))
+            return false;
+    return true;
+}
+
+/* A periodic drive does not wait for the states, and neither does a Jacobian once they are known.
+ * Their sines and sums need not take turns with the other nodes, order by order. */
+static void find_sweeps(struct tape *t)
+{
+    for (int i = 0; i < t->sequence_count; i++) {
+        struct plan *p = &t->plan[t->sequence[i]];
+        p->is_stored = p->is_swept = may_sweep(t, t->sequence[i]);
+    }
+}
+
+/* ---- two orders at a time ---- */
+
+/* The full series are complete before the short ones begin. */
+static bool is_ahead(const struct tape *t, int n, enum tape_need stage)
+{
+    return n < 0 || t->plan[n].is_ahead || t->plan[n].read > stage;
+}
+
+bool tape_are_parts_ahead(const struct tape *t, int n, enum tape_need stage)
+{
+    const struct parts parts = tape_find_parts(t, n, false);
+    for (int i = 0; i < parts.count; i++)
+        if (!is_ahead(t, parts.part[i].node, stage))
+            return false;
+    return true;
+}
+
+/* A general function has to wait for its slope. A sine needs one order less of its rate. */
+static bool may_be_ahead(const struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    const struct plan *p = &t->plan[n];
+    if (p->read <= TAPE_START || x->op == GRAPH_FUNCTION || x->op == GRAPH_POWER)
+        return false;
+    if (x->op == GRAPH_SINE)
+        return node_of(t, p->rate)->op == GRAPH_INPUT || is_ahead(t, p->rate, p->read);
+    if (x->op == GRAPH_COSINE)
+        return t->plan[x->b].is_ahead;
+    if (is_linear(t, x))
+        return tape_are_parts_ahead(t, n, p->read);
+    return is_ahead(t, x->a, p->read) && is_ahead(t, x->b, p->read);
+}
+
+/* The integral of a state is known to one more order than the state. So are functions of such
+ * integrals and of time, such as the forces of a mechanical system. */
+static void find_nodes_ahead(struct tape *t)
+{
+    for (int n = 0; n < t->graph->count; n++)
+        t->plan[n].is_ahead = node_of(t, n)->op == GRAPH_INPUT || node_of(t, n)->degree == 0;
+    for (size_t i = 0; i < t->spec.state_count; i++)
+        t->plan[t->spec.state[i].node].is_ahead = false;
+    for (int i = 0; i < t->sequence_count; i++) {
+        int n = t->sequence[i];
+        if (node_of(t, n)->op != GRAPH_INPUT && !t->plan[n].is_ahead)
+            t->plan[n].is_ahead = may_be_ahead(t, n);
+    }
+}
+
+/* ---- rows ---- */
+
+/* The orders of the full series are complete before those of the short ones begin. */
+static void store_for_later_stage(struct tape *t, int reader, int n)
+{
+    t->plan[n].is_stored |= t->plan[reader].read < t->plan[n].read;
+}
+
+/* Marks the series whose lower orders the instructions of node n read. */
+static void store_operands(struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (is_linear(t, x)) {
+        const struct parts parts = tape_find_parts(t, n, false);
+        for (int i = 0; i < parts.count; i++)
+            store_for_later_stage(t, n, parts.part[i].node);
+        return;
+    }
+    bool is_product = x->op == GRAPH_MULTIPLY;
+    const int stored[] = {is_product ? GRAPH_NONE : n,
+                          is_product || x->op == GRAPH_POWER ? x->a : GRAPH_NONE, x->b, x->slope,
+                          t->plan[n].rate};
+    for (size_t i = 0; i < sizeof stored / sizeof *stored; i++)
+        if (stored[i] >= 0)
+            t->plan[stored[i]].is_stored = true;
+    if (x->a >= 0)
+        store_for_later_stage(t, n, x->a);
+    if (x->b >= 0)
+        store_for_later_stage(t, n, x->b);
+}
+
+/* Most sums and products are read only at the order that is being computed. They reuse two rows,
+ * which stay in the processor's first-level cache. */
+static void find_stored_series(struct tape *t)
+{
+    for (size_t i = 0; i < t->spec.want_count; i++)
+        t->plan[t->spec.want[i].node].is_stored |= t->spec.want[i].need > TAPE_START;
+    for (int n = 0; n < t->graph->count; n++)
+        if (node_of(t, n)->op == GRAPH_INPUT)
+            t->plan[n].is_stored = true;
+        else if (t->plan[n].read > TAPE_START)
+            store_operands(t, n);
+}
+
+size_t tape_row_count(const struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (x->op == GRAPH_INPUT)
+        return (size_t)(x->degree < GRAPH_ENDLESS ? x->degree : t->order) + 2;
+    if (x->degree == 0 || t->plan[n].read == TAPE_START)
+        return 1;
+    if (!t->plan[n].is_stored)
+        return 3;
+    return t->plan[n].read == TAPE_SOME ? (size_t)t->spec.short_order + 2 : (size_t)t->order + 2;
+}
+
+static bool has_rows(const struct tape *t, int n)
+{
+    return node_of(t, n)->op == GRAPH_INPUT || t->plan[n].read != TAPE_UNUSED;
+}
+
+static void make_rows(struct tape *t)
+{
+    size_t total = 0, lanes = t->kernel->lanes;
+    for (int n = 0; n < t->graph->count; n++)
+        total += has_rows(t, n) ? tape_row_count(t, n) : 0;
+    double *row = t->rows = lanes_array(total * lanes);
+    for (int n = 0; n < t->graph->count; n++) {
+        const struct graph_node *x = node_of(t, n);
+        if (!has_rows(t, n))
+            continue;
+        t->plan[n].row = row;
+        for (size_t k = 0; x->op == GRAPH_CONSTANT && k < lanes; k++)
+            row[k] = x->value;
+        row += tape_row_count(t, n) * lanes;
+    }
+    for (size_t k = 0; k < lanes; k++)
+        t->plan[GRAPH_T].row[lanes + k] = 1;
+}
+
+/* ---- the plan ---- */
+
+static void find_needs(struct tape *t)
+{
+    const struct tape_spec *spec = &t->spec;
+    for (size_t i = 0; i < spec->state_count; i++)
+        need_node(t, spec->state[i].rhs, TAPE_ALL);
+    for (size_t i = 0; i < spec->want_count; i++)
+        need_node(t, spec->want[i].node, spec->want[i].need);
+}
+
+void tape_plan(struct tape *t)
+{
+    const struct tape_spec *spec = &t->spec;
+    struct graph *g = t->graph;
+    add_factors(g);
+    find_rates(t);
+    t->sequence = mem_alloc((size_t)g->count, sizeof *t->sequence);
+    find_needs(t);
+    for (int n = 0; n < g->count; n++)
+        place_node(t, n);
+    find_state_users(t);
+    count_uses(t);
+    for (size_t i = 0; i < spec->state_count; i++)
+        read_parts(t, spec->state[i].rhs, TAPE_ALL);
+    for (size_t i = 0; i < spec->want_count; i++)
+        read_node(t, spec->want[i].node, spec->want[i].need);
+    read_node(t, graph_constant(g, 0), TAPE_START);
+    read_node(t, graph_constant(g, 1), TAPE_START);
+    find_sweeps(t);
+    find_nodes_ahead(t);
+    find_stored_series(t);
+    make_rows(t);
+}

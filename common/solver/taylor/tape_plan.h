@@ -1,0 +1,96 @@
+#ifndef COMMON_SOLVER_TAYLOR_TAPE_PLAN_H
+#define COMMON_SOLVER_TAYLOR_TAPE_PLAN_H
+
+#include "common/solver/taylor/tape_kernel.h"
+
+/* The inside of a tape. tape_plan.c decides which orders of which nodes are computed, and where
+ * their rows are. tape.c turns that plan into instructions. */
+
+#define PARTS_MOST 16 /* of a sum that is one instruction */
+
+struct plan {
+    enum tape_need need; /* its series, */
+    enum tape_need read; /* and its rows: what is part of sums alone has none */
+    int uses;            /* of the series */
+    int is_placed;
+    bool is_stored; /* all orders are kept; otherwise only order 0 and the latest two */
+    bool is_swept;  /* one instruction computes its orders from TAPE_SWEEP_FIRST on */
+    bool is_ahead;  /* order k + 1 can be computed together with an even order k */
+    bool uses_state;
+    int rate; /* node of da/dt, where the node is a function of a */
+    double *row, *reciprocal;
+};
+
+struct position {
+    size_t code, term;
+};
+
+struct tape {
+    const struct tape_kernel *kernel;
+    struct graph *graph;
+    struct tape_spec spec; /* its arrays are valid during tape_build */
+    int order;
+    struct plan *plan;
+    int *sequence, sequence_count; /* nodes in the order of evaluation */
+    double *rows;
+    struct tape_drive *drive;
+    struct tape_phase *phases;
+    size_t phase_count;
+    struct tape_code *code;
+    size_t code_count, code_cap;
+    struct tape_term *term; /* of all sums, in the order of their instructions */
+    size_t term_count, term_cap;
+    struct position update;                /* of order 0, for nodes that use a state */
+    struct position start_end, second_end; /* of the instructions of order 0, and of order 1 */
+    struct position short_end[TAPE_ORDER_MOST + 1]; /* [0] of full series, [k] of short ones */
+    size_t operations;
+};
+
+struct part {
+    int node, by;
+};
+
+/* The terms of one instruction. */
+struct parts {
+    struct part part[PARTS_MOST + 2];
+    int count;
+    bool are_sizes; /* it is a bound on rounding errors, and adds their magnitudes */
+    bool may_distribute;
+};
+
+static inline const struct graph_node *node_of(const struct tape *t, int n)
+{
+    return &t->graph->node[n];
+}
+
+static inline bool is_sum(const struct graph_node *x)
+{
+    return x->op == GRAPH_ADD || x->op == GRAPH_SUBTRACT || x->op == GRAPH_NEGATE;
+}
+
+static inline bool is_magnitude(const struct graph_node *x)
+{
+    return x->op == GRAPH_MAGNITUDE || x->op == GRAPH_SIZE;
+}
+
+static inline bool is_scaled(const struct tape *t, const struct graph_node *x)
+{
+    return x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
+}
+
+static inline bool is_linear(const struct tape *t, const struct graph_node *x)
+{
+    return is_sum(x) || is_scaled(t, x);
+}
+
+/* Sets the plan, the sequence and the rows, from the graph and the spec. */
+void tape_plan(struct tape *t);
+
+/* The parts of a linear node. Its value is computed as it is written, because the bound on its
+ * rounding error assumes that. In higher orders, c (a - b) becomes c a - c b. */
+struct parts tape_find_parts(const struct tape *t, int n, bool is_value);
+/* Whether all of those parts are known one order ahead, for a sum of the given level. */
+bool tape_are_parts_ahead(const struct tape *t, int n, enum tape_need stage);
+size_t tape_row_count(const struct tape *t, int n);
+
+#endif
