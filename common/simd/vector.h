@@ -37,6 +37,14 @@ typedef int64_t loose_bits __attribute__((vector_size(VECTOR_BYTES), aligned(8))
 #define KEEP_IN_REGISTER(x) (void)(x)
 #endif
 
+/* Makes GCC address the vectors near a pointer by constant offsets. It may otherwise compute each
+ * of their addresses from an index, which takes as long as the arithmetic. */
+#ifdef __x86_64__
+#define KEEP_ADDRESS(p) __asm__("" : "+r"(p))
+#else
+#define KEEP_ADDRESS(p) (void)(p)
+#endif
+
 /* The vector at p[at], which is aligned. */
 static inline vector load(const double *p, size_t at)
 {

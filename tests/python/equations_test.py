@@ -14,7 +14,7 @@ import numpy as np
 import sympy
 from numpy.testing import assert_allclose, assert_array_equal
 from scipy.interpolate import CubicSpline, interp1d
-from scipy.special import j0, j1
+from scipy.special import ellipj, j0, j1
 
 T = np.linspace(0, 3, 31)
 K = np.array([1.0, 4.0, 9.0])
@@ -225,6 +225,24 @@ class ErrorEstimates(unittest.TestCase):
                 }
                 true = r * np.cos((1 + shear * (r**2 - 1)) * end)  # the argument is exact
                 self.assert_covered(hs.solve(kerr, r=r, **job), true)
+
+    def test_defect_correction_keeps_a_long_run_accurate(self):
+        a = np.arange(64, 192) / 64
+        top = ["x' = a*y*z", "y' = -a*x*z", "z' = -0.5*a*x*y"]
+        chart = hs.solve(
+            top, start={"x": 0, "y": 1, "z": 1}, a=a, t=64, output={"X": "x(64)"}, tolerance=1e-6
+        )
+        miss = abs(chart["X"] - ellipj(64 * a, 0.5)[0])
+        self.assertLess(np.median(miss), 2e-11)
+        self.assertTrue((miss <= chart.error["X"]).all())
+
+    def test_a_jacobian_that_turns_faster_than_the_solution(self):
+        a = np.arange(64, 1088, 8) / 512
+        rotor = ["x' = -(a + x^2 + y^2)*y", "y' = (a + x^2 + y^2)*x"]
+        t = np.arange(4097) / 16
+        chart = hs.solve(rotor, start={"x": 1, "y": 0}, a=a, t=t, output="x", tolerance=1e-3)
+        miss = abs(chart["x"] - np.cos((a[:, None] + 1) * t))
+        self.assertTrue((miss <= 0.4 * chart.error["x"] + 1e-15).all())
 
     def test_solutions_that_are_smoother_than_their_perturbations(self):
         a = np.arange(64, 1088, 2) / 512

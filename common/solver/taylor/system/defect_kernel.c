@@ -1,108 +1,188 @@
 /* Estimates and corrects the local errors of a Taylor step, on vectors. Compiled once per
  * instruction set.
  *
- * The defect f - p' of the polynomial p at the end of the step gives the first omitted term,
- * h (f - p') / (order + 1). Adding it to the state (defect correction) divides the local error by
- * about 50, for one more evaluation of f. A step that ends at a discontinuity is not corrected,
- * because its end was located on the polynomial. */
+ * The error e of the polynomial p of order N solves e' = J e + d, where d = f(p) - p' is the
+ * defect. That is t^N times a slowly varying function g, so most of e arises near the end of the
+ * step h. With D = h d and G = h^(N+2) g' at that end,
+ *
+ *     (N + 1) e = D + (h J D - G) / (N + 2) + (h J m - h^2 J' D) / ((N + 2) (N + 3)),
+ *
+ * where m = h J D - 2 G.
+ *
+ * Adding e to the state (defect correction) divides the local error by about 1,000, for one more
+ * evaluation of f. A step that ends at a discontinuity is not corrected, because its end was
+ * located on the polynomial. */
 #include "common/solver/taylor/system/lanes.h"
 
-#define CORRECTION_MIN 0x1p-14 /* of the allowed local error; a smaller one is not corrected */
-#define STATE_MAX      1e290
+#define REMAINDER_MIN 0x1p-10 /* of the first term of the correction */
+#define STATE_MAX     1e290
 
-struct defect_sums {
-    bits is_large, is_undefined;
-    bits may_correct, has_correction;
+/* One vector of lanes. Its three passes over the states exchange these rows:
+ *
+ *   row         after measure_defect         after begin_correction
+ *   curvature   G + h J D
+ *   variation   1 / size of the state        m / ((N + 2) (N + 3))
+ *   scratch     truncation error             local error
+ *   local       the rest of the local error
+ *   correction                               the first two terms of (N + 1) e */
+struct defect_check {
+    vector h, step; /* in time, and in the new time unit */
+    bits is_bridging, may_be_undefined;
+    bits is_large, is_undefined, is_corrected;
     vector truncation, rounding; /* the largest ones, relative to their states */
 };
 
-/* The truncation error that the defect correction leaves. It is a small part of the whole only if
- * the defect continues the decrease of the last terms, and so behaves as the next term. The term
- * after that remains even where the defect vanishes by chance. */
-static inline vector find_remainder(const struct program *p, vector truncation, vector last)
+static inline vector keep_finite(vector x)
 {
-    vector growth = truncation * rough_reciprocal(last);
-    vector part = smaller((1 + growth) * (0.5 * reciprocal[p->order + 1]), all(1));
-    return part * truncation + 0.125 * reciprocal[p->order + 1] * last;
+    return keep(is_finite(x), x);
 }
 
-/* Returns the local error of one state, and stores its omitted_term. `length` is that of the
- * step in time. */
-static inline vector find_local_error(struct system_work *w, size_t i, size_t at, vector length,
-                                      vector step, struct defect_sums *sums)
+static inline void measure_defect(struct system_work *w, size_t i, size_t at,
+                                  struct defect_check *c)
 {
     const struct program *p = &w->program;
-    size_t place = i * w->lanes + at;
-    vector end = absolute(load(p->state[i], at)), slope = load(w->slope, place);
+    const size_t place = i * w->lanes + at;
+    const double *series = p->state[i] + at;
+    vector end = absolute(load(series, 0));
     vector variation = load(w->variation, place), last = load(w->last_terms, place);
-    vector signed_defect = load(p->state[i], w->lanes + at) * step - slope;
+    vector signed_defect = load(series, w->lanes) * c->step - load(w->slope, place);
+    vector bend = load(series, 2 * w->lanes) * c->step * c->step - load(w->curvature, place);
     bits is_defined = absolute(signed_defect) + end < INFINITY;
     vector defect = choose(is_defined, absolute(signed_defect), 8.0 * p->order * last);
     vector noise = larger(load(w->start_noise, place), finite_magnitude(p->rhs[i].noise, at));
-    vector rounding = UNIT_ROUNDOFF * (keep(variation > 0, end) + 2 * variation + length * noise);
+    vector rounding =
+        UNIT_ROUNDOFF * (keep(variation > 0, end) + 2 * variation + absolute(c->h) * noise);
     vector size = absolute(load(w->start, place)) + variation + w->floor[i];
-    vector allowed = 8 * (load(w->local_tolerance, at) * size + STATE_NEGLIGIBLE);
+    vector allowed = load(w->local_tolerance, at) * size + STATE_NEGLIGIBLE;
     vector truncation = defect * (2 * reciprocal[p->order + 1]), per_size = rough_reciprocal(size);
-    bits is_large = truncation > allowed + 8 * rounding;
-    sums->is_large |= is_large;
-    /* The right-hand side may be undefined just beyond a crossing, as the root of max(x, 0) is. */
-    sums->is_undefined |= ~is_finite(end) | ~(is_defined | lane_mask(w->crosses | w->stops, at));
+    bits is_large = truncation > 8 * (allowed + rounding);
+    c->is_large |= is_large;
+    c->is_undefined |= ~is_finite(end) | ~(is_defined | c->may_be_undefined);
     truncation += 0.02 * last;
-    bits is_corrected =
-        sums->may_correct & ~is_large & (truncation > CORRECTION_MIN * allowed + rounding);
-    sums->has_correction |= is_corrected;
-    store(w->omitted_term, place, keep(is_corrected, signed_defect * reciprocal[p->order + 1]));
-    truncation = choose(is_corrected, find_remainder(p, truncation, last), truncation);
-    sums->truncation = larger(sums->truncation, smaller(truncation, allowed) * per_size);
-    sums->rounding = larger(sums->rounding, rounding * per_size);
-    truncation += keep(is_large | lane_mask(w->bridging, at), defect);
+    c->is_corrected |= truncation > rounding;
+    c->rounding = larger(c->rounding, rounding * per_size);
     /* A state that has been set to zero may grow again. */
     vector negligible = keep(load(w->peak, place) + variation > 0, all(STATE_NEGLIGIBLE));
-    return truncation + rounding + negligible;
+    store(w->local, place, rounding + negligible + keep(is_large | c->is_bridging, defect));
+    store(w->scratch, place, truncation);
+    store(w->variation, place, per_size);
+    store(w->defect, place, keep(is_defined, signed_defect));
+    store(w->curvature, place, bend + bend - (double)p->order * signed_defect);
 }
 
-/* An error of one state passes into the others while it is being made: it solves e' = J e + defect,
- * where the defect grows as the power `order` of the time. The correction has the first two terms
- * of e in powers of the step h. */
-static inline void couple_local_errors(struct system_work *w, size_t at, vector h)
+/* Also estimates the error that the omitted derivatives of g leave. The last terms of the series
+ * stand in for a defect that vanishes by chance. If g varies as fast as t^N, as on the flank of a
+ * pulse, the correction does not reduce the estimate. `coupled` is h J D. */
+static inline void begin_correction(struct system_work *w, size_t place, vector coupled,
+                                    struct defect_check *c)
 {
-    const vector weight = h * reciprocal[w->program.order + 2];
-    for (size_t i = 0; i < w->state_count; i++) {
-        const struct function *f = &w->program.rhs[i];
-        vector bound = all(0), sum = all(0);
-        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-            vector entry = load(d->series, at);
-            entry = keep(is_finite(entry), entry);
-            sum += entry * load(w->omitted_term, d->state * w->lanes + at);
-            if (d->state != i)
-                bound += absolute(entry) * load(w->scratch, d->state * w->lanes + at);
+    const double *inverse = reciprocal + w->program.order;
+    vector defect = load(w->defect, place), g = load(w->curvature, place) - coupled;
+    vector first = absolute(defect) * inverse[1] + 0.1 * load(w->last_terms, place);
+    vector second = absolute(g) * (inverse[1] * inverse[2]);
+    vector remainder = 2 * second * (second * rough_reciprocal(first)) + REMAINDER_MIN * first;
+    bits is_smooth = second <= 0.5 * first;
+    vector truncation = choose(c->is_corrected & is_smooth, remainder, load(w->scratch, place));
+    c->truncation = larger(c->truncation, truncation * load(w->variation, place));
+    g = keep(is_smooth, g);
+    coupled = keep_finite(coupled) - g;
+    store(w->scratch, place, truncation + load(w->local, place));
+    store(w->correction, place, defect + coupled * inverse[2]);
+    store(w->variation, place, (coupled - g) * (inverse[2] * inverse[3]));
+}
+
+SPECIALISED void begin_corrections(struct system_work *w, size_t i, size_t at, int count,
+                                   struct defect_check *c)
+{
+    const struct function *f = &w->program.rhs[i];
+    vector sum[GROUP_MAX] = {0};
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+        FOR_EACH (g, count)
+            sum[g] += get(d->series + at, g) * get(row_of(w, w->defect, d->state) + at, g);
+    FOR_EACH (g, count)
+        begin_correction(w, i * w->lanes + at + (size_t)g * WIDTH, c[g].h * sum[g], &c[g]);
+}
+
+/* Adds the third terms, which also stand for the omitted ones. The local error of one state also
+ * passes into the others while it is being made. */
+SPECIALISED void complete_corrections(struct system_work *w, size_t i, size_t at, int count,
+                                      const struct defect_check *c)
+{
+    const struct function *f = &w->program.rhs[i];
+    const double *inverse = reciprocal + w->program.order;
+    const size_t place = i * w->lanes + at;
+    vector bound[GROUP_MAX] = {0}, sum[GROUP_MAX] = {0}, change[GROUP_MAX] = {0};
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const size_t column = d->state * w->lanes + at;
+        vector entry[GROUP_MAX];
+        FOR_EACH (g, count) {
+            entry[g] = keep_finite(get(d->series + at, g));
+            sum[g] += entry[g] * get(w->variation + column, g);
         }
-        size_t place = i * w->lanes + at;
-        store(w->local, place, load(w->scratch, place) + 0.25 * absolute(h) * bound);
-        store(w->correction, place, load(w->omitted_term, place) + weight * sum);
+        if (d->terms > 1)
+            FOR_EACH (g, count)
+                change[g] += get(d->series + w->lanes + at, g) * get(w->defect + column, g);
+        if (d->state != i)
+            FOR_EACH (g, count)
+                bound[g] += absolute(entry[g]) * get(w->scratch + column, g);
     }
+    FOR_EACH (g, count) {
+        vector scale = c[g].h * inverse[1], third = keep(c[g].is_corrected, sum[g] * scale);
+        vector drift = change[g] * c[g].step * (scale * (inverse[2] * inverse[3]));
+        drift = keep(c[g].is_corrected & is_finite(drift), drift);
+        vector correction = get(w->correction + place, g) * inverse[1] + third - drift;
+        put(w->correction + place, g, keep(c[g].is_corrected, correction));
+        put(w->local + place, g,
+            get(w->scratch + place, g) + absolute(drift) + 0.5 * absolute(third) +
+                0.25 * absolute(c[g].h) * bound[g]);
+    }
+}
+
+/* The right-hand side may be undefined just beyond a crossing, as the root of max(x, 0) is. */
+static inline struct defect_check start_check(const struct system_work *w, size_t at)
+{
+    vector h = load(w->step, at) * load(w->start_unit, at);
+    return (struct defect_check){.h = h,
+                                 .step = h * reciprocal_unit(load(w->program.unit, at)),
+                                 .is_bridging = lane_mask(w->bridging, at),
+                                 .may_be_undefined = lane_mask(w->crosses | w->stops, at)};
+}
+
+SPECIALISED uint32_t check_group(struct system_work *w, size_t at, int count, uint32_t *undefined)
+{
+    uint32_t irregular = w->bridging | w->standing | w->stepping_implicitly;
+    uint32_t large = 0, correctable = ~(irregular | w->crosses | w->stops | w->untracked);
+    struct defect_check c[GROUP_MAX];
+    for (size_t g = 0, own = at; g < (size_t)count; g++, own += WIDTH) {
+        struct defect_check one = start_check(w, own);
+        for (size_t i = 0; i < w->state_count; i++)
+            measure_defect(w, i, own, &one);
+        one.is_corrected &= lane_mask(correctable, own) & ~one.is_large;
+        large |= find_lanes(one.is_large) << own;
+        *undefined |= find_lanes(one.is_undefined) << own;
+        w->corrected |= find_lanes(one.is_corrected) << own;
+        c[g] = one;
+    }
+    for (size_t i = 0; i < w->state_count; i++)
+        begin_corrections(w, i, at, count, c);
+    for (size_t i = 0; i < w->state_count; i++)
+        complete_corrections(w, i, at, count, c);
+    FOR_EACH (g, count) {
+        bits is_explicit = ~lane_mask(w->stepping_implicitly, at + (size_t)g * WIDTH);
+        vector truncation = smaller(c[g].truncation, 8 * get(w->local_tolerance + at, g));
+        put(w->truncation + at, g, get(w->truncation + at, g) + keep(is_explicit, truncation));
+        put(w->rounding + at, g, get(w->rounding + at, g) + keep(is_explicit, c[g].rounding));
+    }
+    return large;
 }
 
 static uint32_t check_defect(struct system_work *w, uint32_t *undefined)
 {
-    uint32_t irregular = w->bridging | w->standing | w->stepping_implicitly;
-    uint32_t large = 0, correctable = ~(irregular | w->crosses | w->stops | w->untracked);
+    uint32_t large = 0;
     *undefined = w->corrected = 0;
-    FOR_VECTORS (at, w, w->live) {
-        vector h = load(w->step, at) * load(w->start_unit, at);
-        vector step = h * reciprocal_unit(load(w->program.unit, at));
-        struct defect_sums sums = {.may_correct = lane_mask(correctable, at)};
-        for (size_t i = 0; i < w->state_count; i++)
-            store(w->scratch, i * w->lanes + at,
-                  find_local_error(w, i, at, absolute(h), step, &sums));
-        couple_local_errors(w, at, h);
-        bits is_explicit = ~lane_mask(w->stepping_implicitly, at);
-        store(w->truncation, at, load(w->truncation, at) + keep(is_explicit, sums.truncation));
-        store(w->rounding, at, load(w->rounding, at) + keep(is_explicit, sums.rounding));
-        large |= find_lanes(sums.is_large) << at;
-        *undefined |= find_lanes(sums.is_undefined) << at;
-        w->corrected |= find_lanes(sums.has_correction) << at;
-    }
+    FOR_GROUPS (at, w, w->live)
+        large |= group_size(w) == GROUP_MAX ? check_group(w, at, GROUP_MAX, undefined)
+                                            : check_group(w, at, 1, undefined);
     return large;
 }
 

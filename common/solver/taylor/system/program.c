@@ -129,32 +129,37 @@ static void want_node(struct builder *b, int node, enum tape_need need)
     b->want[b->want_count++] = (struct tape_want){node, need};
 }
 
-/* If the derivative of a state is another state, one instruction computes the series of both.
- * Returns the number of the remaining states. */
-static size_t list_states(struct builder *b, struct tape_state *state)
+/* If the derivative of a state is another state, the series of both are computed together. */
+static void find_pairs(const struct builder *b)
 {
-    size_t n = b->program->state_count, count = 0;
+    struct program *p = b->program;
+    const size_t n = p->state_count;
+    struct state_pair *pair = p->pair = mem_alloc(n + 1, sizeof *p->pair);
     for (size_t i = 0; i < n; i++)
-        state[i] = (struct tape_state){b->translation.state[i], b->function[i].value, GRAPH_NONE};
+        pair[i] = (struct state_pair){i, NO_INDEX};
     for (size_t i = 0; i < n; i++)
-        for (size_t j = 0; j < n && state[i].integral == GRAPH_NONE; j++)
-            if (j != i && state[i].rhs == state[j].node && state[j].integral == GRAPH_NONE) {
-                state[j].integral = state[i].node;
-                want_node(b, state[i].node, TAPE_ALL);
-                state[i].node = GRAPH_NONE;
-                break;
+        for (size_t j = 0; j < n && pair[i].state == i && pair[i].integral == NO_INDEX; j++)
+            if (j != i && pair[j].state == j && pair[j].integral == NO_INDEX &&
+                b->function[i].value == b->translation.state[j]) {
+                pair[j].integral = i;
+                pair[i].state = NO_INDEX;
             }
     for (size_t i = 0; i < n; i++)
-        if (state[i].node != GRAPH_NONE)
-            state[count++] = state[i];
-    return count;
+        if (pair[i].state != NO_INDEX)
+            pair[p->pair_count++] = pair[i];
 }
 
 static void build_tape(struct builder *b, const struct tape_kernel *kernel)
 {
     struct program *p = b->program;
-    struct tape_state *state = mem_alloc(p->state_count + 1, sizeof *state);
-    size_t state_count = list_states(b, state);
+    const int *node = b->translation.state;
+    struct tape_state *state = mem_alloc(p->pair_count + 1, sizeof *state);
+    for (size_t i = 0; i < p->pair_count; i++) {
+        const struct state_pair s = p->pair[i];
+        state[i] = (struct tape_state){node[s.state], b->function[s.state].value,
+                                       s.integral != NO_INDEX ? node[s.integral] : GRAPH_NONE};
+        want_node(b, state[i].integral, TAPE_ALL);
+    }
     for (size_t f = 0; f < b->function_count; f++) {
         want_node(b, b->function[f].value, b->function[f].need);
         want_node(b, b->function[f].noise, TAPE_START);
@@ -168,7 +173,7 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
                                    .order = p->order,
                                    .short_order = p->order - 3,
                                    .state = state,
-                                   .state_count = state_count,
+                                   .state_count = p->pair_count,
                                    .want = b->want,
                                    .want_count = b->want_count,
                                    .drive = GRAPH_NONE,
@@ -317,6 +322,7 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     add_model_functions(&b);
     add_monitors(&b);
     differentiate_functions(&b);
+    find_pairs(&b);
     build_tape(&b, kernel);
     locate_rows(&b);
     locate_monitors(&b);
@@ -333,8 +339,8 @@ void program_fini(struct program *p)
         mem_free(p->monitor[i].argument.partial);
     for (size_t i = 0; i < p->state_count; i++)
         mem_free(p->jacobian[i].term);
-    void *const arrays[] = {p->state,   p->coefficient, p->table,   p->rhs,
-                            p->monitor, p->sides,       p->jacobian};
+    void *const arrays[] = {p->state,   p->coefficient, p->table,    p->rhs,
+                            p->monitor, p->sides,       p->jacobian, p->pair};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     tape_destroy(p->tape);

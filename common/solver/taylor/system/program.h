@@ -86,10 +86,15 @@ struct input {
     int terms;
 };
 
+/* A state, and the one whose derivative it is, or NO_INDEX. Each state is in one pair. */
+struct state_pair {
+    size_t state, integral;
+};
+
 struct program {
     struct graph graph;
     struct tape *tape;
-    size_t lanes, state_count, monitor_count;
+    size_t lanes, state_count, pair_count, monitor_count;
     int order;
     double *time, *unit;
     double **state;            /* [state_count] series */
@@ -98,6 +103,7 @@ struct program {
     struct function *rhs;      /* [state_count]; their partials are the rows of the Jacobian */
     struct function *signal;   /* [signal_count] */
     struct function *reset;    /* [event_count][state_count]; series is NULL for unchanged states */
+    struct state_pair *pair;
     struct monitor *monitor;
     struct jacobian_row *jacobian; /* [state_count] */
     size_t function_count;         /* of rhs, signal and reset together, which are one array */

@@ -4,62 +4,99 @@
 
 /* ---- the end of the step ---- */
 
-/* Sums the series of a state and of its derivative by Horner's rule, on `count` vectors. */
-SPECIALISED void sum_state(const double *series, size_t lanes, int order, const vector *step,
-                           int count, vector *sum, vector *slope)
+/* Sums over the terms T[k] of a series, for k > 0. */
+struct term_sums {
+    vector change;    /* of T[k] */
+    vector slope;     /* of k T[k] */
+    vector curvature; /* of k (k - 1) / 2 T[k] */
+};
+
+/* Horner's rule on `count` vectors of a state, and for the change of its integral if it has
+ * one. Term k enters k partial sums of `change`, and those enter the partial sums of `slope`. */
+SPECIALISED void sum_series(const double *state, const double *integral, size_t lanes, size_t order,
+                            const vector *step, int count, bool has_integral,
+                            struct term_sums sums[][2])
 {
-    const double *term = series + (size_t)order * lanes;
-    FOR_EACH (g, count)
-        sum[g] = slope[g] = get(term, g) * step[g];
-    while ((term -= lanes) > series)
+    size_t row = order * lanes;
+    FOR_EACH (g, count) {
+        vector last = get(state + row, g) * step[g];
+        sums[g][0] = (struct term_sums){last, last, all(0)};
+        if (has_integral)
+            sums[g][1].change = get(integral + row, g) * step[g];
+    }
+    for (row -= lanes; row > 0; row -= lanes)
         FOR_EACH (g, count) {
-            sum[g] = (sum[g] + get(term, g)) * step[g];
-            slope[g] = slope[g] * step[g] + sum[g]; /* term k enters k partial sums */
+            struct term_sums *s = sums[g];
+            s->curvature = (s->curvature + s->slope) * step[g];
+            s->change = (s->change + get(state + row, g)) * step[g];
+            s->slope = s->slope * step[g] + s->change;
+            if (has_integral)
+                s[1].change = (s[1].change + get(integral + row, g)) * step[g];
         }
 }
 
-/* Estimates the sum of the magnitudes of the terms of order 1 and more. The first terms dominate
- * it, unless they vanish. */
-static inline vector find_variation(const double *series, size_t lanes, vector step, vector sum,
-                                    vector slope)
+/* Moves a vector of a state to the end of the step, and returns that value. `power` is
+ * step^(order - 1). The first terms dominate the variation, unless they vanish. */
+static inline vector move_state(struct system_work *w, size_t i, size_t at, vector step,
+                                vector power, struct term_sums s)
 {
+    const size_t lanes = w->lanes, place = i * lanes + at, row = (size_t)w->program.order * lanes;
+    double *series = w->program.state[i] + at;
+    vector start = load(series, 0), end = start + s.change;
+    vector last = absolute(load(series, row)) * step + 0.25 * absolute(load(series, row - lanes));
     vector first = add_first_terms(series, lanes, step);
-    return larger(larger(absolute(sum), 0.125 * absolute(slope)), first);
+    store(w->last_terms, place, last * power);
+    store(w->start, place, start);
+    store(w->start_noise, place, finite_magnitude(w->program.rhs[i].noise, at));
+    store(w->slope, place, s.slope);
+    store(w->curvature, place, s.curvature);
+    store(w->variation, place,
+          larger(larger(absolute(s.change), 0.125 * absolute(s.slope)), first));
+    store(series, 0, keep(~(absolute(end) < STATE_NEGLIGIBLE), end));
+    return end;
 }
 
-static inline vector raise_to(vector x, int power)
+/* The derivative of an integral is the polynomial of its state without the last term. */
+SPECIALISED void advance_pair(struct system_work *w, struct state_pair pair, size_t at, int count,
+                              const vector *step, const vector *power, bool has_integral)
 {
-    vector result = all(1);
-    for (; power > 0; power /= 2, x *= x)
-        result = power % 2 != 0 ? result * x : result;
-    return result;
+    const struct program *p = &w->program;
+    const size_t order = (size_t)p->order;
+    const double *state = p->state[pair.state] + at;
+    struct term_sums sums[GROUP_MAX][2];
+    sum_series(state, has_integral ? p->state[pair.integral] + at : NULL, w->lanes, order, step,
+               count, has_integral, sums);
+    FOR_EACH (g, count) {
+        const size_t own = at + (size_t)g * WIDTH;
+        vector end = move_state(w, pair.state, own, step[g], power[g], sums[g][0]);
+        if (!has_integral)
+            continue;
+        vector h = step[g] * load(p->unit, own);
+        vector last = get(state + order * w->lanes, g) * step[g] * power[g];
+        sums[g][1].slope = h * (end - last);
+        sums[g][1].curvature = 0.5 * h * (sums[g][0].slope - (double)order * last);
+        move_state(w, pair.integral, own, step[g], power[g], sums[g][1]);
+    }
 }
 
 SPECIALISED void advance_group(struct system_work *w, size_t at, int count)
 {
-    const size_t lanes = w->lanes, before = (size_t)(w->program.order - 1) * lanes;
-    vector step[GROUP_MAX], power[GROUP_MAX], sum[GROUP_MAX], slope[GROUP_MAX];
-    FOR_EACH (g, count) {
-        step[g] = get(w->step + at, g);
-        power[g] = raise_to(step[g], w->program.order - 1);
+    const struct program *p = &w->program;
+    vector step[GROUP_MAX], square[GROUP_MAX], power[GROUP_MAX];
+    FOR_EACH (g, count)
+        step[g] = square[g] = power[g] = get(w->step + at, g);
+    for (int exponent = p->order / 2 - 1; exponent > 0; exponent /= 2) {
+        FOR_EACH (g, count)
+            square[g] *= square[g];
+        if (exponent % 2 != 0)
+            FOR_EACH (g, count)
+                power[g] *= square[g];
     }
-    for (size_t i = 0, place = at; i < w->state_count; i++, place += lanes) {
-        double *series = w->program.state[i] + at;
-        const double *noise = w->program.rhs[i].noise;
-        sum_state(series, lanes, w->program.order, step, count, sum, slope);
-        FOR_EACH (g, count) {
-            vector start = get(series, g), end = start + sum[g];
-            vector last = absolute(get(series + before + lanes, g)) * step[g] +
-                          0.25 * absolute(get(series + before, g));
-            put(w->last_terms + place, g, last * power[g]);
-            put(w->start + place, g, start);
-            put(w->start_noise + place, g, finite_magnitude(noise, at + (size_t)g * WIDTH));
-            put(w->slope + place, g, slope[g]);
-            put(w->variation + place, g,
-                find_variation(series + g * WIDTH, lanes, step[g], sum[g], slope[g]));
-            put(series, g, keep(~(absolute(end) < STATE_NEGLIGIBLE), end));
-        }
-    }
+    for (const struct state_pair *s = p->pair; s < p->pair + p->pair_count; s++)
+        if (s->integral != NO_INDEX)
+            advance_pair(w, *s, at, count, step, power, true);
+        else
+            advance_pair(w, *s, at, count, step, power, false);
 }
 
 static void advance(struct system_work *w)

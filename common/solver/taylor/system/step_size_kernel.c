@@ -6,18 +6,25 @@
  * 14 (2005) 99). */
 #include "common/solver/taylor/system/lanes.h"
 
-#define LOG_MARK_TOLERANCE (-20.0)
-#define LOG_SHORT_RUN      4.0     /* log2 of the steps for which log_tolerance is meant */
-#define RUN_EXPONENT       1.5     /* the global error grows as this power of the number of steps */
-#define LOG_RUN_MAX        32.0    /* log2 of more steps than any run may take */
-#define RUN_MEMORY         16      /* steps over which the length of a run is averaged */
-#define LOG_LONG_STEPS     (-36.0) /* log2 of the local tolerance above which steps are long */
-#define LOG_DIAGONAL_MAX   2.5     /* of the step times a diagonal entry of the Jacobian */
-#define LOG_LAST_TERM      (-7.0)  /* of the tangents in a short run, ... */
-#define LOG_SHEAR_TERM     3.0     /* ... and times the square of the steps in a long one */
-#define LOG_LAST_TERM_MIN  (-42.0) /* few runs are longer: their steps grow, or they are refused */
-#define LOG_SINGLE_STEPS   12.5    /* longer runs amplify the rounding errors of single precision */
-#define SINGLE_STEP_MAX    16      /* time units; in longer steps the last terms could underflow */
+#define LOG_MARK_TOLERANCE   (-20.0)
+#define LOG_SHORT_RUN        4.0  /* log2 of the steps for which log_tolerance is meant */
+#define LOG_SHORT_LINEAR_RUN 6.0  /* the same without shear or chaos */
+#define RUN_EXPONENT         1.5  /* the global error grows as this power of the number of steps */
+#define LOG_RUN_MAX          32.0 /* log2 of more steps than any run may take */
+#define RUN_MEMORY           16   /* steps over which the length of a run is averaged */
+#define LOG_DIAGONAL_MAX     2.5  /* of the step times a diagonal entry of the Jacobian */
+#define LOG_LAST_TERM        (-7.0)  /* of the tangents in a short run, ... */
+#define LOG_SHEAR_TERM       3.0     /* ... and times the square of the steps in a long one */
+#define LOG_LAST_TERM_MIN    (-42.0) /* few runs are longer: their steps grow, or they are refused */
+#define LOG_SINGLE_STEPS     12.5 /* longer runs amplify the rounding errors of single precision */
+#define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
+#define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
+
+#define TANGENT_ORDER_MIN 8
+#define GROWTH_ORDER_MIN  12  /* with the tangent of a Lyapunov exponent */
+#define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step, ... */
+#define LOG_ORDER_COST    1.2 /* ... and to log2 of its cost */
+#define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds those */
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
 static inline vector compare_terms(const double *series, size_t lanes, int from, int to, int last,
@@ -64,14 +71,22 @@ SPECIALISED vector limit_by_series(const struct system_work *w, const double *ro
     return choose(sum < INFINITY, limit, all(-LOG_UNLIMITED));
 }
 
+static inline vector limit_by_state(const struct system_work *w, size_t i, size_t at,
+                                    vector tolerance)
+{
+    return limit_by_series(w, w->program.state[i], at, w->program.order, tolerance, w->floor[i]);
+}
+
 /* A solution at rest on an equilibrium has no series, but the errors that it makes grow or decay.
- */
-static inline vector limit_by_diagonal(const struct system_work *w, size_t at)
+ * Also sets log_diagonal. */
+static inline vector limit_by_diagonal(struct system_work *w, size_t at)
 {
     vector rate = all(0);
     for (size_t i = 0; i < w->state_count; i++)
         rate = larger(rate, finite_magnitude(w->program.rhs[i].diagonal, at));
-    return LOG_DIAGONAL_MAX - rough_log2(rate * load(w->program.unit, at));
+    rate = rough_log2(rate * load(w->program.unit, at));
+    store(w->log_diagonal, at, rate);
+    return LOG_DIAGONAL_MAX - rate;
 }
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
@@ -89,9 +104,12 @@ static void find_log_step(struct system_work *w, size_t at)
 {
     const struct program *p = &w->program;
     vector limit = all(LOG_UNLIMITED), tolerance = load(w->log_tolerance, at);
-    for (size_t i = 0; i < w->state_count; i++)
-        limit =
-            smaller(limit, limit_by_series(w, p->state[i], at, p->order, tolerance, w->floor[i]));
+    for (const struct state_pair *s = p->pair; s < p->pair + p->pair_count; s++) {
+        limit = smaller(limit, limit_by_state(w, s->state, at, tolerance));
+        /* An integral has the relative accuracy of its state, unless that has an atol. */
+        if (s->integral != NO_INDEX && w->floor[s->state] > 0)
+            limit = smaller(limit, limit_by_state(w, s->integral, at, tolerance));
+    }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
         limit = smaller(limit, limit_by_function(w, &p->signal[i], at, tolerance));
     for (size_t i = 0; i < p->monitor_count; i++) {
@@ -111,25 +129,29 @@ static inline vector limit_last_term(const struct system_work *w, vector log_ste
     return larger(smaller(limit, all(LOG_LAST_TERM)), all(LOG_LAST_TERM_MIN));
 }
 
-/* Returns the even order at which the tangents meet that limit in about the step of the states. The
- * terms of both decrease geometrically, but in a linear system more slowly at first. The tangent of
- * a Lyapunov exponent needs more digits. */
-static vector choose_tangent_order(const struct system_work *w, vector log_last, vector tolerance)
+/* Raises the order of the tangents if they keep shortening the steps, and lowers it if they would
+ * allow longer ones with two orders less (a cumulative sum test). All lanes pay for the highest
+ * order, so the transient at the start of a run does not count. */
+static void adapt_tangent_order(struct system_work *w, size_t at)
 {
-    const struct program *p = &w->program;
-    const double to_even = 0x1.8p53; /* doubles of this size are even integers */
-    vector order = p->order * (log_last - (p->is_linear ? 8 : 4)) / tolerance;
-    order = larger(order, all(p->is_linear ? 10 : 8));
-    if (w->tangent_count > w->error_tangents)
-        order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
-    return smaller(order + to_even - to_even, all(p->order - 2));
+    const vector lowest =
+        all(w->tangent_count > w->error_tangents ? GROWTH_ORDER_MIN : TANGENT_ORDER_MIN);
+    vector sum = load(w->tangent_deficit, at), order = larger(load(w->tangent_order, at), lowest);
+    vector inverse = 1 / order;
+    sum = larger(sum - LOG_ORDER_COST * inverse, all(0)) +
+          smaller(sum + LOG_ORDER_GAIN * inverse, all(0));
+    sum = keep(load(w->steps, at) > RUN_MEMORY, sum);
+    bits rises = sum > LOG_DEFICIT_MAX, falls = sum < -LOG_DEFICIT_MAX;
+    order = larger(order + keep(rises, all(2)) - keep(falls, all(2)), lowest);
+    store(w->tangent_order, at, smaller(order, all(w->program.order - 2)));
+    store(w->tangent_deficit, at, keep(~(rises | falls), sum));
 }
 
-static void adapt_tangents(struct system_work *w, size_t at, vector tolerance)
+static void adapt_tangents(struct system_work *w, size_t at)
 {
-    vector log_steps = load(w->log_steps, at), log_last = limit_last_term(w, log_steps);
-    store(w->tangent_order, at, choose_tangent_order(w, log_last, tolerance));
-    store(w->log_last_term, at, log_last);
+    vector log_steps = load(w->log_steps, at);
+    adapt_tangent_order(w, at);
+    store(w->log_last_term, at, limit_last_term(w, log_steps));
     w->fit_single &= ~(find_lanes(log_steps > LOG_SINGLE_STEPS) << at);
 }
 
@@ -157,14 +179,15 @@ static void adapt_to_run(struct system_work *w, size_t at)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
     vector present = estimate_run(w, at, log_step);
-    vector excess = keep(~lane_mask(w->untracked, at), larger(present - LOG_SHORT_RUN, all(0)));
+    double log_short_run = w->program.is_linear ? LOG_SHORT_LINEAR_RUN : LOG_SHORT_RUN;
+    vector excess = keep(~lane_mask(w->untracked, at), larger(present - log_short_run, all(0)));
     vector tolerance = smaller(base - RUN_EXPONENT * excess, all(-w->program.order));
     tolerance = larger(tolerance, all(LOG_TOLERANCE_MIN));
     log_step += (tolerance - base) * reciprocal[w->program.order - 1];
     store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
     store(w->local_tolerance, at, rough_exp2(tolerance));
     average_run(w, at, estimate_run(w, at, log_step));
-    adapt_tangents(w, at, tolerance);
+    adapt_tangents(w, at);
     w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
 }
 
@@ -173,7 +196,8 @@ static uint32_t limit_step(struct system_work *w, size_t at)
 {
     vector unit = load(w->program.unit, at), per_time = reciprocal_binade(unit);
     vector span = load(w->span, at) * per_time;
-    vector natural = smaller(rough_exp2(load(w->natural_step, at)), 2 * span);
+    vector natural =
+        smaller(rough_exp2(load(w->natural_step, at)), smaller(2 * span, all(STEP_MAX)));
     vector step = smaller(natural, load(w->step_limit, at) * per_time);
     vector rest = (load(w->stop, at) - load(w->program.time, at)) * reciprocal_unit(unit);
     bits is_ordinary =

@@ -10,6 +10,8 @@
 #define LOG_LAST_GROWTH_TERM    (-19.0) /* a Lyapunov exponent needs more digits than an error */
 #define LOG_FREE_RADIANS        0.0     /* per step: up to this, log_last_term needs no margin */
 #define LOG_FREE_LINEAR_RADIANS 0.75    /* the same for the errors of a linear system */
+#define LOG_FREE_FOLDS          1.0     /* per step: beyond this, the margin of a decay ... */
+#define DECAY_EXPONENT          4.0     /* ... grows as this power of the e-folds */
 #define LOG_MARGIN_MAX          10.0
 #define BLOCKS_MAX              3 /* two of errors, and the growth tangent */
 
@@ -115,10 +117,12 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
 SPECIALISED void multiply_row(const struct jacobian_term *term, size_t terms, const pack *entry,
                               const pack *newest, size_t count, size_t pair, pack *sum)
 {
-    while (terms-- > 0) {
-        const pack *v = newest + term[terms].offset * (ptrdiff_t)(count * pair);
+    entry += terms * pair;
+    for (const struct jacobian_term *t = term + terms; t != term; t--, entry -= pair) {
+        const pack *v = newest + t[-1].offset * (ptrdiff_t)(count * pair);
+        KEEP_ADDRESS(v);
         FOR_EACH (u, pair) {
-            pack factor = entry[terms * pair + u];
+            pack factor = (entry - pair)[u];
             KEEP_IN_REGISTER(factor);
             FOR_EACH (m, count)
                 sum[m * pair + u] += factor * v[m * pair + u];
@@ -126,6 +130,7 @@ SPECIALISED void multiply_row(const struct jacobian_term *term, size_t terms, co
     }
 }
 
+/* The terms beyond a lane's own order are zero. */
 SPECIALISED void expand_block(const struct system_work *w, const struct expansion *x,
                               const struct tangent_block *b, size_t count, size_t pair)
 {
@@ -133,10 +138,16 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
     const size_t last = x->terms - 2, size = count * pair, stride = w->state_count * size;
     const pack *jacobian = (const pack *)(const void *)w->tangent_scratch;
     pack *to = b->series + stride;
+    pack order[2];
+    FOR_EACH (u, pair)
+        order[u] = load_pack(w->tangent_order, &x->place[u]);
     load_block(w, x, b, count, pair);
     for (size_t k = 0; k <= last; k++) {
         const pack *entry = jacobian, *newest = to - stride;
         real factor = (real)reciprocal[k + 1];
+        pack_bits is_kept[2];
+        FOR_EACH (u, pair)
+            is_kept[u] = order[u] > (real)(int)k;
         for (const struct jacobian_row *r = first; r < end; r++, to += size) {
             pack sum[2 * TANGENT_BLOCK];
             FOR_EACH (j, count * pair)
@@ -144,24 +155,9 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
             multiply_row(r->term, r->count[k], entry, newest, count, pair, sum);
             entry += r->count[last] * pair;
             FOR_EACH (j, count * pair)
-                to[j] = (sum[j] - TANGENT_OFFSET) * factor;
+                to[j] = pack_keep(is_kept[j % pair], (sum[j] - TANGENT_OFFSET) * factor);
         }
     }
-}
-
-/* Removes the terms beyond each lane's own order. */
-static void truncate_series(const struct system_work *w, const struct expansion *x,
-                            const struct tangent_block *b)
-{
-    for (size_t k = (size_t)w->tangent_order_min + 1; k < x->terms; k++)
-        for (size_t u = 0; u < x->pair; u++) {
-            pack_bits is_kept = load_pack(w->tangent_order, &x->place[u]) >= (real)k;
-            for (size_t i = 0; i < w->state_count; i++) {
-                pack *v = b->series + (k * w->state_count + i) * b->count * x->pair + u;
-                for (size_t m = 0; m < b->count; m++)
-                    v[m * x->pair] = pack_keep(is_kept, v[m * x->pair]);
-            }
-        }
 }
 
 /* ---- the step size ---- */
@@ -209,14 +205,21 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
     return total;
 }
 
-/* The harm of a truncation error grows with the radians or e-folds in a step. So does the ratio of
- * the first omitted term to the last one; so does the shear of a nonlinear oscillation; and a
- * tangent that decays must still be accurate at the end. Returns log2 of the factor by which the
- * last term must then be smaller. */
+/* The harm of a truncation error grows with the radians or e-folds in a step. So do the ratio of
+ * the first omitted term to the last one, and the shear of a nonlinear oscillation. Returns log2 of
+ * the factor by which the last term must then be smaller. */
 static inline vector find_margin(vector log_radians, bool is_sensitive)
 {
     vector excess = log_radians - (is_sensitive ? LOG_FREE_RADIANS : LOG_FREE_LINEAR_RADIANS);
     return smaller(larger(2 * excess, all(0)), all(LOG_MARGIN_MAX));
+}
+
+/* A tangent that decays must still be accurate at the end of the step, where a truncation error
+ * could otherwise cancel it. */
+static inline vector find_decay_margin(vector log_folds)
+{
+    return smaller(larger(DECAY_EXPONENT * (log_folds - LOG_FREE_FOLDS), all(0)),
+                   all(LOG_MARGIN_MAX));
 }
 
 /* Lowers tangent_limit to the logarithm of the step that the series of a block allows. It is NaN
@@ -235,7 +238,9 @@ static void limit_by_terms(struct system_work *w, const struct pack_lanes *s,
         vector excess = smaller(load(w->log_last_term, s->at[j]), log_max) - rough_log2(last[j]);
         vector limit = larger((excess + log_value) / order, (excess + log_slope) / (order - 1));
         vector log_radians = limit + log_slope - log_value;
-        limit -= find_margin(log_radians, is_growth || !w->program.is_linear) / (order + 2);
+        vector log_folds = smaller(limit + load(w->log_diagonal, s->at[j]), log_radians);
+        vector margin = find_margin(log_radians, is_growth || !w->program.is_linear);
+        limit -= (margin + find_decay_margin(log_folds)) / (order + 2);
         bits is_free = (last[j] == 0) | (value[j] + slope[j] == 0);
         limit = choose(is_free, old, smaller(limit, old));
         if (PARTS > 1)
@@ -254,7 +259,9 @@ static uint32_t shorten_steps(struct system_work *w, size_t at, uint32_t *lanes)
     vector limit = larger(rough_exp2(log_limit), shortest), natural = load(w->natural_step, at);
     bits is_regular = lane_mask(regular & ~overflowed, at);
     bits is_shortened = (limit < load(w->step, at)) & is_regular;
+    vector deficit = smaller(larger(rough_log2(load(w->step, at)) - log_limit, all(-1)), all(1));
     *lanes &= ~overflowed;
+    store(w->tangent_deficit, at, load(w->tangent_deficit, at) + keep(is_regular, deficit));
     store(w->natural_step, at, choose(is_regular, smaller(limit, natural), natural));
     if (find_lanes(is_shortened) != 0)
         set_step(w, at, is_shortened, limit);
@@ -367,7 +374,6 @@ SPECIALISED void run_stage(struct system_work *w, const struct expansion *x,
         return;
     }
     expand_block(w, x, b, count, pair);
-    truncate_series(w, x, b);
     for (size_t u = 0; u < pair; u++) {
         const struct term_sizes size = measure_terms(w, x, b, u, count, pair);
         limit_by_terms(w, &x->place[u], &size, b->first == w->error_tangents);

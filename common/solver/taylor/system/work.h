@@ -100,7 +100,9 @@ struct system_work {
     tape_row log_tolerance;   /* log2 of the relative local tolerance for a short run, ... */
     tape_row local_tolerance; /* ... and that of this step */
     tape_row tangent_order;
-    tape_row log_last_term;  /* log2 of the limit on their last term, relative to their size */
+    tape_row tangent_deficit; /* sum of log2 of the steps over those that the tangents allow */
+    tape_row log_last_term;   /* log2 of the limit on their last term, relative to their size */
+    tape_row log_diagonal;   /* log2 of the largest diagonal entry of the Jacobian, per time unit */
     tape_row tangent_shrink; /* the power of two that scales the error tangents to SINGLE_SIZE */
     tape_row tangent_limit;  /* log2 of the step that the series of the tangents allow */
     tape_row truncation, rounding; /* sums of the relative local errors */
@@ -115,9 +117,10 @@ struct system_work {
     /* ---- [state] rows ---- */
     double *start, *start_noise; /* the state and the noise of its rate, where the step starts */
     double *slope;               /* h times the derivative of the polynomial at its end */
+    double *curvature;           /* h^2 / 2 times its second derivative */
     double *variation;           /* the sum of the magnitudes of the terms of order 1 and more */
     double *last_terms;
-    double *omitted_term;   /* the first one, or 0 if it is not to be corrected */
+    double *defect;         /* h (f - p') at the end of the step, or 0 if it is not finite */
     double *correction;     /* the estimate of the local error that is added to the state */
     double *local;          /* the local error that the tangents have yet to receive */
     double *error;          /* the global error at the start of the step, ... */
@@ -155,7 +158,7 @@ struct system_work {
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
-    uint32_t corrected;              /* one of its states has an omitted_term */
+    uint32_t corrected;              /* its states get a defect correction */
     uint32_t observed;               /* the observers see it */
     uint32_t jumped;                 /* the right-hand side has changed at its end */
     uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
