@@ -244,6 +244,20 @@ class ErrorEstimates(unittest.TestCase):
         miss = abs(chart["x"] - np.cos((a[:, None] + 1) * t))
         self.assertTrue((miss <= 0.4 * chart.error["x"] + 1e-15).all())
 
+    def test_a_jacobian_that_changes_much_within_a_step(self):
+        k, t = np.arange(-128, 128) / 8, np.arange(33) / 16
+        cases = [
+            ("x' = 2*cos(2*t) + k*(t/2)^2*(x - sin(2*t))", 0, np.sin(2 * t)),
+            ("x' = -1/(1 + t)^2 + k/(1 + 64*(t - 1)^2)*(x - 1/(1 + t))", 1, 1 / (1 + t)),
+            ("x' = k/512*x/(1 + (t - 1)^2)", 1, np.exp(np.outer(k / 512, np.arctan2(t, 2 - t)))),
+        ]
+        for (equation, start, true), tolerance in itertools.product(cases, (1e-3, 1e-6, 1e-9)):
+            with self.subTest(equation=equation, tolerance=tolerance):
+                chart = hs.solve(
+                    equation, start={"x": start}, t=t, k=k, output="x", tolerance=tolerance
+                )
+                self.assertTrue((abs(chart["x"] - true) <= chart.error["x"] + 1e-15).all())
+
     def test_solutions_that_are_smoother_than_their_perturbations(self):
         a = np.arange(64, 1088, 2) / 512
         for rate, offset, tolerance in itertools.product(

@@ -14,8 +14,13 @@
  * located on the polynomial. */
 #include "common/solver/taylor/system/lanes.h"
 
-#define REMAINDER_MIN 0x1p-10 /* of the first term of the correction */
-#define STATE_MAX     1e290
+/* The least remainder, relative to the first term of the correction. One estimate may be too small
+ * by chance, which matters most in a sum of few. The first steps therefore get a larger one. */
+#define REMAINDER_MIN   0x1p-9
+#define REMAINDER_FIRST 0x1p-5
+
+#define DIAGONAL_MAX 11 /* of h J at the end of the step; the expansion needs h J well below N */
+#define STATE_MAX    1e290
 
 /* One vector of lanes. Its three passes over the states exchange these rows:
  *
@@ -27,6 +32,8 @@
  *   correction                               the first two terms of (N + 1) e */
 struct defect_check {
     vector h, step; /* in time, and in the new time unit */
+    vector remainder_min;
+    vector diagonal; /* the largest such entry of J */
     bits is_bridging, may_be_undefined;
     bits is_large, is_undefined, is_corrected;
     vector truncation, rounding; /* the largest ones, relative to their states */
@@ -57,6 +64,7 @@ static inline void measure_defect(struct system_work *w, size_t i, size_t at,
     vector truncation = defect * (2 * reciprocal[p->order + 1]), per_size = rough_reciprocal(size);
     bits is_large = truncation > 8 * (allowed + rounding);
     c->is_large |= is_large;
+    c->diagonal = larger(c->diagonal, finite_magnitude(p->rhs[i].diagonal, at));
     c->is_undefined |= ~is_finite(end) | ~(is_defined | c->may_be_undefined);
     truncation += 0.02 * last;
     c->is_corrected |= truncation > rounding;
@@ -80,7 +88,7 @@ static inline void begin_correction(struct system_work *w, size_t place, vector 
     vector defect = load(w->defect, place), g = load(w->curvature, place) - coupled;
     vector first = absolute(defect) * inverse[1] + 0.1 * load(w->last_terms, place);
     vector second = absolute(g) * (inverse[1] * inverse[2]);
-    vector remainder = 2 * second * (second * rough_reciprocal(first)) + REMAINDER_MIN * first;
+    vector remainder = 2 * second * (second * rough_reciprocal(first)) + c->remainder_min * first;
     bits is_smooth = second <= 0.5 * first;
     vector truncation = choose(c->is_corrected & is_smooth, remainder, load(w->scratch, place));
     c->truncation = larger(c->truncation, truncation * load(w->variation, place));
@@ -142,7 +150,9 @@ SPECIALISED void complete_corrections(struct system_work *w, size_t i, size_t at
 static inline struct defect_check start_check(const struct system_work *w, size_t at)
 {
     vector h = load(w->step, at) * load(w->start_unit, at);
+    vector early = REMAINDER_FIRST * reciprocal_binade(load(w->steps, at) + 1);
     return (struct defect_check){.h = h,
+                                 .remainder_min = larger(early, all(REMAINDER_MIN)),
                                  .step = h * reciprocal_unit(load(w->program.unit, at)),
                                  .is_bridging = lane_mask(w->bridging, at),
                                  .may_be_undefined = lane_mask(w->crosses | w->stops, at)};
@@ -157,6 +167,8 @@ SPECIALISED uint32_t check_group(struct system_work *w, size_t at, int count, ui
         struct defect_check one = start_check(w, own);
         for (size_t i = 0; i < w->state_count; i++)
             measure_defect(w, i, own, &one);
+        one.is_large |=
+            (absolute(one.h) * one.diagonal > DIAGONAL_MAX) & ~lane_mask(w->crosses, own);
         one.is_corrected &= lane_mask(correctable, own) & ~one.is_large;
         large |= find_lanes(one.is_large) << own;
         *undefined |= find_lanes(one.is_undefined) << own;

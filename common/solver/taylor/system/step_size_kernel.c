@@ -14,7 +14,7 @@
 #define RUN_MEMORY           16   /* steps over which the length of a run is averaged */
 #define LOG_DIAGONAL_MAX     2.5  /* of the step times a diagonal entry of the Jacobian */
 #define LOG_LAST_TERM        (-7.0)  /* of the tangents in a short run, ... */
-#define LOG_SHEAR_TERM       3.0     /* ... and times the square of the steps in a long one */
+#define LOG_SHEAR_TERM       4.0     /* ... and times the square of the steps in a long one */
 #define LOG_LAST_TERM_MIN    (-42.0) /* few runs are longer: their steps grow, or they are refused */
 #define LOG_SINGLE_STEPS     12.5 /* longer runs amplify the rounding errors of single precision */
 #define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
@@ -125,7 +125,7 @@ static void find_log_step(struct system_work *w, size_t at)
  * 1 / sqrt(e) steps. A linear system has no such dependence. */
 static inline vector limit_last_term(const struct system_work *w, vector log_steps)
 {
-    vector limit = w->program.is_linear ? -2 - log_steps : LOG_SHEAR_TERM - 2 * log_steps;
+    vector limit = w->program.is_linear ? -1 - log_steps : LOG_SHEAR_TERM - 2 * log_steps;
     return larger(smaller(limit, all(LOG_LAST_TERM)), all(LOG_LAST_TERM_MIN));
 }
 

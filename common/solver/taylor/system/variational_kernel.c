@@ -7,7 +7,7 @@
 #include "common/solver/taylor/system/pack.h"
 
 #define BETWEEN_SAMPLES         1.4 /* an error may be larger between the start, middle and end */
-#define LOG_LAST_GROWTH_TERM    (-19.0) /* a Lyapunov exponent needs more digits than an error */
+#define LOG_LAST_GROWTH_TERM    (-18.0) /* a Lyapunov exponent needs more digits than an error */
 #define LOG_FREE_RADIANS        0.0     /* per step: up to this, log_last_term needs no margin */
 #define LOG_FREE_LINEAR_RADIANS 0.75    /* the same for the errors of a linear system */
 #define LOG_FREE_FOLDS          1.0     /* per step: beyond this, the margin of a decay ... */
@@ -178,7 +178,7 @@ SPECIALISED pack add_magnitudes(const pack *v, size_t count, size_t pair)
 /* One term alone may vanish by chance. A step is about one time unit. */
 SPECIALISED pack add_last_terms(const pack *v, size_t stride, size_t count, size_t pair)
 {
-    return add_magnitudes(v, count, pair) + (real)0.0625 * add_magnitudes(v - stride, count, pair);
+    return add_magnitudes(v, count, pair) + (real)0.5 * add_magnitudes(v - stride, count, pair);
 }
 
 /* Each state is measured against its own amplitude. */
