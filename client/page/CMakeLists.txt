@@ -50,10 +50,15 @@ set(flags --target=wasm32-wasi -std=gnu17 -msimd128 -ffp-contract=off -fno-stric
 if(HILLSWEEP_WERROR)
     list(APPEND flags -Werror)
 endif()
-set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|taylor/(graph|equation|switches|phases|y_start|stretches)|tile/(plan|cost)")
-string(APPEND once "|taylor/tape(_plan)?\\.c|system/(implicit|jump|linearity|method|program|sliding|system|table|translate|work)")
-string(APPEND once "|observers/plan|plan/model_plan|floquet/(findings|fundamental|linear_problem|method|return_time)")
-string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive_table)") # what runs once for a job may be slower
+# The page must stay small. Code that reads or plans a job is compiled for size alone, and code that runs
+# once for each slice, or seldom within a step, mainly for size.
+set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|word)")
+string(APPEND setup "|executor/(plan|job_model)|outputs/outputs|plan/(model_plan|route)|observers/plan")
+string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|sliding|system|translate)")
+string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
+set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
+string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(implicit|jump|linearity|table|work)")
+string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive)|propagator/(levels|propagator)|phase/phase")
 set(objects)
 foreach(source ${sources})
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -61,10 +66,9 @@ foreach(source ${sources})
     get_filename_component(folder ${object} DIRECTORY)
     file(MAKE_DIRECTORY ${folder})
     set(size -Os)
-    if(source MATCHES "common/(job|json)/|common/model/" AND NOT source MATCHES "evaluator|table_value")
-        set(size -Oz) # reads the job
-    endif()
-    if(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
+    if(source MATCHES "${setup}" AND NOT source MATCHES "evaluator|table_value")
+        set(size -Oz)
+    elseif(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
         set(size -O2) # solves and paints
     endif()
     # The SLP vectoriser of clang 14 produces wrong WebAssembly for some unrolled loops, such as those of
