@@ -12,7 +12,8 @@
 #define RUN_EXPONENT         1.5  /* the global error grows as this power of the number of steps */
 #define LOG_RUN_MAX          32.0 /* log2 of more steps than any run may take */
 #define RUN_MEMORY           16   /* steps over which the length of a run is averaged */
-#define LOG_DIAGONAL_MAX     2.5  /* of the step times a diagonal entry of the Jacobian */
+#define LOG_LONG_STEPS       (-36.0) /* log2 of the local tolerance above which steps are long */
+#define LOG_DIAGONAL_MAX     2.5     /* of the step times a diagonal entry of the Jacobian */
 #define LOG_LAST_TERM        (-7.0)  /* of the tangents in a short run, ... */
 #define LOG_SHEAR_TERM       4.0     /* ... and times the square of the steps in a long one */
 #define LOG_LAST_TERM_MIN    (-42.0) /* few runs are longer: their steps grow, or they are refused */
@@ -21,7 +22,6 @@
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
 #define TANGENT_ORDER_MIN 8
-#define GROWTH_ORDER_MIN  12  /* with the tangent of a Lyapunov exponent */
 #define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step, ... */
 #define LOG_ORDER_COST    1.2 /* ... and to log2 of its cost */
 #define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds those */
@@ -129,29 +129,40 @@ static inline vector limit_last_term(const struct system_work *w, vector log_ste
     return larger(smaller(limit, all(LOG_LAST_TERM)), all(LOG_LAST_TERM_MIN));
 }
 
-/* Raises the order of the tangents if they keep shortening the steps, and lowers it if they would
- * allow longer ones with two orders less (a cumulative sum test). All lanes pay for the highest
- * order, so the transient at the start of a run does not count. */
-static void adapt_tangent_order(struct system_work *w, size_t at)
+/* Returns the even order at which the tangents would meet that limit in about the step of the
+ * states. The terms of both decrease geometrically, but in a linear system more slowly at first. */
+static vector predict_tangent_order(const struct program *p, vector log_last, vector tolerance)
 {
-    const vector lowest =
-        all(w->tangent_count > w->error_tangents ? GROWTH_ORDER_MIN : TANGENT_ORDER_MIN);
-    vector sum = load(w->tangent_deficit, at), order = larger(load(w->tangent_order, at), lowest);
+    const double to_even = 0x1.8p53; /* doubles of this size are even integers */
+    return p->order * (log_last - (p->is_linear ? 9 : 2)) / tolerance + to_even - to_even;
+}
+
+/* Returns a higher order if the tangents keep shortening the steps, and a lower one if they would
+ * allow longer steps with two orders less (a cumulative sum test). */
+static vector adapt_tangent_order(struct system_work *w, size_t at, bits has_settled)
+{
+    vector sum = load(w->tangent_deficit, at), order = load(w->tangent_order, at);
     vector inverse = 1 / order;
     sum = larger(sum - LOG_ORDER_COST * inverse, all(0)) +
           smaller(sum + LOG_ORDER_GAIN * inverse, all(0));
-    sum = keep(load(w->steps, at) > RUN_MEMORY, sum);
     bits rises = sum > LOG_DEFICIT_MAX, falls = sum < -LOG_DEFICIT_MAX;
-    order = larger(order + keep(rises, all(2)) - keep(falls, all(2)), lowest);
-    store(w->tangent_order, at, smaller(order, all(w->program.order - 2)));
-    store(w->tangent_deficit, at, keep(~(rises | falls), sum));
+    store(w->tangent_deficit, at, keep(has_settled & ~(rises | falls), sum));
+    return order + keep(rises, all(2)) - keep(falls, all(2));
 }
 
-static void adapt_tangents(struct system_work *w, size_t at)
+/* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
+ * The tangent of a Lyapunov exponent needs more digits, above all in long steps. */
+static void adapt_tangents(struct system_work *w, size_t at, vector tolerance)
 {
-    vector log_steps = load(w->log_steps, at);
-    adapt_tangent_order(w, at);
-    store(w->log_last_term, at, limit_last_term(w, log_steps));
+    vector log_steps = load(w->log_steps, at), log_last = limit_last_term(w, log_steps);
+    bits has_settled = load(w->steps, at) > RUN_MEMORY;
+    vector order = choose(has_settled, adapt_tangent_order(w, at, has_settled),
+                          predict_tangent_order(&w->program, log_last, tolerance));
+    order = larger(order, all(TANGENT_ORDER_MIN));
+    if (w->tangent_count > w->error_tangents)
+        order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
+    store(w->tangent_order, at, smaller(order, all(w->program.order - 2)));
+    store(w->log_last_term, at, log_last);
     w->fit_single &= ~(find_lanes(log_steps > LOG_SINGLE_STEPS) << at);
 }
 
@@ -187,7 +198,7 @@ static void adapt_to_run(struct system_work *w, size_t at)
     store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
     store(w->local_tolerance, at, rough_exp2(tolerance));
     average_run(w, at, estimate_run(w, at, log_step));
-    adapt_tangents(w, at);
+    adapt_tangents(w, at, tolerance);
     w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
 }
 
