@@ -242,7 +242,7 @@ class ErrorEstimates(unittest.TestCase):
         t = np.arange(4097) / 16
         chart = hs.solve(rotor, start={"x": 1, "y": 0}, a=a, t=t, output="x", tolerance=1e-3)
         miss = abs(chart["x"] - np.cos((a[:, None] + 1) * t))
-        self.assertTrue((miss <= 0.4 * chart.error["x"] + 1e-15).all())
+        self.assertTrue((miss <= 0.25 * chart.error["x"] + 1e-15).all())
 
     def test_a_jacobian_that_changes_much_within_a_step(self):
         k, t = np.arange(-128, 128) / 8, np.arange(33) / 16

@@ -351,8 +351,8 @@ void round_run(struct system_work *w)
     w->step_kernel->write_dense(w);
     w->step_kernel->advance(w);
     round_evaluate(w);
-
     tape_run_second(w->program.tape);
+
     uint32_t rejected = find_rejected(w), stuck = find_stuck(w, undefined);
     uint32_t accepted = w->live & ~(rejected | stuck);
     uint32_t overflowed = w->defect_kernel->accept(w, accepted);
