@@ -145,8 +145,8 @@ static void test_nonlinear_spellings_have_the_same_bits(void **state)
 {
     static const char *const spellings[] = {"\"ddz\": \"-k*z - z*z^2 + b*cos(t)\"",
                                             "\"ddz\": \"-k*z - z*abs(z)^2 + b*cos(t)\"",
-                                            "\"ddz\": \"-k*z - z*z^2 + b*w\"}, \"w\": {\"is\": "
-                                            "\"cos(t)\""};
+                                            ("\"ddz\": \"-k*z - z*z^2 + b*w\"}, \"w\": {\"is\": "
+                                             "\"cos(t)\"")};
     struct solved s[2];
     (void)state;
     for (size_t c = 0; c < sizeof spellings / sizeof *spellings; c++) {
