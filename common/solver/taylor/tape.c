@@ -368,7 +368,7 @@ static void merge_orders(struct tape *t, struct position start)
     struct tape_code *first = t->code + start.code;
     if (t->code_count != start.code + 2 || !is_continued(t, first, t->term + start.term))
         return;
-    first->is_double = true;
+    first->has_two_orders = true;
     t->code_count--;
     t->term_count -= (t->term_count - start.term) / 2;
 }

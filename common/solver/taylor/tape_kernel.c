@@ -27,24 +27,30 @@ static inline bool is_times_row(const struct tape_term *t)
 
 static inline void load_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
-    FOR_SUM(g, r, count, rows)
-    s[g][r] = get(t->row + r * ROW, at + g);
+    FOR_SUM (g, r, count, rows)
+        s[g][r] = get(t->row + r * ROW, at + g);
     if (is_times_row(t))
-        FOR_SUM(g, r, count, rows)
-    s[g][r] *= get(t->by, at + g);
-    else if (t->kind != TERM_PLUS) FOR_SUM(g, r, count, rows) s[g][r] *= *t->by;
+        FOR_SUM (g, r, count, rows)
+            s[g][r] *= get(t->by, at + g);
+    else if (t->kind != TERM_PLUS)
+        FOR_SUM (g, r, count, rows)
+            s[g][r] *= *t->by;
 }
 
 static inline void add_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
     if (is_times_row(t))
-        FOR_SUM(g, r, count, rows)
-    s[g][r] += get(t->row + r * ROW, at + g) * get(t->by, at + g);
-    else if (t->kind == TERM_TIMES_NUMBER) FOR_SUM(g, r, count, rows) s[g][r] +=
-        get(t->row + r * ROW, at + g) * *t->by;
-    else if (t->kind == TERM_PLUS) FOR_SUM(g, r, count, rows) s[g][r] +=
-        get(t->row + r * ROW, at + g);
-    else FOR_SUM(g, r, count, rows) s[g][r] -= get(t->row + r * ROW, at + g);
+        FOR_SUM (g, r, count, rows)
+            s[g][r] += get(t->row + r * ROW, at + g) * get(t->by, at + g);
+    else if (t->kind == TERM_TIMES_NUMBER)
+        FOR_SUM (g, r, count, rows)
+            s[g][r] += get(t->row + r * ROW, at + g) * *t->by;
+    else if (t->kind == TERM_PLUS)
+        FOR_SUM (g, r, count, rows)
+            s[g][r] += get(t->row + r * ROW, at + g);
+    else
+        FOR_SUM (g, r, count, rows)
+            s[g][r] -= get(t->row + r * ROW, at + g);
 }
 
 /* Divides the sums by the orders from m on. */
@@ -63,14 +69,14 @@ static inline void put_integrals(const struct tape_code *c, int at, int count, i
             }
         }
     } else if (a != NULL) {
-        FOR_SUM(g, r, count, rows)
-        put(to + r * ROW, at + g, s[g][r] * (scale[r] * get(a, at + g)));
+        FOR_SUM (g, r, count, rows)
+            put(to + r * ROW, at + g, s[g][r] * (scale[r] * get(a, at + g)));
     } else {
-        FOR_SUM(g, r, count, rows)
-        put(to + r * ROW, at + g, s[g][r] *= scale[r]);
+        FOR_SUM (g, r, count, rows)
+            put(to + r * ROW, at + g, s[g][r] *= scale[r]);
         if (to2 != NULL)
-            FOR_SUM(g, r, count, rows)
-        put(to2 + r * ROW, at + g, s[g][r] * scale[r + 1]);
+            FOR_SUM (g, r, count, rows)
+                put(to2 + r * ROW, at + g, s[g][r] * scale[r + 1]);
     }
 }
 
@@ -89,8 +95,8 @@ sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool
         if (is_integral)
             put_integrals(c, at, count, rows, s);
         else
-            FOR_SUM(g, r, count, rows)
-        put(to + r * ROW, at + g, s[g][r]);
+            FOR_SUM (g, r, count, rows)
+                put(to + r * ROW, at + g, s[g][r]);
     }
     return t;
 }
@@ -98,7 +104,8 @@ sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool
 static inline const struct tape_term *run_sum(const struct tape_code *c,
                                               const struct tape_term *term, bool is_integral)
 {
-    return c->is_double ? sum_rows(c, term, 2, is_integral) : sum_rows(c, term, 1, is_integral);
+    return c->has_two_orders ? sum_rows(c, term, 2, is_integral)
+                             : sum_rows(c, term, 1, is_integral);
 }
 
 static const struct tape_term *add_sizes(const struct tape_code *c, const struct tape_term *term)
@@ -217,7 +224,7 @@ static void product_pair(const struct tape_code *c)
             x[g] += get(a, at + g) * v + u * get(b, at + g);
             y[g] += get(a + ROW, at + g) * v + u * get(b + ROW, at + g);
         }
-        if (c->is_double)
+        if (c->has_two_orders)
             EACH y[g] = y[g] + get(a, at + g) * get(new_b + ROW, at + g) +
                         get(new_a + ROW, at + g) * get(b, at + g);
         else
@@ -245,7 +252,7 @@ static void square_pair(const struct tape_code *c)
             y[g] += get(a + ROW, at + g) * u;
             x[g] += x[g] + get(middle, at + g) * get(middle, at + g);
         }
-        if (c->is_double)
+        if (c->has_two_orders)
             EACH y[g] += get(a, at + g) * get(newest + ROW, at + g);
         EACH put(to, at + g, x[g]);
         EACH put(to + ROW, at + g, y[g] + y[g]);
@@ -302,6 +309,7 @@ static inline vector complete_quotient(const struct tape_code *c, int k, int g, 
     return sum + get(c->b + ROW, g) * previous + get(c->b + k * ROW, g) * get(c->to, g);
 }
 
+/* Works on a copy of the instruction, which no store to a row can change; so do those below. */
 static void quotient_pair(const struct tape_code *code)
 {
     const struct tape_code copy = *code, *c = &copy;
@@ -311,7 +319,7 @@ static void quotient_pair(const struct tape_code *code)
         vector x[FLIGHT], y[FLIGHT];
         sum_two_orders(c->b + ROW, last, c->n - 1, at, x, y);
         EACH x[g] = put_quotient(c, 0, at + g, x[g]);
-        if (c->is_double)
+        if (c->has_two_orders)
             EACH put_quotient(c, 1, at + g, complete_quotient(c, c->n + 1, at + g, y[g], x[g]));
         else
             EACH put(c->to + (c->n + 1) * ROW, at + g, y[g]);
@@ -497,7 +505,7 @@ static void turn_pair(const struct tape_code *code)
             y[g] += u * get(s0, at + g);
             put_turn(c, c->n, at + g, &x[g], &y[g]);
         }
-        if (c->is_double)
+        if (c->has_two_orders)
             FOR_EACH (g, FEW) {
                 vector u = get_once(newest + ROW, at + g);
                 x2[g] = x2[g] + u * get(o0, at + g) + e[g] * y[g];

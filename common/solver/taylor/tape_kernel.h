@@ -61,7 +61,7 @@ struct tape_code {
     int n, m; /* lengths of sums */
     /* Order n + 1 of the operands is known too. A pair then completes that order, and a sum also
      * computes the following rows from those of its terms. */
-    bool is_double;
+    bool has_two_orders;
     const double *a, *b;
     double *to, *to2;
     double scale;
