@@ -2,7 +2,8 @@
  * files, each of which costs the kernel a page and the disk a request; those of a whole band of
  * tiles are one. So a large tile waits until all others of its band have come or are durable; but
  * not when nothing else comes, and not for long. When much of what the queue lets storage hold is
- * waiting, the first bands go as they are, so that no worker has to wait for room. */
+ * waiting, the first bands go as they are, so that no worker has to wait for room. A tile of many
+ * short rows takes a system call for each, and so waits longer, even if nothing else comes. */
 #include "broker/storage/internal.h"
 
 #include "common/base/buf.h"
@@ -15,10 +16,31 @@
 #define MOST_BYTES  (24u << 20) /* of what waits, as it came */
 #define MOST_MS     200
 
+#define TALL_ROWS       1024
+#define TALL_BAND_BYTES (8u << 20) /* a worker has room for such a band */
+#define TALL_MS         500
+
 static bool waits_for_band(const struct storage_job *j)
 {
     return j && !j->over && j->spec->column_blocks > 1 &&
            job_tile_points(j->spec, 0) * job_point_bytes(j->spec) >= LARGE_BYTES;
+}
+
+static bool has_tall_tiles(const struct storage_job *j)
+{
+    if (!waits_for_band(j))
+        return false;
+    const size_t rows = job_rows(j->spec) / j->spec->row_blocks;
+    return rows >= TALL_ROWS &&
+           rows * job_columns(j->spec) * job_point_bytes(j->spec) <= TALL_BAND_BYTES;
+}
+
+int band_patience_ms(const struct storage *s)
+{
+    for (size_t i = 0; i < s->bands.count; i++)
+        if (!has_tall_tiles(jobs_find(s, s->bands.list[i].result->job)))
+            return 0;
+    return s->bands.count > 0 ? TALL_MS : 0;
 }
 
 /* Moves the results of an order to those that wait, and frees it. */
@@ -114,11 +136,12 @@ static void release_bands(struct storage *s, enum selection which, struct order 
     b->count = kept;
 }
 
-static bool has_waited_long(const struct bands *b)
+static bool has_waited_long(const struct storage *s)
 {
-    int64_t now = clock_now_ms();
+    const struct bands *b = &s->bands;
+    const int64_t now = clock_now_ms(), most = band_patience_ms(s) > 0 ? TALL_MS : MOST_MS;
     for (size_t i = 0; i < b->count; i++)
-        if (now - b->list[i].since_ms > MOST_MS)
+        if (now - b->list[i].since_ms > most)
             return true;
     return false;
 }
@@ -145,7 +168,7 @@ struct order *band_select(struct storage *s, struct order *orders, bool quiet)
     }
     *others_end = NULL;
     if (s->bands.count > 0)
-        release_bands(s, all || has_waited_long(&s->bands) ? SELECT_ALL : SELECT_COMPLETE, &end);
+        release_bands(s, all || has_waited_long(s) ? SELECT_ALL : SELECT_COMPLETE, &end);
     if (s->bands.bytes > MOST_BYTES)
         release_bands(s, SELECT_FRONT, &end);
     *end = others;

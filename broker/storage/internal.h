@@ -266,6 +266,9 @@ void reopen_run(struct storage *s, const struct order *o);
  * or storage is closing. */
 struct order *band_select(struct storage *s, struct order *orders, bool quiet);
 
+/* Returns for how long the results that are kept should wait although nothing comes, or 0. */
+int band_patience_ms(const struct storage *s);
+
 /* --- plan.c: the tiles of a group ------------------------------------------------------------ */
 
 struct group *plan_open(struct storage *s, struct order *orders); /* takes the orders */

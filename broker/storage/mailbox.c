@@ -216,8 +216,9 @@ static void await_more(struct storage *s)
  * for. */
 static int count_quiet_ms(const struct storage *s)
 {
-    double ms = 1 + 3 * s->gap_ms;
-    return ms < QUIET_MS_MAX ? (int)ms : QUIET_MS_MAX;
+    const double ms = 1 + 3 * s->gap_ms;
+    const int patience = band_patience_ms(s);
+    return patience > 0 ? patience : ms < QUIET_MS_MAX ? (int)ms : QUIET_MS_MAX;
 }
 
 struct order *mailbox_take_orders(struct storage *s, bool *quiet, bool *stop)
