@@ -1,6 +1,7 @@
 #include "common/leaf/surface.h"
 
 #include "common/base/buf.h"
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -131,4 +132,20 @@ int surface_is_certain(const struct surface *f)
                     return 0;
     }
     return 1;
+}
+
+bool surface_has_digits(const struct surface *f)
+{
+    const struct margin *m = f->margin;
+    size_t rows = (size_t)m->nodes->in_q.n, columns = (size_t)m->nodes->in_a.n;
+    for (size_t i = 0; i < m->probe_count; i++) {
+        const struct margin_probe *p = &m->probe[i];
+        const double allowed = 0.1 * fmin(p->least, 1) - f->constant[i];
+        const double root = allowed > 0 ? sqrt(sqrt(sqrt(allowed))) : 0;
+        for (size_t r = 0; r < rows; r++)
+            for (size_t k = 0; k < columns; k++)
+                if (!(p->stated[r * NODE_STRIDE + k] <= root))
+                    return false;
+    }
+    return true;
 }

@@ -42,4 +42,7 @@ size_t surface_solve(struct surface *f, struct strip *strip, uint16_t *again);
  * number. */
 int surface_is_certain(const struct surface *f);
 
+/* The same for the stated errors: whether all are far below the size of the solution. */
+bool surface_has_digits(const struct surface *f);
+
 #endif

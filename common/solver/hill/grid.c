@@ -81,6 +81,9 @@ static int solve_strip(struct hill_workspace *w, const struct block *b, size_t r
         return -1;
     size_t retries = schedule_retries(w, &inaccurate, row, column, is_retried);
     hill_store(w, retries > 0 ? is_retried : NULL, &w->results->target, offset);
+    if (w->leaves != NULL && w->ivp->has_inexact_drive &&
+        memchr(w->strip.limited, 1, w->strip.count) != NULL)
+        leaf_encoder_give_up(w->leaves); /* their reader does not judge the drive's error */
     w->progress->done += w->strip.count - retries;
     return 0;
 }
@@ -116,7 +119,8 @@ static bool encode_leaf(struct hill_workspace *w, const struct block *b, const s
                                   leaf->a1 - b->a0};
     leaf_encoder_add(w->leaves, &at, tile_surface(w->tile));
     return w->leaves->suffice && w->leaves->len > 0 && w->floquet == NULL &&
-           surface_is_certain(tile_surface(w->tile));
+           surface_is_certain(tile_surface(w->tile)) &&
+           (!w->ivp->has_inexact_drive || surface_has_digits(tile_surface(w->tile)));
 }
 
 static struct block intersect(const struct block *b, const struct leaf *leaf)

@@ -182,9 +182,14 @@ static void read_inputs(struct inputs *in, const double *a, const double *q)
 {
     const struct ivp *p = in->ivp;
     double room[2][STRIP + LANES], unused;
+    bool needs_omega = p->outputs.has_sensitivities;
+    for (size_t k = 0; k < p->outputs.probe_count; k++)
+        needs_omega |= p->outputs.probe[k].row != 0;
     const double *q_coefficient = parameter_take(&p->q_parameter, q, in->strip->count, room[0]);
-    for (size_t i = 0; i < in->strip->count; i++)
+    for (size_t i = 0; needs_omega && i < in->strip->count; i++)
         in->omega[i] = ivp_omega(p, in->strip->a[i], q_coefficient[i]);
+    if (!p->outputs.has_sensitivities)
+        return;
     drive_bounds(&p->drive->damping, p->from, p->last, 0, &in->damping, &unused);
     input_errors_evaluate_start(p, in->strip->count, a, q, (double *const[]){room[0], room[1]},
                                 (double *const[]){in->start_error[0], in->start_error[1]});
