@@ -30,8 +30,9 @@ bool expand_is_due(const struct job *job, const struct result *result)
 bool expand_is_possible(const struct job *job)
 {
     bool is_long = job->series && job->times.count > LEAF_TIMES_MAX;
-    return (job_has_equations(job) || !job_is_general(job)) && !is_long &&
-           job_may_interpolate(job) && job_rows(job) <= AXIS_MAX && job_columns(job) <= AXIS_MAX;
+    for (size_t i = 0; i < job->axis_count; i++)
+        is_long = is_long || job->axis[i].values.count > AXIS_MAX;
+    return (job_has_equations(job) || !job_is_general(job)) && !is_long && job_may_interpolate(job);
 }
 
 static int refuse_leaves(struct err *err)
@@ -56,6 +57,8 @@ static struct leaf_decoder *make_slice_decoder(const struct job *job, struct err
         .a = a->values.values,
         .q_count = q->values.count,
         .a_count = a->values.count,
+        .is_transposed = a < q,
+        .is_one_column = job_columns(job) == 1,
         .outputs = {.outputs = outputs,
                     .output_count = job->output_count,
                     .bindings = {slice.axis, slice.axis_count},

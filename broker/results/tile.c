@@ -383,12 +383,19 @@ static const unsigned char *find_row(const struct job_tile *at, const struct job
                point_bytes;
 }
 
+/* Returns how many rows of a tile follow one another in its band. */
+static size_t count_adjacent_rows(const struct job_tile *at, const struct job_tile *band)
+{
+    return at->column1 - at->column0 == band->column1 - band->column0 ? at->row1 - at->row0 : 1;
+}
+
 uint32_t tile_crc(uint32_t crc, const struct job_tile *at, const struct job_tile *band,
                   size_t point_bytes, const unsigned char *rows)
 {
-    for (size_t row = at->row0; row < at->row1; row++)
+    const size_t together = count_adjacent_rows(at, band);
+    for (size_t row = at->row0; row < at->row1; row += together)
         crc = crc32c(crc, find_row(at, band, point_bytes, rows, row),
-                     (at->column1 - at->column0) * point_bytes);
+                     together * (at->column1 - at->column0) * point_bytes);
     return crc;
 }
 
@@ -443,8 +450,8 @@ bool tile_parts_crc(const struct job *job, const struct result *result, uint32_t
 void tile_count_statuses(const struct job_tile *at, const struct job_tile *band,
                          const uint8_t *status, struct tile_record *r)
 {
-    size_t width = at->column1 - at->column0;
-    for (size_t row = at->row0; row < at->row1; row++) {
+    size_t together = count_adjacent_rows(at, band), width = together * (at->column1 - at->column0);
+    for (size_t row = at->row0; row < at->row1; row += together) {
         const uint8_t *points = find_row(at, band, 1, status, row);
         if (are_done(points, width))
             continue;

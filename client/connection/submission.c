@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 uint64_t submission_key(const struct buf *canonical)
 {
@@ -26,13 +27,11 @@ static void make_request(const struct buf *document, uint64_t key, int priority,
     json_print(object, false, out);
 }
 
-int submission_send(struct connection *connection, const struct job *job, uint64_t key,
+static int send_job(struct connection *connection, const struct job *job, uint64_t key,
                     int priority, uint32_t *id, struct buf *json, struct err *err)
 {
     struct buf document = {0}, request = {0};
     enum job_state state;
-    if (job_check_cost(job, err) != 0)
-        return -1;
     job_encode(job, &document);
     make_request(&document, key, priority, &request);
     int rc = connection_submit(connection, key, document.data, document.len, buf_text(&request),
@@ -44,4 +43,21 @@ int submission_send(struct connection *connection, const struct job *job, uint64
     buf_fini(&document);
     buf_fini(&request);
     return rc;
+}
+
+/* Brokers up to release 0.3.5 may refuse tiles of more than JOB_TILE_ROWS_MAX rows. Another
+ * document needs another key. */
+int submission_send(struct connection *connection, const struct job *job, uint64_t key,
+                    int priority, uint32_t *id, struct buf *json, struct err *err)
+{
+    if (job_check_cost(job, err) != 0)
+        return -1;
+    const int rc = send_job(connection, job, key, priority, id, json, err);
+    if (rc == 0 || err == NULL || err->code != ERR_JOB_REFUSED ||
+        strcmp(err->path, "tiles[0]") != 0)
+        return rc;
+    struct job flat = *job; /* borrows all that it points to */
+    flat.row_blocks = (uint32_t)((job_rows(job) + JOB_TILE_ROWS_MAX - 1) / JOB_TILE_ROWS_MAX);
+    *err = (struct err){0};
+    return send_job(connection, &flat, key ^ 2, priority, id, json, err);
 }

@@ -51,38 +51,48 @@ static int solve_part(const struct block_call *call, const struct slices_part *p
     return 0;
 }
 
-static int visit_part(void *arg, const struct slices_part *part)
+static size_t count_points(const struct job_tile *r)
 {
-    const struct block_call *call = arg;
-    const struct job *job = call->executor->plan->job;
-    const size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
-    struct layout layout = {width, part->down, part->right};
-    struct arrays to = arrays_from(call->out, job, part->place);
-    if (((width == 1 || part->right == 1) && (rows == 1 || part->down == width)) ||
-        staging_add(&call->executor->cache->staging, part, &to))
-        layout = (struct layout){0};
-    return solve_part(call, part, &to, layout);
+    return (r->row1 - r->row0) * (r->column1 - r->column0);
 }
 
-static int solve_slices(const struct block_call *call)
+static int visit_part(void *arg, const struct slices_part *part)
+{
+    struct block_call *call = arg;
+    const struct job *job = call->executor->plan->job;
+    const size_t rows = part->q1 - part->q0, width = part->a1 - part->a0;
+    const struct layout own = {width, part->down, part->right};
+    struct arrays to = arrays_from(call->out, job, part->place);
+    const bool is_contiguous =
+        ((width == 1 || part->right == 1) && (rows == 1 || part->down == width)) ||
+        staging_add(&call->executor->cache->staging, part, &to);
+    if (slices_part_points(part) < count_points(call->rectangle))
+        call->leaves = NULL; /* they stand for a whole tile */
+    if (solve_part(call, part, &to, is_contiguous ? (struct layout){0} : own) != 0)
+        return -1;
+    if (call->leaves != NULL && call->leaves->alone && call->leaves->first_failed != SIZE_MAX)
+        call->leaves->first_failed = layout_place(&own, call->leaves->first_failed);
+    return 0;
+}
+
+static int solve_slices(struct block_call *call)
 {
     struct executor *e = call->executor;
     staging_begin(&e->cache->staging, e->plan->job, call->out);
-    if (slices_cut(&e->plan->slices, call->rectangle, visit_part, (void *)call) != 0)
+    if (slices_cut(&e->plan->slices, call->rectangle, visit_part, call) != 0)
         return -1;
-    staging_flush(&e->cache->staging);
+    if (call->leaves == NULL || !call->leaves->alone)
+        staging_flush(&e->cache->staging);
     return 0;
 }
 
 static int solve_block(void *arg, struct err *err)
 {
-    const struct block_call *call = arg;
+    struct block_call *call = arg;
     struct executor *e = call->executor;
     const struct job_tile *r = call->rectangle;
-    const struct solved_points solved = {.way = e->plan->grid,
-                                         .rectangle = r,
-                                         .count = (r->row1 - r->row0) * (r->column1 - r->column0),
-                                         .out = call->out};
+    const struct solved_points solved = {
+        .way = e->plan->grid, .rectangle = r, .count = count_points(r), .out = call->out};
     if (e->plan->grid == PLAN_MODEL) {
         if (model_batch_block(e, r, call->out, call->progress, err) != 0)
             return -1;

@@ -1,13 +1,12 @@
 /* See staging.h. */
 #include "common/executor/staging.h"
 
-#include <string.h>
+#include "common/outputs/transpose.h"
 
 enum {
     BYTES_MAX = 16 << 20,
     POINT_BYTES_MAX = 512, /* larger points fill cache lines by themselves */
     PARTS_MAX = 32,
-    ROWS_TOGETHER = 8, /* of doubles, they fill a cache line of the results */
 };
 
 void staging_begin(struct staging *s, const struct job *job, const struct arrays *out)
@@ -68,67 +67,15 @@ bool staging_add(struct staging *s, const struct slices_part *part, struct array
 
 /* ---- copying ---- */
 
-/* Rows of staged points and their places in the results, in points. */
-struct matrix {
-    size_t from, to; /* of the first point */
-    size_t rows, width;
-    size_t from_down, to_down, to_right; /* to the next row and column */
-};
-
-#define INLINE static inline __attribute__((always_inline))
-
-INLINE void copy_columns(const struct matrix m, size_t rows, char *restrict to,
-                         const char *restrict from, size_t bytes)
-{
-    for (size_t column = 0; column < m.width; column++, to += m.to_right * bytes, from += bytes)
-#pragma GCC unroll 8
-        for (size_t i = 0; i < rows; i++)
-            memcpy(to + i * m.to_down * bytes, from + i * m.from_down * bytes, bytes);
-}
-
-/* Constant numbers of rows unroll the inner loop. */
-INLINE void transpose(const struct matrix m, char *to, const char *from, size_t bytes)
-{
-    for (size_t row = 0, n; row < m.rows; row += n) {
-        char *const next = to + row * m.to_down * bytes;
-        const char *const first = from + row * m.from_down * bytes;
-        n = m.rows - row >= ROWS_TOGETHER ? ROWS_TOGETHER : m.rows - row >= 2 ? 2 : 1;
-        if (n == ROWS_TOGETHER)
-            copy_columns(m, ROWS_TOGETHER, next, first, bytes);
-        else if (n == 2)
-            copy_columns(m, 2, next, first, bytes);
-        else
-            copy_columns(m, 1, next, first, bytes);
-    }
-}
-
-/* `bytes` are those of a point. The common sizes get loops without calls. */
-static void copy_plane(const struct matrix m, void *results, const void *staged, size_t bytes)
-{
-    char *to = (char *)results + m.to * bytes;
-    const char *from = (const char *)staged + m.from * bytes;
-    if (m.to_right == 1)
-        for (size_t i = 0; i < m.rows; i++)
-            memcpy(to + i * m.to_down * bytes, from + i * m.from_down * bytes, m.width * bytes);
-    else if (bytes == sizeof(double))
-        transpose(m, to, from, sizeof(double));
-    else if (bytes == sizeof(float))
-        transpose(m, to, from, sizeof(float));
-    else if (bytes == 1)
-        transpose(m, to, from, 1);
-    else
-        transpose(m, to, from, bytes);
-}
-
-static void copy_matrix(const struct staging *s, const struct matrix m)
+static void copy_matrix(const struct staging *s, const struct transposition m)
 {
     for (size_t k = 0; k < s->job->output_count; k++) {
         const size_t n = job_output_values(s->job, k);
-        copy_plane(m, s->out->value[k], s->buffer.value[k], n * sizeof(double));
+        transpose_plane(m, s->out->value[k], s->buffer.value[k], n * sizeof(double));
         if (s->out->error[k] != NULL)
-            copy_plane(m, s->out->error[k], s->buffer.error[k], n * sizeof(float));
+            transpose_plane(m, s->out->error[k], s->buffer.error[k], n * sizeof(float));
     }
-    copy_plane(m, s->out->status, s->buffer.status, 1);
+    transpose_plane(m, s->out->status, s->buffer.status, 1);
 }
 
 /* A matrix has the rows whose points are neighbours in the results: those of a single part, or
@@ -138,9 +85,10 @@ void staging_flush(struct staging *s)
     const struct slices_part *p = &s->first;
     const size_t height = p->q1 - p->q0, width = p->a1 - p->a0;
     if (s->part_count == 1)
-        copy_matrix(s, (struct matrix){0, p->place, height, width, width, p->down, p->right});
+        copy_matrix(s,
+                    (struct transposition){0, p->place, height, width, width, p->down, p->right});
     for (size_t row = 0; s->part_count > 1 && row < height; row++)
-        copy_matrix(s, (struct matrix){row * width, p->place + row * p->down, s->part_count, width,
-                                       height * width, 1, p->right});
+        copy_matrix(s, (struct transposition){row * width, p->place + row * p->down, s->part_count,
+                                              width, height * width, 1, p->right});
     s->part_count = 0;
 }

@@ -110,7 +110,9 @@ static int read_tiles(struct job_reader *r, const struct json *v)
                    "into, and how many its columns");
         return err_hint(r->err, "write \"tiles\": [8, 8], or remove \"tiles\"");
     }
-    const uint32_t rows_max = job->axis_count > 2 ? JOB_TILE_POINTS_MAX : JOB_TILE_ROWS_MAX;
+    const uint32_t rows_max = job->axis_count > 2                    ? JOB_TILE_POINTS_MAX
+                              : job_columns(job) < JOB_NARROW_COLUMNS ? JOB_TILE_COLUMNS_MAX
+                                                                      : JOB_TILE_ROWS_MAX;
     if (read_blocks(r, json_at(v, 0), "rows", job_rows(job), rows_max, &job->row_blocks) ||
         read_blocks(r, json_at(v, 1), "columns", job_columns(job), JOB_TILE_COLUMNS_MAX,
                     &job->column_blocks))

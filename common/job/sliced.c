@@ -33,6 +33,13 @@ int sliced_job_lane_axis(const struct job *job)
     return columns < ROW_POINTS_MIN || (q > a && job_points(job) >= JOB_POINTS_MIN) ? q : a;
 }
 
+bool sliced_job_is_chart(const struct job *job)
+{
+    const int q = job->slot[0].axis, a = job->slot[1].axis;
+    return q >= 0 && a >= 0 &&
+           (uint64_t)count_values(job, q) * count_values(job, a) == job_points(job);
+}
+
 /* ---- the exchange ---- */
 
 /* The form borrows its formulas, in which no inner axis appears, and never changes them. */
@@ -114,7 +121,6 @@ bool sliced_job_has_leaves(const struct sliced_job *s)
     if (s->hill != NULL &&
         (depends_on_slots(job->formulas->start[0]) || depends_on_slots(job->formulas->start[1])))
         return false;
-    return !job_is_general(job) && !job->finds_period && q->axis >= 0 &&
-           a->axis + 1 == (int)job->axis_count && count_values(job, q->axis) == job_rows(job) &&
+    return !job_is_general(job) && !job->finds_period && sliced_job_is_chart(job) &&
            q->taken == NULL && a->taken == NULL;
 }

@@ -28,8 +28,11 @@ void sliced_job_restore(struct sliced_job *s, const struct job *job);
 /* Returns the axis that slices of a job of the y/w/z form have along the lanes, or -1. */
 int sliced_job_lane_axis(const struct job *job);
 
-/* Whether the rows and the columns of the results are q and a of the only slice, and the job states
- * any period that it has. Polynomials can then stand for its tiles. */
+/* Whether a job of the y/w/z form is a single slice with two axes, in either order. */
+bool sliced_job_is_chart(const struct job *job);
+
+/* Whether the job is a chart of q and a, and states any period that it has. Polynomials can then
+ * stand for its tiles. */
 bool sliced_job_has_leaves(const struct sliced_job *s);
 
 #endif

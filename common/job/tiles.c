@@ -7,7 +7,8 @@
  *      that many rows of the whole grid are more than 8 MiB, tiles are flatter and as much wider,
  *      down to 32 x 8192: then few of them make a band, and all of it is there at once to be
  *      written in one stretch. Such a tile costs the solver up to a third more, writing it in
- *      short rows several times as much as solving it.
+ *      short rows several times as much as solving it. A long chart of Hill's equation with
+ *      fewer than 32 columns has tiles of up to 8192 rows instead.
  *   2. A job of more than a few milliseconds gets 64 tiles, so that several cores can share it, or
  *      as many as still have 5 ms of work each. Solving a tile as a whole costs the less for a
  *      point the larger it is: such tiles are not cut below 256 x 256 points for that.
@@ -17,7 +18,8 @@
  *   4. Of a job with outer axes a tile has whole slices, as far as that is possible: each tile
  *      makes the sweeps of its slices anew. Where large slices of Hill's equation are interleaved,
  *      a tile has whole rows of the results, any number of them. It is narrower only to fill lanes
- *      that lie along the first axis, or to cross fewer slices than an executor keeps.
+ *      that lie along the first axis, or to cross fewer slices than an executor keeps. A chart
+ *      whose last axis has one value gets whole values of its first axis, if these divide evenly.
  *   5. Points that are integrated one by one go through the solver's lanes, some of which idle
  *      when a tile ends. Their tiles are therefore larger than rule 2 has them: a few may have as
  *      few points as there are lanes, more have several times as many, of each slice that they
@@ -55,6 +57,7 @@
 #define INTERLEAVED_SLICES_MAX 256  /* that a tile should cross */
 #define INTERLEAVED_VALUES     32   /* of a slice's first axis in a tile, which fill the lanes */
 #define INTERLEAVED_COLUMNS    32   /* the least that a tile is narrowed to */
+#define CHART_BANDS            16   /* tiles of whole rows that suffice to share a chart */
 #define COST_MAX_NS            1e12
 
 /* What is integrated point by point takes as long as its solution has it, which nobody knows
@@ -270,6 +273,10 @@ static bool cut_more(struct job *job, bool along_rows, bool shared)
 /* Rows of the largest tiles. */
 static size_t rows_at_most(const struct job *job)
 {
+    if (job->axis_count > 1 && job_columns(job) < JOB_NARROW_COLUMNS &&
+        job_rows(job) > SHARE_TILES * JOB_TILE_ROWS_MAX && !job_is_general(job) &&
+        !job->needs_model)
+        return JOB_TILE_COLUMNS_MAX;
     size_t rows = BAND_BYTES / (job_columns(job) * job_point_bytes(job));
     return rows < ROWS_LEAST ? ROWS_LEAST : rows < JOB_TILE_ROWS_MAX ? rows : JOB_TILE_ROWS_MAX;
 }
@@ -403,6 +410,15 @@ static size_t count_wanted_values(const struct job *job, size_t values)
     return sliced_job_lane_axis(job) == (int)find_first_inner(job) ? INTERLEAVED_VALUES : 1;
 }
 
+/* Returns a divisor of the `values` of a chart's first axis, so that polynomials can stand for its
+ * tiles, or else `wanted`. Flat tiles repeat their setup for each column, so few are better. */
+static size_t divide_chart(const struct job *job, size_t values, size_t needed, size_t wanted)
+{
+    const size_t shared = wanted < CHART_BANDS ? wanted : CHART_BANDS;
+    const size_t blocks = find_divisor(values, shared > needed ? shared : needed);
+    return job_may_interpolate(job) && blocks < values && blocks <= 2 * wanted ? blocks : wanted;
+}
+
 /* Gives each tile a range of the first inner axis. Returns false if that is of no use, or if one
  * value has too many points for a tile. */
 static bool cut_interleaved(struct job *job)
@@ -430,7 +446,9 @@ static bool cut_interleaved(struct job *job)
                               (double)count_slice_points(job) / INTERLEAVED_PART_MIN);
     const size_t shared = (size_t)fmin(wanted / (double)column_blocks, parts);
     const size_t needed = longest(values, (uint32_t)(fitting < values_max ? fitting : values_max));
-    const size_t row_blocks = shared > needed ? shared : needed;
+    size_t row_blocks = shared > needed ? shared : needed;
+    if (columns == 1 && sliced_job_is_chart(job))
+        row_blocks = divide_chart(job, values, needed, row_blocks);
     if ((double)row_blocks * (double)column_blocks > JOB_TILES_MAX)
         return false;
     job->row_blocks = (uint32_t)row_blocks;

@@ -4,6 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/outputs/fields.h"
+#include "common/outputs/transpose.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,6 +37,11 @@ struct leaf_decoder {
     uint64_t failed_point; /* the lowest so far; UINT64_MAX: none */
     char failure[256];
     bool failure_is_new;
+    /* of a transposed chart: a tile with a along its rows */
+    double **staged_field;
+    float **staged_errors;
+    uint8_t *staged_status;
+    size_t staged_capacity; /* points */
     /* the tile at hand */
     struct reader *reader;
     struct floquet *floquet; /* NULL: nothing is derived */
@@ -148,10 +154,22 @@ struct leaf_decoder *leaf_decoder_create(const struct leaf_decoder_spec *spec, s
     return e;
 }
 
+static void free_staged(struct leaf_decoder *e)
+{
+    for (size_t k = 0; e->staged_capacity > 0 && k < e->spec.outputs.output_count; k++) {
+        mem_free(e->staged_field[k]);
+        mem_free(e->staged_errors[k]);
+    }
+    mem_free(e->staged_field);
+    mem_free(e->staged_errors);
+    mem_free(e->staged_status);
+}
+
 void leaf_decoder_destroy(struct leaf_decoder *e)
 {
     if (e == NULL)
         return;
+    free_staged(e);
     for (int span = 0; span < SPANS; span++)
         reader_destroy(e->readers[span]);
     floquet_destroy(e->floquet);
@@ -465,54 +483,119 @@ static int run(struct leaf_decoder *e, struct bytes *in, struct err *err)
 }
 
 /* Returns the first output that has a NaN at a place of the target, or else the last output. */
-static const struct output *find_nan_output(const struct leaf_decoder *e, size_t place)
+static const struct output *find_nan_output(const struct leaf_decoder *e,
+                                            const struct leaf_decoder_target *to, size_t place)
 {
     const struct outputs *o = &e->reader->outputs;
     for (size_t k = 0; k + 1 < o->count; k++)
         for (size_t i = 0, n = o->output[k].values; i < n; i++)
-            if (isnan(e->to.fields[k][place * n + i]))
+            if (isnan(to->fields[k][place * n + i]))
                 return &o->output[k];
     return &o->output[o->count - 1];
 }
 
-/* The reason of fields.h will not do: its point may not be the lowest, or an exception may have
- * replaced it. */
-static void note_failure(struct leaf_decoder *e)
+/* Values of the later axis of the results. */
+static size_t count_columns(const struct leaf_decoder *e)
 {
-    const struct leaf_block *t = &e->tile;
+    return e->spec.is_transposed ? e->spec.q_count : e->spec.a_count;
+}
+
+/* The reason of fields.h will not do: its point may not be the lowest, or an exception may have
+ * replaced it. `t` has the rows and columns of the target. */
+static void note_failure(struct leaf_decoder *e, const struct leaf_block *t,
+                         const struct leaf_decoder_target *to)
+{
     const uint8_t *failed = NULL;
-    for (size_t q = 0; !failed && q < t->q1 - t->q0; q++)
-        failed = memchr(e->to.status + q * e->stride, POINT_FAILED, t->a1 - t->a0);
+    for (size_t row = 0; !failed && row < t->q1 - t->q0; row++)
+        failed = memchr(to->status + row * to->stride, POINT_FAILED, t->a1 - t->a0);
     if (!failed)
         return;
-    size_t place = (size_t)(failed - e->to.status);
-    size_t q = t->q0 + place / e->stride, a = t->a0 + place % e->stride;
-    if ((uint64_t)q * e->spec.a_count + a >= e->failed_point)
+    size_t place = (size_t)(failed - to->status);
+    size_t row = t->q0 + place / to->stride, column = t->a0 + place % to->stride;
+    if ((uint64_t)row * count_columns(e) + column >= e->failed_point)
         return;
     const struct outputs *o = &e->reader->outputs;
-    e->failed_point = (uint64_t)q * e->spec.a_count + a;
+    e->failed_point = (uint64_t)row * count_columns(e) + column;
     e->failure_is_new = true;
     snprintf(e->failure, sizeof e->failure,
              "the output %.64s evaluates to NaN at %.32s = %.17g, %.32s = %.17g",
-             find_nan_output(e, place)->name, o->parameter[1], e->axis_q[q], o->parameter[0],
-             e->axis_a[a]);
+             find_nan_output(e, to, place)->name, o->parameter[1],
+             e->axis_q[e->spec.is_transposed ? column : row], o->parameter[0],
+             e->axis_a[e->spec.is_transposed ? row : column]);
+}
+
+static int expand_tile(struct leaf_decoder *e, const struct leaf_block *at, struct bytes *in,
+                       const struct leaf_decoder_target *to, struct err *err)
+{
+    e->tile = *at;
+    e->to = (struct target){.fields = to->fields, .errors = to->errors, .status = to->status};
+    e->stride = to->stride;
+    for (size_t q = 0; q < at->q1 - at->q0; q++)
+        memset(to->status + q * to->stride, POINT_OPEN, at->a1 - at->a0);
+    int rc = run(e, in, err);
+    floquet_destroy(e->floquet);
+    e->floquet = NULL;
+    return rc;
+}
+
+static void reserve_staged(struct leaf_decoder *e, size_t points)
+{
+    const struct outputs *o = &e->readers[SPAN_AS_STATED]->outputs;
+    if (points <= e->staged_capacity)
+        return;
+    free_staged(e);
+    e->staged_capacity = points;
+    e->staged_field = mem_alloc(o->count, sizeof *e->staged_field);
+    e->staged_errors = mem_alloc(o->count, sizeof *e->staged_errors);
+    e->staged_status = mem_alloc(points, 1);
+    for (size_t k = 0; k < o->count; k++) {
+        e->staged_field[k] = mem_alloc(points * o->output[k].values, sizeof(double));
+        e->staged_errors[k] =
+            e->spec.errors ? mem_alloc(points * o->output[k].values, sizeof(float)) : NULL;
+    }
+}
+
+/* `at` has values of a in its rows. */
+static int expand_transposed(struct leaf_decoder *e, const struct leaf_block *at, struct bytes *in,
+                             const struct leaf_decoder_target *to, struct err *err)
+{
+    const struct leaf_block own = {at->a0, at->a1, at->q0, at->q1};
+    const size_t rows = own.q1 - own.q0, width = own.a1 - own.a0;
+    const struct transposition m = {0, 0, rows, width, width, 1, to->stride};
+    reserve_staged(e, rows * width);
+    const struct leaf_decoder_target staged = {
+        e->staged_field, to->errors != NULL ? e->staged_errors : NULL, e->staged_status, width};
+    if (expand_tile(e, &own, in, &staged, err) != 0)
+        return -1;
+    for (size_t k = 0; k < e->reader->outputs.count; k++) {
+        const size_t n = e->reader->outputs.output[k].values;
+        transpose_plane(m, to->fields[k], staged.fields[k], n * sizeof(double));
+        if (to->errors != NULL)
+            transpose_plane(m, to->errors[k], staged.errors[k], n * sizeof(float));
+    }
+    transpose_plane(m, to->status, staged.status, 1);
+    return 0;
 }
 
 int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const void *data,
                      size_t len, const struct leaf_decoder_target *to, struct err *err)
 {
     struct bytes in = {data, len};
-    e->tile = *at;
-    e->to = (struct target){.fields = to->fields, .errors = to->errors, .status = to->status};
-    e->stride = to->stride;
-    for (size_t q = 0; q < at->q1 - at->q0; q++)
-        memset(to->status + q * to->stride, POINT_OPEN, at->a1 - at->a0);
-    int rc = run(e, &in, err);
-    if (rc == 0 && *fields_reason(e->reader->fields))
-        note_failure(e);
-    floquet_destroy(e->floquet);
-    e->floquet = NULL;
-    return rc;
+    struct leaf_block tile = *at;
+    struct leaf_decoder_target target = *to;
+    if (e->spec.is_one_column) {
+        const size_t width = target.stride = count_columns(e);
+        if (at->q0 % width != 0 || at->q1 % width != 0)
+            return err_set(err, ERR_OTHER,
+                           "a worker sent a compressed result, but this tile must be sent "
+                           "uncompressed");
+        tile = (struct leaf_block){at->q0 / width, at->q1 / width, 0, width};
+    }
+    if ((e->spec.is_transposed ? expand_transposed : expand_tile)(e, &tile, &in, &target, err) != 0)
+        return -1;
+    if (*fields_reason(e->reader->fields))
+        note_failure(e, &tile, &target);
+    return 0;
 }
 
 const char *leaf_decoder_take_failure(struct leaf_decoder *e, uint64_t *point)

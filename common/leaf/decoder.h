@@ -14,6 +14,8 @@ struct leaf_decoder;
 struct leaf_decoder_spec {
     const double *q, *a; /* the axes */
     size_t q_count, a_count;
+    bool is_transposed; /* a is the first axis of the results */
+    bool is_one_column; /* axes with one value follow, so that each point is a row of the results */
     struct outputs_spec outputs;
     const struct formula *start[2]; /* z and z' at the first time */
     double tolerance;
@@ -35,8 +37,8 @@ struct leaf_decoder_target {
     size_t stride;
 };
 
-/* Expands the tile `at` (of the grid). -1 when the bytes are no such tile; err says why (what lies
- * in its places then means nothing). */
+/* Expands the tile `at` (rows and columns of the results). -1 when the bytes are no such tile; err
+ * says why (what lies in its places then means nothing). */
 int leaf_decoder_run(struct leaf_decoder *e, const struct leaf_block *at, const void *data,
                      size_t len, const struct leaf_decoder_target *to, struct err *err);
 

@@ -1,5 +1,6 @@
 #include "common/problem/problem.h"
 
+#include "common/job/sliced.h"
 #include <string.h>
 
 static const enum sweep_interpolation interpolations[] = {
@@ -69,6 +70,24 @@ static bool has_rows_of_sweep(const struct job *job)
     return job->slot[1].axis == last;
 }
 
+/* Gives the sweep of a chart the tiles of the job, if these are blocks of its two axes. After a last
+ * axis with one value, that takes whole values of the first axis in each. */
+static bool cut_chart(const struct job *job, struct sweep_spec *spec)
+{
+    const int q = job->slot[0].axis, a = job->slot[1].axis, last = (int)job->axis_count - 1;
+    if (!sliced_job_is_chart(job) || job->row_blocks == 0)
+        return false;
+    const size_t first = q < a ? spec->q_count : spec->a_count;
+    const size_t second = q < a ? spec->a_count : spec->q_count;
+    if (q < last && a < last && second > 1 &&
+        (first % job->row_blocks != 0 || first / job->row_blocks > JOB_TILE_COLUMNS_MAX ||
+         second > JOB_TILE_COLUMNS_MAX))
+        return false;
+    spec->q_blocks = q < a ? job->row_blocks : job->column_blocks;
+    spec->a_blocks = q < a ? job->column_blocks : job->row_blocks;
+    return true;
+}
+
 /* Tiles of the sweep are those of the job, as far as these are cut along its parameters. Otherwise
  * their sides are limited, because each visit to a part of one passes over them. */
 static void cut_sweep(const struct job *job, struct sweep_spec *spec)
@@ -77,7 +96,7 @@ static void cut_sweep(const struct job *job, struct sweep_spec *spec)
     const uint32_t slices = spec->q_count > 0 ? (uint32_t)(job_rows(job) / spec->q_count) : 1;
     spec->q_blocks = (uint32_t)((spec->q_count + SIDE_MAX - 1) / SIDE_MAX);
     spec->a_blocks = (uint32_t)((spec->a_count + SIDE_MAX - 1) / SIDE_MAX);
-    if (!has_rows_of_sweep(job))
+    if (cut_chart(job, spec) || !has_rows_of_sweep(job))
         return;
     spec->a_blocks = job->column_blocks;
     if (job->row_blocks % slices == 0)

@@ -51,10 +51,22 @@ MATHIEU = {"z": {"ddz": "-(k + b*cos(2*t))*z", "t": 10}, "grid": {"k": K, "b": B
            "solver": "tile"}
 EQUATIONS = {"equations": "x'' + (k + b*cos(Om*t))*x = 0", "start": {"x": 1, "x'": 0}, "t": "5*Om",
              "grid": {"k": K, "Om": [2], "b": B}, "output": {"F": "Om*x(5*Om)"}, "solver": "tile"}
+SPLINE = {"is": "cos(2*t)", "t": [0, 20], "interpolation": "cspline", "knots": 400}
+TRANSPOSED = dict(MATHIEU, w=SPLINE, z={"ddz": "-(k + b*w)*z", "t": 20}, tiles=[2, 3],
+                  output={"F": "k*z(20)", "G": "dz(7)"})
+ONE_COLUMN = {"k": K, "b": B, "c": [2]}
 SPELLED_LEAVES = {
+    "a first, and an interpolated w": TRANSPOSED,
+    "a last axis with one value": dict(MATHIEU, grid=ONE_COLUMN, output={"F": "c*z(10)"}),
+    "both": dict(TRANSPOSED, grid=ONE_COLUMN, output={"F": "c*z(20)"}, tiles=[4, 1]),
+    "few columns": dict(MATHIEU, grid={"k": dict(K, count=40000), "b": dict(B, count=9)}),
     "a first": MATHIEU,
     "a period that no output needs": dict(MATHIEU, z=dict(MATHIEU["z"], period="pi")),
     "equations with an axis of one value": EQUATIONS,
+}
+NO_LEAVES = {
+    "parts of rows": dict(SPELLED_LEAVES["both"], tiles=[7, 1]),
+    "limited by the drive": dict(TRANSPOSED, w=dict(SPLINE, knots=20), grid={"b": B, "k": K}),
 }
 LEAVES_SETS = (("portable", "avx512"), ("avx512", "avx2")) if SLOW == 1 else (("avx2", "portable"),)
 
@@ -151,6 +163,12 @@ class Bits(Runs):
                 files, arrived = self.over_a_wire(job, "auto", "elsewhere")
                 self.assertEqual(files, points)
                 self.assertTrue(arrived[1])
+
+    def test_tiles_that_leaves_cannot_express(self):
+        for name, job in NO_LEAVES.items():
+            with self.subTest(name):
+                points, _ = self.over_a_wire(job, "none", "elsewhere")
+                self.assertEqual(self.over_a_wire(job, "auto", "elsewhere")[0], points)
 
     def test_who_sends_leaves(self):
         """On the broker's own machine what is derived from a period comes as points."""

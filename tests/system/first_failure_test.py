@@ -52,6 +52,16 @@ class FirstFailure(House):
         self.assertRegex(self.status()["first_failure"], "^the output G evaluates to NaN at q = ")
         self.assertIn(f"first failed point: {self.status()['first_failure']}\n", said)
 
+    def test_the_same_in_a_transposed_tile(self):
+        broker = self.broker()
+        self.worker()
+        grid = {"k": {"from": 0, "to": 4, "count": 201}, "b": {"from": 0, "to": 2, "count": 201}}
+        job = {"z": {"ddz": "-(k + b*cos(2*t))*z", "t": 3}, "grid": grid, "solver": "tile"}
+        number = self.submit(job | {"output": {"G": "z(3)*sqrt(3.005 - k - b)"}})
+        self.client("wait", number, code=3)
+        self.assertIn("leaves=1", said_by(broker))
+        self.assertRegex(self.status()["first_failure"], "NaN at b = 1.99, k = 1.02$")
+
 
 if __name__ == "__main__":
     unittest.main()

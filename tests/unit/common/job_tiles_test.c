@@ -13,7 +13,8 @@ static void check_partition(const struct job *job)
         struct job_tile t = job_tile(job, i);
         assert_true(t.row0 < t.row1 && t.row1 <= job_rows(job) && t.column0 < t.column1 &&
                     t.column1 <= job_columns(job));
-        assert_true((t.row1 - t.row0 <= JOB_TILE_ROWS_MAX || job->axis_count > 2) &&
+        assert_true((t.row1 - t.row0 <= JOB_TILE_ROWS_MAX || job->axis_count > 2 ||
+                     job_columns(job) < JOB_NARROW_COLUMNS) &&
                     t.column1 - t.column0 <= JOB_TILE_COLUMNS_MAX);
         assert_true(job_tile_points(job, i) <= JOB_TILE_POINTS_MAX);
         assert_true(job_tile_points(job, i) * bytes <= JOB_TILE_BYTES);
@@ -200,7 +201,7 @@ static void cuts_are_those_of_single_steps(void **state)
         cuts[n++] = job->column_blocks;
         job_destroy(job);
     }
-    assert_true(hash(cuts, n) == 0x6637e95ec2689985);
+    assert_true(hash(cuts, n) == 0xa99de95ec2689985);
 }
 
 /* All that is known of a job but the values of its ranges, which can be asked for. */
@@ -378,6 +379,27 @@ static void large_slices_get_large_tiles_in_any_order(void **state)
         }
 }
 
+static void narrow_charts_get_tall_tiles(void **state)
+{
+    (void)state;
+    struct job *narrow = parse_grid(500000, 4, "\"output\": {\"F\": \"z(1)\"}");
+    struct buf text = {0};
+    check_partition(narrow);
+    assert_true(job_tile_count(narrow) <= 64);
+    job_format(narrow, &text);
+    job_destroy(parse(buf_text(&text)));
+    job_destroy(narrow);
+    buf_fini(&text);
+}
+
+static void a_chart_in_one_column_is_cut_between_its_rows(void **state)
+{
+    (void)state;
+    struct job *job = parse_damped("kbc", (const int[]){2001, 2000, 1}, false);
+    assert_int_equal(job->row_blocks, 23);
+    job_destroy(job);
+}
+
 static void a_column_is_no_tile(void **state)
 {
     (void)state;
@@ -463,6 +485,8 @@ int main(void)
         cmocka_unit_test(interleaved_slices_fill_the_lanes),
         cmocka_unit_test(large_slices_get_large_tiles_in_any_order),
         cmocka_unit_test(costly_rows_fill_the_lanes_of_the_hill_methods),
+        cmocka_unit_test(narrow_charts_get_tall_tiles),
+        cmocka_unit_test(a_chart_in_one_column_is_cut_between_its_rows),
         cmocka_unit_test(a_column_is_no_tile),
         cmocka_unit_test(tiles_have_whole_slices),
     };
