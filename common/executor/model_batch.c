@@ -2,11 +2,14 @@
 #include "common/executor/internal.h"
 
 #include "common/outputs/reason.h"
+#include "common/outputs/strip.h"
 #include <stdio.h>
 
 enum {
     BATCH_POINTS = 4096,
     BATCH_BYTES = 16 << 20, /* of observables, unless one point has more */
+    DENSE_TABLE_PIECES = 1000,
+    TAIL_POINTS_MAX = 4, /* that one pass of the narrow integrator takes */
 };
 
 /* ---- a batch ---- */
@@ -17,7 +20,18 @@ static size_t batch_points_max(const struct model *m)
     for (size_t i = 0; i < m->observable_count; i++)
         bytes += 2 * sizeof(double) * m->observable[i].length;
     size_t points = BATCH_BYTES / bytes;
+    points -= points > LANES ? points % LANES : 0;
     return points < 1 ? 1 : points < BATCH_POINTS ? points : BATCH_POINTS;
+}
+
+/* A dense table gives all points the same steps, so the lanes finish together. A few points beyond
+ * a multiple of the lanes would then cost a whole pass, and are left for a batch of their own. */
+static size_t leave_tail(const struct model *m, size_t count)
+{
+    for (size_t i = 0; count > LANES && count % LANES <= TAIL_POINTS_MAX && i < m->table_count; i++)
+        if (m->table[i].pieces >= DENSE_TABLE_PIECES)
+            return count - count % LANES;
+    return count;
 }
 
 struct point_table *model_batch_begin(struct model_batch *b, const struct model_plan *plan,
@@ -25,7 +39,7 @@ struct point_table *model_batch_begin(struct model_batch *b, const struct model_
 {
     const struct model *m = model_plan_problem(plan)->model;
     size_t most = batch_points_max(m);
-    count = count < most ? count : most;
+    count = leave_tail(m, count < most ? count : most);
     if (b->table.model != m) { /* the first batch, or the other of an executor's two plans */
         model_batch_fini(b);
         b->solver = model_solver_create(plan, isa_default());

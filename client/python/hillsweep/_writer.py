@@ -30,7 +30,7 @@ def find_names(value: Any, path: str = "") -> Iterator[str]:
     """The names in the expressions of a job, or of a part of one, that is in JSON form."""
     if isinstance(value, str):
         yield from filter(None, _NUMBER_OR_NAME.findall(value))
-    elif isinstance(value, list):
+    elif isinstance(value, list) and set(map(type, value)) != {float}:  # skips a long table
         for element in value:
             if not isinstance(element, float):
                 yield from find_names(element)

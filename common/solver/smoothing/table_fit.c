@@ -31,7 +31,9 @@ static_assert(TERMS == GAUSS_MAX, "one term for each Gauss point");
 #define RIPPLE_SHARE        0x1p-8
 #define SECOND_RIPPLE_SHARE 0x1p-17
 
-#define COMFORTABLE 0x1p-8 /* of the limits */
+/* Of the limits. Those of a run of RUN_AFTER_GAP pieces are up to 160 times those of RUN_MIN. */
+#define COMFORTABLE 0x1p-8
+#define HOPELESS    0x1p12
 
 struct fitter {
     const struct model_table *from;
@@ -208,6 +210,14 @@ static struct run find_run(const struct fitter *f, size_t first, size_t count)
     return best;
 }
 
+/* Whether the shortest run from `first` on misses the limits by so much that no longer one meets
+ * them. */
+static bool is_noisy(const struct fitter *f, size_t first, size_t left)
+{
+    struct run r;
+    return left >= RUN_MIN && !fit_run(f, first, RUN_MIN, &r) && find_excess(f, &r) > HOPELESS;
+}
+
 /* Returns the coefficients of the new piece, which are zero. */
 static double *add_piece(struct fitter *f, double start, double error, const double ripple[2])
 {
@@ -257,9 +267,11 @@ static bool fit_table(struct fitter *f)
 {
     const size_t pieces = f->from->pieces;
     size_t piece = 1, count = pieces;
+    bool is_after_gap = false;
     copy_piece(f, 0);
     while (piece < pieces) {
         size_t left = pieces - 1 - piece;
+        count = is_after_gap && is_noisy(f, piece, left) ? 0 : count;
         const struct run r = find_run(f, piece, count < left ? count : left);
         size_t copied = r.count > 0 ? 0 : left < RUN_MIN ? left + 1 : RUN_MIN;
         if (f->to.pieces + 1 + copied > f->capacity)
@@ -269,7 +281,8 @@ static bool fit_table(struct fitter *f)
         for (size_t i = 0; i < copied; i++)
             copy_piece(f, piece + i);
         piece += r.count + copied;
-        count = r.count > 0 ? r.count + r.count / 2 : RUN_AFTER_GAP;
+        is_after_gap = r.count == 0;
+        count = is_after_gap ? RUN_AFTER_GAP : r.count + r.count / 2;
     }
     f->to.breakpoint[f->to.pieces] = f->from->breakpoint[pieces];
     return true;
