@@ -30,6 +30,7 @@
 #define DISK_BYTES_S 150e6 /* a plain disk, written in long runs */
 #define SENT_BYTE_NS 1.5 /* of processor time, for checksums and copies; and ... */
 #define STORED_BYTE_NS 0.5 /* ... for checking and writing a byte of the results */
+#define START_S      0.03 /* to start and to stop the broker and the worker of `run` */
 #define LONG_RUN_S   1800.0
 #define SHORT_RUN_S  1.0 /* below it nobody asks where it is solved */
 
@@ -81,7 +82,7 @@ static int ask_solver(struct check *c, struct err *err)
         err->line = err->column = 0; /* places in an expression */
         return -1;
     }
-    c->seconds = fmax(c->probe.seconds, 0) +
+    c->seconds = START_S + fmax(c->probe.seconds, 0) +
                  storing_s(&c->probe) / fmin(c->probe.threads, quota_cores());
     c->point_ns = fmax(c->probe.point_ns, 0);
     return 0;

@@ -17,6 +17,7 @@
 #include "common/executor/executor.h"
 #include "common/problem/tile_result.h"
 #include "common/reference/method.h"
+#include "common/solver/plan/model_plan.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -237,6 +238,19 @@ static double prepare_slices(struct estimate *s)
     return (double)(clock_cpu_ns() - start) * 1e-6;
 }
 
+/* The Floquet method interpolates the points of a grid, but integrates each scattered point. */
+static bool integrates_each_point(const struct plan *plan)
+{
+    if (plan->grid != PLAN_MODEL)
+        return plan->slicing.is_general && !plan->has_outer_axes;
+    const struct model *m = model_plan_problem(plan->model_plan)->model;
+    for (size_t i = 0; job_may_interpolate(plan->job) && i < m->observable_count; i++)
+        if (!observable_needs_trajectory(&m->observable[i]) &&
+            m->observable[i].kind != OBSERVE_PERIOD)
+            return false;
+    return true;
+}
+
 static void sample_all(struct estimate *s)
 {
     int64_t start = clock_cpu_ns();
@@ -249,8 +263,7 @@ static void sample_all(struct estimate *s)
         solve_sample(s, choose_tile(s->job, i));
         s->point_ns += s->tile_point_ns / samples;
     }
-    if (s->points < job_points(s->job) &&
-        (s->plan->grid == PLAN_MODEL || (s->plan->slicing.is_general && !s->plan->has_outer_axes)))
+    if (s->points < job_points(s->job) && integrates_each_point(s->plan))
         time_scattered_points(s);
 }
 

@@ -112,6 +112,21 @@ static void a_cost_between_the_sample_tiles_is_found(void **state)
     job_destroy(b);
 }
 
+/* Scattered points would show the cost of the chart without its interpolation. */
+static void an_interpolated_chart_is_cheaper(void **state)
+{
+    (void)state;
+#define COUPLED(solver)                                                                            \
+    "{\"equations\": [\"x'' + (1 + q*cos(W*t))*x = y/3\", \"y'' + 2*y = x/3\"], \"solver\": "      \
+    "\"" solver "\", \"tiles\": [4, 4], \"grid\": {\"W\": {\"from\": 1, \"to\": 4, \"count\": 500}," \
+    " \"q\": {\"from\": 0, \"to\": 1, \"count\": 500}}, \"output\": [\"mu\"]}"
+    static const char fitted[] = COUPLED("auto"), direct[] = COUPLED("point");
+    struct job *a = read_job(fitted, strlen(fitted)), *b = read_job(direct, strlen(direct));
+    assert_true(3 * probe(a, 2).point_ns < probe(b, 2).point_ns);
+    job_destroy(a);
+    job_destroy(b);
+}
+
 /* Two threads that may use half a core take as long as half a thread. */
 static void a_quota_makes_it_longer(void **state)
 {
@@ -180,6 +195,7 @@ int main(void)
         cmocka_unit_test(a_large_grid_is_sampled),
         cmocka_unit_test(an_expensive_region_counts_by_its_area),
         cmocka_unit_test(a_cost_between_the_sample_tiles_is_found),
+        cmocka_unit_test(an_interpolated_chart_is_cheaper),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
         cmocka_unit_test(an_interpolation_is_priced),
