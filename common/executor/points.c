@@ -4,7 +4,10 @@
 
 #include <string.h>
 
-enum { RUN_MAX = 4096 }; /* long enough for the groups to fill the solver's lanes */
+enum {
+    RUN_MAX = 4096,         /* long enough for the groups to fill the solver's lanes */
+    GROUP_BYTES = 16 << 20, /* of results that are solved apart and copied to their places */
+};
 
 struct point_scratch {
     double value[2][RUN_MAX]; /* the parameters (q, a) of the run */
@@ -69,11 +72,13 @@ static size_t gather_group(struct point_scratch *s, const struct point_set *run,
     return count;
 }
 
+/* Solves `count` points of the group from `first` on. */
 static int solve_group(const struct points_call *call, struct cached_slice *c, unsigned range,
-                       size_t count, const struct arrays *to, struct err *err)
+                       size_t first, size_t count, const struct arrays *to, struct err *err)
 {
     struct executor *e = call->executor;
-    const struct point_scratch *s = e->cache->scratch;
+    const double *q = e->cache->scratch->group_value[0] + first;
+    const double *a = e->cache->scratch->group_value[1] + first;
     struct solver *solver = c->slice != NULL ? executor_find_solver(c, range, err) : NULL;
     if (solver == NULL && call->may_refuse && c->slice != NULL)
         return -1;
@@ -82,13 +87,11 @@ static int solve_group(const struct points_call *call, struct cached_slice *c, u
         executor_note_failure(e, c, c->slice != NULL ? err->text : c->refusal.text);
         return 0;
     }
-    if (solver_points(solver, count, s->group_value[0], s->group_value[1], to->value,
-                      to->error[0] != NULL ? to->error : NULL, to->status, executor_yield,
-                      call->progress) != 0)
+    if (solver_points(solver, count, q, a, to->value, to->error[0] != NULL ? to->error : NULL,
+                      to->status, executor_yield, call->progress) != 0)
         return executor_stopped(err);
     executor_note_failure(e, c, solver_reason(solver));
-    const struct solved_part solved = {
-        c, range, .q = s->group_value[0], .a = s->group_value[1], .count = count, .out = to};
+    const struct solved_part solved = {c, range, .q = q, .a = a, .count = count, .out = to};
     return executor_retry_limited(e, &solved, call->progress) != 0 ? executor_stopped(err) : 0;
 }
 
@@ -101,12 +104,21 @@ static int store_group(const struct points_call *call, struct cached_slice *c, u
     struct arrays to;
     if (place[count - 1] - place[0] == count - 1) {
         to = arrays_from(call->out, job, place[0]);
-        return solve_group(call, c, range, count, &to, err);
+        return solve_group(call, c, range, 0, count, &to, err);
     }
-    arrays_init(&to, job, count, call->out->error[0] != NULL);
-    int rc = solve_group(call, c, range, count, &to, err);
-    if (rc == 0)
-        arrays_scatter(job, &to, count, place, call->out);
+    const size_t fitting = (GROUP_BYTES / job_point_bytes(job) + 8) / 8 * 8; /* whole vectors */
+    int rc = 0;
+    arrays_init(&to, job, count < fitting ? count : fitting, call->out->error[0] != NULL);
+    for (size_t first = 0; rc == 0 && first < count; first += fitting) {
+        const size_t n = count - first < fitting ? count - first : fitting;
+        struct progress progress = *call->progress;
+        struct points_call part = *call;
+        progress.done += first;
+        part.progress = &progress;
+        rc = solve_group(&part, c, range, first, n, &to, err);
+        if (rc == 0)
+            arrays_scatter(job, &to, n, place + first, call->out);
+    }
     arrays_fini(&to);
     return rc;
 }
