@@ -8,6 +8,8 @@ enum {
     SLICE_POINTS_MIN = 2000,  /* the setup outweighs the points of a smaller slice */
     JOB_POINTS_MIN = 1 << 16, /* fewer results are transposed within the cache */
     ROW_POINTS_MIN = 24,      /* a shorter row costs more than a transposition of the results */
+    LONG_SERIES = 1024,       /* values of a point, from which on a tile has only a few rows */
+    VECTOR_POINTS = 8,
 };
 
 /* ---- the axis on the lanes ---- */
@@ -28,6 +30,9 @@ int sliced_job_lane_axis(const struct job *job)
 {
     const int q = job->slot[0].axis, a = job->slot[1].axis;
     const size_t rows = count_values(job, q), columns = count_values(job, a);
+    if (may_exchange(job) && q > a && job_point_values(job) >= LONG_SERIES &&
+        (rows >= columns || rows >= VECTOR_POINTS))
+        return q;
     if (!may_exchange(job) || (uint64_t)rows * columns < SLICE_POINTS_MIN || rows < ROW_POINTS_MIN)
         return a;
     return columns < ROW_POINTS_MIN || (q > a && job_points(job) >= JOB_POINTS_MIN) ? q : a;

@@ -7,7 +7,8 @@
  *
  * Equations become the y/w/z form. Hill's form is symmetric in its terms a v(t) and q w(t), but the
  * solver takes a along its lanes. So the two terms of a large slice are exchanged if that makes the
- * points of a row adjacent in the results, or a very short row long. The job's own slots keep their
+ * points of a row adjacent in the results, or a very short row long. So are those of a long time
+ * series, whose tiles would otherwise leave one point on the lanes. The job's own slots keep their
  * meaning for stability boundaries and figures. Transparent. */
 
 struct sliced_job {

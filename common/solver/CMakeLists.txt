@@ -20,7 +20,8 @@ set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-ju
 isa_variants(solver ${SYSTEM_KERNELS}
              taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c
-             drive/gauss_kernel.c floquet/kernel.c hill/propagator/dense_series_kernel.c hill/propagator/series.c)
+             drive/gauss_kernel.c floquet/kernel.c hill/propagator/dense_series_kernel.c hill/propagator/series.c
+             hill/propagator/taylor_kernel.c)
 # On x86, GCC does not interleave the long chains of operations in these loops unless it is asked to.
 set_property(SOURCE hill/propagator/dense_kernel.c hill/propagator/dense_series_kernel.c
              APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fschedule-insns>)

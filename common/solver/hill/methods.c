@@ -192,7 +192,7 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
     (void)spec;
     h->ivp = ivp;
     h->strip_points = choose_strip_points(ivp, has_tiles);
-    h->levels = levels_create(ivp, subdivide_coarse(ivp), !has_tiles && ivp_has_many_times(ivp));
+    h->levels = levels_create(ivp, subdivide_coarse(ivp), has_tiles);
     if (for_points == &phase_method) {
         h->phase = phase_create(ivp);
         h->phase_point_ns = point_ns;

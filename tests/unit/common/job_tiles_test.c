@@ -464,7 +464,8 @@ static void costly_rows_fill_the_lanes_of_the_hill_methods(void **state)
                  outputs[i]);
         struct job *job = parse(text);
         check_partition(job);
-        assert_int_equal(job->row_blocks, 1);
+        /* A long series has its last axis on the lanes. */
+        assert_int_equal(i == 0 ? job->column_blocks : job->row_blocks, 1);
         job_destroy(job);
     }
 }

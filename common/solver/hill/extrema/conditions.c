@@ -87,7 +87,8 @@ static void want_crossing(struct turns_work *w, size_t index, size_t k, const st
     const struct wish *wish = &w->turns->wish[index];
     double level = wish->is_size && c->z[0] + c->z[1] < 0 ? -wish->level : wish->level;
     double guess = c->at[0] + (c->at[1] - c->at[0]) * (level - c->z[0]) / (c->z[1] - c->z[0]);
-    struct place *p = &w->place[places_add(w, TURNS_LEVEL, c->node, k) - 1];
+    const uint32_t number = places_add(w, TURNS_LEVEL, c->node, k);
+    struct place *p = &w->place[number - 1];
     places_bound(p, guess, c->at[0], c->at[1], c->z[0] > level);
     p->wish = (uint16_t)index;
     p->level = level;

@@ -44,21 +44,22 @@ void extremes_find(struct turns_work *w, size_t index)
 }
 
 /* The best value is off by no more than the largest error of any; where that is too much, by those
- * that matter. */
+ * that matter. The errors never decrease, so the last of those decides. */
 static double find_error(const struct turns_work *w, const struct wish *wish, size_t k, double best)
 {
     double allowed = 0.1 * w->turns->ivp->promised * (1 + fabs(best)), most = w->error[k];
-    double out = wish->kind == EXPR_MAX ? 1 : -1, off = 0;
+    double out = wish->kind == EXPR_MAX ? 1 : -1;
     if (most <= allowed)
         return most;
-    for (size_t n = wish->from; n < wish->to; n++) {
+    for (size_t n = wish->to; n-- > wish->from;) {
         double error = error_at(w, n, k), y = out * value_of(wish, z_at(w, n, k));
         y = find_greater(y, out * value_of(wish, z_at(w, n + 1, k)));
         for (const struct place *t = places_first(w, n, k); t != NULL; t = places_next(w, t))
             y = find_greater(y, out * value_of(wish, t->z));
-        off = y + error > out * best ? find_greater(off, error) : off;
+        if (y + error > out * best)
+            return error;
     }
-    return off;
+    return 0;
 }
 
 static void put_extremum(struct strip *strip, const struct wish *wish, size_t point, double y,

@@ -58,7 +58,7 @@ struct turns_work {
     double *square, *x, *weight; /* see kernel.h; [32]; [PARTS_WEIGHTS][32] */
     struct turns_search *search;
     struct place *place; /* wanted, */
-    size_t places;
+    size_t places, place_capacity;
     uint32_t *list;                         /* of some of them */
     uint32_t *turn;                         /* [part][32]: which place is the turn there, + 1 */
     _Alignas(64) double a[LANES], q[LANES]; /* over omega^2 */
@@ -97,7 +97,7 @@ static inline void put_answer(struct strip *strip, const struct wish *wish, size
 
 /* ---- places.c ---- */
 
-/* A place in an interval of a lane. Returns its number + 1. */
+/* A place in an interval of a lane. Returns its number + 1. Earlier places may move. */
 uint32_t places_add(struct turns_work *w, enum turns_aim aim, size_t n, size_t k);
 
 /* Where it is, about, between which shares of the interval, and the sign at the first of them of

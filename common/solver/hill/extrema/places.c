@@ -9,11 +9,17 @@
 /* Written in place: a copy of what was just written waits for that. */
 uint32_t places_add(struct turns_work *w, enum turns_aim aim, size_t n, size_t k)
 {
+    if (w->places == w->place_capacity) {
+        w->place_capacity = 2 * w->places + 8 * (size_t)LANES;
+        w->place = mem_resize(w->place, w->place_capacity, sizeof *w->place);
+        w->list = mem_resize(w->list, w->place_capacity, sizeof *w->list);
+    }
     struct place *p = &w->place[w->places++];
     p->node = (uint32_t)n;
     p->lane = (uint16_t)k;
     p->aim = aim;
     p->next = 0;
+    p->level = 0;
     return (uint32_t)w->places;
 }
 
@@ -134,8 +140,9 @@ void places_split(struct turns_work *w)
         if ((p.rise > 0) == (rise > 0) || w->is_left[p.lane])
             continue;
         *turn = places_add(w, TURNS_TURN, p.node, p.lane);
+        const uint32_t next = places_add(w, TURNS_TURN, p.node, p.lane);
         struct place *first = &w->place[*turn - 1], *second = first + 1;
-        first->next = places_add(w, TURNS_TURN, p.node, p.lane);
+        first->next = next;
         places_bound(first, p.at * rise / (rise - p.rise), 0, p.at, rise);
         places_bound(second, p.at + (1 - p.at) * p.rise / (p.rise - then), p.at, 1, p.rise);
     }

@@ -12,7 +12,7 @@
 #define REACH        3.0  /* radians between two nodes at most: z and z' have one zero each there */
 #define PART_SHARE   1e-4 /* of the tolerance, for a part */
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
-#define NODES_MOST   4096
+#define NODES_MOST   PARTS_MAX
 #define LOOKS        64   /* at a segment of w, for its turns */
 #define REST_SHARE   1e-3 /* of the tolerance, for the rest of w, */
 #define SERIES_SHARE 0.1  /* of the tolerance, for the last two terms of a series of z */

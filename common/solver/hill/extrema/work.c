@@ -19,8 +19,6 @@ struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
     w->x = lanes_array(LANES);
     w->weight = lanes_array(PARTS_WEIGHTS * LANES);
     w->search = (void *)lanes_array(sizeof *w->search / sizeof(double));
-    w->place = mem_alloc((3 * count + t->count) * LANES, sizeof *w->place);
-    w->list = mem_alloc((3 * count + t->count) * LANES, sizeof *w->list);
     w->turn = mem_alloc(count * LANES, sizeof *w->turn);
     w->found = mem_alloc(count, sizeof *w->found);
     w->tops = (void *)lanes_array(t->count * sizeof *w->tops / sizeof(double));

@@ -7,6 +7,7 @@
 #include "common/base/arena.h"
 #include "common/solver/hill/propagator/dense_kernel.h"
 #include "common/solver/hill/propagator/dense_series.h"
+#include "common/solver/hill/propagator/taylor_kernel.h"
 #include <float.h>
 #include <math.h>
 #include <string.h>
@@ -45,6 +46,7 @@ struct dense {
     const struct parts *parts;
     const struct kernel *kernel;
     struct dense_step *step; /* [node]: of the part before it; the first rounds the initial state */
+    struct taylor_lanes *taylor; /* NULL if the parts have polynomials */
     struct dense_series *series; /* NULL until a strip has a series target */
     struct step_list steps;      /* made with it */
 };
@@ -128,7 +130,11 @@ struct dense *dense_create(const struct ivp *ivp, const struct parts *parts,
     d->lanes.has_one_ellipse = parts->force == NULL && is_drive_negligible(d);
     for (size_t r = 0; r < ivp->outputs.record_count; r++)
         d->step[parts->record[r]].is_output = true;
-    d->step[0].is_output = true; /* dense output starts from the errors there */
+    d->step[0].is_output = true;
+    for (size_t n = 1; n < parts->count; n++) /* dense output starts from the errors there */
+        d->step[n].is_output |= d->step[n + 1].is_dense;
+    if (parts->taylor_step != NULL)
+        d->taylor = mem_alloc_aligned(64, sizeof *d->taylor);
     for (int v = 0; v < VECTOR_COUNT; v++)
         if (ivp->outputs.uses[v])
             assign_rows(d, (enum vector_kind)v);
@@ -144,6 +150,7 @@ void dense_destroy(struct dense *d)
     for (int v = 0; v < VECTOR_COUNT; v++)
         mem_free(d->solution[v].row);
     dense_series_destroy(d->series);
+    mem_free(d->taylor);
     mem_free(d->steps.part);
     mem_free(d->steps.step);
     mem_free(d->steps.node);
@@ -245,6 +252,12 @@ static void evaluate_window(const struct pass *pass, const struct workspace *w)
     struct dense *d = pass->dense;
     if (pass->first == 0) {
         set_identity(d);
+        return;
+    }
+    if (d->taylor != NULL) {
+        taylor_parts_kernel_for(d->kernel->isa)
+            ->evaluate(d->parts, pass->first - 1, pass->count, d->taylor, d->matrix[0][0],
+                       d->column[0][0]);
         return;
     }
     evaluate_parts(pass, d->parts, w->row, pass->first - 1, pass->count, d->matrix[0][0]);
@@ -441,27 +454,47 @@ static bool run_steps(struct dense *d, const struct workspace *w, const struct d
 
 /* ---- solving ---- */
 
-/* A second pass computes kappa if it may decide. */
+static void load_taylor_lanes(struct taylor_lanes *to, const struct dense_points *points)
+{
+    to->count = points->count;
+    to->step = NULL;
+    memcpy(to->a, points->a, sizeof to->a);
+    for (size_t k = 0; k < LANES; k++)
+        to->q[k] = points->q[k < points->count ? k : 0];
+}
+
+static bool needs_kappa(const struct dense_lanes *lanes)
+{
+    bool is_needed = false;
+    for (size_t k = 0; k < lanes->count; k++)
+        is_needed |= lanes->may_be_limited[k] != 0;
+    return is_needed;
+}
+
+/* Kappa is computed at once if the last points needed it, and else in a second pass if it may
+ * decide. The results are the same. */
 void dense_solve(struct dense *d, const struct workspace *w, const struct dense_points *points,
                  unsigned char is_inaccurate[LANES])
 {
     struct dense_lanes *lanes = &d->lanes;
     struct strip *strip = points->strip;
     lanes->count = points->count;
-    lanes->computes_kappa = false;
     for (size_t k = 0; k < points->count; k++) {
         lanes->q_size[k] = fabs(points->q[k]);
         lanes->slope[k] = lanes->omega / ivp_omega(d->ivp, points->a[k], points->q[k]);
         lanes->is_inaccurate[k] = lanes->may_be_limited[k] = lanes->is_limited[k] = 0;
     }
-    strip->is_stored = strip->target != NULL && run_steps(d, w, points, strip->target);
+    if (d->taylor != NULL)
+        load_taylor_lanes(d->taylor, points);
+    strip->is_stored =
+        strip->target != NULL && d->taylor == NULL && run_steps(d, w, points, strip->target);
     if (!strip->is_stored)
         run_pass(d, w, points);
-    for (size_t k = 0; k < points->count; k++)
-        lanes->computes_kappa |= lanes->may_be_limited[k] != 0;
-    if (lanes->computes_kappa && strip->is_stored)
+    const bool lacks_kappa = needs_kappa(lanes) && !lanes->computes_kappa;
+    lanes->computes_kappa = needs_kappa(lanes);
+    if (lacks_kappa && strip->is_stored)
         run_steps(d, w, points, NULL);
-    else if (lanes->computes_kappa)
+    else if (lacks_kappa)
         run_pass(d, w, points);
     /* Where the forcing term cancels the solution, kappa does not show the loss. */
     bool is_final_if_forced = points->is_finest && d->parts->force != NULL;

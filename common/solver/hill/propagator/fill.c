@@ -425,8 +425,10 @@ static int cut_degree(const struct polynomials *p, double y, double allowed, dou
 static void pack(struct parts *to, struct part *part, const struct polynomials *p, double x,
                  double y, double most[4])
 {
-    double *coef = parts_room(to, part);
     int n = part->degree = p->n;
+    double *coef = parts_room(to, part);
+    size_t offset[SERIES_SIDE];
+    part_find_offsets(part, offset);
     for (int e = 0; e < 4; e++) {
         double sum = 0, scale = 1;
         for (int j = 0; j <= part->nq; j++, scale *= y) {
@@ -434,8 +436,7 @@ static void pack(struct parts *to, struct part *part, const struct polynomials *
             int top = n - j < part->na ? n - j : part->na;
             chebyshev_to_powers(p->terms[e][j], top, c);
             for (int i = 0; i <= top; i++, power *= x) {
-                coef[(size_t)j * part->width + (size_t)i * 4 + (size_t)e] =
-                    power > 0 ? c[i] / power : 0;
+                coef[offset[i] + (size_t)j * PART_BLOCK + (size_t)e] = power > 0 ? c[i] / power : 0;
                 sum += fabs(c[i]) * scale;
             }
         }
@@ -464,38 +465,47 @@ static double count_roundings(const struct filler *s)
     return ROUNDING * fmax(0.75, fmin(1, 3.5 / sqrt((double)s->start + 1)));
 }
 
+void parts_weigh_drive(struct parts *p, const struct frame *f, const struct curve_bounds *b,
+                       size_t k, size_t start)
+{
+    const struct part *part = &p->part[k];
+    double h = part->t1 - part->t0;
+    double rest = h / p->omega * (b->u_error + f->a_most * b->v_error) + h * b->d_error;
+    const size_t ends[] = {k + 1, start};
+    for (size_t i = 0; i < (part->is_dense ? 1 : 2); i++) {
+        p->node[ends[i]] += SAFETY_W * 0.5 * rest;
+        p->node_q[ends[i]] += SAFETY_W * 0.5 * h / p->omega * b->w_error;
+    }
+}
+
 static void weigh(struct filler *s, size_t k, double error, double size)
 {
     struct parts *p = s->parts;
-    const struct part *part = &p->part[k];
-    struct curve_bounds b = bounds_over(s->frame->drive, part->t0, part->t1);
-    double h = part->t1 - part->t0;
-    double rest = h / p->omega * (b.u_error + s->frame->a_most * b.v_error) + h * b.d_error;
+    struct curve_bounds b = bounds_over(s->frame->drive, p->part[k].t0, p->part[k].t1);
     /* Each of four entries may be off by the error: the matrix is by twice as much. */
     p->cross[k] = 2 * error + count_roundings(s) * UNIT * fmax(size, OF_TERMS * s->terms);
-    const size_t ends[] = {k + 1, s->start};
-    for (size_t i = 0; i < (part->is_dense ? 1 : 2); i++) {
-        p->node[ends[i]] += SAFETY_W * 0.5 * rest;
-        p->node_q[ends[i]] += SAFETY_W * 0.5 * h / p->omega * b.w_error;
-    }
+    parts_weigh_drive(p, s->frame, &b, k, s->start);
 }
 
 /* ---- forces ---- */
 
-/* Means over part k of |force| and of what it is off by, at the worst place of the grid. */
-static void measure_force(const struct filler *s, size_t k, double *mean, double *error)
+/* The magnitude of the force and its error are means over the part, at the worst place of the grid.
+ */
+double parts_weigh_force(struct parts *p, const struct frame *f, size_t k)
 {
-    const struct drive *d = s->frame->drive;
-    const struct part *part = &s->parts->part[k];
-    double a = s->frame->a_most, q = fabs(s->parts->q0) + s->frame->q_radius;
-    const double share[FORCES] = {0, d->a_error, d->q_error}, factor[FORCES] = {1, a, q};
-    *mean = *error = 0;
+    const struct drive *d = f->drive;
+    const struct part *part = &p->part[k];
+    const double h = part->t1 - part->t0, share[FORCES] = {0, d->a_error, d->q_error};
+    const double factor[FORCES] = {1, f->a_most, fabs(p->q0) + f->q_radius};
+    double mean = 0, error = 0;
     for (int i = 0; i < FORCES; i++) {
         double most, off;
         drive_bounds(&d->force[i], part->t0, part->t1, 0, &most, &off);
-        *mean += factor[i] * drive_mean(&d->force[i], part->t0, part->t1, 0);
-        *error += factor[i] * (off + share[i] * most);
+        mean += factor[i] * drive_mean(&d->force[i], part->t0, part->t1, 0);
+        error += factor[i] * (off + share[i] * most);
     }
+    p->force->drive[k] = SAFETY_W * 0.5 * h / p->omega * error;
+    return h / p->omega * mean;
 }
 
 /* Two parts are there, or the last one. */
@@ -522,8 +532,7 @@ static void take_column(struct filler *s, size_t k, const struct series *column,
                         double size)
 {
     struct pair *pair = &s->pair;
-    const struct part *part = &s->parts->part[k];
-    double mean, error, h = part->t1 - part->t0, x = s->frame->a_radius / s->frame->a_scale;
+    double x = s->frame->a_radius / s->frame->a_scale;
     size_t i = k % 2;
     if (i == 0)
         memset(pair, 0, sizeof *pair);
@@ -532,12 +541,10 @@ static void take_column(struct filler *s, size_t k, const struct series *column,
         expand_entry(column, row, 0, n, x, pair->terms[2 * i + (size_t)row]);
     pair->n = n > pair->n ? n : pair->n;
     pair->nq = column->q > pair->nq ? column->q : pair->nq;
-    measure_force(s, k, &mean, &error);
-    pair->impulse[i] = h / s->parts->omega * mean;
+    pair->impulse[i] = parts_weigh_force(s->parts, s->frame, k);
     pair->rest[i] = rest;
     pair->rounding[i] = count_roundings(s) * UNIT;
     pair->pushed[i] = s->pushed * fmax(size, OF_TERMS * s->terms);
-    s->parts->force->drive[k] = SAFETY_W * 0.5 * h / s->parts->omega * error;
     if (i == 1 || k + 1 == s->parts->count)
         put_pair(s, k - i, i + 1);
 }
@@ -551,12 +558,9 @@ static void make_forces(struct filler *s)
         return;
     s->is_factor = (force[FORCE_BY_A].count > 0 && s->frame->a_radius > 0) ||
                    (force[FORCE_BY_Q].count > 0 && s->frame->q_radius > 0);
-    struct force_parts *f = s->parts->force = mem_alloc(1, sizeof *f);
+    struct force_parts *f = s->parts->force;
     f->pairs.count = (count + 1) / 2;
     f->pairs.part = mem_alloc(f->pairs.count + 1, sizeof *f->pairs.part);
-    f->own = mem_alloc(count + 1, sizeof *f->own);
-    f->drive = mem_alloc(count + 1, sizeof *f->drive);
-    f->size = mem_alloc(count + 1, sizeof *f->size);
 }
 
 /* ---- parts ---- */
@@ -619,6 +623,21 @@ static int fill_step(struct filler *s, struct err *err)
     return 0;
 }
 
+void parts_allocate_weights(struct parts *p, const struct drive *d, size_t count)
+{
+    p->cross = mem_alloc(count + 1, sizeof *p->cross);
+    p->node = mem_alloc(count + 1, sizeof *p->node);
+    p->node_q = mem_alloc(count + 1, sizeof *p->node_q);
+    /* The start values are rounded, too. */
+    p->node[0] = 2 * DBL_EPSILON;
+    if (!drive_is_forced(d))
+        return;
+    struct force_parts *f = p->force = mem_alloc(1, sizeof *f);
+    f->own = mem_alloc(count + 1, sizeof *f->own);
+    f->drive = mem_alloc(count + 1, sizeof *f->drive);
+    f->size = mem_alloc(count + 1, sizeof *f->size);
+}
+
 int parts_fill(struct parts *p, const struct frame *f, struct err *err)
 {
     struct filler *s = mem_alloc(1, sizeof *s);
@@ -630,11 +649,7 @@ int parts_fill(struct parts *p, const struct frame *f, struct err *err)
     gauss_init(&s->gauss4, 4);
     gauss_init(&s->gauss8, 8);
     gauss_init(&s->gauss16, 16);
-    p->cross = mem_alloc(p->count + 1, sizeof *p->cross);
-    p->node = mem_alloc(p->count + 1, sizeof *p->node);
-    p->node_q = mem_alloc(p->count + 1, sizeof *p->node_q);
-    /* The start values are rounded, too. */
-    p->node[0] = 2 * DBL_EPSILON;
+    parts_allocate_weights(p, f->drive, p->count);
     make_forces(s);
     while (rc == 0 && s->start < p->count)
         rc = fill_step(s, err);

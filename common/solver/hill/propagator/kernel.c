@@ -8,102 +8,59 @@
 
 #define ROOT_HALF 0.7071067811865475 /* of 1/2, not more */
 
-#define CHAINS 8 /* vectors in flight: they hide the latency of a sum */
+#define BLOCK_VECTORS (PART_BLOCK / WIDTH)
 
-/* out[i] = sum_j c[j * width + i] weight[j], `count` vectors, the highest j first. */
-static inline void combine(const double *c, size_t width, int nq, const double *weight, double *out,
-                           int count)
+/* Sums a block over the powers of q, the highest first, for `rows` values of q. */
+INLINE void contract_block(const double *c, int nq, const double *const *weight, double *const *row,
+                           size_t at, int rows)
 {
-    vector sum[CHAINS];
-    const vector *row = (const vector *)(const void *)(c + (size_t)nq * width);
-    for (int k = 0; k < count; k++)
-        sum[k] = row[k] * weight[nq];
+    vector sum[KERNEL_ROWS][BLOCK_VECTORS];
+    const vector *term = (const vector *)(const void *)c + (size_t)nq * BLOCK_VECTORS;
+    for (int r = 0; r < rows; r++)
+        for (int k = 0; k < BLOCK_VECTORS; k++)
+            sum[r][k] = term[k] * weight[r][nq];
     for (int j = nq; j-- > 0;) {
-        row = (const vector *)(const void *)(c + (size_t)j * width);
-        for (int k = 0; k < count; k++)
-            sum[k] = sum[k] + row[k] * weight[j];
+        term -= BLOCK_VECTORS;
+        for (int r = 0; r < rows; r++)
+            for (int k = 0; k < BLOCK_VECTORS; k++)
+                sum[r][k] = sum[r][k] + term[k] * weight[r][j];
     }
-    for (int k = 0; k < count; k++)
-        ((vector *)(void *)out)[k] = sum[k];
-}
-
-/* combine() for four rows, `count` <= 2 vectors from column i on. */
-static inline __attribute__((always_inline)) void combine_rows(const double *c, size_t width,
-                                                               int nq, const double *const *weight,
-                                                               double *const *out, size_t at,
-                                                               int count)
-{
-    vector sum[KERNEL_ROWS][2];
-    const vector *last = (const vector *)(const void *)(c + (size_t)nq * width);
-    for (int r = 0; r < KERNEL_ROWS; r++)
-        for (int k = 0; k < count; k++)
-            sum[r][k] = last[k] * weight[r][nq];
-    for (int j = nq; j-- > 0;) {
-        const vector *row = (const vector *)(const void *)(c + (size_t)j * width);
-        for (int r = 0; r < KERNEL_ROWS; r++)
-            for (int k = 0; k < count; k++)
-                sum[r][k] = sum[r][k] + row[k] * weight[r][j];
-    }
-    for (int r = 0; r < KERNEL_ROWS; r++)
-        for (int k = 0; k < count; k++)
-            ((vector *)(void *)(out[r] + at))[k] = sum[r][k];
+    for (int r = 0; r < rows; r++)
+        for (int k = 0; k < BLOCK_VECTORS; k++)
+            ((vector *)(void *)(row[r] + at))[k] = sum[r][k];
 }
 
 /* The results of a row evict the coefficients from the cache, and the hardware does not foresee
- * that each part is read backwards. Fetches as many as this part has, further on. */
+ * that each block is read backwards. Fetches as many as this part has, further on. */
 static inline void prefetch_coefficients(const struct parts *p, const struct part *part)
 {
     enum { AHEAD = 512, LINE = 8 };
-    const size_t first = part->coef + AHEAD, end = first + part->width * (size_t)(part->nq + 1);
+    const size_t first = part->coef + AHEAD, end = first + part->size;
     for (size_t i = first; i < end && i < p->coef_count; i += LINE)
         __builtin_prefetch(p->coef + i);
 }
 
-static void contract_rows(const struct parts *p, const double *const *weight, double *const *row)
+INLINE void contract_parts(const struct parts *p, const double *const *weight, double *const *row,
+                           int rows)
 {
     for (size_t n = 0; n < p->count; n++) {
-        const struct part *part = &p->part[n];
-        const double *c = p->coef + part->coef;
-        size_t i = 0;
-        prefetch_coefficients(p, part);
-        for (; i + 2 * WIDTH <= part->width; i += 2 * WIDTH)
-            combine_rows(c + i, part->width, part->nq, weight, row, part->row + i, 2);
-        for (; i < part->width; i += WIDTH)
-            combine_rows(c + i, part->width, part->nq, weight, row, part->row + i, 1);
+        const struct part part = p->part[n];
+        const double *c = p->coef + part.coef;
+        prefetch_coefficients(p, &part);
+        for (int b = 0; b <= part.na / 2; c += part_block_size(&part, b++))
+            contract_block(c, part_block_degree(&part, b), weight, row,
+                           part.row + (size_t)b * PART_BLOCK, rows);
     }
+}
+
+static void contract_rows(const struct parts *p, const double *const *weight, double *const *row)
+{
+    contract_parts(p, weight, row, KERNEL_ROWS);
 }
 
 static void contract(const struct parts *p, const double *weight, double *row)
 {
-    for (size_t n = 0; n < p->count; n++) {
-        const struct part *part = &p->part[n];
-        size_t i = 0, width = part->width, step = CHAINS * WIDTH;
-        const double *c = p->coef + part->coef;
-        double *out = row + part->row;
-        prefetch_coefficients(p, part);
-        /* What is left after the full steps is split evenly: few chains are slow. */
-        for (; width - i >= 2 * step; i += step)
-            combine(c + i, width, part->nq, weight, out + i, CHAINS);
-        while (i < width) {
-            size_t left = (width - i) / WIDTH, count = left > CHAINS ? (left + 1) / 2 : left;
-            switch (count) {
-#define CASE(n)                                                                                    \
-    case n:                                                                                        \
-        combine(c + i, width, part->nq, weight, out + i, n);                                       \
-        break
-                CASE(1);
-                CASE(2);
-                CASE(3);
-                CASE(4);
-                CASE(5);
-                CASE(6);
-                CASE(7);
-                CASE(8);
-#undef CASE
-            }
-            i += count * WIDTH;
-        }
-    }
+    contract_parts(p, &weight, &row, 1);
 }
 
 /* Vectors that hold the first `lanes` lanes. */
@@ -131,23 +88,33 @@ static void propagate(const struct parts *p, const double *row, const double *x,
     }
 }
 
+/* Returns the term a^i q^top of a part. The powers must be asked for in decreasing order; *block
+ * starts as the end of the part's coefficients. */
+static inline const double *find_term(const struct part *part, int i, int top, const double **block)
+{
+    if (i == part->na || i % 2 != 0)
+        *block -= part_block_size(part, i / 2);
+    return *block + (size_t)top * PART_BLOCK + (size_t)(i % 2) * 4;
+}
+
 /* One part, two vectors of lanes from `g` on. */
 static inline void horner_each(const double *coef, const struct part *part,
                                const struct lanes *weight, const struct lanes *x, struct lanes *m,
                                int g)
 {
+    const double *block = coef + part->size;
     vector zero = {0}, sum[4][2];
     for (int e = 0; e < 4; e++)
         sum[e][0] = sum[e][1] = zero;
     for (int i = part->na; i >= 0; i--) {
         int top = part->degree - i < part->nq ? part->degree - i : part->nq;
-        const double *c = coef + (size_t)top * part->width + 4 * i;
+        const double *c = find_term(part, i, top, &block);
         vector row[4][2];
         for (int e = 0; e < 4; e++)
             for (int k = 0; k < 2; k++)
                 row[e][k] = weight[top].v[g + k] * c[e];
         for (int j = top; j-- > 0;) {
-            c -= part->width;
+            c -= PART_BLOCK;
             for (int e = 0; e < 4; e++)
                 for (int k = 0; k < 2; k++)
                     row[e][k] = row[e][k] + weight[j].v[g + k] * c[e];
@@ -167,13 +134,14 @@ typedef double entries __attribute__((vector_size(4 * sizeof(double)), aligned(8
 static void horner_single(const double *coef, const struct part *part, const double *weight,
                           double x, struct lanes *m)
 {
+    const double *block = coef + part->size;
     entries sum = {0};
     for (int i = part->na; i >= 0; i--) {
         int top = part->degree - i < part->nq ? part->degree - i : part->nq;
-        const double *c = coef + (size_t)top * part->width + 4 * (size_t)i;
+        const double *c = find_term(part, i, top, &block);
         entries row = *(const entries *)(const void *)c * weight[(size_t)top * LANES];
         for (int j = top; j-- > 0;) {
-            c -= part->width;
+            c -= PART_BLOCK;
             row = row + *(const entries *)(const void *)c * weight[(size_t)j * LANES];
         }
         sum = sum * x + row;
@@ -189,7 +157,7 @@ static void propagate_single(const struct parts *p, const double *weight, double
     for (size_t n = 0, fetched = 0; n < p->count; n++) {
         for (; fetched <= n + AHEAD && fetched < p->count; fetched++) {
             const struct part *part = &p->part[fetched];
-            for (size_t i = 0; i < part->width * (size_t)(part->nq + 1); i += LINE)
+            for (size_t i = 0; i < part->size; i += LINE)
                 __builtin_prefetch(p->coef + part->coef + i);
         }
         horner_single(p->coef + p->part[n].coef, &p->part[n], weight, x,

@@ -16,12 +16,13 @@ struct levels {
     const struct ivp *ivp;
     double reach, target; /* of the coarse level */
     bool has_dense_output;
-    int fine_is_coarse; /* the coarse level has every digit already */
+    bool prefers_taylor; /* the coarse level is that of taylor_parts.h, where that applies */
+    int fine_is_coarse;  /* the coarse level has every digit already */
     _Atomic(struct parts *) parts[LEVEL_LEAF];
 };
 
-/* Borrows p; returns owned. */
-struct levels *levels_create(const struct ivp *p, struct subdivision coarse, bool has_dense_output);
+/* Tiles need polynomials without dense output. Borrows p; returns owned. */
+struct levels *levels_create(const struct ivp *p, struct subdivision coarse, bool has_tiles);
 void levels_destroy(struct levels *l);
 
 /* Makes a level before there are other threads. Returns -1 with err set when the job cannot be

@@ -14,10 +14,6 @@
 /* Of the tolerance, for the targets of all parts together. Errors are a few times their sum. */
 #define SHARE_OF_ALL 0.1
 
-/* Limits of a step with dense output. A longer one raises the degree at all its output times. */
-#define DENSE_REACH 1.0
-enum { DENSE_PARTS_MAX = 128 };
-
 struct curve_bounds bounds_over(const struct drive *d, double t0, double t1)
 {
     struct curve_bounds b;
@@ -49,8 +45,7 @@ static double measure(const struct drive *d, const struct grid *g, double t0, do
     return sum;
 }
 
-/* A bound of the same integrand over the whole time. */
-static double bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
+double parts_bound_rate(const struct drive *d, const struct grid *g, double t0, double t1)
 {
     double a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
     struct curve_bounds b = bounds_over(d, t0, t1);
@@ -115,9 +110,9 @@ static int cut(struct parts *p, const struct drive *d, const struct grid *g, dou
     size_t cap = 0, in_step = 0; /* parts of the last step, if it may have dense output */
     double t = from, longest = -1;
     if (p->has_dense_output)
-        longest = DENSE_REACH / bound_rate(d, g, from, record[record_count - 1]);
+        longest = PARTS_DENSE_REACH / parts_bound_rate(d, g, from, record[record_count - 1]);
     for (size_t k = 0; k < record_count; k++) {
-        if (in_step > 0 && in_step < DENSE_PARTS_MAX &&
+        if (in_step > 0 && in_step < PARTS_DENSE_MAX &&
             record[k] - p->part[p->count - 1].t0 <= longest) {
             p->part[p->count - 1].is_dense = true;
             add_part(p, &cap, p->part[p->count - 1].t0, record[k]);
@@ -156,24 +151,32 @@ static void centre(struct parts *p, const struct grid *g, struct frame *f)
     f->a_most = largest(g->a_min, g->a_max);
 }
 
-/* `wanted` has the reach, the target and has_dense_output. */
-static int build_parts(const struct drive *d, const struct grid *g, double from,
-                       const double *record, size_t record_count, const struct parts *wanted,
-                       struct parts **out, struct err *err)
+struct parts *parts_begin(const struct drive *d, const struct grid *g, double from,
+                          const double *record, size_t record_count, const struct parts *wanted,
+                          struct frame *f)
 {
     struct parts *p = mem_alloc(1, sizeof *p);
     double last = record_count > 0 ? record[record_count - 1] : from;
-    struct frame f = {.drive = d, .target = wanted->target};
+    *f = (struct frame){.drive = d, .target = wanted->target};
     *p = *wanted;
     p->record = mem_alloc(record_count + 1, sizeof *p->record);
-    centre(p, g, &f);
+    centre(p, g, f);
     double slowest = last > from ? 1 / (last - from) : 1;
     p->omega = power_of_two(
-        fmax(slowest, sqrt(drive_stiffness(d, f.a_most, largest(g->q_min, g->q_max), from, last))));
+        fmax(slowest, sqrt(drive_stiffness(d, f->a_most, largest(g->q_min, g->q_max), from, last))));
     p->rate = fmin(p->omega, power_of_two(fmax(1, slowest)));
     /* A part multiplies by less than e^reach times a few; states are kept between 2^-300 and 2^300.
      */
     p->every = (size_t)(200 / (p->reach + 3));
+    return p;
+}
+
+static int build_parts(const struct drive *d, const struct grid *g, double from,
+                       const double *record, size_t record_count, const struct parts *wanted,
+                       struct parts **out, struct err *err)
+{
+    struct frame f;
+    struct parts *p = parts_begin(d, g, from, record, record_count, wanted, &f);
     if (cut(p, d, g, from, record, record_count, err) != 0 || parts_fill(p, &f, err) != 0) {
         parts_destroy(p);
         return -1;
@@ -204,14 +207,15 @@ void parts_destroy(struct parts *p)
     if (p == NULL)
         return;
     mem_free(p->part);
-    mem_free(p->coef);
+    mem_free(p->coef_block);
+    mem_free(p->taylor_step);
     mem_free(p->record);
     mem_free(p->cross);
     mem_free(p->node);
     mem_free(p->node_q);
     if (p->force != NULL) {
         mem_free(p->force->pairs.part);
-        mem_free(p->force->pairs.coef);
+        mem_free(p->force->pairs.coef_block);
         mem_free(p->force->own);
         mem_free(p->force->drive);
         mem_free(p->force->size);
@@ -230,18 +234,29 @@ static size_t choose_capacity(const struct parts *p, size_t done, size_t needed)
     return needed + (p->count - done) * (needed / done + needed / done / 8 + 1);
 }
 
+/* The block is resized in place where possible, so that its coefficients are never held twice. */
+void parts_reserve(struct parts *p, size_t capacity)
+{
+    enum { ALIGNMENT = 64 };
+    const size_t before = p->coef != NULL ? (size_t)((char *)p->coef - (char *)p->coef_block) : 0;
+    char *block = mem_resize(p->coef_block, capacity + ALIGNMENT / sizeof(double), sizeof(double));
+    const size_t offset = -(uintptr_t)block % ALIGNMENT;
+    if (offset != before)
+        memmove(block + offset, block + before, p->coef_count * sizeof(double));
+    p->coef_block = block;
+    p->coef = (double *)(void *)(block + offset);
+    p->coef_cap = capacity;
+}
+
 double *parts_room(struct parts *p, struct part *part)
 {
-    part->width = ((size_t)(part->na + 1) * 4 + 7) / 8 * 8;
-    size_t count = part->width * (size_t)(part->nq + 1);
-    if (p->coef_count + count > p->coef_cap) {
-        double *old = p->coef;
-        p->coef_cap = choose_capacity(p, (size_t)(part - p->part) + 1, p->coef_count + count);
-        p->coef = lanes_array(p->coef_cap);
-        if (old != NULL)
-            memcpy(p->coef, old, p->coef_count * sizeof *old);
-        mem_free(old);
-    }
+    size_t count = 0;
+    for (int block = 0; block <= part->na / 2; block++)
+        count += part_block_size(part, block);
+    part->width = PART_BLOCK * (uint32_t)(part->na / 2 + 1);
+    part->size = (uint32_t)count;
+    if (p->coef_count + count > p->coef_cap)
+        parts_reserve(p, choose_capacity(p, (size_t)(part - p->part) + 1, p->coef_count + count));
     part->coef = p->coef_count;
     part->row = p->row_count;
     p->coef_count += count;
@@ -285,9 +300,13 @@ void parts_weights_each(const struct parts *p, const double *q, double *weight)
 
 double parts_operations(const struct parts *p)
 {
+    enum { TAYLOR_STEP = 600, TAYLOR_SUM = 130 };
     double sum = 0;
     for (size_t n = 0; n < p->count; n++)
-        sum += 4 * p->part[n].na + 20;
+        if (p->taylor_step != NULL)
+            sum += TAYLOR_SUM + (p->part[n].is_dense ? 0 : TAYLOR_STEP);
+        else
+            sum += 4 * p->part[n].na + 20;
     for (size_t n = 0; p->force != NULL && n < p->force->pairs.count; n++)
         sum += 4 * p->force->pairs.part[n].na + 20;
     return sum;
@@ -323,12 +342,12 @@ static double count_parts(const struct drive *d, const struct grid *g, double fr
                           double *parts, double *longest)
 {
     double cell[CELLS], t = from, dense = 0;
-    double rate = record_count > 0 ? bound_rate(d, g, from, record[record_count - 1]) : 0;
+    double rate = record_count > 0 ? parts_bound_rate(d, g, from, record[record_count - 1]) : 0;
     for (size_t k = 0; k < record_count; k++) {
         if (!(record[k] > t))
             continue;
         double sum = (record[k] - t) * rate;
-        if (sum <= DENSE_REACH)
+        if (sum <= PARTS_DENSE_REACH)
             dense++;
         else
             sum = measure(d, g, t, record[k], cell);

@@ -22,12 +22,37 @@
 
 struct part {
     double t0, t1;
-    int na, nq; /* degrees in a and q; terms beyond `degree` in all are zeros */
-    int degree;
-    bool is_dense;    /* the next part has the same t0 */
-    size_t width;     /* of a row, [na + 1][4] and zeros up to a multiple of 8 */
-    size_t coef, row; /* where parts.coef has [nq + 1][width], and a row [width] */
+    int na, nq, degree; /* in a, in q, and in both together */
+    bool is_dense;      /* the next part has the same t0 */
+    uint32_t width;     /* of a row: [na + 1][4], and zeros up to a multiple of PART_BLOCK */
+    uint32_t size;      /* the number of its coefficients */
+    size_t coef, row;   /* its offsets in parts.coef and in a row */
 };
+
+/* The coefficients of a part are stored in blocks. Block b holds the powers 2b and 2b + 1 of a, as
+ * [part_block_degree + 1][2][4]. The terms beyond the total degree, about half of all, are left
+ * out. */
+#define PART_BLOCK 8
+
+/* Returns the degree in q of a block. */
+static inline int part_block_degree(const struct part *part, int block)
+{
+    return part->degree - 2 * block < part->nq ? part->degree - 2 * block : part->nq;
+}
+
+static inline size_t part_block_size(const struct part *part, int block)
+{
+    return PART_BLOCK * (size_t)(part_block_degree(part, block) + 1);
+}
+
+/* Sets offset[i], i <= na, to the place of the term a^i q^0 among the part's coefficients. Each
+ * power of q adds PART_BLOCK. */
+static inline void part_find_offsets(const struct part *part, size_t *offset)
+{
+    offset[0] = 0;
+    for (int i = 1; i <= part->na; i++)
+        offset[i] = i % 2 != 0 ? offset[i - 1] + 4 : offset[i - 2] + part_block_size(part, i / 2 - 1);
+}
 
 struct parts {
     int chebyshev; /* coefficients are of Chebyshev polynomials in q, else of powers */
@@ -37,7 +62,9 @@ struct parts {
     struct part *part;
     size_t count;
     double *coef; /* entries in the order zz, zp, pz, pp; innermost; aligned to 64 bytes */
+    void *coef_block; /* owns them */
     size_t coef_count, coef_cap, row_count;
+    struct taylor_step *taylor_step; /* NULL unless the parts are those of taylor_parts.h */
     size_t *record; /* node (number of parts before it) of each recorded time */
     double a0, a_inverse, q0, q_inverse; /* x = (a - a0) * a_inverse */
     double omega; /* a power of two, at least sqrt(max |K|) and 1 over the time covered */

@@ -91,6 +91,8 @@ void workspace_make_rows(struct workspace *w, const struct kernel *kernel, const
     double weight[WORKSPACE_ROWS][PARTS_WEIGHTS];
     const double *weights[WORKSPACE_ROWS];
     forget_rows(w);
+    if (w->parts->taylor_step != NULL)
+        return;
     n = n < count_kept_rows(w) ? n : count_kept_rows(w);
     for (size_t i = 0; i < n; i++) {
         w->made[i] = q[i];

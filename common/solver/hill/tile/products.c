@@ -84,9 +84,9 @@ void products_destroy(struct products *p)
     mem_free(p->parts.node);
     mem_free(p->parts.node_q);
     mem_free(p->parts.record);
-    mem_free(p->parts.coef);
+    mem_free(p->parts.coef_block);
     mem_free(p->force.pairs.part);
-    mem_free(p->force.pairs.coef);
+    mem_free(p->force.pairs.coef_block);
     mem_free(p->force.own);
     mem_free(p->force.drive);
     mem_free(p->force.size);
@@ -213,11 +213,13 @@ static void pack(struct parts *to, struct part *part, const struct fit *const fi
     }
     part->degree = part->na + part->nq;
     double *out = parts_room(to, part);
+    size_t offset[CHEBYSHEV_MAX];
+    part_find_offsets(part, offset);
     for (int e = 0; e < 4 && fits[e] != NULL; e++) {
         const struct fit *fit = fits[e];
         for (int j = 0; j <= fit->nq; j++)
             for (int i = 0; i <= fit->na; i++)
-                out[(size_t)j * part->width + 4 * (size_t)i + (size_t)e] =
+                out[offset[i] + (size_t)j * PART_BLOCK + (size_t)e] =
                     fit->coef[j * (fit->na + 1) + i] * scale[e];
     }
 }

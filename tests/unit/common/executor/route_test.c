@@ -202,8 +202,8 @@ static void test_a_stiff_equation_is_solved_as_a_model(void **state)
 static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **state)
 {
     static const char *const jobs[] = {
-        "`w`: `cos(20*t) + cos(t^2/100)`, `z`: {`t`: 500}, `output`: {`top`: `max(abs(z))`}, "
-        "`grid`: {" TEN("q", "0.01", "0.02") ", " TEN("a", "1", "2") "}",
+        "`w`: `cos(20*t) + cos(t^2/100)`, `z`: {`t`: 800}, `output`: {`top`: `max(abs(z))`}, "
+        "`grid`: {" TEN("q", "0.01", "0.02") ", " TEN("a", "1e4", "2e4") "}",
         MATHIEU "`start`: {`x`: 1, `x'`: 0}, `t`: {`from`: 0, `to`: 10, `count`: 20000}, "
                 "`solver`: `tile`, `output`: [`x`], "
                 "`grid`: {" TEN("q", "0", "1") ", " TEN("a", "1", "2") "}"};
@@ -214,6 +214,20 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
         assert_int_equal(r.plan->grid, PLAN_MODEL);
         rig_fini(&r);
     }
+}
+
+static void test_a_long_span_keeps_the_fast_reducer(void **state)
+{
+    static const char job[] =
+        "`w`: `cos(2*t)`, `z`: {`t`: 7000}, `output`: {`top`: `max(abs(z))`}, `grid`: {`q`: "
+        "[0.1, 0.2], `a`: {`from`: 1.5, `to`: 3, `count`: 1000}}";
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, job);
+    assert_int_equal(r.plan->grid, PLAN_SLICES);
+    assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+    assert_in_range(r.report.peak_bytes, 1, 32 << 20);
+    rig_fini(&r);
 }
 
 static void test_a_long_curve_takes_little_memory(void **state)
@@ -281,6 +295,7 @@ int main(void)
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
+        cmocka_unit_test(test_a_long_span_keeps_the_fast_reducer),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
         cmocka_unit_test(test_long_curves_share_one_plan),
     };

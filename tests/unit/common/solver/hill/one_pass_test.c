@@ -9,9 +9,13 @@
 
 enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 201, SAMPLES = 3 };
 
+/* So many times on so few points take Taylor series in time instead of polynomials in (a, q). */
+enum { MANY_TIMES = 8 * (TIMES - 1) + 1 };
+
 struct kind {
     const char *function[2]; /* the series; z and dz by default */
     const char *damping, *force, *start, *scalar;
+    const char *u, *v, *force_by_a, *force_by_q;
     double a[2], end, period, tolerance;
     size_t knots;
     enum sweep_method method;
@@ -24,12 +28,14 @@ static const struct kind kinds[] = {
     {.a = {-2, 7}, .end = 2, .tolerance = 1e-14, .damping = "sin(40*t)"}, /* too fast for those */
     {.a = {0, 400}, .end = 100, .tolerance = 1e-5},
     {.a = {1, 7}, .end = 10, .knots = 300},
-    {.a = {1, 7}, .end = 10, .damping = "0.3", .force = "sin(t)", .scalar = "z(t[7])"},
+    {.a = {1, 7}, .end = 10, .damping = "0.3", .force = "sin(t)", .scalar = "z(2.5)"},
     {.a = {1, 7}, .end = 10, .force = "1e-200*step(t - 3)", .start = "0"},
     {.a = {-900, 7}, .end = 40, .function = {"lnabs", "z2"}},
     {.a = {900, 1000}, .end = 20, .damping = "40", .start = "1e100"},
     {.a = {-2, 7}, .end = 20, .period = M_PI, .scalar = "nu"},
     {.a = {-2, 7}, .end = 10, .function = {"z1", "dz2"}, .scalar = "max(abs(z))"},
+    {.a = {1, 7}, .end = 10, .u = "abs(t - 4)", .v = "2 + sin(t)", .tolerance = 1e-13},
+    {.a = {1, 7}, .end = 10, .force_by_a = "cos(3*t)", .force_by_q = "sign(t - 2)"},
     {.a = {1e6, 1e8}, .end = 10, .method = SWEEP_PHASE},
     {.a = {-1e4, 1e4}, .end = 10, .function = {"lnabs", "dz"}, .method = SWEEP_PHASE},
 };
@@ -50,6 +56,10 @@ static void init(struct solver_job *j, const struct kind *kind)
     j->spec.period = kind->period;
     j->spec.damping = kind->damping;
     j->spec.force[FORCE_ALONE] = kind->force;
+    j->spec.force[FORCE_BY_A] = kind->force_by_a;
+    j->spec.force[FORCE_BY_Q] = kind->force_by_q;
+    j->spec.u = kind->u;
+    j->spec.v = kind->v;
     j->spec.z_start[0] = kind->start != NULL ? kind->start : "1";
     j->spec.knots = kind->knots;
     j->spec.interpolation = kind->knots > 0 ? SWEEP_LINEAR : SWEEP_EXACT;
@@ -77,6 +87,7 @@ static double compare_values(const struct solver_job *series, size_t k, size_t a
 static double compare_with_single_times(const struct solver_job *series, const struct kind *kind)
 {
     static const size_t time[SAMPLES] = {3, 102, 200};
+    const size_t times = series->spec.time_count, step = (times - 1) / (TIMES - 1);
     char text[2 * SAMPLES][32];
     struct solver_job single;
     double sum = 0;
@@ -90,7 +101,7 @@ static double compare_with_single_times(const struct solver_job *series, const s
     job_run(&single);
     for (size_t n = 0; n < POINTS; n++) {
         for (size_t i = 0; i < 2 * (size_t)SAMPLES; i++)
-            sum += compare_values(series, i % 2, n * TIMES + time[i / 2], &single, i, n);
+            sum += compare_values(series, i % 2, n * times + time[i / 2] * step, &single, i, n);
         if (kind->scalar != NULL)
             compare_values(series, 2, n, &single, 2 * (size_t)SAMPLES, n);
     }
@@ -101,12 +112,15 @@ static double compare_with_single_times(const struct solver_job *series, const s
 static void test_series_agree_with_single_times(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
+        const size_t i = n / 2;
         struct solver_job series;
         struct kind precise = kinds[i];
         precise.tolerance = 1e-14;
         precise.knots = 0;
         init(&series, &kinds[i]);
+        if (n % 2 != 0 && kinds[i].method != SWEEP_PHASE)
+            set_times(&series, kinds[i].end, MANY_TIMES);
         job_run(&series);
         compare_with_single_times(&series, &precise);
         double ratio = compare_with_single_times(&series, &kinds[i]);
@@ -122,17 +136,18 @@ static void check_scattered_points(const struct solver_job *j, size_t first, siz
     const size_t point[] = {first, second};
     const double q[] = {j->q[first / COLUMNS], j->q[second / COLUMNS]};
     const double a[] = {j->a[first % COLUMNS], j->a[second % COLUMNS]};
-    double value[3][2 * TIMES];
-    float error[3][2 * TIMES];
+    const size_t times = j->spec.time_count;
+    static double value[3][2 * MANY_TIMES];
+    static float error[3][2 * MANY_TIMES];
     uint8_t status[2];
     struct solver *s = solver_create(j->sweep, ISA_PORTABLE);
     solver_points(s, 2, q, a, (double *[]){value[0], value[1], value[2]},
                   (float *[]){error[0], error[1], error[2]}, status, NULL, NULL);
     solver_destroy(s);
     for (size_t i = 0; i < 4; i++) {
-        size_t k = i / 2, own = i % 2 * TIMES, grid = point[i % 2] * TIMES;
-        assert_memory_equal(value[k] + own, j->field[k] + grid, TIMES * sizeof(double));
-        assert_memory_equal(error[k] + own, j->error[k] + grid, TIMES * sizeof(float));
+        size_t k = i / 2, own = i % 2 * times, grid = point[i % 2] * times;
+        assert_memory_equal(value[k] + own, j->field[k] + grid, times * sizeof(double));
+        assert_memory_equal(error[k] + own, j->error[k] + grid, times * sizeof(float));
         assert_int_equal(status[i % 2], j->status[point[i % 2]]);
     }
 }
@@ -140,9 +155,10 @@ static void check_scattered_points(const struct solver_job *j, size_t first, siz
 static void test_bits_depend_on_the_point_alone(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
         struct solver_job j;
-        init(&j, &kinds[i]);
+        init(&j, &kinds[n / 2]);
+        set_times(&j, kinds[n / 2].end, n % 2 == 0 ? TIMES : MANY_TIMES);
         job_run(&j);
         check_scattered_points(&j, POINTS - 1, 0);
         check_scattered_points(&j, COLUMNS + 30, COLUMNS + 2);
@@ -184,7 +200,7 @@ static void test_direct_series_have_the_bits_of_the_strip(void **state)
     };
     for (size_t i = 0; i < sizeof direct / sizeof *direct; i++) {
         compare_with_the_strip(&direct[i], 43, 1 + i % 3);
-        compare_with_the_strip(&direct[i], 1203, 3 - i % 3);
+        compare_with_the_strip(&direct[i], 1003, 3 - i % 3);
     }
 }
 
@@ -235,6 +251,55 @@ static void test_the_longest_series(void **state)
     job_fini(&j);
 }
 
+/* Rounding errors are coherent over the equal steps of z = cos(sqrt(a) t). */
+static void test_a_long_series_takes_little_memory(void **state)
+{
+    (void)state;
+    enum { COUNT = 16 };
+    const double end = 3000;
+    const size_t times = 40000;
+    struct solver_job j;
+    struct arena arena = {0};
+    job_init(&j, -3, 0, 2, 4, 9, COUNT);
+    set_times(&j, end, times);
+    j.spec.w = "1";
+    j.spec.method = SWEEP_POINT;
+    j.spec.tolerance = 1e-13;
+    j.outputs[0].text = "z";
+    assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
+    assert_in_range(arena.peak_bytes, 1, 40 << 20);
+    arena_release(&arena);
+    for (size_t n = 0; n < 2 * (size_t)COUNT; n++)
+        for (size_t k = times - 1; k < times; k -= 997) {
+            const long double omega = sqrtl((long double)j.q[n / COUNT] + j.a[n % COUNT]);
+            const double error = (double)j.error[0][n * times + k];
+            assert_true(fabsl(j.field[0][n * times + k] - cosl(omega * j.times[k])) <= error / 2);
+            assert_true(error < 2e-14 * end);
+        }
+    job_fini(&j);
+}
+
+/* The errors at a = q = 0 grow with the square of the time, and need the fine level. */
+static void test_a_long_span_takes_little_memory(void **state)
+{
+    (void)state;
+    enum { COUNT = 1000, END = 8000 };
+    struct solver_job j;
+    struct arena arena = {0};
+    job_init(&j, 0, 4, 2, 0, 7, COUNT);
+    set_times(&j, END, 2);
+    j.spec.w = "cos(3*t + 1e-6*t^2)";
+    j.spec.method = SWEEP_POINT;
+    j.outputs[0].text = "z(8000)";
+    assert_int_equal(arena_run(&arena, run_job, &j, NULL), 0);
+    assert_true(j.error[0][0] < 1e-6F);
+    assert_in_range(arena.peak_bytes, 1, 64 << 20);
+    arena_release(&arena);
+    for (size_t n = 0; n < COUNT; n++)
+        assert_true(fabsl(j.field[0][n] - cosl(sqrtl(j.a[n]) * END)) <= j.error[0][n]);
+    job_fini(&j);
+}
+
 /* Release 0.2.0 stored the table once for every 64 times, each copy preceded by its length. */
 static void test_a_drive_table_of_0_2_0_is_read(void **state)
 {
@@ -265,6 +330,8 @@ int main(void)
         cmocka_unit_test(test_direct_series_have_the_bits_of_the_strip),
         cmocka_unit_test(test_an_ill_conditioned_series_is_limited),
         cmocka_unit_test(test_the_longest_series),
+        cmocka_unit_test(test_a_long_series_takes_little_memory),
+        cmocka_unit_test(test_a_long_span_takes_little_memory),
         cmocka_unit_test(test_a_drive_table_of_0_2_0_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
