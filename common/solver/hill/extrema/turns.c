@@ -12,9 +12,11 @@
 #define REACH        3.0  /* radians between two nodes at most: z and z' have one zero each there */
 #define PART_SHARE   1e-4 /* of the tolerance, for a part */
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
-#define NODES_MOST   PARTS_MAX
+#define NODES_FEW    4096 /* beyond them, joints may add nodes ... */
+#define NODES_FACTOR 4    /* ... only up to this multiple: a dense table is better smoothed */
 #define LOOKS        64   /* at a segment of w, for its turns */
 #define REST_SHARE   1e-3 /* of the tolerance, for the rest of w, */
+#define FIT_MARGIN   4    /* times that rest: what a fit may be off by between its points */
 #define SERIES_SHARE 0.1  /* of the tolerance, for the last two terms of a series of z */
 #define NONE         SIZE_MAX
 
@@ -137,18 +139,21 @@ static int by_size(const void *x, const void *y)
     return (a > b) - (a < b);
 }
 
-/* Where w turns between two times, by golden sections; a little aside does not matter. */
+/* Where w turns between two times, by golden sections; a little aside does not matter. A turn at the
+ * start of the segment may be a kink, which must be a node exactly. */
 static double find_turn(const struct curve *w, size_t segment, double from, double to, int is_top)
 {
-    const double golden = 0.6180339887498949;
+    const double golden = 0.6180339887498949, near = 1e-6 * (to - from);
+    const double joint = w->segments[segment].t0;
     for (int i = 0; i < 40; i++) {
         double x = to - golden * (to - from), y = from + golden * (to - from);
-        if ((curve_eval(w, segment, x) > curve_eval(w, segment, y)) == is_top)
+        if ((curve_eval(w, curve_find(w, x, segment), x) >
+             curve_eval(w, curve_find(w, y, segment), y)) == is_top)
             to = y;
         else
             from = x;
     }
-    return 0.5 * (from + to);
+    return fabs(from - joint) <= near ? joint : 0.5 * (from + to);
 }
 
 /* In order, each once, those from `from` to `to`. */
@@ -191,18 +196,50 @@ static double *find_times(const struct turns *t, const struct outputs *o, size_t
     return time;
 }
 
+/* Returns a fit over a part at the time t, by Clenshaw's recurrence. */
+static double evaluate_fit(const double *series, const struct part *p, double t)
+{
+    const double x = ((t - p->t0) - (p->t1 - t)) / (p->t1 - p->t0);
+    double last = 0, before = 0;
+    for (int i = TURNS_TERMS - 1; i > 0; i--) {
+        const double next = series[i] + 2 * x * last - before;
+        before = last;
+        last = next;
+    }
+    return series[0] + x * last - before;
+}
+
+/* Whether one series represents w over a part that begins in segment k. The fit misses a pulse
+ * between its points, and a jump or a kink near an end, so it is compared with every segment. */
+static bool is_smooth(const struct turns *t, const struct chebyshev *c, const struct part *p,
+                      size_t k)
+{
+    const struct curve *w = &t->ivp->drive->w;
+    const double allowed = FIT_MARGIN * (t->w_lack + ROUNDING * t->w_most);
+    double series[TURNS_TERMS];
+    if (powers_fit(w, c, p->t0, p->t1, t->w_lack, series) >= TURNS_TERMS - 1)
+        return false;
+    for (; k < w->count && w->segments[k].t0 < p->t1; k++) {
+        const struct segment *s = &w->segments[k];
+        const double from = fmax(s->t0, p->t0), to = fmin(s->t1, p->t1);
+        const double at[] = {from, 0.5 * (from + to), to};
+        for (size_t i = 0; i < sizeof at / sizeof *at; i++)
+            if (!(fabs(evaluate_fit(series, p, at[i]) - curve_eval(w, k, at[i])) <= allowed))
+                return false;
+    }
+    return true;
+}
+
 /* Adds the joints that have to be nodes: where w is smooth, a part goes on. */
 static size_t add_joints(const struct turns *t, const struct chebyshev *c, double *time,
                          size_t count)
 {
     const struct curve *w = &t->ivp->drive->w;
-    double series[TURNS_TERMS];
     size_t all = count;
     for (size_t n = 0, k = 0; n < t->parts->count; n++) {
         const struct part *p = &t->parts->part[n];
         k = curve_find(w, p->t0, k);
-        if (w->segments[k].t1 >= p->t1 ||
-            powers_fit(w, c, p->t0, p->t1, t->w_lack, series) < TURNS_TERMS - 1)
+        if (w->segments[k].t1 >= p->t1 || is_smooth(t, c, p, k))
             continue;
         for (; k < w->count && w->segments[k].t1 < p->t1; k++)
             time[all++] = w->segments[k].t1;
@@ -214,15 +251,17 @@ static size_t add_joints(const struct turns *t, const struct chebyshev *c, doubl
 static int make_parts(struct turns *t, const struct chebyshev *c, double *time, size_t *count)
 {
     const struct ivp *ivp = t->ivp;
+    double most = PARTS_MAX;
     for (size_t before = 0; *count > before;) {
         parts_destroy(t->parts);
         t->parts = NULL;
         const double nodes = parts_estimate(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH);
         const double target = parts_target(ivp->promised, PART_SHARE, nodes);
-        if (!(nodes < NODES_MOST) ||
+        if (!(nodes < most) ||
             parts_create(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH, target, &t->parts,
                          NULL) != 0)
             return -1;
+        most = fmin(most, fmax(NODES_FEW, NODES_FACTOR * nodes));
         before = *count;
         *count = add_joints(t, c, time, before);
     }

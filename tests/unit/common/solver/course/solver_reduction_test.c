@@ -32,6 +32,9 @@ static const struct chart charts[] = {
     {"exp(-t)*cos(5*t)", {"-1", "0"}, {-2, 7}, 8, 7.3, 1e-9},
     {"1 - 2*step(mod(t, 2) - 1)", {"-0.5", "2"}, {-1, 7}, 4, 12, 1e-12},
     {"abs(sin(t))", {"1", "0"}, {-1, 7}, 4, 12, 1e-9},
+    /* A pulse between the points of a fit, and turns of w at kinks. */
+    {"step(t - 2) - step(t - 2.01) + cos(t)", {"1", "0"}, {0.5, 3}, 0.4, 6, 1e-9},
+    {"abs(sin(t)) + 0.1*cos(1.2345*t)", {"1", "0"}, {0.5, 3}, 0.4, 300, 1e-9},
     {"t/5 - 1", {"0", "1"}, {-2, 7}, 4, 12, 1e-9},
 };
 
