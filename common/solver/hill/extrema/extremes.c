@@ -78,7 +78,7 @@ void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const
                   size_t n)
 {
     const struct wish *wish = &w->turns->wish[index];
-    double promised = w->turns->ivp->promised, *low = w->tops[index].low;
+    double allowed = w->turns->allowed, *low = w->tops[index].low;
     double *high = w->tops[index].high;
     for (size_t i = 0; i < w->places; i++) {
         const struct place *p = &w->place[i];
@@ -92,6 +92,6 @@ void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const
         double best = best_of(wish, low[k], high[k]);
         double error = changes ? 0 : find_error(w, wish, k, best) + w->rest[k];
         put_extremum(strip, wish, at[k], best, error);
-        w->is_left[k] |= !(error <= promised * (1 + fabs(best)));
+        w->is_left[k] |= !(error <= allowed * (1 + fabs(best)));
     }
 }

@@ -33,6 +33,7 @@ struct turns {
     struct wish *wish;
     size_t count;
     double level_error; /* the largest, which counts as an error of z */
+    double allowed;     /* the relative error of an extremum beyond which its point is left */
     double w_most, w_lack;                    /* |w|, and what its series may lack */
     int order, terms;                         /* of z, and of w at most */
     double *length, *turning, *w[2], *series; /* see struct turns_way */

@@ -11,6 +11,8 @@
 
 #define REACH        3.0  /* radians between two nodes at most: z and z' have one zero each there */
 #define PART_SHARE   1e-4 /* of the tolerance, for a part */
+#define NODE_WEIGHT  16   /* the error bound of a node is so much looser than that of a part */
+#define DRIVE_FACTOR 16   /* the most by which the drive's errors may exceed the tolerance */
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
 #define NODES_FEW    4096 /* beyond them, joints may add nodes ... */
 #define NODES_FACTOR 4    /* ... only up to this multiple: a dense table is better smoothed */
@@ -256,7 +258,7 @@ static int make_parts(struct turns *t, const struct chebyshev *c, double *time, 
         parts_destroy(t->parts);
         t->parts = NULL;
         const double nodes = parts_estimate(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH);
-        const double target = parts_target(ivp->promised, PART_SHARE, nodes);
+        const double target = parts_target(ivp->promised, PART_SHARE, NODE_WEIGHT * nodes);
         if (!(nodes < most) ||
             parts_create(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH, target, &t->parts,
                          NULL) != 0)
@@ -324,6 +326,21 @@ static int find_order(const struct turns *t, double tolerance)
     return order;
 }
 
+/* The tolerance applies to the method's own share of an error. The drive's share dominates over a
+ * long span, and the next reducer would have it too. */
+static double find_allowed_error(const struct turns *t)
+{
+    const struct parts *p = t->parts;
+    const double q = fmax(fabs(t->ivp->grid.q_min), fabs(t->ivp->grid.q_max));
+    double own = DBL_MIN, drive = 0;
+    for (size_t n = 0; n < p->count; n++) {
+        const double weight = p->node[n] + q * p->node_q[n];
+        own += p->cross[n] * p->cross[n];
+        drive += weight * weight;
+    }
+    return t->ivp->promised * fmin(sqrt(1 + drive / own), DRIVE_FACTOR);
+}
+
 static size_t find_node(const double *time, size_t count, const size_t *record, double t)
 {
     for (size_t i = 0; i < count; i++)
@@ -372,6 +389,7 @@ struct turns *turns_create(const struct ivp *ivp, const struct outputs *o)
     }
     fill_intervals(t, &c);
     t->order = find_order(t, SERIES_SHARE * ivp->promised);
+    t->allowed = find_allowed_error(t);
     t->wish = mem_alloc(o->reduction_count, sizeof *t->wish);
     t->count = o->reduction_count;
     for (size_t i = 0; i < t->count; i++) {

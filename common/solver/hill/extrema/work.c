@@ -7,6 +7,9 @@
 
 #define NUDGE 1e-100 /* what starts at rest has the sign of z' that it gets */
 
+/* Just beyond the limit of the Taylor method. The squares of the errors are still finite there. */
+#define OVERFLOW_SIZE 1e151
+
 struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
 {
     struct turns_work *w = (void *)lanes_array(sizeof *w / sizeof(double) + 1);
@@ -143,6 +146,31 @@ static void solve_lanes(struct turns_work *w, struct strip *strip, const uint16_
     }
 }
 
+/* Whether z certainly passes the limit beyond which the next reducer reports an overflow. */
+static bool has_overflowed(const struct turns_work *w, size_t k)
+{
+    size_t n = 1;
+    while (n < w->turns->parts->count && fabs(z_at(w, n, k)) <= OVERFLOW_SIZE)
+        n++;
+    const double size = fabs(z_at(w, n, k));
+    return size > OVERFLOW_SIZE && error_at(w, n - 1, k) < 0.5 * size;
+}
+
+/* Gives an overflowing point the infinite extrema that the next reducer would find much later.
+ * Returns false if the point still needs that reducer. */
+static bool settle_overflow(const struct turns_work *w, struct strip *strip, size_t point, size_t k)
+{
+    const struct turns *t = w->turns;
+    for (size_t i = 0; i < t->count; i++)
+        if (t->wish[i].kind > EXPR_MIN)
+            return false;
+    if (!has_overflowed(w, k))
+        return false;
+    for (size_t i = 0; i < t->count; i++)
+        put_answer(strip, &t->wish[i], point, INFINITY, INFINITY);
+    return true;
+}
+
 size_t turns_solve(struct turns_work *w, struct strip *strip, const double *q, const uint16_t *at,
                    size_t n, uint16_t *again)
 {
@@ -161,7 +189,7 @@ size_t turns_solve(struct turns_work *w, struct strip *strip, const double *q, c
     memset(w->rest, 0, sizeof w->rest);
     solve_lanes(w, strip, at, n);
     for (size_t k = 0; k < n; k++)
-        if (w->is_left[k])
+        if (w->is_left[k] && !settle_overflow(w, strip, at[k], k))
             again[left++] = at[k];
     return left;
 }

@@ -115,6 +115,29 @@ static void turns_suffice_for_an_ion_trap(void **state)
     job_fini(&j);
 }
 
+/* The lower values of a overflow, and the others are stable over 4,000 radians. */
+static void turns_suffice_for_a_long_span(void **state)
+{
+    const double times[] = {0, 1500};
+    struct solver_job j;
+    (void)state;
+    job_init(&j, 0.5, 0.51, SIDE, -2, 6.5, SIDE);
+    j.outputs[0] = (struct output_text){"top", "max(abs(z))"};
+    j.spec.w = "cos(8*t)";
+    j.spec.w_to = times[1];
+    j.spec.times = times;
+    j.spec.time_count = 2;
+    job_create(&j);
+    struct solver *s = solver_create(j.sweep, isa_default());
+    struct block all = {0, SIDE, 0, SIDE};
+    assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
+    assert_null(s->reducers.workspace[1]);
+    for (size_t i = 0; i < (size_t)SIDE * SIDE; i++)
+        assert_int_equal(j.status[i], j.a[i % SIDE] < 0 ? POINT_OVERFLOW : POINT_DONE);
+    solver_destroy(s);
+    job_fini(&j);
+}
+
 /* sin t and cos t as a background of their own, and as what they are. */
 static void backgrounds_make_no_difference(void **state)
 {
@@ -237,6 +260,7 @@ int main(void)
                                        cmocka_unit_test(backgrounds_travel),
                                        cmocka_unit_test(turns_are_those_of_the_whole_course),
                                        cmocka_unit_test(turns_suffice_for_an_ion_trap),
+                                       cmocka_unit_test(turns_suffice_for_a_long_span),
                                        cmocka_unit_test(backgrounds_make_no_difference)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
