@@ -60,6 +60,9 @@ set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_pla
 string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(implicit|jump|linearity|table|work)")
 string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|formula_period")
+# Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
+# Unrolling the others in part would add 19 kB to the compressed page, and gains no speed.
+set(speed -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false)
 set(objects)
 foreach(source ${sources})
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
@@ -70,7 +73,7 @@ foreach(source ${sources})
     if(source MATCHES "${setup}" AND NOT source MATCHES "evaluator|table_value")
         set(size -Oz)
     elseif(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
-        set(size -O2) # solves and paints
+        set(size ${speed}) # solves and paints
     endif()
     # The SLP vectoriser of clang 14 produces wrong WebAssembly for some unrolled loops, such as those of
     # drive/gauss.c. A later -O would enable it again.
