@@ -238,45 +238,47 @@ static real mixture(const struct way *w, const struct place *at)
     return at->z * at->dz + drive / 2 + at->t / 8;
 }
 
-/* The largest value near node i, by golden sections on both sides of it. */
-static real find_top(const struct way *w, size_t i, looked_at *g)
+/* The largest value within the step after `from`, by golden sections. */
+static real find_top(const struct way *w, const struct place *from, looked_at *g)
 {
-    const struct place *from = &w->at[i > 0 ? i - 1 : 0];
     const real golden = 0.6180339887498948482L;
-    real most = g(w, &w->at[i]);
-    for (; from <= &w->at[i] && from + 1 < w->at + w->count; from++) {
-        real low = 0, high = from[1].t - from->t, at[2], value[2];
-        for (int n = 0, side = 2; n < 40; n++) {
-            for (int k = 0; k < 2; k++) {
-                if (side == 1 - k) /* it is known already */
-                    continue;
-                at[k] = k == 0 ? high - golden * (high - low) : low + golden * (high - low);
-                struct place x = move(w, from, at[k]);
-                value[k] = g(w, &x);
-                most = fmaxl(most, value[k]);
-            }
-            side = value[0] < value[1];
-            *(side ? &low : &high) = at[!side];
-            at[!side] = at[side];
-            value[!side] = value[side];
+    real most = -INFINITY, low = 0, high = from[1].t - from->t, at[2], value[2];
+    for (int n = 0, side = 2; n < 40; n++) {
+        for (int k = 0; k < 2; k++) {
+            if (side == 1 - k) /* it is known already */
+                continue;
+            at[k] = k == 0 ? high - golden * (high - low) : low + golden * (high - low);
+            struct place x = move(w, from, at[k]);
+            value[k] = g(w, &x);
+            most = fmaxl(most, value[k]);
         }
+        side = value[0] < value[1];
+        *(side ? &low : &high) = at[!side];
+        at[!side] = at[side];
+        value[!side] = value[side];
     }
     return most;
 }
 
+/* The magnitude of the second difference at node i, or at the nearest inner node. */
+static real find_bend(const struct way *w, size_t i, looked_at *g)
+{
+    const struct place *near = &w->at[i == 0 ? 1 : i + 1 == w->count ? i - 1 : i];
+    return fabsl(g(w, near - 1) - 2 * g(w, near) + g(w, near + 1));
+}
+
+/* Within a step, g exceeds its values at the ends by about an eighth of the second difference.
+ * Every step that could hold the maximum is searched, even if the values at the nodes are monotonic
+ * there: a jump of the drive is a kink of z', and g may have a peak on either side of it. */
 static real find_most(const struct way *w, looked_at *g)
 {
     real most = -INFINITY;
     for (size_t i = 0; i < w->count; i++)
         most = fmaxl(most, g(w, &w->at[i]));
-    for (size_t i = 0, end = w->count - 1; i <= end; i++) {
-        real here = g(w, &w->at[i]), before = g(w, &w->at[i > 0 ? i - 1 : 0]);
-        real after = g(w, &w->at[i < end ? i + 1 : end]);
-        const struct place *near = &w->at[i > 0 ? i < end ? i : end - 1 : 1];
-        real bend = fabsl(g(w, near - 1) - 2 * g(w, near) + g(w, near + 1));
-        /* Between the nodes it is no higher than by how much it bends. */
-        if (here >= before && here >= after && here + bend >= most)
-            most = fmaxl(most, find_top(w, i, g));
+    for (size_t i = 0; i + 1 < w->count; i++) {
+        real ends = fmaxl(g(w, &w->at[i]), g(w, &w->at[i + 1]));
+        if (ends + fmaxl(find_bend(w, i, g), find_bend(w, i + 1, g)) >= most)
+            most = fmaxl(most, find_top(w, &w->at[i], g));
     }
     return most;
 }
