@@ -257,14 +257,26 @@ static int check_table(struct job_reader *r, const struct json *w)
     return check_table_span(r, w);
 }
 
+/* Returns where the period begins that w.t is by default. */
+static double find_period_start(struct job_reader *r, const struct json *root)
+{
+    const struct job *job = r->job;
+    double first = job_has_y(job) && job->y_from > 0 ? job->y_from : 0, unused;
+    if (job->period_in_z)
+        job_find_span(r, root, &first, &unused);
+    return first;
+}
+
 static int check_expression(struct job_reader *r, const struct json *w)
 {
     struct job *job = r->job;
     const struct json *knots = json_get(w, "knots"), *z = json_get(json_parent(w), "z");
     const char *kind = job_interpolation_name(job->interpolation);
     job->w_t_left_out = !json_get(w, "t");
-    if (job->w_t_left_out)
-        job->w_to = job->period;
+    if (job->w_t_left_out && job_has_period(job)) {
+        job->w_from = find_period_start(r, json_parent(w));
+        job->w_to = job->w_from + job->period;
+    }
     if (z && !json_get(w, "t") && !job_has_period(job) &&
         !job_find_span(r, json_parent(w), &job->w_from, &job->w_to))
         return job_refuse_span(r, z);

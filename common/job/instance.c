@@ -78,7 +78,8 @@ static void derive_spans(struct job_instance *x, const struct job *job)
 {
     double first = x->times.values[0], last = x->times.values[x->times.count - 1];
     if (job->w_t_left_out && !job->finds_period) {
-        x->w_from = job->period > 0 && !job->period_in_z ? 0 : first;
+        const double origin = !job->y_t_left_out && x->y_from > 0 ? x->y_from : 0;
+        x->w_from = job->period > 0 && !job->period_in_z ? origin : first;
         x->w_to = job->period > 0 ? x->w_from + x->period : last;
     }
     if (job->y_t_left_out) {

@@ -16,7 +16,17 @@
 struct inputs { /* of a batch, without the time */
     double value[Y_VARIABLES_MAX][BATCH], error[Y_VARIABLES_MAX][BATCH];
     double slope[Y_VARIABLES_MAX][BATCH]; /* of the function, by each of them */
+    double noise[Y_VARIABLES_MAX][BATCH]; /* by the rounding of the time, where that matters */
 };
+
+/* A typical magnitude of the derivative in a segment. */
+static double estimate_speed(const struct curve *c, const struct segment *s)
+{
+    double sum = 0;
+    for (uint32_t k = 1; k < s->n; k++)
+        sum += k * fabs(c->coef[s->at + k]);
+    return 2 * sum / (s->t1 - s->t0);
+}
 
 /* Evaluates variable k at the times [from, to), which all lie in the segment f->hint. */
 static void read_variable(const struct function *f, size_t k, const double *t, size_t from,
@@ -25,10 +35,14 @@ static void read_variable(const struct function *f, size_t k, const double *t, s
     enum { SIDE_BY_SIDE_MIN = 4 };
     const struct curve *c = &f->solution->curves[k];
     const struct segment *s = &c->segments[f->hint];
+    const double speed = estimate_speed(c, s);
+    const double covered = fmax(s->error, CURVE_ROUNDING * s->bound);
     double x[BATCH];
     for (size_t i = from; i < to; i++) {
         x[i] = ((t[i] - s->t0) - (s->t1 - t[i])) / (s->t1 - s->t0);
         in->error[k][i] = s->error;
+        in->noise[k][i] = speed * fabs(t[i]) * TIME_ROUNDING;
+        in->noise[k][i] = in->noise[k][i] > covered ? in->noise[k][i] : 0;
         if (to - from < SIDE_BY_SIDE_MIN)
             in->value[k][i] = legendre_eval(c->coef + s->at, (int)s->n, x[i]);
     }
@@ -86,8 +100,10 @@ static int eval_batch(struct function *f, size_t n, const double *t, double *val
         noise[i] += fabs(dt_w[i] * t[i]) * TIME_ROUNDING;
         error[i] = 0;
         for (size_t k = 0; k < count; k++)
-            if (grad[1 + k] != NULL)
+            if (grad[1 + k] != NULL) {
                 error[i] += fabs(inputs.slope[k][i]) * inputs.error[k][i];
+                noise[i] += fabs(inputs.slope[k][i]) * inputs.noise[k][i];
+            }
         if (!isfinite(noise[i]))
             noise[i] = enclose_noise(f, in, i);
         if (!isfinite(error[i]))
