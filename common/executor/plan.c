@@ -155,6 +155,21 @@ static bool has_fast_reducer(const struct job *job)
     return is_fast;
 }
 
+static double find_background_period(const struct job *job)
+{
+    struct problem p;
+    struct sweep_spec periodic;
+    if ((job->formulas->f == NULL && job->y_count == 0) || job_is_general(job) || job->period > 0 ||
+        job->reduces || problem_init(&p, job, NULL, NULL) != 0)
+        return 0;
+    if (p.spec.finds_period) /* slices will find the same one */
+        p.spec.w_to = job->last_time;
+    p.spec.finds_period = 0;
+    const double period = planner_prefers_period(&p.spec, &periodic) ? periodic.period : 0;
+    problem_fini(&p);
+    return period;
+}
+
 /* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
 static bool requests_slices(const struct job *job)
 {
@@ -180,6 +195,8 @@ static void describe_slices(struct plan *plan)
                                      .has_series = job->series != 0,
                                      .has_reductions = job->reduces,
                                      .has_fast_reducer = has_fast_reducer(job)};
+    if (route_needs_model(&plan->slicing))
+        plan->slicing.background_period = find_background_period(job);
 }
 
 static int choose_ways(const struct plan_request *r, struct err *err);

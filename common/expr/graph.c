@@ -8,7 +8,8 @@
 #include <math.h>
 #include <string.h>
 
-#define POWI_MAX 64
+#define POWI_MAX         64
+#define SMALL_FACTOR_MAX 13
 
 #define NODE_NAME(tag, name, operands) #name,
 static const char *const names[] = {NODE_OPERATIONS(NODE_NAME)};
@@ -151,6 +152,37 @@ static bool is_exact(enum node_op op, double x, double y, double f)
     return op == NODE_DIV && fma(f, y, -x) == 0;
 }
 
+/* A product with a small integer may happen to be exact, so small factors do not count. */
+static uint32_t classify_constant(const struct expr_node *n)
+{
+    int exponent;
+    if (n->index != 0)
+        return n->index - 1;
+    const double mantissa = frexp(fabs(n->value), &exponent);
+    if (!isfinite(mantissa) || (n->rounding == 0 && mantissa == (float)mantissa))
+        return 0;
+    uint64_t rest = (uint64_t)(mantissa * 0x1p53);
+    for (uint64_t factor = 2; n->rounding == 0 && factor <= SMALL_FACTOR_MAX; factor++)
+        while (rest % factor == 0)
+            rest /= factor;
+    const struct expr_node key = {.value = (double)rest, .index = n->rounding > 0};
+    return 2 * (uint32_t)hash_node(&key);
+}
+
+/* Classes are even numbers, which add like logarithms. */
+uint32_t node_classify_multiple(const struct expr_graph *g, node_id id)
+{
+    const struct expr_node *n = &g->node[id];
+    if (n->op == NODE_CONSTANT)
+        return classify_constant(n);
+    if (n->op == NODE_NEG)
+        return node_classify_multiple(g, n->a);
+    if ((n->op != NODE_MUL && n->op != NODE_DIV) || !(is_constant(g, n->a) || is_constant(g, n->b)))
+        return 2 * (uint32_t)hash_node(n);
+    const uint32_t a = node_classify_multiple(g, n->a), b = node_classify_multiple(g, n->b);
+    return n->op == NODE_MUL ? a + b : a - b;
+}
+
 /* The operation itself is run, so that folding cannot change a bit. */
 static node_id fold_constants(struct expr_graph *g, enum node_op op, node_id a, node_id b)
 {
@@ -166,7 +198,17 @@ static node_id fold_constants(struct expr_graph *g, enum node_op op, node_id a, 
     if (x.rounding != 0 || y.rounding != 0 || !is_exact(op, x.value, y.value, value))
         expr_op_rounding(row, 1, &y.value, &value, &by_x, &x.rounding, &by_y,
                          b != NODE_NONE ? &y.rounding : NULL, &rounding);
-    return node_rounded(g, value, rounding);
+    struct expr_node n = make_node(NODE_CONSTANT, NODE_NONE, NODE_NONE);
+    n.value = value;
+    n.rounding = rounding;
+    if (rounding != 0 && (op == NODE_NEG || op == NODE_MUL || op == NODE_DIV)) {
+        const uint32_t first = classify_constant(&x), second = classify_constant(&y);
+        const uint32_t own = op == NODE_NEG   ? first
+                             : op == NODE_MUL ? first + second
+                                              : first - second;
+        n.index = own != classify_constant(&n) ? own + 1 : 0;
+    }
+    return intern_node(g, n);
 }
 
 static node_id simplify_product(struct expr_graph *g, node_id a, node_id b)

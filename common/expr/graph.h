@@ -53,8 +53,8 @@ enum {
 
 struct expr_node {
     enum node_op op;
-    node_id a, b, c; /* operands, or NODE_NONE */
-    uint32_t index, order;
+    node_id a, b, c;        /* operands, or NODE_NONE */
+    uint32_t index, order;  /* a folded product keeps 1 + its class of multiples in `index` */
     double value, rounding; /* of a constant, and a bound on the rounding error of folding it */
     unsigned uses;
 };
@@ -95,6 +95,10 @@ bool node_is(const struct expr_graph *g, node_id n, double value);
 /* The name of an operation of NODE_OPERATIONS, and its row in the table of expr/op.c. */
 const char *node_op_name(enum node_op op);
 const struct expr_op *node_op_row(enum node_op op);
+
+/* Returns a hash that nodes share if they are evidently simple rational multiples of one another,
+ * as 3*x and x/2 are, even if rounding has folded them. Simple numbers themselves have class 0. */
+uint32_t node_classify_multiple(const struct expr_graph *g, node_id id);
 
 /* Returns an owned array of g->count flags: the nodes on which any of the roots depends, including
  * the roots. Roots may be NODE_NONE, here and below. */

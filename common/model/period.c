@@ -4,7 +4,6 @@
 #include "common/base/buf.h"
 #include "common/model/shift.h"
 #include "common/model/structure.h"
-#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -122,43 +121,44 @@ double period_verify(const struct model *m, const node_id *roots, size_t count, 
     return r.is_invariant ? r.mismatch : INFINITY;
 }
 
-/* Returns the rate without its sign, and without the factors that keep a ratio of rates exact:
- * powers of two, and constants with few bits. */
-static node_id strip_exact_factors(struct expr_graph *g, node_id rate)
+/* Writes the arguments of periodic operations, without their parts that do not grow with time. */
+static void find_secular_arguments(struct expr_graph *g, const node_id *operation, size_t count,
+                                   node_id *argument)
 {
-    const struct expr_node n = g->node[rate];
-    int exponent;
-    if (n.op == NODE_NEG)
-        return strip_exact_factors(g, n.a);
-    if ((n.op == NODE_MUL || n.op == NODE_DIV) &&
-        (g->node[n.a].op == NODE_CONSTANT || g->node[n.b].op == NODE_CONSTANT)) {
-        const node_id a = strip_exact_factors(g, n.a), b = strip_exact_factors(g, n.b);
-        return node_apply(g, n.op, a, b);
+    node_id *trend = mem_alloc(count + 1, sizeof *trend);
+    for (size_t i = 0; i < count; i++) {
+        const struct expr_node n = g->node[operation[i]];
+        const bool is_stair = n.op == NODE_FLOOR || n.op == NODE_CEIL || n.op == NODE_ROUND;
+        trend[i] = is_stair ? n.a : node_variable(g, NODE_STATE, 0);
+        argument[i] = n.a;
     }
-    if (n.op != NODE_CONSTANT || n.value == 0)
-        return rate;
-    const double mantissa = frexp(fabs(n.value), &exponent);
-    if (n.rounding == 0)
-        return node_constant(g, mantissa == (float)mantissa ? 1 : mantissa);
-    return node_rounded(g, mantissa, DBL_EPSILON);
+    node_substitute(g, argument, count, operation, trend, count, argument);
+    mem_free(trend);
 }
 
 bool period_is_exact(struct model *m, const node_id *roots, size_t count)
 {
     struct expr_graph *g = &m->graph;
-    const node_id end = (node_id)g->count;
-    bool *reached = node_reachable(g, roots, count), is_exact = true;
-    node_id first_length = NODE_NONE, first_rate = NODE_NONE;
-    for (node_id i = 0; i < end; i++) {
-        if (!reached[i] || !(g->node[i].uses & USES_TIME) || find_length(g, i) == NODE_NONE)
+    const size_t end = g->count;
+    bool *reached = node_reachable(g, roots, count), is_exact = true, has_first = false;
+    node_id *operation = mem_alloc(2 * end + 1, sizeof *operation), *argument = operation + end;
+    size_t periodic = 0;
+    uint32_t first = 0;
+    for (node_id i = 0; i < (node_id)end; i++)
+        if (reached[i] && g->node[i].uses & USES_TIME && find_length(g, i) != NODE_NONE)
+            operation[periodic++] = i;
+    find_secular_arguments(g, operation, periodic, argument);
+    for (size_t i = 0; i < periodic; i++) {
+        const node_id rate = node_derivative(g, argument[i], node_variable(g, NODE_TIME, 0));
+        if (node_is(g, rate, 0))
             continue;
-        const node_id length = find_length(g, i), rate = strip_exact_factors(g, find_rate(g, i));
-        if (first_rate == NODE_NONE) {
-            first_length = length;
-            first_rate = rate;
-        }
-        is_exact &= length == first_length && rate == first_rate;
+        const node_id length = find_length(g, operation[i]);
+        const uint32_t cycle = node_classify_multiple(g, length) - node_classify_multiple(g, rate);
+        is_exact = is_exact && (!has_first || cycle == first);
+        first = cycle;
+        has_first = true;
     }
+    mem_free(operation);
     mem_free(reached);
     return is_exact;
 }

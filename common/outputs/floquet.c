@@ -539,6 +539,20 @@ static int mark_rough(const struct floquet *f, size_t n, unsigned char *rough)
     return 1;
 }
 
+/* The drift is an error of the drive, so it leaves the promise only when no digit is left. */
+static int add_drift(const struct floquet *f, double drift, size_t n, unsigned char *rough)
+{
+    int any = 0;
+    for (size_t k = 0; k < n; k++) {
+        f->error[k] *= drift;
+        if (f->error[k] > f->scale[k] + fabs(f->value[k])) {
+            f->error[k] = INFINITY;
+            any = rough[k] = 1;
+        }
+    }
+    return any;
+}
+
 /* Derives one number of the chunk at hand; as mark_rough. */
 static int derive_number(struct floquet *f, const struct derived *d, const struct strip *strip,
                          const struct places *p, unsigned char *rough)
@@ -550,6 +564,8 @@ static int derive_number(struct floquet *f, const struct derived *d, const struc
     f->scale = ONES;
     find_derived(f, d, strip, p);
     int any = mark_rough(f, p->n, rough);
+    if (d->drift > 1)
+        any |= add_drift(f, d->drift, p->n, rough);
     for (size_t k = 0; !p->run && k < p->n; k++) {
         value[p->at[k]] = f->value[k];
         error[p->at[k]] = f->error[k];

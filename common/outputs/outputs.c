@@ -312,6 +312,7 @@ static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
     d->row = of->row;
     d->is_log = of->is_log;
     d->periods = periods;
+    d->drift = spec->drift * (double)periods;
     d->time_error = time_error(spec, want->t, within) + find_large_rounding(o, spec, want->t);
     memcpy(d->entry, entry, sizeof entry);
     memcpy(d->end, end, sizeof end);

@@ -68,6 +68,7 @@ struct derived {
     int row, is_log;
     uint64_t periods;
     double time_error; /* of the rest, by roundings of the time */
+    double drift;      /* of frequencies: a factor of the error, if it exceeds 1 */
     size_t entry[2];   /* quantities: the row of the propagator over the rest; none: it is 0 */
     /* with a force (forced.h): the number itself that much after the first time; none: it is the
      * start's; and the state after the first period. None without a force */
@@ -136,6 +137,7 @@ struct outputs_spec {
     const double *times;
     size_t time_count;
     double w_to, period, period_error;
+    double drift; /* of frequencies: the factor of late errors, per period */
     struct formula_bindings bindings;
     const char *parameter[2]; /* what a and q are called; NULL: that */
     bool has_start_error; /* it needs sensitivities */

@@ -49,8 +49,10 @@ class Refusals(Bounded):
             "too many oscillations to be approximated: the limit of 20000 polynomial pieces"
         )
         self.assert_refused(oscillations, w="cos(t) + cos(pi*t)", **long)
-        self.assert_refused(oscillations, y={"ddy": "-sin(y)", "start": [1, 0]}, w="y", **long)
-        self.assert_refused(oscillations, y={"f": "1", "start": [1, 0]}, w="y", **long)
+        self.assert_refused(
+            oscillations, y={"ddy": "-sin(y) + 0.1*cos(pi*t)", "start": [1, 0]}, w="y", **long
+        )
+        self.assert_refused(oscillations, y={"f": "2 + 0.1*cos(t)", "start": [1, 0]}, w="y", **long)
         breaks = np.linspace(0, 10, 30000)[1:-1].tolist()
         w = {"is": "cos(t)", "breaks": breaks}
         self.assert_refused("too many jumps and kinks", w=w, solver="tile")

@@ -11,6 +11,7 @@ from scipy import special
 
 FORCED = "-(2 + 0.5*cos(2*t))*z + sin(t)"
 STABLE, UNSTABLE = {"q": [0], "a": [25]}, {"q": [0], "a": [-25]}
+LAME, DRIFTED, UNDRIFTED = -0.8202079110738771, 0.5417530340018875, 0.5417530814365391  # by mpmath
 
 
 def solve(output, **job):
@@ -160,6 +161,59 @@ class Periods(unittest.TestCase):
         np.testing.assert_array_less(
             abs(unstated["x"] - stated["x"]), unstated.error["x"] + stated.error["x"]
         )
+
+    def test_a_periodic_background_is_integrated_over_one_period(self):
+        """No method could follow these spans step by step."""
+        time, grid = 10**8, {"q": [0.3], "a": [2.5]}
+        job = {"z": {"t": time}, "grid": grid, "tolerance": 1e-4}
+        true, error = solve(f"z({time})", w="cos(2*t)", **job)
+        rotation = {"system": {"u1": "-2*u2", "u2": "2*u1"}, "start": {"u1": 1, "u2": 0}}
+        for y, w in (
+            ({"f": "4", "start": [1, 0]}, "y"),
+            ({"ddy": "4 - 4*y", "start": [2, 0]}, "y - 1"),
+            ({"ddy": "-y", "start": [1, 0]}, "2*y*cos(t) - 1"),
+            (rotation, "u1"),
+        ):
+            with self.subTest(w):
+                value, own = solve(f"z({time})", y=y, w=w, **job)
+                self.assert_covers((value, own + error), true, 1e-4)
+        lame = {"equations": ["y'' = -y^3", "z'' = -(a + q*y^2)*z"], "t": time, "grid": grid}
+        start = {"y": 1, "y'": 0, "z": 1, "z'": 0}
+        self.assert_covers(solve(f"z({time})", start=start, tolerance=1e-4, **lame), LAME, 1e-4)
+
+    def test_a_background_that_only_seems_periodic_is_followed(self):
+        """z' = exp(-integral of the damping), whose mean changes with the background."""
+        job = {"w": "0", "z": {"damping": "y^2 - 0.5", "start": [0, 1], "t": 200 * math.pi}}
+        job |= {"grid": {"q": [0], "a": [0]}, "tolerance": 1e-5}
+        result = solve("dz(200*pi)", y={"ddy": "-y - 1e-12*dy", "start": [1, 0]}, **job)
+        self.assert_covers(result, math.exp(1e-12 * (200 * math.pi) ** 2 / 4), 3e-8)
+
+    def test_frequencies_that_are_commensurate_only_to_machine_precision(self):
+        """The double 3.3 is not three times the double 1.1."""
+        for harmonic, true, useful in ("3.3", DRIFTED, 1e-3), ("3*1.1", UNDRIFTED, 1e-8):
+            for period in {}, {"period": "2*pi/1.1"}:
+                with self.subTest(harmonic, **period):
+                    ddz = f"-(a + q*(cos(1.1*t) + cos({harmonic}*t + 1)))*z"
+                    job = {"z": {"ddz": ddz, "t": 571199, **period}, "output": {"x": "z(571199)"}}
+                    job |= {"grid": {"q": [0.363], "a": [0.847]}, "tolerance": 1e-7}
+                    chart = hs.solve(job, threads=1)
+                    self.assert_covers((chart["x"], chart.error["x"]), true, useful)
+                    self.assertEqual(chart.status.item(), 1)
+
+    def test_a_background_that_starts_late(self):
+        for start in 1000.25, 54321:
+            y = {"ddy": "-49*y", "start": [1, 0], "t": [start, start + 30]}
+            z = {"t": [start]}
+            for name, job in {
+                "found": {"w": "y"},
+                "w.period": {"w": {"is": "y", "period": "2*pi/7"}, "z": z},
+                "z.period": {"w": "y", "z": {**z, "period": "2*pi/7"}},
+            }.items():
+                with self.subTest(name, start=start):
+                    grid = {"q": [0, 30], "a": [25]}
+                    result = solve("trace", y=y, grid=grid, **{"z": z, **job})
+                    true, _ = solve("trace", w="cos(7*t)", z={"t": [0]}, grid=grid)
+                    self.assert_covers(result, true, 1e-8)
 
     def test_a_background_that_comes_to_rest(self):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}

@@ -323,7 +323,8 @@ static int check_period(struct builder *b, struct err *err)
     /* The ends of a period that was found differ by its error. */
     if (!spec->period_is_found && period_check(b->drive, spec, err) != 0)
         return -1;
-    if (spec->period_check != PERIOD_CHECK_FIRST && period_verify_span(spec, &mismatch, err) != 0)
+    if (spec->period_check != PERIOD_CHECK_FIRST && !spec->period_is_unstated &&
+        period_verify_span(spec, &mismatch, err) != 0)
         return -1;
     period_add_error(b->drive, spec->period, mismatch, spec->period_is_found ? &b->solution : NULL);
     return 0;

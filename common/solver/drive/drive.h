@@ -15,6 +15,7 @@ struct drive {
     int is_table;
     double a_error, q_error; /* shares of a and q that are lost by roundings; 0: exact numbers */
     double period_error;     /* already included in the other errors */
+    double drift;            /* see period_add_drift */
     double background_lost;  /* the time from which y is unknown, as in chaos; else infinite */
     double *knot_t, *knot_w; /* what is interpolated; NULL for SWEEP_EXACT */
     size_t knot_count;

@@ -35,7 +35,7 @@ struct search {
     struct y_solution x; /* the variables of y, and integrals over time */
     struct function rates[Y_VARIABLES_MAX];
     struct formula *own_rate[2]; /* y' and y'' where there is an f */
-    double from, to;
+    double from, to, span_most;
     struct formula_period formulas;
     bool has_errors; /* x was integrated with error estimates */
     /* the nearest that it came to itself */
@@ -397,7 +397,7 @@ static int refuse_none(const struct search *s, struct err *err)
 static int find_period(struct search *s, double *period, struct err *err)
 {
     bool has_unit = s->formulas.kind == FORMULA_PERIODIC;
-    double span = has_unit ? 2 * s->formulas.period : 1;
+    double span = has_unit ? 2 * s->formulas.period : fmin(1, s->span_most);
     s->is_still = s->x.count == 0;
     if (s->is_still)
         return refuse_none(s, err);
@@ -406,13 +406,13 @@ static int find_period(struct search *s, double *period, struct err *err)
         if (integrate_background(s, span, segments, err) != 0)
             return -1;
         size_t there = s->x.curves[0].count - curve_find(&s->x.curves[0], s->from, 0);
-        int is_short = !has_unit && there < SEGMENTS_FEW && span < SPAN_MOST;
+        int is_short = !has_unit && there < SEGMENTS_FEW && span < s->span_most;
         size_t count = INTERVALS * there;
         double *gain = is_short || has_unit ? NULL : list_gains(s, count);
         *period = has_unit ? search_multiples(s) : gain ? search_periods(s, gain, count) : 0;
         s->is_still &= gain == NULL;
         mem_free(gain);
-        bool is_last = there >= SEGMENTS_MOST || span >= SPAN_MOST;
+        bool is_last = there >= SEGMENTS_MOST || span >= s->span_most;
         if (*period > 0)
             *period = divide_period(s, *period);
         if (*period > 0 ? s->near_return < *period : is_last) {
@@ -426,29 +426,63 @@ static int find_period(struct search *s, double *period, struct err *err)
         if (is_last)
             return refuse_none(s, err);
         span = is_short ? (there > SEGMENTS_FEW / 3 ? 2 : 8) * span : 2 * (s->to - s->from);
+        span = has_unit ? span : fmin(span, s->span_most);
         segments = is_short ? segments : 4 * there;
     }
 }
 
 static int find_linear(const struct search *s, double *period, struct err *err);
 
+/* end_search must follow, even after a failure. */
+static int begin_search(struct search *s, const struct sweep_spec *spec, struct err *err)
+{
+    *s = (struct search){.spec = spec, .from = spec->times[0], .span_most = SPAN_MOST, .best = 1};
+    s->formulas = formula_period_find(spec, true);
+    gauss_init(&s->gauss, GAUSS_MAX);
+    return compile_rates(s, err);
+}
+
+static void end_search(struct search *s)
+{
+    for (size_t i = 0; i < s->x.count; i++)
+        function_fini(&s->rates[i]);
+    y_solution_fini(&s->x);
+    breaks_fini(&s->breaks);
+    formula_destroy(s->own_rate[0]);
+    formula_destroy(s->own_rate[1]);
+}
+
 static int find_any(const struct sweep_spec *spec, int is_linear, double *period, struct err *err)
 {
-    struct search s = {.spec = spec, .from = spec->times[0], .best = 1};
-    s.formulas = formula_period_find(spec, true);
-    gauss_init(&s.gauss, GAUSS_MAX);
-    int rc = compile_rates(&s, err);
+    struct search s;
+    int rc = begin_search(&s, spec, err);
     if (rc == 0)
         rc = find_period(&s, period, err);
     if (rc != 0 && s.is_still && spec->y_count > 0 && !is_linear)
         rc = find_linear(&s, period, err);
-    for (size_t i = 0; i < s.x.count; i++)
-        function_fini(&s.rates[i]);
-    y_solution_fini(&s.x);
-    breaks_fini(&s.breaks);
-    formula_destroy(s.own_rate[0]);
-    formula_destroy(s.own_rate[1]);
+    end_search(&s);
     return rc;
+}
+
+/* Whether a variable is back after the period, unlike an angle that rotates. */
+static bool is_back(const struct search *s, size_t variable, double period)
+{
+    const double start = value_at(s, variable, s->from);
+    const double gain = value_at(s, variable, s->from + period) - start;
+    return fabs(gain) <= BACK * try_period(s, variable, period, period).range;
+}
+
+double period_find_orbit(const struct sweep_spec *spec, double longest)
+{
+    struct search s;
+    double period = 0;
+    bool is_found = begin_search(&s, spec, NULL) == 0;
+    s.span_most = fmin(2.2 * longest, SPAN_MOST); /* the search compares two periods */
+    is_found = is_found && find_period(&s, &period, NULL) == 0 && !s.has_errors;
+    for (size_t k = 0; is_found && k < spec->y_count; k++)
+        is_found = is_back(&s, k, period);
+    end_search(&s);
+    return is_found ? period : 0;
 }
 
 /* Returns the owned formula of a rate's linearisation at the initial state. */

@@ -2,6 +2,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/solver/drive/exact_period.h"
 #include "common/solver/drive/formula_period.h"
 #include "common/solver/drive/period.h"
 #include "common/solver/drive/period_find.h"
@@ -9,13 +10,15 @@
 #include <math.h>
 #include <stdio.h>
 
-#define ROUNDED_MAX        0.01 /* relative distance of a rounded period from the true one */
-#define PERIODS_BACKGROUND 3    /* compared if only the background needs verification */
-#define PERIODS_UNKNOWN    16   /* compared at least if the formulas tell nothing */
-#define SEGMENTS_COMPARED  8192 /* in the first periods */
-#define BLOCK_SEGMENTS     128  /* in a later block of periods, at late times many more */
-#define BLOCKS_MAX         256  /* each takes a few milliseconds */
-#define BACKGROUND_MARGIN  16   /* the period comes from a coarser integration over two periods */
+#define ROUNDED_MAX        0.01  /* relative distance of a rounded period from the true one */
+#define PERIODS_BACKGROUND 3     /* compared if only the background needs verification */
+#define PERIODS_UNKNOWN    16    /* compared at least if the formulas tell nothing */
+#define SEGMENTS_COMPARED  8192  /* in the first periods */
+#define BLOCK_SEGMENTS     128   /* in a later block of periods, at late times many more */
+#define BLOCKS_MAX         256   /* each takes a few milliseconds */
+#define BACKGROUND_MARGIN  16    /* the period comes from a coarser integration over two periods */
+#define DRIFT_PERIODS_MIN  0.125 /* their drift is about as large as rounding errors */
+#define DRIFT_SHARE        0.01  /* costs a typical point a twentieth of its tolerance */
 #define SEARCH_ROUNDING    (64 * DBL_EPSILON) /* relative error that this integration adds */
 
 /* Returns the problem with exact formulas, for the given periods after the initial time. */
@@ -181,15 +184,22 @@ bool period_fits_formula(const struct sweep_spec *spec)
     return own.w == NULL || verify_terms(&own, &mismatch, NULL) == 0;
 }
 
-/* w repeats by definition, so a constant stands for it in the other coefficients. */
+/* w repeats by definition, so a constant stands for it in the other coefficients. Returns the
+ * owned list of the new bindings. */
+static struct formula_binding *leave_out_w(struct sweep_spec *spec)
+{
+    struct formula_binding *list = formula_bindings_prepend(
+        (struct formula_binding){.variable = VARIABLE_W, .value = M_LN2}, spec->bindings);
+    spec->bindings = (struct formula_bindings){list, spec->bindings.count + 1};
+    if (spec->as_written == NULL || spec->w == spec->as_written->w)
+        spec->w = &formula_zero;
+    return list;
+}
+
 static int verify_without_w(const struct sweep_spec *spec, double *mismatch, struct err *err)
 {
     struct sweep_spec own = *spec;
-    struct formula_binding *list = formula_bindings_prepend(
-        (struct formula_binding){.variable = VARIABLE_W, .value = M_LN2}, spec->bindings);
-    own.bindings = (struct formula_bindings){list, spec->bindings.count + 1};
-    if (spec->as_written == NULL || spec->w == spec->as_written->w)
-        own.w = &formula_zero;
+    struct formula_binding *list = leave_out_w(&own);
     int rc = verify_terms(&own, mismatch, err);
     mem_free(list);
     return rc;
@@ -270,4 +280,38 @@ void period_add_error(struct drive *d, double period, double mismatch, const str
         add_curve_error(&d->w, mismatch, relative);
     d->q_error += d->knot_count > 0 ? 2 * relative : 0;
     d->a_error += d->v.count == 0 ? relative : 0;
+}
+
+/* Returns the number of periods whose drift counts as an error of the drive. A larger number spares
+ * the other errors the factor, but must not cost points their tolerance. */
+static double count_drifting_periods(const struct sweep_spec *spec, double mismatch, double omega,
+                                     double periods)
+{
+    const double radians = periods * fmax(omega * spec->period, 2 * M_PI);
+    const double allowed = DRIFT_SHARE * spec->tolerance / (mismatch * radians);
+    return fmin(fmax(allowed, DRIFT_PERIODS_MIN), periods / 2);
+}
+
+/* The terms are displaced against each other, for which a displacement of their sum stands. Its
+ * mean over the span is half its last value. */
+void period_add_drift(struct drive *d, const struct sweep_spec *spec, double omega, double to,
+                      double reduced_to)
+{
+    struct sweep_spec own = *spec;
+    const bool repeats_w = spec->period_defines_w && !spec->period_is_unstated;
+    struct formula_binding *list = repeats_w ? leave_out_w(&own) : NULL;
+    const double mismatch = exact_period_mismatch(&own), from = spec->times[0];
+    mem_free(list);
+    if (mismatch == 0)
+        return;
+    const double periods =
+        count_drifting_periods(spec, mismatch, omega, (to - from) / spec->period);
+    const double span = fmax(periods * spec->period, reduced_to - from);
+    struct curve *const curves[] = {&d->u,        &d->v,        &d->damping,
+                                    &d->force[0], &d->force[1], &d->force[2]};
+    for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++)
+        add_curve_error(curves[i], mismatch * span, 0);
+    if (own.w == spec->w && d->knot_count == 0)
+        add_curve_error(&d->w, mismatch * span, 0);
+    d->drift = spec->period / (2 * span);
 }

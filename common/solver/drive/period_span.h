@@ -19,4 +19,11 @@ bool period_fits_formula(const struct sweep_spec *spec);
  * background if the period was found from it, else NULL. */
 void period_add_error(struct drive *d, double period, double mismatch, const struct y_solution *y);
 
+/* Frequencies that are commensurate only to machine precision drift apart. Adds the drift of a
+ * part of the span to the errors of the drive, and sets d->drift for the rest: the error of a value
+ * after N periods must be multiplied by drift N, if that exceeds 1. `omega` bounds the frequency of
+ * z. Values are read up to `to`; reductions, which get no factor, up to `reduced_to`. */
+void period_add_drift(struct drive *d, const struct sweep_spec *spec, double omega, double to,
+                      double reduced_to);
+
 #endif

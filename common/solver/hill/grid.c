@@ -195,12 +195,12 @@ static int solve_points(struct hill_workspace *w, const struct block *b)
 }
 
 /* Leaves describe whole tiles. Their format has no reductions, no periodic response to a forcing
- * term and no end step, and their reader knows only the period that the job states. */
+ * term, no end step and no drift, and their reader knows only the period that the job states. */
 static bool can_encode(const struct hill_workspace *w, const struct block *b)
 {
     if (w->results->leaves == NULL || w->tile == NULL || w->ivp->outputs.reduction_count > 0 ||
         (w->floquet != NULL && (drive_is_forced(w->ivp->drive) || w->facts.end_step.length != 0)) ||
-        w->ivp->period_is_unstated)
+        w->ivp->period_is_unstated || w->ivp->drive->drift > 0)
         return false;
     const struct leaf tile = hill_find_tile(w->ivp, b->q0, b->a0);
     return tile.q0 == b->q0 && tile.q1 == b->q1 && tile.a0 == b->a0 && tile.a1 == b->a1;

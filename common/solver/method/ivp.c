@@ -2,6 +2,7 @@
 
 #include "common/base/buf.h"
 #include "common/leaf/nodes.h"
+#include "common/solver/drive/period_span.h"
 #include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <stdio.h>
@@ -100,9 +101,10 @@ static void measure_bounds(struct ivp *p)
 
 /* What the outputs ask of the time after the first period. */
 struct period_use {
-    bool is_floquet;  /* trace, mu, nu or stable */
-    double to;        /* the latest time of any solution, ... */
-    double forced_to; /* ... and of the one that feels the forcing term */
+    bool is_floquet;   /* trace, mu, nu or stable */
+    double to;         /* the latest time of any solution, ... */
+    double forced_to;  /* ... and of the one that feels the forcing term */
+    double reduced_to; /* the latest time of a reduction */
 };
 
 static void add_period_use(const struct expr *e, double last, struct period_use *use)
@@ -116,6 +118,8 @@ static void add_period_use(const struct expr *e, double last, struct period_use 
         expr_solution(e, i, &solution, &t);
         t = reduction != NULL ? fmin(reduction->to, last) : t == EXPR_EACH_TIME ? last : t;
         use->to = fmax(use->to, t);
+        if (reduction != NULL)
+            use->reduced_to = fmax(use->reduced_to, t);
         if (reduction != NULL || (solution < QUANTITIES_SOLUTIONS &&
                                   quantities_of_time[solution].vector == VECTOR_START))
             use->forced_to = fmax(use->forced_to, t);
@@ -126,7 +130,7 @@ static void add_period_use(const struct expr *e, double last, struct period_use 
 static int create_drive(struct ivp *p, const struct sweep_spec *spec, struct err *err)
 {
     struct sweep_spec own = *spec;
-    struct period_use use = {.to = p->from, .forced_to = p->from};
+    struct period_use use = {.to = p->from, .forced_to = p->from, .reduced_to = p->from};
     double last = spec->times[spec->time_count - 1], end = p->from + spec->period;
     for (size_t k = 0; spec->period > 0 && k < p->outputs.count; k++)
         add_period_use(p->outputs.output[k].expr, last, &use);
@@ -139,7 +143,15 @@ static int create_drive(struct ivp *p, const struct sweep_spec *spec, struct err
         own.period_check = PERIOD_CHECK_UNFORCED;
     else
         own.period_check = PERIOD_CHECK_FIRST;
-    return drive_create(&own, &p->drive, err);
+    if (drive_create(&own, &p->drive, err) != 0)
+        return -1;
+    if (spec->reference == NULL && spec->period > 0 && use.to > end) {
+        const struct grid *g = &p->grid;
+        const double stiffness = drive_stiffness(p->drive, fmax(-g->a_min, g->a_max),
+                                                 fmax(-g->q_min, g->q_max), p->from, end);
+        period_add_drift(p->drive, spec, sqrt(stiffness), use.to, use.reduced_to);
+    }
+    return 0;
 }
 
 int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
@@ -167,6 +179,7 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
         return refuse_period(err, "Floquet outputs require Hill's equation, and cannot be combined "
                                   "with \"interpolation\": \"coupled\"");
     p->has_start_error = input_errors_affect_start(p);
+    outputs.drift = p->drive->drift;
     outputs.has_start_error = p->has_start_error && p->not_hill == NULL;
     if (number_outputs(p, &outputs, err) != 0)
         return -1;

@@ -1,6 +1,8 @@
 #include "common/solver/plan/planner.h"
 
+#include "common/solver/drive/exact_period.h"
 #include "common/solver/drive/formula_period.h"
+#include "common/solver/drive/period_find.h"
 #include "common/solver/floquet/method.h"
 #include "common/solver/hill/methods.h"
 #include "common/solver/plan/legs.h"
@@ -46,13 +48,14 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 /* An unstated period saves the setup of all later periods, but each point must raise its monodromy
  * matrix to a power. That never pays for fewer than PERIODS_FEW, and always from PERIODS_MANY on.
  */
-#define PERIOD_SETUP_NS 250e3
-#define POWER_NS        20
-#define FORCED_POWER_NS 250
-#define POWER_TOLERANCE 1e-11 /* below it, many points would have to be solved again */
-#define PERIODS_FEW     4
-#define PERIODS_MANY    32
-#define PERIODS_MAX     1e9
+#define PERIOD_SETUP_NS  250e3
+#define POWER_NS         20
+#define FORCED_POWER_NS  250
+#define POWER_TOLERANCE  1e-11 /* below it, many points would have to be solved again */
+#define PERIODS_FEW      4
+#define PERIODS_MANY     32
+#define PERIODS_SEARCHED 8 /* repay the search for the period of a nonlinear background */
+#define PERIODS_MAX      1e9
 
 #define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
 #define REDUCED_PERIODS_MAX 256   /* for which the fast reducer surely has enough nodes */
@@ -237,26 +240,51 @@ bool planner_has_fast_reducer(const struct sweep_spec *spec)
            (planner_prefers_span(spec, &whole) && suits_fast_reducer(&whole));
 }
 
+static bool has_exact_formulas(const struct sweep_spec *spec)
+{
+    return !spec->finds_period && spec->reference == NULL && spec_not_hill(spec) == NULL &&
+           spec->w != NULL && spec->interpolation == SWEEP_EXACT && spec->break_count == 0;
+}
+
+static bool has_background(const struct sweep_spec *spec)
+{
+    return spec->f != NULL || spec->y_count > 0;
+}
+
 /* Returns the period that the formulas of Hill's form have at all times, or 0. */
 static double find_formula_period(const struct sweep_spec *spec)
 {
-    if (spec->finds_period || spec->reference != NULL || spec_not_hill(spec) != NULL ||
-        spec->w == NULL || spec->interpolation != SWEEP_EXACT || spec->f != NULL ||
-        spec->y_count > 0 || spec->break_count > 0)
+    if (!has_exact_formulas(spec) || has_background(spec))
         return 0;
     const struct formula_period formulas = formula_period_find(spec, false);
     return formulas.kind == FORMULA_PERIODIC ? formulas.period : 0;
 }
 
+/* What is known of a period that the job does not state, without integrating anything. */
+static struct background_period analyse_period(const struct sweep_spec *spec)
+{
+    if (spec->period > 0 || !has_exact_formulas(spec))
+        return (struct background_period){0};
+    return has_background(spec) ? exact_period_of_background(spec)
+                                : (struct background_period){find_formula_period(spec), false};
+}
+
+/* Whether the outputs span so many periods, and can be computed from one. */
+static bool spans_periods(const struct sweep_spec *spec, const struct output_survey *survey,
+                          double period, double periods_min)
+{
+    const double periods = (survey->last - spec->times[0]) / period;
+    return !survey->has_reductions && periods >= periods_min && periods <= PERIODS_MAX;
+}
+
 /* Returns the period of the formulas if the job states none and spans so many periods, else 0. */
 static double derive_period(const struct sweep_spec *spec, double periods_min)
 {
-    const double from = spec->times[0], period = spec->period > 0 ? 0 : find_formula_period(spec);
-    if (period == 0 || spec->w_to - from < periods_min * period)
+    const double period = analyse_period(spec).period;
+    if (period == 0 || spec->w_to - spec->times[0] < periods_min * period)
         return 0;
     const struct output_survey survey = survey_outputs(spec);
-    double periods = (survey.last - from) / period;
-    return !survey.has_reductions && periods >= periods_min && periods <= PERIODS_MAX ? period : 0;
+    return spans_periods(spec, &survey, period, periods_min) ? period : 0;
 }
 
 static struct sweep_spec periodic_form(const struct sweep_spec *spec, double period)
@@ -285,22 +313,28 @@ double planner_count_periods_needed(struct period_demand d)
     return fmax(fmin(fmax(1 + ns / PERIOD_SETUP_NS, least), PERIODS_MANY), d.times * weigh_time(d));
 }
 
-static bool spans_enough_periods(const struct sweep_spec *spec, const struct output_survey *survey,
-                                 double period, double tolerance)
+static double count_periods_needed(const struct sweep_spec *spec,
+                                   const struct output_survey *survey, double tolerance)
 {
-    const struct period_demand demand = {(double)spec->q_count * (double)spec->a_count,
-                                         (double)survey->times, tolerance, spec_is_forced(spec)};
-    return planner_count_periods_needed(demand) * period <= survey->last - spec->times[0];
+    return planner_count_periods_needed(
+        (struct period_demand){(double)spec->q_count * (double)spec->a_count, (double)survey->times,
+                               tolerance, spec_is_forced(spec)});
 }
 
 bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
 {
-    const double period = derive_period(spec, PERIODS_FEW);
-    if (period == 0)
+    const struct background_period known = analyse_period(spec);
+    if (!known.is_conservative &&
+        (known.period == 0 || spec->w_to - spec->times[0] < PERIODS_FEW * known.period))
         return false;
     const struct output_survey survey = survey_outputs(spec);
+    const double needed = count_periods_needed(spec, &survey, spec->tolerance);
+    const double longest = (survey.last - spec->times[0]) / fmax(needed, PERIODS_SEARCHED);
+    const bool searches = known.is_conservative && !survey.has_reductions && longest > 0;
+    const double period = searches ? period_find_orbit(spec, longest) : known.period;
     *out = periodic_form(spec, period);
-    return spans_enough_periods(spec, &survey, period, spec->tolerance);
+    out->period_is_found = searches;
+    return period > 0 && spans_periods(spec, &survey, period, needed);
 }
 
 static bool has_output_of_period(const struct sweep_spec *spec)
@@ -330,9 +364,9 @@ bool planner_prefers_span(const struct sweep_spec *spec, struct sweep_spec *out)
     *out = *spec;
     out->period = 0;
     out->w_to = fmax(spec->w_to, survey.last);
-    const bool is_cheaper =
-        survey.has_reductions ? periods <= REDUCED_PERIODS_MAX && suits_fast_reducer(out)
-                              : !spans_enough_periods(spec, &survey, spec->period, POWER_TOLERANCE);
+    const bool is_cheaper = survey.has_reductions
+                                ? periods <= REDUCED_PERIODS_MAX && suits_fast_reducer(out)
+                                : periods < count_periods_needed(spec, &survey, POWER_TOLERANCE);
     return periods > 1 && is_cheaper && has_period_of_formulas(spec);
 }
 

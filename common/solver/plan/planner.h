@@ -43,7 +43,7 @@ int planner_add_reducers(const struct reducer_problem *problem, struct reducer_c
 /* Returns whether the reductions need no Taylor steps, given enough points. */
 bool planner_has_fast_reducer(const struct sweep_spec *spec);
 
-/* An equation in Hill's form whose formulas have a period that the job does not state is cheapest
+/* An equation in Hill's form whose drive has a period that the job does not state is cheapest
  * to solve over that period, if its outputs span enough periods. Returns whether that is so, and
  * then sets *out to this formulation, which borrows from spec. */
 bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out);

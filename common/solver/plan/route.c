@@ -227,6 +227,8 @@ static void find_scales(struct route *r)
         r->has_period = r->has_period && derived == NODE_NONE;
         period = period != NODE_NONE ? period : derived;
     }
+    if (period == NODE_NONE && r->slicing.background_period > 0)
+        period = node_constant(&m->graph, r->slicing.background_period);
     r->scale[SCALE_PERIOD] = period != NODE_NONE ? period : r->scale[SCALE_PERIOD];
     r->scale[SCALE_START] = m->times.from;
     r->scale[SCALE_END] = find_end(r, r->scale[SCALE_PERIOD]);
@@ -507,5 +509,7 @@ bool router_prefers_model_curve(struct router *r, const double *point, size_t co
     struct work w = {.slices = 1, .points = 1, .times = (double)count};
     evaluate_scales(r, point, w.scale);
     w.scale[SCALE_END] = end;
+    if (r->route->slicing.background_period > 0) /* it was found for the job's own span */
+        w.scale[SCALE_PERIOD] = 0;
     return estimate_alternative_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
 }

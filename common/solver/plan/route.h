@@ -23,7 +23,8 @@ struct slicing {
     bool is_general;       /* by the second-order Taylor method, not by the Hill methods */
     bool is_forced;
     bool has_series, has_reductions;
-    bool has_fast_reducer; /* the reductions need no Taylor steps */
+    bool has_fast_reducer;    /* the reductions need no Taylor steps */
+    double background_period; /* not stated as a number, to which slices reduce the span; else 0 */
 };
 
 /* Returns false if slices are known to be the better choice for the grid, without a model. */
