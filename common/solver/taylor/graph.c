@@ -340,31 +340,30 @@ static int slope_of(struct graph *g, int n, const int *by)
     }
 }
 
-/* Returns an owned flag for each node: whether one of the given nodes is computed from it. */
-static bool *find_operands(const struct graph *g, const int *nodes, size_t count)
+int *graph_count_uses(const struct graph *g, const int *nodes, size_t count)
 {
-    bool *is_used = mem_alloc((size_t)g->count, sizeof *is_used);
+    int *uses = mem_alloc((size_t)g->count, sizeof *uses);
     for (size_t i = 0; i < count; i++)
-        is_used[nodes[i]] = true;
+        uses[nodes[i]]++;
     for (int n = g->count - 1; n >= 0; n--) {
-        if (is_used[n] && g->node[n].a >= 0)
-            is_used[g->node[n].a] = true;
-        if (is_used[n] && g->node[n].b >= 0)
-            is_used[g->node[n].b] = true;
+        if (uses[n] > 0 && g->node[n].a >= 0)
+            uses[g->node[n].a]++;
+        if (uses[n] > 0 && g->node[n].b >= 0)
+            uses[g->node[n].b]++;
     }
-    return is_used;
+    return uses;
 }
 
 void graph_slopes(struct graph *g, const int *nodes, size_t count, int input, int *slopes)
 {
     int end = g->count, *by = mem_alloc((size_t)end, sizeof *by);
-    bool *is_used = find_operands(g, nodes, count);
+    int *uses = graph_count_uses(g, nodes, count);
     for (int n = 0; n < end; n++)
-        if (is_used[n])
+        if (uses[n] > 0)
             by[n] = n == input ? graph_constant(g, 1) : slope_of(g, n, by);
     for (size_t i = 0; i < count; i++)
         slopes[i] = by[nodes[i]];
-    mem_free(is_used);
+    mem_free(uses);
     mem_free(by);
 }
 
@@ -376,112 +375,7 @@ int graph_slope(struct graph *g, int node, int input)
 
 int graph_depends(const struct graph *g, int node, int input)
 {
-    bool *is_used = find_operands(g, &node, 1), depends = is_used[input];
-    mem_free(is_used);
+    int *uses = graph_count_uses(g, &node, 1), depends = uses[input] > 0;
+    mem_free(uses);
     return depends;
-}
-
-/* ---- rounding ---- */
-
-static int size_of(struct graph *g, int n)
-{
-    return is_constant(g, n) ? graph_constant(g, fabs(g->node[n].value))
-                             : graph_make(g, GRAPH_SIZE, n, GRAPH_NONE);
-}
-
-/* `share` of the node's own size and what `rest` says, or GRAPH_NONE: products have the shares of
- * their factors. */
-struct noise {
-    double share;
-    int rest;
-};
-
-/* x + |by| y, where GRAPH_NONE is 0, but as a factor 1. */
-static int add_noise(struct graph *g, int x, int by, int y)
-{
-    if (y == GRAPH_NONE)
-        return x;
-    y = by == GRAPH_NONE ? y : graph_multiply(g, size_of(g, by), y);
-    return x == GRAPH_NONE ? y : graph_add(g, x, y);
-}
-
-static int sum_noise(struct graph *g, int n, const struct noise *noise)
-{
-    if (n < 0 || noise[n].share == 0)
-        return n < 0 ? GRAPH_NONE : noise[n].rest;
-    return add_noise(g, noise[n].rest, n, graph_constant(g, noise[n].share));
-}
-
-static struct noise noise_of(struct graph *g, int n, const struct noise *noise, int is_top)
-{
-    struct graph_node x = g->node[n];
-    struct noise none = {0, GRAPH_NONE}, a = x.a >= 0 ? noise[x.a] : none;
-    struct noise b = x.b >= 0 ? noise[x.b] : none;
-    double own = is_top ? 0 : x.units != 0 ? x.units : 1;
-    switch (x.op) {
-    case GRAPH_INPUT:
-        return (struct noise){x.units, x.slope};
-    case GRAPH_CONSTANT:
-        return x.rounding == 0 ? none : (struct noise){0, graph_constant(g, x.rounding * 0x1p53)};
-    case GRAPH_ADD:
-    case GRAPH_SUBTRACT:
-        return (struct noise){
-            own, add_noise(g, sum_noise(g, x.a, noise), GRAPH_NONE, sum_noise(g, x.b, noise))};
-    case GRAPH_NEGATE:
-        return a;
-    case GRAPH_HELD: {
-        int free = sum_noise(g, x.a, noise), held = sum_noise(g, x.b, noise);
-        return (struct noise){0, graph_hold(g, (int)x.value,
-                                            free != GRAPH_NONE ? free : graph_constant(g, 0),
-                                            held != GRAPH_NONE ? held : graph_constant(g, 0))};
-    }
-    case GRAPH_MULTIPLY:
-        return (struct noise){own + a.share + b.share,
-                              add_noise(g, add_noise(g, GRAPH_NONE, x.b, a.rest), x.a, b.rest)};
-    case GRAPH_DIVIDE:
-    case GRAPH_OVER: {
-        int rest = add_noise(g, a.rest, n, b.rest);
-        return (struct noise){own + a.share + b.share,
-                              rest != GRAPH_NONE ? graph_divide(g, rest, size_of(g, x.b)) : rest};
-    }
-    case GRAPH_ROOT:
-        return (struct noise){own + a.share, a.rest != GRAPH_NONE
-                                                 ? graph_make(g, GRAPH_OVER, a.rest, size_of(g, n))
-                                                 : GRAPH_NONE};
-    case GRAPH_SINE:
-    case GRAPH_COSINE: { /* the slope may vanish at both ends of a step, but not in between */
-        int part = graph_multiply(g, graph_constant(g, 0.75), size_of(g, x.slope));
-        int slope = graph_add(g, part, graph_constant(g, 0.25));
-        return (struct noise){own, add_noise(g, GRAPH_NONE, slope, sum_noise(g, x.a, noise))};
-    }
-    case GRAPH_FUNCTION:
-    case GRAPH_POWER:
-        return (struct noise){own, add_noise(g, GRAPH_NONE, x.slope, sum_noise(g, x.a, noise))};
-    default: /* switches are exact */
-        return none;
-    }
-}
-
-void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises)
-{
-    int end = g->count;
-    struct noise *noise = mem_alloc((size_t)end, sizeof *noise);
-    bool *is_used = find_operands(g, nodes, count),
-         *is_top = mem_alloc((size_t)end, sizeof *is_top);
-    for (size_t i = 0; i < count; i++)
-        is_top[is_negative(g, nodes[i]) ? g->node[nodes[i]].a : nodes[i]] = true;
-    for (int n = 0; n < end; n++)
-        if (is_used[n])
-            noise[n] = noise_of(g, n, noise, is_top[n]);
-    for (size_t i = 0; i < count; i++)
-        noises[i] = sum_noise(g, nodes[i], noise);
-    mem_free(is_top);
-    mem_free(is_used);
-    mem_free(noise);
-}
-
-int graph_noise(struct graph *g, int node)
-{
-    graph_noises(g, &node, 1, &node);
-    return node;
 }

@@ -108,10 +108,14 @@ int graph_function(struct graph *g, void (*function)(size_t n, const double *x, 
 int graph_slope(struct graph *g, int node, int input);
 void graph_slopes(struct graph *g, const int *nodes, size_t count, int input, int *slopes);
 
-/* What evaluating the node rounds away at most, in units of 2^-53, to first order, where the step
- * begins; without the last operation's own part, a few times the value. GRAPH_NONE: nothing. */
+/* Returns a first-order bound on the rounding error of the node where the step begins, in units of
+ * 2^-53, or GRAPH_NONE for zero. It omits the rounding of the last operation (graph_noise.c). */
 int graph_noise(struct graph *g, int node);
 void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises);
+
+/* Returns an owned array with the number of times that each node is among the given ones, or is an
+ * operand in computing them. */
+int *graph_count_uses(const struct graph *g, const int *nodes, size_t count);
 
 /* Whether the node's value can change with the input. */
 int graph_depends(const struct graph *g, int node, int input);

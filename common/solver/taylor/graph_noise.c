@@ -1,0 +1,165 @@
+/* Bounds on the rounding errors of nodes, as further nodes of the graph (graph.h): a running error
+ * analysis to first order (N. J. Higham, Accuracy and Stability of Numerical Algorithms, 2002,
+ * sections 3.3 and 4.2). */
+#include "common/solver/taylor/graph.h"
+
+#include "common/base/buf.h"
+#include <math.h>
+
+/* A partial sum is bounded by the magnitudes of its terms, so that it need not be stored. That is
+ * loose for many terms, so only this many additions are nested. */
+#define ADDITIONS_MAX 4
+
+/* The error of a node, in units of 2^-53. */
+struct noise {
+    double relative; /* times the magnitude of the node */
+    int absolute;    /* a node, or GRAPH_NONE for zero */
+};
+
+struct analysis {
+    struct graph *graph;
+    struct noise *noise; /* [node] */
+    const int *uses;     /* [node] */
+};
+
+static int make_magnitude(struct graph *g, int n)
+{
+    return g->node[n].op == GRAPH_CONSTANT ? graph_constant(g, fabs(g->node[n].value))
+                                           : graph_make(g, GRAPH_SIZE, n, GRAPH_NONE);
+}
+
+/* Returns x + y, where GRAPH_NONE is zero. */
+static int add_bounds(struct graph *g, int x, int y)
+{
+    if (x == GRAPH_NONE || y == GRAPH_NONE)
+        return x == GRAPH_NONE ? y : x;
+    if (g->node[x].op == GRAPH_CONSTANT && g->node[y].op == GRAPH_CONSTANT)
+        return graph_constant(g, g->node[x].value + g->node[y].value);
+    return graph_add(g, x, y);
+}
+
+/* Returns |by| x, where an x of GRAPH_NONE is zero. */
+static int scale_bound(struct graph *g, int by, int x)
+{
+    if (x == GRAPH_NONE)
+        return GRAPH_NONE;
+    if (g->node[by].op == GRAPH_CONSTANT && g->node[x].op == GRAPH_CONSTANT)
+        return graph_constant(g, fabs(g->node[by].value) * g->node[x].value);
+    return graph_multiply(g, make_magnitude(g, by), x);
+}
+
+/* Returns the whole error of a node, plus `more` times its magnitude. */
+static int bound_node(const struct analysis *s, int n, double more)
+{
+    const double relative = s->noise[n].relative + more;
+    int own = relative > 0 ? graph_constant(s->graph, relative) : GRAPH_NONE;
+    return add_bounds(s->graph, s->noise[n].absolute, scale_bound(s->graph, n, own));
+}
+
+static bool is_exact_factor(const struct graph_node *x)
+{
+    int exponent;
+    return x->op == GRAPH_CONSTANT && x->rounding == 0 && fabs(frexp(x->value, &exponent)) == 0.5;
+}
+
+/* Adds the error of a term to `sum`, with its part in the errors of the partial sums that contain
+ * it. A product p x with a coefficient p is bounded by |x| times a bound that depends on p alone.
+ */
+static int add_term(const struct analysis *s, int sum, int n, int additions)
+{
+    struct graph *g = s->graph;
+    const struct graph_node x = g->node[n];
+    const bool is_sum = x.op == GRAPH_ADD || x.op == GRAPH_SUBTRACT;
+    if (x.op == GRAPH_NEGATE)
+        return add_term(s, sum, x.a, additions);
+    if (is_sum && s->uses[n] == 1 && additions < ADDITIONS_MAX)
+        return add_term(s, add_term(s, sum, x.a, additions + 1), x.b, additions + 1);
+    if (x.op != GRAPH_MULTIPLY || x.degree == 0 || g->node[x.a].degree > 0)
+        return add_bounds(g, sum, bound_node(s, n, additions));
+    const double more = additions + s->noise[x.b].relative + !is_exact_factor(&g->node[x.a]);
+    sum = add_bounds(g, sum, scale_bound(g, x.b, bound_node(s, x.a, more)));
+    return add_bounds(g, sum, scale_bound(g, x.a, s->noise[x.b].absolute));
+}
+
+static int bound_or_zero(const struct analysis *s, int n)
+{
+    int bound = bound_node(s, n, 0);
+    return bound != GRAPH_NONE ? bound : graph_constant(s->graph, 0);
+}
+
+/* The slope of a sine may vanish at both ends of a step, but not in between. */
+static int bound_sine_slope(struct graph *g, int slope)
+{
+    return add_bounds(g, scale_bound(g, slope, graph_constant(g, 0.75)), graph_constant(g, 0.25));
+}
+
+/* `own` is the relative error of the node's operation. */
+static struct noise find_noise(const struct analysis *s, int n, double own)
+{
+    struct graph *g = s->graph;
+    const struct graph_node x = g->node[n];
+    const struct noise none = {0, GRAPH_NONE};
+    const struct noise a = x.a >= 0 ? s->noise[x.a] : none, b = x.b >= 0 ? s->noise[x.b] : none;
+    const double relative = own + a.relative + b.relative;
+    int first;
+    switch (x.op) {
+    case GRAPH_INPUT:
+        return (struct noise){x.units, x.slope};
+    case GRAPH_CONSTANT:
+        return x.rounding == 0 ? none : (struct noise){0, graph_constant(g, x.rounding * 0x1p53)};
+    case GRAPH_ADD:
+    case GRAPH_SUBTRACT:
+        return (struct noise){own, add_term(s, add_term(s, GRAPH_NONE, x.a, 0), x.b, 0)};
+    case GRAPH_NEGATE:
+        return a;
+    case GRAPH_HELD:
+        first = bound_or_zero(s, x.a);
+        return (struct noise){0, graph_hold(g, (int)x.value, first, bound_or_zero(s, x.b))};
+    case GRAPH_MULTIPLY:
+        first = scale_bound(g, x.b, a.absolute);
+        return (struct noise){relative, add_bounds(g, first, scale_bound(g, x.a, b.absolute))};
+    case GRAPH_DIVIDE:
+    case GRAPH_OVER:
+        first = add_bounds(g, a.absolute, scale_bound(g, n, b.absolute));
+        return (struct noise){
+            relative, first != GRAPH_NONE ? graph_divide(g, first, make_magnitude(g, x.b)) : first};
+    case GRAPH_ROOT:
+        return (struct noise){relative,
+                              a.absolute != GRAPH_NONE
+                                  ? graph_make(g, GRAPH_OVER, a.absolute, make_magnitude(g, n))
+                                  : GRAPH_NONE};
+    case GRAPH_SINE:
+    case GRAPH_COSINE:
+        first = bound_sine_slope(g, x.slope);
+        return (struct noise){own, scale_bound(g, first, bound_node(s, x.a, 0))};
+    case GRAPH_FUNCTION:
+    case GRAPH_POWER:
+        return (struct noise){own, scale_bound(g, x.slope, bound_node(s, x.a, 0))};
+    default: /* switches are exact */
+        return none;
+    }
+}
+
+void graph_noises(struct graph *g, const int *nodes, size_t count, int *noises)
+{
+    const int end = g->count;
+    int *uses = graph_count_uses(g, nodes, count);
+    bool *is_last = mem_alloc((size_t)end, sizeof *is_last);
+    const struct analysis s = {g, mem_alloc((size_t)end, sizeof *s.noise), uses};
+    for (size_t i = 0; i < count; i++)
+        is_last[g->node[nodes[i]].op == GRAPH_NEGATE ? g->node[nodes[i]].a : nodes[i]] = true;
+    for (int n = 0; n < end; n++)
+        if (uses[n] > 0)
+            s.noise[n] = find_noise(&s, n, is_last[n] ? 0 : fmax(g->node[n].units, 1));
+    for (size_t i = 0; i < count; i++)
+        noises[i] = bound_node(&s, nodes[i], 0);
+    mem_free(s.noise);
+    mem_free(is_last);
+    mem_free(uses);
+}
+
+int graph_noise(struct graph *g, int node)
+{
+    graph_noises(g, &node, 1, &node);
+    return node;
+}
