@@ -13,6 +13,7 @@
 #if defined(__AVX512DQ__) && VECTOR_BYTES == 64
 #include <immintrin.h>
 #define NATIVE_LANES(mask) _mm512_movepi64_mask((__m512i)(mask))
+#define NATIVE_MASK(lanes) _mm512_movm_epi64((__mmask8)(lanes))
 #define NATIVE_MAX         _mm512_max_pd
 #define NATIVE_MIN         _mm512_min_pd
 #elif defined(__AVX__) && VECTOR_BYTES == 32
@@ -77,10 +78,14 @@ static inline uint32_t find_lanes(bits mask)
 /* The mask of the vector that starts at lane `at`, from a set of lanes as bits. */
 static inline bits lane_mask(uint32_t set, size_t at)
 {
+#ifdef NATIVE_MASK
+    return (bits)NATIVE_MASK(set >> at);
+#else
     bits bit;
     for (int i = 0; i < WIDTH; i++)
         bit[i] = 1 << i;
     return (bit & (int64_t)(set >> at)) == bit;
+#endif
 }
 
 static inline int any(bits mask)

@@ -304,6 +304,39 @@ int graph_scale(struct graph *g, int node, double power)
     return scale_node(g, node, graph_constant(g, power), 0);
 }
 
+static struct graph_affine scale_affine(struct graph *g, struct graph_affine x, int by)
+{
+    return (struct graph_affine){graph_multiply(g, by, x.offset), graph_multiply(g, by, x.factor),
+                                 x.series};
+}
+
+static struct graph_affine split_affine(struct graph *g, int node, int nested)
+{
+    const struct graph_node x = g->node[node];
+    const int zero = graph_constant(g, 0), minus = graph_constant(g, -1);
+    const struct graph_affine whole = {zero, graph_constant(g, 1), node};
+    if (x.degree == 0)
+        return (struct graph_affine){node, zero, GRAPH_NONE};
+    if (x.op == GRAPH_NEGATE)
+        return scale_affine(g, split_affine(g, x.a, nested), minus);
+    if (is_scaled(g, node))
+        return scale_affine(g, split_affine(g, x.b, nested), x.a);
+    if (nested > NESTED_MOST || (x.op != GRAPH_ADD && x.op != GRAPH_SUBTRACT))
+        return whole;
+    const struct graph_affine a = split_affine(g, x.a, nested + 1);
+    struct graph_affine b = split_affine(g, x.b, nested + 1);
+    if (a.series != GRAPH_NONE && b.series != GRAPH_NONE && a.series != b.series)
+        return whole;
+    b = x.op == GRAPH_SUBTRACT ? scale_affine(g, b, minus) : b;
+    return (struct graph_affine){graph_add(g, a.offset, b.offset), graph_add(g, a.factor, b.factor),
+                                 a.series != GRAPH_NONE ? a.series : b.series};
+}
+
+struct graph_affine graph_split_affine(struct graph *g, int node)
+{
+    return split_affine(g, node, 0);
+}
+
 /* ---- derivatives ---- */
 
 static int slope_of(struct graph *g, int n, const int *by)

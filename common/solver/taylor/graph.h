@@ -108,6 +108,15 @@ int graph_function(struct graph *g, void (*function)(size_t n, const double *x, 
 int graph_slope(struct graph *g, int node, int input);
 void graph_slopes(struct graph *g, const int *nodes, size_t count, int input, int *slopes);
 
+/* offset + factor series, where only the last of these nodes varies over a step. */
+struct graph_affine {
+    int offset, factor, series;
+};
+
+/* Takes the sums and the constant factors of a varying node apart, as far as it has that form. The
+ * result may round differently. */
+struct graph_affine graph_split_affine(struct graph *g, int node);
+
 /* Returns a first-order bound on the rounding error of the node where the step begins, in units of
  * 2^-53, or GRAPH_NONE for zero. It omits the rounding of the last operation (graph_noise.c). */
 int graph_noise(struct graph *g, int node);

@@ -6,7 +6,6 @@
 #include "common/simd/bits.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
-#include <string.h>
 
 #define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
@@ -140,26 +139,6 @@ struct search {
     uint32_t unclear; /* of these, the lanes on which `first` lies before a possible crossing */
 };
 
-/* The error of an event's condition on all lanes, with a margin for its growth during the step. */
-static void find_clearances(const struct system_work *w, const struct function *f,
-                            double *restrict error)
-{
-    const size_t lanes = w->lanes;
-    for (size_t k = 0; k < lanes; k++)
-        error[k] = f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
-    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        const double *x = w->program.state[d->state], *global = row_of(w, w->error, d->state);
-        for (size_t k = 0; k < lanes; k++) {
-            double local = w->local_tolerance[k] * (fabs(x[k]) + fabs(x[lanes + k]) * w->step[k]);
-            error[k] += fabs(d->series[k]) * (global[k] + local);
-        }
-    }
-    for (size_t k = 0; k < lanes; k++)
-        error[k] = error[k] < INFINITY ? 3 * error[k] : 0;
-    FOR_LANES (k, w->unreliable)
-        error[k] = 0;
-}
-
 static struct margin make_margin(const struct system_work *w, const struct monitor *m,
                                  const struct search *s, size_t k)
 {
@@ -281,7 +260,7 @@ static void rearm_event(const struct system_work *w, const struct monitor *m, si
 {
     double value = m->argument.series[k], rate = m->argument.series[w->lanes + k];
     double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
-    if (m->side[k] > 0 && ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k)))
+    if ((rate < 0 && value + soon * rate <= 0) || rebounds(w, m, k))
         m->side[k] = -1;
 }
 
@@ -304,20 +283,18 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing);
     FOR_LANES (k, lanes) {
-        if (m->event != NO_INDEX)
+        if (m->event != NO_INDEX && m->side[k] > 0)
             rearm_event(w, m, k);
         double side = m->side != NULL ? m->side[k] : 0;
-        struct bound bound = margin_bound(m->kind, m->argument.series[k], side, upper);
+        struct bound bound = m->kind == GRAPH_SIGN
+                                 ? (struct bound){side, 0}
+                                 : margin_bound(m->kind, m->argument.series[k], side, upper);
         s->monitor.sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
         s->monitor.level[k] = bound.level;
         if (m->kind == GRAPH_SIGN && side == 0 && !is_held(m, k))
             leave_zero(w, index, s, k);
     }
-    if (m->event != NO_INDEX)
-        find_clearances(w, &m->argument, s->monitor.clearance);
-    else
-        memset(s->monitor.clearance, 0, sizeof s->monitor.clearance);
-    w->crossing_kernel->search(w, &m->argument, lanes, &s->monitor);
+    w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];
         note_exit(w, index, s, k, s->monitor.root[k] * step, s->monitor.slope[k] / step,

@@ -88,9 +88,24 @@ static uint32_t locate_roots(const vector *c, int degree, vector clearance, size
     return find_lanes(~(signs.is_clear | is_located));
 }
 
-static void search_level(const struct system_work *w, const struct function *f, uint32_t lanes,
+/* The error of an event's condition, with a margin for its growth during the step. */
+static vector find_clearance(const struct system_work *w, const struct function *f, size_t at)
+{
+    const vector tolerance = load(w->local_tolerance, at), step = load(w->step, at);
+    vector error = UNIT_ROUNDOFF * load_or_zero(f->noise, at);
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const double *x = w->program.state[d->state];
+        vector local =
+            tolerance * (absolute(load(x, at)) + absolute(load(x, w->lanes + at)) * step);
+        error += absolute(load(d->value, at)) * (load(row_of(w, w->error, d->state), at) + local);
+    }
+    return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
+}
+
+static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                          struct level_search *search)
 {
+    const struct function *f = &m->argument;
     search->located = search->undecided = 0;
     FOR_VECTORS (at, w, lanes) {
         vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
@@ -100,7 +115,8 @@ static void search_level(const struct system_work *w, const struct function *f, 
             c[k] = load(f->series, (size_t)k * w->lanes + at) * power;
             least += smaller(c[k], all(0));
         }
-        vector clearance = load(search->clearance, at);
+        vector clearance = m->event != NO_INDEX ? find_clearance(w, f, at) : all(0);
+        store(search->clearance, at, clearance);
         if (f->terms >= w->program.order) /* see margin_find_safe_step */
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
         uint32_t near = find_lanes((least <= clearance) & (load(search->sign, at) != 0));

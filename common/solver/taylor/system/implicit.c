@@ -311,7 +311,7 @@ static void read_node(const struct system_work *w, size_t k, size_t j, struct la
         s->correction[j * n + i] = w->program.state[i][w->lanes + k] * w->step[k];
         s->noise[j * n + i] = UNIT_ROUNDOFF * s->step * noise;
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-            row[d->state] = isfinite(d->series[k]) ? h * d->series[k] : 0;
+            row[d->state] = isfinite(d->value[k]) ? h * d->value[k] : 0;
     }
     for (size_t f = 0; f < functions; f++)
         s->value[j * functions + f] = find_function(w, f)->series[k];
@@ -542,7 +542,7 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
     double noise = find_rounding(f->series[k], c, fabs(w->end_time[k]) / s->step);
     noise += f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        noise += fabs(d->series[k]) * s->local[d->state];
+        noise += fabs(d->value[k]) * s->local[d->state];
     bool is_mark = index < w->program.monitor_count && w->program.monitor[index].side == NULL;
     write_series(w, k, c, f->series, f->terms);
     if (error == 0)
@@ -665,7 +665,7 @@ bool implicit_damp(struct system_work *w, size_t k, double *rows)
     for (size_t i = 0; i < n; i++) {
         const struct function *f = &w->program.rhs[i];
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-            matrix[i * n + d->state] = -w->program.unit[k] * d->series[k];
+            matrix[i * n + d->state] = -w->program.unit[k] * d->value[k];
         matrix[i * n + i] += 1;
         x[i] = row_of(w, rows, i)[k];
     }

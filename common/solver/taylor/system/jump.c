@@ -41,7 +41,7 @@ static double differentiate(const struct system_work *w, const struct function *
 {
     double sum = 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += d->series[k] * rows[d->state * w->lanes + k];
+        sum += d->value[k] * rows[d->state * w->lanes + k];
     return sum;
 }
 
@@ -50,7 +50,7 @@ static double find_local_error(const struct system_work *w, const struct functio
 {
     double sum = f->noise != NULL ? UNIT_ROUNDOFF * f->noise[k] : 0;
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += fabs(d->series[k]) * row_of(w, w->local, d->state)[k];
+        sum += fabs(d->value[k]) * row_of(w, w->local, d->state)[k];
     return sum;
 }
 
@@ -129,7 +129,7 @@ static bool accumulates(const struct system_work *w, size_t event, size_t k)
     double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
     double rebound = fabs(w->lane[k].crossing.rate) * gap, size = 0;
     for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        size += fabs(d->series[k] * w->program.state[d->state][k]);
+        size += fabs(d->value[k] * w->program.state[d->state][k]);
     bool is_lost = rebound > 0 && rebound <= CHATTER_ROUNDINGS * UNIT_ROUNDOFF * size;
     return gap <= (is_lost ? CHATTER_GAP : ZENO_GAP) * scale;
 }

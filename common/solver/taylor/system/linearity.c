@@ -48,7 +48,7 @@ static void perturb_lane(struct system_work *w, size_t k)
         const struct function *f = &w->program.rhs[i];
         double change = 0;
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-            change += d->series[k] * tangent_of(w, m, d->state)[k];
+            change += d->value[k] * tangent_of(w, m, d->state)[k];
         row_of(w, w->slope, i)[k] = rate_of(w, i, k) + scale * change;
     }
     for (size_t i = 0; i < w->state_count; i++) {

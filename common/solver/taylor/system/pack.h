@@ -19,10 +19,14 @@ typedef float half_pack __attribute__((vector_size(VECTOR_BYTES / PARTS)));
 #if defined(__AVX512DQ__) && VECTOR_BYTES == 64
 #define JOIN_HALVES(low, high) _mm512_insertf32x8(_mm512_castps256_ps512(low), high, 1)
 #define TAKE_HALF(x, i)        _mm512_extractf32x8_ps(x, i)
+#define NATIVE_PACK_MAX        _mm512_max_ps
+#define NATIVE_PACK_MIN        _mm512_min_ps
 #elif defined(__AVX__) && VECTOR_BYTES == 32
 #include <immintrin.h>
 #define JOIN_HALVES(low, high) _mm256_insertf128_ps(_mm256_castps128_ps256(low), high, 1)
 #define TAKE_HALF(x, i)        _mm256_extractf128_ps(x, i)
+#define NATIVE_PACK_MAX        _mm256_max_ps
+#define NATIVE_PACK_MIN        _mm256_min_ps
 #else
 #define JOIN_HALVES(low, high) ((pack){(low)[0], (low)[1], (high)[0], (high)[1]})
 #define TAKE_HALF(x, i)        ((half_pack){(x)[2 * (i)], (x)[2 * (i) + 1]})
@@ -45,6 +49,30 @@ static inline void unpack(pack x, vector part[PARTS])
 static inline pack pack_absolute(pack x)
 {
     return (pack)((pack_bits)x & INT32_MAX);
+}
+
+/* As rough_log2, for x >= 0. */
+static inline pack pack_log2(pack x)
+{
+    return __builtin_convertvector((pack_bits)x, pack) * 0x1p-23F - 127;
+}
+
+static inline pack pack_larger(pack x, pack y)
+{
+#ifdef NATIVE_PACK_MAX
+    return NATIVE_PACK_MAX(x, y);
+#else
+    return (pack)(((pack_bits)x & (x > y)) | ((pack_bits)y & ~(x > y)));
+#endif
+}
+
+static inline pack pack_smaller(pack x, pack y)
+{
+#ifdef NATIVE_PACK_MIN
+    return NATIVE_PACK_MIN(x, y);
+#else
+    return (pack)(((pack_bits)x & (x < y)) | ((pack_bits)y & ~(x < y)));
+#endif
 }
 
 #else
@@ -70,7 +98,16 @@ static inline pack pack_absolute(pack x)
     return absolute(x);
 }
 
+#define pack_log2    rough_log2
+#define pack_larger  larger
+#define pack_smaller smaller
+
 #endif
+
+static inline pack pack_all(double x)
+{
+    return (real)x - (pack){0};
+}
 
 static inline pack pack_keep(pack_bits mask, pack x)
 {

@@ -21,6 +21,7 @@ struct builder {
     int *switch_node;                /* [monitor]; GRAPH_NONE for events and weights */
     struct function_nodes *function; /* right-hand sides, signals, resets, monitors */
     size_t function_count;
+    struct graph_affine *jacobian; /* [state_count][state_count] */
     struct tape_want *want;
     size_t want_count, want_capacity;
 };
@@ -90,18 +91,27 @@ static bool is_mark(enum graph_op kind)
     return kind >= GRAPH_RISE;
 }
 
-/* Adds the rounding errors and the partial derivatives of all functions but the marks. */
+/* Marks have no errors, and a signal that is a state has those of the state. */
+static bool needs_errors(const struct builder *b, size_t f)
+{
+    const struct program *p = b->program;
+    const int value = b->function[f].value;
+    if (f >= p->function_count)
+        return !is_mark(p->monitor[f - p->function_count].kind);
+    for (size_t j = 0; b->function[f].need == TAPE_ALL && j < p->state_count; j++)
+        if (value == b->translation.state[j])
+            return false;
+    return value != GRAPH_NONE;
+}
+
+/* Adds the rounding errors and the partial derivatives of the functions. */
 static void differentiate_functions(struct builder *b)
 {
     const struct program *p = b->program;
     size_t count = b->function_count;
     int *root = allocate_nodes(count), *result = allocate_nodes(count);
-    for (size_t f = 0; f < count; f++) {
-        bool is_needed =
-            b->function[f].value != GRAPH_NONE &&
-            (f < p->function_count || !is_mark(p->monitor[f - p->function_count].kind));
-        root[f] = is_needed ? b->function[f].value : b->translation.unit;
-    }
+    for (size_t f = 0; f < count; f++)
+        root[f] = needs_errors(b, f) ? b->function[f].value : b->translation.unit;
     graph_noises(b->graph, root, count, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].noise = result[f];
@@ -116,6 +126,22 @@ static void differentiate_functions(struct builder *b)
     }
     mem_free(result);
     mem_free(root);
+}
+
+/* Most entries of a Jacobian are affine functions of a series that the tape has anyway. They need
+ * no series of their own. */
+static void split_jacobian(struct builder *b)
+{
+    const size_t n = b->program->state_count;
+    b->jacobian = mem_alloc(n * n + 1, sizeof *b->jacobian);
+    for (size_t i = 0; i < n * n; i++) {
+        int *entry = &b->function[i / n].partial[i % n];
+        b->jacobian[i] = (struct graph_affine){GRAPH_NONE, GRAPH_NONE, GRAPH_NONE};
+        if (*entry == GRAPH_NONE || b->graph->node[*entry].degree == 0)
+            continue;
+        const struct graph_affine a = b->jacobian[i] = graph_split_affine(b->graph, *entry);
+        *entry = graph_add(b->graph, a.offset, graph_multiply(b->graph, a.factor, a.series));
+    }
 }
 
 static void want_node(struct builder *b, int node, enum tape_need need)
@@ -165,7 +191,11 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
         want_node(b, b->function[f].noise, TAPE_START);
         want_node(b, b->function[f].by_time, TAPE_START);
         for (size_t j = 0; j < p->state_count; j++)
-            want_node(b, b->function[f].partial[j], f < p->state_count ? TAPE_SOME : TAPE_START);
+            want_node(b, b->function[f].partial[j], TAPE_START);
+    }
+    for (size_t i = 0; i < p->state_count * p->state_count; i++) {
+        want_node(b, b->jacobian[i].factor, TAPE_START);
+        want_node(b, b->jacobian[i].series, TAPE_SOME);
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
@@ -210,8 +240,8 @@ static struct function locate_function(const struct builder *b, const struct fun
     for (size_t j = 0; j < p->state_count; j++) {
         int partial = nodes->partial[j];
         if (partial != GRAPH_NONE)
-            f.partial[f.partial_count++] = (struct partial){
-                j, find_row(b, partial), count_terms(b, partial, is_rhs ? p->order - 2 : 1)};
+            f.partial[f.partial_count++] =
+                (struct partial){.state = j, .value = find_row(b, partial), .terms = 1};
         if (!is_rhs && nodes->value == b->translation.state[j]) {
             f.state = j;
             f.terms = p->order + 1;
@@ -247,8 +277,6 @@ static void locate_rows(const struct builder *b)
     p->reset = p->signal + s->observers.signal_count;
     for (size_t f = 0; f < p->function_count; f++)
         p->rhs[f] = locate_function(b, &b->function[f]);
-    for (size_t i = 0; i < p->state_count; i++)
-        p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
 }
 
 static void locate_monitors(const struct builder *b)
@@ -268,27 +296,45 @@ static void locate_monitors(const struct builder *b)
     }
 }
 
-static struct jacobian_row list_jacobian_terms(const struct program *p, const struct function *f)
+static void locate_entries(const struct builder *b, size_t i)
 {
-    struct jacobian_row r = {mem_alloc(f->partial_count * (size_t)p->order + 1, sizeof *r.term),
-                             {0}};
-    uint32_t count = 0;
+    const struct program *p = b->program;
+    struct function *f = &p->rhs[i];
+    f->diagonal = find_row(b, b->function[i].partial[i]);
+    for (size_t j = 0; j < f->partial_count; j++) {
+        struct partial d = f->partial[j], *place = &f->partial[j];
+        const struct graph_affine *entry = &b->jacobian[i * p->state_count + d.state];
+        d.series = find_row(b, entry->series);
+        d.factor = find_row(b, entry->factor);
+        d.terms = d.series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
+        for (; place > f->partial && place[-1].terms < d.terms; place--)
+            *place = place[-1];
+        *place = d;
+    }
+}
+
+static void list_terms(struct program *p, const struct function *f, struct jacobian_row *r)
+{
+    const size_t room = p->term_count + f->partial_count * (size_t)p->order + 1;
+    p->term_offset = mem_resize(p->term_offset, room, sizeof *p->term_offset);
+    r->first = p->term_count;
     for (int j = 0; j < p->order; j++) {
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
             if (j < d->terms)
-                r.term[count++] =
-                    (struct jacobian_term){d->series + (size_t)j * p->lanes,
-                                           (ptrdiff_t)d->state - j * (ptrdiff_t)p->state_count};
-        r.count[j] = count;
+                p->term_offset[p->term_count++] =
+                    (ptrdiff_t)d->state - j * (ptrdiff_t)p->state_count;
+        r->end[j] = (uint32_t)(p->term_count - r->first);
     }
-    return r;
 }
 
-static void locate_jacobian(struct program *p)
+static void locate_jacobian(const struct builder *b)
 {
+    struct program *p = b->program;
     p->jacobian = mem_alloc(p->state_count + 1, sizeof *p->jacobian);
-    for (size_t i = 0; i < p->state_count; i++)
-        p->jacobian[i] = list_jacobian_terms(p, &p->rhs[i]);
+    for (size_t i = 0; i < p->state_count; i++) {
+        locate_entries(b, i);
+        list_terms(p, &p->rhs[i], &p->jacobian[i]);
+    }
 }
 
 /* Only the states have the flag may_slide, so it marks the nodes that depend on them. */
@@ -308,6 +354,7 @@ static void release_builder(struct builder *b)
     for (size_t f = 0; f < b->function_count; f++)
         mem_free(b->function[f].partial);
     mem_free(b->switch_node);
+    mem_free(b->jacobian);
     mem_free(b->function);
     mem_free(b->want);
     translation_fini(&b->translation);
@@ -322,11 +369,12 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     add_model_functions(&b);
     add_monitors(&b);
     differentiate_functions(&b);
+    split_jacobian(&b);
     find_pairs(&b);
     build_tape(&b, kernel);
     locate_rows(&b);
     locate_monitors(&b);
-    locate_jacobian(p);
+    locate_jacobian(&b);
     p->is_linear = has_constant_jacobian(&b);
     release_builder(&b);
 }
@@ -337,10 +385,8 @@ void program_fini(struct program *p)
         mem_free(p->rhs[f].partial);
     for (size_t i = 0; i < p->monitor_count; i++)
         mem_free(p->monitor[i].argument.partial);
-    for (size_t i = 0; i < p->state_count; i++)
-        mem_free(p->jacobian[i].term);
-    void *const arrays[] = {p->state,   p->coefficient, p->table,    p->rhs,
-                            p->monitor, p->sides,       p->jacobian, p->pair};
+    void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,        p->monitor,
+                            p->sides, p->pair,        p->jacobian, p->term_offset};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     tape_destroy(p->tape);

@@ -35,11 +35,12 @@ static inline size_t point_table_slope(const struct system *s, size_t table_node
 struct system *system_create(const struct model *model);
 void system_destroy(struct system *s);
 
-/* A partial derivative that is not identically zero. */
+/* A partial derivative that is not identically zero. Only those of the Jacobian have more than one
+ * term. Their terms of order 1 and more are those of `series` times `factor`. */
 struct partial {
     size_t state;
-    const double *series;
-    int terms; /* only the Jacobian has more than one */
+    const double *value, *series, *factor;
+    int terms;
 };
 
 /* A function of time and the states. */
@@ -67,17 +68,12 @@ struct monitor {
     bool is_weight;
 };
 
-/* The coefficient of order j of the Jacobian's entry in column s. */
-struct jacobian_term {
-    const double *row;
-    ptrdiff_t offset; /* s - j state_count */
-};
-
-/* The terms of a row of the Jacobian, by increasing order. Order k of its product with a series has
- * the first count[k] of them. */
+/* The terms of the Jacobian are listed row by row, and within a row by increasing order. The first
+ * end[j] terms of a row are those up to order j. Its partials are sorted by decreasing degree, so
+ * that each has the same place among the terms of every order. */
 struct jacobian_row {
-    struct jacobian_term *term;
-    uint32_t count[TAPE_ORDER_MOST];
+    size_t first;
+    uint32_t end[TAPE_ORDER_MOST];
 };
 
 /* An input of the tape that the integrator writes. */
@@ -106,10 +102,13 @@ struct program {
     struct state_pair *pair;
     struct monitor *monitor;
     struct jacobian_row *jacobian; /* [state_count] */
-    size_t function_count;         /* of rhs, signal and reset together, which are one array */
-    double *sides;                 /* of the monitors that are not nodes of the tape */
-    bool is_linear;                /* the Jacobian does not depend on the states, ... */
-    bool has_state_crossings;      /* ... and whether a switch or an event does */
+    ptrdiff_t
+        *term_offset; /* [term_count] s - j state_count, for the term of order j in column s */
+    size_t term_count;
+    size_t function_count;    /* of rhs, signal and reset together, which are one array */
+    double *sides;            /* of the monitors that are not nodes of the tape */
+    bool is_linear;           /* the Jacobian does not depend on the states, ... */
+    bool has_state_crossings; /* ... and whether a switch or an event does */
 };
 
 void program_init(struct program *p, const struct system *s, const struct tape_kernel *kernel);

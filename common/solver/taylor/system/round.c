@@ -351,7 +351,10 @@ void round_run(struct system_work *w)
     w->step_kernel->write_dense(w);
     w->step_kernel->advance(w);
     round_evaluate(w);
-    tape_run_second(w->program.tape);
+    w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
+                     ~(w->crosses | w->stops | w->untracked);
+    if (w->correctable != 0)
+        tape_run_second(w->program.tape);
 
     uint32_t rejected = find_rejected(w), stuck = find_stuck(w, undefined);
     uint32_t accepted = w->live & ~(rejected | stuck);

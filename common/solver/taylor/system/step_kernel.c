@@ -189,7 +189,7 @@ static inline vector find_signal_error(const struct system_work *w, const struct
 {
     vector sum = UNIT_ROUNDOFF * finite_magnitude(f->noise, at);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += finite_magnitude(d->series, at) * load(w->step_error, d->state * w->lanes + at);
+        sum += finite_magnitude(d->value, at) * load(w->step_error, d->state * w->lanes + at);
     return sum;
 }
 

@@ -213,6 +213,22 @@ static void find_weights(struct system_work *w, size_t at, bits is_seeded)
         store(w->weight, place, load(w->weight, place) * shrink);
 }
 
+/* Measures the errors after an injection. Returns the lanes that fit single precision. */
+static bits update_errors(struct system_work *w, size_t at, uint32_t *large)
+{
+    bits is_large;
+    if ((w->untracked >> at & VECTOR_LANES) != 0)
+        clear_tangents(w, at, (bits){0});
+    struct range range = measure_errors(w, at, &is_large);
+    bits is_tiny = range.smallest < 0x1p100 * STATE_NEGLIGIBLE;
+    if (any(is_tiny)) {
+        clear_tangents(w, at, is_tiny);
+        measure_errors(w, at, &is_large); /* so that seed_errors changes no other lane */
+    }
+    *large |= find_lanes(is_large) << at;
+    return fits_single(range);
+}
+
 static uint32_t inject(struct system_work *w)
 {
     uint32_t large = 0, tracked = w->live & ~w->untracked;
@@ -220,20 +236,11 @@ static uint32_t inject(struct system_work *w)
         inject_into_group(w, at);
     w->fit_single = w->live;
     FOR_VECTORS (at, w, w->live) {
-        bits is_large;
-        if ((w->untracked >> at & VECTOR_LANES) != 0)
-            clear_tangents(w, at, (bits){0});
-        struct range range = measure_errors(w, at, &is_large);
-        bits fits = fits_single(range), is_tiny = range.smallest < 0x1p100 * STATE_NEGLIGIBLE;
-        if (any(is_tiny)) {
-            clear_tangents(w, at, is_tiny);
-            measure_errors(w, at, &is_large); /* so that seed_errors changes no other lane */
-        }
+        bits fits = w->error_tangents > 0 ? update_errors(w, at, &large) : ~(bits){0};
         if (w->tangent_count > w->error_tangents)
             fits &= fits_single(renormalise(w, at));
         find_weights(w, at, (bits){0});
         w->fit_single &= ~(find_lanes(~fits) << at);
-        large |= find_lanes(is_large) << at;
     }
     return large & tracked;
 }

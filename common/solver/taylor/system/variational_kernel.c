@@ -62,27 +62,49 @@ struct expansion {
     struct tangent_block block[BLOCKS_MAX];
 };
 
-/* Copies the Jacobian in the lanes' time unit, and returns the end of the copy. Entries that are
- * not finite, as at the singularity of a root, count as zero. In single precision they remain,
- * because they may have overflowed. */
-SPECIALISED pack *copy_jacobian(const struct system_work *w, const struct expansion *x, size_t pair)
+/* Terms that are not finite, as at the singularity of a root, count as zero. In single precision
+ * they remain, because they may have overflowed. */
+static inline pack round_entry(pack c)
+{
+    return PARTS > 1 ? c + JACOBIAN_OFFSET - JACOBIAN_OFFSET
+                     : pack_keep(pack_absolute(c) < INFINITY, c);
+}
+
+/* Copies an entry of the Jacobian in the lanes' time unit. `to` is the place of its first term. */
+SPECIALISED void copy_entry(const struct system_work *w, const struct partial *d,
+                            const struct jacobian_row *r, const struct expansion *x, size_t pair,
+                            pack *to)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
-    const struct program *p = &w->program;
-    const size_t last = x->terms - 2;
-    pack *entry = (pack *)(void *)w->tangent_scratch;
-    vector unit[2][PARTS];
+    const size_t terms = (size_t)d->terms < x->terms ? (size_t)d->terms : x->terms - 1;
+    vector scale[2][PARTS];
+    FOR_EACH (u, pair) {
+        FOR_PARTS (j)
+            scale[u][j] = load(w->program.unit, place[u].at[j]);
+        to[u] = round_entry(load_scaled(d->value, &place[u], scale[u]));
+    }
+    if (terms == 1)
+        return;
     FOR_EACH (u, pair)
         FOR_PARTS (j)
-            unit[u][j] = load(p->unit, place[u].at[j]);
-    for (const struct jacobian_row *r = p->jacobian; r < p->jacobian + w->state_count; r++)
-        for (const struct jacobian_term *t = r->term, *end = t + r->count[last]; t < end; t++)
-            FOR_EACH (u, pair) {
-                pack c = load_scaled(t->row, &place[u], unit[u]);
-                *entry++ = PARTS > 1 ? c + JACOBIAN_OFFSET - JACOBIAN_OFFSET
-                                     : pack_keep(pack_absolute(c) < INFINITY, c);
-            }
-    return entry;
+            scale[u][j] *= load(d->factor, place[u].at[j]);
+    const double *row = d->series;
+    for (size_t k = 1, lanes = w->lanes; k < terms; k++) {
+        pack *term = to + r->end[k - 1] * pair;
+        row += lanes;
+        FOR_EACH (u, pair)
+            term[u] = round_entry(load_scaled(row, &place[u], scale[u]));
+    }
+}
+
+SPECIALISED void copy_jacobian(const struct system_work *w, const struct expansion *x, size_t pair)
+{
+    const struct program *p = &w->program;
+    pack *copy = (pack *)(void *)w->tangent_scratch;
+    for (size_t i = 0; i < w->state_count; i++)
+        for (size_t j = 0; j < p->rhs[i].partial_count; j++)
+            copy_entry(w, &p->rhs[i].partial[j], &p->jacobian[i], x, pair,
+                       copy + (p->jacobian[i].first + j) * pair);
 }
 
 /* The power of two by which a block is multiplied while it is expanded. */
@@ -114,12 +136,12 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
 
 /* Adds one order of the product of a row of the Jacobian and the tangents to `sum`. The terms with
  * the newest coefficients come last, so that the others need not wait for them. */
-SPECIALISED void multiply_row(const struct jacobian_term *term, size_t terms, const pack *entry,
+SPECIALISED void multiply_row(const ptrdiff_t *offset, size_t terms, const pack *entry,
                               const pack *newest, size_t count, size_t pair, pack *sum)
 {
     entry += terms * pair;
-    for (const struct jacobian_term *t = term + terms; t != term; t--, entry -= pair) {
-        const pack *v = newest + t[-1].offset * (ptrdiff_t)(count * pair);
+    for (const ptrdiff_t *o = offset + terms; o != offset; o--, entry -= pair) {
+        const pack *v = newest + o[-1] * (ptrdiff_t)(count * pair);
         KEEP_ADDRESS(v);
         FOR_EACH (u, pair) {
             pack factor = (entry - pair)[u];
@@ -137,13 +159,15 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
     const struct jacobian_row *first = w->program.jacobian, *end = first + w->state_count;
     const size_t last = x->terms - 2, size = count * pair, stride = w->state_count * size;
     const pack *jacobian = (const pack *)(const void *)w->tangent_scratch;
+    const ptrdiff_t *offset = w->program.term_offset;
     pack *to = b->series + stride;
     pack order[2];
     FOR_EACH (u, pair)
         order[u] = load_pack(w->tangent_order, &x->place[u]);
     load_block(w, x, b, count, pair);
     for (size_t k = 0; k <= last; k++) {
-        const pack *entry = jacobian, *newest = to - stride;
+        const pack *newest = to - stride;
+        KEEP_ADDRESS(newest);
         real factor = (real)reciprocal[k + 1];
         pack_bits is_kept[2];
         FOR_EACH (u, pair)
@@ -152,8 +176,8 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
             pack sum[2 * TANGENT_BLOCK];
             FOR_EACH (j, count * pair)
                 sum[j] = TANGENT_OFFSET - (pack){0};
-            multiply_row(r->term, r->count[k], entry, newest, count, pair, sum);
-            entry += r->count[last] * pair;
+            multiply_row(offset + r->first, r->end[k], jacobian + r->first * pair, newest, count,
+                         pair, sum);
             FOR_EACH (j, count * pair)
                 to[j] = pack_keep(is_kept[j % pair], (sum[j] - TANGENT_OFFSET) * factor);
         }
@@ -205,47 +229,47 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
     return total;
 }
 
-/* The harm of a truncation error grows with the radians or e-folds in a step. So do the ratio of
- * the first omitted term to the last one, and the shear of a nonlinear oscillation. Returns log2 of
- * the factor by which the last term must then be smaller. */
-static inline vector find_margin(vector log_radians, bool is_sensitive)
+static inline pack clamp_margin(pack x)
 {
-    vector excess = log_radians - (is_sensitive ? LOG_FREE_RADIANS : LOG_FREE_LINEAR_RADIANS);
-    return smaller(larger(2 * excess, all(0)), all(LOG_MARGIN_MAX));
+    return pack_smaller(pack_larger(x, pack_all(0)), pack_all(LOG_MARGIN_MAX));
 }
 
-/* A tangent that decays must still be accurate at the end of the step, where a truncation error
- * could otherwise cancel it. */
-static inline vector find_decay_margin(vector log_folds)
+/* Returns log2 of the factor by which the last term must be smaller in a long step. The harm of a
+ * truncation error grows with the radians or e-folds in a step. So do the ratio of the first
+ * omitted term to the last one, and the shear of a nonlinear oscillation. A tangent that decays
+ * must also be accurate at the end of the step, where a truncation error could cancel it. */
+static inline pack find_margin(pack log_radians, pack log_folds, bool is_sensitive)
 {
-    return smaller(larger(DECAY_EXPONENT * (log_folds - LOG_FREE_FOLDS), all(0)),
-                   all(LOG_MARGIN_MAX));
+    pack excess = log_radians - pack_all(is_sensitive ? LOG_FREE_RADIANS : LOG_FREE_LINEAR_RADIANS);
+    return clamp_margin(2 * excess) +
+           clamp_margin((real)DECAY_EXPONENT * (log_folds - (real)LOG_FREE_FOLDS));
 }
 
-/* Lowers tangent_limit to the logarithm of the step that the series of a block allows. It is NaN
- * after an overflow. */
-static void limit_by_terms(struct system_work *w, const struct pack_lanes *s,
-                           const struct term_sizes *size, bool is_growth)
+/* Returns the logarithm of the step that the series of a block allows, or NaN after an overflow. */
+static inline pack limit_by_terms(const struct system_work *w, const struct pack_lanes *s,
+                                  struct term_sizes size, bool is_growth)
 {
-    vector value[PARTS], slope[PARTS], last[PARTS];
-    unpack(size->value, value);
-    unpack(size->slope, slope);
-    unpack(size->last, last);
+    const pack order = load_pack(w->tangent_order, s);
+    const pack log_value = pack_log2(size.value), log_slope = pack_log2(size.slope);
+    const pack log_max = pack_all(is_growth ? LOG_LAST_GROWTH_TERM : 0);
+    pack excess = pack_smaller(load_pack(w->log_last_term, s), log_max) - pack_log2(size.last);
+    pack limit = pack_larger((excess + log_value) / order, (excess + log_slope) / (order - 1));
+    pack log_radians = limit + log_slope - log_value;
+    pack log_folds = pack_smaller(limit + load_pack(w->log_diagonal, s), log_radians);
+    limit -= find_margin(log_radians, log_folds, is_growth || !w->program.is_linear) / (order + 2);
+    pack_bits is_free = (size.last == 0) | (size.value + size.slope == 0);
+    limit += pack_keep(is_free, pack_all(2 * LOG_UNLIMITED));
+    return PARTS > 1 ? (pack)((pack_bits)limit | ~(size.last + size.slope < INFINITY)) : limit;
+}
+
+/* Lowers tangent_limit. NaN remains. */
+static inline void store_limit(struct system_work *w, const struct pack_lanes *s, pack limit)
+{
+    vector part[PARTS];
+    unpack(limit, part);
     FOR_PARTS (j) {
-        vector order = load(w->tangent_order, s->at[j]), old = load(w->tangent_limit, s->at[j]);
-        vector log_value = rough_log2(value[j]), log_slope = rough_log2(slope[j]);
-        vector log_max = all(is_growth ? LOG_LAST_GROWTH_TERM : 0);
-        vector excess = smaller(load(w->log_last_term, s->at[j]), log_max) - rough_log2(last[j]);
-        vector limit = larger((excess + log_value) / order, (excess + log_slope) / (order - 1));
-        vector log_radians = limit + log_slope - log_value;
-        vector log_folds = smaller(limit + load(w->log_diagonal, s->at[j]), log_radians);
-        vector margin = find_margin(log_radians, is_growth || !w->program.is_linear);
-        limit -= (margin + find_decay_margin(log_folds)) / (order + 2);
-        bits is_free = (last[j] == 0) | (value[j] + slope[j] == 0);
-        limit = choose(is_free, old, smaller(limit, old));
-        if (PARTS > 1)
-            limit = (vector)((bits)limit | ~is_finite(last[j] + slope[j]));
-        store(w->tangent_limit, s->at[j], limit);
+        vector old = load(w->tangent_limit, s->at[j]);
+        store(w->tangent_limit, s->at[j], choose(old == old, smaller(old, part[j]), old));
     }
 }
 
@@ -365,7 +389,7 @@ enum stage { STAGE_EXPAND, STAGE_SUM };
 
 SPECIALISED void run_stage(struct system_work *w, const struct expansion *x,
                            const struct tangent_block *b, enum stage stage, size_t count,
-                           size_t pair)
+                           size_t pair, struct term_sizes size[2])
 {
     if (stage == STAGE_SUM) {
         sum_block(w, x, b, count, pair);
@@ -374,43 +398,49 @@ SPECIALISED void run_stage(struct system_work *w, const struct expansion *x,
         return;
     }
     expand_block(w, x, b, count, pair);
-    for (size_t u = 0; u < pair; u++) {
-        const struct term_sizes size = measure_terms(w, x, b, u, count, pair);
-        limit_by_terms(w, &x->place[u], &size, b->first == w->error_tangents);
-    }
+    for (size_t u = 0; u < pair; u++)
+        size[u] = measure_terms(w, x, b, u, count, pair);
 }
 
 SPECIALISED void run_with_pair(struct system_work *w, const struct expansion *x,
-                               const struct tangent_block *b, enum stage stage, size_t pair)
+                               const struct tangent_block *b, enum stage stage, size_t pair,
+                               struct term_sizes size[2])
 {
     if (b->count == 1)
-        run_stage(w, x, b, stage, 1, pair);
+        run_stage(w, x, b, stage, 1, pair, size);
     else if (b->count == 2)
-        run_stage(w, x, b, stage, 2, pair);
+        run_stage(w, x, b, stage, 2, pair, size);
     else if (b->count == 3)
-        run_stage(w, x, b, stage, 3, pair);
+        run_stage(w, x, b, stage, 3, pair, size);
     else
-        run_stage(w, x, b, stage, TANGENT_BLOCK, pair);
+        run_stage(w, x, b, stage, TANGENT_BLOCK, pair, size);
 }
 
 /* The sizes of the loops are constants in each branch, so that the sums stay in registers. */
 static __attribute__((noinline)) void run_blocks(struct system_work *w, const struct expansion *x,
                                                  enum stage stage)
 {
-    for (const struct tangent_block *b = x->block; b < x->block + x->block_count; b++)
+    for (const struct tangent_block *b = x->block; b < x->block + x->block_count; b++) {
+        struct term_sizes size[2];
         if (x->pair == 2)
-            run_with_pair(w, x, b, stage, 2);
+            run_with_pair(w, x, b, stage, 2, size);
         else
-            run_with_pair(w, x, b, stage, 1);
+            run_with_pair(w, x, b, stage, 1, size);
+        for (size_t u = 0; stage == STAGE_EXPAND && u < x->pair; u++)
+            store_limit(w, &x->place[u],
+                        limit_by_terms(w, &x->place[u], size[u], b->first == w->error_tangents));
+    }
 }
 
 /* Copies the Jacobian, and places the series of the blocks after it. */
 static void begin_expansion(const struct system_work *w, uint32_t lanes, struct expansion *x)
 {
     size_t first = (lanes & ~w->untracked) != 0 ? 0 : w->error_tangents;
-    pack *room = NULL;
-    if (first < w->tangent_count)
-        room = x->pair == 2 ? copy_jacobian(w, x, 2) : copy_jacobian(w, x, 1);
+    pack *room = (pack *)(void *)w->tangent_scratch + w->program.term_count * x->pair;
+    if (first < w->tangent_count && x->pair == 2)
+        copy_jacobian(w, x, 2);
+    else if (first < w->tangent_count)
+        copy_jacobian(w, x, 1);
     for (x->block_count = 0; first < w->tangent_count; x->block_count++) {
         size_t left = first < w->error_tangents ? w->error_tangents - first : 1;
         size_t count = left < TANGENT_BLOCK ? left : TANGENT_BLOCK;

@@ -27,9 +27,7 @@ static void choose_tangents(struct system_work *w)
 static size_t count_scratch_rows(const struct system_work *w)
 {
     size_t terms = w->tangent_count * w->state_count * (size_t)w->program.order;
-    for (size_t i = 0; i < w->state_count; i++)
-        terms += w->program.jacobian[i].count[w->program.order - 1];
-    return terms * 16 / w->lanes + 1;
+    return (w->program.term_count + terms) * 16 / w->lanes + 1;
 }
 
 static void allocate_rows(struct system_work *w)

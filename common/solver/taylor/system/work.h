@@ -158,7 +158,7 @@ struct system_work {
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
-    uint32_t corrected;              /* its states get a defect correction */
+    uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
     uint32_t jumped;                 /* the right-hand side has changed at its end */
     uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
@@ -260,6 +260,7 @@ struct variational_kernel {
 /* The search for the first zero of the margin sign (f - level) in the steps of all lanes. */
 struct level_search {
     _Alignas(64) tape_row sign, level;
+    /* The rest are results. */
     tape_row clearance; /* a margin that comes as close to zero needs the scalar search */
     /* On the located lanes: the zero as a fraction of the step, the margin's derivative by that
      * fraction there, and a bound on its second derivative. */
@@ -268,7 +269,7 @@ struct level_search {
 };
 
 struct crossing_kernel {
-    void (*search)(const struct system_work *w, const struct function *f, uint32_t lanes,
+    void (*search)(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                    struct level_search *search);
     /* Starts a discontinuity: keeps the derivatives and the monitors' arguments before it. */
     void (*begin_jump)(struct system_work *w, uint32_t lanes);
