@@ -22,6 +22,12 @@ static inline vector rough_log2(vector x)
     return (raw_log2(absolute(x)) - 0x1p52) * (1 / LOG_SCALE) - 1023;
 }
 
+/* The inverse of rough_log2, for -1000 < x < 1000: 2^x, or up to 6.2 % more. */
+static inline vector invert_rough_log2(vector x)
+{
+    return (vector)((words)(x * LOG_SCALE + (0x1p52 + 1023 * LOG_SCALE)) << 12);
+}
+
 /* 1 / k, for the orders of a series. */
 #define RECIPROCALS(k) 1.0 / (k), 1.0 / ((k) + 1), 1.0 / ((k) + 2), 1.0 / ((k) + 3)
 static const double reciprocal[TAPE_ORDER_MOST + 1] = {0,

@@ -22,9 +22,21 @@
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
 #define TANGENT_ORDER_MIN 8
-#define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step, ... */
-#define LOG_ORDER_COST    1.2 /* ... and to log2 of its cost */
-#define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds those */
+#define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step */
+#define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds that gain, or its cost */
+
+/* What two more orders of the tangents cost, and the longest steps for which they are worth it. */
+struct order_policy {
+    double log_cost;      /* over the order: what they add to log2 of the cost of a step */
+    double log_tolerance; /* the loosest local tolerance whose steps the tangents keep up with */
+};
+
+/* For more than two tangents, a higher order costs about as much as its longer steps save. The
+ * shorter steps are then preferred: they are more accurate, so fewer points are repeated. */
+static inline struct order_policy find_order_policy(const struct system_work *w)
+{
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -32} : (struct order_policy){1.2, 0};
+}
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
 static inline vector compare_terms(const double *series, size_t lanes, int from, int to, int last,
@@ -78,15 +90,14 @@ static inline vector limit_by_state(const struct system_work *w, size_t i, size_
 }
 
 /* A solution at rest on an equilibrium has no series, but the errors that it makes grow or decay.
- * Also sets log_diagonal. */
-static inline vector limit_by_diagonal(struct system_work *w, size_t at)
+ * So the diagonal of the Jacobian limits the step too. */
+static inline void measure_diagonal(struct system_work *w, size_t at)
 {
     vector rate = all(0);
     for (size_t i = 0; i < w->state_count; i++)
-        rate = larger(rate, finite_magnitude(w->program.rhs[i].diagonal, at));
-    rate = rough_log2(rate * load(w->program.unit, at));
-    store(w->log_diagonal, at, rate);
-    return LOG_DIAGONAL_MAX - rate;
+        if (w->program.rhs[i].diagonal != NULL)
+            rate = larger(rate, finite_magnitude(w->program.rhs[i].diagonal, at));
+    store(w->log_diagonal, at, rough_log2(rate * load(w->program.unit, at)));
 }
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
@@ -111,59 +122,13 @@ static void find_log_step(struct system_work *w, size_t at)
             limit = smaller(limit, limit_by_state(w, s->integral, at, tolerance));
     }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit = smaller(limit, limit_by_function(w, &p->signal[i], at, tolerance));
+        if (p->signal[i].state == NO_INDEX)
+            limit = smaller(limit, limit_by_function(w, &p->signal[i], at, tolerance));
     for (size_t i = 0; i < p->monitor_count; i++) {
         vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
         limit = smaller(limit, limit_by_function(w, &p->monitor[i].argument, at, own));
     }
     store(w->natural_step, at, limit);
-}
-
-/* Returns log2 of the limit on the last term of the tangents, relative to their size. Their
- * truncation errors accumulate over the run. If the period of an oscillation depends on its
- * amplitude, the tangents grow linearly, and a relative error e per step stops that growth after
- * 1 / sqrt(e) steps. A linear system has no such dependence. */
-static inline vector limit_last_term(const struct system_work *w, vector log_steps)
-{
-    vector limit = w->program.is_linear ? -1 - log_steps : LOG_SHEAR_TERM - 2 * log_steps;
-    return larger(smaller(limit, all(LOG_LAST_TERM)), all(LOG_LAST_TERM_MIN));
-}
-
-/* Returns the even order at which the tangents would meet that limit in about the step of the
- * states. The terms of both decrease geometrically, but in a linear system more slowly at first. */
-static vector predict_tangent_order(const struct program *p, vector log_last, vector tolerance)
-{
-    const double to_even = 0x1.8p53; /* doubles of this size are even integers */
-    return p->order * (log_last - (p->is_linear ? 9 : 2)) / tolerance + to_even - to_even;
-}
-
-/* Returns a higher order if the tangents keep shortening the steps, and a lower one if they would
- * allow longer steps with two orders less (a cumulative sum test). */
-static vector adapt_tangent_order(struct system_work *w, size_t at, bits has_settled)
-{
-    vector sum = load(w->tangent_deficit, at), order = load(w->tangent_order, at);
-    vector inverse = 1 / order;
-    sum = larger(sum - LOG_ORDER_COST * inverse, all(0)) +
-          smaller(sum + LOG_ORDER_GAIN * inverse, all(0));
-    bits rises = sum > LOG_DEFICIT_MAX, falls = sum < -LOG_DEFICIT_MAX;
-    store(w->tangent_deficit, at, keep(has_settled & ~(rises | falls), sum));
-    return order + keep(rises, all(2)) - keep(falls, all(2));
-}
-
-/* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
- * The tangent of a Lyapunov exponent needs more digits, above all in long steps. */
-static void adapt_tangents(struct system_work *w, size_t at, vector tolerance)
-{
-    vector log_steps = load(w->log_steps, at), log_last = limit_last_term(w, log_steps);
-    bits has_settled = load(w->steps, at) > RUN_MEMORY;
-    vector order = choose(has_settled, adapt_tangent_order(w, at, has_settled),
-                          predict_tangent_order(&w->program, log_last, tolerance));
-    order = larger(order, all(TANGENT_ORDER_MIN));
-    if (w->tangent_count > w->error_tangents)
-        order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
-    store(w->tangent_order, at, smaller(order, all(w->program.order - 2)));
-    store(w->log_last_term, at, log_last);
-    w->fit_single &= ~(find_lanes(log_steps > LOG_SINGLE_STEPS) << at);
 }
 
 /* Returns log2 of the steps that the run would take with a step of that logarithm. */
@@ -173,33 +138,78 @@ static inline vector estimate_run(const struct system_work *w, size_t at, vector
     return smaller(larger(rough_log2(span) - log_step, all(0)), all(LOG_RUN_MAX));
 }
 
-/* The order and the precision of the tangents follow a moving average of the length of the run,
- * because all lanes pay for those of one. */
-static inline void average_run(struct system_work *w, size_t at, vector now)
-{
-    vector mean = load(w->log_steps, at);
-    store(w->log_steps, at,
-          choose(load(w->steps, at) < RUN_MEMORY, now, mean + (now - mean) * (1.0 / RUN_MEMORY)));
-}
-
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
  * serves the global error, so it is not done where this is not tracked. Short steps get the
  * smallest tolerance: a close encounter amplifies errors most. No tolerance is so loose that a step
- * spans more than about half of the radius of convergence. */
-static void adapt_to_run(struct system_work *w, size_t at)
+ * spans more than about half of the radius of convergence. Returns its logarithm. */
+static inline vector adapt_to_run(struct system_work *w, size_t at)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
-    vector present = estimate_run(w, at, log_step);
     double log_short_run = w->program.is_linear ? LOG_SHORT_LINEAR_RUN : LOG_SHORT_RUN;
-    vector excess = keep(~lane_mask(w->untracked, at), larger(present - log_short_run, all(0)));
+    vector excess = larger(estimate_run(w, at, log_step) - log_short_run, all(0));
+    excess = keep(~lane_mask(w->untracked, at), excess);
     vector tolerance = smaller(base - RUN_EXPONENT * excess, all(-w->program.order));
     tolerance = larger(tolerance, all(LOG_TOLERANCE_MIN));
-    log_step += (tolerance - base) * reciprocal[w->program.order - 1];
-    store(w->natural_step, at, smaller(log_step, limit_by_diagonal(w, at)));
-    store(w->local_tolerance, at, rough_exp2(tolerance));
-    average_run(w, at, estimate_run(w, at, log_step));
-    adapt_tangents(w, at, tolerance);
-    w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
+    store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
+    store(w->local_tolerance, at, invert_rough_log2(tolerance));
+    return tolerance;
+}
+
+/* The order and the precision of the tangents follow a moving average of the length of the run,
+ * because all lanes pay for those of one.
+ *
+ * Their truncation errors accumulate over the run, which limits their last term. If the period of
+ * an oscillation depends on its amplitude, the tangents grow linearly, and a relative error e per
+ * step stops that growth after 1 / sqrt(e) steps. A linear system has no such dependence. */
+static inline void limit_last_term(struct system_work *w, size_t at)
+{
+    vector now = estimate_run(w, at, load(w->natural_step, at)), mean = load(w->log_steps, at);
+    mean = choose(load(w->steps, at) < RUN_MEMORY, now, mean + (now - mean) * (1.0 / RUN_MEMORY));
+    vector limit = w->program.is_linear ? -1 - mean : LOG_SHEAR_TERM - 2 * mean;
+    store(w->log_steps, at, mean);
+    store(w->log_last_term, at, larger(smaller(limit, all(LOG_LAST_TERM)), all(LOG_LAST_TERM_MIN)));
+    w->fit_single &= ~(find_lanes(mean > LOG_SINGLE_STEPS) << at);
+}
+
+/* Returns the even order at which the tangents would meet that limit in about the step of the
+ * states. The terms of both decrease geometrically, but in a linear system more slowly at first. */
+static inline vector predict_tangent_order(const struct program *p, vector log_last,
+                                           vector tolerance)
+{
+    const double to_even = 0x1.8p53; /* doubles of this size are even integers */
+    return p->order * (log_last - (p->is_linear ? 7.5 : 0.5)) / tolerance + to_even - to_even;
+}
+
+/* Returns a higher order if the tangents keep shortening the steps by more than `allowed`, and a
+ * lower one if they would allow longer steps with two orders less (a cumulative sum test). */
+static inline vector adapt_tangent_order(struct system_work *w, size_t at, bits has_settled,
+                                         vector allowed)
+{
+    vector sum = load(w->tangent_deficit, at) - allowed, order = load(w->tangent_order, at);
+    vector inverse = 1 / order;
+    sum = larger(sum - find_order_policy(w).log_cost * inverse, all(0)) +
+          smaller(sum + LOG_ORDER_GAIN * inverse, all(0));
+    bits rises = sum > LOG_DEFICIT_MAX, falls = sum < -LOG_DEFICIT_MAX;
+    store(w->tangent_deficit, at, keep(has_settled & ~(rises | falls), sum));
+    return order + keep(rises, all(2)) - keep(falls, all(2));
+}
+
+/* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
+ * The tangent of a Lyapunov exponent needs more digits, above all in long steps. */
+static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance)
+{
+    const struct program *p = &w->program;
+    vector matched = smaller(tolerance, all(find_order_policy(w).log_tolerance));
+    bits has_settled = load(w->steps, at) > RUN_MEMORY;
+    vector allowed = (tolerance - matched) * reciprocal[p->order - 1];
+    vector order = adapt_tangent_order(w, at, has_settled, allowed);
+    if (any(~has_settled))
+        order = choose(has_settled, order,
+                       predict_tangent_order(p, load(w->log_last_term, at), matched));
+    order = larger(order, all(TANGENT_ORDER_MIN));
+    if (w->tangent_count > w->error_tangents)
+        order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
+    store(w->tangent_order, at, smaller(order, all(p->order - 2)));
 }
 
 /* Turns the logarithm into a step. Returns the lanes that need a scalar decision. */
@@ -207,8 +217,9 @@ static uint32_t limit_step(struct system_work *w, size_t at)
 {
     vector unit = load(w->program.unit, at), per_time = reciprocal_binade(unit);
     vector span = load(w->span, at) * per_time;
-    vector natural =
-        smaller(rough_exp2(load(w->natural_step, at)), smaller(2 * span, all(STEP_MAX)));
+    vector log_step =
+        smaller(load(w->natural_step, at), LOG_DIAGONAL_MAX - load(w->log_diagonal, at));
+    vector natural = smaller(rough_exp2(log_step), smaller(2 * span, all(STEP_MAX)));
     vector step = smaller(natural, load(w->step_limit, at) * per_time);
     vector rest = (load(w->stop, at) - load(w->program.time, at)) * reciprocal_unit(unit);
     bits is_ordinary =
@@ -216,6 +227,7 @@ static uint32_t limit_step(struct system_work *w, size_t at)
     store(w->natural_step, at, step);
     set_step(w, at, ~(bits){0}, step);
     w->fit_single &= ~(find_lanes(smaller(step, rest) > SINGLE_STEP_MAX) << at);
+    w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
     return find_lanes(~is_ordinary) << at;
 }
 
@@ -241,14 +253,21 @@ static void find_tangent_orders(struct system_work *w)
  * overlap. */
 static uint32_t choose_steps(struct system_work *w)
 {
+    _Alignas(64) tape_row tolerance;
     uint32_t special = 0;
     w->unchecked = 0;
     FOR_VECTORS (at, w, w->live)
         find_log_step(w, at);
     FOR_VECTORS (at, w, w->live)
-        adapt_to_run(w, at);
+        measure_diagonal(w, at);
+    FOR_VECTORS (at, w, w->live)
+        store(tolerance, at, adapt_to_run(w, at));
+    FOR_VECTORS (at, w, w->live)
+        limit_last_term(w, at);
     FOR_VECTORS (at, w, w->live)
         special |= limit_step(w, at);
+    FOR_VECTORS (at, w, w->live)
+        choose_tangent_order(w, at, load(tolerance, at));
     find_tangent_orders(w);
     return special & w->live;
 }
