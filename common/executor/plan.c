@@ -40,7 +40,7 @@ static int try_slices(const struct plan_request *r, struct slice **out, struct e
 static int find_accepted_slice(const struct plan_request *r, struct slice **out, struct err *err)
 {
     struct plan *plan = r->result;
-    if (plan->sliced.exchanged != NULL) {
+    if (plan->sliced.twin != NULL) {
         if (try_slices(r, out, NULL) == 0)
             return 0;
         sliced_job_restore(&plan->sliced, plan->job);

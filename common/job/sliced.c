@@ -26,10 +26,28 @@ static bool may_exchange(const struct job *job)
            job->solver != JOB_GSL;
 }
 
+static bool is_constant_in_time(const struct formula *f)
+{
+    bool varies = formula_uses(f, VARIABLE_T) || formula_uses(f, VARIABLE_W);
+    for (size_t i = 0; i < VARIABLE_BACKGROUNDS; i++)
+        varies = varies || formula_uses(f, VARIABLE_Y + i);
+    return !varies;
+}
+
+/* A factor such as 1/m of an outer axis hides from form.c which of the two terms is constant. */
+static bool has_constant_w_only(const struct job *job)
+{
+    return job->form != NULL && job->interpolation == JOB_EXACT && job->solver != JOB_GSL &&
+           job->form->w != NULL && is_constant_in_time(job->form->w) &&
+           !is_constant_in_time(job->form->v);
+}
+
 int sliced_job_lane_axis(const struct job *job)
 {
     const int q = job->slot[0].axis, a = job->slot[1].axis;
     const size_t rows = count_values(job, q), columns = count_values(job, a);
+    if (job->reduces && has_constant_w_only(job))
+        return q;
     if (may_exchange(job) && q > a && job_point_values(job) >= LONG_SERIES &&
         (rows >= columns || rows >= VECTOR_POINTS))
         return q;
@@ -48,12 +66,18 @@ bool sliced_job_is_chart(const struct job *job)
 /* ---- the exchange ---- */
 
 /* The form borrows its formulas, in which no inner axis appears, and never changes them. */
-static struct job_form exchange_terms(const struct job *job)
+static struct job_form borrow_form(const struct job *job)
 {
     const struct job_formulas *own = job->formulas;
-    struct job_form f = {.w = own->w, .u = own->u, .v = own->v, .damping = own->damping};
     if (job->form != NULL)
-        f = *job->form;
+        return *job->form;
+    return (struct job_form){
+        .w = own->w, .u = own->u, .v = own->v, .damping = own->damping, .keeps_w = true};
+}
+
+static struct job_form exchange_terms(const struct job *job)
+{
+    const struct job_form f = borrow_form(job);
     return (struct job_form){.w = f.v != NULL ? f.v : (struct formula *)&formula_one,
                              .u = f.u,
                              .v = f.w != NULL ? f.w : (struct formula *)&formula_zero,
@@ -77,38 +101,99 @@ static struct job *create_exchanged(const struct job *job)
     return twin;
 }
 
-static void destroy_exchanged(struct job *twin)
+/* ---- constant coefficients ---- */
+
+static bool is_unrounded(const struct expr_graph *g, node_id id)
 {
-    if (twin == NULL)
-        return;
-    job_formulas_destroy(twin->formulas);
-    mem_free(twin->form);
-    formula_destroy(twin->slot[0].taken);
-    formula_destroy(twin->slot[1].taken);
-    mem_free(twin);
+    const struct expr_node *n = &g->node[g->node[id].op == NODE_NEG ? g->node[id].a : id];
+    return n->op == NODE_PARAMETER || (n->op == NODE_CONSTANT && n->rounding == 0);
+}
+
+/* Returns the owned formula of u + a v, or NULL. The solver takes its rounding error as relative,
+ * so rounded terms, which may cancel, are not added. */
+static struct formula *join_constants(const struct job_form *f, const struct formula *taken)
+{
+    struct expr_graph g = {0};
+    const node_id u = f->u != NULL ? formula_insert(&g, f->u) : node_constant(&g, 0);
+    const node_id v = f->v != NULL ? formula_insert(&g, f->v) : node_constant(&g, 1);
+    const node_id a =
+        taken != NULL ? formula_insert(&g, taken) : node_variable(&g, NODE_PARAMETER, VARIABLE_A);
+    const node_id product = node_mul(&g, a, v), sum = node_add(&g, u, product);
+    const bool is_accurate = node_is(&g, u, 0) || node_is(&g, product, 0) ||
+                             (is_unrounded(&g, u) && is_unrounded(&g, product));
+    struct formula *joined = is_accurate && formula_fits(&g, sum) ? formula_create(&g, sum) : NULL;
+    expr_graph_fini(&g);
+    return joined;
+}
+
+/* The fast reducer takes only z'' + (a + q w) z = 0. Returns the owned formula of that a, or NULL
+ * if there is nothing to gain. */
+static struct formula *find_joined_a(const struct job *job)
+{
+    if (!job->reduces || job->model != NULL || job_is_general(job) || job->solver == JOB_GSL)
+        return NULL;
+    const struct job_form form = borrow_form(job);
+    const bool applies = (form.u != NULL || form.v != NULL) && form.damping == NULL &&
+                         !form.is_forced && is_constant_in_time(form.u) &&
+                         is_constant_in_time(form.v);
+    return applies ? join_constants(&form, job->slot[1].taken) : NULL;
+}
+
+/* Returns a twin with the job's own form and q, which borrows its formulas. */
+static struct job *create_copy(const struct job *job)
+{
+    struct job *twin = mem_alloc(1, sizeof *twin);
+    *twin = *job;
+    twin->form = mem_alloc(1, sizeof *twin->form);
+    *twin->form = borrow_form(job);
+    twin->slot[0].taken = job->slot[0].taken != NULL ? formula_copy(job->slot[0].taken) : NULL;
+    twin->slot[1].taken = NULL;
+    return twin;
 }
 
 /* ---- the job ---- */
+
+static void destroy_twin(struct sliced_job *s)
+{
+    if (s->twin == NULL)
+        return;
+    if (s->is_exchanged)
+        job_formulas_destroy(s->twin->formulas);
+    mem_free(s->twin->form);
+    formula_destroy(s->twin->slot[0].taken);
+    formula_destroy(s->twin->slot[1].taken);
+    mem_free(s->twin);
+    s->twin = NULL;
+    s->is_exchanged = false;
+}
 
 void sliced_job_init(struct sliced_job *s, const struct job *job)
 {
     *s = (struct sliced_job){.why_no_slices = NOT_HILL_OUTPUTS};
     s->hill = job_has_equations(job) ? job_to_hill(job, &s->why_no_slices) : NULL;
     s->job = s->hill != NULL ? s->hill : job;
-    if (sliced_job_lane_axis(s->job) != s->job->slot[1].axis)
-        s->job = s->exchanged = create_exchanged(s->job);
+    s->is_exchanged = sliced_job_lane_axis(s->job) != s->job->slot[1].axis;
+    if (s->is_exchanged)
+        s->job = s->twin = create_exchanged(s->job);
+    struct formula *a = find_joined_a(s->job);
+    if (a == NULL)
+        return;
+    if (s->twin == NULL)
+        s->job = s->twin = create_copy(s->job);
+    formula_destroy(s->twin->slot[1].taken);
+    s->twin->slot[1].taken = a;
+    s->twin->form->u = s->twin->form->v = NULL;
 }
 
 void sliced_job_fini(struct sliced_job *s)
 {
-    destroy_exchanged(s->exchanged);
+    destroy_twin(s);
     job_destroy(s->hill);
 }
 
 void sliced_job_restore(struct sliced_job *s, const struct job *job)
 {
-    destroy_exchanged(s->exchanged);
-    s->exchanged = NULL;
+    destroy_twin(s);
     s->job = s->hill != NULL ? s->hill : job;
 }
 

@@ -8,14 +8,16 @@
  * Equations become the y/w/z form. Hill's form is symmetric in its terms a v(t) and q w(t), but the
  * solver takes a along its lanes. So the two terms of a large slice are exchanged if that makes the
  * points of a row adjacent in the results, or a very short row long. So are those of a long time
- * series, whose tiles would otherwise leave one point on the lanes. The job's own slots keep their
- * meaning for stability boundaries and figures. Transparent. */
+ * series, whose tiles would otherwise leave one point on the lanes. For reductions, constant u and
+ * v become part of a. The job's own slots keep their meaning for stability boundaries and figures.
+ * Transparent. */
 
 struct sliced_job {
-    /* `exchanged`, or else `hill`, or else the job itself. Slices solve none that has a model. */
+    /* `twin`, or else `hill`, or else the job itself. Slices solve none that has a model. */
     const struct job *job;
-    struct job *hill;          /* the y/w/z form of a job with "equations", or NULL */
-    struct job *exchanged;     /* borrows from `hill` or else from the job itself; or NULL */
+    struct job *hill;  /* the y/w/z form of a job with "equations", or NULL */
+    struct job *twin;  /* with other slots; borrows from `hill` or the job itself; or NULL */
+    bool is_exchanged; /* the twin is, and so owns its formulas */
     const char *why_no_slices; /* static text */
 };
 

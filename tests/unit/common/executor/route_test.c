@@ -216,6 +216,43 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
     }
 }
 
+static void test_constant_coefficients_keep_the_fast_reducer(void **state)
+{
+    static const char *const equations[] = {
+        "`equations`: `3*z'' + (a + q*cos(2*t))*z = 0`, `start`: {`z`: 1, `z'`: 0}, `t`: 20",
+        "`z`: {`ddz`: `-(0.3 + a + q*cos(2*t))*z`, `t`: 20}",
+        "`w`: {`is`: `cos(2*t)`}, `z`: {`u`: `-0.3`, `t`: 20}"};
+    (void)state;
+    for (size_t i = 0; i < sizeof equations / sizeof *equations; i++) {
+        char job[TEXT_MAX];
+        struct rig r;
+        snprintf(
+            job, sizeof job,
+            "%s, `output`: {`top`: `max(abs(z))`, `late`: `a*z(20)`}, `grid`: {`q`: [0.1, 0.2], "
+            "`a`: {`from`: 1.5, `to`: 3, `count`: 1000}}",
+            equations[i]);
+        rig_init_members(&r, job);
+        assert_int_equal(r.plan->grid, PLAN_SLICES);
+        assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+        compare_ways(&r, job);
+        rig_fini(&r);
+    }
+}
+
+static void test_a_factor_on_an_axis_keeps_the_fast_reducer(void **state)
+{
+    static const char job[] =
+        "`z`: {`ddz`: `-(k + b*cos(2*t))*z/m`, `t`: 20}, `output`: {`top`: `k*max(abs(z))`}, "
+        "`grid`: {`m`: [3], `k`: {`from`: 1.5, `to`: 3, `count`: 1000}, `b`: [0.1, 0.2]}";
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, job);
+    assert_int_equal(r.plan->grid, PLAN_SLICES);
+    assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+    compare_ways(&r, job);
+    rig_fini(&r);
+}
+
 static void test_a_long_span_keeps_the_fast_reducer(void **state)
 {
     static const char job[] =
@@ -295,6 +332,8 @@ int main(void)
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
+        cmocka_unit_test(test_constant_coefficients_keep_the_fast_reducer),
+        cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_fast_reducer),
         cmocka_unit_test(test_a_long_span_keeps_the_fast_reducer),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
         cmocka_unit_test(test_long_curves_share_one_plan),
