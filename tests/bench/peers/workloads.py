@@ -380,6 +380,7 @@ CHART = ddz_job(MATHIEU, 20, spread(k=300, b=300))
 FORCED = ddz_job("-0.1*dz - z + cos(Om*t)", 20, spread(Om=10000))
 SWING = ddz_job(PENDULUM, 20, spread(k=100, c=100))
 LONG = ddz_job(MATHIEU, 10000, spread(k=10, b=10))
+PEAK = ddz_job(MATHIEU, 20, spread(k=100, b=100), "max(abs(z))")
 
 SPELLINGS: dict[str, Sequence[Job]] = {
     "driven.json; as equations": original_problem(100),
@@ -391,7 +392,12 @@ SPELLINGS: dict[str, Sequence[Job]] = {
     ),
     "pendulum; as equations": (SWING, as_equations(SWING)),
     "a force in ddz; in w": (FORCED, FORCED | {"ddz": "-0.1*dz - z + w", "w": "cos(Om*t)"}),
-    "with its period; without": (LONG | {"period": "pi"}, LONG),
+    "with its period; without; from a background": (
+        LONG | {"period": "pi"},
+        LONG,
+        LONG | {"ddz": "-(k + b*w)*z", "w": "y", "y": {"f": "4", "start": [1, 0]}},
+    ),
+    "a maximum; with a mass": (PEAK, PEAK | {"ddz": "-(2*k + 2*b*cos(2*t))*z/2"}),
     "axes c, k, b; k, c, b; k, b, c": (
         ddz_job(DAMPED, 20, spread(c=20, k=200, b=200)),
         ddz_job(DAMPED, 20, spread(k=200, c=20, b=200)),
@@ -409,9 +415,17 @@ def reorder(ddz: str, counts: Mapping[str, int], orders: Sequence[str]) -> list[
 
 
 LARGE_CHARTS = reorder(MATHIEU, {"k": 2000, "b": 2000}, ["kb", "bk"])
+SPLINE = {"is": "cos(2*t)", "interpolation": "cspline", "knots": 400}
 
 RUN_SPELLINGS: dict[str, Sequence[Job]] = {
     "`run`: axes k, b; b, k; as equations": [*LARGE_CHARTS, as_equations(LARGE_CHARTS[0])],
+    "`run`: an interpolated w, axes k, b; b, k": [
+        chart | {"ddz": "-(k + b*w)*z", "w": SPLINE} for chart in LARGE_CHARTS
+    ],
+    "`run`: one value of c, axes c, k, b; k, b, c": reorder(
+        DAMPED, {"c": 1, "k": 2000, "b": 2000}, ["ckb", "kbc"]
+    ),
+    "`run`: 4 values of b, axes b, k; k, b": reorder(MATHIEU, {"k": 200000, "b": 4}, ["bk", "kb"]),
     "`run`: 20 slices, axes c, k, b; k, c, b; k, b, c": reorder(
         DAMPED, {"c": 20, "k": 400, "b": 400}, ["ckb", "kcb", "kbc"]
     ),
