@@ -269,7 +269,7 @@ static inline void store_limit(struct system_work *w, const struct pack_lanes *s
     unpack(limit, part);
     FOR_PARTS (j) {
         vector old = load(w->tangent_limit, s->at[j]);
-        store(w->tangent_limit, s->at[j], choose(old == old, smaller(old, part[j]), old));
+        store(w->tangent_limit, s->at[j], choose(old <= LOG_UNLIMITED, smaller(old, part[j]), old));
     }
 }
 
