@@ -328,7 +328,7 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .narrow = NARROW * (to - from)};
         breaks_init(&before, b->t, b->count);
         /* Steps come in order: those within the argument have been looked at. */
-        struct curve_span span = {from, to, before.t, before.count, 1, NULL, 0};
+        struct curve_span span = {.from = from, .to = to, .stops = before.t, .stop_count = before.count, .has_all_stops = 1};
         /* What cannot be a curve to the end is refused with the function itself. */
         curve_build(&c, g, function_eval, &s.argument, &span, NULL);
         rc = search_curve(&s, &c, err);

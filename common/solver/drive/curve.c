@@ -289,6 +289,18 @@ static int is_read(const struct segment *s, const struct curve_span *span)
     return next < span->read_count && span->reads[next] <= s->t1 + length;
 }
 
+/* Damping makes z' forget all but the latest roundings. Returns how many segments like s would have
+ * the same effect if their weights were equal: the integral of a weight exp(-damping t), squared,
+ * over the integral of its square. */
+static double count_remembered(const struct segment *s, const struct curve_span *span)
+{
+    double length = s->t1 - s->t0, t = s->t0 + length / 2, damping, error, noise;
+    if (span->damping == NULL ||
+        span->damping(span->damping_arg, 1, &t, &damping, &error, &noise, NULL) != 0)
+        return INFINITY;
+    return damping > 0 ? 2 / (damping * length) : (double)INFINITY;
+}
+
 /* Roundings of the samples cancel for the most part, all the more the more samples there are. But a
  * number that is small beside others of its solution has those of the last moments alone. */
 static void add_noise(struct curve *c, const double *noise, int samples,
@@ -296,9 +308,11 @@ static void add_noise(struct curve *c, const double *noise, int samples,
 {
     double alike = fmin(count_noisy(c, noise), INDEPENDENT);
     double alone = fmin(alike, fmax(FEW, (double)span->read_count / READS));
-    for (size_t k = 0; k < c->count; k++)
-        c->segments[k].error += DEVIATIONS * noise[k] /
-                                sqrt(samples * (is_read(&c->segments[k], span) ? alone : alike));
+    for (size_t k = 0; k < c->count; k++) {
+        struct segment *s = &c->segments[k];
+        double segments = fmin(is_read(s, span) ? alone : alike, count_remembered(s, span));
+        s->error += DEVIATIONS * noise[k] / sqrt(fmax(samples * segments, 1));
+    }
 }
 
 /* As curve_build; noise[segment] grows with the curve. */

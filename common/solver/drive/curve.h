@@ -59,6 +59,8 @@ struct curve_span {
     int has_all_stops;   /* narrow features, too: nothing is looked for between the points */
     const double *reads; /* increasing times at which solutions begin and are asked for */
     size_t read_count;
+    curve_fn *damping; /* of those solutions, or NULL */
+    void *damping_arg;
 };
 int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
                 const struct curve_span *span, struct err *err);

@@ -30,6 +30,7 @@ struct builder {
     struct gauss gauss;
     struct y_solution solution;
     struct breaks breaks;
+    struct function damping; /* not compiled until y is known, or if there is none */
 };
 
 #define POLE   1e-3  /* of the integral of |function|: what a moment beside a break has at a pole */
@@ -59,8 +60,15 @@ static int sample_function(struct builder *b, struct function *f, double from, d
 {
     bool has_all_stops =
         expr_is_constant(f->expr) || (b->spec->y_count > 0 && function_shows_all(f->expr));
-    struct curve_span span = {
-        from, to, b->breaks.t, b->breaks.count, has_all_stops, b->spec->times, b->spec->time_count};
+    struct curve_span span = {.from = from,
+                              .to = to,
+                              .stops = b->breaks.t,
+                              .stop_count = b->breaks.count,
+                              .has_all_stops = has_all_stops,
+                              .reads = b->spec->times,
+                              .read_count = b->spec->time_count,
+                              .damping = b->damping.expr != NULL ? function_eval : NULL,
+                              .damping_arg = &b->damping};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
         return -1;
     breaks_blur(&b->breaks, c);
@@ -275,6 +283,16 @@ static int build_table(struct builder *b, struct err *err)
     return table_curve_build(&d->w, b->spec, err) == 0 ? 0 : at_path(err, "w.table");
 }
 
+/* The errors of all curves depend on the damping. */
+static int compile_damping(struct builder *b, struct err *err)
+{
+    const struct sweep_spec *spec = b->spec;
+    b->damping.solution = &b->solution;
+    if (spec->damping == NULL)
+        return 0;
+    return function_compile(&b->damping, spec->damping, spec->bindings, "z.damping", err);
+}
+
 static int build_w(struct builder *b, struct err *err)
 {
     if (b->drive->is_table)
@@ -350,12 +368,13 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
     /* The ends of a table's pieces concern no other coefficient. */
     breaks_init(&b.breaks, spec->breaks,
                 d->interpolation == SWEEP_PIECEWISE ? 0 : spec->break_count);
-    int rc = check_spec(spec, err) || integrate_y(&b, err) || build_w(&b, err) ||
+    int rc = check_spec(spec, err) || integrate_y(&b, err) || compile_damping(&b, err) || build_w(&b, err) ||
              build_curve(&b, &d->u, spec->u, "z.u", err) ||
              build_curve(&b, &d->v, spec->v, "z.v", err) ||
              build_curve(&b, &d->damping, spec->damping, "z.damping", err) ||
              build_forces(&b, err) || check_period(&b, err);
     d->background_lost = spec->y_count > 0 ? y_solution_find_loss(&b.solution) : (double)INFINITY;
+    function_fini(&b.damping);
     y_solution_fini(&b.solution);
     breaks_fini(&b.breaks);
     if (rc != 0) {

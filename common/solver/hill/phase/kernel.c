@@ -16,6 +16,7 @@
 #define ROUNDINGS      10.0 /* of an entry of a matrix, in units of 2^-53 */
 #define LEAF_ROUNDINGS 16.0 /* of one by Taylor series, whose terms grow before they cancel */
 #define NOISE          4.0  /* of a value of w that was read off its curve, the same */
+#define DRAG_ROUNDINGS 3.0  /* of the mean damping and its square, the same */
 #define REFLECTS       3.0  /* radians in an atom, from which on what is smooth there fades */
 #define SHORT_LEAF     8.0  /* the largest scale of z' / z in a Taylor series, over the frequency */
 #define SHIFTED        0.6  /* a phase shifts by the integral of the error of K over 2 psi */
@@ -239,17 +240,29 @@ static inline void put(double (*out)[LANES], enum phase_entry e, size_t at, bits
     *to = choose(mask, v, *to);
 }
 
+/* Errors are stated relative to the power of two of a matrix. With damping, zeta may grow as fast
+ * as the drag falls, and the entries exceed that power. Returns by how much, at least 1. */
+static inline vector find_gain(const vector m[4], vector before, vector after)
+{
+    const vector ratio = after / before, product = after * before;
+    const vector diagonal = larger(absolute(m[0]) * ratio, absolute(m[3]) / ratio);
+    const vector others = larger(absolute(m[1]) * product, absolute(m[2]) / product);
+    return larger(larger(diagonal, others), all(1));
+}
+
 /* Errors that do not depend on the way. s: the scale of z' / z within the stretch. */
 static inline void put_errors(const struct phase_block *s, const struct work *w, size_t at,
                               bits mask, vector scale, vector roundings, double share,
-                              double (*out)[LANES])
+                              vector gain, double (*out)[LANES])
 {
     vector size = absolute(w->a);
     vector noise = NOISE * (OF(noise[0]) + size * OF(noise[1])) * OF(h) / scale;
     vector drive = share * (OF(drive[0]) + size * OF(drive[1])) / scale + OF(damping_error);
+    /* A constant damping is rounded alike in all stretches, so these roundings do not cancel. */
+    drive += DRAG_ROUNDINGS * UNIT * OF(drag_noise);
     put(out, PHASE_METHOD, at, mask, 4 * w->method); /* 2 for the matrix, and it is an estimate */
-    put(out, PHASE_ROUNDING, at, mask, UNIT * (roundings + OF(drag_noise) + noise));
-    put(out, PHASE_DRIVE, at, mask, drive);
+    put(out, PHASE_ROUNDING, at, mask, gain * UNIT * (roundings + OF(drag_noise) + noise));
+    put(out, PHASE_DRIVE, at, mask, gain * drive);
 }
 
 /* cosh x and sinh x, both over 2^exponent; x >= 0. */
@@ -305,7 +318,7 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
     put(out, PHASE_BEFORE, at, good, root(psi0));
     put(out, PHASE_AFTER, at, good, root(psi1));
     put_errors(s, w, at, good, smaller(psi0, smaller(psi1, root(w->least))),
-               ROUNDINGS + 3 * w->end_roundings, SHIFTED, out);
+               ROUNDINGS + 3 * w->end_roundings, SHIFTED, s->has_damping ? find_gain(m, root(psi0), root(psi1)) : all(1), out);
     return good;
 }
 
@@ -384,7 +397,7 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
     put(out, PHASE_EXPONENT, at, good, OF(drag_exponent));
     put(out, PHASE_BEFORE, at, good, root(scale));
     put(out, PHASE_AFTER, at, good, root(scale));
-    put_errors(s, w, at, good, scale, all(LEAF_ROUNDINGS), 1, out);
+    put_errors(s, w, at, good, scale, all(LEAF_ROUNDINGS), 1, s->has_damping ? find_gain(m, root(scale), root(scale)) : all(1), out);
     return good;
 }
 

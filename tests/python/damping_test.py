@@ -1,0 +1,67 @@
+"""Stated errors of strongly damped equations at the tightest tolerance, against closed forms."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.typing import NDArray
+
+FREQUENCY = 0.375  # all constants are exact in binary
+Reals = NDArray[np.longdouble]
+
+
+@unittest.skipIf(np.finfo(np.longdouble).nmant < 63, "the reference needs a wider long double")
+class StrongDamping(unittest.TestCase):
+    def setUp(self) -> None:
+        self.enterContext(warnings.catch_warnings())
+        warnings.simplefilter("ignore")
+
+    def assert_covered(self, chart: hs.Chart, name: str, exact: Reals) -> None:
+        """Checks the last times of the first point."""
+        value, error = (x[name][0, 0, -exact.size :] for x in (chart, chart.error))
+        np.testing.assert_array_less(abs(value - exact), error)
+        np.testing.assert_array_less(error, 1e-10)
+
+    def test_the_latest_roundings_of_a_forcing_term_do_not_cancel(self) -> None:
+        t = np.linspace(0, 512, 2000)
+        for damping in 6, 8:
+            with self.subTest(damping):
+                chart = hs.solve(
+                    ddz=f"-(a + q)*z - {damping}*dz + 4*cos({FREQUENCY}*t)",
+                    start=[0, 0],
+                    t=t,
+                    q=[0],
+                    a=17 + np.arange(512) / 2**30,  # enough points for the Hill methods
+                    output={"z": "z", "dz": "dz"},
+                    tolerance=1e-14,
+                )
+                late = t[t > 30].astype(np.longdouble)  # the transient has decayed
+                gain = 4 / np.clongdouble(17 - FREQUENCY**2 + 1j * damping * FREQUENCY)
+                steady = gain * np.exp(1j * FREQUENCY * late)
+                self.assert_covered(chart, "z", steady.real)
+                self.assert_covered(chart, "dz", -FREQUENCY * steady.imag)
+
+    def test_the_phase_function_rounds_a_constant_damping_alike_at_all_times(self) -> None:
+        """The drive is chosen so that z = exp(sin(FREQUENCY t) / 8)."""
+        t, rate = np.array([0, 256, 512], np.longdouble), FREQUENCY / 8
+        z = np.exp(np.sin(FREQUENCY * t) / 8)
+        sine, cosine = f"sin({FREQUENCY}*t)", f"cos({FREQUENCY}*t)"
+        for damping in 2.5, 9.65625, 20:
+            with self.subTest(damping):
+                w = f"{FREQUENCY * rate}*{sine} - {rate**2}*{cosine}^2 - {damping * rate}*{cosine}"
+                chart = hs.solve(
+                    ddz=f"-(a + q*({w}))*z - {damping}*dz",
+                    start=[1, rate],
+                    t=t.astype(float),
+                    q=[1],
+                    a=[0],
+                    output={"z": "z", "dz": "dz"},
+                    tolerance=1e-14,
+                )
+                self.assert_covered(chart, "z", z)
+                self.assert_covered(chart, "dz", z * rate * np.cos(FREQUENCY * t))
+
+
+if __name__ == "__main__":
+    unittest.main()
