@@ -308,7 +308,7 @@ size_t plan_drive_samples(const struct plan *plan, size_t max, double *t, double
     struct problem p;
     if (plan->job->model != NULL || plan->slices.count > 1)
         return 0;
-    if (plan_has_drive_table(plan))
+    if (plan_shares_drive(plan))
         return slice_plan_drive_samples(plan->shared->grid, max, t, w);
     if (problem_init(&p, plan->job, NULL, NULL) != 0)
         return 0;

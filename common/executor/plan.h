@@ -59,11 +59,17 @@ static inline bool plan_sorts_points(const struct plan *plan)
     return plan->has_outer_axes && plan->points == PLAN_SLICES;
 }
 
-/* Whether all points share the drive that the job's own form describes, which workers exchange as a
- * table. */
-static inline bool plan_has_drive_table(const struct plan *plan)
+/* Whether all points share the drive that the job's own form describes. */
+static inline bool plan_shares_drive(const struct plan *plan)
 {
     return plan->shared != NULL && plan->sliced.job == plan->job;
+}
+
+/* Whether workers exchange that drive as a table. A long one may not fit in a message, so each
+ * worker keeps its own. */
+static inline bool plan_has_drive_table(const struct plan *plan)
+{
+    return plan_shares_drive(plan) && !slice_plan_has_long_drive(plan->shared->grid);
 }
 
 /* Whether the grid is one slice, with outputs that are derived from its monodromy matrix. */

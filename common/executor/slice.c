@@ -2,6 +2,7 @@
 
 #include "common/base/arena.h"
 #include "common/simd/bits.h"
+#include "common/solver/plan/planner.h"
 #include <float.h>
 #include <math.h>
 #include <stdatomic.h>
@@ -27,6 +28,8 @@ int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
     memcpy(s->at, at, sizeof s->at);
     int rc = problem_init(&s->problem, job, s->at, err);
     s->problem.spec.reference = reference;
+    if (rc == 0)
+        s->problem.spec.segments_max = planner_limit_segments(&s->problem.spec);
     if (rc != 0 || slice_plan_create_shortcut(&s->problem.spec, table, &s->grid, err) != 0) {
         slice_destroy(s);
         return -1;

@@ -28,6 +28,25 @@ class Bounded(unittest.TestCase):
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
 
 
+class LongDrives(Bounded):
+    """The model plan would take a step for each jump and each point, and hence minutes."""
+
+    def test_a_large_grid_shares_a_drive_with_30000_jumps(self):
+        jumps = np.sqrt(np.arange(30_001) + 1e6) * 200 - 200_000  # where the level is whole
+        end = float(jumps[-2] + jumps[-1]) / 2
+        q, a = np.linspace(0, 0.1, 200), np.linspace(1, 2, 200)
+        level = "(t*(t + 400000)/40000)"
+        z, dz = 1.0, 0.0
+        for k, h in enumerate(np.diff(np.append(jumps[:-1], end))):
+            rate = math.sqrt(a[-1] + q[-1] * (k % 2))
+            c, s = math.cos(rate * h), math.sin(rate * h)
+            z, dz = c * z + s / rate * dz, c * dz - rate * s * z
+        w = f"mod(floor({level}), 2)"
+        chart = hs.solve(w=w, t=end, q=q, a=a, output={"F": f"z({end!r})"}, threads=1)
+        self.assertLess(abs(chart["F"][-1, -1] - z), chart.error["F"][-1, -1])
+        self.assertLess(chart.error["F"].max(), 1e-7)
+
+
 class Refusals(Bounded):
     def assert_refused(self, reason, **changes):
         with self.subTest(reason=reason, job=str(changes)[:80]):

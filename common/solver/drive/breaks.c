@@ -19,9 +19,9 @@
 #define DOUBLED 30      /* times at most a bracket is */
 #define NOISE   1e3 /* times what is nothing: in shorter segments, beside poles, nothing is known */
 
-/* Of one argument: levels that are tried. A segment's bounds include some that it does not reach.
- */
-enum { LEVELS_MAX = 16 * CURVE_SEGMENTS_MAX };
+/* Levels of one argument that are tried, for each break that is allowed. A segment's bounds include
+ * some that it does not reach. */
+enum { LEVELS_PER_BREAK = 16 };
 
 void breaks_init(struct breaks *b, const double *t, size_t count)
 {
@@ -30,6 +30,7 @@ void breaks_init(struct breaks *b, const double *t, size_t count)
     b->t = mem_alloc(b->cap, sizeof *b->t);
     b->off = mem_alloc(b->cap, sizeof *b->off);
     b->count = count;
+    b->count_max = CURVE_SEGMENTS_MAX;
     if (count > 0)
         memcpy(b->t, t, count * sizeof *t);
 }
@@ -41,16 +42,23 @@ void breaks_fini(struct breaks *b)
     memset(b, 0, sizeof *b);
 }
 
-void breaks_add(struct breaks *b, double t, double off, double near)
+/* Returns whether there is a break within `near` of t. If its error was unknown, it becomes `off`. */
+static bool update_near(struct breaks *b, double t, double off, double near)
 {
     size_t at = SEARCH_FIRST(0, b->count, i, b->t[i] < t);
     size_t there = at < b->count && b->t[at] - t <= near ? at
                    : at > 0 && t - b->t[at - 1] <= near  ? at - 1
                                                          : b->count;
-    if (there < b->count) {
-        b->off[there] = b->off[there] == BREAKS_OFF_UNKNOWN ? off : b->off[there];
+    if (there < b->count && b->off[there] == BREAKS_OFF_UNKNOWN)
+        b->off[there] = off;
+    return there < b->count;
+}
+
+void breaks_add(struct breaks *b, double t, double off, double near)
+{
+    if (update_near(b, t, off, near))
         return;
-    }
+    size_t at = SEARCH_FIRST(0, b->count, i, b->t[i] < t);
     if (b->count == b->cap) {
         b->cap *= 2;
         b->t = mem_resize(b->t, b->cap, sizeof *b->t);
@@ -61,6 +69,25 @@ void breaks_add(struct breaks *b, double t, double off, double near)
     b->t[at] = t;
     b->off[at] = off;
     b->count++;
+}
+
+/* Adds all breaks of `more` in linear time. None of them is near one of b. */
+static void merge_breaks(struct breaks *b, const struct breaks *more)
+{
+    size_t i = b->count, j = more->count;
+    b->count += more->count;
+    if (b->count > b->cap) {
+        b->cap = b->count;
+        b->t = mem_resize(b->t, b->cap, sizeof *b->t);
+        b->off = mem_resize(b->off, b->cap, sizeof *b->off);
+    }
+    while (j > 0) {
+        const bool is_own = i > 0 && b->t[i - 1] > more->t[j - 1];
+        const struct breaks *from = is_own ? b : more;
+        const size_t at = is_own ? --i : --j;
+        b->t[i + j] = from->t[at];
+        b->off[i + j] = from->off[at];
+    }
 }
 
 /* ---- zeros of a series ---- */
@@ -138,7 +165,8 @@ static struct zeros zeros_of(const struct series *value, const struct series *sl
 /* ---- an argument ---- */
 
 struct search {
-    struct breaks *found;
+    struct breaks *known;
+    struct breaks found; /* new ones, kept apart so that they are added near the end of a list */
     struct function argument;
     const struct expr_switch *s;
     double from, to, near, narrow; /* the whole time, what of it is nothing, and what is little */
@@ -163,8 +191,13 @@ static double value_at(struct search *s, double t, double level, double *off)
 
 static void note_break(struct search *s, double t, double off)
 {
-    if (t - s->from > s->near && s->to - t > s->near)
-        breaks_add(s->found, t, off, s->near);
+    if (t - s->from > s->near && s->to - t > s->near && !update_near(s->known, t, off, s->near))
+        breaks_add(&s->found, t, off, s->near);
+}
+
+static bool has_room(const struct search *s)
+{
+    return s->known->count + s->found.count <= s->known->count_max;
 }
 
 struct side {
@@ -241,16 +274,18 @@ static int is_too_dense(const struct search *s)
     return crossings > CURVE_SEGMENTS_MAX && crossings * s->near > s->at->t1 - s->at->t0;
 }
 
-/* Crossings of equally spaced levels between low and high. Returns -1 where they cannot be listed.
- */
+/* Crossings of equally spaced levels between low and high, in the order of time if the argument is
+ * monotonic. Returns -1 where they cannot be listed. */
 static int find_levels(struct search *s, double low, double high)
 {
     const struct expr_switch *w = s->s;
     if (is_too_dense(s))
         return -1;
-    for (double n = ceil((low - w->at) / w->every);
-         w->at + n * w->every <= high && s->found->count <= CURVE_SEGMENTS_MAX; n++) {
-        if (++s->levels > LEVELS_MAX || n + 1 == n)
+    const bool falls = value_of(&s->value, 1) < value_of(&s->value, -1);
+    const double step = falls ? -1 : 1;
+    for (double n = falls ? floor((high - w->at) / w->every) : ceil((low - w->at) / w->every);
+         (falls ? w->at + n * w->every >= low : w->at + n * w->every <= high) && has_room(s); n += step) {
+        if (++s->levels > LEVELS_PER_BREAK * s->known->count_max || n + step == n)
             return -1;
         cancel_poll();
         find_crossings(s, w->at + n * w->every);
@@ -276,14 +311,14 @@ static int search_segment(struct search *s, const struct curve *c, size_t k)
     } else if (find_levels(s, low, high) != 0) {
         return -1;
     }
-    if (s->found->count <= CURVE_SEGMENTS_MAX)
+    if (has_room(s))
         find_extrema(s);
     return 0;
 }
 
 static int search_curve(struct search *s, const struct curve *c, struct err *err)
 {
-    for (size_t k = 0; k < c->count && s->found->count <= CURVE_SEGMENTS_MAX; k++) {
+    for (size_t k = 0; k < c->count && has_room(s); k++) {
         cancel_poll();
         if (search_segment(s, c, k) == 0)
             continue;
@@ -312,28 +347,28 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
     for (size_t i = 0; rc == 0 && i < expr_step_count(f->expr); i++) {
         struct expr_switch w;
         struct curve c = {0};
-        struct breaks before;
         if (!expr_switch(f->expr, i, &w))
             continue;
         if (!is_known(f, w.argument)) {
             expr_destroy(w.argument);
             continue;
         }
-        struct search s = {.found = b,
+        struct search s = {.known = b,
                            .argument = {.expr = w.argument, .solution = f->solution},
                            .s = &w,
                            .from = from,
                            .to = to,
                            .near = 4 * DBL_EPSILON * fmax(fabs(from), fabs(to)),
                            .narrow = NARROW * (to - from)};
-        breaks_init(&before, b->t, b->count);
+        breaks_init(&s.found, NULL, 0);
         /* Steps come in order: those within the argument have been looked at. */
-        struct curve_span span = {.from = from, .to = to, .stops = before.t, .stop_count = before.count, .has_all_stops = 1};
+        struct curve_span span = {.from = from, .to = to, .stops = b->t, .stop_count = b->count, .segments_max = b->count_max, .has_all_stops = 1};
         /* What cannot be a curve to the end is refused with the function itself. */
         curve_build(&c, g, function_eval, &s.argument, &span, NULL);
         rc = search_curve(&s, &c, err);
         curve_fini(&c);
-        breaks_fini(&before);
+        merge_breaks(b, &s.found);
+        breaks_fini(&s.found);
         expr_destroy(w.argument);
     }
     return rc;

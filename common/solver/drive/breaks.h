@@ -10,6 +10,7 @@ struct breaks {
     double *t;   /* increasing */
     double *off; /* by how much each may be misplaced */
     size_t count, cap;
+    size_t count_max; /* at which a search stops; CURVE_SEGMENTS_MAX unless it is raised */
 };
 
 #define BREAKS_OFF_UNKNOWN -1.0 /* until a function that breaks there, too, tells */
@@ -22,7 +23,7 @@ void breaks_add(struct breaks *b, double t, double off, double near);
 
 /* Adds those of a function between `from` and `to`. The argument of each switch becomes a curve of
  * its own, whose zeros are isolated and then placed by the argument itself. The search stops after
- * CURVE_SEGMENTS_MAX breaks. Returns -1 where they are too dense to be listed. */
+ * b->count_max breaks. Returns -1 where they are too dense to be listed. */
 int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
                 double to, struct err *err);
 

@@ -134,6 +134,15 @@ int curve_is_stalled(const struct curve *c)
     return end - c->segments[c->count - c->count / 10 - 1].t0 < STALLED * (end - c->segments[0].t0);
 }
 
+bool curve_exceeds_limit(const struct curve *c, double to, size_t segments_max)
+{
+    if (c->count <= CURVE_SEGMENTS_MAX)
+        return false;
+    const double from = c->segments[0].t0, end = c->segments[c->count - 1].t1;
+    return c->count > segments_max || curve_is_stalled(c) ||
+           (double)c->count * (to - from) > (double)segments_max * (end - from);
+}
+
 int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
                        struct err *err)
 {
@@ -142,16 +151,16 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
     size_t passed = SEARCH_FIRST(first, stop_count, i, !(stops[i] > t)) - first;
     if (curve_is_stalled(c)) {
         err_set(err, ERR_JOB_REFUSED,
-                "the function varies too fast near t = %.9g to be approximated, even with %d "
+                "the function varies too fast near t = %.9g to be approximated, even with %zu "
                 "polynomial pieces",
-                t, CURVE_SEGMENTS_MAX);
+                t, c->count - 1);
         return err_hint(err, "if the function is singular at that time, exclude the time from the "
                              "time spans w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
-            "the function has too many %s to be approximated: the limit of %d polynomial pieces is "
+            "the function has too many %s to be approximated: the limit of %zu polynomial pieces is "
             "reached at t = %.6g",
-            passed > c->count / 2 ? "jumps and kinks" : "oscillations", CURVE_SEGMENTS_MAX, t);
+            passed > c->count / 2 ? "jumps and kinks" : "oscillations", c->count - 1, t);
     return err_hint(err, "shorten the time span z.t, or set w.period if the drive is periodic");
 }
 
@@ -343,7 +352,7 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
         }
         (*noise)[c->count] = d.noise;
         curve_add(c, t, s->t1, d.coef, g->n, s->error + left_out(&d), s->bound);
-        if (c->count > CURVE_SEGMENTS_MAX)
+        if (curve_exceeds_limit(c, span->to, span->segments_max))
             return curve_refuse_count(c, span->stops, span->stop_count, err);
         step = 2 * (s->t1 - t);
         t = s->t1;

@@ -3,6 +3,7 @@
 
 #include "common/base/err.h"
 #include "common/solver/drive/gauss.h"
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -61,6 +62,7 @@ struct curve_span {
     size_t read_count;
     curve_fn *damping; /* of those solutions, or NULL */
     void *damping_arg;
+    size_t segments_max; /* see curve_exceeds_limit */
 };
 int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
                 const struct curve_span *span, struct err *err);
@@ -75,7 +77,12 @@ double curve_segment_end(double t, double length, double stop);
 /* Whether the last segments of c cover next to nothing of the time before them. */
 int curve_is_stalled(const struct curve *c);
 
-/* Refuses a function whose curve c has exceeded CURVE_SEGMENTS_MAX, with the reason: a place that
+/* Whether a curve that is being built up to the time `to` must be given up. It may always have
+ * CURVE_SEGMENTS_MAX segments. It may have more as long as segments of its mean length would reach
+ * `to` within `segments_max`, so a hopeless function is refused just as soon. */
+bool curve_exceeds_limit(const struct curve *c, double to, size_t segments_max);
+
+/* Refuses a function whose curve c has exceeded its limit, with the reason: a place that
  * cannot be resolved, too many stops, or too many oscillations. Returns -1. */
 int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_count,
                        struct err *err);
@@ -84,6 +91,6 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
 double curve_tail(const double *coef, int n);
 
 #define CURVE_ROUNDING     2e-15 /* a series whose tail is below this (relative) is complete */
-#define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve */
+#define CURVE_SEGMENTS_MAX 20000 /* of an adaptive curve, unless its job allows more */
 
 #endif

@@ -33,6 +33,8 @@ struct builder {
     struct function damping; /* not compiled until y is known, or if there is none */
 };
 
+enum { Y_RUNS = 2 }; /* the curves of a background are kept twice, to estimate their errors */
+
 #define POLE   1e-3  /* of the integral of |function|: what a moment beside a break has at a pole */
 #define MOMENT 1e-12 /* of the time itself: hardly more than its roundings */
 
@@ -54,6 +56,23 @@ static int refuse_pole(const struct curve *c, struct err *err)
     return 0;
 }
 
+/* The curves that come from formulas, and not from knots or a table. */
+static size_t count_adaptive_segments(const struct drive *d)
+{
+    size_t count = (d->knot_count == 0 ? d->w.count : 0) + d->u.count + d->v.count + d->damping.count;
+    for (int i = 0; i < FORCES; i++)
+        count += d->force[i].count;
+    return count;
+}
+
+/* Returns how many of the job's segments are left for the next curve. */
+static size_t count_free_segments(const struct builder *b)
+{
+    const struct y_solution *y = &b->solution;
+    const size_t used = count_adaptive_segments(b->drive) + y->count * y->curves[0].count;
+    return used < b->spec->segments_max ? b->spec->segments_max - used : 0;
+}
+
 /* Makes a function whose breaks are known a curve. */
 static int sample_function(struct builder *b, struct function *f, double from, double to,
                            struct curve *c, struct err *err)
@@ -68,7 +87,7 @@ static int sample_function(struct builder *b, struct function *f, double from, d
                               .reads = b->spec->times,
                               .read_count = b->spec->time_count,
                               .damping = b->damping.expr != NULL ? function_eval : NULL,
-                              .damping_arg = &b->damping};
+                              .damping_arg = &b->damping, .segments_max = count_free_segments(b)};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
         return -1;
     breaks_blur(&b->breaks, c);
@@ -82,7 +101,7 @@ static int integrate_system(struct builder *b, struct err *err)
     struct y_solution *y = &b->solution;
     struct function rates[Y_VARIABLES_MAX] = {{0}};
     struct y_system system = {
-        .gauss = &b->gauss, .from = spec->y_from, .to = spec->w_to, .breaks = &b->breaks};
+        .gauss = &b->gauss, .from = spec->y_from, .to = spec->w_to, .breaks = &b->breaks, .segments_max = spec->segments_max / (Y_RUNS * spec->y_count)};
     const char *path = strcmp(spec->y_names[0], "y") == 0 ? "y.ddy" : "y.system";
     int rc = 0;
     memcpy(system.start, spec->y_start, sizeof system.start);
@@ -136,6 +155,7 @@ static int integrate_y(struct builder *b, struct err *err)
                                   .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
                                   .stops = b->breaks.t,
                                   .stop_count = b->breaks.count,
+ .segments_max = spec->segments_max / (Y_RUNS * 2),
                                   .is_constant = expr_is_constant(f.expr)};
     if (rc == 0)
         rc = y_solution_build(&b->solution, &equation, err);
@@ -368,6 +388,8 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
     /* The ends of a table's pieces concern no other coefficient. */
     breaks_init(&b.breaks, spec->breaks,
                 d->interpolation == SWEEP_PIECEWISE ? 0 : spec->break_count);
+    if (spec->segments_max > b.breaks.count_max)
+        b.breaks.count_max = spec->segments_max;
     int rc = check_spec(spec, err) || integrate_y(&b, err) || compile_damping(&b, err) || build_w(&b, err) ||
              build_curve(&b, &d->u, spec->u, "z.u", err) ||
              build_curve(&b, &d->v, spec->v, "z.v", err) ||
@@ -406,6 +428,11 @@ int drive_is_forced(const struct drive *d)
     for (int i = 0; i < FORCES; i++)
         any |= d->force[i].count > 0;
     return any;
+}
+
+bool drive_is_long(const struct drive *d)
+{
+    return count_adaptive_segments(d) > CURVE_SEGMENTS_MAX;
 }
 
 int drive_is_exact(const struct drive *d)

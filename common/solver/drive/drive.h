@@ -27,6 +27,9 @@ void drive_destroy(struct drive *d);
 /* Whether there is any force, also one that is zero. */
 int drive_is_forced(const struct drive *d);
 
+/* Whether its formulas took more than CURVE_SEGMENTS_MAX segments in all. */
+bool drive_is_long(const struct drive *d);
+
 /* Whether w is known but for roundings: as a formula, or where a table has all that there is. */
 int drive_is_exact(const struct drive *d);
 

@@ -73,6 +73,7 @@ struct sweep_spec {
     size_t table_count;        /* table: t increasing, covers [w_from, w_to] */
     const double *breaks;
     size_t break_count; /* jumps and kinks of w, increasing */
+    size_t segments_max; /* of all adaptive curves; each may have CURVE_SEGMENTS_MAX in any case */
 
     const struct formula *u, *v, *damping; /* of t, y, dy; NULL: 0, 1, 0 */
     const struct formula

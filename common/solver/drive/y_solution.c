@@ -134,7 +134,7 @@ static int integrate(struct y_solution *s, const struct y_equation *equation, do
         int n = equation->gauss->n;
         curve_add(&s->curves[0], t, end, p.y_coef, n, 0, largest(p.y, n));
         curve_add(&s->curves[1], t, end, p.dy_coef, n, 0, largest(p.dy, n));
-        if (s->curves[0].count > CURVE_SEGMENTS_MAX)
+        if (curve_exceeds_limit(&s->curves[0], equation->to, equation->segments_max))
             return curve_refuse_count(&s->curves[0], equation->stops, equation->stop_count, err);
         length = 2 * (end - t);
         t = end;

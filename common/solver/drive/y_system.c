@@ -411,7 +411,7 @@ static int integrate_all(struct y_solution *s, struct run *r, struct err *err)
         end = fabs(end - stop) <= DBL_EPSILON * fabs(stop) ? stop : end;
         if (advance_state(r, &p) != 0)
             return refuse_end(r, err);
-        if (s->curves[0].count > CURVE_SEGMENTS_MAX)
+        if (curve_exceeds_limit(&s->curves[0], system->to, system->segments_max))
             return curve_is_stalled(&s->curves[0])
                        ? refuse_end(r, err)
                        : curve_refuse_count(&s->curves[0], r->breaks->t, r->breaks->count, err);

@@ -17,6 +17,7 @@ struct y_system {
     double start[Y_VARIABLES_MAX], start_error[Y_VARIABLES_MAX];
     double from, to;
     struct breaks *breaks; /* where steps end; crossings are added */
+    size_t segments_max;   /* see curve_exceeds_limit */
     size_t segments_most;  /* of a draft, after ... */
     double counts_from;    /* ... this time */
 };

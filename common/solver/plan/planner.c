@@ -60,6 +60,13 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 #define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
 #define REDUCED_PERIODS_MAX 256   /* for which the fast reducer surely has enough nodes */
 
+/* A segment of the drive costs about as much as a Taylor step of 64 points. It also takes 168
+ * bytes, so more than 44 MB are spent only where the model plan would take minutes. */
+#define LONG_DRIVE_POINTS_MIN 64
+#define SEGMENTS_PER_POINT    512
+#define SEGMENTS_LEAST        262144
+#define SEGMENTS_MOST         1048576
+
 #define SMALL_GRID_TIME   0.2 /* see weigh_time */
 #define LARGE_GRID_POINTS 2000
 
@@ -402,6 +409,21 @@ static const char *why_general_first(const struct sweep_spec *spec)
         return "outputs such as max(z) of a forced equation need step-by-step integration in any "
                "case";
     return NULL;
+}
+
+/* A periodic drive needs only one period, and reductions or a general equation take steps for each
+ * point in any case. */
+size_t planner_limit_segments(const struct sweep_spec *spec)
+{
+    const double points = (double)spec->q_count * (double)spec->a_count;
+    if (points < LONG_DRIVE_POINTS_MIN || spec_not_hill(spec) != NULL || spec->period > 0 ||
+        spec->finds_period || why_general_first(spec) != NULL ||
+        survey_outputs(spec).has_reductions)
+        return 0;
+    const struct background_period known = analyse_period(spec);
+    if (known.period > 0 || known.is_conservative)
+        return 0;
+    return (size_t)fmin(fmax(SEGMENTS_PER_POINT * points, SEGMENTS_LEAST), SEGMENTS_MOST);
 }
 
 /* Powers of the monodromy matrix amplify its errors, by up to the square of the number of periods

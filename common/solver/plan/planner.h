@@ -52,6 +52,10 @@ bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *ou
  * sets *out to the formulation over the whole span. */
 bool planner_prefers_span(const struct sweep_spec *spec, struct sweep_spec *out);
 
+/* Returns segments_max for the spec of a slice: more than a curve may always have if so many points
+ * share the drive that the model plan would take longer, else 0. */
+size_t planner_limit_segments(const struct sweep_spec *spec);
+
 /* The Hill methods keep polynomials for each output time. Beyond this number of times they take
  * tens of megabytes, and each time costs more. */
 enum { PLANNER_SHORT_SERIES = 16384 };

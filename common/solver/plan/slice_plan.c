@@ -107,6 +107,11 @@ void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out)
     mem_free(table);
 }
 
+bool slice_plan_has_long_drive(const struct slice_plan *plan)
+{
+    return drive_is_long(plan->ivp.drive);
+}
+
 size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w)
 {
     return drive_samples(plan->ivp.drive, plan->w_from, plan->w_to, max, t, w);

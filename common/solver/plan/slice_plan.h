@@ -37,6 +37,9 @@ void slice_plan_destroy(struct slice_plan *plan);
 /* Appends the drive table: little-endian, a few kilobytes. */
 void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out);
 
+/* Whether that table would take megabytes. */
+bool slice_plan_has_long_drive(const struct slice_plan *plan);
+
 /* Writes up to `max` samples (t, w) of the drive: its knots if it has any, else equidistant ones.
  * Returns their number. */
 size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w);
