@@ -209,7 +209,8 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.plan(job))
 
     def test_subdividing_towards_a_tiny_breakpoint(self):
-        job = {"w": {"is": "cos(t)", "breaks": [1e-300]}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
+        breaks = np.geomspace(1e-300, 0.5, 1000).tolist()
+        job = {"w": {"is": "cos(t)", "breaks": breaks}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
         self.assert_interrupted(lambda: hs.solve(job | {"output": {"F": "z(2)"}}))
 
     def test_locating_events_among_subnormal_numbers(self):

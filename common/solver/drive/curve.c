@@ -354,7 +354,8 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
         curve_add(c, t, s->t1, d.coef, g->n, s->error + left_out(&d), s->bound);
         if (curve_exceeds_limit(c, span->to, span->segments_max))
             return curve_refuse_count(c, span->stops, span->stop_count, err);
-        step = 2 * (s->t1 - t);
+        /* A segment that a stop has cut short says nothing about the next one. */
+        step = fmax(2 * (s->t1 - t), s->t1 == stop ? step : 0);
         t = s->t1;
     }
     return 0;

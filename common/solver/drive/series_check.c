@@ -3,6 +3,7 @@
  */
 #include "common/solver/drive/series_check.h"
 
+#include <float.h>
 #include <math.h>
 
 #define ROOM    64
@@ -13,6 +14,8 @@
 #define NEAREST  36
 #define FARTHEST 6
 #define LAST_GAP 0x1p-7
+
+#define STOP_ROUNDING (4 * DBL_EPSILON) /* relative; any nearer place may lie beyond the jump */
 
 struct places {
     double t[ROOM], share[ROOM]; /* share: of the segment, how much a place speaks for at most */
@@ -59,7 +62,7 @@ static void look_near(const struct series_check *check, double end, double lengt
                       struct deviation *seen)
 {
     struct places p = {.n = 0};
-    for (int k = FARTHEST; k <= NEAREST; k++)
+    for (int k = FARTHEST; k <= NEAREST && fabs(ldexp(length, -k)) > STOP_ROUNDING * fabs(end); k++)
         add_place(check, end + ldexp(length, -k), ldexp(1, 1 - k), &p);
     for (size_t n = p.n; n > 0 && compare_places(check, &p, n, seen, NULL) != 0;)
         n /= 2;

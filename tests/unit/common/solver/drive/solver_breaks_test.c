@@ -82,11 +82,34 @@ static void listed_ones_stay(void **state)
     function_fini(&f);
 }
 
+/* Two jumps may be arbitrarily close, and a falling floor jumps a rounding after its break. */
+static void irregular_jumps_take_one_segment_each(void **state)
+{
+    const struct y_solution none = {0};
+    struct function f = {.solution = &none};
+    struct gauss g;
+    struct breaks b;
+    struct curve c = {0};
+    (void)state;
+    gauss_init(&g, GAUSS_MAX);
+    breaks_init(&b, NULL, 0);
+    compile(&f, "mod(floor(-10*t - sin(t/7)), 2) + mod(floor(-9.1*t), 2)/2");
+    assert_int_equal(breaks_find(&b, &f, &g, 7300, 7400, NULL), 0);
+    const struct curve_span span = {.from = 7300, .to = 7400, .stops = b.t, .stop_count = b.count};
+    assert_int_equal(curve_build(&c, &g, function_eval, &f, &span, NULL), 0);
+    assert_in_range(b.count, 1900, 1920);
+    assert_int_equal(c.count, b.count + 1);
+    curve_fini(&c);
+    breaks_fini(&b);
+    function_fini(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expressions_show_their_breaks),
         cmocka_unit_test(listed_ones_stay),
+        cmocka_unit_test(irregular_jumps_take_one_segment_each),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
