@@ -47,7 +47,8 @@ struct hill_workspace {
 
     /* The current strip. */
     struct strip strip;
-    const double *a; /* its parameter values */
+    void *strip_block; /* owns its values and errors */
+    const double *a;   /* its parameter values */
     double q[STRIP];
     double coefficient[2][STRIP + LANES]; /* q and a, where they are functions of the parameters */
     double gathered_a[STRIP + LANES];     /* a, for points that are not adjacent on the axis */
@@ -83,8 +84,8 @@ void hill_load_row(struct hill_workspace *w, double q, const double *a, size_t c
 /* The same with one q per point. */
 void hill_load_points(struct hill_workspace *w, const double *q, const double *a, size_t count);
 
-/* Lets the propagator store the loaded row from point `offset` of the target on, if the outputs are
- * plain time series that nothing else has to read or change. hill_store must still follow. */
+/* Lets the propagator store the loaded strip from point `offset` of the target on, if the outputs
+ * are plain time series that nothing else has to read or change. hill_store must still follow. */
 void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t offset);
 
 /* Computes the reductions of the strip, if any. q_coefficient is as in struct reduction_batch. */

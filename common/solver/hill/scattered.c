@@ -50,6 +50,7 @@ int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch)
         const double *q_coefficient =
             needs_rows(w) ? NULL : parameter_take(q, w->q, w->strip.count, w->coefficient[0]);
         w->strip.each_q = q_coefficient;
+        hill_offer_target(w, &w->results->target, first);
         if (solve_strip(w, q_coefficient) != 0 || hill_reduce(w, q_coefficient) != 0)
             return -1;
         hill_store(w, NULL, &w->results->target, first);

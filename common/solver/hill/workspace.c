@@ -40,12 +40,18 @@ static void load_initial_conditions(struct hill_workspace *w, size_t count)
         expr_eval_batch(w->ivp->start[i], count, parameters, w->strip.start[i]);
 }
 
+/* A long series may bypass the strip. Unlike lanes_array, mem_alloc leaves fresh pages untouched,
+ * so that they take no memory until they are used. */
 static void allocate_results(struct hill_workspace *w)
 {
+    enum { ALIGNMENT = 64 };
     const struct outputs *o = &w->ivp->outputs;
     const size_t stride = w->strip.stride = w->hill->strip_points;
-    w->strip.value = lanes_array((o->quantity_count + 1) * stride); /* dense.h needs a spare row */
-    w->strip.error = lanes_array((o->quantity_count + 1) * stride);
+    const size_t count = (o->quantity_count + 1) * stride; /* dense.h needs a spare row */
+    char *block = w->strip_block =
+        mem_alloc(2 * count + ALIGNMENT / sizeof(double), sizeof(double));
+    w->strip.value = (double *)(void *)(block + -(uintptr_t)block % ALIGNMENT);
+    w->strip.error = w->strip.value + count;
     if (o->derived_count > 0)
         w->strip.exponent = mem_alloc(o->quantity_count * stride, sizeof(double));
 }
@@ -83,8 +89,7 @@ void hill_workspace_destroy(void *workspace)
     phase_work_destroy(w->phase);
     floquet_destroy(w->floquet);
     retry_list_fini(&w->retries);
-    mem_free(w->strip.value);
-    mem_free(w->strip.error);
+    mem_free(w->strip_block);
     mem_free(w->strip.exponent);
     for (size_t k = 0; w->retry_field != NULL && k < w->ivp->outputs.count; k++) {
         mem_free(w->retry_field[k]);
@@ -134,8 +139,8 @@ void hill_load_points(struct hill_workspace *w, const double *q, const double *a
 void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t offset)
 {
     const struct ivp *ivp = w->ivp;
-    if (!w->hill->levels->has_dense_output || drive_is_forced(ivp->drive) || w->may_have_gaps ||
-        input_errors_apply(ivp) || ivp->outputs.record[0] != ivp->from)
+    if (!w->hill->levels->has_dense_output || w->may_have_gaps || input_errors_apply(ivp) ||
+        ivp->outputs.record[0] != ivp->from)
         return;
     w->strip.target = fields_find_series(w->results->fields, to, offset, w->strip.count);
 }

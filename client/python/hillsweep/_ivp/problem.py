@@ -34,6 +34,7 @@ JOB_TIMES_MAX = 131_072
 _DONE, FAILED = 1, (2, 3)  # statuses of a point
 _CACHED_MODELS = 8
 _CACHED_PLANS = 4  # of each model
+_CACHED_BYTES = 8 * JOB_TIMES_MAX  # of their times together; a plan may take 50 times as much
 
 
 class Form(NamedTuple):
@@ -350,7 +351,7 @@ class Problem:
         plans, key = self._model.plans, times.tobytes()
         plan = plans.get(key)
         if plan is None:
-            if len(plans) >= _CACHED_PLANS:
+            if len(plans) >= _CACHED_PLANS or sum(map(len, plans)) + len(key) > _CACHED_BYTES:
                 plans.clear()
             free = list(self._find_coordinates())
             plan = plans[key] = self._create_plan(times, self.list_states(), {}, free)

@@ -1,7 +1,8 @@
 /* See dense.h. The parts are taken in windows, so that their matrices stay in the cache. As a rule
  * the kernel writes straight into the strip. Logarithms, rescaled solutions and selections of
- * points go through buffers. If the strip has a series target, only the steps are taken here, and
- * dense_series.h does the rest. */
+ * points go through buffers. A series target spares the strip: with Taylor parts the buffers are
+ * copied to it, and with polynomials only the steps are taken here, and dense_series.h does the
+ * rest. */
 #include "common/solver/hill/propagator/dense.h"
 
 #include "common/base/arena.h"
@@ -164,7 +165,8 @@ void dense_destroy(struct dense *d)
 struct pass {
     struct dense *dense;
     const struct dense_points *points;
-    bool is_in_order; /* lane k is point k of the strip */
+    const struct series_target *target; /* instead of the strip, or NULL */
+    bool is_in_order;                   /* lane k is point k of the strip */
     size_t first, count;
     size_t record; /* the first one that is not before these nodes */
 };
@@ -306,6 +308,36 @@ static void store_buffers(const struct pass *pass, enum vector_kind vector)
     }
 }
 
+/* Copies the buffers of the records [pass->record, end) to the target, which has one time for each
+ * record. Returns whether all values are finite. */
+static bool deliver_buffers(const struct pass *pass, size_t end)
+{
+    const struct dense *d = pass->dense;
+    const struct solution *s = &d->solution[VECTOR_START];
+    const struct series_target *to = pass->target;
+    const size_t *node = d->parts->record + pass->record, count = end - pass->record;
+    bool are_finite = true;
+    for (size_t j = 0; j < to->count; j++)
+        for (size_t k = 0; k < pass->points->count; k++) {
+            const struct shifted_series *series = &to->series[j];
+            const size_t at = to->place[k] * to->times + pass->record;
+            double value[DENSE_WINDOW], error[DENSE_WINDOW];
+            for (size_t i = 0; i < count; i++) {
+                value[i] = d->value[node[i] - pass->first][series->row][k];
+                error[i] = d->error[node[i] - pass->first][series->row][k];
+            }
+            for (size_t i = 0; s->has_exponents && i < count; i++) {
+                value[i] = ldexp(value[i], s->exponent[k]);
+                error[i] = ldexp(error[i], s->exponent[k]);
+            }
+            are_finite &=
+                d->kernel->leaf->deliver(value, error, series->sign, series->constant, count,
+                                         series->field + at,
+                                         series->errors != NULL ? series->errors + at : NULL) != 0;
+        }
+    return are_finite;
+}
+
 /* The size of the response to the forcing term so far. Until it sets in, its errors count. */
 static double measure_forcing(const struct pass *pass)
 {
@@ -327,7 +359,8 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
     const double forced = is_forced ? measure_forcing(pass) : 0;
     if (!kernel->is_moderate(&s->state, d->lanes.count, forced))
         rescale_solution(s, d->lanes.count, forced);
-    bool is_direct = pass->is_in_order && s->is_plain && !s->has_exponents && !strip->has_exponents;
+    bool is_direct = pass->target == NULL && pass->is_in_order && s->is_plain &&
+                     !s->has_exponents && !strip->has_exponents;
     const struct dense_window window = {
         .count = pass->count,
         .step = d->step + pass->first,
@@ -339,14 +372,16 @@ static void advance_solution(const struct pass *pass, enum vector_kind vector)
         .stride = is_direct ? strip->stride : LANES,
         .p_unit = d->parts->omega};
     kernel->advance(&window, &s->state, &d->lanes);
-    if (!is_direct)
+    if (!is_direct && pass->target == NULL)
         store_buffers(pass, vector);
 }
 
-static void run_pass(struct dense *d, const struct workspace *w, const struct dense_points *points)
+/* Stores the results in the target if there is one, and returns false if that fails. */
+static bool run_pass(struct dense *d, const struct workspace *w, const struct dense_points *points,
+                     const struct series_target *target)
 {
     const struct outputs *o = &d->ivp->outputs;
-    struct pass pass = {d, points, .is_in_order = points->count == points->strip->count,
+    struct pass pass = {d, points, target, .is_in_order = points->count == points->strip->count,
                         .count = 1};
     for (size_t k = 0; k < points->count; k++)
         pass.is_in_order = pass.is_in_order && points->at[k] == k;
@@ -359,12 +394,17 @@ static void run_pass(struct dense *d, const struct workspace *w, const struct de
         for (int v = 0; v < VECTOR_COUNT; v++)
             if (o->uses[v])
                 advance_solution(&pass, (enum vector_kind)v);
+        size_t end = pass.record;
+        while (end < o->record_count && d->parts->record[end] < pass.first + pass.count)
+            end++;
+        if (target != NULL && !deliver_buffers(&pass, end))
+            return false;
+        pass.record = end;
         pass.first += pass.count;
         size_t left = d->parts->count + 1 - pass.first;
         pass.count = left < DENSE_WINDOW ? left : DENSE_WINDOW;
-        while (pass.record < o->record_count && d->parts->record[pass.record] < pass.first)
-            pass.record++;
     }
+    return true;
 }
 
 /* ---- a pass over the steps alone ---- */
@@ -471,6 +511,19 @@ static bool needs_kappa(const struct dense_lanes *lanes)
     return is_needed;
 }
 
+/* Solves the points into the strip's target, and returns whether that was possible. Taylor parts
+ * have no finer level, so they always get the whole strip. */
+static bool solve_into_target(struct dense *d, const struct workspace *w,
+                              const struct dense_points *points)
+{
+    const struct series_target *target = points->strip->target;
+    if (target == NULL)
+        return false;
+    if (d->taylor != NULL)
+        return run_pass(d, w, points, target);
+    return points->weight == NULL && d->parts->force == NULL && run_steps(d, w, points, target);
+}
+
 /* Kappa is computed at once if the last points needed it, and else in a second pass if it may
  * decide. The results are the same. */
 void dense_solve(struct dense *d, const struct workspace *w, const struct dense_points *points,
@@ -486,16 +539,15 @@ void dense_solve(struct dense *d, const struct workspace *w, const struct dense_
     }
     if (d->taylor != NULL)
         load_taylor_lanes(d->taylor, points);
-    strip->is_stored =
-        strip->target != NULL && d->taylor == NULL && run_steps(d, w, points, strip->target);
+    strip->is_stored = solve_into_target(d, w, points);
     if (!strip->is_stored)
-        run_pass(d, w, points);
+        run_pass(d, w, points, NULL);
     const bool lacks_kappa = needs_kappa(lanes) && !lanes->computes_kappa;
     lanes->computes_kappa = needs_kappa(lanes);
-    if (lacks_kappa && strip->is_stored)
+    if (lacks_kappa && strip->is_stored && d->taylor == NULL)
         run_steps(d, w, points, NULL);
     else if (lacks_kappa)
-        run_pass(d, w, points);
+        run_pass(d, w, points, strip->is_stored ? strip->target : NULL);
     /* Where the forcing term cancels the solution, kappa does not show the loss. */
     bool is_final_if_forced = points->is_finest && d->parts->force != NULL;
     for (size_t k = 0; k < points->count; k++) {

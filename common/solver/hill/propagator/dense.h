@@ -25,9 +25,8 @@ struct dense *dense_create(const struct ivp *ivp, const struct parts *parts,
 void dense_destroy(struct dense *d);
 
 /* Stores the quantities of the points in their strip, which needs one spare row after those of the
- * quantities, or in the strip's series target. With a target the points must be the whole strip, of
- * one row and without a forcing term. Sets is_inaccurate[lane] where the error exceeds the
- * tolerance. */
+ * quantities, or in the strip's series target. With a target the points of the first level that is
+ * tried must be the whole strip. Sets is_inaccurate[lane] where the error exceeds the tolerance. */
 void dense_solve(struct dense *d, const struct workspace *w, const struct dense_points *points,
                  unsigned char is_inaccurate[LANES]);
 

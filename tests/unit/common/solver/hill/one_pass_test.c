@@ -197,10 +197,12 @@ static void test_direct_series_have_the_bits_of_the_strip(void **state)
         {.a = {-300, 7}, .end = 12, .tolerance = 1e-3}, /* rescaled states */
         {.a = {-900, 7}, .end = 30},                    /* overflow */
         {.a = {300, 400}, .end = 20, .damping = "20", .function = {"dz", "z"}}, /* decay */
+        {.a = {1, 7}, .end = 10, .force = "sin(t)"},
     };
     for (size_t i = 0; i < sizeof direct / sizeof *direct; i++) {
         compare_with_the_strip(&direct[i], 43, 1 + i % 3);
         compare_with_the_strip(&direct[i], 1003, 3 - i % 3);
+        compare_with_the_strip(&direct[i], MANY_TIMES, 2);
     }
 }
 
