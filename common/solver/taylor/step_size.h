@@ -39,6 +39,30 @@ static const double reciprocal[TAPE_ORDER_MOST + 1] = {0,
                                                        RECIPROCALS(21),
                                                        RECIPROCALS(25)};
 
+#define LOG_RADIUS_FRACTION (-0.85) /* of the longest step over the radius of convergence */
+
+/* raw_log2 of the larger of two consecutive terms, over the power of the step in the later one. */
+static inline vector measure_term_pair(const double *term, size_t lanes, vector log_step)
+{
+    return larger(raw_log2(absolute(load(term, 0))),
+                  raw_log2(absolute(load(term - lanes, 0))) - log_step * LOG_SCALE);
+}
+
+/* Returns log2 of the longest step within the radius of convergence, which follows from the last
+ * terms of a series and those in its middle. A tolerance alone would let a step come close to a
+ * weak singularity, where the terms decrease too slowly for an estimate of their sum. `log_step`
+ * meets the tolerance 2^log_tolerance. Terms below the rounding error may be noise, and need not
+ * converge. */
+static inline vector limit_by_radius(const double *series, size_t lanes, size_t last,
+                                     vector log_step, vector log_tolerance)
+{
+    const size_t half = last / 2;
+    vector fall = measure_term_pair(series + (last - half) * lanes, lanes, log_step) -
+                  measure_term_pair(series + last * lanes, lanes, log_step);
+    return larger(fall * (reciprocal[half] / LOG_SCALE) + LOG_RADIUS_FRACTION,
+                  log_step - (53 + log_tolerance) * reciprocal[last]);
+}
+
 /* 2^x within 1e-4, with x limited to [-1000, 1000]. */
 static inline vector rough_exp2(vector x)
 {

@@ -118,6 +118,8 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
                              choose((size <= NOTHING) | (slow <= UNKNOWN), all(1000), slow), own);
             least = smaller(least, own);
         }
+        least = smaller(least, limit_by_radius(c->dz + g * WIDTH, LANES, (size_t)order, least,
+                                               get(tolerance, g)));
         longest[g] = smaller(least, longest[g]);
     }
     FOR_EACH (g, VECTORS) { /* apart, so that the exponentials overlap */

@@ -75,7 +75,7 @@ static inline void measure_defect(struct system_work *w, size_t i, size_t at,
     f->states += end;
     if (p->rhs[i].diagonal != NULL)
         f->diagonal = larger(f->diagonal, finite_magnitude(p->rhs[i].diagonal, at));
-    truncation += 0.02 * last;
+    truncation += 0.06 * last; /* the defect may vanish by chance */
     f->is_worth_correcting |= truncation > rounding;
     f->rounding = larger(f->rounding, rounding * per_size);
     /* A state that has been set to zero may grow again. */

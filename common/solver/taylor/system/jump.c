@@ -54,12 +54,13 @@ static double find_local_error(const struct system_work *w, const struct functio
     return sum;
 }
 
-/* A crossing without a rate was caused by the discontinuity before it, and has its time error. */
+/* A crossing without a rate was caused by the discontinuity before it, and has its time error.
+ * The distance from the level counts twice, because the rate is only that of a polynomial. */
 void jump_measure(struct system_work *w, size_t k)
 {
     const struct crossing *c = &w->lane[k].crossing;
     const struct function *g = &w->program.monitor[c->monitor].argument;
-    double residual = fabs(g->series[k] - c->level) + find_local_error(w, g, k), sum = 0;
+    double residual = 2 * fabs(g->series[k] - c->level) + find_local_error(w, g, k), sum = 0;
     if (c->rate == 0 || !isfinite(residual / c->rate)) {
         w->time_error[k] = w->end_error[k];
         w->crossing_kernel->fix_time(w, lane_bit(k));

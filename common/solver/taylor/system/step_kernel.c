@@ -237,12 +237,15 @@ static vector complete_signal_error(struct system_work *w, size_t s, size_t at)
         sum += load(c, k * lanes);
         size += absolute(load(c, k * lanes));
     }
-    vector mismatch = absolute(load(f->series, at) - sum);
+    vector mismatch = absolute(load(f->series, at) - sum), last = all(0);
+    if (f->terms == w->program.order) /* the mismatch may vanish by chance */
+        last = absolute(load(c, (size_t)(f->terms - 1) * lanes)) +
+               0.5 * absolute(load(c, (size_t)(f->terms - 2) * lanes));
     bits is_bridging = lane_mask(w->bridging, at);
     bits is_pole = is_bridging & (mismatch > 1e-6 * peak) & (peak > 0);
     store(w->signal_peak, place,
           choose(lane_mask(w->observed & ~w->bridging, at), larger(size, peak), peak));
-    return choose(is_pole, all(INFINITY), 2 * keep(is_finite(mismatch), mismatch)) +
+    return choose(is_pole, all(INFINITY), 2 * keep(is_finite(mismatch), mismatch)) + 0.25 * last +
            4 * UNIT_ROUNDOFF * size + load(w->dense_error, place) + find_signal_error(w, f, at);
 }
 

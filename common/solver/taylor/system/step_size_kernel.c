@@ -83,52 +83,70 @@ SPECIALISED vector limit_by_series(const struct system_work *w, const double *ro
     return choose(sum < INFINITY, limit, all(-LOG_UNLIMITED));
 }
 
-static inline vector limit_by_state(const struct system_work *w, size_t i, size_t at,
-                                    vector tolerance)
+/* Logarithms of the step that the tolerance allows, and of the longest one for any tolerance. */
+struct step_limits {
+    vector accurate, longest;
+};
+
+static inline void apply_series(const double *series, size_t lanes, int last, vector step,
+                                vector tolerance, struct step_limits *limit)
 {
-    return limit_by_series(w, w->program.state[i], at, w->program.order, tolerance, w->floor[i]);
+    limit->accurate = smaller(limit->accurate, step);
+    limit->longest =
+        smaller(limit->longest, limit_by_radius(series, lanes, (size_t)last, step, tolerance));
+}
+
+static inline void limit_by_state(const struct system_work *w, size_t i, size_t at,
+                                  vector tolerance, struct step_limits *limit)
+{
+    const struct program *p = &w->program;
+    vector step = limit_by_series(w, p->state[i], at, p->order, tolerance, w->floor[i]);
+    apply_series(p->state[i] + at, w->lanes, p->order, step, tolerance, limit);
 }
 
 /* A solution at rest on an equilibrium has no series, but the errors that it makes grow or decay.
  * So the diagonal of the Jacobian limits the step too. */
-static inline void measure_diagonal(struct system_work *w, size_t at)
+static inline void limit_by_diagonal(struct system_work *w, size_t at)
 {
     vector rate = all(0);
     for (size_t i = 0; i < w->state_count; i++)
         if (w->program.rhs[i].diagonal != NULL)
             rate = larger(rate, finite_magnitude(w->program.rhs[i].diagonal, at));
-    store(w->log_diagonal, at, rough_log2(rate * load(w->program.unit, at)));
+    vector limit = LOG_DIAGONAL_MAX - rough_log2(rate * load(w->program.unit, at));
+    store(w->log_step_max, at, smaller(limit, load(w->log_step_max, at)));
 }
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
-static inline vector limit_by_function(const struct system_work *w, const struct function *f,
-                                       size_t at, vector tolerance)
+static inline void limit_by_function(const struct system_work *w, const struct function *f,
+                                     size_t at, vector tolerance, struct step_limits *limit)
 {
     if (f->terms != w->program.order)
-        return all(LOG_UNLIMITED); /* a polynomial, or a state */
-    vector limit = limit_by_series(w, f->series, at, f->terms - 1, tolerance + 2, 0);
-    return choose(is_finite(load(f->series, at)), limit, all(LOG_UNLIMITED));
+        return; /* a polynomial, or a state */
+    vector step = limit_by_series(w, f->series, at, f->terms - 1, tolerance + 2, 0);
+    step = choose(is_finite(load(f->series, at)), step, all(LOG_UNLIMITED));
+    apply_series(f->series + at, w->lanes, f->terms - 1, step, tolerance + 2, limit);
 }
 
 /* Stores log2 of the step for the tolerance of a short run in natural_step. */
 static void find_log_step(struct system_work *w, size_t at)
 {
     const struct program *p = &w->program;
-    vector limit = all(LOG_UNLIMITED), tolerance = load(w->log_tolerance, at);
+    const vector tolerance = load(w->log_tolerance, at);
+    struct step_limits limit = {all(LOG_UNLIMITED), all(LOG_UNLIMITED)};
     for (const struct state_pair *s = p->pair; s < p->pair + p->pair_count; s++) {
-        limit = smaller(limit, limit_by_state(w, s->state, at, tolerance));
+        limit_by_state(w, s->state, at, tolerance, &limit);
         /* An integral has the relative accuracy of its state, unless that has an atol. */
         if (s->integral != NO_INDEX && w->floor[s->state] > 0)
-            limit = smaller(limit, limit_by_state(w, s->integral, at, tolerance));
+            limit_by_state(w, s->integral, at, tolerance, &limit);
     }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        if (p->signal[i].state == NO_INDEX)
-            limit = smaller(limit, limit_by_function(w, &p->signal[i], at, tolerance));
+        limit_by_function(w, &p->signal[i], at, tolerance, &limit);
     for (size_t i = 0; i < p->monitor_count; i++) {
         vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
-        limit = smaller(limit, limit_by_function(w, &p->monitor[i].argument, at, own));
+        limit_by_function(w, &p->monitor[i].argument, at, own, &limit);
     }
-    store(w->natural_step, at, limit);
+    store(w->natural_step, at, limit.accurate);
+    store(w->log_step_max, at, limit.longest);
 }
 
 /* Returns log2 of the steps that the run would take with a step of that logarithm. */
@@ -217,8 +235,7 @@ static uint32_t limit_step(struct system_work *w, size_t at)
 {
     vector unit = load(w->program.unit, at), per_time = reciprocal_binade(unit);
     vector span = load(w->span, at) * per_time;
-    vector log_step =
-        smaller(load(w->natural_step, at), LOG_DIAGONAL_MAX - load(w->log_diagonal, at));
+    vector log_step = smaller(load(w->natural_step, at), load(w->log_step_max, at));
     vector natural = smaller(rough_exp2(log_step), smaller(2 * span, all(STEP_MAX)));
     vector step = smaller(natural, load(w->step_limit, at) * per_time);
     vector rest = (load(w->stop, at) - load(w->program.time, at)) * reciprocal_unit(unit);
@@ -259,7 +276,7 @@ static uint32_t choose_steps(struct system_work *w)
     FOR_VECTORS (at, w, w->live)
         find_log_step(w, at);
     FOR_VECTORS (at, w, w->live)
-        measure_diagonal(w, at);
+        limit_by_diagonal(w, at);
     FOR_VECTORS (at, w, w->live)
         store(tolerance, at, adapt_to_run(w, at));
     FOR_VECTORS (at, w, w->live)

@@ -3,15 +3,15 @@
  *
  * The tangents share the series of the Jacobian, and have a lower order than the solution because
  * they need fewer digits. A step is shortened until their last term is a small fraction of their
- * size. This also keeps the step within the region of stability. */
+ * size. That fraction falls with the order, which keeps the step within the radius of convergence
+ * and the region of stability, and a decaying tangent above its truncation error. */
 #include "common/solver/taylor/system/pack.h"
 
 #define BETWEEN_SAMPLES         1.4 /* an error may be larger between the start, middle and end */
-#define LOG_LAST_GROWTH_TERM    (-18.0) /* a Lyapunov exponent needs more digits than an error */
-#define LOG_FREE_RADIANS        0.0     /* per step: up to this, log_last_term needs no margin */
-#define LOG_FREE_LINEAR_RADIANS 0.75    /* the same for the errors of a linear system */
-#define LOG_FREE_FOLDS          1.0     /* per step: beyond this, the margin of a decay ... */
-#define DECAY_EXPONENT          4.0     /* ... grows as this power of the e-folds */
+#define LOG_LAST_GROWTH_TERM    (-18.0)  /* a Lyapunov exponent needs more digits than an error */
+#define LOG_FREE_RADIANS        0.0      /* per step: up to this, log_last_term needs no margin */
+#define LOG_FREE_LINEAR_RADIANS 0.75     /* the same for the errors of a linear system */
+#define LOG_TERM_RATIO          (-0.875) /* of the last term, per order */
 #define LOG_MARGIN_MAX          10.0
 #define BLOCKS_MAX              3 /* two of errors, and the growth tangent */
 
@@ -229,20 +229,13 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
     return total;
 }
 
-static inline pack clamp_margin(pack x)
-{
-    return pack_smaller(pack_larger(x, pack_all(0)), pack_all(LOG_MARGIN_MAX));
-}
-
-/* Returns log2 of the factor by which the last term must be smaller in a long step. The harm of a
- * truncation error grows with the radians or e-folds in a step. So do the ratio of the first
- * omitted term to the last one, and the shear of a nonlinear oscillation. A tangent that decays
- * must also be accurate at the end of the step, where a truncation error could cancel it. */
-static inline pack find_margin(pack log_radians, pack log_folds, bool is_sensitive)
+/* The harm of a truncation error grows with the radians or e-folds in a step. So do the ratio of
+ * the first omitted term to the last one, and the shear of a nonlinear oscillation. Returns log2 of
+ * the factor by which the last term must then be smaller. */
+static inline pack find_margin(pack log_radians, bool is_sensitive)
 {
     pack excess = log_radians - pack_all(is_sensitive ? LOG_FREE_RADIANS : LOG_FREE_LINEAR_RADIANS);
-    return clamp_margin(2 * excess) +
-           clamp_margin((real)DECAY_EXPONENT * (log_folds - (real)LOG_FREE_FOLDS));
+    return pack_smaller(pack_larger(2 * excess, pack_all(0)), pack_all(LOG_MARGIN_MAX));
 }
 
 /* Returns the logarithm of the step that the series of a block allows, or NaN after an overflow. */
@@ -251,12 +244,11 @@ static inline pack limit_by_terms(const struct system_work *w, const struct pack
 {
     const pack order = load_pack(w->tangent_order, s);
     const pack log_value = pack_log2(size.value), log_slope = pack_log2(size.slope);
-    const pack log_max = pack_all(is_growth ? LOG_LAST_GROWTH_TERM : 0);
+    const pack log_max = is_growth ? pack_all(LOG_LAST_GROWTH_TERM) : order * (real)LOG_TERM_RATIO;
     pack excess = pack_smaller(load_pack(w->log_last_term, s), log_max) - pack_log2(size.last);
     pack limit = pack_larger((excess + log_value) / order, (excess + log_slope) / (order - 1));
     pack log_radians = limit + log_slope - log_value;
-    pack log_folds = pack_smaller(limit + load_pack(w->log_diagonal, s), log_radians);
-    limit -= find_margin(log_radians, log_folds, is_growth || !w->program.is_linear) / (order + 2);
+    limit -= find_margin(log_radians, is_growth || !w->program.is_linear) / (order + 2);
     pack_bits is_free = (size.last == 0) | (size.value + size.slope == 0);
     limit += pack_keep(is_free, pack_all(2 * LOG_UNLIMITED));
     return PARTS > 1 ? (pack)((pack_bits)limit | ~(size.last + size.slope < INFINITY)) : limit;

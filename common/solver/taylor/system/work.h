@@ -102,9 +102,9 @@ struct system_work {
     tape_row tangent_order;
     tape_row tangent_deficit; /* sum of log2 of the steps over those that the tangents allow */
     tape_row log_last_term;   /* log2 of the limit on their last term, relative to their size */
-    tape_row log_diagonal;   /* log2 of the largest diagonal entry of the Jacobian, per time unit */
-    tape_row tangent_shrink; /* the power of two that scales the error tangents to SINGLE_SIZE */
-    tape_row tangent_limit;  /* log2 of the step that the series of the tangents allow */
+    tape_row log_step_max;    /* log2 of a limit on the step that holds for any tolerance */
+    tape_row tangent_shrink;  /* the power of two that scales the error tangents to SINGLE_SIZE */
+    tape_row tangent_limit;   /* log2 of the step that the series of the tangents allow */
     tape_row truncation, rounding; /* sums of the relative local errors */
     tape_row largest_error;        /* so far, relative to the peak of its state */
     tape_row growth_exponent;      /* the growth tangent is scaled by 2^-growth_exponent */
