@@ -4,14 +4,15 @@
   tests/bench/run dynamics [--only ROW]... [--rounds N] [--scale S]
 
 The sweeps are the examples duffing, doubling and lifetime. --scale 0.2 takes a fifth of the values
-of the first axis. heyoka has its best batch size, a single column of
-its variational equations, its own output grid and its own events; a stopped lane is refilled. It
-states no errors. Its compilation and the Python code around it are not counted.
+of the first axis. heyoka has fast_math, the batch size and stack position that are fastest in a short
+trial (peers/heyoka_tuning.py), a single column of its variational equations, its own output grid and
+its own events; a stopped lane is refilled. It states no errors. Its compilation, the trial and the
+Python code around it are not counted.
 
 hillsweep has the loosest tolerance at which the median of its true errors is no larger than that of
 heyoka, which runs at 1e-10, or at 1e-6 for Lyapunov exponents. True errors are against heyoka at
-machine precision, on a sample of the points. Lyapunov exponents are matched over a short time, before
-chaos separates the solutions.
+machine precision without fast_math, on a sample of the points. Lyapunov exponents are matched over a
+short time, before chaos separates the solutions.
 
 The fit finds four parameters of a Duffing oscillator from 200 noisy samples, by curve_fit. SciPy's
 odeint has its default tolerance, and curve_fit takes differences of it with a step that suits that
@@ -20,7 +21,6 @@ tolerance. With the default step it needs more iterations."""
 from __future__ import annotations
 
 import argparse
-import functools
 import importlib
 import importlib.util
 import math
@@ -32,6 +32,7 @@ from typing import Any
 
 import hillsweep as hs
 import numpy as np
+from peers.heyoka_tuning import Runner, tune
 from systems import Array, find_least, make_points, restart_with_heyoka, time_call
 
 BATCH_SIZES = (4, 8, 16, 32)
@@ -65,12 +66,13 @@ class Sweep:
     b: Array
     start: tuple[float, ...]
     peer_tolerance = 1e-10
+    trial_points = 64  # on which heyoka is tuned
 
     def __init__(self) -> None:
         self.hy: Any = importlib.import_module("heyoka")
         self.hy.set_nthreads(1)
 
-    def compile(self, size: int, tolerance: float) -> Any:
+    def compile(self, size: int, **options: Any) -> Any:
         raise NotImplementedError
 
     def solve(self, integrator: Any, points: Array, watch: Stopwatch) -> Array:
@@ -107,11 +109,11 @@ class LyapunovMap(Sweep):
         "output": {"F": f"lyapunov(t > {TRANSIENT})"},
     }
 
-    def compile(self, size: int, tolerance: float) -> Any:
+    def compile(self, size: int, **options: Any) -> Any:
         hy = self.hy
         x, v = hy.make_vars("x", "v")
         system = [(x, v), (v, -0.25 * v + x - x**2 * x + hy.par[1] * hy.cos(hy.par[0] * hy.time))]
-        return hy.taylor_adaptive_batch(hy.var_ode_sys(system, [x]), np.zeros((4, size)), tol=tolerance)
+        return hy.taylor_adaptive_batch(hy.var_ode_sys(system, [x]), np.zeros((4, size)), **options)
 
     def solve(self, integrator: Any, points: Array, watch: Stopwatch) -> Array:
         exponents = []
@@ -152,11 +154,11 @@ class BifurcationDiagram(Sweep):
         "output": {"F": f"section(x', period, {KEPT})"},
     }
 
-    def compile(self, size: int, tolerance: float) -> Any:
+    def compile(self, size: int, **options: Any) -> Any:
         hy = self.hy
         x, v = hy.make_vars("x", "v")
         system = [(x, v), (v, -hy.par[1] * v - hy.sin(x) + hy.par[0] * hy.sin(2 / 3 * hy.time))]
-        return hy.taylor_adaptive_batch(system, np.zeros((2, size)), tol=tolerance)
+        return hy.taylor_adaptive_batch(system, np.zeros((2, size)), **options)
 
     def solve(self, integrator: Any, points: Array, watch: Stopwatch) -> Array:
         periods = np.append(0, np.arange(self.PERIODS + 1 - self.KEPT, self.PERIODS + 1))
@@ -173,6 +175,7 @@ class BifurcationDiagram(Sweep):
 
 class EscapeTimes(Sweep):
     END = 100 * math.pi
+    trial_points = 512  # enough to refill the lanes of the largest batch
     a, b = np.linspace(0, 1, 200), np.linspace(-0.27, 0.27, 200)
     start = (0.15, 0, 0.15, 0)
     job = {  # noqa: RUF012
@@ -186,13 +189,13 @@ class EscapeTimes(Sweep):
         "output": {"F": "end"},
     }
 
-    def compile(self, size: int, tolerance: float) -> Any:
+    def compile(self, size: int, **options: Any) -> Any:
         hy = self.hy
         x, u, y, v = hy.make_vars("x", "u", "y", "v")
         field = hy.par[1] - 2 * hy.par[0] * hy.cos(2 * hy.time)
         system = [(x, u), (u, -field * (x + 0.15 * (x**2 - y**2))), (y, v), (v, field * (y + 0.3 * x * y))]
         lost = hy.t_event_batch(x**2 + y**2 - 1, direction=hy.event_direction.positive)
-        return hy.taylor_adaptive_batch(system, np.zeros((4, size)), tol=tolerance, t_events=[lost])
+        return hy.taylor_adaptive_batch(system, np.zeros((4, size)), t_events=[lost], **options)
 
     def solve(self, integrator: Any, points: Array, watch: Stopwatch) -> Array:
         size, success = integrator.batch_size, self.hy.taylor_outcome.success
@@ -224,19 +227,19 @@ SWEEPS: dict[str, Callable[[], Sweep]] = {
 }
 
 
-def time_peer(sweep: Sweep, integrator: Any, points: Array) -> float:
-    watch = Stopwatch()
-    sweep.solve(integrator, points, watch)
-    return watch.seconds
+def tune_peer(sweep: Sweep, points: Array, results: dict[str, Array]) -> Runner:
+    """Returns a function of the points that gives heyoka's time, and stores F in results."""
 
+    def time_peer(integrator: Any, points: Array) -> float:
+        watch = Stopwatch()
+        results["heyoka"] = sweep.solve(integrator, points, watch).ravel()
+        return watch.seconds
 
-def choose_integrator(sweep: Sweep, points: Array) -> Any:
-    """The fastest batch size, on runs of neighbouring points."""
-    runs = split(points, max(BATCH_SIZES))
-    sample = np.concatenate(runs[:: max(1, len(points) // SAMPLE_POINTS)])
-    integrators = [sweep.compile(size, sweep.peer_tolerance) for size in BATCH_SIZES]
-    timers: list[Callable[[], float]] = [functools.partial(time_peer, sweep, x, sample) for x in integrators]
-    return integrators[int(find_least(timers, 2).argmin())]
+    runs = split(points, max(BATCH_SIZES))  # of neighbouring points
+    stride = max(1, len(points) // sweep.trial_points)
+    trial = np.concatenate(runs[stride // 2 :: stride])
+    integrators = [sweep.compile(size, tol=sweep.peer_tolerance, fast_math=True) for size in BATCH_SIZES]
+    return tune(time_peer, integrators, trial, returns_seconds=True)
 
 
 def match_tolerance(sweep: Sweep, integrator: Any) -> tuple[float, float, float]:
@@ -244,7 +247,7 @@ def match_tolerance(sweep: Sweep, integrator: Any) -> tuple[float, float, float]
     b = sweep.b[len(sweep.b) // 32 :: max(1, len(sweep.b) // 16)]
     a = sweep.a[:: len(sweep.a) * len(b) // SAMPLE_POINTS]
     points = make_points(a, b)
-    truth = sweep.solve_for_matching(sweep.compile(4, np.finfo(float).eps), points)
+    truth = sweep.solve_for_matching(sweep.compile(4, tol=np.finfo(float).eps), points)
     target = float(np.nanmedian(abs(sweep.solve_for_matching(integrator, points) - truth)))
     for tolerance in 2.0 ** -np.arange(10, 47):
         job = sweep.job_for_matching() | {"grid": {"a": a, "b": b}, "tolerance": tolerance}
@@ -258,24 +261,19 @@ def measure_sweep(name: str, rounds: int, scale: float) -> None:
     sweep = SWEEPS[name]()
     a = np.linspace(sweep.a[0], sweep.a[-1], max(2, round(scale * len(sweep.a))))
     points = make_points(a, sweep.b)
-    integrator = choose_integrator(sweep, points)
-    tolerance, error, target = match_tolerance(sweep, integrator)
-    job = sweep.job | {"grid": {"a": a, "b": sweep.b}, "tolerance": tolerance}
     results: dict[str, Array] = {}
-
-    def time_heyoka() -> float:
-        watch = Stopwatch()
-        results["heyoka"] = sweep.solve(integrator, points, watch).ravel()
-        return watch.seconds
+    time_heyoka = tune_peer(sweep, points, results)
+    tolerance, error, target = match_tolerance(sweep, time_heyoka.integrator)
+    job = sweep.job | {"grid": {"a": a, "b": sweep.b}, "tolerance": tolerance}
 
     def time_ours() -> float:
         return time_call(lambda: results.update(ours=hs.solve(job, threads=1)["F"].ravel()))
 
-    ours, heyoka = find_least([time_ours, time_heyoka], rounds)
+    ours, heyoka = find_least([time_ours, lambda: time_heyoka(points)], rounds)
     difference = np.median(abs(results["ours"] - results["heyoka"]))
     print(
         f"| {name} | {len(points)} | {ours * 1e3:.0f} | {tolerance:.0e} | {error:.0e} | {heyoka * 1e3:.0f} "
-        f"| {integrator.batch_size} | {target:.0e} | {difference:.0e} | {heyoka / ours:.2f} | 2 |",
+        f"| {time_heyoka.integrator.batch_size} | {target:.0e} | {difference:.0e} | {heyoka / ours:.2f} | 2 |",
         flush=True,
     )
 

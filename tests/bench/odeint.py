@@ -14,6 +14,8 @@ call for one point, with any compilation. hillsweep gets a new process for each 
 what they have compiled. Each method runs at its loosest setting whose true error is at most GOAL,
 relative to max|z| of the trajectory, at a fixed random sample of the points. The time for 10,000
 points is the least of several runs, or is extrapolated from up to 200 points of the sample (~).
+heyoka has fast_math, and the batch size and stack position that are fastest in a short trial
+(peers/heyoka_tuning.py), which is not timed.
 hillsweep and numba differ by less than a machine's speed varies, so both are measured twice more, in
 turns. The last lines compare the least times with the goals; the exit code is 1 if one is missed."""
 
@@ -61,7 +63,9 @@ def measure(method, sweep):
     del z
     scale = sweep.q.size / method.points if method.points else 1
     times = [spent]
-    if scale > 1 and spent * scale < 0.3:
+    if method.tune:
+        method, times = method._replace(solve=method.tune(setting)), []
+    elif scale > 1 and spent * scale < 0.3:
         points, scale, times = slice(None), 1, []
     while len(times) < 15 and sum(times) < 0.3:
         times.append(run(setting, points)[0])

@@ -7,7 +7,8 @@ equation to t = 10, over the chart 0 <= q <= 4, -2 <= a <= 7.
 
 Each figure is the least of several rounds in turn, in processor time of all threads; errors are
 largest differences from a solution with a tolerance of 1e-13, relative to 1 + |F|. numbalsoda and
-heyoka.py are measured where they are installed; conda-forge has both."""
+heyoka.py are measured where they are installed; conda-forge has both. heyoka.py has fast_math, and
+the batch size and stack position that are fastest in a short trial (peers/heyoka_tuning.py)."""
 
 from __future__ import annotations
 
@@ -19,6 +20,7 @@ import hillsweep as hs
 import numpy as np
 from hillsweep._core import Plan
 from hillsweep._job import read
+from peers.heyoka_tuning import tune
 from scipy.integrate import odeint, solve_ivp
 
 ROUNDS = 7
@@ -26,6 +28,7 @@ JOB: dict[str, Any] = {"w": "cos(2*t)", "t": 10, "output": {"F": "1 + z(10)"}}
 GRID: dict[str, Any] = {"q": np.linspace(0, 4, 1000), "a": np.linspace(-2, 7, 1000)}
 Q, A = np.random.default_rng(1).uniform([[0], [-2]], [[4], [7]], (2, 100_000))
 FEW = 100  # points that are solved one by one
+BATCH_SIZES, TRIAL_POINTS = (8, 16, 32, 64), 256  # of heyoka.py
 
 
 def measure(parts: dict[str, Callable[[], object]]) -> dict[str, float]:
@@ -93,22 +96,22 @@ def make_heyoka() -> Callable[[], Any]:
 
     z, dz = hy.make_vars("z", "dz")
     right = [(z, dz), (dz, -(hy.par[1] + hy.par[0] * hy.cos(2 * hy.time)) * z)]
-    lanes = hy.recommended_simd_size()
-    start = np.repeat([[1.0], [0.0]], lanes, axis=1)
-    solver = hy.taylor_adaptive_batch(right, start, pars=np.zeros((2, lanes)), tol=1e-9)
+    solvers = [hy.taylor_adaptive_batch(right, np.zeros((2, n)), tol=1e-9, fast_math=True) for n in BATCH_SIZES]
 
-    def solve() -> Any:
-        out = np.empty(10_000)
-        for i in range(0, out.size, lanes):
-            n = min(lanes, out.size - i)
+    def solve(solver: Any, count: int) -> Any:
+        lanes, state, parameters = solver.batch_size, solver.state, solver.pars
+        start, out = np.repeat([[1.0], [0.0]], lanes, axis=1), np.empty(count)
+        for i in range(0, count, lanes):
+            n = min(lanes, count - i)
             solver.set_time(0.0)
-            solver.state[:] = start
-            solver.pars[:, :n] = Q[i : i + n], A[i : i + n]
+            state[:] = start
+            parameters[:, :n] = Q[i : i + n], A[i : i + n]
             solver.propagate_until(10.0)
-            out[i : i + n] = 1 + solver.state[0, :n]
+            out[i : i + n] = 1 + state[0, :n]
         return out
 
-    return solve
+    fastest = tune(solve, solvers, TRIAL_POINTS)
+    return lambda: fastest(10_000)
 
 
 SINGLE = [(float(q), float(a)) for q, a in zip(Q[:10_000], A[:10_000], strict=True)]

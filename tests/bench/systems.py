@@ -8,9 +8,10 @@ matrix at a tolerance of 1e-10 and numpy finds its eigenvalues; their time is ex
 1,024 points. Nonlinear systems: time per point, where hillsweep has the loosest tolerance at which
 the geometric mean of its true errors is no larger than that of heyoka at 1e-12.
 
-heyoka has its best batch size and states no errors. Its compilation and the Python loop around it
-are not counted. True errors are against heyoka in long double. Each time is the least of several
-interleaved rounds. heyoka is installed by micromamba into build/heyoka."""
+heyoka has fast_math, its best batch size, and the stack position that is fastest in a short trial
+(peers/heyoka_tuning.py). It states no errors. Its compilation, the trial and the Python loop around
+it are not counted. True errors are against heyoka in long double, without fast_math. Each time is
+the least of several interleaved rounds. heyoka is installed by micromamba into build/heyoka."""
 
 from __future__ import annotations
 
@@ -30,12 +31,15 @@ from typing import Any, NamedTuple
 import hillsweep as hs
 import numpy as np
 from numpy.typing import NDArray
+from peers.heyoka_tuning import tune
 
 Array = NDArray[Any]
 Timer = Callable[[], float]
 
 PEERS = Path(__file__).resolve().parents[2] / "build/heyoka"
 SIDE = 500
+BLOCK_POINTS = 32  # neighbours that fill the largest batch
+TRIAL_BLOCKS = 4
 
 
 class Chart(NamedTuple):
@@ -159,26 +163,31 @@ class Peer:
             self.system += [(v, eval(f, names | x)) for v, f in zip(x.values(), rhs, strict=True)]
         self.result = np.empty(start.shape)
 
-    def run(self, integrator: Any, integrates: bool) -> float:
+    def run(self, integrator: Any, blocks: range, integrates: bool) -> float:
         size, state, parameters = integrator.batch_size, integrator.state, integrator.pars
         begin = time.process_time()
-        for i in range(0, len(self.points), size):
-            integrator.set_time(0.0)
-            state[:] = self.start[i : i + size].T
-            parameters[:] = self.points[i : i + size, : len(parameters)].T
-            integrator.propagate_until(self.end[i : i + size] * integrates)
-            self.result[i : i + size] = state.T
+        for first in blocks:
+            for i in range(first, first + BLOCK_POINTS, size):
+                integrator.set_time(0.0)
+                state[:] = self.start[i : i + size].T
+                parameters[:] = self.points[i : i + size, : len(parameters)].T
+                integrator.propagate_until(self.end[i : i + size] * integrates)
+                self.result[i : i + size] = state.T
         return time.process_time() - begin
 
-    def time_batches(self, integrator: Any) -> float:
-        loop = self.run(integrator, False)
-        return self.run(integrator, True) - loop
+    def time_batches(self, integrator: Any, blocks: range) -> float:
+        loop = self.run(integrator, blocks, False)
+        return self.run(integrator, blocks, True) - loop
 
     def timers(self, tolerance: float) -> list[Timer]:
+        """A timer for each batch size, at its fastest stack position."""
         sizes = (8, 16, 32) if len(self.system) <= 16 else (4, 8, 16)
         shapes = [np.zeros((len(self.system), size)) for size in sizes]
-        batches = [self.hy.taylor_adaptive_batch(self.system, x, tol=tolerance) for x in shapes]
-        return [functools.partial(self.time_batches, batch) for batch in batches]
+        batches = [self.hy.taylor_adaptive_batch(self.system, x, tol=tolerance, fast_math=True) for x in shapes]
+        blocks = range(0, len(self.points), BLOCK_POINTS)
+        trial = blocks[:: len(blocks) // TRIAL_BLOCKS + 1]  # from different rows and columns
+        runners = [tune(self.time_batches, [batch], trial, returns_seconds=True) for batch in batches]
+        return [functools.partial(runner, blocks) for runner in runners]
 
     def solve_precisely(self, step: int) -> Array:
         wide = np.longdouble

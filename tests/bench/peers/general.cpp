@@ -5,9 +5,15 @@
 // z'' = DDZ(t, z, dz, a, q) from z = Z0, z' = DZ0 to LAST, all four given to the compiler. Reads
 // lines "q a", prints a line for each tolerance: processor time of a point in us, then z(LAST) of
 // each. What is compiled while it runs is compiled before the clock starts.
+//
+// heyoka has fast_math, and the batch size and stack position that are fastest in a short trial.
+// heyoka_tuning.py explains the stack position.
+#include <algorithm>
+#include <alloca.h>
 #include <array>
 #include <boost/numeric/odeint.hpp>
 #include <cmath>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -19,6 +25,9 @@
 #include <vector>
 
 constexpr int RUNS = 3; // as for hillsweep; the shortest counts
+constexpr std::size_t TRIAL_ROUNDS = 5, TRIAL_BLOCKS = 8;
+constexpr std::size_t BLOCK_POINTS = 32; // neighbours, which share batches
+constexpr std::size_t LINE_BYTES = 64, STACK_ALIGNMENT = 16;
 
 struct point {
     double q, a, z;
@@ -76,8 +85,18 @@ static batch_integrator make_heyoka(std::uint32_t width, double tolerance)
                             heyoka::kw::fast_math = true};
 }
 
-static double run_heyoka(batch_integrator &integrator, std::vector<point> &points)
+[[gnu::noipa]] static std::uintptr_t read_stack_pointer()
 {
+    return reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
+}
+
+// Runs at a stack position, whatever the position of the caller is. A single copy of this function
+// keeps the distance between that position and heyoka's frames the same for all callers.
+[[gnu::noipa]] static double run_heyoka(batch_integrator &integrator, std::size_t position,
+                                        std::vector<point> &points)
+{
+    void *volatile padding = alloca(LINE_BYTES + (read_stack_pointer() - position) % LINE_BYTES);
+    (void)padding;
     const std::size_t width = integrator.get_batch_size();
     const std::vector<double> last(width, LAST);
     const bool has_a = integrator.get_pars().size() > width; // else only the start may depend on it
@@ -100,26 +119,59 @@ static double run_heyoka(batch_integrator &integrator, std::vector<point> &point
     return now_us() - begun;
 }
 
-// The fastest batch size, of one, two or four vectors.
-static std::uint32_t choose_width(std::vector<point> points)
+static std::vector<point> take_sample(const std::vector<point> &points)
 {
-    const auto vector = heyoka::recommended_simd_size<double>();
-    std::uint32_t best = vector;
-    double best_us = INFINITY;
-    for (std::uint32_t width = vector; width <= 4 * vector; width *= 2) {
-        auto integrator = make_heyoka(width, 1e-10);
-        const double us = std::min(run_heyoka(integrator, points), run_heyoka(integrator, points));
-        best = us < best_us ? width : best;
-        best_us = std::min(us, best_us);
-    }
-    return best;
+    const std::size_t stride = points.size() / BLOCK_POINTS / TRIAL_BLOCKS + 1;
+    std::vector<point> sample;
+    for (std::size_t i = 0; i < points.size(); i++)
+        if (i / BLOCK_POINTS % stride == 0)
+            sample.push_back(points[i]);
+    return sample;
 }
 
+struct candidate {
+    batch_integrator *integrator;
+    std::size_t position;
+    std::array<double, TRIAL_ROUNDS> shares; // of the time of each round
+};
+
+// Returns the fastest of the integrators, at its fastest stack position.
+static candidate tune(std::vector<batch_integrator> &integrators, std::vector<point> sample)
+{
+    std::vector<candidate> candidates;
+    for (batch_integrator &integrator : integrators)
+        for (std::size_t position = 0; position < LINE_BYTES; position += STACK_ALIGNMENT)
+            candidates.push_back({&integrator, position, {}});
+    for (std::size_t round = 0; round < TRIAL_ROUNDS; round++) {
+        double total_us = 0;
+        for (candidate &c : candidates)
+            total_us += c.shares[round] = run_heyoka(*c.integrator, c.position, sample);
+        for (candidate &c : candidates)
+            c.shares[round] /= total_us; // the machine's speed varies between rounds
+    }
+    return std::ranges::min(candidates, {}, [](candidate c) {
+        std::ranges::sort(c.shares);
+        return c.shares[TRIAL_ROUNDS / 2];
+    });
+}
+
+// The fastest batch size, of one to eight vectors.
+static std::uint32_t choose_width(const std::vector<point> &points)
+{
+    const auto vector = heyoka::recommended_simd_size<double>();
+    std::vector<batch_integrator> integrators;
+    for (std::uint32_t width = vector; width <= 8 * vector; width *= 2)
+        integrators.push_back(make_heyoka(width, 1e-10));
+    return tune(integrators, take_sample(points)).integrator->get_batch_size();
+}
+
+// Each tolerance has its own code, and so its own best position.
 static double by_heyoka(std::vector<point> &points, double tolerance)
 {
     static const std::uint32_t width = choose_width(points);
-    auto integrator = make_heyoka(width, tolerance);
-    return run_heyoka(integrator, points);
+    std::vector<batch_integrator> integrators{make_heyoka(width, tolerance)};
+    const candidate fastest = tune(integrators, take_sample(points));
+    return run_heyoka(*fastest.integrator, fastest.position, points);
 }
 
 static double by_boost(std::vector<point> &points, double tolerance)

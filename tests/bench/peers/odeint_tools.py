@@ -7,6 +7,7 @@ import tempfile
 from collections import namedtuple
 
 import numpy as np
+from heyoka_tuning import tune
 from scipy.integrate import odeint, solve_ivp
 from scipy.interpolate import CubicSpline, UnivariateSpline, interp1d
 
@@ -18,8 +19,8 @@ QS, AS = np.linspace(0, 4, 100), np.linspace(-2, 7, 100)
 START = np.array([1.0, 0.0])
 
 # solve(q, a, setting) returns z[point, time]. The settings are tried in order, at so many points of
-# the sample; 0: the method solves the whole grid.
-Method = namedtuple("Method", "label solve settings points")
+# the sample; 0: the method solves the whole grid. tune(setting), if given, returns a faster solve.
+Method = namedtuple("Method", "label solve settings points tune", defaults=[None])
 
 
 class Sweep:
@@ -248,15 +249,16 @@ def by_heyoka(sweep):
 
     if hasattr(hy.llvm_state, "set_diskcache_enabled"):
         hy.llvm_state.set_diskcache_enabled(False)
-    lanes = 64 if sweep.is_linear else 16
+    sizes = (64, 96) if sweep.is_linear else (16, 32, 64)
+    count = 192  # points that fill the batches of every size
     z, dz, y, dy = hy.make_vars("z", "dz", "y", "dy")
     ddy = hy.expression(0.0) if sweep.is_linear else -(1 + 0.3 * hy.cos(1.7 * hy.time)) * y
     system = [(z, dz), (dz, -(hy.par[0] + hy.par[1] * y) * (hy.sin(z) if sweep.has_sine else z)), (y, dy), (dy, ddy)]
-    start, grid = np.outer([1.0, 0, 1, 0], np.ones(lanes)), np.outer(T, np.ones(lanes))
     slopes = sweep.pieces[:1000, 1].reshape(200, 5).tolist()
-    create = functools.cache(lambda tol: hy.taylor_adaptive_batch(system, start, tol=tol, fast_math=True))
+    create = functools.cache(lambda n, tol: hy.taylor_adaptive_batch(system, np.zeros((4, n)), tol=tol, fast_math=True))
 
     def from_knot_to_knot(integrator):
+        lanes = integrator.batch_size
         state, out, steps = integrator.state, np.ones((T.size, lanes)), [H] * lanes
         for j, five in enumerate(slopes):
             for slope in five:
@@ -265,8 +267,9 @@ def by_heyoka(sweep):
             out[j + 1] = state[0]
         return out
 
-    def solve(q, a, tol):
-        integrator, out = create(tol), []
+    def run(integrator, q, a):
+        lanes, out = integrator.batch_size, []
+        start, grid = np.outer([1.0, 0, 1, 0], np.ones(lanes)), np.outer(T, np.ones(lanes))
         for i in range(0, q.size, lanes):
             integrator.set_time(0.0)
             integrator.state[:] = start
@@ -274,7 +277,13 @@ def by_heyoka(sweep):
             out.append(from_knot_to_knot(integrator) if sweep.is_linear else integrator.propagate_grid(grid)[-1][:, 0])
         return np.concatenate(out, axis=1).T[: q.size]
 
-    yield Method("knot to knot" if sweep.is_linear else "W coupled, no table", solve, TOLERANCES[2:13:2], 200)
+    def tune_solve(tol):
+        trial = sweep.sample[:count]
+        fastest = tune(run, [create(size, tol) for size in sizes], sweep.q[trial], sweep.a[trial])
+        return lambda q, a, _: fastest(q, a)
+
+    yield Method("knot to knot" if sweep.is_linear else "W coupled, no table",
+                 lambda q, a, tol: run(create(sizes[0], tol), q, a), TOLERANCES[2:13:2], count, tune_solve)
 
 
 def by_numba(sweep):

@@ -5,14 +5,16 @@
 A NAME is a row, or one of the further tables "spellings" and "predictions".
 
 Each row is measured at its full size and at a tenth of it. hillsweep has its default tolerance and
-states errors. heyoka is precompiled, with fast_math, the faster of two batch sizes and a tolerance
-of 1e-12, which is about the true error of hillsweep. Making a plan and compiling a peer are not
-timed. Both sides get the same number of alternating runs, and the shortest counts. "MB" is
-hillsweep's peak memory beyond its inputs and results.
+states errors. heyoka is precompiled, with fast_math and a tolerance of 1e-12, which is about the true
+error of hillsweep. It has the batch size and stack position that are fastest in a short trial
+(heyoka_tuning.py). Making a plan, and compiling and tuning a peer, are not timed. Both sides get the
+same number of alternating runs, and the shortest counts. "MB" is hillsweep's peak memory beyond its
+inputs and results.
 """
 
 from __future__ import annotations
 
+import ctypes
 import functools
 import json
 import math
@@ -23,7 +25,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import timeit
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from multiprocessing.connection import Connection
@@ -33,11 +34,12 @@ from typing import Any, NamedTuple
 import heyoka as hy
 import hillsweep as hs
 import numpy as np
+from heyoka_tuning import tune
 from numpy import geomspace, linspace
 from scipy import integrate, optimize, signal
 
-BATCH_SIZES = (8, 16)  # heyoka's fastest ones with AVX2 and AVX-512
-TRIAL_POINTS = 128  # on which the batch size is chosen
+BATCH_SIZES = (8, 16, 32, 64)  # large batches save calls from Python
+TRIAL_POINTS = 64  # on which heyoka is tuned
 PEER_TOLERANCE = 1e-12
 AGREEMENT = 1e-6  # the largest difference allowed, relative to the largest value
 RUNS_MAX, RUNS_SECONDS = 7, 1.0
@@ -97,7 +99,7 @@ def batches(
     first = np.array([np.resize(points[x] if isinstance(x, str) else x, padded) for x in start])
     values = np.array([np.resize(points[x], padded) for x in names]).reshape(-1, padded)
 
-    def run(integrator: Any, end: int = count) -> Values:
+    def run(integrator: Any, end: int) -> Values:
         size, state, parameters = integrator.batch_size, integrator.state, integrator.pars
         results = []
         for i in range(0, end, size):
@@ -106,12 +108,9 @@ def batches(
             results.append(read(integrator))
         return np.concatenate(results)[:end]
 
-    def time_trial(integrator: Any) -> float:
-        trial = functools.partial(run, integrator, min(count, TRIAL_POINTS))
-        return min(timeit.repeat(trial, timer=time.process_time, repeat=3, number=1))
-
-    fastest = min((taylor(rates, names, size, **options) for size in BATCH_SIZES), key=time_trial)
-    return functools.partial(run, fastest)
+    sizes = [size for size in BATCH_SIZES if size <= max(count, min(BATCH_SIZES))]
+    integrators = [taylor(rates, names, size, **options) for size in sizes]
+    return functools.partial(tune(run, integrators, min(count, TRIAL_POINTS)), count)
 
 
 def until(end: float, variable: int = 0) -> Callable[[Any], Values]:
@@ -190,14 +189,17 @@ def calls(ddz: str, end: float, points: Axes) -> Pair:
     keywords = [dict(zip(points, row, strict=True)) for row in rows]
     prepared, integrator = plan(ddz, end), taylor(second_order(ddz), list(points))
 
-    def peer(row: Values) -> Values:
-        integrator.time, integrator.state[:], integrator.pars[:] = 0.0, (1, 0), row
-        integrator.propagate_until(float(end))
-        return integrator.state[0]
+    def run(integrator: Any, rows: Values) -> Values:
+        results = []
+        for row in rows:
+            integrator.time, integrator.state[:], integrator.pars[:] = 0.0, (1, 0), row
+            integrator.propagate_until(float(end))
+            results.append(integrator.state[0])
+        return results
 
     return Pair(
         lambda: [prepared(**point)["x"] for point in keywords],
-        lambda: [peer(row) for row in rows],
+        functools.partial(tune(run, [integrator], rows[:TRIAL_POINTS]), rows),
         is_single=True,
     )
 
@@ -221,7 +223,7 @@ def curve(ddz: str, end: float, count: int, fit: bool = False, **point: float) -
             return optimize.curve_fit(model, times, data, 1.01 * true)[0]
         return model(times, *true)
 
-    return Pair(lambda: use(own), lambda: use(peer), is_single=True)
+    return Pair(lambda: use(own), tune(lambda _: use(peer), [integrator]), is_single=True)
 
 
 def series(ddz: str, end: float, count: int, axes: Axes) -> Pair:
@@ -454,6 +456,7 @@ def read_kilobytes(key: str) -> int:
 
 
 def measure_megabytes(run: Callable[[], Values]) -> int:
+    ctypes.CDLL(None).malloc_trim(0)  # memory that the peer has freed would hide part of ours
     Path("/proc/self/clear_refs").write_text("5")  # resets the peak
     before = read_kilobytes("VmRSS:")
     results = VALUE_BYTES * np.size(run())
