@@ -499,7 +499,7 @@ INLINE void insert(vector *list, size_t n, vector x)
 INLINE void find_phases(const struct run_polynomials *p, struct result_sheets phase)
 {
     const bits is_matrix_real = all(p->is_complex) < 1;
-    for (size_t i = 0; i < p->degree; i++) {
+    for (size_t i = 0; i < (p->is_rotation ? 1 : p->degree); i++) {
         const size_t first = i * RUN_SHEET, end = first + p->length * RUN_LANES;
         for (size_t k = first; k < end; k += WIDTH) {
             const vector r = load(p->root_radius, k);
@@ -516,6 +516,10 @@ INLINE void find_phases(const struct run_polynomials *p, struct result_sheets ph
         for (size_t k = first; k < end; k += WIDTH)
             store(phase.value, k,
                   0 - find_argument((struct pair){load(p->root_re, k), load(phase.value, k)}));
+    }
+    for (size_t k = 0; p->is_rotation && k < p->length * RUN_LANES; k += WIDTH) {
+        store(phase.value, RUN_SHEET + k, 0 - load(phase.value, k));
+        store(phase.error, RUN_SHEET + k, load(phase.error, k));
     }
 }
 

@@ -39,6 +39,7 @@ struct run_polynomials {
     size_t length; /* of the part of the runs that is needed */
     size_t degree;
     bool is_complex, is_centred;
+    bool is_rotation; /* the matrix is in SU(2), so its two roots are conjugate */
     enum symmetry symmetry;
     double tolerance;
     const double *coefficient;           /* sheets, in the order of characteristic_find */

@@ -47,6 +47,7 @@ static void allocate_sheets(struct sheets *w)
         .symmetry = p->subsystem_count > 0 ? p->subsystem->symmetry : SYMMETRY_NONE,
         .tolerance = p->model->tolerance,
         .is_centred = plan->is_centred,
+        .is_rotation = plan->reduction == REDUCE_TO_ANGLE,
         .coefficient = w->value + plan->guard_count * RUN_SHEET,
         .error = w->error + plan->guard_count * RUN_LANES,
         .period = w->period.value,
