@@ -70,8 +70,8 @@ static bool has_rows_of_sweep(const struct job *job)
     return job->slot[1].axis == last;
 }
 
-/* Gives the sweep of a chart the tiles of the job, if these are blocks of its two axes. After a last
- * axis with one value, that takes whole values of the first axis in each. */
+/* Gives the sweep of a chart the tiles of the job, if these are blocks of its two axes. If an axis
+ * with one value follows both, each tile must have whole values of the first axis. */
 static bool cut_chart(const struct job *job, struct sweep_spec *spec)
 {
     const int q = job->slot[0].axis, a = job->slot[1].axis, last = (int)job->axis_count - 1;

@@ -143,6 +143,37 @@ static void test_a_band_is_written_as_one(void **state)
     job_destroy(job);
 }
 
+/* Hands the first tile of a grid to storage before its thread starts, and returns for how long the
+ * tile would wait although nothing else comes. Checks that it is written in the end. */
+static int find_patience_ms(struct rig *r, uint32_t id, size_t rows, size_t columns)
+{
+    struct content c = {.salt = id};
+    struct err err = {0};
+    struct job *job = make_job(rows, columns, 1, true, 10);
+    job->row_blocks = 1;
+    job->column_blocks = 2;
+    rig_open(r);
+    rig_submit(r, id, job);
+    rig_close(r);
+    assert_int_equal(storage_open(&r->config, &r->storage, &err), 0);
+    struct order *o = mailbox_new_order(ORDER_RESULT, id);
+    o->results_end = &o->results;
+    mailbox_join_result(o, make_result(job, id, 0, &c, 0));
+    assert_null(band_select(r->storage, o, false));
+    const int patience = band_patience_ms(r->storage);
+    assert_int_equal(storage_start(r->storage, &err), 0);
+    rig_wait(r, STORAGE_DURABLE);
+    rig_close(r);
+    job_destroy(job);
+    return patience;
+}
+
+static void test_only_tall_tiles_wait_longer_for_their_band(void **state)
+{
+    assert_true(find_patience_ms(*state, 1, 4000, 8) > 0);
+    assert_int_equal(find_patience_ms(*state, 2, 500, 64), 0);
+}
+
 static void test_numpy_reads_all(void **state)
 {
     struct rig *r = *state;
@@ -506,6 +537,7 @@ int main(void)
         TEST(test_every_byte_of_random_jobs),
         TEST(test_large_tiles),
         TEST(test_a_band_is_written_as_one),
+        TEST(test_only_tall_tiles_wait_longer_for_their_band),
         TEST(test_numpy_reads_all),
         TEST(test_readers_paths),
         TEST(test_the_first_counts),
