@@ -42,7 +42,7 @@ void breaks_fini(struct breaks *b)
     memset(b, 0, sizeof *b);
 }
 
-/* Returns whether there is a break within `near` of t. If its error was unknown, it becomes `off`. */
+/* Returns whether there is a break within `near` of t. Sets its error to `off` if it is unknown. */
 static bool update_near(struct breaks *b, double t, double off, double near)
 {
     size_t at = SEARCH_FIRST(0, b->count, i, b->t[i] < t);
@@ -284,7 +284,8 @@ static int find_levels(struct search *s, double low, double high)
     const bool falls = value_of(&s->value, 1) < value_of(&s->value, -1);
     const double step = falls ? -1 : 1;
     for (double n = falls ? floor((high - w->at) / w->every) : ceil((low - w->at) / w->every);
-         (falls ? w->at + n * w->every >= low : w->at + n * w->every <= high) && has_room(s); n += step) {
+         (falls ? w->at + n * w->every >= low : w->at + n * w->every <= high) && has_room(s);
+         n += step) {
         if (++s->levels > LEVELS_PER_BREAK * s->known->count_max || n + step == n)
             return -1;
         cancel_poll();
@@ -362,7 +363,12 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .narrow = NARROW * (to - from)};
         breaks_init(&s.found, NULL, 0);
         /* Steps come in order: those within the argument have been looked at. */
-        struct curve_span span = {.from = from, .to = to, .stops = b->t, .stop_count = b->count, .segments_max = b->count_max, .has_all_stops = 1};
+        struct curve_span span = {.from = from,
+                                  .to = to,
+                                  .stops = b->t,
+                                  .stop_count = b->count,
+                                  .segments_max = b->count_max,
+                                  .has_all_stops = 1};
         /* What cannot be a curve to the end is refused with the function itself. */
         curve_build(&c, g, function_eval, &s.argument, &span, NULL);
         rc = search_curve(&s, &c, err);

@@ -32,7 +32,11 @@ struct piece {
 static int is_seen(const struct y_equation *equation, const double *coef, double t, double h,
                    double rounding, struct err *err)
 {
-    struct curve_span span = {.from = equation->from, .to = equation->to, .stops = equation->stops, .stop_count = equation->stop_count, .has_all_stops = equation->is_constant};
+    struct curve_span span = {.from = equation->from,
+                              .to = equation->to,
+                              .stops = equation->stops,
+                              .stop_count = equation->stop_count,
+                              .has_all_stops = equation->is_constant};
     struct deviation seen;
     struct series_check check = {.span = &span,
                                  .fn = equation->f,

@@ -209,7 +209,10 @@ static int eval_rate(void *arg, size_t n, const double *t, double *value, double
 static int is_resolved(const struct run *r, const struct piece *p)
 {
     const struct y_system *s = r->system;
-    struct curve_span span = {.from = s->from, .to = s->to, .stops = r->breaks->t, .stop_count = r->breaks->count};
+    struct curve_span span = {.from = s->from,
+                              .to = s->to,
+                              .stops = r->breaks->t,
+                              .stop_count = r->breaks->count};
     for (size_t k = 0; k < r->count; k++) {
         struct look look = {r, p, k};
         double coef[GAUSS_MAX], bound = find_largest(p->rate[k], GAUSS_MAX);

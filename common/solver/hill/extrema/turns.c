@@ -141,8 +141,8 @@ static int by_size(const void *x, const void *y)
     return (a > b) - (a < b);
 }
 
-/* Where w turns between two times, by golden sections; a little aside does not matter. A turn at the
- * start of the segment may be a kink, which must be a node exactly. */
+/* Returns the approximate time of an extremum of w between two times, by golden-section search. An
+ * extremum at the start of the segment may be a kink, which must be a node exactly. */
 static double find_turn(const struct curve *w, size_t segment, double from, double to, int is_top)
 {
     const double golden = 0.6180339887498949, near = 1e-6 * (to - from);

@@ -66,8 +66,8 @@ INLINE void sum_solutions(const struct taylor_lanes *l, size_t at, int solutions
             y[i] = y[i] * x + load(l->term[n][i], at);
             slope[i] = slope[i] * x + y[i];
         }
-    for (int i = 0; i < solutions;
-         i++) { /* so far y is the sum from the second term on, over x^2 */
+    /* So far y is the sum of the terms of order 2 and more, divided by x^2. */
+    for (int i = 0; i < solutions; i++) {
         slope[i] = (slope[i] + y[i]) * x;
         y[i] = y[i] * x * x;
     }
