@@ -39,6 +39,7 @@ struct work {
     vector slope[2];    /* G' at the ends */
     vector change;      /* of r in the last round */
     vector method, end_roundings;
+    bits varies; /* else K is constant, and its derivatives are nothing but rounding errors */
     bits done, failed;
 };
 
@@ -59,6 +60,7 @@ static inline void take_k(const struct phase_block *s, struct work *w)
         least = smaller(least, k.high);
         most = larger(most, k.high);
     }
+    w->varies = least != most;
     w->sign = choose(most < 0, all(-1), all(1));
     for (int i = 0; i < PHASE_POINTS; i++) {
         w->m[i] *= w->sign;
@@ -77,12 +79,14 @@ static inline vector correction(const struct work *w, vector g, vector first, ve
 
 static inline vector first_of(const struct phase_block *s, const struct work *w, int i)
 {
-    return w->sign * (s->has_v ? OF(k1[i]) + w->a * OF(v1[i]) : OF(k1[i]));
+    const vector first = s->has_v ? OF(k1[i]) + w->a * OF(v1[i]) : OF(k1[i]);
+    return choose(w->varies, w->sign * first, all(0));
 }
 
 static inline vector second_of(const struct phase_block *s, const struct work *w, int i)
 {
-    return w->sign * (s->has_v ? OF(k2[i]) + w->a * OF(v2[i]) : OF(k2[i]));
+    const vector second = s->has_v ? OF(k2[i]) + w->a * OF(v2[i]) : OF(k2[i]);
+    return choose(w->varies, w->sign * second, all(0));
 }
 
 static inline void start(const struct phase_block *s, struct work *w)
@@ -162,7 +166,7 @@ static inline void iterate(const struct phase_tables *t, const struct phase_bloc
     vector seen = all(0.1 * 256 * 256) / (stretch * stretch);
     vector at_ends = END_GAIN / (stretch * stretch * stretch);
     w->method += unit * tail_of(t, w->r) * (smaller(all(1), seen) + at_ends);
-    vector roundings = END_ROUNDINGS / (stretch * stretch);
+    vector roundings = choose(w->varies, END_ROUNDINGS / (stretch * stretch), all(0));
     w->end_roundings = smaller(roundings, all(END_ALLOWED));
     w->method += UNIT * (roundings - w->end_roundings);
 }

@@ -21,7 +21,7 @@ void phase_destroy(struct phase *p);
 
 /* Estimated time of a point in nanoseconds of the machine that plans speak of: the mean of 25
  * points of the grid, whose stretches are counted. INFINITY when one of them would take more than
- * PHASE_MOST. */
+ * PHASE_MOST, besides a few for each output time. */
 double phase_point_ns(const struct phase *p);
 
 #define PHASE_MOST 10000 /* stretches of a point; beyond that it is not a matter of phases */

@@ -272,6 +272,8 @@ void phase_subdivide(struct phase_work *w)
 #define NS_ENTRY 2   /* forwards, or backwards for a probe */
 #define NS_POINT 120 /* and whatever else a point takes */
 
+#define RECORD_VISITS 16 /* an interval of a few periods must be bisected */
+
 #define FORWARD_PASSES 20 /* a stretch with its error ellipses, in units of NS_ENTRY */
 
 static double sample_of_axis(const double *x, size_t n, size_t i)
@@ -279,14 +281,23 @@ static double sample_of_axis(const double *x, size_t n, size_t i)
     return x[i * (n - 1) / (SAMPLES - 1)];
 }
 
+/* Of a long series, a sample of the intervals is enough. An odd stride meets both of two kinds of
+ * interval that alternate. The first two are always taken, since they may span many time scales. */
 static void walk_row(struct phase_work *w, double q)
 {
-    const size_t records = w->p->ivp->outputs.record_count;
+    enum { FIRST = 2, SAMPLED_MIN = 2048 };
+    const size_t records = w->p->ivp->outputs.record_count, stride = records / SAMPLED_MIN | 1;
     w->q = q;
     w->phases = w->leaves = w->visits = 0;
-    w->limit = (double)SAMPLES * (PHASE_MOST + (double)records);
-    for (size_t r = 0; r < records && !(w->visits > w->limit); r++)
-        phase_subdivide_record(w, r);
+    w->limit = (double)SAMPLES * (PHASE_MOST + RECORD_VISITS * (double)records);
+    for (size_t r = 0, count; r < records && !(w->visits > w->limit); r += count) {
+        const double phases = w->phases, leaves = w->leaves, visits = w->visits;
+        count = r < FIRST ? 1 : stride < records - r ? stride : records - r;
+        phase_subdivide_record(w, r + count / 2);
+        w->phases += (double)(count - 1) * (w->phases - phases);
+        w->leaves += (double)(count - 1) * (w->leaves - leaves);
+        w->visits += (double)(count - 1) * (w->visits - visits);
+    }
 }
 
 /* Walks over the samples of the grid; returns the mean time of a point. */

@@ -31,15 +31,25 @@ static double largest(double a, double b)
     return fmax(fabs(a), fabs(b));
 }
 
+static bool has_joint(const struct drive *d, double t0, double t1)
+{
+    const struct curve *const curves[] = {&d->w, &d->u, &d->v, &d->damping};
+    for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++)
+        if (curves[i]->count > 0 && curves[i]->segments[curve_find(curves[i], t0, 0)].t1 <= t1)
+            return true;
+    return false;
+}
+
 /* Integral of sqrt(max |K|) over each cell of [t0, t1]; returns the sum. */
 static double measure(const struct drive *d, const struct grid *g, double t0, double t1,
                       double cell[CELLS])
 {
-    double sum = 0, a = largest(g->a_min, g->a_max), q = largest(g->q_min, g->q_max);
+    const bool varies = has_joint(d, t0, t1);
+    const double rate = varies ? 0 : parts_bound_rate(d, g, t0, t1);
+    double sum = 0;
     for (int i = 0; i < CELLS; i++) {
         double from = t0 + (t1 - t0) / CELLS * i, to = t0 + (t1 - t0) / CELLS * (i + 1);
-        struct curve_bounds b = bounds_over(d, from, to);
-        cell[i] = (to - from) * (sqrt(b.u + a * b.v + q * b.w) + b.d);
+        cell[i] = (to - from) * (varies ? parts_bound_rate(d, g, from, to) : rate);
         sum += cell[i];
     }
     return sum;

@@ -26,7 +26,7 @@ static const struct kind kinds[] = {
     {.a = {-2, 7}, .end = 10, .tolerance = 1e-13, .start = "a*q"},
     {.a = {-2, 7}, .end = 0.5, .tolerance = 1e-14, .damping = "1 + sin(3*t)"}, /* 4 Gauss points */
     {.a = {-2, 7}, .end = 2, .tolerance = 1e-14, .damping = "sin(40*t)"}, /* too fast for those */
-    {.a = {0, 400}, .end = 100, .tolerance = 1e-5},
+    {.a = {0, 400}, .end = 100, .tolerance = 1e-5, .u = "0.01*t"},        /* q = 0 is not exact */
     {.a = {1, 7}, .end = 10, .knots = 300},
     {.a = {1, 7}, .end = 10, .damping = "0.3", .force = "sin(t)", .scalar = "z(2.5)"},
     {.a = {1, 7}, .end = 10, .force = "1e-200*step(t - 3)", .start = "0"},
