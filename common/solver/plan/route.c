@@ -37,6 +37,8 @@
 #define MODEL_FLOQUET_NS  2000
 #define MODEL_STEP_ERROR  5e-15 /* the least that a step adds to the stated relative error */
 
+#define PEAK_RATIO_MAX 100 /* of frequencies; beyond, the model plan has the smaller errors */
+
 #define GENERAL_SETUP_NS    1e6 /* with its trial points */
 #define GENERAL_STEP_NS     75
 #define GENERAL_LANES       32
@@ -68,6 +70,7 @@ enum scale {
     SCALE_FREQUENCY, /* of z */
     SCALE_DECAY,
     SCALE_DRIVE, /* the frequency of the coefficients */
+    SCALE_PEAK,  /* the frequency of z where a peak is likely: at the ends, and in the middle */
     SCALES
 };
 
@@ -173,7 +176,9 @@ static void sample_rates(struct route *r, const node_id *rate)
 {
     static const struct {
         double time, factor, offset;
-    } samples[] = {{0.09, 1, 0}, {0.47, 0.6, 0.1}, {0.92, 1.2, 0}};
+        bool is_peak;
+    } samples[] = {{0.09, 1, 0, false}, {0.47, 0.6, 0.1, false}, {0.92, 1.2, 0, false},
+                   {0, 1, 0, true},     {0.5, 1, 0, true},       {1, 1, 0, true}};
     struct model *m = r->model;
     struct expr_graph *g = &m->graph;
     size_t n = m->state_count;
@@ -191,7 +196,9 @@ static void sample_rates(struct route *r, const node_id *rate)
             to[i] = node_add(g, to[i], node_constant(g, samples[k].offset));
         }
         node_substitute(g, rate, SCALES, from, to, n + 1, value);
-        for (size_t i = SCALE_FREQUENCY; i < SCALES; i++)
+        if (samples[k].is_peak)
+            r->scale[SCALE_PEAK] = larger_size(g, r->scale[SCALE_PEAK], value[SCALE_FREQUENCY]);
+        for (size_t i = SCALE_FREQUENCY; !samples[k].is_peak && i < SCALE_PEAK; i++)
             r->scale[i] = larger_size(g, r->scale[i], value[i]);
     }
     mem_free(from);
@@ -437,13 +444,16 @@ static struct work describe_job(const struct route *r, double slices, double poi
 enum { GRID_SAMPLES = 8 };
 
 /* The Hill methods have smaller rounding errors, so they keep a job whose tolerance the model plan
- * cannot reach. */
+ * cannot reach. But they measure all errors by the highest frequency, which is no use if the
+ * typical one is far lower. */
 static double estimate_alternative_ns(const struct route *r, const struct work *w)
 {
     const double steps = count_taylor_steps(r, w, STIFF_STEPS), ns = estimate_model_ns(r, w);
     if (r->slicing.is_general)
         return ns;
-    if (MODEL_STEP_ERROR * steps > r->model->tolerance)
+    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
+    const bool has_peak = w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
+    if (MODEL_STEP_ERROR * steps > r->model->tolerance && !has_peak)
         return INFINITY;
     return is_short_grid_series(w) && steps > MODEL_SHORT_STEPS ? MODEL_LONG_SERIES * ns : ns;
 }
