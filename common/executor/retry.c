@@ -318,13 +318,13 @@ int executor_retry_limited(struct executor *e, const struct solved_part *part,
     const struct slicing *s = &e->plan->slicing;
     if (s->is_general)
         return retry_referred(e, part, progress);
-    if (!slice_plan_is_shortcut(slice_find_plan(part->slice->slice, part->range, NULL)) ||
-        !has_limited_point(part))
+    const struct slice_plan *plan = slice_find_plan(part->slice->slice, part->range, NULL);
+    if (!slice_plan_is_shortcut(plan) || !has_limited_point(part))
         return 0;
     if (part->block != NULL && s->has_series && !s->is_requested &&
         retry_limited(e, part, NULL, progress) != 0)
         return -1;
-    if (!has_limited_point(part))
+    if (slice_plan_has_orbit(plan) || !has_limited_point(part))
         return 0;
     struct err refusal;
     struct solver *solver =

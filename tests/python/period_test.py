@@ -215,6 +215,33 @@ class Periods(unittest.TestCase):
                     true, _ = solve("trace", w="cos(7*t)", z={"t": [0]}, grid=grid)
                     self.assert_covers(result, true, 1e-8)
 
+    def test_an_autonomous_background_keeps_its_accuracy_from_a_late_start(self):
+        job = {"equations": ["y'' = -y - y^3", "z'' = -(a + q*y)*z"]}
+        job |= {"start": {"y": 1, "y'": 0, "z": 1, "z'": 0}}
+        job |= {"grid": {"q": [0.02, 0.1], "a": np.linspace(1.1, 1.5, 20).tolist()}}
+        true, own = solve("z", t=[0, 750, 1500], **job)
+        for start in 1e3, 1e4, -1e4, 1e9:
+            with self.subTest(start):
+                value, error = solve("z", t=[start, start + 750, start + 1500], **job)
+                self.assert_covers((value, error + own), true, 5e-10)
+
+    def test_a_tight_tolerance_keeps_the_period_of_a_background(self):
+        """Over the whole span, the error of the background itself would grow."""
+        job = {"y": pendulum(3), "w": "dy", "z": {"t": 3000}, "grid": {"q": [0.05], "a": [2.3]}}
+        true, loose = solve("z(3000)", tolerance=1e-8, **job)
+        value, error = solve("z(3000)", tolerance=1e-14, **job)
+        self.assert_covers((value, error + loose), true, 3 * loose)
+
+    def test_a_background_that_begins_before_the_solution(self):
+        """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""
+        grid = {"q": np.linspace(0.02, 0.1, 40).tolist(), "a": np.linspace(1.1, 1.5, 50).tolist()}
+        sn, cn, _, _ = special.ellipj(400, 0.25)
+        y = {"ddy": "-sin(y)", "start": [2 * math.asin(0.5 * sn), float(cn)]}
+        true, own = solve("z(1000)", y=y, w="dy", z={"t": 1000}, grid=grid)
+        y = {"ddy": "-sin(y)", "start": [0, 1]}
+        value, error = solve("z(1400)", y=y, w="dy", z={"t": [400, 1400]}, grid=grid)
+        self.assert_covers((value, error + own), true, 2e-9)
+
     def test_a_background_that_comes_to_rest(self):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}
         result = solve("z(100)", y=y, z={"ddz": "-(1 + y^2)*z", "t": 100})

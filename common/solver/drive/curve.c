@@ -5,6 +5,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/base/search.h"
+#include "common/simd/exact.h"
 #include "common/solver/drive/series_check.h"
 #include <float.h>
 #include <math.h>
@@ -256,10 +257,14 @@ static int sample(const struct curve_span *span, double most, const struct gauss
                   void *arg, struct draft *d, struct err *err)
 {
     struct segment *s = &d->segment;
-    double t[GAUSS_MAX], value[GAUSS_MAX], error[GAUSS_MAX], noise[GAUSS_MAX];
-    for (int i = 0; i < g->n; i++)
-        t[i] = s->t0 + g->x[i] * (s->t1 - s->t0);
-    if (fn(arg, (size_t)g->n, t, value, error, noise, err) != 0)
+    double t[GAUSS_MAX], low[GAUSS_MAX], value[GAUSS_MAX], error[GAUSS_MAX], noise[GAUSS_MAX];
+    for (int i = 0; i < g->n; i++) {
+        const struct sum node = add_exactly(s->t0, g->x[i] * (s->t1 - s->t0));
+        t[i] = node.high;
+        low[i] = node.low;
+    }
+    if ((span->exact != NULL ? span->exact(arg, (size_t)g->n, t, low, value, error, noise, err)
+                             : fn(arg, (size_t)g->n, t, value, error, noise, err)) != 0)
         return -1;
     s->error = s->bound = d->noise = 0;
     for (int i = 0; i < g->n; i++) {

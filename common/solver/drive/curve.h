@@ -49,6 +49,10 @@ void curve_at_points(const struct curve *c, size_t segment, const struct gauss *
 typedef int curve_fn(void *arg, size_t n, const double *t, double *value, double *error,
                      double *noise, struct err *err);
 
+/* The same at the times t + low, where low is what rounding has taken from each t. */
+typedef int curve_exact_fn(void *arg, size_t n, const double *t, const double *low, double *value,
+                           double *error, double *noise, struct err *err);
+
 /* Cuts a function over [from, to] into segments of 16 points each, short enough that the series
  * ends in rounding. stops (increasing, may lie outside) are joints: jumps and kinks. Kinks that
  * nobody announced are closed in on until what is left of them does not matter. Nothing is
@@ -60,6 +64,7 @@ struct curve_span {
     int has_all_stops;   /* narrow features, too: nothing is looked for between the points */
     const double *reads; /* increasing times at which solutions begin and are asked for */
     size_t read_count;
+    curve_exact_fn *exact; /* takes the samples instead of the curve_fn; or NULL */
     curve_fn *damping; /* of those solutions, or NULL */
     void *damping_arg;
     size_t segments_max; /* see curve_exceeds_limit */

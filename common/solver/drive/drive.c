@@ -35,6 +35,8 @@ struct builder {
 
 enum { Y_RUNS = 2 }; /* the curves of a background are kept twice, to estimate their errors */
 
+#define LATE_SPANS 4
+
 #define POLE   1e-3  /* of the integral of |function|: what a moment beside a break has at a pole */
 #define MOMENT 1e-12 /* of the time itself: hardly more than its roundings */
 
@@ -86,6 +88,7 @@ static int sample_function(struct builder *b, struct function *f, double from, d
                               .has_all_stops = has_all_stops,
                               .reads = b->spec->times,
                               .read_count = b->spec->time_count,
+                              .exact = function_eval_exact,
                               .damping = b->damping.expr != NULL ? function_eval : NULL,
                               .damping_arg = &b->damping, .segments_max = count_free_segments(b)};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
@@ -198,7 +201,8 @@ static double fatal_order(const struct builder *b, const struct curve *c)
 static int build_curve(struct builder *b, struct curve *c, const struct formula *formula,
                        const char *path, struct err *err)
 {
-    struct function f = {.solution = &b->solution};
+    struct function f = {.solution = &b->solution,
+                         .corrects_time = drive_is_late(b->drive->t0, b->drive->t1)};
     if (formula == &formula_one) /* exactly, as the v that is left out */
         curve_add(c, b->drive->t0, b->drive->t1, (const double[]){1}, 1, 0, 1);
     if (formula == NULL || formula == &formula_one)
@@ -364,7 +368,7 @@ static int check_period(struct builder *b, struct err *err)
     if (spec->period_check != PERIOD_CHECK_FIRST && !spec->period_is_unstated &&
         period_verify_span(spec, &mismatch, err) != 0)
         return -1;
-    period_add_error(b->drive, spec->period, mismatch, spec->period_is_found ? &b->solution : NULL);
+    period_add_error(b->drive, spec, mismatch, &b->solution);
     return 0;
 }
 
@@ -433,6 +437,11 @@ int drive_is_forced(const struct drive *d)
 bool drive_is_long(const struct drive *d)
 {
     return count_adaptive_segments(d) > CURVE_SEGMENTS_MAX;
+}
+
+bool drive_is_late(double from, double to)
+{
+    return fabs(from) > LATE_SPANS * (to - from);
 }
 
 int drive_is_exact(const struct drive *d)

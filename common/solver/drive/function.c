@@ -5,6 +5,7 @@
 #include "common/base/arena.h"
 #include "common/expr/enclosure.h"
 #include "common/outputs/variables.h"
+#include <assert.h>
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #define TIME_ROUNDING (0.3 * DBL_EPSILON) /* relative */
 
 struct inputs { /* of a batch, without the time */
+    const double *low; /* what rounding has taken from the times; NULL: unknown */
     double value[Y_VARIABLES_MAX][BATCH], error[Y_VARIABLES_MAX][BATCH];
     double slope[Y_VARIABLES_MAX][BATCH]; /* of the function, by each of them */
     double noise[Y_VARIABLES_MAX][BATCH]; /* by the rounding of the time, where that matters */
@@ -39,10 +41,11 @@ static void read_variable(const struct function *f, size_t k, const double *t, s
     const double covered = fmax(s->error, CURVE_ROUNDING * s->bound);
     double x[BATCH];
     for (size_t i = from; i < to; i++) {
-        x[i] = ((t[i] - s->t0) - (s->t1 - t[i])) / (s->t1 - s->t0);
+        const double noise = speed * fabs(t[i]) * TIME_ROUNDING;
+        const double low = noise > covered && in->low != NULL ? in->low[i] : 0;
+        x[i] = ((t[i] - s->t0) - (s->t1 - t[i]) + 2 * low) / (s->t1 - s->t0);
         in->error[k][i] = s->error;
-        in->noise[k][i] = speed * fabs(t[i]) * TIME_ROUNDING;
-        in->noise[k][i] = in->noise[k][i] > covered ? in->noise[k][i] : 0;
+        in->noise[k][i] = noise > covered && in->low == NULL ? noise : 0;
         if (to - from < SIDE_BY_SIDE_MIN)
             in->value[k][i] = legendre_eval(c->coef + s->at, (int)s->n, x[i]);
     }
@@ -78,10 +81,12 @@ static double enclose_noise(const struct function *f, const double *const *in, s
     return isfinite(noise) ? fmax(noise, DBL_EPSILON * fabs(value)) : DBL_EPSILON * fabs(value);
 }
 
-static int eval_batch(struct function *f, size_t n, const double *t, double *value, double *error,
-                      double *noise, struct err *err)
+/* low may be NULL. */
+static int eval_batch(struct function *f, size_t n, const double *t, const double *low,
+                      double *value, double *error, double *noise, struct err *err)
 {
     struct inputs inputs;
+    inputs.low = low;
     double dt_w[BATCH];
     const double *in[1 + Y_VARIABLES_MAX] = {t};
     double *grad[1 + Y_VARIABLES_MAX] = {dt_w};
@@ -97,6 +102,8 @@ static int eval_batch(struct function *f, size_t n, const double *t, double *val
     for (size_t i = 0; i < n; i++) {
         if (!isfinite(value[i]))
             return err_set(err, ERR_JOB_REFUSED, "the function is not finite at t = %.9g", t[i]);
+        if (low != NULL && f->corrects_time && isfinite(dt_w[i]))
+            value[i] += dt_w[i] * low[i];
         noise[i] += fabs(dt_w[i] * t[i]) * TIME_ROUNDING;
         error[i] = 0;
         for (size_t k = 0; k < count; k++)
@@ -118,10 +125,18 @@ int function_eval(void *arg, size_t n, const double *t, double *value, double *e
     for (size_t at = 0; at < n; at += BATCH) {
         cancel_poll();
         size_t m = n - at < BATCH ? n - at : BATCH;
-        if (eval_batch(arg, m, t + at, value + at, error + at, noise + at, err) != 0)
+        if (eval_batch(arg, m, t + at, NULL, value + at, error + at, noise + at, err) != 0)
             return -1;
     }
     return 0;
+}
+
+int function_eval_exact(void *arg, size_t n, const double *t, const double *low, double *value,
+                        double *error, double *noise, struct err *err)
+{
+    static_assert(GAUSS_MAX <= BATCH, "the nodes of a segment are one batch");
+    cancel_poll();
+    return eval_batch(arg, n, t, low, value, error, noise, err);
 }
 
 int function_compile(struct function *f, const struct formula *formula,

@@ -474,9 +474,14 @@ static bool is_back(const struct search *s, size_t variable, double period)
 
 double period_find_orbit(const struct sweep_spec *spec, double longest)
 {
+    static const double origin = 0;
+    struct sweep_spec shifted = *spec;
+    shifted.times = &origin;
+    shifted.time_count = 1;
+    shifted.y_from = origin;
     struct search s;
     double period = 0;
-    bool is_found = begin_search(&s, spec, NULL) == 0;
+    bool is_found = begin_search(&s, &shifted, NULL) == 0;
     s.span_most = fmin(2.2 * longest, SPAN_MOST); /* the search compares two periods */
     is_found = is_found && find_period(&s, &period, NULL) == 0 && !s.has_errors;
     for (size_t k = 0; is_found && k < spec->y_count; k++)

@@ -220,13 +220,13 @@ int period_verify_span(const struct sweep_spec *spec, double *mismatch, struct e
 }
 
 /* An error of the period shows as a shift in time of the variables that move. */
-static double find_background_shift(const struct y_solution *y)
+static double find_background_shift(const struct y_solution *y, double to)
 {
     double shift = INFINITY;
     for (size_t i = 0; i < y->count; i++) {
         const struct curve *c = &y->curves[i];
         double speed = 0, error = 0;
-        for (size_t k = 0; k < c->count; k++) {
+        for (size_t k = 0; k < c->count && c->segments[k].t0 < to; k++) {
             const struct segment *s = &c->segments[k];
             double change = curve_eval(c, k, s->t1) - curve_eval(c, k, s->t0);
             speed = fmax(speed, fabs(change) / (s->t1 - s->t0));
@@ -261,15 +261,20 @@ static void add_curve_error(struct curve *c, double shift, double relative)
  * coefficient within the period, multiplies it by up to (1 + epsilon)^2, and moves the output
  * times, which has about the same effect again. Drive tables hold the errors of an interpolated w
  * as floats and compare them between machines, so its error is attributed to q. */
-void period_add_error(struct drive *d, double period, double mismatch, const struct y_solution *y)
+void period_add_error(struct drive *d, const struct sweep_spec *spec, double mismatch,
+                      const struct y_solution *y)
 {
-    if (y != NULL && y->count > 0 &&
-        fabs(d->t0) > 4 * period) /* the search compares rounded times */
+    const double period = spec->period;
+    const bool is_searched = spec->period_is_found && y->count > 0;
+    const bool is_orbit = spec_has_orbit(spec); /* searched from y's start, with times from 0 */
+    if (is_searched && !is_orbit && fabs(d->t0) > 4 * period) /* it compared rounded times */
         mismatch += DBL_EPSILON * fabs(d->t0);
     double relative = 4 * mismatch / period;
     d->period_error = mismatch;
-    if (y != NULL && y->count > 0) /* the coefficients already have this error, through that of y */
-        d->period_error += BACKGROUND_MARGIN * find_background_shift(y) + SEARCH_ROUNDING * period;
+    if (is_searched) { /* the coefficients already have this error, through that of y */
+        const double shift = find_background_shift(y, is_orbit ? spec->y_from + period : d->t1);
+        d->period_error += BACKGROUND_MARGIN * shift + SEARCH_ROUNDING * period;
+    }
     if (mismatch <= 4 * DBL_EPSILON * period)
         return; /* the methods allow for the rounding of times */
     struct curve *const curves[] = {&d->u,        &d->v,        &d->damping,

@@ -16,8 +16,9 @@ int period_verify_span(const struct sweep_spec *spec, double *mismatch, struct e
 bool period_fits_formula(const struct sweep_spec *spec);
 
 /* Sets the error of the period, and adds its effect to the errors of the drive. `y` is the
- * background if the period was found from it, else NULL. */
-void period_add_error(struct drive *d, double period, double mismatch, const struct y_solution *y);
+ * background, which may have no variables. */
+void period_add_error(struct drive *d, const struct sweep_spec *spec, double mismatch,
+                      const struct y_solution *y);
 
 /* Frequencies that are commensurate only to machine precision drift apart. Adds the drift of a
  * part of the span to the errors of the drive, and sets d->drift for the rest: the error of a value

@@ -108,6 +108,12 @@ static inline int spec_is_forced(const struct sweep_spec *s)
            s->force[FORCE_BY_Q] != NULL;
 }
 
+/* Whether the period is that of a conservative background, from period_find_orbit. */
+static inline bool spec_has_orbit(const struct sweep_spec *s)
+{
+    return s->period_is_found && s->period_is_unstated;
+}
+
 /* Whether Hill's form has more than z'' + [a + q w(t)] z = 0. */
 static inline bool spec_has_coefficients(const struct sweep_spec *s)
 {

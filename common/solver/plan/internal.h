@@ -12,6 +12,7 @@ struct slice_plan {
     struct reducer_chain reducers;
     double w_from, w_to; /* w.t, of which the drive may hold only one period */
     bool is_shortcut;    /* see slice_plan_create_shortcut */
+    bool has_orbit;      /* see slice_plan_has_orbit */
 };
 
 struct solver {

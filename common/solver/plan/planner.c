@@ -57,6 +57,11 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 #define PERIODS_SEARCHED 8 /* repay the search for the period of a nonlinear background */
 #define PERIODS_MAX      1e9
 
+/* The period of a nonlinear background is not used if the job starts too late. */
+#define LATE_SPANS_MAX    64 /* beyond, times reduced to the first period lose more than it gains */
+#define LEAD_IN_SHARE     0.25 /* of the work that may go into the background before z starts */
+#define BACKGROUND_POINTS 1000 /* cost as much as the background over the same time */
+
 #define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
 #define REDUCED_PERIODS_MAX 256   /* for which the fast reducer surely has enough nodes */
 
@@ -328,6 +333,15 @@ static double count_periods_needed(const struct sweep_spec *spec,
                                tolerance, spec_is_forced(spec)});
 }
 
+/* The background's error at the initial time of z recurs in every period, so after a long lead-in
+ * one period is neither much faster nor more accurate than the whole span. */
+static bool starts_too_late(const struct sweep_spec *spec, double span)
+{
+    const double points = (double)spec->q_count * (double)spec->a_count;
+    return fabs(spec->times[0]) > LATE_SPANS_MAX * span ||
+           spec->times[0] - spec->y_from > LEAD_IN_SHARE * span * (1 + points / BACKGROUND_POINTS);
+}
+
 bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
 {
     const struct background_period known = analyse_period(spec);
@@ -336,8 +350,10 @@ bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *ou
         return false;
     const struct output_survey survey = survey_outputs(spec);
     const double needed = count_periods_needed(spec, &survey, spec->tolerance);
-    const double longest = (survey.last - spec->times[0]) / fmax(needed, PERIODS_SEARCHED);
-    const bool searches = known.is_conservative && !survey.has_reductions && longest > 0;
+    const double span = survey.last - spec->times[0];
+    const double longest = span / fmax(needed, PERIODS_SEARCHED);
+    const bool searches =
+        known.is_conservative && !survey.has_reductions && span > 0 && !starts_too_late(spec, span);
     const double period = searches ? period_find_orbit(spec, longest) : known.period;
     *out = periodic_form(spec, period);
     out->period_is_found = searches;

@@ -80,12 +80,18 @@ int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct dri
     if (*out == NULL)
         return slice_plan_create(wanted, table, out, err);
     (*out)->is_shortcut = is_shortcut;
+    (*out)->has_orbit = is_shortcut && spec_has_orbit(&other);
     return 0;
 }
 
 bool slice_plan_is_shortcut(const struct slice_plan *plan)
 {
     return plan->is_shortcut;
+}
+
+bool slice_plan_has_orbit(const struct slice_plan *plan)
+{
+    return plan->has_orbit;
 }
 
 void slice_plan_destroy(struct slice_plan *plan)

@@ -32,6 +32,10 @@ int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct dri
                                struct slice_plan **out, struct err *err);
 bool slice_plan_is_shortcut(const struct slice_plan *plan);
 
+/* Whether the shortcut is the period of a nonlinear background. The error of such a background
+ * grows with time, so the whole span would give larger errors. */
+bool slice_plan_has_orbit(const struct slice_plan *plan);
+
 void slice_plan_destroy(struct slice_plan *plan);
 
 /* Appends the drive table: little-endian, a few kilobytes. */

@@ -1,0 +1,58 @@
+"""A tighter tolerance or more output times may change the method, but must not spoil the result."""
+
+import unittest
+import warnings
+from typing import Any
+
+import hillsweep as hs
+import numpy as np
+
+DONE, LIMITED = 1, 4
+
+
+def solve(tolerance: float, **job: Any) -> Any:
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        return hs.solve({**job, "output": ["z"], "tolerance": tolerance}, threads=1)
+
+
+class TightTolerances(unittest.TestCase):
+    def assert_covers(self, chart: Any, true: Any, useful: float, own: Any = 0) -> None:
+        self.assertTrue(np.all(abs(chart["z"] - true) <= chart.error["z"] + own))
+        self.assertLess(chart.error["z"].max(), useful)
+
+    def test_a_frequency_that_falls_by_many_orders(self) -> None:
+        """Euler's equation."""
+        t = np.linspace(0, 1e9, 2000)
+        z = {"ddz": "-(a + 0.25)*z/(1 + t)^2", "start": [1, 0.5], "t": t.tolist()}
+        true = np.sqrt(1 + t) * np.cos(16 * np.log1p(t))
+        for tolerance in 1e-12, 1e-14:
+            with self.subTest(tolerance):
+                chart = solve(tolerance, z=z, grid={"a": [256]})
+                self.assert_covers(chart, true, 1e-7, 1e-13 * np.sqrt(1 + t))
+
+    def test_the_round_off_of_late_times_limits_a_point(self) -> None:
+        t, grid = 1e7 + np.linspace(0, 300, 2401), {"q": [0.1, 0.33], "a": [0.3, 2.7]}
+        late = solve(1e-14, w="cos(2*t)", z={"t": t.tolist()}, grid=grid)
+        w = "cos(2e7)*cos(2*t) - sin(2e7)*sin(2*t)"
+        early = solve(1e-12, w=w, z={"t": (t - 1e7).tolist()}, grid=grid)
+        np.testing.assert_array_equal(late.status, LIMITED)
+        self.assertLess(abs(late["z"] - early["z"]).max(), 5e-12)
+        loose = solve(1e-5, w="cos(2*t)", z={"t": t.tolist()}, grid=grid, solver="point")
+        np.testing.assert_array_equal(loose.status, DONE)
+
+    def test_a_constant_frequency_with_two_periods_between_times(self) -> None:
+        t = 3.0 * np.arange(20_000)
+        chart = solve(1e-10, z={"ddz": "-a*z", "t": t.tolist()}, grid={"a": [16]})
+        self.assert_covers(chart, np.cos(4 * t), 3e-11, 2e-16)
+
+    def test_a_chirp_whose_first_intervals_are_too_short_for_a_phase(self) -> None:
+        t = 1 + np.arange(30_000) / 64
+        z = {"ddz": "dz/t - 4*k^2*t^2*z", "t": t.tolist()}
+        k = np.array([[0.5], [8]])
+        chart = solve(1e-9, z=z, grid={"k": k.ravel().tolist()})
+        self.assert_covers(chart, np.cos(k * (t * t - 1)), 1e-4, 2e-16)
+
+
+if __name__ == "__main__":
+    unittest.main()
