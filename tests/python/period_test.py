@@ -242,6 +242,13 @@ class Periods(unittest.TestCase):
         value, error = solve("z(1400)", y=y, w="dy", z={"t": [400, 1400]}, grid=grid)
         self.assert_covers((value, error + own), true, 2e-9)
 
+    def test_a_late_span_that_is_too_long_uses_the_period(self):
+        """y = cn(t), and the equation is Lamé's with the solution cn(t)."""
+        job = {"y": {"ddy": "-y^3", "start": [1, 0]}, "w": "y^2", "grid": {"q": [1], "a": [0]}}
+        sn, cn, dn, _ = special.ellipj(3000, 0.5)
+        job["z"] = {"t": [3000, 12000], "start": [float(cn), float(-sn * dn)]}
+        self.assert_covers(solve("z(12000)", **job), special.ellipj(12000, 0.5)[1], 0.1)
+
     def test_a_background_that_comes_to_rest(self):
         y = {"ddy": "-0.5*dy - (y - 1)", "start": [0, 0]}
         result = solve("z(100)", y=y, z={"ddz": "-(1 + y^2)*z", "t": 100})

@@ -342,7 +342,8 @@ static bool starts_too_late(const struct sweep_spec *spec, double span)
            spec->times[0] - spec->y_from > LEAD_IN_SHARE * span * (1 + points / BACKGROUND_POINTS);
 }
 
-bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
+static bool find_periodic_form(const struct sweep_spec *spec, bool is_last_resort,
+                               struct sweep_spec *out)
 {
     const struct background_period known = analyse_period(spec);
     if (!known.is_conservative &&
@@ -352,12 +353,22 @@ bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *ou
     const double needed = count_periods_needed(spec, &survey, spec->tolerance);
     const double span = survey.last - spec->times[0];
     const double longest = span / fmax(needed, PERIODS_SEARCHED);
-    const bool searches =
-        known.is_conservative && !survey.has_reductions && span > 0 && !starts_too_late(spec, span);
+    const bool searches = known.is_conservative && !survey.has_reductions && span > 0 &&
+                          starts_too_late(spec, span) == is_last_resort;
     const double period = searches ? period_find_orbit(spec, longest) : known.period;
     *out = periodic_form(spec, period);
     out->period_is_found = searches;
     return period > 0 && spans_periods(spec, &survey, period, needed);
+}
+
+bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out)
+{
+    return find_periodic_form(spec, false, out);
+}
+
+bool planner_has_late_orbit(const struct sweep_spec *spec, struct sweep_spec *out)
+{
+    return find_periodic_form(spec, true, out) && spec_has_orbit(out);
 }
 
 static bool has_output_of_period(const struct sweep_spec *spec)

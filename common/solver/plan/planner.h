@@ -48,6 +48,10 @@ bool planner_has_fast_reducer(const struct sweep_spec *spec);
  * then sets *out to this formulation, which borrows from spec. */
 bool planner_prefers_period(const struct sweep_spec *spec, struct sweep_spec *out);
 
+/* The same for a nonlinear background whose period is not preferred, because the job starts late.
+ * That formulation still serves if the whole span is too long. */
+bool planner_has_late_orbit(const struct sweep_spec *spec, struct sweep_spec *out);
+
 /* The converse: returns whether a stated period, which no output needs, is better ignored, and then
  * sets *out to the formulation over the whole span. */
 bool planner_prefers_span(const struct sweep_spec *spec, struct sweep_spec *out);

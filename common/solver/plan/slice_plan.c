@@ -73,12 +73,18 @@ int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct dri
                                struct slice_plan **out, struct err *err)
 {
     struct sweep_spec other;
-    const bool is_shortcut = planner_prefers_period(wanted, &other);
+    bool is_shortcut = planner_prefers_period(wanted, &other);
     *out = is_shortcut || planner_prefers_span(wanted, &other)
                ? create_plan(wanted, &other, table, NULL)
                : NULL;
+    if (*out == NULL && slice_plan_create(wanted, table, out, err) == 0)
+        return 0;
+    if (*out == NULL && planner_has_late_orbit(wanted, &other)) {
+        *out = create_plan(wanted, &other, table, NULL);
+        is_shortcut = true;
+    }
     if (*out == NULL)
-        return slice_plan_create(wanted, table, out, err);
+        return -1;
     (*out)->is_shortcut = is_shortcut;
     (*out)->has_orbit = is_shortcut && spec_has_orbit(&other);
     return 0;
