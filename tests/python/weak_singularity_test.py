@@ -1,4 +1,4 @@
-"""Stated errors near complex singularities that are too weak to limit a Taylor step.
+"""Stated errors near singularities that are too weak to limit a Taylor step.
 
 The terms of such a series decrease slowly, and an estimate of their sum may vanish by chance. Each
 test therefore sweeps the strength of the singularity and its position in the last step.
@@ -88,6 +88,11 @@ class WeakSingularities(unittest.TestCase):
             c=places,
             output={"F": "z(1)"},
         )
+
+    def test_real_pole_of_a_saturating_drag(self):
+        widths = np.geomspace(1e-13, 1e-4, 90)
+        job = {"ddz": "-dz/(K + dz)", "start": [0, 1], "t": 3, "output": {"F": "z(3)"}}
+        self.check(0.5 + widths.astype(WIDE), K=widths, **job)
 
 
 if __name__ == "__main__":

@@ -250,6 +250,14 @@ static void want_switches(struct wants *w, struct equation *e, struct switch_nod
     }
 }
 
+static bool is_divisor(const struct graph *g, int node)
+{
+    for (int n = node; n < g->count; n++)
+        if (g->node[n].op == GRAPH_DIVIDE && g->node[n].b == node)
+            return true;
+    return false;
+}
+
 static void read_switches(struct equation *e, const struct switch_nodes *nodes)
 {
     for (size_t i = 0; i < e->switch_count; i++) {
@@ -259,6 +267,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
         s->terms = find_fewer(e->graph.node[n->a].degree + 1, e->order);
         s->side = tape_row_of(e->tape, nodes[i].node);
         s->kind = n->op;
+        s->is_divisor = n->op == GRAPH_FALL && is_divisor(&e->graph, n->a);
         for (size_t j = 0; j < i && (n->op == GRAPH_LIFT || n->op == GRAPH_DROP); j++)
             if (nodes[j].node == n->b)
                 s->of = j;

@@ -13,6 +13,8 @@
 #define REST_SHARE 1e3  /* ... and at a switch, times what z may lack */
 #define SAY        1e-2 /* of z' in the argument of a switch, beside that of z */
 
+#define DIVISOR_MIN 1e-4 /* of its peak: a smaller divisor is checked for a pole */
+
 /* ---- sides ---- */
 
 static int is_mark(const struct switch_rows *s)
@@ -268,6 +270,17 @@ enum zero {
     ZERO_POLE,     /* perhaps; the next series, from much closer, decides */
 };
 
+static bool shows_pole(const struct ode_work *w, size_t k, double zero)
+{
+    for (int c = w->o->first; c < w->equation.count; c++) {
+        const struct taylor_rows *r = &w->equation.component[c];
+        double noise = r->noise != NULL ? zero * r->noise[k] : 0;
+        if (margin_shows_pole(r->dz + k, LANES, w->equation.order - 1, zero, noise))
+            return true;
+    }
+    return false;
+}
+
 /* What the step meets where a divisor, or the argument of a root, falls. A switch may end
  * the step at `end`. */
 static enum zero classify_zero(const struct ode_work *w, const struct switch_rows *s, const struct limits *l, size_t k, double end)
@@ -276,12 +289,8 @@ static enum zero classify_zero(const struct ode_work *w, const struct switch_row
     m.c[0] = fabs(s->argument[k]);
     double zero = margin_exit(&m, 0, w->h[k]);
     bool is_passed = zero >= 0 && zero < (1 - 1e-6) * end;
-    for (int c = w->o->first; is_passed && c < w->equation.count; c++) {
-        const struct taylor_rows *r = &w->equation.component[c];
-        double noise = r->noise != NULL ? zero * r->noise[k] : 0;
-        if (margin_shows_pole(r->dz + k, LANES, w->equation.order - 1, zero, noise))
-            return ZERO_POLE;
-    }
+    if (is_passed && shows_pole(w, k, zero))
+        return ZERO_POLE;
     return zero >= 0 ? ZERO_HARMLESS : ZERO_NONE;
 }
 
@@ -349,8 +358,29 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
     s->side[k] = c->side;
 }
 
+/* Returns the lanes on which a divisor that depends on z' has come close to a pole. The tolerance is
+ * relative to the largest z' so far, so steps could approach that pole for a while, and then pass it. */
+static uint32_t watch_divisor(const struct ode_work *w, struct switch_rows *s)
+{
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < LANES; k++) {
+        const double x = s->argument[k], peak = fabs(s->peak[k]), size = s->peak[k] < 0 ? -x : x;
+        if (w->steps[k] == 0 || !(size > 0 && size < peak))
+            s->peak[k] = x;
+        else if (size < DIVISOR_MIN * peak && w->lane[k].point != NONE && !w->lane[k].has_ended)
+            lanes |= (uint32_t)shows_pole(w, k, fabs(x / s->argument[LANES + k])) << k;
+    }
+    return lanes;
+}
+
 void switches_find(struct ode_work *w)
 {
+    uint32_t at_pole = 0;
+    for (size_t i = 0; i < w->equation.switch_count; i++) {
+        struct switch_rows *s = &w->equation.switches[i];
+        if (s->is_divisor && s->by_dz[w->equation.count - 1] != NULL)
+            at_pole |= watch_divisor(w, s);
+    }
     struct change first[LANES];
     for (size_t k = 0; k < LANES; k++) {
         first[k].at = INFINITY;
@@ -368,7 +398,7 @@ void switches_find(struct ode_work *w)
         l->surface = l->leaves ? NONE : l->surface;
         l->leaves = 0;
         /* Beside a weak pole, z' is below this method's tolerance. The model plan takes over. */
-        if (first[k].nears_pole && l->nears_pole)
+        if ((first[k].nears_pole && l->nears_pole) || (at_pole >> k & 1))
             points_fail(w, k, "the right-hand side ddz comes too close to a pole at");
         else if (first[k].at < INFINITY)
             end_step(w, k, &first[k]);
