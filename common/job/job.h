@@ -43,7 +43,7 @@
 #define JOB_ROWS_MAX         (1u << 29)
 #define JOB_TILE_ROWS_MAX    512 /* of one tile */
 #define JOB_TILE_COLUMNS_MAX 8192
-#define JOB_NARROW_COLUMNS   32 /* a grid with fewer may have as many rows in a tile */
+#define JOB_NARROW_COLUMNS   32 /* with fewer columns, a tile may have 8192 rows */
 #define JOB_TILE_POINTS_MAX  (512u * 512)
 #define JOB_TILE_BYTES       (4u << 20) /* results of one tile, as a lease carries no more */
 #define JOB_TILES_MAX        (1u << 20)

@@ -1,6 +1,7 @@
 #include "common/problem/problem.h"
 
 #include "common/job/sliced.h"
+
 #include <string.h>
 
 static const enum sweep_interpolation interpolations[] = {

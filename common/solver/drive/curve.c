@@ -159,8 +159,8 @@ int curve_refuse_count(const struct curve *c, const double *stops, size_t stop_c
                              "time spans w.t and z.t");
     }
     err_set(err, ERR_JOB_REFUSED,
-            "the function has too many %s to be approximated: the limit of %zu polynomial pieces is "
-            "reached at t = %.6g",
+            "the function has too many %s to be approximated: the limit of %zu polynomial pieces "
+            "is reached at t = %.6g",
             passed > c->count / 2 ? "jumps and kinks" : "oscillations", c->count - 1, t);
     return err_hint(err, "shorten the time span z.t, or set w.period if the drive is periodic");
 }

@@ -61,7 +61,8 @@ static int refuse_pole(const struct curve *c, struct err *err)
 /* The curves that come from formulas, and not from knots or a table. */
 static size_t count_adaptive_segments(const struct drive *d)
 {
-    size_t count = (d->knot_count == 0 ? d->w.count : 0) + d->u.count + d->v.count + d->damping.count;
+    size_t count =
+        (d->knot_count == 0 ? d->w.count : 0) + d->u.count + d->v.count + d->damping.count;
     for (int i = 0; i < FORCES; i++)
         count += d->force[i].count;
     return count;
@@ -90,7 +91,8 @@ static int sample_function(struct builder *b, struct function *f, double from, d
                               .read_count = b->spec->time_count,
                               .exact = function_eval_exact,
                               .damping = b->damping.expr != NULL ? function_eval : NULL,
-                              .damping_arg = &b->damping, .segments_max = count_free_segments(b)};
+                              .damping_arg = &b->damping,
+                              .segments_max = count_free_segments(b)};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
         return -1;
     breaks_blur(&b->breaks, c);
@@ -103,8 +105,11 @@ static int integrate_system(struct builder *b, struct err *err)
     const struct sweep_spec *spec = b->spec;
     struct y_solution *y = &b->solution;
     struct function rates[Y_VARIABLES_MAX] = {{0}};
-    struct y_system system = {
-        .gauss = &b->gauss, .from = spec->y_from, .to = spec->w_to, .breaks = &b->breaks, .segments_max = spec->segments_max / (Y_RUNS * spec->y_count)};
+    struct y_system system = {.gauss = &b->gauss,
+                              .from = spec->y_from,
+                              .to = spec->w_to,
+                              .breaks = &b->breaks,
+                              .segments_max = spec->segments_max / (Y_RUNS * spec->y_count)};
     const char *path = strcmp(spec->y_names[0], "y") == 0 ? "y.ddy" : "y.system";
     int rc = 0;
     memcpy(system.start, spec->y_start, sizeof system.start);
@@ -158,7 +163,7 @@ static int integrate_y(struct builder *b, struct err *err)
                                   .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
                                   .stops = b->breaks.t,
                                   .stop_count = b->breaks.count,
- .segments_max = spec->segments_max / (Y_RUNS * 2),
+                                  .segments_max = spec->segments_max / (Y_RUNS * 2),
                                   .is_constant = expr_is_constant(f.expr)};
     if (rc == 0)
         rc = y_solution_build(&b->solution, &equation, err);
@@ -394,8 +399,8 @@ int drive_create(const struct sweep_spec *spec, struct drive **out, struct err *
                 d->interpolation == SWEEP_PIECEWISE ? 0 : spec->break_count);
     if (spec->segments_max > b.breaks.count_max)
         b.breaks.count_max = spec->segments_max;
-    int rc = check_spec(spec, err) || integrate_y(&b, err) || compile_damping(&b, err) || build_w(&b, err) ||
-             build_curve(&b, &d->u, spec->u, "z.u", err) ||
+    int rc = check_spec(spec, err) || integrate_y(&b, err) || compile_damping(&b, err) ||
+             build_w(&b, err) || build_curve(&b, &d->u, spec->u, "z.u", err) ||
              build_curve(&b, &d->v, spec->v, "z.v", err) ||
              build_curve(&b, &d->damping, spec->damping, "z.damping", err) ||
              build_forces(&b, err) || check_period(&b, err);

@@ -358,8 +358,8 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
     s->side[k] = c->side;
 }
 
-/* Returns the lanes on which a divisor that depends on z' has come close to a pole. The tolerance is
- * relative to the largest z' so far, so steps could approach that pole for a while, and then pass it. */
+/* Returns the lanes on which a divisor that depends on z' has come close to a pole. The tolerance
+ * is relative to the largest z' so far, so steps could approach that pole and then pass it. */
 static uint32_t watch_divisor(const struct ode_work *w, struct switch_rows *s)
 {
     uint32_t lanes = 0;

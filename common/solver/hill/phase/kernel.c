@@ -322,7 +322,8 @@ static inline bits by_phase(const struct phase_tables *t, const struct phase_blo
     put(out, PHASE_BEFORE, at, good, root(psi0));
     put(out, PHASE_AFTER, at, good, root(psi1));
     put_errors(s, w, at, good, smaller(psi0, smaller(psi1, root(w->least))),
-               ROUNDINGS + 3 * w->end_roundings, SHIFTED, s->has_damping ? find_gain(m, root(psi0), root(psi1)) : all(1), out);
+               ROUNDINGS + 3 * w->end_roundings, SHIFTED,
+               s->has_damping ? find_gain(m, root(psi0), root(psi1)) : all(1), out);
     return good;
 }
 
@@ -401,7 +402,8 @@ static inline bits by_series(const struct phase_block *s, struct work *w, bits w
     put(out, PHASE_EXPONENT, at, good, OF(drag_exponent));
     put(out, PHASE_BEFORE, at, good, root(scale));
     put(out, PHASE_AFTER, at, good, root(scale));
-    put_errors(s, w, at, good, scale, all(LEAF_ROUNDINGS), 1, s->has_damping ? find_gain(m, root(scale), root(scale)) : all(1), out);
+    put_errors(s, w, at, good, scale, all(LEAF_ROUNDINGS), 1,
+               s->has_damping ? find_gain(m, root(scale), root(scale)) : all(1), out);
     return good;
 }
 

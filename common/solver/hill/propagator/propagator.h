@@ -51,7 +51,8 @@ static inline void part_find_offsets(const struct part *part, size_t *offset)
 {
     offset[0] = 0;
     for (int i = 1; i <= part->na; i++)
-        offset[i] = i % 2 != 0 ? offset[i - 1] + 4 : offset[i - 2] + part_block_size(part, i / 2 - 1);
+        offset[i] =
+            i % 2 != 0 ? offset[i - 1] + 4 : offset[i - 2] + part_block_size(part, i / 2 - 1);
 }
 
 struct parts {
