@@ -4,7 +4,7 @@ differs on purpose, within the errors that both state.
 
   released_test.py                             compares with fixtures/runs-0.1.0.tar.xz
   HILLSWEEP_RELEASED=BIN released_test.py      also lets the released programs in BIN read folders of today,
-                                               and talk to a broker of today
+                                               and talk to a broker or a client of today
   HILLSWEEP_BIN=BIN released_test.py write     makes the archive, by the released programs in BIN
 """
 
@@ -179,6 +179,17 @@ class Released(House):
         self.assertEqual(self.released("results", number, "--format", "csv", broker=True), rows)
         for command in "list", "workers", "status":
             self.released(command, "--json", broker=True)
+
+    @unittest.skipUnless(RELEASED, "HILLSWEEP_RELEASED has the released programs")
+    def test_released_broker_takes_a_narrow_chart(self):
+        """It refuses tiles of more than 512 rows, so the client submits the job again with fewer."""
+        self.start(os.path.join(RELEASED, "hillsweep-broker"), "--listen", self.endpoint, "--data", self.data)
+        self.start(os.path.join(RELEASED, "hillsweep-worker"), "--broker", self.endpoint, "--full")
+        job = self.write_job(driven(grid__q__count=2048, grid__a__count=4, tiles=[2, 1]))
+        number = self.client("submit", job, "--wait").stdout.split()[0]
+        with open(os.path.join(self.data, "jobs", number, "job.json")) as f:
+            self.assertEqual(json.load(f)["tiles"], [4, 1])
+        self.assertEqual(json.loads(self.client("status", number, "--json").stdout)["points_done"], 2048 * 4)
 
     def test_begun(self):
         """It is carried on, with its tiles; what was there stays."""
