@@ -628,7 +628,7 @@ void parts_allocate_weights(struct parts *p, const struct drive *d, size_t count
     p->cross = mem_alloc(count + 1, sizeof *p->cross);
     p->node = mem_alloc(count + 1, sizeof *p->node);
     p->node_q = mem_alloc(count + 1, sizeof *p->node_q);
-    /* The start values are rounded, too. */
+    /* The initial conditions have round-off errors, too. */
     p->node[0] = 2 * DBL_EPSILON;
     if (!drive_is_forced(d))
         return;
