@@ -11,6 +11,7 @@
 
 struct probe_samples {
     int64_t points, done, failed, overflow, limited;
+    bool has_scattered;      /* points all over the grid were timed, besides those of tiles */
     char failed_reason[256]; /* of the first one that failed, or "" */
     int64_t w_turns;         /* turning points of the exact w, for an interpolated one; else -1 */
     double worst_error;      /* the largest stated error, over tolerance * (1 + |value|) */

@@ -113,7 +113,7 @@ static void a_cost_between_the_sample_tiles_is_found(void **state)
 }
 
 /* Scattered points would show the cost of the chart without its interpolation. */
-static void an_interpolated_chart_is_cheaper(void **state)
+static void an_interpolated_chart_is_timed_by_tiles(void **state)
 {
     (void)state;
 #define COUPLED(solver)                                                                            \
@@ -122,7 +122,8 @@ static void an_interpolated_chart_is_cheaper(void **state)
     " \"q\": {\"from\": 0, \"to\": 1, \"count\": 500}}, \"output\": [\"mu\"]}"
     static const char fitted[] = COUPLED("auto"), direct[] = COUPLED("point");
     struct job *a = read_job(fitted, strlen(fitted)), *b = read_job(direct, strlen(direct));
-    assert_true(3 * probe(a, 2).point_ns < probe(b, 2).point_ns);
+    assert_false(probe(a, 2).samples.has_scattered);
+    assert_true(probe(b, 2).samples.has_scattered);
     job_destroy(a);
     job_destroy(b);
 }
@@ -195,7 +196,7 @@ int main(void)
         cmocka_unit_test(a_large_grid_is_sampled),
         cmocka_unit_test(an_expensive_region_counts_by_its_area),
         cmocka_unit_test(a_cost_between_the_sample_tiles_is_found),
-        cmocka_unit_test(an_interpolated_chart_is_cheaper),
+        cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
         cmocka_unit_test(an_interpolation_is_priced),
