@@ -179,17 +179,22 @@ static size_t collect_limited(const struct solved_part *p, size_t from, struct f
     return from;
 }
 
+/* The error of a nonlinear background grows with time, so its period gives the better values of
+ * points that are limited either way. */
 static int solve_without_shortcut(const struct job *job, struct solver *solver,
-                                  const struct failures *f, const struct arrays *out,
+                                  const struct failures *f, const struct solved_part *part,
                                   struct progress *progress)
 {
+    const bool has_orbit =
+        slice_plan_has_orbit(slice_find_plan(part->slice->slice, part->range, NULL));
+    const struct arrays *out = part->out;
     struct arrays again;
     arrays_init(&again, job, f->count, out->error[0] != NULL);
     int rc = solver_points(solver, f->count, f->coordinate[0], f->coordinate[1], again.value,
                            again.error[0] != NULL ? again.error : NULL, again.status,
                            yield_without_progress, progress);
     for (size_t i = 0; rc == 0 && i < f->count; i++)
-        if (again.status[i] != POINT_FAILED)
+        if (again.status[i] != POINT_FAILED && !(has_orbit && again.status[i] == POINT_LIMITED))
             arrays_copy(job, &again, i, 1, out, f->place[i]);
     arrays_fini(&again);
     return rc;
@@ -283,9 +288,8 @@ static int retry_limited(struct executor *e, const struct solved_part *part, str
     for (size_t i = 0; rc == 0 && i < part->count;) {
         i = collect_limited(part, i, &f);
         if (f.count > 0)
-            rc = solver != NULL
-                     ? solve_without_shortcut(e->plan->job, solver, &f, part->out, progress)
-                     : solve_by_model(e, part, &f, false, progress);
+            rc = solver != NULL ? solve_without_shortcut(e->plan->job, solver, &f, part, progress)
+                                : solve_by_model(e, part, &f, false, progress);
     }
     fini_limited(&f);
     return rc;
@@ -324,7 +328,7 @@ int executor_retry_limited(struct executor *e, const struct solved_part *part,
     if (part->block != NULL && s->has_series && !s->is_requested &&
         retry_limited(e, part, NULL, progress) != 0)
         return -1;
-    if (slice_plan_has_orbit(plan) || !has_limited_point(part))
+    if (!has_limited_point(part))
         return 0;
     struct err refusal;
     struct solver *solver =

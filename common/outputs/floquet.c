@@ -524,6 +524,8 @@ static void find_derived(struct floquet *f, const struct derived *d, const struc
     }
 }
 
+enum { ROUGH = 1, LIMITED = 2 }; /* flags: an error exceeds what is promised, and what is allowed */
+
 /* Marks in rough[] what leaves the promise; returns whether any does. */
 static int mark_rough(const struct floquet *f, size_t n, unsigned char *rough)
 {
@@ -533,8 +535,9 @@ static int mark_rough(const struct floquet *f, size_t n, unsigned char *rough)
     for (size_t k = 0; k < n; k++) {
         if (isnan(f->error[k]))
             f->error[k] = INFINITY;
-        if (!(f->error[k] <= promised * (f->scale[k] + fabs(f->value[k]))))
-            rough[k] = 1;
+        const double size = f->scale[k] + fabs(f->value[k]);
+        if (!(f->error[k] <= promised * size))
+            rough[k] |= f->error[k] < f->facts.allowed * size ? ROUGH : LIMITED;
     }
     return 1;
 }
@@ -547,7 +550,7 @@ static int add_drift(const struct floquet *f, double drift, size_t n, unsigned c
         f->error[k] *= drift;
         if (f->error[k] > f->scale[k] + fabs(f->value[k])) {
             f->error[k] = INFINITY;
-            any = rough[k] = 1;
+            any = rough[k] = LIMITED;
         }
     }
     return any;
@@ -590,7 +593,7 @@ size_t floquet_solve(struct floquet *f, struct strip *strip, const uint16_t *at,
         for (size_t k = 0; any && f->facts.refines && k < p.n; k++) {
             if (!rough[k])
                 continue;
-            strip->limited[p.at[k]] = 1;
+            strip->limited[p.at[k]] |= (rough[k] & LIMITED) != 0;
             again[count++] = p.at[k];
         }
     }

@@ -40,6 +40,7 @@ struct floquet_facts {
     double u_bound, v_bound, w_bound, u_uneven, v_uneven, w_uneven;
     double force;          /* bound of |force| */
     double promised;       /* the job's tolerance */
+    double allowed;        /* a point within this relative error is not limited either */
     double a_most, q_most; /* largest |a| and |q| of the grid */
     int damped;            /* there is a damping, whatever its integral */
     int refines;           /* a finer level may do better than a coarse one */
@@ -53,7 +54,8 @@ void floquet_destroy(struct floquet *f);
 
 /* Derives all there is to derive at the points at[0..n) of the strip, whose other quantities
  * are there. Lists those whose errors leave what is promised, or that are undecided, in again[],
- * marks them as limited, and returns their number: a finer level may do better. */
+ * and returns their number: a finer level may do better. Marks them as limited, unless their errors
+ * are within what is allowed. */
 size_t floquet_solve(struct floquet *f, struct strip *strip, const uint16_t *at, size_t n,
                      uint16_t *again);
 

@@ -232,6 +232,12 @@ class Periods(unittest.TestCase):
         value, error = solve("z(3000)", tolerance=1e-14, **job)
         self.assert_covers((value, error + loose), true, 3 * loose)
 
+    def test_the_error_of_a_background_does_not_limit_a_point(self):
+        job = {"y": pendulum(3), "w": "dy", "z": {"t": 3000}, "grid": {"q": [0.05], "a": [2.3]}}
+        chart = hs.solve({**job, "output": {"x": "z(3000)"}, "tolerance": 1e-12})
+        self.assertGreater(chart.error["x"].item(), 1e-11)
+        self.assertEqual(chart.status.item(), 1)
+
     def test_a_background_that_begins_before_the_solution(self):
         """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""
         grid = {"q": np.linspace(0.02, 0.1, 40).tolist(), "a": np.linspace(1.1, 1.5, 50).tolist()}

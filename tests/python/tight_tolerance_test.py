@@ -7,7 +7,7 @@ from typing import Any
 import hillsweep as hs
 import numpy as np
 
-DONE, LIMITED = 1, 4
+DONE = 1
 
 
 def solve(tolerance: float, **job: Any) -> Any:
@@ -31,15 +31,14 @@ class TightTolerances(unittest.TestCase):
                 chart = solve(tolerance, z=z, grid={"a": [256]})
                 self.assert_covers(chart, true, 1e-7, 1e-13 * np.sqrt(1 + t))
 
-    def test_the_round_off_of_late_times_limits_a_point(self) -> None:
+    def test_the_round_off_of_late_times_does_not_limit_a_point(self) -> None:
         t, grid = 1e7 + np.linspace(0, 300, 2401), {"q": [0.1, 0.33], "a": [0.3, 2.7]}
         late = solve(1e-14, w="cos(2*t)", z={"t": t.tolist()}, grid=grid)
         w = "cos(2e7)*cos(2*t) - sin(2e7)*sin(2*t)"
         early = solve(1e-12, w=w, z={"t": (t - 1e7).tolist()}, grid=grid)
-        np.testing.assert_array_equal(late.status, LIMITED)
+        np.testing.assert_array_equal(late.status, DONE)
         self.assertLess(abs(late["z"] - early["z"]).max(), 5e-12)
-        loose = solve(1e-5, w="cos(2*t)", z={"t": t.tolist()}, grid=grid, solver="point")
-        np.testing.assert_array_equal(loose.status, DONE)
+        self.assert_covers(late, early["z"], 1e-6, early.error["z"])
 
     def test_a_constant_frequency_with_two_periods_between_times(self) -> None:
         t = 3.0 * np.arange(20_000)

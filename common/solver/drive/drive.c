@@ -206,8 +206,8 @@ static double fatal_order(const struct builder *b, const struct curve *c)
 static int build_curve(struct builder *b, struct curve *c, const struct formula *formula,
                        const char *path, struct err *err)
 {
-    struct function f = {.solution = &b->solution,
-                         .corrects_time = drive_is_late(b->drive->t0, b->drive->t1)};
+    const bool is_late = fabs(b->drive->t0) > LATE_SPANS * (b->drive->t1 - b->drive->t0);
+    struct function f = {.solution = &b->solution, .corrects_time = is_late};
     if (formula == &formula_one) /* exactly, as the v that is left out */
         curve_add(c, b->drive->t0, b->drive->t1, (const double[]){1}, 1, 0, 1);
     if (formula == NULL || formula == &formula_one)
@@ -442,11 +442,6 @@ int drive_is_forced(const struct drive *d)
 bool drive_is_long(const struct drive *d)
 {
     return count_adaptive_segments(d) > CURVE_SEGMENTS_MAX;
-}
-
-bool drive_is_late(double from, double to)
-{
-    return fabs(from) > LATE_SPANS * (to - from);
 }
 
 int drive_is_exact(const struct drive *d)

@@ -30,9 +30,6 @@ int drive_is_forced(const struct drive *d);
 /* Whether its formulas took more than CURVE_SEGMENTS_MAX segments in all. */
 bool drive_is_long(const struct drive *d);
 
-/* Whether a time span lies several of its own lengths away from t = 0. */
-bool drive_is_late(double from, double to);
-
 /* Whether w is known but for roundings: as a formula, or where a table has all that there is. */
 int drive_is_exact(const struct drive *d);
 

@@ -119,7 +119,7 @@ static bool encode_leaf(struct hill_workspace *w, const struct block *b, const s
                                   leaf->a1 - b->a0};
     leaf_encoder_add(w->leaves, &at, tile_surface(w->tile));
     return w->leaves->suffice && w->leaves->len > 0 && w->floquet == NULL &&
-           !w->ivp->has_late_drive && surface_is_certain(tile_surface(w->tile)) &&
+           surface_is_certain(tile_surface(w->tile)) &&
            (!w->ivp->has_inexact_drive || surface_has_digits(tile_surface(w->tile)));
 }
 

@@ -7,12 +7,26 @@
 #include <stdio.h>
 #include <string.h>
 
-#define YIELD_INTERVAL_NS 2e5 /* of estimated work */
+#define YIELD_INTERVAL_NS 2e5     /* of estimated work */
+#define ROUND_OFF         0x1p-49 /* 16 u of the error contract */
+
+/* The error of a nonlinear background must not make a point limited unless it reaches the size of
+ * the solution. The condition number amplifies it just as it does round-off, so the tolerance is
+ * scaled by the ratio of the two. */
+static double find_allowed_error(const struct ivp *ivp, double a, double q)
+{
+    if (!ivp->has_orbit)
+        return 0;
+    const double span = ivp->cycle.period * (double)ivp->outputs.most_periods;
+    const double drive_error = input_errors_of_drive(ivp->drive) * span * ivp_omega(ivp, a, q);
+    return fmin(1, ivp->promised * drive_error / ROUND_OFF);
+}
 
 static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
 {
     const struct symmetry *asymmetry = &ivp->cycle.symmetry;
     const struct grid *g = &ivp->grid;
+    const double a = fmax(fabs(g->a_min), fabs(g->a_max)), q = fmax(fabs(g->q_min), fabs(g->q_max));
     return (struct floquet_facts){
         .period = ivp->cycle.period,
         .damping = ivp->cycle.damping,
@@ -25,8 +39,9 @@ static struct floquet_facts collect_floquet_facts(const struct ivp *ivp)
         .w_uneven = asymmetry->w,
         .force = ivp->force_bound,
         .promised = ivp->promised,
-        .a_most = fmax(fabs(g->a_min), fabs(g->a_max)),
-        .q_most = fmax(fabs(g->q_min), fabs(g->q_max)),
+        .allowed = find_allowed_error(ivp, a, q),
+        .a_most = a,
+        .q_most = q,
         .damped = ivp->drive->damping.count != 0,
         .refines = drive_is_exact(ivp->drive),
         .end_step = cycle_end_step(&ivp->cycle, ivp->drive, ivp->outputs.half),

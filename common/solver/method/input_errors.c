@@ -7,7 +7,6 @@
 
 #define START_ROUNDING (4 * DBL_EPSILON) /* relative; the methods allow for this much */
 #define DRIVE_ROUNDING 1e-10             /* relative; a larger error is not from rounding alone */
-#define LATE_ROUNDING  1e-13             /* relative; a larger error comes from the size of t */
 
 enum { CROSS_SAMPLES = 5 }; /* values of one axis at which all values of the other are tried */
 
@@ -56,29 +55,23 @@ bool input_errors_affect_start(const struct ivp *p)
     return false;
 }
 
-static bool exceeds_error(const struct drive *d, double from, double to, double relative)
+double input_errors_of_drive(const struct drive *d)
 {
     const struct curve *const curves[] = {&d->w,        &d->u,        &d->v,       &d->damping,
                                           &d->force[0], &d->force[1], &d->force[2]};
+    double largest = 0;
     for (size_t i = 0; i < sizeof curves / sizeof(struct curve *); i++) {
         double bound, error;
-        drive_bounds(curves[i], from, to, 0, &bound, &error);
-        if (error > relative * drive_mean(curves[i], from, to, 0))
-            return true;
+        drive_bounds(curves[i], d->t0, d->t1, 0, &bound, &error);
+        if (error > 0)
+            largest = fmax(largest, error / drive_mean(curves[i], d->t0, d->t1, 0));
     }
-    return false;
+    return largest;
 }
 
 bool input_errors_may_dominate(const struct drive *d)
 {
-    return exceeds_error(d, d->t0, d->t1, DRIVE_ROUNDING);
-}
-
-bool input_errors_round_late_drive(const struct ivp *p)
-{
-    return !p->has_background && p->drive->knot_count == 0 && p->last > p->from &&
-           drive_is_late(p->from, p->last) &&
-           exceeds_error(p->drive, p->from, p->last, LATE_ROUNDING);
+    return input_errors_of_drive(d) > DRIVE_ROUNDING;
 }
 
 /* ---- a strip ---- */
@@ -152,24 +145,6 @@ static void mark_dominated(const struct inputs *in, size_t quantity)
     for (size_t i = 0; i < in->strip->count; i++)
         in->strip->limited[i] |=
             errors_of(in->strip, quantity)[i] > find_scale(in, quantity, row, i);
-}
-
-/* One quantity does not show the size of the state near its zeros, so the largest value of each row
- * stands for it. */
-static void mark_beyond_tolerance(const struct inputs *in, int row)
-{
-    const struct outputs *o = &in->ivp->outputs;
-    double scale[STRIP] = {0}, error[STRIP] = {0};
-    for (size_t j = 0; j < o->quantity_count; j++) {
-        if (o->quantity[j].kind != QUANTITY_VALUE || o->probe[o->quantity[j].probe].row != row)
-            continue;
-        for (size_t i = 0; i < in->strip->count; i++) {
-            scale[i] = fmax(scale[i], find_scale(in, j, row, i));
-            error[i] = fmax(error[i], errors_of(in->strip, j)[i]);
-        }
-    }
-    for (size_t i = 0; i < in->strip->count; i++)
-        in->strip->limited[i] |= error[i] > in->ivp->promised * scale[i];
 }
 
 static void mark_unknown(struct strip *strip, size_t quantity)
@@ -246,6 +221,4 @@ void input_errors_add(const struct ivp *p, const double *a, const double *q, str
         if (p->has_inexact_drive)
             mark_dominated(&in, j);
     }
-    for (int row = 0; p->has_late_drive && row < 2; row++)
-        mark_beyond_tolerance(&in, row);
 }

@@ -12,13 +12,11 @@
 /* Returns whether the initial conditions lose more than a few roundings somewhere on the grid. */
 bool input_errors_affect_start(const struct ivp *p);
 
+/* Returns the largest mean relative error of the drive's curves. */
+double input_errors_of_drive(const struct drive *d);
+
 /* Returns whether the drive is so inexact that its error may reach the size of the solution. */
 bool input_errors_may_dominate(const struct drive *d);
-
-/* Returns whether the coefficients are formulas of t that lose digits because the job starts far
- * from t = 0. That is round-off, so unlike other errors of the drive it counts for the tolerance.
- */
-bool input_errors_round_late_drive(const struct ivp *p);
 
 /* Evaluates the initial conditions at `count` values of the axes, with their rounding errors. */
 void input_errors_evaluate_start(const struct ivp *p, size_t count, const double *a,

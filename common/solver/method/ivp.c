@@ -88,8 +88,7 @@ static void measure_bounds(struct ivp *p)
     drive_bounds(&d->w, p->from, p->last, 0, &p->w_bound, &unused);
     drive_bounds(&d->u, p->from, p->last, 0, &p->u_bound, &unused);
     drive_bounds(&d->v, p->from, p->last, 1, &p->v_bound, &unused);
-    p->has_late_drive = input_errors_round_late_drive(p);
-    p->has_inexact_drive = p->has_late_drive || input_errors_may_dominate(d);
+    p->has_inexact_drive = input_errors_may_dominate(d);
     p->force_bound = 0;
     for (int i = 0; i < FORCES; i++) {
         drive_bounds(&d->force[i], p->from, p->last, 0, &bound, &unused);
@@ -163,7 +162,7 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->requested = spec->method;
     p->period_is_unstated = spec->period_is_unstated;
     p->not_hill = spec_not_hill(spec);
-    p->has_background = spec->f != NULL || spec->y_count > 0;
+    p->has_orbit = spec_has_orbit(spec);
     if (init_grid(p, spec, err) != 0 ||
         starts_compile(spec->z_start, spec->bindings, p->start, err) != 0 ||
         outputs_init(&p->outputs, &outputs, err) != 0 || create_drive(p, spec, err) != 0)

@@ -25,11 +25,11 @@ struct ivp {
     struct drive *drive;
     struct cycle cycle;
     bool period_is_unstated; /* see struct sweep_spec */
+    bool has_orbit;          /* see spec_has_orbit */
     struct expr *start[2];   /* the initial conditions z and z', as expressions of (a, q) */
     struct outputs outputs;
-    bool has_start_error, has_inexact_drive, has_late_drive; /* see input_errors.h */
-    bool has_background;
-    double from, last; /* the initial time and the last output time */
+    bool has_start_error, has_inexact_drive; /* see input_errors.h */
+    double from, last;                       /* the initial time and the last output time */
 
     double promised;  /* the job's tolerance */
     double tolerance; /* of the integration: tighter where powers of a matrix amplify errors */
