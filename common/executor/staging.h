@@ -9,13 +9,23 @@
  * are therefore collected, and are then transposed together. Zeros are a valid initial state; its
  * memory belongs to the executor's arena. */
 
+/* A tile that begins and ends within a value of its first axis has three parts of each slice. */
+enum { STAGING_GROUPS = 3 };
+
+struct staging_group {
+    struct slices_part first; /* the others have the same shape, and the places after it */
+    size_t count, room;       /* of parts */
+    size_t offset;            /* in the buffer */
+};
+
 struct staging {
     const struct job *job;
     const struct arrays *out;
     struct arrays buffer;
-    size_t capacity, bytes;   /* of the buffer, which has room for errors, too */
-    struct slices_part first; /* the others have the same shape, and the places after it */
-    size_t part_count;
+    size_t capacity, bytes; /* of the buffer, which has room for errors, too */
+    size_t used;            /* points of it that the groups have taken */
+    struct staging_group group[STAGING_GROUPS];
+    size_t group_count;
 };
 
 /* Discards what is staged. Borrows both until the last staging_flush. */

@@ -331,6 +331,21 @@ static int take_place(struct leaf_decoder *e, struct bytes *in, struct leaf_bloc
 
 /* --- expanding ------------------------------------------------------------------------------- */
 
+/* The rows of a tile lie far apart in the results, where the processor does not foresee them. */
+static void prefetch_results(const struct leaf_decoder *e, size_t offset, size_t count)
+{
+    enum { LINE = 64 };
+    const struct outputs *o = &e->reader->outputs;
+    for (size_t k = 0; k < o->count; k++) {
+        if (o->output[k].values > 1)
+            continue;
+        for (size_t i = 0; i < count; i += LINE / sizeof(double))
+            __builtin_prefetch(e->to.fields[k] + offset + i, 0, 2);
+        for (size_t i = 0; e->to.errors != NULL && i < count; i += LINE / sizeof(float))
+            __builtin_prefetch(e->to.errors[k] + offset + i, 0, 2);
+    }
+}
+
 /* Columns [column, column + count) of a row of the leaf, which go `offset` points behind the tile's
  * first. */
 static void expand_strip(struct leaf_decoder *e, const double *a, size_t column, size_t count,
@@ -345,6 +360,7 @@ static void expand_strip(struct leaf_decoder *e, const double *a, size_t column,
     strip->a = a;
     strip->value = e->reader->value;
     strip->error = e->reader->error;
+    prefetch_results(e, offset, count);
     if (!e->starts_alike)
         load_starts(e, a, count);
     surface_solve(e->reader->surface, strip, unused);

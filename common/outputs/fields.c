@@ -338,14 +338,20 @@ const struct series_target *fields_find_series(struct fields *f, const struct ta
     return &f->series_target;
 }
 
+static void set_statuses(uint8_t *restrict status, const unsigned char *restrict limited, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        status[i] = (uint8_t)(POINT_DONE + (POINT_LIMITED - POINT_DONE) * limited[i]);
+}
+
 void fields_put(struct fields *f, const struct points *p, const struct target *to, size_t offset)
 {
-    const bool is_strided = layout_is_strided(&to->layout);
-    uint8_t *status = is_strided ? f->status : to->status + offset;
+    const bool is_strided = !layout_has_adjacent(&to->layout, offset, p->count);
+    const size_t first = layout_place(&to->layout, offset);
+    uint8_t *status = is_strided ? f->status : to->status + first;
     int starts_finite = p->starts_finite ||
                         (all_finite(p->start[0], p->count) && all_finite(p->start[1], p->count));
-    for (size_t i = 0; i < p->count; i++)
-        status[i] = (uint8_t)(POINT_DONE + (POINT_LIMITED - POINT_DONE) * p->limited[i]);
+    set_statuses(status, p->limited, p->count);
     for (size_t i = 0; (is_strided || f->has_series) && i < p->count; i++)
         f->place[i] = layout_place(&to->layout, offset + i);
     for (size_t k = 0; !p->is_stored && k < f->outputs->count; k++) {
@@ -353,8 +359,8 @@ void fields_put(struct fields *f, const struct points *p, const struct target *t
             put_series(f, k, p, starts_finite, to, status);
             continue;
         }
-        struct column c = {k, 0, to->fields[k] + offset,
-                           to->errors != NULL ? to->errors[k] + offset : NULL};
+        struct column c = {k, 0, to->fields[k] + first,
+                           to->errors != NULL ? to->errors[k] + first : NULL};
         if (!evaluate(f, &c, p, status) || !starts_finite)
             check(f, &c, p, status);
     }

@@ -22,6 +22,12 @@ static inline size_t layout_place(const struct layout *l, size_t point)
     return layout_is_strided(l) ? point / l->width * l->down + point % l->width * l->right : point;
 }
 
+/* Whether `count` points from `first` on have consecutive places. */
+static inline bool layout_has_adjacent(const struct layout *l, size_t first, size_t count)
+{
+    return !layout_is_strided(l) || (l->right == 1 && first % l->width + count <= l->width);
+}
+
 /* Where the numbers of the block at hand go: those of output k to fields[k], all values of a point
  * next to each other. */
 struct target {

@@ -1,11 +1,14 @@
 /* See transpose.h. */
 #include "common/outputs/transpose.h"
 
+#include "common/base/prefetch.h"
+#include <stdbool.h>
 #include <string.h>
 
 enum {
     BLOCK = 8,             /* doubles fill a cache line */
     COLUMNS_TOGETHER = 16, /* rows of the results that the processor can prefetch at once */
+    AHEAD = 2 * COLUMNS_TOGETHER,
 };
 
 #define INLINE static inline __attribute__((always_inline))
@@ -19,12 +22,17 @@ INLINE void copy_points(const struct transposition m, char *restrict to, const c
                    from + (row * m.from_down + column) * bytes, bytes);
 }
 
-/* Each column of BLOCK rows becomes adjacent points, which are written at once. */
+/* Each column of BLOCK rows becomes adjacent points, which are written at once. Neither matrix is
+ * in the cache, so the same rows of the next columns are prefetched. */
 INLINE void copy_block(const struct transposition m, char *restrict to, const char *restrict from,
                        size_t bytes)
 {
     char line[BLOCK * sizeof(double)];
+    for (size_t i = 0; i < BLOCK; i++)
+        for (size_t k = 0; k < COLUMNS_TOGETHER * bytes; k += sizeof line)
+            prefetch_ahead(from, (i * m.from_down + AHEAD) * bytes + k);
     for (size_t column = 0; column < m.width; column++, to += m.to_right * bytes, from += bytes) {
+        prefetch_ahead(to, AHEAD * m.to_right * bytes);
 #pragma GCC unroll 8
         for (size_t i = 0; i < BLOCK; i++)
             memcpy(line + i * bytes, from + i * m.from_down * bytes, bytes);
@@ -32,19 +40,22 @@ INLINE void copy_block(const struct transposition m, char *restrict to, const ch
     }
 }
 
-/* The results are not in the cache, so few of their rows are written at a time, each in order. */
+/* Few rows of the results are written at a time, each in order. The last block overlaps the one
+ * before it. */
 INLINE void transpose(const struct transposition m, char *to, const char *from, size_t bytes)
 {
-    const size_t blocked = m.to_down == 1 && bytes <= sizeof(double) ? m.rows - m.rows % BLOCK : 0;
-    struct transposition rest = m;
-    rest.rows = m.rows - blocked;
+    const bool has_blocks = m.to_down == 1 && bytes <= sizeof(double) && m.rows >= BLOCK;
+    struct transposition some = m;
     for (size_t column = 0; column < m.width; column += COLUMNS_TOGETHER) {
         char *const next = to + column * m.to_right * bytes;
         const char *const first = from + column * bytes;
-        rest.width = m.width - column < COLUMNS_TOGETHER ? m.width - column : COLUMNS_TOGETHER;
-        for (size_t row = 0; row < blocked; row += BLOCK)
-            copy_block(rest, next + row * bytes, first + row * m.from_down * bytes, bytes);
-        copy_points(rest, next + blocked * bytes, first + blocked * m.from_down * bytes, bytes);
+        some.width = m.width - column < COLUMNS_TOGETHER ? m.width - column : COLUMNS_TOGETHER;
+        if (!has_blocks)
+            copy_points(some, next, first, bytes);
+        for (size_t i = 0; has_blocks && i < m.rows; i += BLOCK) {
+            const size_t row = i + BLOCK <= m.rows ? i : m.rows - BLOCK;
+            copy_block(some, next + row * bytes, first + row * m.from_down * bytes, bytes);
+        }
     }
 }
 
