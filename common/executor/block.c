@@ -3,6 +3,7 @@
 #include "common/executor/internal.h"
 
 #include "common/leaf/encoder.h"
+#include <string.h>
 
 struct block_call {
     struct executor *executor;
@@ -102,13 +103,39 @@ static int solve_block(void *arg, struct err *err)
     return executor_retry(e, solved, call->progress, err);
 }
 
+/* The job has one column, but its reduced job has more. So the rows are up to three rectangles. */
+static int solve_column(void *arg, struct err *err)
+{
+    const struct block_call *call = arg;
+    struct executor *e = call->executor;
+    const size_t width = job_columns(e->plan->job), first = call->rectangle->row0;
+    char reason[sizeof e->reason] = "";
+    for (size_t at = first; at < call->rectangle->row1;) {
+        const size_t row = at / width, column = at % width, left = call->rectangle->row1 - at;
+        const size_t columns = width - column < left ? width - column : left;
+        const struct job_tile r = {row, row + (columns == width ? left / width : 1), column,
+                                   column + columns};
+        const struct arrays out = arrays_from(call->out, e->plan->job, at - first);
+        e->reason[0] = '\0';
+        if (solve_block(&(struct block_call){e, &r, &out, NULL, call->progress}, err) != 0)
+            return -1;
+        if (reason[0] == '\0')
+            memcpy(reason, e->reason, sizeof reason);
+        at += count_points(&r);
+    }
+    memcpy(e->reason, reason, sizeof reason);
+    return 0;
+}
+
 int executor_block(struct executor *e, const struct job_tile *rectangle, const struct arrays *out,
                    struct leaf_encoder *leaves, struct progress *progress, struct err *err)
 {
-    struct block_call call = {e, rectangle, out, e->plan->has_leaves ? leaves : NULL, progress};
+    const bool has_leaves = e->plan->has_leaves && e->plan->reduced == NULL;
+    const bool is_reshaped = job_columns(plan_of_grid(e->plan)->job) != job_columns(e->plan->job);
+    struct block_call call = {e, rectangle, out, has_leaves ? leaves : NULL, progress};
     if (leaves != NULL) {
         leaves->len = 0;
         leaves->alone = false;
     }
-    return executor_run(e, solve_block, &call, err);
+    return executor_run_on_grid(e, is_reshaped ? solve_column : solve_block, &call, err);
 }

@@ -40,8 +40,28 @@ int executor_run(struct executor *e, arena_work *work, void *arg, struct err *er
     e->reason[0] = '\0';
     if (arena_run(&e->arena, run_guarded, &call, err) == 0)
         return call.rc;
-    e->cache = NULL; /* the arena has freed it */
+    e->cache = e->other_cache = NULL; /* the arena has freed them */
     return -1;
+}
+
+static void exchange_caches(struct executor *e)
+{
+    struct executor_cache *cache = e->cache;
+    e->cache = e->other_cache;
+    e->other_cache = cache;
+}
+
+int executor_run_on_grid(struct executor *e, arena_work *work, void *arg, struct err *err)
+{
+    const struct plan *plan = e->plan;
+    if (plan->reduced == NULL)
+        return executor_run(e, work, arg, err);
+    e->plan = plan->reduced;
+    exchange_caches(e);
+    const int rc = executor_run(e, work, arg, err);
+    exchange_caches(e);
+    e->plan = plan;
+    return rc;
 }
 
 void executor_destroy_trajectory(struct trajectory_solver *t)
@@ -177,9 +197,10 @@ static int prepare_slices(void *arg, struct err *err)
 
 int executor_prepare_slices(struct executor *e, struct progress *progress, struct err *err)
 {
-    if (e->plan->grid != PLAN_SLICES || !e->plan->slices.are_interleaved)
+    const struct plan *plan = plan_of_grid(e->plan);
+    if (plan->grid != PLAN_SLICES || !plan->slices.are_interleaved)
         return 0;
-    return executor_run(e, prepare_slices, &(struct preparation){e, progress}, err);
+    return executor_run_on_grid(e, prepare_slices, &(struct preparation){e, progress}, err);
 }
 
 const struct job_model *executor_find_model(struct executor *e)

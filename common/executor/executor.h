@@ -21,6 +21,7 @@ struct executor {
     const struct plan *plan; /* borrowed */
     struct arena arena;      /* owns the cache */
     struct executor_cache *cache;
+    struct executor_cache *other_cache; /* of plan->reduced; it changes places with `cache` */
     char reason[400]; /* why the first failed point of the last call failed, or "" */
 };
 

@@ -69,6 +69,9 @@ struct executor_cache {
 /* Runs work under the executor's arena. Unlike arena_run, a failure of work keeps the cache. */
 int executor_run(struct executor *e, arena_work *work, void *arg, struct err *err);
 
+/* The same, with plan_of_grid as the executor's plan. */
+int executor_run_on_grid(struct executor *e, arena_work *work, void *arg, struct err *err);
+
 /* Returns the slice with the outer values of `point`, [axis]. Before it sets one up, it shrinks the
  * cache so that at most `capacity` slices are held, unless the job's slices are interleaved.
  * Borrowed until the next call. */

@@ -251,9 +251,8 @@ static int choose_ways(const struct plan_request *r, struct err *err)
     return choose_slices(r, err);
 }
 
-static int build_plan(void *arg, struct err *err)
+static int plan_job(struct plan_request *r, struct err *err)
 {
-    struct plan_request *r = arg;
     if (check_solver(r, err) != 0 || job_check_cost(r->job, err) != 0)
         return -1;
     struct plan *plan = r->result = mem_alloc(1, sizeof *plan);
@@ -263,6 +262,48 @@ static int build_plan(void *arg, struct err *err)
     plan->has_leaves = sliced_job_has_leaves(&plan->sliced);
     describe_slices(plan);
     return choose_ways(r, err);
+}
+
+static bool has_hill_grid(const struct plan *plan)
+{
+    return plan->grid == PLAN_SLICES && !plan->slicing.is_general;
+}
+
+/* A term with an amplitude of 0 still counts for the period. */
+static bool has_period(const struct job *job)
+{
+    const struct model *m = job->model;
+    return job_has_period(job) || (m != NULL && m->period != NODE_NONE);
+}
+
+/* A term whose factor is such an axis vanishes on the grid, but not at scattered points. */
+static void plan_without_zero_axes(const struct plan_request *r)
+{
+    struct plan *plan = r->result;
+    struct plan_report report;
+    struct plan_request reduced = {.options.report = &report};
+    if (has_hill_grid(plan) || plan->reference != NULL || job_points(r->job) == 1 ||
+        has_period(r->job))
+        return;
+    struct job *job = job_without_zero_axes(r->job);
+    reduced.job = job;
+    if (job == NULL || plan_job(&reduced, NULL) != 0 || !has_hill_grid(reduced.result)) {
+        plan_destroy(reduced.result);
+        job_destroy(job);
+        return;
+    }
+    plan->reduced_job = job;
+    plan->reduced = reduced.result;
+    if (r->options.report != NULL)
+        *r->options.report = report;
+}
+
+static int build_plan(void *arg, struct err *err)
+{
+    if (plan_job(arg, err) != 0)
+        return -1;
+    plan_without_zero_axes(arg);
+    return 0;
 }
 
 int plan_create(const struct job *job, const struct plan_options *options, struct plan **out,
@@ -286,6 +327,8 @@ void plan_destroy(struct plan *plan)
 {
     if (plan == NULL)
         return;
+    plan_destroy(plan->reduced);
+    job_destroy(plan->reduced_job);
     model_plan_destroy(plan->grid_plan);
     model_destroy(plan->grid_model);
     model_plan_destroy(plan->model_plan);

@@ -19,6 +19,11 @@ struct plan {
     struct model_plan *model_plan;  /* NULL unless it solves the grid */
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
+    /* The job without its axes whose only value is 0, if the Hill methods can solve only that. Its
+     * plan then solves the grid, which has the same points in the same order. Else both are NULL.
+     */
+    struct job *reduced_job;
+    struct plan *reduced;
 
     bool has_slices;
     bool has_leaves; /* tiles may be sent as polynomials */
@@ -52,6 +57,12 @@ void plan_destroy(struct plan *plan);
 
 /* Returns whether plan_create would accept the job without options. */
 int plan_check(const struct job *job, struct err *err);
+
+/* The plan that solves the grid. */
+static inline const struct plan *plan_of_grid(const struct plan *plan)
+{
+    return plan->reduced != NULL ? plan->reduced : plan;
+}
 
 /* Whether scattered points are solved sooner if those of one slice are adjacent. */
 static inline bool plan_sorts_points(const struct plan *plan)

@@ -425,6 +425,30 @@ static struct choice find_with_table(const struct job *job, struct equation *e, 
     return (struct choice){.points = 0};
 }
 
+static bool has_zero_factor(const struct formula *f)
+{
+    const struct expr_graph g = {.node = f->node, .count = f->node_count};
+    for (const struct expr_node *n = f->node; n < f->node + f->node_count; n++)
+        if ((n->op == NODE_MUL && (node_is(&g, n->a, 0) || node_is(&g, n->b, 0))) ||
+            (n->op == NODE_DIV && node_is(&g, n->a, 0)))
+            return true;
+    return false;
+}
+
+/* Leaves out the terms that have a factor of 0, unless they may count for the period. */
+static node_id insert_ddz(struct expr_graph *g, const struct job *job)
+{
+    const struct formula *ddz = job->formulas->ddz;
+    if (job_has_period(job) || !has_zero_factor(ddz))
+        return formula_insert(g, ddz);
+    struct expr_graph simplified = {0};
+    const node_id root = formula_insert(&simplified, ddz);
+    struct formula *shorter = formula_take_graph(&simplified, root);
+    const node_id inserted = formula_insert(g, shorter);
+    formula_destroy(shorter);
+    return inserted;
+}
+
 /* w is first taken as a function of time. Then it is written out, so that its axes may be inner. */
 static struct choice find_linear(const struct job *job, bool needs_form)
 {
@@ -433,7 +457,7 @@ static struct choice find_linear(const struct job *job, bool needs_form)
     struct choice best = {.points = 0};
     if (job->interpolation == JOB_COUPLED)
         return best;
-    e.root = f->ddz != NULL ? formula_insert(&e.graph, f->ddz) : insert_hill_equation(&e.graph, f);
+    e.root = f->ddz != NULL ? insert_ddz(&e.graph, job) : insert_hill_equation(&e.graph, f);
     /* With a period, 0.2.0 refused a ddz that it did not separate. */
     bool is_new =
         job->is_derived || (f->ddz != NULL && job_has_period(job) && !has_accurate_constants(&e));

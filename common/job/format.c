@@ -434,6 +434,33 @@ int job_decode_at(const void *document, size_t len, struct expr_names fixed, str
     return decode_document(document, len, false, fixed, out, err);
 }
 
+struct job *job_without_zero_axes(const struct job *job)
+{
+    struct expr_name zero[JOB_AXES_MAX];
+    const char *kept[JOB_AXES_MAX];
+    size_t zero_count = 0, kept_count = 0;
+    for (const struct job_axis *a = job->axis; a < job->axis + job->axis_count; a++)
+        if (a->values.count == 1 && a->values.values[0] == 0)
+            zero[zero_count++] = (struct expr_name){.name = a->name, .value = a->values.values[0]};
+        else
+            kept[kept_count++] = a->name;
+    if (zero_count == 0)
+        return NULL;
+    struct buf document = {0};
+    struct job *reduced = NULL;
+    struct err err;
+    job_encode(job, &document);
+    bool fits = job_decode_at(document.data, document.len, (struct expr_names){zero, zero_count},
+                              &reduced, &err) == 0;
+    buf_fini(&document);
+    for (size_t i = 0; fits && i < kept_count; i++)
+        fits = job_find_axis(reduced, kept[i]) == (int)i;
+    if (fits && job_point_values(reduced) == job_point_values(job))
+        return reduced;
+    job_destroy(reduced);
+    return NULL;
+}
+
 int job_decode_lean(const void *document, size_t len, struct job **out, struct err *err)
 {
     return decode_document(document, len, true, (struct expr_names){0}, out, err);

@@ -225,6 +225,10 @@ int job_decode(const void *document, size_t len, struct job **out, struct err *e
 int job_decode_at(const void *document, size_t len, struct expr_names fixed, struct job **out,
                   struct err *err);
 
+/* Returns the owned job in which the axes whose only value is 0 are constants, and the others keep
+ * their order. Returns NULL if there is no such job, or no such axis. */
+struct job *job_without_zero_axes(const struct job *job);
+
 /* As job_decode, with all its checks, but what from/to/count stands for is not written out: three
  * hundred bytes may mean eight million values. For who holds many jobs, or answers in a hurry. */
 int job_decode_lean(const void *document, size_t len, struct job **out, struct err *err);

@@ -126,6 +126,12 @@ static struct formula *join_constants(const struct job_form *f, const struct for
     return joined;
 }
 
+static bool is_zero(const struct formula *f)
+{
+    const struct expr_node *n = f != NULL ? &f->node[f->root] : NULL;
+    return n != NULL && n->op == NODE_CONSTANT && n->value == 0 && n->rounding == 0;
+}
+
 /* The fast reducer takes only z'' + (a + q w) z = 0. Returns the owned formula of that a, or NULL
  * if there is nothing to gain. */
 static struct formula *find_joined_a(const struct job *job)
@@ -133,9 +139,10 @@ static struct formula *find_joined_a(const struct job *job)
     if (!job->reduces || job->model != NULL || job_is_general(job) || job->solver == JOB_GSL)
         return NULL;
     const struct job_form form = borrow_form(job);
-    const bool applies = (form.u != NULL || form.v != NULL) && form.damping == NULL &&
-                         !form.is_forced && is_constant_in_time(form.u) &&
-                         is_constant_in_time(form.v);
+    const bool has_gain =
+        form.damping != NULL ? is_zero(form.damping) : form.u != NULL || form.v != NULL;
+    const bool applies =
+        has_gain && !form.is_forced && is_constant_in_time(form.u) && is_constant_in_time(form.v);
     return applies ? join_constants(&form, job->slot[1].taken) : NULL;
 }
 
@@ -182,7 +189,7 @@ void sliced_job_init(struct sliced_job *s, const struct job *job)
         s->job = s->twin = create_copy(s->job);
     formula_destroy(s->twin->slot[1].taken);
     s->twin->slot[1].taken = a;
-    s->twin->form->u = s->twin->form->v = NULL;
+    s->twin->form->u = s->twin->form->v = s->twin->form->damping = NULL;
 }
 
 void sliced_job_fini(struct sliced_job *s)

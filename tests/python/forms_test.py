@@ -82,6 +82,49 @@ class HillAsEquations(unittest.TestCase):
         assert_covered(chart, "F", np.sin(end[:, None] * k) / k)
 
 
+class TermsWithAFactorOfZero(unittest.TestCase):
+    """Equal bits show that the job is solved as if the term were absent."""
+
+    PLAIN = "-(k + b*cos(2*t))*z"
+
+    def setUp(self):
+        self.axes = {"k": np.linspace(1.5, 3, 53), "b": np.linspace(0.1, 0.4, 47)}
+
+    def solve(self, ddz, output="z(20)", end=20, **job):
+        return hs.solve(ddz=ddz, start=[1, 0], t=end, output={"x": output}, threads=3, **job)["x"]
+
+    def test_a_constant_or_an_axis_in_any_place(self):
+        k, b = self.axes.values()
+        for term, output in ("e*z^3", "z(20)"), ("e*dz", "max(abs(z))"):
+            true = self.solve(self.PLAIN, output, **self.axes)
+            for job in {"e": 0, **self.axes}, {"e": [0], **self.axes}, {"k": k, "b": b, "e": [0]}:
+                with self.subTest(term=term, order=list(job)):
+                    value = self.solve(f"{self.PLAIN} - {term}", output, **job)
+                    assert_array_equal(value.squeeze(), true)
+
+    def test_equations(self):
+        job = {"start": {"z": 1, "z'": 0}, "t": 20, "output": {"x": "z(20)"}, **self.axes}
+        chart = hs.solve(f"z'' = {self.PLAIN} - e*z^3", e=[0], **job)
+        assert_array_equal(chart["x"].squeeze(), hs.solve(f"z'' = {self.PLAIN}", **job)["x"])
+
+    def test_a_term_of_the_drive(self):
+        job = {"ddz": "-(k + b*w)*z", "output": "z(3000)", "end": 3000, "k": [2, 3], "b": [0.1]}
+        value = self.solve(w="cos(2*t) + 0*cos(sqrt(2)*t)", **job)
+        assert_allclose(value, self.solve(w="cos(2*t)", **job), rtol=1e-14)
+
+    def test_scattered_points_keep_the_term(self):
+        z = {"ddz": self.PLAIN + " - e*z^3", "start": [1, 0], "t": 20}
+        grid = {name: values.tolist() for name, values in self.axes.items()} | {"e": [0]}
+        value = hs.plan({"z": z, "grid": grid, "output": {"x": "z(20)"}})(k=2, b=0.2, e=1)["x"]
+        assert_allclose(value, self.solve(self.PLAIN + " - z^3", k=2, b=0.2), atol=1e-8)
+
+    def test_the_term_counts_for_the_period(self):
+        equation = f"z'' = {self.PLAIN} - e*cos(t)*z"
+        alone = hs.solve(equation, output="trace", e=[0], k=[2, 3], b=[0.1, 0.2])
+        both = hs.solve(equation, output="trace", e=[0, 1], k=[2, 3], b=[0.1, 0.2])
+        assert_allclose(alone["trace"][0], both["trace"][0], atol=1e-8)
+
+
 class NewOutputsOfTheSecondOrderForm(unittest.TestCase):
     def test_events(self):
         r = np.array([0.5, 0.8])

@@ -20,7 +20,7 @@ struct formulas {
     struct model *model;
     node_id root[ROOTS_MAX];
     size_t count;
-    bool has_zero_amplitude, has_failed;
+    bool omits_zero_terms, has_zero_amplitude, has_failed;
 };
 
 static node_id convert_operand(struct expr_graph *g, struct expr_part part, const node_id *result)
@@ -54,6 +54,8 @@ static node_id convert_step(struct formulas *f, const struct expr_step *step, co
     enum node_op op = NODE_NEG;
     while (strcmp(node_op_name(op), step->name) != 0)
         op++;
+    if (f->omits_zero_terms)
+        return node_apply(g, op, a, b);
     bool drops_a = op == NODE_MUL && is_zero_amplitude(g, a, b);
     bool drops_b = op == NODE_MUL && is_zero_amplitude(g, b, a);
     f->has_zero_amplitude |= drops_a || drops_b;
@@ -101,12 +103,13 @@ static void derive_period(struct formulas *f, struct formula_period *out)
 
 /* Makes f->model, which the caller destroys. Returns whether a coefficient uses the background. */
 static bool convert_formulas(struct formulas *f, const struct sweep_spec *spec,
-                             bool always_background)
+                             bool always_background, bool omits_zero_terms)
 {
     const struct formula *const coefficients[] = {
         spec->w, spec->u, spec->v, spec->damping, spec->force[0], spec->force[1], spec->force[2]};
     bool uses_background = false;
-    *f = (struct formulas){.spec = spec, .model = model_create()};
+    *f = (struct formulas){
+        .spec = spec, .model = model_create(), .omits_zero_terms = omits_zero_terms};
     f->background.count = spec->f != NULL ? 2 : spec->y_count;
     for (size_t i = 0; i < f->background.count; i++) {
         f->background.names[i] = spec->f == NULL ? spec->y_names[i] : i == 0 ? "y" : "dy";
@@ -122,14 +125,29 @@ static bool convert_formulas(struct formulas *f, const struct sweep_spec *spec,
     return uses_background;
 }
 
-struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background)
+static struct formula_period find_period(const struct sweep_spec *spec, bool always_background,
+                                         bool omits_zero_terms)
 {
     struct formulas f;
-    struct formula_period out = {.uses_background = convert_formulas(&f, spec, always_background)};
+    struct formula_period out = {
+        .uses_background = convert_formulas(&f, spec, always_background, omits_zero_terms)};
     derive_period(&f, &out);
     out.has_zero_amplitude = f.has_zero_amplitude;
     model_destroy(f.model);
     return out;
+}
+
+struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background)
+{
+    return find_period(spec, always_background, false);
+}
+
+double formula_period_of_terms(const struct sweep_spec *spec)
+{
+    struct formula_period found = find_period(spec, false, false);
+    if (found.kind == FORMULA_UNKNOWN && found.has_zero_amplitude)
+        found = find_period(spec, false, true);
+    return found.kind == FORMULA_PERIODIC ? found.period : 0;
 }
 
 /* ---- a period that holds for some time ---- */
@@ -146,7 +164,7 @@ struct period_proof {
 struct period_proof *period_proof_create(const struct sweep_spec *spec)
 {
     struct period_proof *p = mem_alloc(1, sizeof *p);
-    convert_formulas(&p->formulas, spec, false);
+    convert_formulas(&p->formulas, spec, false, false);
     struct model *m = p->formulas.model;
     node_id period = node_constant(&m->graph, spec->period);
     p->count = m->graph.count;

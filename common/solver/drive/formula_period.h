@@ -16,6 +16,9 @@ struct formula_period {
 /* Without `always_background`, the background's equations count only if a coefficient uses y. */
 struct formula_period formula_period_find(const struct sweep_spec *spec, bool always_background);
 
+/* Returns a period of the coefficients, or 0. Terms with an amplitude of 0 need not have it. */
+double formula_period_of_terms(const struct sweep_spec *spec);
+
 /* Proves that formulas have a period during some time, although they contain terms without it. A
  * pulse or a ramp is constant to machine precision before and after its own time, which interval
  * arithmetic shows. The background counts as periodic. */

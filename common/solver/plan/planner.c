@@ -266,10 +266,7 @@ static bool has_background(const struct sweep_spec *spec)
 /* Returns the period that the formulas of Hill's form have at all times, or 0. */
 static double find_formula_period(const struct sweep_spec *spec)
 {
-    if (!has_exact_formulas(spec) || has_background(spec))
-        return 0;
-    const struct formula_period formulas = formula_period_find(spec, false);
-    return formulas.kind == FORMULA_PERIODIC ? formulas.period : 0;
+    return has_exact_formulas(spec) && !has_background(spec) ? formula_period_of_terms(spec) : 0;
 }
 
 /* What is known of a period that the job does not state, without integrating anything. */
