@@ -1,11 +1,13 @@
 /* Points that failed by slices are tried by the model plan, and the other way round: each has
  * limits that the other lacks. A point that fails both ways keeps the result of the job's own form.
  * Points that overflow in the model plan are retried too, because the Hill methods rescale z.
+ * So are those that it leaves limited, which may be due to the errors of the drive alone.
  * Points that a slice's shortcut leaves limited are solved over the whole span. Points whose errors
  * the second-order Taylor method cannot follow are referred to the model plan. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
+#include "common/solver/plan/planner.h"
 #include <string.h>
 
 enum { RETRY_BYTES = 16 << 20, RETRY_POINTS_MAX = 4096 };
@@ -65,7 +67,9 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, &again, &waiting, err)
                                    : sliced_points_solve(e, &points, &again, &waiting, err);
     for (size_t i = 0; rc == 0 && i < f->count; i++) {
-        if (again.status[i] != POINT_FAILED || is_own_form)
+        const bool was_limited = s->out->status[f->place[i]] == POINT_LIMITED;
+        if (was_limited ? again.status[i] == POINT_DONE
+                        : again.status[i] != POINT_FAILED || is_own_form)
             arrays_copy(job, &again, i, 1, s->out, f->place[i]);
         failed += s->out->status[f->place[i]] == POINT_FAILED;
     }
@@ -84,13 +88,26 @@ static bool retries_overflow(const struct plan *plan, enum plan_way way)
     return way == PLAN_MODEL && plan->has_slices && !plan->slicing.is_general;
 }
 
+/* In the y/w/z form, the error of the drive does not make a point limited, but only the Hill
+ * methods can tell it apart. They are not asked where that would cost many times the first attempt.
+ */
+static bool retries_limited(const struct plan *plan, const struct solved_points *s)
+{
+    const struct job *job = plan->job;
+    const bool is_one_slice =
+        s->rectangle != NULL ? plan->slices.count == 1 : !plan->has_outer_axes;
+    return retries_overflow(plan, s->way) && !job_has_equations(job) && is_one_slice &&
+           !job->reduces && (job->series == 0 || job->times.count <= PLANNER_SHORT_SERIES);
+}
+
 static size_t find_failure(const struct plan *plan, const struct solved_points *s, size_t from)
 {
     const uint8_t other = retries_overflow(plan, s->way) ? POINT_OVERFLOW : POINT_FAILED;
+    const uint8_t third = retries_limited(plan, s) ? POINT_LIMITED : POINT_FAILED;
     for (; from < s->count; from++) {
         uint8_t status =
             s->out->status[s->points != NULL ? point_set_index(s->points, from) : from];
-        if (status == POINT_FAILED || status == other)
+        if (status == POINT_FAILED || status == other || status == third)
             break;
     }
     return from;
@@ -332,6 +349,6 @@ int executor_retry_limited(struct executor *e, const struct solved_part *part,
         return 0;
     struct err refusal;
     struct solver *solver =
-        executor_find_solver(part->slice, part->range | SLICE_NO_SHORTCUT, &refusal);
+        executor_find_solver(part->slice, part->range | SLICE_WHOLE_SPAN, &refusal);
     return solver != NULL ? retry_limited(e, part, solver, progress) : 0; /* or they stay limited */
 }

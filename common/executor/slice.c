@@ -98,7 +98,8 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     double low[2] = {s->low[0], s->low[1]}, high[2] = {s->high[0], s->high[1]};
     double q[RANGE_AXIS_SIZE], a[RANGE_AXIS_SIZE];
     const bool may_cut_short = (range & SLICE_NO_SHORTCUT) == 0;
-    range &= ~SLICE_NO_SHORTCUT;
+    const bool is_whole = (range & SLICE_WHOLE_SPAN) != 0;
+    range &= ~(SLICE_NO_SHORTCUT | SLICE_WHOLE_SPAN);
     if (range > 0) {
         find_bounds((range - 1) / INTERVALS, &low[0], &high[0]);
         find_bounds((range - 1) % INTERVALS, &low[1], &high[1]);
@@ -113,6 +114,8 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     }
     own.method = SWEEP_POINT;
     own.q_blocks = own.a_blocks = 1;
+    if (is_whole)
+        return slice_plan_create_whole(&own, out, err);
     return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, NULL, out, err);
 }
 
@@ -143,7 +146,9 @@ static int create_range_plan(void *arg, struct err *err)
     struct range_request *r = arg;
     r->result = mem_alloc(1, sizeof *r->result);
     r->result->range = r->range;
-    return slice_create_plan(r->slice, &r->slice->problem.spec, r->range, &r->result->plan, err);
+    const int rc =
+        slice_create_plan(r->slice, &r->slice->problem.spec, r->range, &r->result->plan, err);
+    return (r->range & SLICE_WHOLE_SPAN) != 0 ? 0 : rc;
 }
 
 /* Two threads may add a plan for the same range. Both plans give the same results. */

@@ -11,8 +11,10 @@
  * point's range, and hence its result, depends on the point alone. Plans for such ranges are made
  * on demand; threads may share a slice without a lock. */
 
-/* Added to a range's number, for a plan that takes no shortcut (slice_plan.h). */
+/* Added to a range's number, for a plan that takes no shortcut (slice_plan.h). The first may still
+ * use an unstated period if the span is too long otherwise. */
 #define SLICE_NO_SHORTCUT (1U << 31)
+#define SLICE_WHOLE_SPAN  (1U << 30)
 
 struct slice {
     double at[JOB_AXES_MAX]; /* the values of the outer axes; 0 for the others */
@@ -34,7 +36,8 @@ void slice_destroy(struct slice *s);
 void slice_find_ranges(const struct slice *s, size_t count, const double *const value[2],
                        double *room, unsigned *range);
 
-/* Returns the plan for scattered points of a range, borrowed from the slice, or NULL. */
+/* Returns the plan for scattered points of a range, borrowed from the slice, or NULL. A refusal
+ * with SLICE_WHOLE_SPAN is remembered, and need not set err. */
 const struct slice_plan *slice_find_plan(struct slice *s, unsigned range, struct err *err);
 
 /* Creates a plan, returned owned, for points of a range; `spec` is the slice's with other outputs,

@@ -233,10 +233,14 @@ class Periods(unittest.TestCase):
         self.assert_covers((value, error + loose), true, 3 * loose)
 
     def test_the_error_of_a_background_does_not_limit_a_point(self):
-        job = {"y": pendulum(3), "w": "dy", "z": {"t": 3000}, "grid": {"q": [0.05], "a": [2.3]}}
-        chart = hs.solve({**job, "output": {"x": "z(3000)"}, "tolerance": 1e-12})
-        self.assertGreater(chart.error["x"].item(), 1e-11)
-        self.assertEqual(chart.status.item(), 1)
+        """The long span takes one period. The short one is first tried as a system."""
+        grid = {"q": [0.02, 0.05, 0.3], "a": [1.1, 2.3, 3.3]}
+        for end in 3000, 100:
+            with self.subTest(end):
+                job = {"y": pendulum(3), "w": "dy", "z": {"t": end}, "grid": grid}
+                chart = hs.solve({**job, "output": {"x": f"z({end})"}, "tolerance": 1e-12})
+                self.assertGreater(chart.error["x"].max(), 1e-11)
+                np.testing.assert_array_equal(chart.status, 1)
 
     def test_a_background_that_begins_before_the_solution(self):
         """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""

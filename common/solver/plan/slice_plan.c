@@ -54,8 +54,8 @@ static struct slice_plan *create_plan(const struct sweep_spec *spec,
 }
 
 /* If no formulation can be set up, the error is that of the caller's own. */
-int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
-                      struct slice_plan **out, struct err *err)
+static int create_first(const struct sweep_spec *wanted, const struct drive_table *table,
+                        bool allows_period, struct slice_plan **out, struct err *err)
 {
     struct sweep_spec spec = *wanted, formulations[PLANNER_FORMULATIONS];
     *out = NULL;
@@ -63,10 +63,24 @@ int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table 
         return -1;
     size_t count = planner_formulations(&spec, formulations);
     for (size_t i = 0; *out == NULL && i < count; i++) {
+        if (formulations[i].period_is_unstated && !allows_period)
+            break;
         bool is_own = formulations[i].ddz == spec.ddz && !formulations[i].period_is_unstated;
         *out = create_plan(&spec, &formulations[i], table, is_own ? err : NULL);
     }
     return *out != NULL ? 0 : -1;
+}
+
+int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
+                      struct slice_plan **out, struct err *err)
+{
+    return create_first(wanted, table, true, out, err);
+}
+
+int slice_plan_create_whole(const struct sweep_spec *wanted, struct slice_plan **out,
+                            struct err *err)
+{
+    return create_first(wanted, NULL, false, out, err);
 }
 
 int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,

@@ -23,6 +23,10 @@ struct slice_plan;
 int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
                       struct slice_plan **out, struct err *err);
 
+/* The same without a table. It refuses a span that is too long without an unstated period. */
+int slice_plan_create_whole(const struct sweep_spec *wanted, struct slice_plan **out,
+                            struct err *err);
+
 /* As slice_plan_create, but takes a shortcut if there is one: a long span is reached by powers of
  * the monodromy matrix, although the job states no period. These amplify errors near stability
  * boundaries, so the caller must solve the `limited` points of a shortcut again without it.
