@@ -12,6 +12,7 @@ from scipy import special
 FORCED = "-(2 + 0.5*cos(2*t))*z + sin(t)"
 STABLE, UNSTABLE = {"q": [0], "a": [25]}, {"q": [0], "a": [-25]}
 LAME, DRIFTED, UNDRIFTED = -0.8202079110738771, 0.5417530340018875, 0.5417530814365391  # by mpmath
+ROTATED = 2.428455405477975  # by mpmath
 
 
 def solve(output, **job):
@@ -241,6 +242,25 @@ class Periods(unittest.TestCase):
                 chart = hs.solve({**job, "output": {"x": f"z({end})"}, "tolerance": 1e-12})
                 self.assertGreater(chart.error["x"].max(), 1e-11)
                 np.testing.assert_array_equal(chart.status, 1)
+
+    def test_a_background_that_rotates(self):
+        """z = y' = 3 dn(1.5 t). Over the whole span, the error would be 1e-7."""
+        job = {
+            "y": {"ddy": "-sin(y)", "start": [0, 3]},
+            "grid": {"a": np.linspace(0, 1, 600).tolist()},
+        }
+        ddz = "-2*dz - (1 + a)*z - cos(y)*dy - 2*sin(y) + dy"
+        value, error = solve("z(3000)", z={"ddz": ddz, "start": [3, 0], "t": 3000}, **job)
+        self.assert_covers((value[0], error[0]), ROTATED, 2e-9)
+
+    def test_a_rotation_that_is_only_nearly_periodic(self):
+        grid = {"q": [0.1], "a": [2.3]}
+        for ddy, w in ("1e-11 - sin(y)", "cos(y)"), ("-sin(y)", "cos(y) + 1e-12*y"):
+            with self.subTest(ddy=ddy, w=w):
+                job = {"y": {"ddy": ddy, "start": [0, 3]}, "w": w, "grid": grid}
+                true, own = solve("z(500) + 0*max(z)", z={"t": 500}, **job)
+                value, error = solve("z(500)", z={"t": 500}, **job)
+                self.assert_covers((value, error + own), true, 1e-6)
 
     def test_a_background_that_begins_before_the_solution(self):
         """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""

@@ -2,6 +2,7 @@
  * constants are multiples of one another. */
 #include "common/solver/drive/exact_period.h"
 
+#include "common/model/fingerprint.h"
 #include "common/model/period.h"
 #include "common/outputs/variables.h"
 #include <float.h>
@@ -113,6 +114,23 @@ static bool is_separable(struct terms *t)
     return without[0] == t->rate[0] && without[1] == t->rate[1];
 }
 
+/* A periodic force has a periodic potential if it is odd. The terms are left as functions of t. */
+static double find_turn(struct terms *t)
+{
+    struct expr_graph *g = &t->model->graph;
+    const node_id mirrored = node_neg(g, t->state[0]), time = node_variable(g, NODE_TIME, 0);
+    node_id force;
+    node_substitute(g, &t->rate[1], 1, &t->state[0], &mirrored, 1, &force);
+    if (!fingerprint_vanishes(g, node_add(g, force, t->rate[1])))
+        return 0;
+    t->root[t->count++] = t->rate[1];
+    node_substitute(g, t->root, t->count, &t->state[0], &time, 1, t->root);
+    const node_id turn = period_derive(t->model, t->root, t->count);
+    const bool is_exact = turn != NODE_NONE && g->node[turn].op == NODE_CONSTANT &&
+                          period_is_exact(t->model, t->root, t->count);
+    return is_exact ? g->node[turn].value : 0;
+}
+
 struct background_period exact_period_of_background(const struct sweep_spec *spec)
 {
     struct background_period out = {0};
@@ -124,6 +142,7 @@ struct background_period exact_period_of_background(const struct sweep_spec *spe
             out.period = t.model->graph.node[period].value;
     } else {
         out.is_conservative = t.is_planar && !have_variable(&t, 0, USES_TIME) && is_separable(&t);
+        out.turn = out.is_conservative ? find_turn(&t) : 0;
     }
     model_destroy(t.model);
     return out;

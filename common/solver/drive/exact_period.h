@@ -12,6 +12,8 @@ struct background_period {
     /* The background is x' = f(p), p' = g(x), and nothing else depends on time. It conserves an
      * energy, so an orbit that returns once is periodic. */
     bool is_conservative;
+    /* If x is an angle: the period in x of that energy and of the coefficients; else 0. */
+    double turn;
 };
 
 struct background_period exact_period_of_background(const struct sweep_spec *spec);

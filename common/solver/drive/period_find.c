@@ -464,15 +464,17 @@ static int find_any(const struct sweep_spec *spec, int is_linear, double *period
     return rc;
 }
 
-/* Whether a variable is back after the period, unlike an angle that rotates. */
-static bool is_back(const struct search *s, size_t variable, double period)
+/* Whether a variable is back after the period, up to a multiple of `turn`, which may be 0. */
+static bool is_back(const struct search *s, size_t variable, double period, double turn)
 {
     const double start = value_at(s, variable, s->from);
     const double gain = value_at(s, variable, s->from + period) - start;
-    return fabs(gain) <= BACK * try_period(s, variable, period, period).range;
+    const double turns = turn > 0 ? turn * round(gain / turn) : 0;
+    return fabs(gain - turns) <=
+           BACK * fmax(fabs(turns), try_period(s, variable, period, period).range);
 }
 
-double period_find_orbit(const struct sweep_spec *spec, double longest)
+double period_find_orbit(const struct sweep_spec *spec, double longest, double turn)
 {
     static const double origin = 0;
     struct sweep_spec shifted = *spec;
@@ -485,7 +487,7 @@ double period_find_orbit(const struct sweep_spec *spec, double longest)
     s.span_most = fmin(2.2 * longest, SPAN_MOST); /* the search compares two periods */
     is_found = is_found && find_period(&s, &period, NULL) == 0 && !s.has_errors;
     for (size_t k = 0; is_found && k < spec->y_count; k++)
-        is_found = is_back(&s, k, period);
+        is_found = is_back(&s, k, period, k == 0 ? turn : 0);
     end_search(&s);
     return is_found ? period : 0;
 }

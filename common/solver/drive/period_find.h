@@ -13,9 +13,10 @@
  * Returns -1 (ERR_JOB_REFUSED, path w.period) where there is none, with what was seen. */
 int period_find(const struct sweep_spec *spec, double *period, struct err *err);
 
-/* Returns the period of an autonomous background whose own variables return, without any gain,
- * within `longest`; or else 0. The result does not depend on the initial times of y and z. */
-double period_find_orbit(const struct sweep_spec *spec, double longest);
+/* Returns the period of an autonomous background whose own variables return within `longest`; or
+ * else 0. The first may have gained a multiple of `turn`, if that is not 0. The result does not
+ * depend on the initial times of y and z. */
+double period_find_orbit(const struct sweep_spec *spec, double longest, double turn);
 
 /* Where the period is to be found: finds it, and lets w.t be one period from times[0] on. */
 int period_settle(struct sweep_spec *spec, struct err *err);

@@ -275,7 +275,7 @@ static struct background_period analyse_period(const struct sweep_spec *spec)
     if (spec->period > 0 || !has_exact_formulas(spec))
         return (struct background_period){0};
     return has_background(spec) ? exact_period_of_background(spec)
-                                : (struct background_period){find_formula_period(spec), false};
+                                : (struct background_period){.period = find_formula_period(spec)};
 }
 
 /* Whether the outputs span so many periods, and can be computed from one. */
@@ -352,7 +352,7 @@ static bool find_periodic_form(const struct sweep_spec *spec, bool is_last_resor
     const double longest = span / fmax(needed, PERIODS_SEARCHED);
     const bool searches = known.is_conservative && !survey.has_reductions && span > 0 &&
                           starts_too_late(spec, span) == is_last_resort;
-    const double period = searches ? period_find_orbit(spec, longest) : known.period;
+    const double period = searches ? period_find_orbit(spec, longest, known.turn) : known.period;
     *out = periodic_form(spec, period);
     out->period_is_found = searches;
     return period > 0 && spans_periods(spec, &survey, period, needed);
