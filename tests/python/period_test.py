@@ -253,14 +253,15 @@ class Periods(unittest.TestCase):
         value, error = solve("z(3000)", z={"ddz": ddz, "start": [3, 0], "t": 3000}, **job)
         self.assert_covers((value[0], error[0]), ROTATED, 2e-9)
 
-    def test_a_rotation_that_is_only_nearly_periodic(self):
-        grid = {"q": [0.1], "a": [2.3]}
-        for ddy, w in ("1e-11 - sin(y)", "cos(y)"), ("-sin(y)", "cos(y) + 1e-12*y"):
-            with self.subTest(ddy=ddy, w=w):
-                job = {"y": {"ddy": ddy, "start": [0, 3]}, "w": w, "grid": grid}
-                true, own = solve("z(500) + 0*max(z)", z={"t": 500}, **job)
-                value, error = solve("z(500)", z={"t": 500}, **job)
-                self.assert_covers((value, error + own), true, 1e-6)
+    def test_a_weak_torque_spoils_the_period_of_a_rotation(self):
+        """z = y' again."""
+        y, grid = {"ddy": "1e-12 - sin(y)", "start": [0, 3]}, {"a": np.linspace(0, 1, 600).tolist()}
+        true, own = solve(
+            "y'(1000)", equations="y'' = " + y["ddy"], start={"y": 0, "y'": 3}, t=1000
+        )
+        ddz = "-2*dz - (1 + a)*z - cos(y)*dy + 2*(1e-12 - sin(y)) + dy"
+        value, error = solve("z(1000)", y=y, z={"ddz": ddz, "start": [3, 0], "t": 1000}, grid=grid)
+        self.assert_covers((value[0], error[0] + own), true, 1e-7)
 
     def test_a_background_that_begins_before_the_solution(self):
         """y = 2 asin(k sn(t)); on this grid, one period is worth a search."""
