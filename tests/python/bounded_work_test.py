@@ -46,6 +46,22 @@ class LongDrives(Bounded):
         self.assertLess(abs(chart["F"][-1, -1] - z), chart.error["F"][-1, -1])
         self.assertLess(chart.error["F"].max(), 1e-7)
 
+    def test_a_maximum_over_8000_jumps(self):
+        """The model plan would also leave points limited."""
+        jumps = 200 * np.arange(8001) / (np.sqrt(np.arange(8001) + 1e6) + 1000)
+        end = float(jumps[-2] + jumps[-1]) / 2
+        q, a = np.linspace(0, 0.1, 16), np.linspace(1, 2, 16)
+        z, dz, peak = 1.0, 0.0, 1.0
+        for k, h in enumerate(np.diff(np.append(jumps[:-1], end))):
+            rate = math.sqrt(a[-1] + q[-1] * (k % 2))
+            c, s, before = math.cos(rate * h), math.sin(rate * h), dz
+            z, dz = c * z + s / rate * dz, c * dz - rate * s * z
+            peak = max(peak, math.hypot(z, dz / rate) if before * dz < 0 else abs(z))
+        w = "mod(floor(t*(t + 400000)/40000), 2)"
+        chart = hs.solve(w=w, t=end, q=q, a=a, output={"F": "max(abs(z))"}, tolerance=1e-10)
+        self.assertLess(abs(chart["F"][-1, -1] - peak), chart.error["F"][-1, -1])
+        np.testing.assert_array_equal(chart.status, 1)
+
 
 class Refusals(Bounded):
     def assert_refused(self, reason, **changes):

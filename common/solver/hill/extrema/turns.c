@@ -16,6 +16,8 @@
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
 #define NODES_FEW    4096 /* beyond them, joints may add nodes ... */
 #define NODES_FACTOR 4    /* ... only up to this multiple: a dense table is better smoothed */
+#define POINTS_MANY  256   /* repay the setup of more nodes than NODES_FEW, ... */
+#define NODES_MANY   16384 /* ... as many as fit in 64 MB */
 #define LOOKS        64   /* at a segment of w, for its turns */
 #define REST_SHARE   1e-3 /* of the tolerance, for the rest of w, */
 #define FIT_MARGIN   4    /* times that rest: what a fit may be off by between its points */
@@ -253,6 +255,7 @@ static size_t add_joints(const struct turns *t, const struct chebyshev *c, doubl
 static int make_parts(struct turns *t, const struct chebyshev *c, double *time, size_t *count)
 {
     const struct ivp *ivp = t->ivp;
+    const double affordable = ivp->grid.points < POINTS_MANY ? NODES_FEW : NODES_MANY;
     double most = PARTS_MAX;
     for (size_t before = 0; *count > before;) {
         parts_destroy(t->parts);
@@ -263,7 +266,7 @@ static int make_parts(struct turns *t, const struct chebyshev *c, double *time, 
             parts_create(ivp->drive, &ivp->grid, ivp->from, time, *count, REACH, target, &t->parts,
                          NULL) != 0)
             return -1;
-        most = fmin(most, fmax(NODES_FEW, NODES_FACTOR * nodes));
+        most = fmin(most, fmax(affordable, NODES_FACTOR * nodes));
         before = *count;
         *count = add_joints(t, c, time, before);
     }
