@@ -281,13 +281,14 @@ static void plan_without_zero_axes(const struct plan_request *r)
 {
     struct plan *plan = r->result;
     struct plan_report report;
+    struct err refusal;
     struct plan_request reduced = {.options.report = &report};
     if (has_hill_grid(plan) || plan->reference != NULL || job_points(r->job) == 1 ||
         has_period(r->job))
         return;
     struct job *job = job_without_zero_axes(r->job);
     reduced.job = job;
-    if (job == NULL || plan_job(&reduced, NULL) != 0 || !has_hill_grid(reduced.result)) {
+    if (job == NULL || plan_job(&reduced, &refusal) != 0 || !has_hill_grid(reduced.result)) {
         plan_destroy(reduced.result);
         job_destroy(job);
         return;
