@@ -59,6 +59,15 @@ static bool take_piece(struct request *r, struct point_set *piece, size_t *total
     return true;
 }
 
+static int solve_piece(const struct request *r, struct executor *e, const struct point_set *piece,
+                       size_t total, struct progress *progress, struct err *err)
+{
+    if (r->points.count == 1)
+        return executor_point(e, piece, &r->out, progress, err);
+    return total > 0 ? executor_slice_points(e, piece, total, &r->out, progress, err)
+                     : executor_points(e, piece, &r->out, progress, err);
+}
+
 static int solve_pieces(struct request *r, struct executor *e, unsigned thread, struct err *err)
 {
     struct tally_piece counter = {&r->tally, thread, 0};
@@ -66,8 +75,7 @@ static int solve_pieces(struct request *r, struct executor *e, unsigned thread, 
     size_t total;
     while (take_piece(r, &piece, &total)) {
         struct progress progress = {tally_yield, &counter, 0};
-        if ((total > 0 ? executor_slice_points(e, &piece, total, &r->out, &progress, err)
-                       : executor_points(e, &piece, &r->out, &progress, err)) != 0)
+        if (solve_piece(r, e, &piece, total, &progress, err) != 0)
             return -1;
         tally_end(&counter, point_set_index(&piece, 0), piece.count, e->reason);
     }

@@ -47,6 +47,10 @@ int executor_points(struct executor *e, const struct point_set *points, const st
 int executor_slice_points(struct executor *e, const struct point_set *points, size_t total,
                           const struct arrays *out, struct progress *progress, struct err *err);
 
+/* The same for a caller that has only one point, whose steps can then share the lanes. */
+int executor_point(struct executor *e, const struct point_set *point, const struct arrays *out,
+                   struct progress *progress, struct err *err);
+
 /* Sets up the interleaved slices of a grid that executor_block would keep, until yield stops it. */
 int executor_prepare_slices(struct executor *e, struct progress *progress, struct err *err);
 

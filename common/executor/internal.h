@@ -148,8 +148,8 @@ void model_batch_note_failure(struct executor *e, const struct point_table *t);
 /* As executor_block and executor_points, under executor_run. */
 int model_batch_block(struct executor *e, const struct job_tile *rectangle,
                       const struct arrays *out, struct progress *progress, struct err *err);
-int model_batch_points(struct executor *e, const struct point_set *points, const struct arrays *out,
-                       struct progress *progress, struct err *err);
+int model_batch_points(struct executor *e, const struct point_set *points, bool is_alone,
+                       const struct arrays *out, struct progress *progress, struct err *err);
 
 /* ---- model_trajectory.c ---- */
 

@@ -92,6 +92,7 @@ static void load_grid_points(struct point_table *t, const struct job *job,
 {
     size_t width = rectangle->column1 - rectangle->column0, place[JOB_AXES_MAX];
     t->is_on_grid = job_may_interpolate(job);
+    t->is_alone = job_points(job) == 1;
     for (size_t i = 0; i < t->count;) {
         size_t row = rectangle->row0 + (first + i) / width;
         size_t column = rectangle->column0 + (first + i) % width;
@@ -145,8 +146,8 @@ static int solve_permuted(struct executor *e, const size_t *place, const struct 
     return rc;
 }
 
-int model_batch_points(struct executor *e, const struct point_set *points, const struct arrays *out,
-                       struct progress *progress, struct err *err)
+int model_batch_points(struct executor *e, const struct point_set *points, bool is_alone,
+                       const struct arrays *out, struct progress *progress, struct err *err)
 {
     const struct job *job = e->plan->job;
     for (size_t first = 0; first < points->count;) {
@@ -156,6 +157,7 @@ int model_batch_points(struct executor *e, const struct point_set *points, const
             for (size_t i = 0; i < t->count; i++)
                 t->parameter[axis][i] =
                     points->coordinate[axis][point_set_index(points, first + i)];
+        t->is_alone = is_alone;
         const struct arrays to = arrays_from(out, job, points->first + first);
         if ((points->order != NULL
                  ? solve_permuted(e, points->order + points->first + first, out, progress, err)

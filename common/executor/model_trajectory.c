@@ -263,6 +263,7 @@ int model_trajectory_solve(struct executor *e, const struct trajectory_request *
     if (d == NULL)
         return -1;
     point_table_reset(&d->table, 1);
+    d->table.is_alone = true;
     lend_arrays(d, r);
     load_point(&d->table, r->coordinates);
     if (d->periodic == NULL || !periodic_curve_solve(d->periodic, &d->table, &polling))

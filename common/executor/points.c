@@ -25,6 +25,7 @@ struct points_call {
     const struct arrays *out;
     struct progress *progress;
     bool may_refuse; /* a point that no method can reach refuses the call */
+    bool is_alone;   /* see executor_point */
     size_t total;    /* of the points that are known to share the slice of these */
 };
 
@@ -192,7 +193,7 @@ int sliced_points_solve(struct executor *e, const struct point_set *points,
 {
     size_t *order = sort_by_slice(points, &e->plan->slices);
     const struct point_set sorted = {points->coordinate, order, 0, points->count};
-    int rc = visit_runs(&(struct points_call){e, &sorted, out, progress, false, 1}, err);
+    int rc = visit_runs(&(struct points_call){e, &sorted, out, progress, .total = 1}, err);
     mem_free(order);
     return rc;
 }
@@ -209,7 +210,7 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
     if (e->reason[0] != '\0')
         memcpy(earlier, e->reason, sizeof earlier);
     if (way == PLAN_MODEL)
-        rc = model_batch_points(e, points, call->out, call->progress, err);
+        rc = model_batch_points(e, points, call->is_alone, call->out, call->progress, err);
     else if (e->plan->points == PLAN_EITHER && call->total == 1)
         rc = sliced_points_solve(e, points, call->out, call->progress, err);
     else
@@ -281,14 +282,18 @@ static int solve_points(void *arg, struct err *err)
                               : solve_one_way(call, call->points, way, err);
 }
 
+static int run_call(struct points_call call, struct err *err)
+{
+    const struct plan *plan = call.executor->plan;
+    call.may_refuse =
+        plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->sliced.hill == NULL;
+    return executor_run(call.executor, solve_points, &call, err);
+}
+
 int executor_slice_points(struct executor *e, const struct point_set *points, size_t total,
                           const struct arrays *out, struct progress *progress, struct err *err)
 {
-    const struct plan *plan = e->plan;
-    bool may_refuse =
-        plan->points == PLAN_SLICES && !plan->has_outer_axes && plan->sliced.hill == NULL;
-    return executor_run(e, solve_points,
-                        &(struct points_call){e, points, out, progress, may_refuse, total}, err);
+    return run_call((struct points_call){e, points, out, progress, .total = total}, err);
 }
 
 int executor_points(struct executor *e, const struct point_set *points, const struct arrays *out,
@@ -297,9 +302,17 @@ int executor_points(struct executor *e, const struct point_set *points, const st
     return executor_slice_points(e, points, 1, out, progress, err);
 }
 
+int executor_point(struct executor *e, const struct point_set *point, const struct arrays *out,
+                   struct progress *progress, struct err *err)
+{
+    return run_call((struct points_call){e, point, out, progress, .is_alone = true, .total = 1},
+                    err);
+}
+
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err)
 {
     if (e->plan->has_outer_axes || e->plan->points != PLAN_SLICES || e->plan->sliced.hill != NULL)
         return 0;
-    return executor_run(e, visit_runs, &(struct points_call){e, points, NULL, NULL, true, 1}, err);
+    return executor_run(e, visit_runs,
+                        &(struct points_call){e, points, .may_refuse = true, .total = 1}, err);
 }

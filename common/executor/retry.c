@@ -64,7 +64,7 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     struct arrays again;
     int failed = 0;
     arrays_init(&again, job, f->count, s->out->error[0] != NULL);
-    int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, &again, &waiting, err)
+    int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, false, &again, &waiting, err)
                                    : sliced_points_solve(e, &points, &again, &waiting, err);
     for (size_t i = 0; rc == 0 && i < f->count; i++) {
         const bool was_limited = s->out->status[f->place[i]] == POINT_LIMITED;
@@ -230,7 +230,7 @@ static int keep_solved_points(struct executor *e, const struct failures *f, bool
         return 0;
     memcpy(reason, e->reason, sizeof reason);
     arrays_init(&again, e->plan->job, f->count, out->error[0] != NULL);
-    int rc = model_batch_points(e, &points, &again, &waiting, &err);
+    int rc = model_batch_points(e, &points, false, &again, &waiting, &err);
     for (size_t i = 0; rc == 0 && i < f->count; i++)
         if (again.status[i] == POINT_DONE || (keeps_limited && again.status[i] == POINT_LIMITED))
             arrays_copy(e->plan->job, &again, i, 1, out, f->place[i]);

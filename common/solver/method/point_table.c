@@ -75,7 +75,7 @@ void point_table_reset(struct point_table *t, size_t count)
 {
     assert(count <= t->capacity);
     t->count = count;
-    t->is_on_grid = false;
+    t->is_on_grid = t->is_alone = false;
     t->first_failure = 0;
     t->reason[0] = '\0';
     memset(t->is_limited, 0, count * sizeof *t->is_limited);

@@ -36,6 +36,7 @@ struct point_table {
     double **parameter;              /* [parameter_count][count] */
     uint64_t *grid_index;            /* [count] position in the grid, in C order, ... */
     bool is_on_grid;                 /* ... unless the points are scattered */
+    bool is_alone;                   /* the caller has only this point; its last bits may differ */
     struct observed *observed;       /* [observable_count] */
     bool *is_limited;                /* [count] the error exceeds the tolerance */
     bool *has_failed;                /* [count] */

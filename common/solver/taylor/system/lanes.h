@@ -99,6 +99,18 @@ static inline vector set_step(struct system_work *w, size_t at, bits lanes, vect
     return step;
 }
 
+/* Moves the time to the end of the step, and chooses the next time unit. */
+static inline void begin_next_step(struct system_work *w, size_t at)
+{
+    const struct program *p = &w->program;
+    vector unit = load(p->unit, at);
+    vector next = binade(larger(load(w->natural_step, at) * absolute(unit), min_step(w, at)));
+    next = (vector)((bits)larger(next, all(0x1p-1000)) | ((bits)unit & INT64_MIN));
+    store(p->time, at, load(w->end_time, at));
+    store(p->time, w->lanes + at, next);
+    store(p->unit, at, next);
+}
+
 /* The sum of the magnitudes of the terms of order 1 to 4. */
 static inline vector add_first_terms(const double *series, size_t lanes, vector step)
 {

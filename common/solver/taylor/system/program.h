@@ -20,8 +20,9 @@ struct system {
     size_t point_node_count, table_node_count;
     size_t *point_index; /* [node] its index as a coefficient, or NO_INDEX */
     int order;
-    bool may_end_early;    /* by a stop event, or when all observables are known */
-    bool may_scale_states; /* if the system is linear, to find a logarithm beyond overflow */
+    bool needs_all_tangents; /* one for each state, even where probes would do */
+    bool may_end_early;      /* by a stop event, or when all observables are known */
+    bool may_scale_states;   /* if the system is linear, to find a logarithm beyond overflow */
 };
 
 enum { POINT_TIME, POINT_STATE };

@@ -130,8 +130,7 @@ static uint32_t find_implicit(struct system_work *w)
     return lanes;
 }
 
-/* Returns the lanes whose step was shortened. */
-static uint32_t propagate_tangents(struct system_work *w)
+uint32_t round_propagate_tangents(struct system_work *w)
 {
     uint32_t single = w->live & w->fit_single, shortened = w->single_kernel->propagate(w, &single);
     uint32_t rest = w->live & ~single;
@@ -154,7 +153,7 @@ static void choose_steps(struct system_work *w)
     w->stops &= ~w->crosses;
     w->observed = find_observed(w);
     w->tangent_kernel->seed(w);
-    uint32_t shortened = propagate_tangents(w);
+    uint32_t shortened = round_propagate_tangents(w);
     FOR_LANES (k, w->stepping_implicitly)
         implicit_propagate(w, k);
     w->crosses &= ~shortened;

@@ -109,15 +109,10 @@ static void advance(struct system_work *w)
             advance_group(w, at, 1);
     }
     FOR_VECTORS (at, w, w->live) {
-        vector unit = load(p->unit, at);
-        vector next = binade(larger(load(w->natural_step, at) * absolute(unit), min_step(w, at)));
-        next = (vector)((bits)larger(next, all(0x1p-1000)) | ((bits)unit & INT64_MIN));
         store(w->start_time, at, load(p->time, at));
-        store(w->start_unit, at, unit);
+        store(w->start_unit, at, load(p->unit, at));
         store(w->start_ripple_gain, at, load(w->ripple_gain, at));
-        store(p->time, at, load(w->end_time, at));
-        store(p->time, w->lanes + at, next);
-        store(p->unit, at, next);
+        begin_next_step(w, at);
     }
 }
 

@@ -167,7 +167,7 @@ static inline vector adapt_to_run(struct system_work *w, size_t at)
     vector excess = larger(estimate_run(w, at, log_step) - log_short_run, all(0));
     excess = keep(~lane_mask(w->untracked, at), excess);
     vector tolerance = smaller(base - RUN_EXPONENT * excess, all(-w->program.order));
-    tolerance = larger(tolerance, all(LOG_TOLERANCE_MIN));
+    tolerance = larger(tolerance, all(w->log_tolerance_min));
     store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
     store(w->local_tolerance, at, invert_rough_log2(tolerance));
     return tolerance;
@@ -283,6 +283,8 @@ static uint32_t choose_steps(struct system_work *w)
         limit_last_term(w, at);
     FOR_VECTORS (at, w, w->live)
         special |= limit_step(w, at);
+    if (w->tangent_count == 0)
+        return special & w->live;
     FOR_VECTORS (at, w, w->live)
         choose_tangent_order(w, at, load(tolerance, at));
     find_tangent_orders(w);

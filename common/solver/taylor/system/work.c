@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/solver/taylor/system/shooting.h"
 #include <math.h>
 
 /* The number of tangents. Systems up to that size carry the whole covariance. A linear system gets
@@ -18,6 +19,7 @@ static void choose_tangents(struct system_work *w)
     const struct program *p = &w->program;
     size_t n = w->state_count;
     size_t max = p->is_linear && !p->has_state_crossings ? LINEAR_TANGENTS : NONLINEAR_TANGENTS;
+    max = w->system->needs_all_tangents ? n : max;
     w->error_tangents = !w->system->observers.needs_errors ? 0 : n < max ? n : max;
     w->tangent_count = w->error_tangents + w->system->observers.needs_growth;
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
@@ -79,6 +81,7 @@ static void allocate_rows(struct system_work *w)
 struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow)
 {
     struct system_work *w = mem_alloc_aligned(64, sizeof *w);
+    w->widest_isa = isa;
     isa = is_narrow ? narrow_isa(isa) : isa;
     w->system = s;
     program_init(&w->program, s, is_narrow ? narrow_tape_kernel_for(isa) : tape_kernel_for(isa));
@@ -93,6 +96,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
         w->floor[i] = s->model->state[i].atol / s->model->tolerance;
+    w->log_tolerance_min = LOG_TOLERANCE_MIN;
     w->isa = isa;
     w->step_size_kernel = step_size_kernel_for(isa);
     w->step_kernel = step_kernel_for(isa);
@@ -116,6 +120,7 @@ void system_work_destroy(struct system_work *w)
     if (w == NULL)
         return;
     implicit_destroy(w->stiff);
+    shooting_destroy(w->shooting);
     evaluator_destroy(w->evaluator);
     observers_destroy(w->observers);
     program_fini(&w->program);
@@ -132,6 +137,7 @@ int system_work_solve(struct system_work *w, struct point_table *points,
                       const struct progress *progress)
 {
     size_t interval = 1 + YIELD_OPERATIONS / (tape_operations(w->program.tape) + 1000);
+    const bool may_shoot = points->is_alone && shooting_applies(w);
     w->points = points;
     w->next_point = w->finished_points = w->rounds = 0;
     observers_begin(w->observers, points);
@@ -146,7 +152,8 @@ int system_work_solve(struct system_work *w, struct point_table *points,
                 return -1;
             left = interval;
         }
-        round_run(w);
+        if (!may_shoot || shooting_run(w) == 0)
+            round_run(w);
     }
     return 0;
 }

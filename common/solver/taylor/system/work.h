@@ -19,6 +19,7 @@
  *   table.c             the current piece of each tabulated function
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
+ *   shooting*.c         consecutive steps of a single trajectory on the lanes
  *   point.c             puts points on lanes, and judges, repeats or finishes them
  *
  * Each lane has its own point, time and step size. Every decision about a lane reads only the
@@ -70,6 +71,7 @@ struct lane {
     double checked_steps, checked_time;     /* of the last extrapolation of the number of steps */
     double stiffness_delay;                 /* steps after implicit ones until the next check */
     double rescue_time;                     /* of the last implicit_rescue */
+    double next_block, block_delay;         /* of multiple shooting, in steps */
     struct crossing crossing;
     size_t released;     /* the switch whose surface it has left last, or NO_INDEX, ... */
     double release_time; /* ... and when */
@@ -170,15 +172,17 @@ struct system_work {
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
     double error_factor;                      /* global error over sqrt(steps) sum |tangents| */
+    double log_tolerance_min;                 /* below which a long run does not go */
     bool scales_states;                       /* see `exponent` */
-    enum isa isa;
+    enum isa isa, widest_isa; /* of its kernels; of a wide workspace on this machine */
     const struct step_size_kernel *step_size_kernel;
     const struct step_kernel *step_kernel;
     const struct defect_kernel *defect_kernel;
     const struct tangent_kernel *tangent_kernel;
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
-    struct implicit *stiff; /* NULL until a lane is stiff */
+    struct implicit *stiff;    /* NULL until a lane is stiff */
+    struct shooting *shooting; /* NULL until it is needed */
     struct observers *observers;
     struct evaluator *evaluator;
     double *floor; /* [state] the amplitude at which the absolute tolerance takes over */
@@ -309,6 +313,8 @@ void round_evaluate(struct system_work *w);
 void round_end_step_at(struct system_work *w, size_t k, double step);
 /* Gives a lane a step of length 0, and a new time unit in terms of the old one. */
 void round_stand_still(struct system_work *w, size_t k, double next_unit);
+/* Sets next_tangent on the live lanes. Returns those whose step it has shortened. */
+uint32_t round_propagate_tangents(struct system_work *w);
 /* The shortest step that the lane's time can represent reliably. */
 double round_min_step(const struct system_work *w, size_t k);
 

@@ -38,7 +38,7 @@ static int solve_one_way(void *arg, struct err *err)
     struct one_way *s = arg;
     struct progress progress = {0};
     return s->way == PLAN_MODEL
-               ? model_batch_points(s->executor, &s->points, &s->out, &progress, err)
+               ? model_batch_points(s->executor, &s->points, false, &s->out, &progress, err)
                : sliced_points_solve(s->executor, &s->points, &s->out, &progress, err);
 }
 

@@ -16,8 +16,9 @@
 
 #include <cmocka.h>
 
-#define WELL_CONDITIONED 1e-6 /* a value's relative true error */
-#define DECADES          20   /* of the histogram of stated over true errors */
+#define WELL_CONDITIONED 1e-6     /* a value's relative true error */
+#define DECADES          20       /* of the histogram of stated over true errors */
+#define SINGLE_KIND      "single" /* points of several families, each in a call of its own */
 
 struct tally {
     size_t jobs, points, limited, failed, without_reference;
@@ -40,18 +41,25 @@ static size_t setting(const char *name, size_t otherwise)
     return text != NULL ? strtoull(text, NULL, 0) : otherwise;
 }
 
-static bool solve_job(const char *json, struct solved *s)
+/* Solves the grid, or each of its points in a call of its own. The outputs must then be numbers. */
+static bool solve_job(const char *json, const double *single_points, struct solved *s)
 {
     struct hillsweep_plan *plan;
     double *value[RANDOM_QUANTITIES];
     float *error[RANDOM_QUANTITIES];
-    for (size_t k = 0; k < RANDOM_QUANTITIES; k++) {
-        value[k] = s->value[k];
-        error[k] = s->error[k];
-    }
+    int result = 0;
     if (hillsweep_plan_create(json, strlen(json), NULL, &plan, &s->fault) != 0)
         return false;
-    const int result = hillsweep_solve(plan, value, error, s->status, 1, NULL, NULL, &s->fault);
+    for (size_t i = 0; result == 0 && i < (single_points != NULL ? RANDOM_POINTS : 1); i++) {
+        for (size_t k = 0; k < RANDOM_QUANTITIES; k++) {
+            value[k] = s->value[k] + i;
+            error[k] = s->error[k] + i;
+        }
+        result = single_points != NULL
+                     ? hillsweep_points(plan, 1, (const double *[]){single_points + i}, value,
+                                        error, s->status + i, &s->fault)
+                     : hillsweep_solve(plan, value, error, s->status, 1, NULL, NULL, &s->fault);
+    }
     hillsweep_plan_destroy(plan);
     return result == 0;
 }
@@ -156,14 +164,28 @@ static void show_job(const char *family, size_t seed, const char *json)
     assert_int_equal(fclose(file), 0);
 }
 
-static void judge_job(struct tally *t, size_t family, size_t seed)
+/* Multiple shooting takes only steps that no output observes. */
+static void keep_final_values(struct random_job *job)
+{
+    size_t kept = 0;
+    for (size_t k = 0; k < job->quantity_count; k++)
+        if (job->quantity[k].measure <= MEASURE_VALUE) {
+            job->quantity[kept] = job->quantity[k];
+            job->quantity[kept++].measure = MEASURE_VALUE;
+        }
+    job->quantity_count = kept;
+}
+
+static void judge_job(struct tally *t, size_t family, size_t seed, bool is_alone)
 {
     struct random_job *job = mem_alloc(1, sizeof *job);
     struct solved solved;
     struct buf json = {0};
     random_job_draw(job, family, seed);
+    if (is_alone)
+        keep_final_values(job);
     random_job_format(job, &json);
-    const bool is_solved = solve_job(buf_text(&json), &solved);
+    const bool is_solved = solve_job(buf_text(&json), is_alone ? job->p : NULL, &solved);
     bool is_right = is_solved;
     t->jobs++;
     if (!is_solved) {
@@ -173,7 +195,7 @@ static void judge_job(struct tally *t, size_t family, size_t seed)
     for (size_t point = 0; point < RANDOM_POINTS && is_solved; point++)
         is_right &= judge_point(t, job, &solved, point);
     if (!is_right)
-        show_job(random_family_name(family), seed, buf_text(&json));
+        show_job(is_alone ? SINGLE_KIND : random_family_name(family), seed, buf_text(&json));
     buf_fini(&json);
     mem_free(job);
 }
@@ -196,23 +218,53 @@ static void report(const char *family, const struct tally *t)
                   100 * (double)t->tight / numbers, median + 1, t->worst);
 }
 
+static void expect_coverage(const char *kind, const struct tally *t)
+{
+    report(kind, t);
+    assert_int_equal(t->failed, 0);
+    assert_int_equal(t->uncovered_strict, 0);
+    assert_true(t->uncovered <= t->numbers / 10000);
+    assert_true(t->numbers > 2 * (t->infinite + t->unjudged));
+    assert_true(t->numbers < 2 * t->tight);
+    if (strcmp(kind, "chaos") != 0) /* there, values agree by chance */
+        assert_true(t->needless <= t->numbers / 100);
+    assert_true(t->without_reference <= t->points / 100 + 1);
+}
+
+static bool needs_more_jobs(const struct tally *t, size_t jobs)
+{
+    return t->jobs < setting("JUDGE_JOBS", jobs) ||
+           (t->numbers < setting("JUDGE_NUMBERS", 0) && t->failed < 100);
+}
+
 static void judge_family(void **state)
 {
     const size_t family = *(size_t *)*state, seed = setting("JUDGE_SEED", 1);
-    const size_t numbers = setting("JUDGE_NUMBERS", 0),
-                 jobs = setting("JUDGE_JOBS", random_family_jobs(family));
     struct tally t = {0};
-    while (t.jobs < jobs || (t.numbers < numbers && t.failed < 100))
-        judge_job(&t, family, seed + t.jobs);
-    report(random_family_name(family), &t);
-    assert_int_equal(t.failed, 0);
-    assert_int_equal(t.uncovered_strict, 0);
-    assert_true(t.uncovered <= t.numbers / 10000);
-    assert_true(t.numbers > 2 * (t.infinite + t.unjudged));
-    assert_true(t.numbers < 2 * t.tight);
-    if (strcmp(random_family_name(family), "chaos") != 0) /* there, values agree by chance */
-        assert_true(t.needless <= t.numbers / 100);
-    assert_true(t.without_reference <= t.points / 100 + 1);
+    while (needs_more_jobs(&t, random_family_jobs(family)))
+        judge_job(&t, family, seed + t.jobs, false);
+    expect_coverage(random_family_name(family), &t);
+}
+
+static size_t find_family(const char *name)
+{
+    size_t family = 0;
+    while (strcmp(random_family_name(family), name) != 0)
+        family++;
+    return family;
+}
+
+static void judge_single_points(void **state)
+{
+    static const char *const families[] = {"linear",      "nonlinear", "scales",
+                                           "expressions", "chaos",     "extremes",
+                                           "shear",       "stiff",     "pulses"};
+    const size_t count = sizeof families / sizeof *families, first = setting("JUDGE_SEED", 1);
+    struct tally t = {0};
+    (void)state;
+    for (size_t seed = first; needs_more_jobs(&t, 4 * count); seed++)
+        judge_job(&t, find_family(families[seed % count]), seed, true);
+    expect_coverage(SINGLE_KIND, &t);
 }
 
 static void judge_known_hard_jobs(void **state)
@@ -233,12 +285,8 @@ static void judge_known_hard_jobs(void **state)
     };
     struct tally t = {0};
     (void)state;
-    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
-        size_t family = 0;
-        while (strcmp(random_family_name(family), jobs[i].family) != 0)
-            family++;
-        judge_job(&t, family, jobs[i].seed);
-    }
+    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++)
+        judge_job(&t, find_family(jobs[i].family), jobs[i].seed, false);
     assert_int_equal(t.points, t.jobs * RANDOM_POINTS);
     assert_int_equal(t.failed + t.uncovered, 0);
 }
@@ -261,6 +309,8 @@ int main(void)
             (struct CMUnitTest){random_family_name(i), judge_family, NULL, NULL, &family[count]};
         count++;
     }
+    if (only == NULL || strcmp(only, SINGLE_KIND) == 0)
+        tests[count++] = (struct CMUnitTest)cmocka_unit_test(judge_single_points);
     if (only == NULL)
         tests[count++] = (struct CMUnitTest)cmocka_unit_test(judge_known_hard_jobs);
     return count > 0 ? _cmocka_run_group_tests("systems", tests, count, NULL, NULL) : 1;

@@ -40,7 +40,8 @@ static struct model *build_model(const char *system)
 }
 
 /* Both parameters, a and q, take the given values. */
-static struct solution solve_many(const char *system, const double *a, size_t count, enum isa isa)
+static struct solution solve_points(const char *system, const double *a, size_t count, enum isa isa,
+                                    bool is_alone)
 {
     struct solution s = {.model = build_model(system)};
     const struct model_axis axis[] = {{a, count}, {a, count}};
@@ -50,6 +51,7 @@ static struct solution solve_many(const char *system, const double *a, size_t co
     void *workspace = system_method.workspace_create(shared, isa);
     point_table_init(&s.points, s.model, count);
     point_table_reset(&s.points, count);
+    s.points.is_alone = is_alone;
     for (size_t i = 0; i < s.model->parameter_count; i++)
         memcpy(s.points.parameter[i], a, count * sizeof *a);
     assert_int_equal(system_method.solve(workspace, &s.points, &(struct progress){0}), 0);
@@ -62,10 +64,20 @@ static struct solution solve_many(const char *system, const double *a, size_t co
     return s;
 }
 
-/* At a = 2. */
+static struct solution solve_many(const char *system, const double *a, size_t count, enum isa isa)
+{
+    return solve_points(system, a, count, isa, false);
+}
+
+/* At a = 2. A point that is alone may take its steps by multiple shooting. */
+static struct solution solve_one(const char *system, bool is_alone)
+{
+    return solve_points(system, &(double){2}, 1, isa_default(), is_alone);
+}
+
 static struct solution solve(const char *system)
 {
-    return solve_many(system, &(double){2}, 1, isa_default());
+    return solve_one(system, false);
 }
 
 static void release(struct solution *s)
@@ -77,28 +89,34 @@ static void release(struct solution *s)
 /* The stated error covers the true one, and is at most `useful`. */
 static void expect(const char *system, double exact, double useful)
 {
-    struct solution s = solve(system);
-    if (!(fabs(*s.value - exact) <= *s.error + 0x1p-52 * fabs(exact) && *s.error <= useful))
-        fail_msg("%s gives %.17g +- %.3g, not %.17g within %.3g %s", system, *s.value, *s.error,
-                 exact, useful, s.points.reason);
-    release(&s);
+    for (int is_alone = 0; is_alone < 2; is_alone++) {
+        struct solution s = solve_one(system, is_alone);
+        if (!(fabs(*s.value - exact) <= *s.error + 0x1p-52 * fabs(exact) && *s.error <= useful))
+            fail_msg("%s gives %.17g +- %.3g%s, not %.17g within %.3g %s", system, *s.value,
+                     *s.error, is_alone ? " alone" : "", exact, useful, s.points.reason);
+        release(&s);
+    }
 }
 
 static void expect_failure(const char *system, const char *reason)
 {
-    struct solution s = solve(system);
-    if (!s.points.has_failed[0] || !isnan(*s.value) || strstr(s.points.reason, reason) == NULL)
-        fail_msg("%s gives %g +- %g, and \"%s\"", system, *s.value, *s.error, s.points.reason);
-    release(&s);
+    for (int is_alone = 0; is_alone < 2; is_alone++) {
+        struct solution s = solve_one(system, is_alone);
+        if (!s.points.has_failed[0] || !isnan(*s.value) || strstr(s.points.reason, reason) == NULL)
+            fail_msg("%s gives %g +- %g, and \"%s\"", system, *s.value, *s.error, s.points.reason);
+        release(&s);
+    }
 }
 
 static void expect_infinite_error(const char *system)
 {
-    struct solution s = solve(system);
-    assert_false(s.points.has_failed[0]);
-    assert_true(s.points.is_limited[0]);
-    assert_true(isinf(*s.error));
-    release(&s);
+    for (int is_alone = 0; is_alone < 2; is_alone++) {
+        struct solution s = solve_one(system, is_alone);
+        assert_false(s.points.has_failed[0]);
+        assert_true(s.points.is_limited[0]);
+        assert_true(isinf(*s.error));
+        release(&s);
+    }
 }
 
 #define OSCILLATOR "x'' = -a^2*x; start x: 1; start x': 0; "
@@ -134,6 +152,8 @@ static void test_each_variable_has_its_own_scale(void **state)
     expect("x' = -300*sin(t)*x; start x: 1; out: x(2*pi)", 1, 1e-7);
     expect("x' = -350*sin(t)*x; start x: 1; out: x(2*pi)", 1, INFINITY); /* it passes 1e-304 */
     expect("x' = a*x; start x: 1; out: lnabs(x(1000))", 2000, 1e-6);
+    expect("x' = -a*x; start x: 1; out: lnabs(x(5000))", -10000, 1e-6);
+    expect("x' = -a*x; start x: 1; out: x(500)", 0, 1e-250);
 }
 
 static void test_features_that_a_series_hides(void **state)
@@ -412,6 +432,38 @@ static void test_bits_depend_on_the_point_alone(void **state)
     expect_same_bits("x'' = 100*a*(1 - x^2)*x' - x; start x: 2; start x': 0; out: x(100)");
 }
 
+/* Multiple shooting changes the last bits, but by less than the errors, and in the same way on
+ * every instruction set. It keeps the size of the stated error. */
+static void expect_shooting(const char *system)
+{
+    struct solution plain = solve(system), alone = solve_one(system, true);
+    assert_true(*alone.value != *plain.value);
+    assert_true(fabs(*alone.value - *plain.value) <= *alone.error + *plain.error);
+    assert_true(*alone.error < 2 * *plain.error && *alone.error > 0.25 * *plain.error);
+    for (enum isa isa = 0; isa < ISA_COUNT; isa++) {
+        if (!isa_is_supported(isa))
+            continue;
+        struct solution other = solve_points(system, &(double){2}, 1, isa, true);
+        assert_memory_equal(other.value, alone.value, sizeof(double));
+        assert_memory_equal(other.error, alone.error, sizeof(double));
+        release(&other);
+    }
+    release(&plain);
+    release(&alone);
+}
+
+static void test_single_trajectories(void **state)
+{
+    (void)state;
+    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; out: x(5000)");
+    expect_shooting("x'' = -a*x - x^3; start x: 1; start x': 0; to: -2000; out: x(-2000)");
+    expect_shooting("x'' = -tanh(a*x) + 0.1*step(t - 500); start x: 1; start x': 0; out: x(3000)");
+    expect_shooting("x'' = -x/(x^2 + y^2)^1.5; y'' = -y/(x^2 + y^2)^1.5; "
+                    "start x: 1; start x': 0; start y: 0; start y': 0.6; out: x(300)");
+    expect_shooting("x'' = y - a*x - x^3; y'' = x + u - a*y; u'' = y - a*u; start x: 0.3; "
+                    "start x': 0; start y: 0; start y': 0; start u: 0; start u': 0; out: u(2000)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -438,6 +490,7 @@ int main(void)
         cmocka_unit_test(test_impacts_accumulate_on_any_floor),
         cmocka_unit_test(test_error_stays_infinite_after_transient_chaos),
         cmocka_unit_test(test_bits_depend_on_the_point_alone),
+        cmocka_unit_test(test_single_trajectories),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
