@@ -42,20 +42,11 @@ uint32_t dense_check_signals(struct system_work *w)
     return returning;
 }
 
-uint32_t dense_show(struct system_work *w, uint32_t accepted)
+uint32_t dense_hand_over(struct system_work *w)
 {
-    bool needs_growth = w->tangent_count > w->error_tangents;
-    if (needs_growth)
-        clear_auxiliary_growth(w);
-    w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
-    w->observed &= accepted;
-    if (w->observed == 0)
-        return 0;
-    _Alignas(64) tape_row end_error = {0};
-    if (w->error_tangents + w->system->observers.signal_count > 0)
-        w->step_kernel->write_dense_errors(w);
-    if (needs_growth)
-        w->tangent_kernel->measure_growth(w);
+    const bool needs_growth = w->tangent_count > w->error_tangents;
+    _Alignas(64) tape_row end_error;
+    memset(end_error, 0, w->lanes * sizeof *end_error);
     FOR_LANES (k, w->crosses & w->observed)
         end_error[k] = (w->unreliable & lane_bit(k)) != 0 ? INFINITY : w->end_error[k];
     const struct dense_step step = {.active = w->observed,
@@ -74,4 +65,20 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
             if (jump_fires_also(w, k, e))
                 observers_event(w->observers, &step, k, e);
     return complete & w->observed;
+}
+
+uint32_t dense_show(struct system_work *w, uint32_t accepted)
+{
+    bool needs_growth = w->tangent_count > w->error_tangents;
+    if (needs_growth)
+        clear_auxiliary_growth(w);
+    w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
+    w->observed &= accepted;
+    if (w->observed == 0)
+        return 0;
+    if (w->error_tangents + w->system->observers.signal_count > 0)
+        w->step_kernel->write_dense_errors(w);
+    if (needs_growth)
+        w->tangent_kernel->measure_growth(w);
+    return dense_hand_over(w);
 }

@@ -22,7 +22,8 @@
     for (size_t at = 0; (at) < (w)->lanes; (at) += WIDTH)                                          \
         if (((set) >> (at) & VECTOR_LANES) != 0)
 
-#define LOG_UNLIMITED 1000.0 /* log2 of a step that nothing limits */
+#define LOG_UNLIMITED   1000.0 /* log2 of a step that nothing limits */
+#define BETWEEN_SAMPLES 1.4    /* an error may be larger between start, middle and end */
 
 /* A group is as many vectors as a kernel works on at a time, to hide the latency of each. */
 #define GROUP_MAX 4

@@ -19,7 +19,7 @@
 #define STEPS_PER_LOSS      16  /* of round_run, before a block is attempted again */
 #define CREDIT_MAX          512 /* steps: what earlier gains may take off that delay */
 
-#define BLOCK_UNITS_MIN 12  /* time units up to the next observed time; a step is 1 or 2 */
+#define BLOCK_UNITS_MIN 12  /* time units that a block can take; a step is 1 or 2 */
 #define STIFFNESS_DELAY 128 /* steps by which blocks may delay a check for stiffness */
 
 bool shooting_applies(const struct system_work *w)
@@ -39,6 +39,7 @@ static struct shooting *create_shooting(const struct system_work *w)
     s->wide_system.needs_all_tangents = true;
     s->predictor = system_work_create(&s->predictor_system, w->isa, true);
     s->wide = system_work_create(&s->wide_system, w->widest_isa, false);
+    s->middle = lanes_array(w->state_count * w->state_count * LANES);
     s->kernel = shooting_kernel_for(w->isa);
     return s;
 }
@@ -49,6 +50,7 @@ void shooting_destroy(struct shooting *s)
         return;
     system_work_destroy(s->predictor);
     system_work_destroy(s->wide);
+    mem_free(s->middle);
     mem_free(s);
 }
 
@@ -107,6 +109,7 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
     const double ratio = (double)p->program.order / w->program.order;
     const double base = find_lesser(ratio * w->log_tolerance[0], LOG_PREDICTOR_MAX);
     const double min = find_lesser(LOG_CORRECTED_MIN, w->log_last_term[0] - LOG_TANGENT_LAG);
+    s->first_step = w->steps[0];
     save_node(&s->node[0], &w->program);
     for (size_t k = 0; k < p->lanes; k++)
         load_node(&s->node[0], &p->program, k);
@@ -122,7 +125,7 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
 }
 
 /* Returns false if the step is not for a block. */
-static bool choose_step(struct system_work *p, double observed_time)
+static bool choose_step(struct system_work *p, double end)
 {
     p->crosses = p->stops = 0;
     tape_run_start(p->program.tape);
@@ -130,21 +133,18 @@ static bool choose_step(struct system_work *p, double observed_time)
     if (p->step_size_kernel->choose(p) != 0)
         return false;
     crossings_find(p);
-    return (p->crosses | p->stops) == 0 &&
-           (observed_time - p->end_time[0]) * p->program.unit[0] > 0;
+    return (p->crosses | p->stops) == 0 && (end - p->end_time[0]) * p->program.unit[0] > 0;
 }
 
-/* Returns the number of steps. */
-static size_t predict(struct shooting *s, double observed_time)
+/* Returns the number of steps, which all end before the given time. */
+static size_t predict(struct shooting *s, double end)
 {
-    struct system_work *p = s->predictor, *wide = s->wide;
+    struct system_work *p = s->predictor;
     size_t k = 0;
-    while (k < LANES && choose_step(p, observed_time)) {
-        wide->step[k] = wide->natural_step[k] = p->step[0];
-        wide->end_time[k] = p->end_time[0];
-        wide->steps[k] = p->steps[0];
-        wide->local_tolerance[k] = p->local_tolerance[0];
-        wide->log_last_term[k] = p->log_last_term[0];
+    while (k < LANES && choose_step(p, end)) {
+        s->node[k].step = p->step[0];
+        s->node[k].local_tolerance = p->local_tolerance[0];
+        s->node[k].log_last_term = p->log_last_term[0];
         s->kernel->advance(p);
         save_node(&s->node[++k], &p->program);
     }
@@ -153,26 +153,39 @@ static size_t predict(struct shooting *s, double observed_time)
 
 /* ---- the steps in full ---- */
 
-static void load_steps(struct shooting *s, const struct system_work *w, size_t count)
+void shooting_expand(struct shooting *s, size_t count)
+{
+    struct system_work *wide = s->wide;
+    wide->live = wide->correctable = UINT32_MAX >> (LANES - count);
+    for (size_t k = 0; k < count; k++) {
+        load_node(&s->node[k], &wide->program, k);
+        wide->step[k] = wide->natural_step[k] = s->node[k].step;
+        wide->end_time[k] = s->node[k + 1].time;
+        wide->steps[k] = s->first_step + (double)k;
+        wide->local_tolerance[k] = s->node[k].local_tolerance;
+        wide->truncation[k] = wide->rounding[k] = 0;
+    }
+    tape_run_start(wide->program.tape);
+    tape_run_full(wide->program.tape);
+}
+
+uint32_t shooting_finish(struct shooting *s)
+{
+    struct system_work *wide = s->wide;
+    uint32_t undefined;
+    wide->step_kernel->advance(wide);
+    tape_run_start(wide->program.tape);
+    tape_run_second(wide->program.tape);
+    const uint32_t large = wide->defect_kernel->check(wide, &undefined);
+    return large | undefined;
+}
+
+/* The tangents start along the axes, with the sizes of the global errors. */
+static void load_tangents(struct shooting *s, const struct system_work *w)
 {
     struct system_work *wide = s->wide;
     const bool is_single =
         (w->fit_single & s->predictor->fit_single) != 0 && w->log_steps[0] < LOG_SINGLE_STEPS;
-    wide->live = wide->correctable = UINT32_MAX >> (LANES - count);
-    wide->fit_single = is_single ? wide->live : 0;
-    spread_point(wide, w);
-    for (size_t k = 0; k < count; k++) {
-        load_node(&s->node[k], &wide->program, k);
-        wide->truncation[k] = wide->rounding[k] = 0;
-    }
-    s->kernel->limit_matrix_errors(wide);
-}
-
-/* The tangents start along the axes, with the sizes of the global errors. They have the highest
- * order, because a step that they shorten ends the block. */
-static void load_tangents(struct shooting *s, const struct system_work *w)
-{
-    struct system_work *wide = s->wide;
     for (size_t i = 0; i < w->state_count; i++) {
         const double size = row_of(w, w->error, i)[0] / (w->error_factor * sqrt(w->steps[0]));
         s->shrink[i] = 1 / size;
@@ -182,23 +195,35 @@ static void load_tangents(struct shooting *s, const struct system_work *w)
         spread_row(wide, row_of(wide, wide->peak, i), row_of(w, w->peak, i));
     }
     spread_row(wide, wide->tangent_shrink, w->tangent_shrink);
-    wide->tangent_order_min = wide->tangent_order_max = w->program.order - 2;
-    fill_row(wide, wide->tangent_order, wide->tangent_order_max);
+    wide->fit_single = is_single ? wide->live : 0;
 }
 
-/* Returns the number of steps before the first that fails a check. */
-static size_t run_steps(struct shooting *s)
+uint32_t shooting_propagate(struct shooting *s, int order)
 {
     struct system_work *wide = s->wide;
-    uint32_t undefined;
-    tape_run(wide->program.tape);
-    const uint32_t shortened = round_propagate_tangents(wide);
+    wide->tangent_order_min = wide->tangent_order_max = order;
+    fill_row(wide, wide->tangent_order, order);
+    return round_propagate_tangents(wide);
+}
+
+/* Returns the number of steps before the first that fails a check. The tangents have the highest
+ * order, because a step that they shorten ends the block. */
+static size_t run_steps(struct shooting *s, const struct system_work *w, size_t count)
+{
+    struct system_work *wide = s->wide;
+    const int order = w->program.order - 2;
+    spread_point(wide, w);
+    shooting_expand(s, count);
+    tape_run_short(wide->program.tape, order - 1);
+    load_tangents(s, w);
+    uint32_t failed = shooting_prepare_dense(s, w);
+    FOR_LANES (k, wide->live)
+        wide->log_last_term[k] = s->node[k].log_last_term;
+    s->kernel->limit_matrix_errors(wide);
+    failed |= shooting_propagate(s, order);
     s->kernel->find_matrix_errors(s);
-    wide->step_kernel->advance(wide);
-    tape_run_start(wide->program.tape);
-    tape_run_second(wide->program.tape);
-    const uint32_t large = wide->defect_kernel->check(wide, &undefined);
-    return (size_t)__builtin_ctzll(shortened | large | undefined | ~(uint64_t)wide->live);
+    failed |= shooting_finish(s);
+    return (size_t)__builtin_ctzll(failed | ~(uint64_t)wide->live);
 }
 
 /* ---- the corrected trajectory ---- */
@@ -215,6 +240,7 @@ static void move_to_node(const struct shooting *s, struct system_work *w, size_t
 static size_t correct(struct shooting *s, struct system_work *w, size_t count)
 {
     size_t k = 0;
+    s->wide->unreliable = 0;
     for (size_t i = 0; i < w->state_count; i++)
         s->deviation[i] = 0;
     /* What the idle lanes hold could make subnormal products, which are slow. */
@@ -225,6 +251,7 @@ static size_t correct(struct shooting *s, struct system_work *w, size_t count)
             move_to_node(s, w, k);
             linearity_check(w, w->live);
         }
+        s->wide->unreliable |= (w->unreliable & 1) << k;
         if (!s->kernel->accept(s, w, k)) {
             for (size_t i = 0; i < w->state_count; i++)
                 row_of(w, w->local, i)[0] = 0; /* it has been injected */
@@ -242,7 +269,7 @@ static size_t correct(struct shooting *s, struct system_work *w, size_t count)
 
 /* ---- a block ---- */
 
-static bool is_block_due(const struct system_work *w, double observed_time)
+static bool is_block_due(const struct system_work *w, double end)
 {
     uint32_t special = w->starting | w->exact | w->untracked | w->implicit;
     special |= w->repeating | w->has_bridged;
@@ -250,7 +277,7 @@ static bool is_block_due(const struct system_work *w, double observed_time)
         special |= w->due[i];
     return (w->live & ~special) != 0 && w->steps[0] >= w->lane[0].next_block &&
            w->steps[0] < w->stiffness_check[0] + STIFFNESS_DELAY &&
-           (observed_time - w->program.time[0]) / w->program.unit[0] >= BLOCK_UNITS_MIN;
+           (end - w->program.time[0]) / w->program.unit[0] >= BLOCK_UNITS_MIN;
 }
 
 /* Delays further blocks in proportion to the time that earlier ones have lost. */
@@ -264,18 +291,18 @@ static void schedule_block(struct system_work *w, size_t predicted, size_t accep
 
 size_t shooting_run(struct system_work *w)
 {
-    const double observed_time = observers_next_time(w->observers)[0];
-    if (!is_block_due(w, observed_time))
+    /* A block must not go beyond the step at which the observers are complete. */
+    const double end = w->system->may_end_early ? observers_next_time(w->observers)[0] : w->stop[0];
+    if (!is_block_due(w, end))
         return 0;
     if (w->shooting == NULL)
         w->shooting = create_shooting(w);
     struct shooting *s = w->shooting;
     start_predictor(s, w);
-    size_t predicted = predict(s, observed_time), accepted = 0;
+    size_t predicted = predict(s, end), accepted = 0;
     if (predicted > 0) {
-        load_steps(s, w, predicted);
-        load_tangents(s, w);
-        accepted = correct(s, w, run_steps(s));
+        accepted = correct(s, w, run_steps(s, w, predicted));
+        shooting_show(s, w, accepted);
         w->log_steps[0] = s->predictor->log_steps[0];
     }
     schedule_block(w, predicted, accepted);

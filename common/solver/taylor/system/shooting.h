@@ -16,13 +16,17 @@
  * which is one Newton iteration of multiple shooting (J. Stoer, R. Bulirsch, Introduction to
  * Numerical Analysis, 2002, section 7.3.5). The same matrices propagate the tangents.
  *
- * A block ends before a step that is observed, meets a discontinuity or fails a check. Such steps
- * are left to round_run. The last bits of a result differ from those of round_run alone. */
+ * If the block is observed, the lanes take their steps once more, from the corrected nodes, for
+ * dense output.
+ *
+ * A block ends before a step that meets a discontinuity or the final time, or fails a check. Such
+ * steps are left to round_run. The last bits of a result differ from those of round_run alone. */
 
 #define SHOOTING_STATES_MAX 8
 
 struct shooting_node {
     double state[SHOOTING_STATES_MAX], time, unit;
+    double step, local_tolerance, log_last_term; /* of the predictor's step from here */
 };
 
 struct shooting {
@@ -31,6 +35,9 @@ struct shooting {
     struct system_work *predictor, *wide;
     const struct shooting_kernel *kernel;
     struct shooting_node node[LANES + 1];
+    double first_step;                     /* the number of steps before the block */
+    uint32_t observed;                     /* the lanes that need dense output */
+    double *middle;                        /* the wide tangents in the middle of the steps */
     double shrink[SHOOTING_STATES_MAX];    /* turn the wide tangents into the columns of M */
     double deviation[SHOOTING_STATES_MAX]; /* d at the current node */
 };
@@ -43,8 +50,9 @@ struct shooting_kernel {
     void (*limit_matrix_errors)(struct system_work *wide);
     /* Sets matrix_error, after the tangents have been propagated. */
     void (*find_matrix_errors)(struct shooting *s);
-    /* Moves the deviation and the tangents of `w` over step k, and sets the local errors. Returns
-     * false and changes nothing if the deviation is too large for the linear equation. */
+    /* Corrects node k, moves the deviation and the tangents of `w` over step k, and sets the local
+     * errors and the wide lane's step_error. Returns false and changes nothing if the deviation is
+     * too large for the linear equation. */
     bool (*accept)(struct shooting *s, struct system_work *w, size_t k);
 };
 
@@ -58,5 +66,25 @@ bool shooting_applies(const struct system_work *w);
 size_t shooting_run(struct system_work *w);
 
 void shooting_destroy(struct shooting *s);
+
+/* Puts the first `count` steps on the wide lanes, and computes their series. */
+void shooting_expand(struct shooting *s, size_t count);
+
+/* Propagates the wide tangents, with series of an even order. Returns the lanes whose step was too
+ * long for them. */
+uint32_t shooting_propagate(struct shooting *s, int order);
+
+/* Moves the wide lanes to the ends of their steps, and finds the local errors. Returns the lanes
+ * whose defect is too large. */
+uint32_t shooting_finish(struct shooting *s);
+
+/* ---- shooting_dense.c ---- */
+
+/* Sets `observed` and `middle`, after shooting_expand. Returns the lanes whose step cannot be shown
+ * to the observers. */
+uint32_t shooting_prepare_dense(struct shooting *s, const struct system_work *w);
+
+/* Shows the first `count` steps to the observers of `w`, after they have been accepted. */
+void shooting_show(struct shooting *s, struct system_work *w, size_t count);
 
 #endif

@@ -105,6 +105,22 @@ SPECIALISED double multiply_row(const struct shooting *s, struct system_work *w,
     return next;
 }
 
+/* As find_step_errors of the variational kernel, for state i. */
+SPECIALISED double find_step_error(const struct shooting *s, const struct system_work *w, size_t k,
+                                   size_t i, size_t n)
+{
+    double middle = 0, last = 0;
+    for (size_t m = 0; m < w->error_tangents; m++) {
+        double sum = 0;
+        for (size_t j = 0; j < n; j++)
+            sum += s->middle[(j * n + i) * LANES + k] * s->shrink[j] * tangent_of(w, m, j)[0];
+        middle += fabs(sum);
+        last += fabs(row_of(w, w->next_tangent, m * n + i)[0]);
+    }
+    const double later = error_scale(w, 0)[0] * find_greater(middle, last);
+    return BETWEEN_SAMPLES * find_greater(row_of(w, w->error, i)[0], later);
+}
+
 SPECIALISED bool accept_step(struct shooting *s, struct system_work *w, size_t k, size_t n)
 {
     const double relative = measure_deviation(s, k, n);
@@ -117,6 +133,9 @@ SPECIALISED bool accept_step(struct shooting *s, struct system_work *w, size_t k
         const double slope = s->wide->slope[i * LANES + k];
         const vector reach = all(find_greater(fabs(s->node[k + 1].state[i]), 0.125 * fabs(slope)));
         store(w->peak, i * TAPE_NARROW_LANES, larger(reach, load(w->peak, i * TAPE_NARROW_LANES)));
+        if ((s->observed & lane_bit(k)) != 0)
+            s->wide->step_error[i * LANES + k] = find_step_error(s, w, k, i, n);
+        s->node[k].state[i] += s->deviation[i];
         s->deviation[i] = next[i];
     }
     store(w->steps, 0, load(w->steps, 0) + 1);

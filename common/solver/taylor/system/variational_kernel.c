@@ -7,7 +7,6 @@
  * and the region of stability, and a decaying tangent above its truncation error. */
 #include "common/solver/taylor/system/pack.h"
 
-#define BETWEEN_SAMPLES         1.4 /* an error may be larger between the start, middle and end */
 #define LOG_LAST_GROWTH_TERM    (-18.0)  /* a Lyapunov exponent needs more digits than an error */
 #define LOG_FREE_RADIANS        0.0      /* per step: up to this, log_last_term needs no margin */
 #define LOG_FREE_LINEAR_RADIANS 0.75     /* the same for the errors of a linear system */

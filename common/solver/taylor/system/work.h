@@ -380,6 +380,8 @@ const struct model_table *tables_find_exceeded(const struct system_work *w, size
 uint32_t dense_check_signals(struct system_work *w);
 /* Shows the accepted steps to the observers. Returns the lanes whose observables are complete. */
 uint32_t dense_show(struct system_work *w, uint32_t accepted);
+/* Its last part: hands the finished dense output of the `observed` lanes to the observers. */
+uint32_t dense_hand_over(struct system_work *w);
 
 /* ---- linearity.c ---- */
 

@@ -41,8 +41,9 @@ static size_t setting(const char *name, size_t otherwise)
     return text != NULL ? strtoull(text, NULL, 0) : otherwise;
 }
 
-/* Solves the grid, or each of its points in a call of its own. The outputs must then be numbers. */
-static bool solve_job(const char *json, const double *single_points, struct solved *s)
+/* Solves the grid, or each of its points in a call of its own. */
+static bool solve_job(const struct random_job *job, const char *json, bool is_alone,
+                      struct solved *s)
 {
     struct hillsweep_plan *plan;
     double *value[RANDOM_QUANTITIES];
@@ -50,14 +51,14 @@ static bool solve_job(const char *json, const double *single_points, struct solv
     int result = 0;
     if (hillsweep_plan_create(json, strlen(json), NULL, &plan, &s->fault) != 0)
         return false;
-    for (size_t i = 0; result == 0 && i < (single_points != NULL ? RANDOM_POINTS : 1); i++) {
-        for (size_t k = 0; k < RANDOM_QUANTITIES; k++) {
-            value[k] = s->value[k] + i;
-            error[k] = s->error[k] + i;
+    for (size_t i = 0; result == 0 && i < (is_alone ? RANDOM_POINTS : 1); i++) {
+        for (size_t k = 0; k < job->quantity_count; k++) {
+            value[k] = s->value[k] + i * random_quantity_length(&job->quantity[k]);
+            error[k] = s->error[k] + i * random_quantity_length(&job->quantity[k]);
         }
-        result = single_points != NULL
-                     ? hillsweep_points(plan, 1, (const double *[]){single_points + i}, value,
-                                        error, s->status + i, &s->fault)
+        result = is_alone
+                     ? hillsweep_points(plan, 1, (const double *[]){job->p + i}, value, error,
+                                        s->status + i, &s->fault)
                      : hillsweep_solve(plan, value, error, s->status, 1, NULL, NULL, &s->fault);
     }
     hillsweep_plan_destroy(plan);
@@ -164,28 +165,14 @@ static void show_job(const char *family, size_t seed, const char *json)
     assert_int_equal(fclose(file), 0);
 }
 
-/* Multiple shooting takes only steps that no output observes. */
-static void keep_final_values(struct random_job *job)
-{
-    size_t kept = 0;
-    for (size_t k = 0; k < job->quantity_count; k++)
-        if (job->quantity[k].measure <= MEASURE_VALUE) {
-            job->quantity[kept] = job->quantity[k];
-            job->quantity[kept++].measure = MEASURE_VALUE;
-        }
-    job->quantity_count = kept;
-}
-
 static void judge_job(struct tally *t, size_t family, size_t seed, bool is_alone)
 {
     struct random_job *job = mem_alloc(1, sizeof *job);
     struct solved solved;
     struct buf json = {0};
     random_job_draw(job, family, seed);
-    if (is_alone)
-        keep_final_values(job);
     random_job_format(job, &json);
-    const bool is_solved = solve_job(buf_text(&json), is_alone ? job->p : NULL, &solved);
+    const bool is_solved = solve_job(job, buf_text(&json), is_alone, &solved);
     bool is_right = is_solved;
     t->jobs++;
     if (!is_solved) {
@@ -256,9 +243,9 @@ static size_t find_family(const char *name)
 
 static void judge_single_points(void **state)
 {
-    static const char *const families[] = {"linear",      "nonlinear", "scales",
-                                           "expressions", "chaos",     "extremes",
-                                           "shear",       "stiff",     "pulses"};
+    static const char *const families[] = {"linear",     "nonlinear",   "scales",
+                                           "reductions", "expressions", "chaos",
+                                           "extremes",   "shear",       "pulses"};
     const size_t count = sizeof families / sizeof *families, first = setting("JUDGE_SEED", 1);
     struct tally t = {0};
     (void)state;
