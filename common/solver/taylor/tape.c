@@ -280,6 +280,10 @@ static void emit_sweep(struct tape *t, int n)
     struct tape_code *c = &t->code[t->code_count - 1];
     c->op = x->op == GRAPH_SINE ? TAPE_TURN_SWEEP : TAPE_SUM_SWEEP;
     c->m = last_order(t, n);
+    if (x->op == GRAPH_SINE && !(t->plan[n].has_reader && t->plan[x->slope].has_reader)) {
+        c->to = t->plan[n].has_reader ? c->to : c->to2;
+        c->to2 = NULL;
+    }
     t->operations += (size_t)(c->m - TAPE_SWEEP_FIRST) * (4 + 2 * (size_t)c->n);
 }
 

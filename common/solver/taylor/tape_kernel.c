@@ -448,6 +448,30 @@ static void sweep_turn(const struct tape_code *c, int last)
     }
 }
 
+/* The same for the sine or the cosine alone, from x'' = -rate^2 x. */
+static void sweep_wave(const struct tape_code *c, int last)
+{
+    const double *first = reciprocal + TAPE_SWEEP_FIRST, *end = first + count_swept(c, last);
+    GROUPS
+    {
+        double *to = c->to + (TAPE_SWEEP_FIRST - 1) * ROW;
+        vector square[FLIGHT], older[FLIGHT], newer[FLIGHT];
+        EACH square[g] = get(c->b, at + g) * -get(c->b, at + g);
+        EACH older[g] = get(to - ROW, at + g);
+        EACH newer[g] = get(to, at + g);
+        for (const double *inverse = first; inverse < end; inverse++) {
+            vector scale = all(inverse[0] * inverse[-1]);
+            to += ROW;
+            EACH
+            {
+                vector next = square[g] * scale * older[g];
+                older[g] = newer[g];
+                put(to, at + g, newer[g] = next);
+            }
+        }
+    }
+}
+
 static void run_turn(const struct tape_code *c)
 {
     double *s = c->to + c->n * ROW, *o = c->to2 + c->n * ROW;
@@ -636,7 +660,10 @@ static inline const struct tape_term *run_frequent(const struct tape_code *c,
         run_turn(c);
         break;
     case TAPE_TURN_SWEEP:
-        sweep_turn(c, last);
+        if (c->to2 != NULL)
+            sweep_turn(c, last);
+        else
+            sweep_wave(c, last);
         break;
     case TAPE_QUOTIENT_PAIR:
         quotient_pair(c);

@@ -17,7 +17,7 @@ enum tape_op {
     TAPE_SIZES, /* the same for their magnitudes */
     /* A sweep computes orders TAPE_SWEEP_FIRST to m, but none beyond the last one of the run. */
     TAPE_SUM_SWEEP, /* of a sum of n terms; `to` and the terms point to the first of these orders */
-    TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term */
+    TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term; without to2, `to` is either one */
     /* to = scale sum_{j <= n} a[j] b[n - j], and the terms of order n + 1 that are known by then */
     TAPE_PRODUCT_PAIR,
     TAPE_SQUARE_PAIR,

@@ -187,7 +187,7 @@ static void read_parts(struct tape *t, int n, enum tape_need level)
     }
 }
 
-static void read_node(struct tape *t, int n, enum tape_need level)
+static void read_operands(struct tape *t, int n, enum tape_need level)
 {
     const struct graph_node *x = node_of(t, n);
     if (t->plan[n].read >= level)
@@ -201,12 +201,21 @@ static void read_node(struct tape *t, int n, enum tape_need level)
         read_node(t, (int)x->value, TAPE_START);
     if (x->a >= 0)
         read_node(t, x->a, level_of(t, n, level));
-    if (x->b >= 0)
-        read_node(t, x->b, x->op == GRAPH_COSINE ? level : level_of(t, n, level));
-    if (x->op == GRAPH_SINE || (level > TAPE_START && t->plan[n].rate >= 0))
+    if (x->op == GRAPH_SINE || x->op == GRAPH_COSINE)
+        read_operands(t, x->op == GRAPH_SINE ? x->slope : x->b, level);
+    else if (x->b >= 0)
+        read_node(t, x->b, level_of(t, n, level));
+    if (level == TAPE_START || t->plan[n].rate < 0)
+        return;
+    if (x->op != GRAPH_SINE)
         read_node(t, x->slope, level);
-    if (level > TAPE_START && t->plan[n].rate >= 0)
-        read_node(t, t->plan[n].rate, level);
+    read_node(t, t->plan[n].rate, level);
+}
+
+static void read_node(struct tape *t, int n, enum tape_need level)
+{
+    t->plan[n].has_reader |= level > TAPE_START;
+    read_operands(t, n, level);
 }
 
 /* ---- sweeps ---- */

@@ -13,9 +13,10 @@ struct plan {
     enum tape_need read; /* and its rows: what is part of sums alone has none */
     int uses;            /* of the series */
     int is_placed;
-    bool is_stored; /* all orders are kept; otherwise only order 0 and the latest two */
-    bool is_swept;  /* one instruction computes its orders from TAPE_SWEEP_FIRST on */
-    bool is_ahead;  /* order k + 1 can be computed together with an even order k */
+    bool is_stored;  /* all orders are kept; otherwise only order 0 and the latest two */
+    bool is_swept;   /* one instruction computes its orders from TAPE_SWEEP_FIRST on */
+    bool is_ahead;   /* order k + 1 can be computed together with an even order k */
+    bool has_reader; /* of its series, other than the partner of a sine or cosine */
     bool uses_state;
     int rate; /* node of da/dt, where the node is a function of a */
     double *row, *reciprocal;
