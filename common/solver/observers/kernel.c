@@ -97,8 +97,12 @@ static void sample(const struct lane_polynomial *p, const struct sample_request 
     for (; i < r->count; i++) {
         const double s = (r->time[i] - p->start) * p->scale;
         double sum = 0;
-        for (size_t k = (size_t)p->order + 1; k-- > 0;)
-            sum = sum * s + p->coefficient[k * p->stride];
+        if (s == 1) /* as for every final value; a sum has half the latency */
+            for (size_t k = (size_t)p->order + 1; k-- > 0;)
+                sum += p->coefficient[k * p->stride];
+        else
+            for (size_t k = (size_t)p->order + 1; k-- > 0;)
+                sum = sum * s + p->coefficient[k * p->stride];
         r->value[i] = sum;
         r->error[i] = bound.base + (r->time_error != NULL ? r->time_error[i] * bound.rate : 0);
     }

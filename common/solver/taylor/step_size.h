@@ -39,6 +39,12 @@ static const double reciprocal[TAPE_ORDER_MOST + 1] = {0,
                                                        RECIPROCALS(21),
                                                        RECIPROCALS(25)};
 
+/* The same orders as numbers, which saves their conversion in a loop. */
+#define INTEGERS(k) (k), (k) + 1, (k) + 2, (k) + 3
+static const double integer[TAPE_ORDER_MOST + 1] = {
+    0,           INTEGERS(1), INTEGERS(5), INTEGERS(9), INTEGERS(13), INTEGERS(17), INTEGERS(21),
+    INTEGERS(25)};
+
 #define LOG_RADIUS_FRACTION (-0.85) /* of the longest step over the radius of convergence */
 
 /* raw_log2 of the larger of two consecutive terms, over the power of the step in the later one. */

@@ -25,7 +25,7 @@
 /* The passes over the states exchange these rows:
  *
  *   row         after measure_defect         after begin_correction
- *   curvature   G + h J D
+ *   curvature   G + h J D                    h e', for dense output
  *   variation   1 / size of the state        m / ((N + 2) (N + 3))
  *   scratch     truncation error             local error
  *   local       the rest of the local error
@@ -102,7 +102,8 @@ static inline uint32_t measure_defects(struct system_work *w, size_t at, struct 
     large |= find_lanes(absolute(h) * f.diagonal > DIAGONAL_MAX) << at & ~w->crosses;
     *undefined |= find_lanes(~f.is_defined) << at & ~(w->crosses | w->stops);
     *undefined |= find_lanes(~(f.states < INFINITY)) << at;
-    w->corrected |= find_lanes(f.is_worth_correcting) << at & w->correctable & ~large;
+    w->corrected |=
+        find_lanes(f.is_worth_correcting & f.is_defined) << at & w->correctable & ~large;
     *e = own;
     e->is_corrected = lane_mask(w->corrected, at);
     store(w->rounding, at,
@@ -132,7 +133,9 @@ static inline void begin_correction(struct system_work *w, size_t place, vector 
     set_truncation(w, place,
                    choose(e->is_corrected & is_smooth, remainder, load(w->scratch, place)), e);
     g = keep(is_smooth, g);
-    coupled = keep_finite(coupled) - g;
+    coupled = keep_finite(coupled);
+    store(w->curvature, place, defect + coupled * inverse[1]);
+    coupled -= g;
     store(w->correction, place, defect + coupled * inverse[2]);
     store(w->variation, place, (coupled - g) * (inverse[2] * inverse[3]));
 }

@@ -282,6 +282,7 @@ static void locate_rows(const struct builder *b)
 static void locate_monitors(const struct builder *b)
 {
     struct program *p = b->program;
+    p->is_smooth = b->system->table_node_count == 0;
     p->sides = lanes_array((p->monitor_count + 1) * p->lanes);
     for (size_t i = 0, surface = 0; i < p->monitor_count; i++) {
         struct monitor *m = &p->monitor[i];
@@ -292,6 +293,7 @@ static void locate_monitors(const struct builder *b)
             m->side = find_row(b, b->switch_node[i]);
         if (m->is_weight)
             m->held = m[-1].held = find_row(b, b->surface[surface++].held);
+        p->is_smooth &= m->side == NULL;
         p->has_state_crossings |= m->argument.partial_count > 0;
     }
 }

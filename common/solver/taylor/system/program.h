@@ -110,6 +110,7 @@ struct program {
     double *sides;            /* of the monitors that are not nodes of the tape */
     bool is_linear;           /* the Jacobian does not depend on the states, ... */
     bool has_state_crossings; /* ... and whether a switch or an event does */
+    bool is_smooth;           /* it has no switches, events or tables */
 };
 
 void program_init(struct program *p, const struct system *s, const struct tape_kernel *kernel);

@@ -351,7 +351,7 @@ void round_run(struct system_work *w)
     w->step_kernel->advance(w);
     round_evaluate(w);
     w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
-                     ~(w->crosses | w->stops | w->untracked);
+                     ~(w->crosses | (w->stops & ~find_final(w)) | w->untracked);
     if (w->correctable != 0)
         tape_run_second(w->program.tape);
 

@@ -2,6 +2,10 @@
  * Compiled once per instruction set. */
 #include "common/solver/taylor/system/lanes.h"
 
+#define EXCESS_MAX     8.0    /* over the mismatch of a signal that is smooth enough to correct */
+#define NEXT_TERM_LEFT 0x1p-5 /* the part of a signal's next term that a correction may leave */
+#define SLOPE_DOUBT    0.125  /* of a defect correction: the effect of the error of its slope */
+
 /* ---- the end of the step ---- */
 
 /* Sums over the terms T[k] of a series, for k > 0. */
@@ -188,60 +192,147 @@ static inline vector find_signal_error(const struct system_work *w, const struct
     return sum;
 }
 
-/* Each power is a product of two that are about half as high, which limits its rounding error. */
-static inline void find_powers(vector step, size_t order, vector *power)
+/* Sums over the terms T[k] of a signal, for k > 0. */
+struct signal_sums {
+    vector change, slope, variation; /* of T[k], k T[k] and |T[k]| */
+};
+
+/* Writes term k of a signal, given that power of the step. */
+SPECIALISED void write_term(const double *from, double *to, vector power, double k, bits is_regular,
+                            struct signal_sums *sums)
 {
-    power[1] = step;
-    for (size_t k = 1; 2 * k <= order; k++) {
-        power[2 * k] = power[k] * power[k];
-        power[2 * k + 1] = power[k] * power[k + 1];
-    }
+    vector term = keep(is_regular, load(from, 0) * power);
+    store(to, 0, term);
+    if (sums != NULL)
+        *sums = (struct signal_sums){sums->change + term, sums->slope + k * term,
+                                     sums->variation + absolute(term)};
+}
+
+/* The odd and the even terms are independent chains, which halves the latency. */
+SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, bool needs_sums)
+{
+    const struct function *f = &w->program.signal[s];
+    const size_t lanes = w->lanes, terms = (size_t)w->program.order + 1, end = (size_t)f->terms;
+    const bits is_regular = ~lane_mask(w->bridging | w->standing, at);
+    const double *from = f->series + at;
+    const vector step = load(w->step, at), square = step * step;
+    double *to = w->dense + s * terms * lanes + at;
+    vector power[2] = {step, square};
+    struct signal_sums sums[2] = {0};
+    size_t k = 1;
+    store(to, 0, load(from, 0));
+    for (; k + 1 < end; k += 2)
+        FOR_EACH (j, (size_t)2) {
+            write_term(from + (k + j) * lanes, to + (k + j) * lanes, power[j], integer[k + j],
+                       is_regular, needs_sums ? &sums[j] : NULL);
+            power[j] *= square;
+        }
+    if (k < end)
+        write_term(from + k * lanes, to + k * lanes, power[0], integer[k], is_regular,
+                   needs_sums ? &sums[0] : NULL);
+    if (!needs_sums)
+        return;
+    store(w->signal_change, s * lanes + at, sums[0].change + sums[1].change);
+    store(w->signal_slope, s * lanes + at, sums[0].slope + sums[1].slope);
+    store(w->signal_variation, s * lanes + at, sums[0].variation + sums[1].variation);
+    store(w->dense_error, s * lanes + at, find_signal_error(w, f, at));
 }
 
 static void write_dense(struct system_work *w)
 {
-    size_t lanes = w->lanes, terms = (size_t)w->program.order + 1;
-    if (w->system->observers.signal_count == 0)
-        return;
-    FOR_VECTORS (at, w, w->observed) {
-        vector power[TAPE_ORDER_MOST + 2];
-        bits is_regular = ~lane_mask(w->bridging | w->standing, at);
-        find_powers(load(w->step, at), terms - 1, power);
-        for (size_t s = 0; s < w->system->observers.signal_count; s++) {
-            const struct function *f = &w->program.signal[s];
-            double *to = w->dense + s * terms * lanes + at;
-            const double *from = f->series + at;
-            store(to, 0, load(from, 0));
-            for (size_t k = 1, end = (size_t)f->terms; k < end; k++)
-                store(to, k * lanes, keep(is_regular, load(from, k * lanes) * power[k]));
-            if (f->state == NO_INDEX)
-                store(w->dense_error, s * lanes + at, find_signal_error(w, f, at));
+    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+        FOR_VECTORS (at, w, w->observed) {
+            if (w->program.signal[s].state == NO_INDEX)
+                write_signal(w, s, at, true);
+            else
+                write_signal(w, s, at, false);
         }
-    }
 }
 
-/* The error of a signal that is not a state. Its gradient is known at both ends of the step, and
- * its truncation error is the difference between its polynomial and its value at the end. */
-static vector complete_signal_error(struct system_work *w, size_t s, size_t at)
+/* The error of a polynomial of order N arises near the end of the step, where its value and its
+ * slope are known. Adding s^(N-1) (value + excess (s - 1)) to the polynomial removes both (Hermite
+ * interpolation), and divides the error within the step by over 100. */
+struct end_correction {
+    vector value, excess;
+};
+
+static inline struct end_correction find_end_correction(int order, vector value, vector slope)
+{
+    return (struct end_correction){value, slope - integer[order - 1] * value};
+}
+
+/* A bound on the error that remains; s^(N-1) (1 - s) is below 1 / (2 N). */
+static inline vector bound_remainder(int order, struct end_correction c)
+{
+    return (absolute(c.value) + absolute(c.excess)) * (0.5 * reciprocal[order]);
+}
+
+/* The signal at the end of the step, less its polynomial. */
+static inline struct end_correction measure_mismatch(const struct system_work *w, size_t s,
+                                                     size_t at, const double *polynomial,
+                                                     vector *inherited)
 {
     const struct function *f = &w->program.signal[s];
-    size_t lanes = w->lanes, place = s * lanes + at;
-    const double *c = w->dense + s * ((size_t)w->program.order + 1) * lanes + at;
-    vector sum = all(0), size = all(0), peak = load(w->signal_peak, place);
-    for (size_t k = (size_t)f->terms; k-- > 0;) {
-        sum += load(c, k * lanes);
-        size += absolute(load(c, k * lanes));
+    const size_t place = s * w->lanes + at;
+    vector value = load(f->series, at) - load(polynomial, 0) - load(w->signal_change, place);
+    vector h = load(w->step, at) * load(w->start_unit, at);
+    *inherited = all(0);
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        vector change = load(d->value, at) * load(w->correction, d->state * w->lanes + at);
+        change = keep(is_finite(change), change);
+        value += change;
+        *inherited += absolute(change);
     }
-    vector mismatch = absolute(load(f->series, at) - sum), last = all(0);
-    if (f->terms == w->program.order) /* the mismatch may vanish by chance */
-        last = absolute(load(c, (size_t)(f->terms - 1) * lanes)) +
-               0.5 * absolute(load(c, (size_t)(f->terms - 2) * lanes));
-    bits is_bridging = lane_mask(w->bridging, at);
-    bits is_pole = is_bridging & (mismatch > 1e-6 * peak) & (peak > 0);
+    vector slope = f->terms > 1 ? load(f->series + w->lanes, at) : all(0);
+    slope *= h * reciprocal_unit(load(w->program.unit, at));
+    return find_end_correction(w->program.order, value, slope - load(w->signal_slope, place));
+}
+
+/* Corrects the polynomial of a signal that is not a state, unless its mismatch grows much faster
+ * than its next term would. Returns its error. Its gradient is known at both ends of the step. */
+static vector complete_signal(struct system_work *w, size_t s, size_t at)
+{
+    const struct function *f = &w->program.signal[s];
+    const size_t lanes = w->lanes, place = s * lanes + at, order = (size_t)w->program.order;
+    double *c = w->dense + s * (order + 1) * lanes + at;
+    vector inherited, size = absolute(load(c, 0)) + load(w->signal_variation, place);
+    const struct end_correction m = measure_mismatch(w, s, at, c, &inherited);
+    vector mismatch = absolute(m.value), truncation = 2 * keep(is_finite(mismatch), mismatch);
+    if (f->terms == w->program.order) {
+        vector last = load(c, (order - 1) * lanes); /* the mismatch may vanish by chance */
+        vector next = 0.25 * absolute(last) + 0.125 * absolute(load(c, (order - 2) * lanes));
+        bits is_smooth = lane_mask(w->correctable, at) &
+                         (absolute(m.excess) < EXCESS_MAX * (mismatch + 0.5 * next));
+        vector remainder = bound_remainder(w->program.order, m) + NEXT_TERM_LEFT * next;
+        truncation = choose(is_smooth, remainder, truncation + next + 4 * inherited);
+        store(c, (order - 1) * lanes, last + keep(is_smooth, m.value - m.excess));
+        store(c, order * lanes, keep(is_smooth, m.excess));
+    }
+    const vector peak = load(w->signal_peak, place);
+    bits is_pole = lane_mask(w->bridging, at) & (mismatch > 1e-6 * peak) & (peak > 0);
     store(w->signal_peak, place,
           choose(lane_mask(w->observed & ~w->bridging, at), larger(size, peak), peak));
-    return choose(is_pole, all(INFINITY), 2 * keep(is_finite(mismatch), mismatch)) + 0.25 * last +
-           4 * UNIT_ROUNDOFF * size + load(w->dense_error, place) + find_signal_error(w, f, at);
+    return choose(is_pole, all(INFINITY), truncation) + 4 * UNIT_ROUNDOFF * size +
+           load(w->dense_error, place) + find_signal_error(w, f, at);
+}
+
+static inline struct end_correction find_state_correction(const struct system_work *w, size_t i,
+                                                          size_t at)
+{
+    const size_t place = i * w->lanes + at;
+    return find_end_correction(w->program.order, load(w->correction, place),
+                               keep(lane_mask(w->corrected, at), load(w->curvature, place)));
+}
+
+/* Corrects the polynomial of a signal that is a state, and returns its error. */
+static vector complete_state(struct system_work *w, size_t s, size_t at)
+{
+    const size_t i = w->program.signal[s].state, lanes = w->lanes;
+    const struct end_correction c = find_state_correction(w, i, at);
+    double *last = w->dense + ((s + 1) * ((size_t)w->program.order + 1) - 2) * lanes + at;
+    store(last, 0, load(last, 0) + (c.value - c.excess));
+    store(last, lanes, load(last, lanes) + c.excess);
+    return load(w->step_error, i * lanes + at);
 }
 
 /* A state follows the ripple of a table, times the derivative of its rate by that table. This error
@@ -261,7 +352,8 @@ static void write_dense_errors(struct system_work *w)
         for (size_t i = 0; i < w->state_count; i++) {
             size_t place = i * w->lanes + at;
             vector error = load(w->step_error, place) + scale * load(w->local, place);
-            error += 4 * absolute(load(w->correction, place)); /* the polynomial lacks it */
+            const struct end_correction c = find_state_correction(w, i, at);
+            error += bound_remainder(w->program.order, c) + SLOPE_DOUBT * absolute(c.value);
             if (w->system->table_node_count > 0)
                 error += find_ripple_error(w, i, at);
             vector worst = load(w->observed_error, place);
@@ -269,9 +361,8 @@ static void write_dense_errors(struct system_work *w)
             store(w->observed_error, place, choose(is_shown, larger(worst, error), worst));
         }
         for (size_t s = 0; s < w->system->observers.signal_count; s++) {
-            size_t state = w->program.signal[s].state;
-            vector error = state != NO_INDEX ? load(w->step_error, state * w->lanes + at)
-                                             : complete_signal_error(w, s, at);
+            vector error = w->program.signal[s].state != NO_INDEX ? complete_state(w, s, at)
+                                                                  : complete_signal(w, s, at);
             store(w->dense_error, s * w->lanes + at,
                   choose(is_unreliable | ~is_finite(error), all(INFINITY), error));
         }

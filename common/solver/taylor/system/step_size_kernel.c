@@ -21,6 +21,11 @@
 #define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
+#define LOG_CREDIT        3.0     /* the most that find_credit adds to log2 of the tolerance */
+#define LOG_SIGNAL_CREDIT 2.0     /* more for a signal, whose errors are not propagated */
+#define LOG_CREDIT_FOLDS  0.5     /* of the most e-folds in a step with a credit */
+#define LOG_CREDIT_END    (-41.0) /* of a tolerance so small that rounding errors matter */
+
 #define TANGENT_ORDER_MIN 8
 #define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step */
 #define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds that gain, or its cost */
@@ -29,13 +34,15 @@
 struct order_policy {
     double log_cost;      /* over the order: what they add to log2 of the cost of a step */
     double log_tolerance; /* the loosest local tolerance whose steps the tangents keep up with */
+    double log_first;     /* first steps with a credit aim at a last term of at most this log2 */
 };
 
 /* For more than two tangents, a higher order costs about as much as its longer steps save. The
  * shorter steps are then preferred: they are more accurate, so fewer points are repeated. */
 static inline struct order_policy find_order_policy(const struct system_work *w)
 {
-    return w->error_tangents > 2 ? (struct order_policy){2.7, -32} : (struct order_policy){1.2, 0};
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -32, 0}
+                                 : (struct order_policy){1.2, 0, -14};
 }
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
@@ -105,15 +112,16 @@ static inline void limit_by_state(const struct system_work *w, size_t i, size_t 
 }
 
 /* A solution at rest on an equilibrium has no series, but the errors that it makes grow or decay.
- * So the diagonal of the Jacobian limits the step too. */
-static inline void limit_by_diagonal(struct system_work *w, size_t at)
+ * So the diagonal of the Jacobian limits the step too. Returns log2 of its largest entry. */
+static inline vector limit_by_diagonal(struct system_work *w, size_t at)
 {
     vector rate = all(0);
     for (size_t i = 0; i < w->state_count; i++)
         if (w->program.rhs[i].diagonal != NULL)
             rate = larger(rate, finite_magnitude(w->program.rhs[i].diagonal, at));
-    vector limit = LOG_DIAGONAL_MAX - rough_log2(rate * load(w->program.unit, at));
-    store(w->log_step_max, at, smaller(limit, load(w->log_step_max, at)));
+    vector log_rate = rough_log2(rate * load(w->program.unit, at));
+    store(w->log_step_max, at, smaller(LOG_DIAGONAL_MAX - log_rate, load(w->log_step_max, at)));
+    return log_rate;
 }
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
@@ -139,8 +147,9 @@ static void find_log_step(struct system_work *w, size_t at)
         if (s->integral != NO_INDEX && w->floor[s->state] > 0)
             limit_by_state(w, s->integral, at, tolerance, &limit);
     }
+    const vector signal_credit = keep(lane_mask(w->credited, at), all(LOG_SIGNAL_CREDIT));
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit_by_function(w, &p->signal[i], at, tolerance, &limit);
+        limit_by_function(w, &p->signal[i], at, tolerance + signal_credit, &limit);
     for (size_t i = 0; i < p->monitor_count; i++) {
         vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
         limit_by_function(w, &p->monitor[i].argument, at, own, &limit);
@@ -156,18 +165,36 @@ static inline vector estimate_run(const struct system_work *w, size_t at, vector
     return smaller(larger(rough_log2(span) - log_step, all(0)), all(LOG_RUN_MAX));
 }
 
+/* Returns the credit: log2 of the factor by which the local tolerance may be larger because every
+ * step gets a defect correction. A long run gets none, because it may amplify its errors so much
+ * that it would have to be repeated. Neither does a step of several e-folds, after which a decaying
+ * state is far smaller than the terms by which the tolerance is measured. */
+static inline vector find_credit(struct system_work *w, size_t at, vector log_run, vector log_folds,
+                                 vector tolerance)
+{
+    vector room = smaller((double)w->log_credit_run - log_run, LOG_CREDIT_FOLDS - log_folds);
+    vector credit = smaller(1 + 2 * room, all(LOG_CREDIT));
+    credit = smaller(credit, find_order_policy(w).log_tolerance - tolerance);
+    credit = smaller(credit, tolerance - LOG_CREDIT_END);
+    credit = keep(credit >= 1, credit);
+    w->credited |= find_lanes(credit > 0) << at;
+    return credit;
+}
+
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
  * serves the global error, so it is not done where this is not tracked. Short steps get the
  * smallest tolerance: a close encounter amplifies errors most. No tolerance is so loose that a step
  * spans more than about half of the radius of convergence. Returns its logarithm. */
-static inline vector adapt_to_run(struct system_work *w, size_t at)
+static inline vector adapt_to_run(struct system_work *w, size_t at, vector log_rate)
 {
     vector base = load(w->log_tolerance, at), log_step = load(w->natural_step, at);
     double log_short_run = w->program.is_linear ? LOG_SHORT_LINEAR_RUN : LOG_SHORT_RUN;
-    vector excess = larger(estimate_run(w, at, log_step) - log_short_run, all(0));
-    excess = keep(~lane_mask(w->untracked, at), excess);
-    vector tolerance = smaller(base - RUN_EXPONENT * excess, all(-w->program.order));
-    tolerance = larger(tolerance, all(w->log_tolerance_min));
+    vector log_run = estimate_run(w, at, log_step);
+    vector tolerance = base - RUN_EXPONENT * larger(log_run - log_short_run, all(0));
+    if (w->log_credit_run > 0)
+        tolerance += find_credit(w, at, log_run, log_step + log_rate, tolerance);
+    tolerance = choose(lane_mask(w->untracked, at), base, tolerance);
+    tolerance = larger(smaller(tolerance, all(-w->program.order)), all(w->log_tolerance_min));
     store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
     store(w->local_tolerance, at, invert_rough_log2(tolerance));
     return tolerance;
@@ -190,12 +217,15 @@ static inline void limit_last_term(struct system_work *w, size_t at)
 }
 
 /* Returns the even order at which the tangents would meet that limit in about the step of the
- * states. The terms of both decrease geometrically, but in a linear system more slowly at first. */
-static inline vector predict_tangent_order(const struct program *p, vector log_last,
-                                           vector tolerance)
+ * states. The terms of both decrease geometrically, but in a linear system more slowly at first. A
+ * run with a credit is too short to find a higher order by itself. */
+static inline vector predict_tangent_order(const struct system_work *w, size_t at, vector tolerance)
 {
     const double to_even = 0x1.8p53; /* doubles of this size are even integers */
-    return p->order * (log_last - (p->is_linear ? 7.5 : 0.5)) / tolerance + to_even - to_even;
+    vector log_last = load(w->log_last_term, at) - (w->program.is_linear ? 7.5 : 0.5);
+    log_last =
+        smaller(log_last, keep(lane_mask(w->credited, at), all(find_order_policy(w).log_first)));
+    return w->program.order * log_last / tolerance + to_even - to_even;
 }
 
 /* Returns a higher order if the tangents keep shortening the steps by more than `allowed`, and a
@@ -222,8 +252,7 @@ static inline void choose_tangent_order(struct system_work *w, size_t at, vector
     vector allowed = (tolerance - matched) * reciprocal[p->order - 1];
     vector order = adapt_tangent_order(w, at, has_settled, allowed);
     if (any(~has_settled))
-        order = choose(has_settled, order,
-                       predict_tangent_order(p, load(w->log_last_term, at), matched));
+        order = choose(has_settled, order, predict_tangent_order(w, at, matched));
     order = larger(order, all(TANGENT_ORDER_MIN));
     if (w->tangent_count > w->error_tangents)
         order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
@@ -270,15 +299,15 @@ static void find_tangent_orders(struct system_work *w)
  * overlap. */
 static uint32_t choose_steps(struct system_work *w)
 {
-    _Alignas(64) tape_row tolerance;
+    _Alignas(64) tape_row log_rate, tolerance;
     uint32_t special = 0;
     w->unchecked = 0;
     FOR_VECTORS (at, w, w->live)
         find_log_step(w, at);
     FOR_VECTORS (at, w, w->live)
-        limit_by_diagonal(w, at);
+        store(log_rate, at, limit_by_diagonal(w, at));
     FOR_VECTORS (at, w, w->live)
-        store(tolerance, at, adapt_to_run(w, at));
+        store(tolerance, at, adapt_to_run(w, at, load(log_rate, at)));
     FOR_VECTORS (at, w, w->live)
         limit_last_term(w, at);
     FOR_VECTORS (at, w, w->live)

@@ -278,8 +278,7 @@ static uint32_t shorten_steps(struct system_work *w, size_t at, uint32_t *lanes)
     *lanes &= ~overflowed;
     store(w->tangent_deficit, at, load(w->tangent_deficit, at) + keep(is_regular, deficit));
     store(w->natural_step, at, choose(is_regular, smaller(limit, natural), natural));
-    if (find_lanes(is_shortened) != 0)
-        set_step(w, at, is_shortened, limit);
+    set_step(w, at, is_shortened, limit);
     return find_lanes(is_shortened) << at;
 }
 

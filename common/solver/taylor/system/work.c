@@ -12,6 +12,10 @@
 #define LINEAR_TANGENTS    8
 #define PROBE_SAFETY       5.0 /* times the mean magnitude of the probes */
 
+/* Runs of up to this log2 of steps get a credit (step_size_kernel.c). More than two tangents limit
+ * the steps sooner, so that it gains less, and is given to fewer runs. */
+#define LOG_CREDIT_RUN 8
+
 #define YIELD_OPERATIONS 200000 /* of one lane, between two calls of progress->yield */
 
 static void choose_tangents(struct system_work *w)
@@ -23,6 +27,8 @@ static void choose_tangents(struct system_work *w)
     w->error_tangents = !w->system->observers.needs_errors ? 0 : n < max ? n : max;
     w->tangent_count = w->error_tangents + w->system->observers.needs_growth;
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
+    if (p->is_smooth && w->error_tangents > 0)
+        w->log_credit_run = n <= 2 ? LOG_CREDIT_RUN : LOG_CREDIT_RUN - 2;
 }
 
 /* The Jacobian and the series of all tangents, for two vectors of at most 8 lanes. */
@@ -67,6 +73,9 @@ static void allocate_rows(struct system_work *w)
         {&w->dense, signals * ((size_t)s->order + 1)},
         {&w->dense_error, signals},
         {&w->signal_peak, signals},
+        {&w->signal_change, signals},
+        {&w->signal_slope, signals},
+        {&w->signal_variation, signals},
         {&w->tangent_scratch, count_scratch_rows(w)},
     };
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)

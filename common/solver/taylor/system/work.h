@@ -142,6 +142,7 @@ struct system_work {
     double *firing_residual;           /* [event] the magnitude of its condition then */
     double *dense, *dense_error;       /* see struct dense_step */
     double *signal_peak;               /* [signal] */
+    double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
     uint32_t *due; /* [monitor] lanes on which it changes its side before the next step */
@@ -151,6 +152,7 @@ struct system_work {
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
+    uint32_t credited;   /* a step of this attempt has had a credit; see step_size_kernel.c */
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
@@ -171,9 +173,10 @@ struct system_work {
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
-    double error_factor;                      /* global error over sqrt(steps) sum |tangents| */
-    double log_tolerance_min;                 /* below which a long run does not go */
-    bool scales_states;                       /* see `exponent` */
+    int log_credit_run;  /* log2 of the steps of the longest run that gets a credit; 0: none does */
+    double error_factor; /* global error over sqrt(steps) sum |tangents| */
+    double log_tolerance_min; /* below which a long run does not go */
+    bool scales_states;       /* see `exponent` */
     enum isa isa, widest_isa; /* of its kernels; of a wide workspace on this machine */
     const struct step_size_kernel *step_size_kernel;
     const struct step_kernel *step_kernel;

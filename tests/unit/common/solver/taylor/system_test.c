@@ -134,6 +134,40 @@ static void test_smooth_systems(void **state)
     expect("x'' = -sin(x); start x: pi/2; start x': 0; out: x(4001*1.8540746773013719)", 0, 1e-5);
 }
 
+#define LOGISTIC "x' = a*x*(1 - x); start x: 0.125; to: 3; out: "
+
+/* A single point may end on a short step, which is accurate without a correction. */
+static void test_dense_output_is_corrected(void **state)
+{
+    (void)state;
+    double a[64];
+    for (size_t i = 0; i < 64; i++)
+        a[i] = 1 + (double)i / 32;
+    struct solution s[] = {solve_many(LOGISTIC "x(3)", a, 64, isa_default()),
+                           solve_many(LOGISTIC "mean(x*(1 - x))", a, 64, isa_default())};
+    for (size_t i = 0; i < 64; i++) {
+        double end = 1 / (1 + 7 * exp(-3 * a[i]));
+        assert_true(fabs(s[0].value[i] - end) < fmin(s[0].error[i], 2e-13));
+        assert_true(fabs(s[1].value[i] - (end - 0.125) / (3 * a[i])) < fmin(s[1].error[i], 1e-13));
+    }
+    release(&s[0]);
+    release(&s[1]);
+}
+
+/* A pendulum that starts near its top amplifies the errors of its first steps. */
+static void test_sensitive_points_are_repeated(void **state)
+{
+    (void)state;
+    double a[48];
+    for (size_t i = 0; i < 48; i++)
+        a[i] = 1 + (double)i / 32;
+    struct solution s = solve_many("x'' = -sin(x); start x: pi - 10^(-a); start x': 0; out: x(30)",
+                                   a, 48, isa_default());
+    for (size_t i = 0; i < 48; i++)
+        assert_false(s.points.is_limited[i]);
+    release(&s);
+}
+
 /* The rows of a polynomial end where those of other series go on. */
 static void test_polynomial_rates(void **state)
 {
@@ -470,6 +504,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_smooth_systems),
+        cmocka_unit_test(test_dense_output_is_corrected),
+        cmocka_unit_test(test_sensitive_points_are_repeated),
         cmocka_unit_test(test_polynomial_rates),
         cmocka_unit_test(test_each_variable_has_its_own_scale),
         cmocka_unit_test(test_features_that_a_series_hides),
