@@ -4,7 +4,7 @@
 
 A NAME is a row, or one of the further tables "spellings" and "predictions".
 
-Each row is measured at its full size and at a tenth of it. hillsweep has its default tolerance and
+Each row is measured at its full size and at a tenth of it, in turns. hillsweep has its default tolerance and
 states errors. heyoka is precompiled, with fast_math and a tolerance of 1e-12, which is about the true
 error of hillsweep. It has the batch size and stack position that are fastest in a short trial
 (heyoka_tuning.py). Making a plan, and compiling and tuning a peer, are not timed. Both sides get the
@@ -42,7 +42,7 @@ BATCH_SIZES = (8, 16, 32, 64)  # large batches save calls from Python
 TRIAL_POINTS = 64  # on which heyoka is tuned
 PEER_TOLERANCE = 1e-12
 AGREEMENT = 1e-6  # the largest difference allowed, relative to the largest value
-RUNS_MAX, RUNS_SECONDS = 7, 1.0
+RUNS_MIN, RUNS_MAX, RUNS_SECONDS = 3, 7, 2.0
 TIMEOUT_SECONDS = 120
 SEED = 1
 COMMAND = Path(__file__).resolve().parents[3] / "build/release/bin/hillsweep"
@@ -62,6 +62,7 @@ class Pair(NamedTuple):
 class Timing(NamedTuple):
     own: float
     peer: float
+    own_tenth: float
     peer_name: str
     is_single: bool
     difference: float
@@ -463,35 +464,34 @@ def measure_megabytes(run: Callable[[], Values]) -> int:
     return max(0, (1024 * (read_kilobytes("VmHWM:") - before) - results) >> 20)
 
 
-def time_pair(pair: Pair) -> Timing:
+def time_call(run: Callable[[], Values]) -> tuple[float, Values]:
+    start = time.process_time()
+    values = run()
+    return time.process_time() - start, values
+
+
+def time_pair(pair: Pair, tenth: Pair) -> Timing:
     megabytes = measure_megabytes(pair.own)
-    seconds: tuple[list[float], list[float]] = ([], [])
-    values: list[Values] = [None, None]
-    while len(seconds[0]) < RUNS_MAX and sum(map(sum, seconds)) < RUNS_SECONDS:
-        for i, run in enumerate((pair.own, pair.peer)):
-            values[i] = None
-            start = time.process_time()
-            values[i] = run()
-            seconds[i].append(time.process_time() - start)
-    own, peer = map(np.ravel, values)
-    difference = abs(own - peer).max() / abs(peer).max()
-    return Timing(
-        min(seconds[0]), min(seconds[1]), pair.peer_name, pair.is_single, difference, megabytes
-    )
+    rounds: list[tuple[float, float, float]] = []
+    while len(rounds) < (RUNS_MAX if np.sum(rounds) < RUNS_SECONDS else RUNS_MIN):
+        (own_seconds, own), (peer_seconds, peer) = time_call(pair.own), time_call(pair.peer)
+        tenth.own()  # a short run would otherwise pay for what the peer has left in the caches
+        rounds.append((own_seconds, peer_seconds, time_call(tenth.own)[0]))
+    difference = abs(np.ravel(own) - np.ravel(peer)).max() / abs(np.ravel(peer)).max()
+    best = np.min(rounds, axis=0)
+    return Timing(best[0], best[1], best[2], pair.peer_name, pair.is_single, difference, megabytes)
 
 
-def send_timing(name: str, size: int, pipe: Connection) -> None:
+def send_timing(name: str, pipe: Connection) -> None:
     warnings.simplefilter("ignore")
     hy.set_nthreads(1)
-    pipe.send(time_pair(CASES[name](size)))
+    pipe.send(time_pair(CASES[name](10), CASES[name](1)))
 
 
-def measure(name: str, size: int) -> Timing | None:
+def measure(name: str) -> Timing | None:
     """Times a case in a process of its own. Returns None if that fails or takes too long."""
     receiver, sender = multiprocessing.Pipe(duplex=False)
-    child = multiprocessing.get_context("fork").Process(
-        target=send_timing, args=(name, size, sender)
-    )
+    child = multiprocessing.get_context("fork").Process(target=send_timing, args=(name, sender))
     child.start()
     sender.close()
     try:
@@ -515,9 +515,7 @@ def run_with_one_thread(file: Path) -> tuple[float, float]:
 
 
 def time_solve(job: Job) -> float:
-    start = time.process_time()
-    hs.solve(threads=1, **job)
-    return time.process_time() - start
+    return time_call(lambda: hs.solve(threads=1, **job))[0]
 
 
 def time_run(job: Job) -> float:
@@ -559,8 +557,8 @@ def print_rows(names: Sequence[str]) -> int:
     print("| --- | ---: | --- | ---: | ---: | ---: | ---: | --- |", flush=True)
     ratios, failures = [], 0
     for name in names:
-        small, full = measure(name, 1), measure(name, 10)
-        if small is None or full is None or not full.difference <= AGREEMENT:
+        full = measure(name)
+        if full is None or not full.difference <= AGREEMENT:
             failures += 1
             print(f"| {name} | | | | | | | no result, or one that differs from the peer's |")
             continue
@@ -568,7 +566,7 @@ def print_rows(names: Sequence[str]) -> int:
         ratios += [] if full.is_single else [ratio]
         print(
             f"| {name} | {full.own * 1e3:.2f} | {full.peer_name} | {full.peer * 1e3:.2f} "
-            f"| {ratio:.2f} | {full.own / small.own:.1f} | {full.megabytes} "
+            f"| {ratio:.2f} | {full.own / full.own_tenth:.1f} | {full.megabytes} "
             f"| {'the peer is faster' if ratio > 1 else ''} |",
             flush=True,
         )
