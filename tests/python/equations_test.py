@@ -191,6 +191,16 @@ class Plans(unittest.TestCase):
             self.assertEqual(set(plan.parameters), {"k", "x0"})
             assert_allclose(plan(k=K, x0=2)["x"][:, -1], 2 * TRUE, atol=1e-8)
 
+    def test_a_single_point_has_the_bits_of_a_job_with_one_point(self):
+        job = {"equations": "x'' = -k*sin(x)", "start": START, "t": 300, "output": "mean(x^4)"}
+        plan = hs.plan(**job)
+        singles = [plan(k=k)["F"] for k in K[::-1]][::-1]
+        assert_array_equal(singles, [hs.solve(k=[k], **job)["F"][0] for k in K])
+        batch = plan(k=K)
+        assert_array_equal(batch["F"], hs.solve(k=K, **job)["F"])
+        self.assertTrue((batch["F"] != singles).any())  # single points use multiple shooting
+        self.assertTrue((abs(batch["F"] - singles) <= batch.error["F"]).all())
+
     def test_curves(self):
         plan = hs.plan("x'' + k*x = 0", start=START, t=3, output="x(3)")
         curve = plan.curve(k=4, t=T[5:])

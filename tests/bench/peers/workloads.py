@@ -5,11 +5,11 @@
 A NAME is a row, or one of the further tables "spellings" and "predictions".
 
 Each row is measured at its full size and at a tenth of it, in turns. hillsweep has its default tolerance and
-states errors. heyoka is precompiled, with fast_math and a tolerance of 1e-12, which is about the true
-error of hillsweep. It has the batch size and stack position that are fastest in a short trial
-(heyoka_tuning.py). Making a plan, and compiling and tuning a peer, are not timed. Both sides get the
-same number of alternating runs, and the shortest counts. "MB" is hillsweep's peak memory beyond its
-inputs and results.
+states errors. heyoka is precompiled, with fast_math and a tolerance of 1e-12, which gives true errors
+of about the same order. It has the batch size and stack position that are fastest in a short trial
+(heyoka_tuning.py). Compiling and tuning a peer are not timed, and neither is hs.plan; hs.solve
+includes its planning. Both sides get the same number of alternating runs, and the shortest counts.
+"MB" is hillsweep's peak memory beyond its inputs and results.
 """
 
 from __future__ import annotations

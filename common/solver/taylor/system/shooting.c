@@ -17,7 +17,7 @@
 #define PREDICTED_STEP_COST 0.4
 #define BLOCK_COST          4.0
 #define STEPS_PER_LOSS      16  /* of round_run, before a block is attempted again */
-#define CREDIT_MAX          512 /* steps: what earlier gains may take off that delay */
+#define ADVANCE_MAX         512 /* steps: what earlier gains may take off that delay */
 
 #define BLOCK_UNITS_MIN 12  /* time units that a block can take; a step is 1 or 2 */
 #define STIFFNESS_DELAY 128 /* steps by which blocks may delay a check for stiffness */
@@ -285,7 +285,7 @@ static void schedule_block(struct system_work *w, size_t predicted, size_t accep
 {
     const double loss = BLOCK_COST + PREDICTED_STEP_COST * (double)predicted - (double)accepted;
     struct lane *l = &w->lane[0];
-    l->block_delay = find_greater(l->block_delay + STEPS_PER_LOSS * loss, -CREDIT_MAX);
+    l->block_delay = find_greater(l->block_delay + STEPS_PER_LOSS * loss, -ADVANCE_MAX);
     l->next_block = w->steps[0] + find_greater(l->block_delay, accepted < LANES ? 1 : 0);
 }
 
