@@ -15,19 +15,31 @@ struct stretches {
     vector bound[PHASE_CURVES], d[2], d_mean;
 };
 
+/* The recurrences of several points are interleaved, because each step waits for the last. */
 static void read_piece(const struct phase_atom *p, const struct phase_piece *s,
                        const struct stretches *e, vector *value)
 {
-    for (int i = 0; i < PHASE_POINTS; i++) {
-        vector t = i < 17 ? e->t0 : e->t1, b1 = all(0), b2 = all(0);
-        vector delay = i < PHASE_NODES ? p->gauss->x[i] * e->h : all(0);
-        vector x = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
-        for (int k = s->n - 1; k >= 0; k--) {
-            vector b0 = s->coef[k] + p->rise[k] * x * b1 - p->fall[k] * b2;
-            b2 = b1;
-            b1 = b0;
+    enum { INTERLEAVED = PHASE_POINTS / 3 };
+    for (int first = 0; first < PHASE_POINTS; first += INTERLEAVED) {
+        vector x[INTERLEAVED], b1[INTERLEAVED], b2[INTERLEAVED];
+#pragma GCC unroll 6
+        for (int j = 0; j < INTERLEAVED; j++) {
+            const int i = first + j;
+            vector t = i < 17 ? e->t0 : e->t1;
+            vector delay = i < PHASE_NODES ? p->gauss->x[i] * e->h : all(0);
+            x[j] = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
+            b1[j] = b2[j] = all(0);
         }
-        value[i] = b1;
+        for (int k = s->n - 1; k >= 0; k--)
+#pragma GCC unroll 6
+            for (int j = 0; j < INTERLEAVED; j++) {
+                vector b0 = s->coef[k] + p->rise[k] * x[j] * b1[j] - p->fall[k] * b2[j];
+                b2[j] = b1[j];
+                b1[j] = b0;
+            }
+#pragma GCC unroll 6
+        for (int j = 0; j < INTERLEAVED; j++)
+            value[first + j] = b1[j];
     }
 }
 

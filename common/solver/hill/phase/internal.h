@@ -103,8 +103,8 @@ void phase_subdivide(struct phase_work *w);
 /* Empties the packs, and crosses the stretches that lead to one record. */
 void phase_subdivide_record(struct phase_work *w, size_t record);
 
-/* The next entry of a lane: column i of what the kernel gave. */
-void phase_subdivide_append(struct phase_work *w, size_t lane, double (*out)[LANES], size_t i,
+/* Appends a stretch to a lane. Its PHASE_ENTRIES numbers lie `stride` apart. */
+void phase_subdivide_append(struct phase_work *w, size_t lane, const double *entry, size_t stride,
                             int64_t how);
 
 /* What is left of an atom for a lane that goes its own way: the stretch [t0, t1], then those that

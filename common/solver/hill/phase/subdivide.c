@@ -63,14 +63,14 @@ static void make_room(struct phase_pack *pack, size_t n)
     pack->cap = cap;
 }
 
-void phase_subdivide_append(struct phase_work *w, size_t lane, double (*out)[LANES], size_t i,
+void phase_subdivide_append(struct phase_work *w, size_t lane, const double *entry, size_t stride,
                             int64_t how)
 {
     struct phase_pack *pack = &w->pack[lane / LANES];
     size_t k = lane % LANES, at = pack->count[k]++;
     make_room(pack, at);
     for (int e = 0; e < PHASE_ENTRIES; e++)
-        pack->entry[at][e][k] = out[e][i];
+        pack->entry[at][e][k] = entry[(size_t)e * stride];
     w->phases += how == 1;
     w->leaves += how != 1;
 }
@@ -85,7 +85,7 @@ static size_t collect(struct phase_work *w, const uint16_t *lane, size_t n, doub
         if (solved[i] == 0)
             rest[left++] = lane[i];
         else
-            phase_subdivide_append(w, lane[i], out, i, solved[i]);
+            phase_subdivide_append(w, lane[i], &out[0][i], LANES, solved[i]);
     }
     return left;
 }

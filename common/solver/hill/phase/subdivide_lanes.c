@@ -6,6 +6,8 @@
 #include <math.h>
 #include <string.h>
 
+enum { FEW_LANES = 2 }; /* are faster one by one, with several stretches at a time */
+
 /* The lane's next stretch was crossed; returns whether there is another. */
 static int next_stretch(struct phase_lane *s)
 {
@@ -57,12 +59,12 @@ static size_t step(struct phase_work *w, const struct phase_atom *atom, const ui
         struct phase_lane *s = &w->lane[lane[i]];
         int goes_on = 1;
         if (solved[i] != 0) {
-            phase_subdivide_append(w, lane[i], out, i, solved[i]);
+            phase_subdivide_append(w, lane[i], &out[0][i], LANES, solved[i]);
             goes_on = next_stretch(s);
         } else if (!halve(s)) {
             _Alignas(64) double last[PHASE_ENTRIES][LANES];
             solve_block(w, atom, lane + i, 1, 1, last, one);
-            phase_subdivide_append(w, lane[i], last, 0, one[0]);
+            phase_subdivide_append(w, lane[i], last[0], LANES, one[0]);
             goes_on = next_stretch(s);
         }
         if (goes_on)
@@ -71,12 +73,87 @@ static size_t step(struct phase_work *w, const struct phase_atom *atom, const ui
     return left;
 }
 
+/* ---- one lane, whose stretches fill the block ---- */
+
+/* Consecutive stretches of the same depth. */
+struct run {
+    size_t count;
+    int depth;
+    double joint[PHASE_BLOCK + 1];
+    double entry[PHASE_BLOCK][PHASE_ENTRIES];
+    int64_t solved[PHASE_BLOCK];
+};
+
+/* Not inlined, to keep its arrays out of the recursion's frames. */
+__attribute__((noinline)) static void solve_run(struct phase_work *w, const struct phase_atom *atom,
+                                                size_t lane, int force, struct run *r)
+{
+    _Alignas(64) double t0[PHASE_BLOCK], t1[PHASE_BLOCK], a[PHASE_BLOCK], out[PHASE_ENTRIES][LANES];
+    _Alignas(64) int64_t solved[LANES];
+    struct phase_block block;
+    cancel_poll();
+    for (size_t i = 0; i < PHASE_BLOCK; i++) {
+        const size_t k = i < r->count ? i : r->count - 1;
+        t0[i] = r->joint[k];
+        t1[i] = r->joint[k + 1];
+        a[i] = w->a[lane];
+    }
+    w->coefficients_kernel->fill(atom, w->q, t0, t1, &block);
+    w->kernel->solve_each(&w->p->tables, &block, r->count, a, w->target, force, out, solved);
+    w->visits += (double)r->count;
+    for (size_t i = 0; i < r->count; i++) {
+        r->solved[i] = solved[i];
+        for (int e = 0; e < PHASE_ENTRIES; e++)
+            r->entry[i][e] = out[e][i];
+    }
+}
+
+/* Adds both halves of stretch i of r to `halves`, if it has a middle and they have room. */
+static bool add_halves(const struct run *r, size_t i, struct run *halves)
+{
+    const double t0 = r->joint[i], t1 = r->joint[i + 1], middle = t0 + (t1 - t0) / 2;
+    if (!(middle > t0 && middle < t1) || r->depth >= PHASE_DEPTH || halves->count == PHASE_BLOCK)
+        return false;
+    halves->joint[++halves->count] = middle;
+    halves->joint[++halves->count] = t1;
+    return true;
+}
+
+/* Crosses the stretches of r. The halves of adjacent ones that are too long are tried together. */
+static void cross_run(struct phase_work *w, const struct phase_atom *atom, size_t lane,
+                      const struct run *r)
+{
+    for (size_t i = 0; i < r->count;) {
+        if (r->solved[i] != 0) {
+            phase_subdivide_append(w, lane, r->entry[i], 1, r->solved[i]);
+            i++;
+            continue;
+        }
+        struct run next = {.depth = r->depth + 1, .joint = {r->joint[i]}};
+        while (i < r->count && r->solved[i] == 0 && add_halves(r, i, &next))
+            i++;
+        const int is_forced = next.count == 0;
+        if (is_forced)
+            next.joint[++next.count] = r->joint[++i];
+        solve_run(w, atom, lane, is_forced, &next);
+        if (is_forced)
+            phase_subdivide_append(w, lane, next.entry[0], 1, next.solved[0]);
+        else
+            cross_run(w, atom, lane, &next);
+    }
+}
+
 void phase_subdivide_lanes(struct phase_work *w, double t0, double t1, int depth,
                            const uint16_t *lane, size_t n)
 {
     struct phase_atom atom;
     uint16_t now[STRIP], still[STRIP];
     phase_coefficients_find_atom(w->p, t0, &atom);
+    if (n <= FEW_LANES) {
+        for (size_t i = 0; i < n; i++)
+            cross_run(w, &atom, lane[i], &(struct run){.count = 1, .depth = depth, .joint = {t0, t1}});
+        return;
+    }
     for (size_t i = 0; i < n; i++) {
         struct phase_lane *s = &w->lane[lane[i]];
         s->t0 = t0;
