@@ -187,7 +187,7 @@ static int print_probe(const struct settings *s, const struct job *job, struct b
                        struct err *err)
 {
     struct probe_report found;
-    if (probe_run(job, s->threads, quota_cores(), &found, err))
+    if (probe_run(job, s->threads, quota_cores(), NULL, &found, err))
         return -1;
     probe_format(&found, out);
     return 0;

@@ -78,7 +78,7 @@ static double storing_s(const struct probe_report *p)
 
 static int ask_solver(struct check *c, struct err *err)
 {
-    if (probe_run(c->job, quota_threads(false), quota_cores(), &c->probe, err)) {
+    if (probe_run(c->job, quota_threads(false), quota_cores(), NULL, &c->probe, err)) {
         err->line = err->column = 0; /* places in an expression */
         return -1;
     }

@@ -27,6 +27,7 @@ enum { SAMPLES = 9, BUDGET_MS = 450, LONGEST_MS = 10000, PARTS = 4, FULL_LANES =
 
 struct estimate {
     const struct job *job;
+    struct probe_clock clock;
     struct plan *plan;
     struct plan_report planned;
     struct executor executor;
@@ -54,7 +55,7 @@ struct estimate {
 /* What a point costs is work, not waiting for a core that is taken. */
 static bool is_over(const struct estimate *s, int64_t end_ns)
 {
-    return clock_cpu_ns() >= end_ns || clock_now_ns() >= s->last_ns;
+    return s->clock.cpu_ns() >= end_ns || s->clock.now_ns() >= s->last_ns;
 }
 
 static int on_yield(void *arg, size_t points_done)
@@ -136,12 +137,12 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
         tile_result_offer_leaves(result);
         tile_result_leaves(result)->suffice = false; /* all points are looked at */
     }
-    int64_t start = clock_cpu_ns();
+    int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (s->end_ns - start) / 2;
     s->try_points = 0;
     bool solved = executor_block(&s->executor, b, &out, tile_result_leaves(result),
                                  &(struct progress){on_yield, s, 0}, &err) == 0;
-    note_cost(s, solved ? points : s->try_points, clock_cpu_ns() - start);
+    note_cost(s, solved ? points : s->try_points, s->clock.cpu_ns() - start);
     if (solved) {
         s->points += points;
         judge_sample(s, b, result, points);
@@ -213,12 +214,12 @@ static void time_scattered_points(struct estimate *s)
     struct arrays out;
     struct err err;
     arrays_init(&out, job, count, job->errors);
-    int64_t start = clock_cpu_ns();
+    int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
     s->try_points = 0;
     if (executor_points(&s->executor, &points, &out, &(struct progress){on_yield, s, 0}, &err) == 0)
         s->try_points = count;
-    const double ns = (double)(clock_cpu_ns() - start);
+    const double ns = (double)(s->clock.cpu_ns() - start);
     if (s->try_points >= POINTS_MIN)
         s->point_ns = s->scattered_ns = ns / (double)s->try_points;
     else
@@ -232,10 +233,10 @@ static void time_scattered_points(struct estimate *s)
 static double prepare_slices(struct estimate *s)
 {
     struct err err;
-    int64_t start = clock_cpu_ns();
+    int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
     executor_prepare_slices(&s->executor, &(struct progress){on_yield, s, 0}, &err);
-    return (double)(clock_cpu_ns() - start) * 1e-6;
+    return (double)(s->clock.cpu_ns() - start) * 1e-6;
 }
 
 /* The Floquet method interpolates the points of a grid, but integrates each scattered point. */
@@ -253,7 +254,7 @@ static bool integrates_each_point(const struct plan *plan)
 
 static void sample_all(struct estimate *s)
 {
-    int64_t start = clock_cpu_ns();
+    int64_t start = s->clock.cpu_ns();
     uint32_t tiles = job_tile_count(s->job);
     uint32_t samples = tiles < SAMPLES ? tiles : SAMPLES;
     for (uint32_t i = 0; i < samples; i++) {
@@ -401,21 +402,23 @@ static struct probe_report report_estimate(const struct estimate *s, unsigned th
     };
 }
 
-int probe_run(const struct job *job, unsigned threads, double cores, struct probe_report *out,
-              struct err *err)
+int probe_run(const struct job *job, unsigned threads, double cores,
+              const struct probe_clock *clock, struct probe_report *out, struct err *err)
 {
+    static const struct probe_clock system_clock = {clock_cpu_ns, clock_now_ns};
     static const struct worst unknown = {
         .error = -1, .stated = (double)NAN, .exact_stated = (double)NAN};
     struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
-    int64_t start = clock_cpu_ns();
+    s.clock = clock != NULL ? *clock : system_clock;
+    int64_t start = s.clock.cpu_ns();
     if (plan_create(job, &(struct plan_options){&reference_method, NULL, &s.planned}, &s.plan,
                     err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)
         s.is_statistical[k] = expr_mentions(job->outputs[k].text, "lyapunov");
-    double setup_ms = (double)(clock_cpu_ns() - start) * 1e-6;
-    s.last_ns = clock_now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
+    double setup_ms = (double)(s.clock.cpu_ns() - start) * 1e-6;
+    s.last_ns = s.clock.now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
     setup_ms += prepare_slices(&s);
     sample_all(&s);
     weigh_limited(&s);

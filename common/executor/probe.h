@@ -38,9 +38,15 @@ struct probe_report {
     struct probe_samples samples;
 };
 
-/* cores: whose time the threads may use (quota_cores). ERR_JOB_REFUSED and the like. */
-int probe_run(const struct job *job, unsigned threads, double cores, struct probe_report *out,
-              struct err *err);
+struct probe_clock {
+    int64_t (*cpu_ns)(void); /* processor time of the calling thread */
+    int64_t (*now_ns)(void); /* monotonic time */
+};
+
+/* cores: whose time the threads may use (quota_cores). A NULL clock is that of the system.
+ * ERR_JOB_REFUSED and the like. */
+int probe_run(const struct job *job, unsigned threads, double cores,
+              const struct probe_clock *clock, struct probe_report *out, struct err *err);
 
 /* As JSON: {"isa", "threads", "points", ..., "status": {"done", "failed", ...}, ...}. */
 void probe_format(const struct probe_report *p, struct buf *out);

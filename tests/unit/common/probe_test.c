@@ -27,11 +27,24 @@ static struct job *read_job(const void *text, size_t len)
     return job;
 }
 
+/* The probe reads its clock whenever the solver yields, which it does after a fixed amount of work.
+ * The number of readings therefore measures work, and is the same in every run. */
+static int64_t count_readings(void)
+{
+    static int64_t ns;
+    return ns += 200000;
+}
+
+static int64_t stand_still(void)
+{
+    return 0;
+}
+
 static struct probe_report probe(const struct job *job, double cores)
 {
     struct probe_report report;
     struct err err = {0};
-    if (probe_run(job, 2, cores, &report, &err))
+    if (probe_run(job, 2, cores, &(struct probe_clock){count_readings, stand_still}, &report, &err))
         fail_msg("%s", err.text);
     return report;
 }
@@ -73,26 +86,27 @@ static void a_large_grid_is_sampled(void **state)
     const struct probe_report r = probe(job, 2);
     assert_true(r.samples.points > 0 && r.samples.points < 30000000);
     assert_true(r.wire_bytes > 0);
-#ifndef SANITIZED                               /* else no whole tile may be solved in its time */
     assert_true(r.wire_bytes < 900000000 / 10); /* it is sent as leaves */
-#endif
     assert_true(r.seconds > 0);
     job_destroy(job);
 }
 
 /* The last of nine tiles is far too expensive to be solved whole, but counts for a ninth of the
- * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. */
+ * grid. Weighted by solved points, its cost would be hidden by the eight cheap tiles. The third
+ * axis keeps the probe from timing scattered points instead. */
 static void an_expensive_region_counts_by_its_area(void **state)
 {
     (void)state;
 #define PENDULUM(k, rows)                                                                          \
-    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", 0], \"t\": 20}, \"tiles\": [" #rows     \
-    ", 1], \"grid\": {\"k\": " k ", \"x\": {\"from\": 0.1, \"to\": 1, \"count\": 2048}},"          \
-    " \"output\": {\"F\": \"z(20)\"}}"
+    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": [" #rows \
+    ", 1], \"grid\": {\"k\": " k ", \"v0\": [0, 0.01], \"x\": {\"from\": 0.1, \"to\": 1,"          \
+    " \"count\": 8192}}, \"output\": {\"F\": \"z(20)\"}}"
     static const char uneven[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
     static const char cheap[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);
     struct job *a = read_job(uneven, strlen(uneven)), *b = read_job(cheap, strlen(cheap));
-    assert_true(probe(a, 2).point_ns > 8 * probe(b, 2).point_ns);
+    const struct probe_report r = probe(a, 2);
+    assert_false(r.samples.has_scattered);
+    assert_true(r.point_ns > 8 * probe(b, 2).point_ns);
     job_destroy(a);
     job_destroy(b);
 }
