@@ -29,7 +29,7 @@ struct fields {
     bool has_series;
     struct shifted_series *series; /* [output]; NULL unless all are such */
     struct series_target series_target;
-    char reason[320];
+    char reason[FIELDS_REASON_BYTES];
 };
 
 /* Whether the output is one of the solution's numbers, moved. */

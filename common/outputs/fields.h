@@ -10,6 +10,7 @@
  * follow by interval arithmetic, and each point gets its status. Knows nothing of how
  * the points were solved. */
 
+#define FIELDS_REASON_BYTES 320
 #define FAULT_BYTES 160
 
 /* Solved points; all arrays over points are [count]. */

@@ -485,7 +485,7 @@ static void find_forced(struct floquet *f, const struct derived *d, const struct
     if (d->own != NO_QUANTITY)
         take_quantity(&f->own, strip, d->own, p);
     f->kernel->roots(&f->m, f->facts.damped, &f->roots);
-    for (size_t k = 0; k < LANES; k++) {
+    for (size_t k = 0; k < p->n; k++) {
         const struct forced forced = take_forced(f, d, k);
         struct forced_number n = forced_carry(&forced, &f->m, &f->roots, &f->doubt, k);
         double own_error, own = times_power(read_own(f, d, k, &own_error), -n.exponent);

@@ -133,7 +133,7 @@ struct demand {
     int is_time;                            /* nothing but that, or that of the drive */
 };
 
-/* For value k of the output. */
+/* For time k of a series. */
 static struct demand demand_of(const struct output *o, const struct outputs_spec *spec, size_t k,
                                size_t i)
 {
@@ -166,8 +166,14 @@ static int survey_output(struct outputs *o, const struct output *out,
                 continue;
             if (!(want.t >= spec->times[0] && (want.t <= spec->w_to || with_period)))
                 return refuse_time(out, want.t, spec, err);
-            o->has_monodromy |= !want.is_time && period_split(spec, want.t, NULL) > 0;
             note_moved_time(o, spec, want.t);
+            if (want.is_time)
+                continue;
+            double within;
+            const uint64_t periods = period_split(spec, want.t, &within);
+            o->has_monodromy |= periods > 0;
+            o->most_periods = periods > o->most_periods ? periods : o->most_periods;
+            o->latest = fmax(o->latest, within);
         }
     return 0;
 }
@@ -175,6 +181,7 @@ static int survey_output(struct outputs *o, const struct output *out,
 static int survey(struct outputs *o, const struct outputs_spec *spec, struct err *err)
 {
     int with_period = spec->period > 0;
+    o->latest = spec->times[0];
     for (size_t k = 0; k < o->count; k++) {
         const struct output *out = &o->output[k];
         if (survey_output(o, out, spec, err) != 0)
@@ -198,6 +205,12 @@ static double monodromy_time(const struct outputs *o, const struct outputs_spec 
     return o->half ? 0.5 * spec->times[0] + 0.5 * end : end;
 }
 
+static bool may_be_sensitive(const struct outputs *o, const struct outputs_spec *spec)
+{
+    return spec->has_start_error || o->inexact_time_count > 0 ||
+           (spec->is_forced && spec->period > 0);
+}
+
 /* Collects the distinct times of all outputs, increasing. */
 static void collect_times(struct outputs *o, const struct outputs_spec *spec, const double *node,
                           size_t nodes)
@@ -210,7 +223,7 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
         const struct output *out = &o->output[k];
         for (size_t i = 0; i < out->values * expr_solution_count(out->expr); i++) {
             double t;
-            struct demand want = demand_of(out, spec, i % out->values, i / out->values);
+            struct demand want = demand_of(out, spec, o->first_time + i % out->values, i / out->values);
             if (want.reduction == NULL && !want.is_time &&
                 (period_split(spec, want.t, &t) == 0 || t > spec->times[0]))
                 o->record[o->record_count++] = t;
@@ -218,6 +231,8 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
     }
     if (o->has_monodromy)
         o->record[o->record_count++] = monodromy_time(o, spec);
+    if (o->is_piece)
+        o->record[o->record_count++] = o->latest;
     for (size_t i = 0; i < nodes; i++)
         o->record[o->record_count++] = node[i];
     qsort(o->record, o->record_count, sizeof *o->record, compare);
@@ -228,10 +243,8 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
     o->of_record = mem_alloc(distinct, sizeof *o->of_record);
     for (size_t i = 0; i < distinct; i++)
         o->of_record[i] = NO_PROBE;
-    bool may_be_sensitive = spec->has_start_error || o->inexact_time_count > 0 ||
-                            (spec->is_forced && spec->period > 0);
-    total *= may_be_sensitive ? 4 : 1;
-    o->sensitivity = may_be_sensitive ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
+    total *= may_be_sensitive(o, spec) ? 4 : 1;
+    o->sensitivity = may_be_sensitive(o, spec) ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
     o->quantity = mem_alloc(4 * total + 11, sizeof *o->quantity);
     o->probe = mem_alloc(3 * total + 7, sizeof *o->probe);
     o->derived = mem_alloc(total + 4, sizeof *o->derived);
@@ -317,7 +330,6 @@ static size_t find_late(struct outputs *o, const struct outputs_spec *spec,
     memcpy(d->entry, entry, sizeof entry);
     memcpy(d->end, end, sizeof end);
     d->own = own;
-    o->most_periods = periods > o->most_periods ? periods : o->most_periods;
     return d->quantity;
 }
 
@@ -404,14 +416,14 @@ static void number_monodromy(struct outputs *o, const struct outputs_spec *spec)
         o->zeros = find_quantity(o, VECTOR_TWO, 0, t, QUANTITY_ZEROS);
 }
 
-/* All times, and where they are within the first period. */
-static void list_times(struct outputs *o, const struct outputs_spec *spec)
+/* The times of the series, and where they are within the first period. */
+static void list_times(struct outputs *o, const struct outputs_spec *spec, size_t count)
 {
     for (int i = 0; i < 2; i++)
-        o->times[i] = mem_alloc(spec->time_count, sizeof *o->times[i]);
-    memcpy(o->times[0], spec->times, spec->time_count * sizeof *o->times[0]);
-    for (size_t k = 0; k < spec->time_count; k++)
-        period_split(spec, spec->times[k], &o->times[1][k]);
+        o->times[i] = mem_alloc(count, sizeof *o->times[i]);
+    memcpy(o->times[0], spec->times + o->first_time, count * sizeof *o->times[0]);
+    for (size_t k = 0; k < count; k++)
+        period_split(spec, o->times[0][k], &o->times[1][k]);
 }
 
 /* Value k of an output. The first one has all that does not change from time to time. */
@@ -422,11 +434,11 @@ static void number_value(struct outputs *o, const struct outputs_spec *spec, str
     if (k > 0)
         memcpy(quantity, out->quantity, out->quantity_count * sizeof *quantity);
     for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
-        struct demand want = demand_of(out, spec, k, i);
+        struct demand want = demand_of(out, spec, o->first_time + k, i);
         if (k == 0 || want.is_series)
             quantity[derived + i] = find_demand(o, spec, &want);
         if (want.is_time && o->times[0] == NULL)
-            list_times(o, spec);
+            list_times(o, spec, out->values);
     }
 }
 
@@ -480,16 +492,25 @@ int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err 
     return rc;
 }
 
-void outputs_fini(struct outputs *o)
+/* Frees what pieces borrow. */
+static void destroy_compiled(struct outputs *o)
 {
     for (size_t k = 0; k < o->count; k++) {
         mem_free(o->output[k].name);
         expr_destroy(o->output[k].expr);
-        mem_free(o->output[k].quantity);
     }
-    mem_free(o->output);
     mem_free(o->parameter[0]);
     mem_free(o->parameter[1]);
+    mem_free(o->inexact_time);
+}
+
+void outputs_fini(struct outputs *o)
+{
+    if (!o->is_piece)
+        destroy_compiled(o);
+    for (size_t k = 0; k < o->count; k++)
+        mem_free(o->output[k].quantity);
+    mem_free(o->output);
     mem_free(o->quantity);
     mem_free(o->probe);
     mem_free(o->record);
@@ -498,9 +519,48 @@ void outputs_fini(struct outputs *o)
     mem_free(o->times[1]);
     mem_free(o->derived);
     mem_free(o->reduction);
-    mem_free(o->inexact_time);
     mem_free(o->sensitivity);
     memset(o, 0, sizeof *o);
+}
+
+size_t outputs_count_per_time(const struct outputs *o, const struct outputs_spec *spec)
+{
+    size_t count = 0;
+    for (const struct output *out = o->output; out < o->output + o->count; out++)
+        for (size_t i = 0; i < expr_solution_count(out->expr); i++) {
+            const struct demand want = demand_of(out, spec, 0, i);
+            count += want.is_series && !want.is_time;
+        }
+    return count * (o->most_periods > 0 ? 3 : 1) * (may_be_sensitive(o, spec) ? 3 : 1);
+}
+
+bool outputs_are_plain_series(const struct outputs *o)
+{
+    for (const struct output *out = o->output; out < o->output + o->count; out++) {
+        struct expr_shift shift;
+        size_t solution;
+        double t;
+        if (out->values == 1 || !expr_is_shift(out->expr, &shift))
+            return false;
+        expr_solution(out->expr, 0, &solution, &t);
+        if (solution >= QUANTITIES_SOLUTIONS || quantities_of_time[solution].is_log ||
+            quantities_of_time[solution].vector != VECTOR_START)
+            return false;
+    }
+    return true;
+}
+
+struct outputs outputs_cut(const struct outputs *whole, size_t first, size_t count)
+{
+    struct outputs piece = *whole;
+    piece.is_piece = true;
+    piece.first_time = first;
+    piece.output = mem_alloc(whole->count, sizeof *piece.output);
+    for (size_t k = 0; k < whole->count; k++) {
+        piece.output[k] = whole->output[k];
+        piece.output[k].values = whole->output[k].values > 1 ? count : 1;
+    }
+    return piece;
 }
 
 size_t outputs_only_quantity(const struct outputs *o, size_t probe)

@@ -120,6 +120,9 @@ struct outputs {
     size_t entry[4], zeros; /* quantities: z1, z1', z2, z2' and the zeros of z2, that ... */
     int half;               /* ... belong to half a period; they come before all others */
     uint64_t most_periods;
+    double latest;     /* of all times that are asked for, less their whole periods */
+    size_t first_time; /* the index of the time of value 0 of a series */
+    bool is_piece;     /* see outputs_cut */
     int has_monodromy, counts_zeros;
     char *parameter[2]; /* names of a and q, for messages */
 };
@@ -150,6 +153,17 @@ int outputs_init(struct outputs *o, const struct outputs_spec *spec, struct err 
 void outputs_number(struct outputs *o, const struct outputs_spec *spec, int half,
                     const double *node, size_t nodes);
 void outputs_fini(struct outputs *o);
+
+/* Returns about how many quantities one time of the series will have, before outputs_number. */
+size_t outputs_count_per_time(const struct outputs *o, const struct outputs_spec *spec);
+
+/* Whether every output is a series of one value of the solution, such as z or 1 - dz. */
+bool outputs_are_plain_series(const struct outputs *o);
+
+/* Returns the outputs whose series have only `count` times from `first` on. They borrow from
+ * `whole`, which must not be numbered, and need outputs_number and outputs_fini. Every piece also
+ * records the latest time of the whole, so all are integrated with the same steps. */
+struct outputs outputs_cut(const struct outputs *whole, size_t first, size_t count);
 
 /* The quantity that a probe is, as it is or scaled, if it is no other's, as most are; else the
  * count of all. */

@@ -6,11 +6,20 @@
 #include "common/solver/method/input_errors.h"
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The tightest tolerances that tile interpolation meets at moderate cost, for the monodromy matrix
  * of a whole period and of half a period. */
 #define WHOLE_PERIOD_TOLERANCE_MIN 1e-12
 #define HALF_PERIOD_TOLERANCE_MIN  4e-13
+
+/* A quantity takes about 300 bytes in all. */
+#define UNCUT_QUANTITIES_MAX 120000
+
+/* Every piece of a series repeats all steps, so it has several times for each. */
+#define PIECE_TIMES_MIN      2048
+#define PIECE_TIMES_PER_STEP 3
+#define PIECE_STEPS_MAX      30000 /* the Hill methods never refuse so few */
 
 static int refuse_period(struct err *err, const char *text)
 {
@@ -45,6 +54,62 @@ static double largest_a(const struct ivp *p)
 static double largest_q(const struct ivp *p)
 {
     return fmax(fabs(p->grid.q_min), fabs(p->grid.q_max));
+}
+
+/* Returns about how many steps the Hill methods take up to the time `to`, at most. */
+static double count_steps(const struct ivp *p, double to)
+{
+    const struct drive *d = p->drive;
+    double damping, unused;
+    size_t segments = d->w.count + d->u.count + d->v.count + d->damping.count;
+    for (int i = 0; i < FORCES; i++)
+        segments += d->force[i].count;
+    drive_bounds(&d->damping, p->from, to, 0, &damping, &unused);
+    const double rate = sqrt(drive_stiffness(d, largest_a(p), largest_q(p), p->from, to)) + damping;
+    return (to - p->from) * rate + (double)segments;
+}
+
+static bool has_reductions(const struct outputs *o)
+{
+    for (size_t k = 0; k < o->count; k++)
+        for (size_t i = 0; i < expr_solution_count(o->output[k].expr); i++)
+            if (expr_reduction(o->output[k].expr, i) != NULL)
+                return true;
+    return false;
+}
+
+/* Only the Hill methods solve pieces. They write plain series straight into the results. */
+static size_t count_pieces(const struct ivp *p, const struct outputs_spec *spec)
+{
+    const struct outputs *o = &p->outputs;
+    const size_t per_time = outputs_count_per_time(o, spec);
+    if (per_time * spec->time_count <= UNCUT_QUANTITIES_MAX || o->counts_zeros ||
+        has_reductions(o) || (per_time == o->count && outputs_are_plain_series(o)))
+        return 1;
+    const double steps = count_steps(p, o->has_monodromy ? p->cycle.to : o->latest);
+    if (!(steps <= PIECE_STEPS_MAX))
+        return 1;
+    const double times = fmax(PIECE_TIMES_MIN, PIECE_TIMES_PER_STEP * steps);
+    return (size_t)fmax(1, (double)spec->time_count / times);
+}
+
+static struct outputs number_piece(const struct series_pieces *s, size_t k, int half)
+{
+    const size_t times = s->spec.time_count, first = k * times / s->count;
+    struct outputs piece = outputs_cut(&s->whole, first, (k + 1) * times / s->count - first);
+    outputs_number(&piece, &s->spec, half, NULL, 0);
+    return piece;
+}
+
+static void cut_series(struct ivp *p, const struct outputs_spec *spec)
+{
+    struct series_pieces *s = &p->pieces;
+    s->whole = p->outputs;
+    s->spec = *spec;
+    s->spec.outputs = NULL;
+    s->spec.times = s->times = mem_alloc(spec->time_count, sizeof *s->times);
+    memcpy(s->times, spec->times, spec->time_count * sizeof *s->times);
+    p->outputs = number_piece(s, 0, cycle_measure(&p->cycle, p->drive) && !spec->is_forced);
 }
 
 /* nu needs extra output times, so close that the solution has at most one zero between two. */
@@ -182,7 +247,11 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
     p->has_start_error = input_errors_affect_start(p);
     outputs.drift = p->drive->drift;
     outputs.has_start_error = p->has_start_error && p->not_hill == NULL;
-    if (number_outputs(p, &outputs, err) != 0)
+    p->pieces.count =
+        p->not_hill == NULL && spec->reference == NULL ? count_pieces(p, &outputs) : 1;
+    if (p->pieces.count > 1)
+        cut_series(p, &outputs);
+    else if (number_outputs(p, &outputs, err) != 0)
         return -1;
     if (p->outputs.record_count > 0)
         p->last = p->outputs.record[p->outputs.record_count - 1];
@@ -195,11 +264,20 @@ int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err)
 void ivp_fini(struct ivp *p)
 {
     outputs_fini(&p->outputs);
+    outputs_fini(&p->pieces.whole);
+    mem_free(p->pieces.times);
     expr_destroy(p->start[0]);
     expr_destroy(p->start[1]);
     drive_destroy(p->drive);
     parameter_fini(&p->q_parameter);
     parameter_fini(&p->a_parameter);
+}
+
+struct ivp ivp_cut(const struct ivp *p, size_t k)
+{
+    struct ivp piece = *p;
+    piece.outputs = number_piece(&p->pieces, k, p->outputs.half);
+    return piece;
 }
 
 int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err)

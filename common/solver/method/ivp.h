@@ -15,6 +15,15 @@ struct grid {
     double points; /* the setup cost of a method is weighed against this number of points */
 };
 
+/* Each time of a series takes up to 2 kB while it is solved. A long series is therefore cut into
+ * pieces of consecutive times, which are numbered and solved one after the other. */
+struct series_pieces {
+    size_t count;             /* 1: the series is not cut, and the other members are zero */
+    struct outputs whole;     /* not numbered */
+    struct outputs_spec spec; /* without formulas */
+    double *times;            /* owns those of spec */
+};
+
 struct ivp {
     struct parameter q_parameter, a_parameter;
     const double *q, *a; /* the coefficients on the axes; LANES more numbers may be read */
@@ -27,7 +36,8 @@ struct ivp {
     bool period_is_unstated; /* see struct sweep_spec */
     bool has_orbit;          /* see spec_has_orbit */
     struct expr *start[2];   /* the initial conditions z and z', as expressions of (a, q) */
-    struct outputs outputs;
+    struct outputs outputs;  /* of the first piece */
+    struct series_pieces pieces;
     bool has_start_error, has_inexact_drive; /* see input_errors.h */
     double from, last;                       /* the initial time and the last output time */
 
@@ -46,6 +56,10 @@ struct ivp {
  * failure. */
 int ivp_init(struct ivp *p, const struct sweep_spec *spec, struct err *err);
 void ivp_fini(struct ivp *p);
+
+/* Returns the problem of piece k. It borrows all from p but its outputs, which need outputs_fini.
+ */
+struct ivp ivp_cut(const struct ivp *p, size_t k);
 
 /* Replaces the drive by a table from another machine. Returns as drive_adopt does. */
 int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err);

@@ -21,6 +21,13 @@ struct solver {
     struct fields *fields;
     struct reducers reducers;
     struct buf referred;
+    enum isa isa;
+    char reason[FIELDS_REASON_BYTES]; /* see solver_reason; only for a series in pieces */
 };
+
+/* Solves a batch whose series is cut into pieces (method/ivp.h). Returns as struct method's solve.
+ */
+int pieces_solve(struct solver *s, const struct batch *batch, const struct target *to,
+                 struct progress progress);
 
 #endif

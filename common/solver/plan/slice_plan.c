@@ -201,7 +201,7 @@ bool slice_plan_has_fast_reducer(const struct slice_plan *plan)
 
 double slice_plan_point_cost_ns(const struct slice_plan *plan)
 {
-    double ns = plan->method->point_cost_ns(plan->shared);
+    double ns = plan->method->point_cost_ns(plan->shared) * (double)plan->ivp.pieces.count;
     if (plan->reducers.count > 0) /* few points reach the others */
         ns += plan->reducers.reducer[0]->point_cost_ns(plan->reducers.shared[0]);
     return ns;

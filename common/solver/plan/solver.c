@@ -9,7 +9,8 @@ struct solver *solver_create(const struct slice_plan *plan, enum isa isa)
     *s = (struct solver){.plan = plan,
                          .method = plan->method->workspace_create(plan->shared, isa),
                          .fields = fields_create(&plan->ivp.outputs, isa),
-                         .reducers = {.chain = &plan->reducers, .isa = isa}};
+                         .reducers = {.chain = &plan->reducers, .isa = isa},
+                         .isa = isa};
     return s;
 }
 
@@ -27,6 +28,8 @@ void solver_destroy(struct solver *s)
 static int solve_batch(struct solver *s, const struct batch *batch, struct results results,
                        struct progress progress)
 {
+    if (s->plan->ivp.pieces.count > 1)
+        return pieces_solve(s, batch, &results.target, progress);
     results.fields = s->fields;
     results.reducers = s->reducers.chain->count > 0 ? &s->reducers : NULL;
     results.referred = &s->referred;
@@ -67,7 +70,7 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 
 const char *solver_reason(const struct solver *s)
 {
-    return fields_reason(s->fields);
+    return s->plan->ivp.pieces.count > 1 ? s->reason : fields_reason(s->fields);
 }
 
 size_t solver_list_referred(const struct solver *s, const size_t **points)

@@ -29,7 +29,8 @@ static void limit_memory(struct levels *l, struct subdivision coarse)
     const double points = g->a_min < g->a_max || g->q_min < g->q_max ? g->points : 1;
     const double times = points <= FEW_POINTS ? FEW_POINTS_TIMES : MANY_POINTS_TIMES;
     const double steps = coarse.count - coarse.dense, radians = steps * l->reach;
-    l->prefers_taylor = l->has_dense_output && coarse.dense > fmax(times, steps);
+    const double dense = coarse.dense * (double)l->ivp->pieces.count; /* of the whole series */
+    l->prefers_taylor = l->has_dense_output && dense > fmax(times, steps);
     if (radians > LONG_SPAN_RADIANS && radians < 0.9 * PARTS_REACH_FINE * PARTS_MAX &&
         points <= LONG_SPAN_POINTS) {
         l->reach = fmin(l->reach, PARTS_REACH_FINE);

@@ -203,8 +203,8 @@ static size_t count_allowed_steps(const struct ivp *ivp, double last)
 {
     const double phase =
         (last - ivp->from) * parts_bound_rate(ivp->drive, &ivp->grid, ivp->from, last);
-    const double usual =
-        1 + phase / PARTS_DENSE_REACH + (double)ivp->outputs.record_count / PARTS_DENSE_MAX;
+    const double times = (double)(ivp->outputs.record_count * ivp->pieces.count);
+    const double usual = 1 + phase / PARTS_DENSE_REACH + times / PARTS_DENSE_MAX;
     return (size_t)fmin(fmax(EXTRA_STEPS * usual, ivp->tolerance / STEP_ERROR), STEPS_MAX);
 }
 
