@@ -46,6 +46,16 @@ class LongDrives(Bounded):
         self.assertLess(abs(chart["F"][-1, -1] - z), chart.error["F"][-1, -1])
         self.assertLess(chart.error["F"].max(), 1e-7)
 
+    def test_30000_kinks_of_a_sine(self):
+        """z = exp(sin(x)^3*sign(sin(x))/1e7) with x = t^2, so that w varies between the kinks."""
+        rate = "6e-7*t*sin(t^2)*abs(sin(t^2))*cos(t^2)"
+        bend = "6e-7*abs(sin(t^2))*(sin(t^2)*cos(t^2) + 2*t^2*(2*cos(t^2)^2 - sin(t^2)^2))"
+        q, a = np.linspace(0.5, 1, 40), np.linspace(0, 1, 40)
+        chart = hs.solve(w=f"-({rate})^2 - {bend}", t=310, q=q, a=a, output={"F": "z(310)"})
+        true = math.exp(1e-7 * abs(math.sin(310**2)) ** 3)
+        self.assertLess(abs(chart["F"][-1, 0] - true), chart.error["F"][-1, 0])
+        self.assertLess(chart.error["F"][-1, 0], 1e-6)
+
     def test_a_maximum_over_8000_jumps(self):
         """The model plan would also leave points limited."""
         jumps = 200 * np.arange(8001) / (np.sqrt(np.arange(8001) + 1e6) + 1000)

@@ -331,6 +331,29 @@ static int search_curve(struct search *s, const struct curve *c, struct err *err
     return 0;
 }
 
+/* Searches the argument's curve in stretches of CURVE_SEGMENTS_MAX segments, so that a long one is
+ * never held as a whole. What cannot be a curve to the end is refused with the function itself. */
+static int search_argument(struct search *s, const struct gauss *g, struct err *err)
+{
+    struct curve_span span = {.from = s->from,
+                              .to = s->to,
+                              .stops = s->known->t,
+                              .stop_count = s->known->count,
+                              .has_all_stops = 1};
+    int rc = 0;
+    for (size_t count = 0; rc == 0 && span.from < s->to && has_room(s);) {
+        struct curve c = {0};
+        curve_build(&c, g, function_eval, &s->argument, &span, NULL);
+        rc = search_curve(s, &c, err);
+        const bool continues = c.count > CURVE_SEGMENTS_MAX && count < s->known->count_max &&
+                    !curve_exceeds_limit(&c, s->to, s->known->count_max - count);
+        count += c.count;
+        span.from = continues ? c.segments[c.count - 1].t1 : s->to;
+        curve_fini(&c);
+    }
+    return rc;
+}
+
 /* Whether an argument can be evaluated: that of a rate of y depends on y, which is to come. */
 static int is_known(const struct function *f, const struct expr *argument)
 {
@@ -347,7 +370,6 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < expr_step_count(f->expr); i++) {
         struct expr_switch w;
-        struct curve c = {0};
         if (!expr_switch(f->expr, i, &w))
             continue;
         if (!is_known(f, w.argument)) {
@@ -363,16 +385,7 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .narrow = NARROW * (to - from)};
         breaks_init(&s.found, NULL, 0);
         /* Steps come in order: those within the argument have been looked at. */
-        struct curve_span span = {.from = from,
-                                  .to = to,
-                                  .stops = b->t,
-                                  .stop_count = b->count,
-                                  .segments_max = b->count_max,
-                                  .has_all_stops = 1};
-        /* What cannot be a curve to the end is refused with the function itself. */
-        curve_build(&c, g, function_eval, &s.argument, &span, NULL);
-        rc = search_curve(&s, &c, err);
-        curve_fini(&c);
+        rc = search_argument(&s, g, err);
         merge_breaks(b, &s.found);
         breaks_fini(&s.found);
         expr_destroy(w.argument);

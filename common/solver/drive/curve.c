@@ -329,6 +329,24 @@ static void add_noise(struct curve *c, const double *noise, int samples,
     }
 }
 
+/* Returns how many terms of a series are kept, and adds what the others amount to to its error. Between
+ * close jumps, the higher terms are only rounding errors, but they take most of the memory. Only a
+ * constant keeps fewer than 6, because the methods take a cubic to be exact. */
+static int shorten_series(struct draft *d, int n)
+{
+    enum { TERMS_MIN = 6 };
+    int kept = n;
+    while (kept > 1 && d->coef[kept - 1] == 0)
+        kept--;
+    if (kept == 1)
+        return 1;
+    double dropped = 0;
+    for (; n > TERMS_MIN && fabs(d->coef[n - 1]) <= d->noise; n--)
+        dropped = fmax(dropped, fabs(d->coef[n - 1]));
+    d->segment.error += ORTHOGONAL * dropped;
+    return n;
+}
+
 /* As curve_build; noise[segment] grows with the curve. */
 static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
                  const struct curve_span *span, double **noise, struct err *err)
@@ -356,7 +374,10 @@ static int build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg
             *noise = mem_resize(*noise, cap, sizeof **noise);
         }
         (*noise)[c->count] = d.noise;
-        curve_add(c, t, s->t1, d.coef, g->n, s->error + left_out(&d), s->bound);
+        s->error += left_out(&d);
+        const bool is_one_of_many = c->count >= CURVE_SEGMENTS_MAX && s->t1 == stop;
+        const int terms = is_one_of_many ? shorten_series(&d, g->n) : g->n;
+        curve_add(c, t, s->t1, d.coef, terms, s->error, s->bound);
         if (curve_exceeds_limit(c, span->to, span->segments_max))
             return curve_refuse_count(c, span->stops, span->stop_count, err);
         /* A segment that a stop has cut short says nothing about the next one. */
