@@ -21,19 +21,17 @@ static const struct curve *curve_of(const struct phase *p, enum phase_curve c)
     return c == PHASE_W ? &d->w : c == PHASE_U ? &d->u : &d->v;
 }
 
-/* The values of a curve at the points of [t0, t1], within one segment. */
-static void read_curve(const struct phase *p, const struct curve *c, double t0, double t1,
-                       double *value)
+/* The values of a piece, or of one of its derivatives, at the points of [t0, t1]. */
+static void read_piece(const struct phase *p, const struct phase_piece *s, int order, double t0,
+                       double t1, double *value)
 {
-    size_t at = curve_find(c, t0, 0);
-    const struct segment *s = &c->segments[at];
-    const double *coef = c->coef + s->at;
+    const double *coef = order == 0 ? s->coef : s->derivative[order - 1];
     double x[PHASE_POINTS], b1[PHASE_POINTS] = {0}, b2[PHASE_POINTS] = {0};
     for (int i = 0; i < PHASE_POINTS; i++) { /* as in curve_eval_after */
         double t = i < 17 ? t0 : t1, delay = i < PHASE_NODES ? p->gauss.x[i] * (t1 - t0) : 0;
         x[i] = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
     }
-    for (int k = (int)s->n - 1; k >= 0; k--) {
+    for (int k = s->n - 1 - order; k >= 0; k--) {
         for (int i = 0; i < PHASE_POINTS; i++) {
             double b0 = coef[k] + LEGENDRE_RISE[k] * x[i] * b1[i] - LEGENDRE_FALL[k] * b2[i];
             b2[i] = b1[i];
@@ -86,19 +84,25 @@ static void series_of(const struct phase *p, const double *value, double *series
 }
 
 /* The damping within an atom, and what it makes of u. */
-static void add_damping(const struct phase *p, double t0, double t1, struct phase_coefficients *s)
+static void add_damping(const struct phase *p, const struct phase_atom *atom,
+                        struct phase_coefficients *s)
 {
-    double d[PHASE_POINTS], slope[PHASE_POINTS], series[GAUSS_MAX], unused;
-    double *u = s->value[PHASE_U][0];
-    read_curve(p, &p->drive->damping, t0, t1, d);
-    gauss_series(&p->gauss, d, series);
-    expand(p, series, 1, 2 / (t1 - t0), slope);
+    double d[4][PHASE_POINTS], series[GAUSS_MAX], unused, (*u)[PHASE_POINTS] = s->value[PHASE_U];
+    for (int order = 0; order < (s->support > 0 ? 4 : 1); order++)
+        read_piece(p, &atom->damping, order, s->t0, s->t1, d[order]);
+    gauss_series(&p->gauss, d[0], series);
+    if (s->support == 0)
+        expand(p, series, 1, 2 / (s->t1 - s->t0), d[1]);
     for (int i = 0; i < PHASE_POINTS; i++)
-        u[i] -= 0.25 * d[i] * d[i] + 0.5 * slope[i];
-    s->d[0] = d[16];
-    s->d[1] = d[17];
+        u[0][i] -= 0.25 * d[0][i] * d[0][i] + 0.5 * d[1][i];
+    for (int i = 0; s->support > 0 && i < PHASE_POINTS; i++) {
+        u[1][i] -= 0.5 * (d[0][i] * d[1][i] + d[2][i]);
+        u[2][i] -= 0.5 * (d[1][i] * d[1][i] + d[0][i] * d[2][i] + d[3][i]);
+    }
+    s->d[0] = d[0][16];
+    s->d[1] = d[0][17];
     s->d_mean = series[0];
-    drive_bounds(&p->drive->damping, t0, t1, 0, &unused, &s->d_error);
+    drive_bounds(&p->drive->damping, s->t0, s->t1, 0, &unused, &s->d_error);
 }
 
 static double largest(const double *x, int n)
@@ -126,52 +130,79 @@ void phase_coefficients_read(const struct phase *p, double t0, double t1,
                              struct phase_coefficients *s)
 {
     double series[GAUSS_MAX], unused;
+    struct phase_atom atom;
+    phase_coefficients_find_atom(p, t0, &atom);
     memset(s, 0, sizeof *s);
     s->t0 = t0;
     s->t1 = t1;
     s->whole = 1;
+    s->support = atom.support;
     s->taylor[PHASE_V][0] = 1;
     for (int c = 0; c < PHASE_CURVES; c++) {
-        const struct curve *curve = curve_of(p, (enum phase_curve)c);
         if (!p->has[c])
             continue;
-        if (curve->count != 0)
-            read_curve(p, curve, t0, t1, s->value[c][0]);
+        for (int order = 0; order < (s->support > 0 ? 3 : 1) && order < atom.curve[c].n; order++)
+            read_piece(p, &atom.curve[c], order, t0, t1, s->value[c][order]);
         if (c == PHASE_U && p->has_damping)
-            add_damping(p, t0, t1, s);
+            add_damping(p, &atom, s);
         s->bound[c] = largest(s->value[c][0], PHASE_POINTS);
-        drive_bounds(curve, t0, t1, 0, &unused, &s->error[c]);
+        drive_bounds(curve_of(p, (enum phase_curve)c), t0, t1, 0, &unused, &s->error[c]);
         series_of(p, s->value[c][0], series);
-        complete(p, (enum phase_curve)c, series, t1 - t0, s);
+        if (s->support > 0)
+            to_powers(p, series, s->taylor[c]);
+        else
+            complete(p, (enum phase_curve)c, series, t1 - t0, s);
     }
     count_terms(p, s);
 }
 
-static void take_piece(const struct curve *c, double t, struct phase_piece *out)
+/* P_k' = (2k - 1) P_{k-1} + (2k - 5) P_{k-3} + ... */
+static void differentiate(struct phase_piece *s)
 {
-    *out = (struct phase_piece){.t1 = 1};
-    if (c->count == 0)
-        return;
-    const struct segment *s = &c->segments[curve_find(c, t, 0)];
-    *out = (struct phase_piece){c->coef + s->at, (int)s->n, s->t0, s->t1, s->error};
+    const double *coef = s->coef, scale = 2 / (s->t1 - s->t0);
+    for (int order = 0; order < 3; coef = s->derivative[order++]) {
+        double sum[2] = {0, 0};
+        for (int k = s->n - 2 - order; k >= 0; k--) {
+            sum[k % 2] += coef[k + 1];
+            s->derivative[order][k] = (2 * k + 1) * scale * sum[k % 2];
+        }
+    }
 }
 
+static void take_piece(const struct curve *c, double t, struct phase_atom *atom,
+                       struct phase_piece *out)
+{
+    static const struct segment none = {.t1 = 1};
+    const struct segment *s = c->count > 0 ? &c->segments[curve_find(c, t, 0)] : &none;
+    out->coef = c->count > 0 ? c->coef + s->at : NULL;
+    out->n = (int)s->n;
+    out->t0 = s->t0;
+    out->t1 = s->t1;
+    out->error = s->error;
+    if (c->count == 0 || atom->support == 0)
+        return;
+    atom->support = fmin(atom->support, s->t1 - s->t0);
+    differentiate(out);
+}
+
+/* The pieces are large, so *out is not cleared. */
 void phase_coefficients_find_atom(const struct phase *p, double t, struct phase_atom *out)
 {
-    *out = (struct phase_atom){.has_damping = p->has_damping,
-                               .gauss = &p->gauss,
-                               .legendre = p->legendre,
-                               .powers = p->powers,
-                               .rise = LEGENDRE_RISE,
-                               .fall = LEGENDRE_FALL,
-                               .a_most = p->a_most,
-                               .q_most = p->q_most,
-                               .slowest = p->ivp->slowest};
+    out->has_damping = p->has_damping;
+    out->gauss = &p->gauss;
+    out->legendre = p->legendre;
+    out->powers = p->powers;
+    out->rise = LEGENDRE_RISE;
+    out->fall = LEGENDRE_FALL;
+    out->a_most = p->a_most;
+    out->q_most = p->q_most;
+    out->slowest = p->ivp->slowest;
+    out->support = p->has_short_atoms ? (double)INFINITY : 0;
     for (int c = 0; c < PHASE_CURVES; c++) {
         out->has[c] = p->has[c];
-        take_piece(curve_of(p, (enum phase_curve)c), t, &out->curve[c]);
+        take_piece(curve_of(p, (enum phase_curve)c), t, out, &out->curve[c]);
     }
-    take_piece(&p->drive->damping, t, &out->damping);
+    take_piece(&p->drive->damping, t, out, &out->damping);
 }
 
 /* ---- several atoms ---- */
@@ -363,6 +394,7 @@ void phase_coefficients_combine(const struct phase *p, const struct phase_coeffi
     memset(out, 0, sizeof *out);
     out->h = h;
     out->slowest = p->ivp->slowest;
+    out->support = s->support;
     out->h_low = add_exactly(s->t1, -s->t0).low;
     out->has_v = p->has[PHASE_V];
     out->terms = s->terms;

@@ -16,9 +16,10 @@ struct stretches {
 };
 
 /* The recurrences of several points are interleaved, because each step waits for the last. */
-static void read_piece(const struct phase_atom *p, const struct phase_piece *s,
+static void read_piece(const struct phase_atom *p, const struct phase_piece *s, int order,
                        const struct stretches *e, vector *value)
 {
+    const double *coef = order == 0 ? s->coef : s->derivative[order - 1];
     enum { INTERLEAVED = PHASE_POINTS / 3 };
     for (int first = 0; first < PHASE_POINTS; first += INTERLEAVED) {
         vector x[INTERLEAVED], b1[INTERLEAVED], b2[INTERLEAVED];
@@ -30,10 +31,10 @@ static void read_piece(const struct phase_atom *p, const struct phase_piece *s,
             x[j] = ((t - s->t0) - (s->t1 - t) + 2 * delay) / (s->t1 - s->t0);
             b1[j] = b2[j] = all(0);
         }
-        for (int k = s->n - 1; k >= 0; k--)
+        for (int k = s->n - 1 - order; k >= 0; k--)
 #pragma GCC unroll 6
             for (int j = 0; j < INTERLEAVED; j++) {
-                vector b0 = s->coef[k] + p->rise[k] * x[j] * b1[j] - p->fall[k] * b2[j];
+                vector b0 = coef[k] + p->rise[k] * x[j] * b1[j] - p->fall[k] * b2[j];
                 b2[j] = b1[j];
                 b1[j] = b0;
             }
@@ -66,29 +67,38 @@ static void expand(const struct phase_atom *p, const vector *series, int order, 
 
 static void add_damping(const struct phase_atom *p, struct stretches *e)
 {
-    vector d[PHASE_POINTS], slope[PHASE_POINTS], series[GAUSS_MAX];
-    read_piece(p, &p->damping, e, d);
-    series_of(p, d, series);
-    expand(p, series, 1, 2 / e->h, slope);
+    vector d[4][PHASE_POINTS], series[GAUSS_MAX];
+    for (int order = 0; order < (p->support > 0 ? 4 : 1); order++)
+        read_piece(p, &p->damping, order, e, d[order]);
+    series_of(p, d[0], series);
+    if (p->support == 0)
+        expand(p, series, 1, 2 / e->h, d[1]);
     for (int i = 0; i < PHASE_POINTS; i++)
-        e->value[PHASE_U][i] -= 0.25 * d[i] * d[i] + 0.5 * slope[i];
-    e->d[0] = d[16];
-    e->d[1] = d[17];
+        e->value[PHASE_U][i] -= 0.25 * d[0][i] * d[0][i] + 0.5 * d[1][i];
+    for (int i = 0; p->support > 0 && i < PHASE_POINTS; i++) {
+        e->first[PHASE_U][i] -= 0.5 * (d[0][i] * d[1][i] + d[2][i]);
+        e->second[PHASE_U][i] -= 0.5 * (d[1][i] * d[1][i] + d[0][i] * d[2][i] + d[3][i]);
+    }
+    e->d[0] = d[0][16];
+    e->d[1] = d[0][17];
     e->d_mean = series[0];
 }
 
 static void sample_curve(const struct phase_atom *p, int c, struct stretches *e)
 {
     vector series[GAUSS_MAX];
-    if (p->curve[c].n > 0)
-        read_piece(p, &p->curve[c], e, e->value[c]);
+    vector *const value[] = {e->value[c], e->first[c], e->second[c]};
+    for (int order = 0; order < (p->support > 0 ? 3 : 1) && order < p->curve[c].n; order++)
+        read_piece(p, &p->curve[c], order, e, value[order]);
     if (c == PHASE_U && p->has_damping)
         add_damping(p, e);
     for (int i = 0; i < PHASE_POINTS; i++)
         e->bound[c] = larger(e->bound[c], absolute(e->value[c][i]));
     series_of(p, e->value[c], series);
-    expand(p, series, 1, 2 / e->h, e->first[c]);
-    expand(p, series, 2, 4 / (e->h * e->h), e->second[c]);
+    if (p->support == 0) {
+        expand(p, series, 1, 2 / e->h, e->first[c]);
+        expand(p, series, 2, 4 / (e->h * e->h), e->second[c]);
+    }
     for (int i = 0; i < GAUSS_MAX; i++) {
         vector sum = all(0);
         for (int k = 0; k < GAUSS_MAX; k++)
@@ -166,6 +176,7 @@ static void fill(const struct phase_atom *p, double q, const double *t0, const d
     b->has_damping = p->has_damping;
     b->whole = 1;
     b->slowest = p->slowest;
+    b->support = p->support;
     for (size_t g = 0; g < PHASE_BLOCK; g += WIDTH) {
         struct stretches e = {.t0 = load(t0, g), .t1 = load(t1, g)};
         e.taylor[PHASE_V][0] = all(1);

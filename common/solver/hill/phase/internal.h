@@ -17,6 +17,7 @@ struct phase_coefficients {
         jump[PHASE_CURVES][4];                       /* see struct phase_stretch */
     double bound[PHASE_CURVES], error[PHASE_CURVES]; /* mean errors */
     double d[2], d_mean, d_error;
+    double support; /* see struct phase_atom */
     int whole;
 };
 
@@ -42,6 +43,7 @@ struct phase {
     struct drive own_drive; /* borrows all of the problem's but the segments of w, u and v */
     double a_most, q_most;
     int has[PHASE_CURVES], has_damping;
+    bool has_short_atoms; /* it needs phase_atom.support */
     struct gauss gauss;
     struct phase_tables tables;
     double legendre[3][GAUSS_MAX][PHASE_POINTS]; /* P_k and its derivatives at the points */

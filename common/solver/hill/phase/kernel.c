@@ -166,7 +166,8 @@ static inline void iterate(const struct phase_tables *t, const struct phase_bloc
     vector seen = all(0.1 * 256 * 256) / (stretch * stretch);
     vector at_ends = END_GAIN / (stretch * stretch * stretch);
     w->method += unit * tail_of(t, w->r) * (smaller(all(1), seen) + at_ends);
-    vector roundings = choose(w->varies, END_ROUNDINGS / (stretch * stretch), all(0));
+    vector support = larger(OF(h), all(s->support)) * psi;
+    vector roundings = choose(w->varies, END_ROUNDINGS / (support * support), all(0));
     w->end_roundings = smaller(roundings, all(END_ALLOWED));
     w->method += UNIT * (roundings - w->end_roundings);
 }
@@ -460,6 +461,7 @@ static void spread(const struct phase_stretch *s, struct phase_block *b)
     SPREAD(damping_error);
 #undef SPREAD
     b->slowest = s->slowest;
+    b->support = s->support;
     b->terms = s->terms;
     b->has_v = s->has_v;
     b->has_damping = s->has_damping;

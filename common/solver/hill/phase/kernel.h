@@ -44,6 +44,7 @@ void phase_legendre(double x, double *p, double *first, double *second);
 struct phase_stretch {
     double h, h_low; /* its length, in two doubles */
     double slowest;  /* the reciprocal of the job's time span */
+    double support;  /* see struct phase_atom */
     /* u + q w with its rounding, first and second derivative, at the points */
     double k[PHASE_POINTS], k_low[PHASE_POINTS], k1[PHASE_POINTS], k2[PHASE_POINTS];
     int has_v; /* v is not 1 throughout */
@@ -82,7 +83,7 @@ struct phase_block {
     double drive[2][PHASE_BLOCK], d[2][PHASE_BLOCK];
     double drag[PHASE_BLOCK], drag_exponent[PHASE_BLOCK], drag_noise[PHASE_BLOCK];
     double damping_error[PHASE_BLOCK];
-    double slowest;
+    double slowest, support;
     int terms, has_v, has_damping, whole;
 };
 
@@ -142,6 +143,7 @@ struct phase_piece {
     const double *coef; /* n of them; 0: the function is 0 */
     int n;
     double t0, t1, error;
+    double derivative[3][GAUSS_MAX]; /* the series of the first three; see phase_atom.support */
 };
 
 struct phase_atom {
@@ -152,6 +154,10 @@ struct phase_atom {
     const double (*powers)[GAUSS_MAX];
     const double *rise, *fall; /* of Clenshaw's recurrence */
     double a_most, q_most, slowest;
+    /* If not 0, derivatives are read from the segments' own series, and this is the length of the
+     * shortest segment. Otherwise the values on the stretch are differentiated, which is cheaper
+     * but amplifies their rounding errors the more, the shorter the stretch is. */
+    double support;
 };
 
 /* A Taylor coefficient of K does not matter if its product with h and the time span is less. */

@@ -48,6 +48,20 @@ static void make_atoms(struct phase *p)
             p->atom[distinct++] = p->atom[k];
 }
 
+#define SHORT_ATOM_ERROR 5e-12 /* at most, from differentiating its values (kernel.c) */
+
+/* Whether output times cut the segments into so many atoms that those errors would add up to the
+ * tolerance. All points would then be solved again, by Taylor series. */
+static bool has_short_atoms(const struct ivp *ivp)
+{
+    enum { TIMES_PER_SEGMENT = 2 };
+    const size_t times = ivp->outputs.record_count;
+    const struct drive *d = ivp->drive;
+    const size_t segments = d->w.count + d->u.count + d->v.count + d->damping.count;
+    return ivp_has_many_times(ivp) && times > TIMES_PER_SEGMENT * segments &&
+ (double)times * SHORT_ATOM_ERROR > ivp->tolerance;
+}
+
 /* ---- the tree ---- */
 
 /* Atoms that shrink geometrically towards t = 0 would make the tree a thousand levels deep. */
@@ -156,13 +170,14 @@ static bool is_near_end(const struct segment *s, double t)
 static struct segment *weigh_segments(const struct ivp *ivp, const struct curve *c)
 {
     const struct outputs *o = &ivp->outputs;
+    enum { CUBIC_TERMS = 4 };
     struct segment *own = mem_alloc(c->count, sizeof *own);
     for (size_t k = 0, r = 0; k < c->count; k++) {
         bool is_read = is_near_end(&c->segments[k], ivp->from);
         own[k] = c->segments[k];
         for (; r < o->record_count && o->record[r] < own[k].t1; r++)
             is_read |= is_near_end(&own[k], o->record[r]);
-        if (is_read && own[k].n == GAUSS_MAX)
+        if (is_read && own[k].n > CUBIC_TERMS)
             own[k].error += END_ROUNDINGS * own[k].bound;
     }
     return own;
@@ -212,6 +227,7 @@ struct phase *phase_create(const struct ivp *ivp)
     p->has[PHASE_V] = ivp->drive->v.count != 0;
     p->a_most = fmax(fabs(ivp->grid.a_min), fabs(ivp->grid.a_max));
     p->q_most = fmax(fabs(ivp->grid.q_min), fabs(ivp->grid.q_max));
+    p->has_short_atoms = has_short_atoms(ivp);
     init_tables(p);
     make_atoms(p);
     make_spans(p);
