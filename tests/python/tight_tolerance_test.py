@@ -40,6 +40,24 @@ class TightTolerances(unittest.TestCase):
         self.assertLess(abs(late["z"] - early["z"]).max(), 5e-12)
         self.assert_covers(late, early["z"], 1e-6, early.error["z"])
 
+    def test_a_chirp_with_a_few_periods_between_times(self) -> None:
+        t, k = 1 + np.arange(3000) / 64, np.array([10, 15, 22.5])
+        z = {"ddz": "dz/t - 4*k^2*t^2*z", "start": [1, 0], "t": t.tolist()}
+        chart = solve(1e-11, z=z, grid={"k": k.tolist()})
+        np.testing.assert_array_equal(chart.status, DONE)
+        self.assert_covers(chart, np.cos(k[:, None] * (t * t - 1)), 1e-8, 1e-16)
+
+    def test_values_in_several_sections_of_a_long_span(self) -> None:
+        a, times = np.linspace(-0.1, 7, 64), [0, 3, 5000, 9999, 10000]
+        output = {f"z{i}t": f"z({t})" for i, t in enumerate(times)} | {"ln": "lnabs(10000)"}
+        chart = hs.solve(w="cos(2*t + sin(sqrt(2)*t))", t=10000, q=[0, 1], a=a, output=output)
+        for i, t in enumerate(times):
+            true = np.cos(np.sqrt(a[1:].astype(np.longdouble)) * t)
+            error = chart.error[f"z{i}t"][0, 1:]
+            self.assertTrue((abs(chart[f"z{i}t"][0, 1:] - true) <= error).all())
+            self.assertLess(error.max(), 1e-13 * (1 + 100 * t))
+        self.assertAlmostEqual(chart["ln"][0, 0], 1e4 * np.sqrt(0.1) - np.log(2), delta=1e-8)
+
     def test_a_constant_frequency_with_two_periods_between_times(self) -> None:
         t = 3.0 * np.arange(20_000)
         chart = solve(1e-10, z={"ddz": "-a*z", "t": t.tolist()}, grid={"a": [16]})

@@ -17,7 +17,7 @@ struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
     w->turns = t;
     w->kernel = kernel_for(isa);
     w->loops = turns_kernel_for(isa);
-    workspace_set_parts(&w->space, t->parts);
+    workspace_set_parts(&w->space, t->parts, count);
     w->square = lanes_array((count + 1) * LANES);
     w->x = lanes_array(LANES);
     w->weight = lanes_array(PARTS_WEIGHTS * LANES);
@@ -114,6 +114,7 @@ static void follow_lanes(struct turns_work *w, const struct strip *strip, const 
     for (size_t k = 0; k < LANES; k++)
         each[k] = q[at[k < n ? k : n - 1]];
     workspace_turn_each(s, w->turns->ivp);
+    workspace_reserve_matrices(s);
     parts_weights_each(p, each, w->weight);
     w->kernel->propagate_each(p, w->weight, w->x, LANES, s->matrix);
     w->loops->follow(&w->way, NULL, w->x, s->matrix);

@@ -282,8 +282,8 @@ struct back {
 INLINE void step_back(struct back *b, const struct parts *p, const struct backward_pass *pass,
                       size_t n, const struct lanes *one, int g)
 {
-    const struct lanes *m = lanes_in(pass->matrix + n * 4 * LANES);
-    const struct lanes *before = lanes_in(pass->state + n * 2 * LANES);
+    const struct lanes *m = lanes_in(pass->matrix + (n - pass->first) * 4 * LANES);
+    const struct lanes *before = lanes_in(pass->state + (n - pass->first) * 2 * LANES);
     const vector size = absolute(before[0].v[g]) + absolute(before[1].v[g]);
     const vector z = b->z, late = absolute(z) + absolute(b->p);
     b->z = z * m[0].v[g] + b->p * m[2].v[g];
@@ -312,19 +312,38 @@ INLINE void prefetch_node(const struct backward_pass *pass, size_t n, int g, int
     }
 }
 
+/* The rows of backward_pass.carry: those of struct back, then those of the conditioning. */
+enum { CARRY_BACK = sizeof(struct back) / sizeof(vector), CARRY_Z = CARRY_BACK, CARRY_P, CARRY_MOST };
+_Static_assert(CARRY_MOST + 1 == KERNEL_CARRY, "all rows have room");
+
+INLINE struct back begin_back(const struct backward_pass *pass, int g)
+{
+    if (pass->passed > 0) {
+        const struct lanes *c = lanes_in(pass->carry);
+        return (struct back){c[0].v[g], c[1].v[g], c[2].v[g], c[3].v[g], c[4].v[g], c[5].v[g], c[6].v[g]};
+    }
+    const struct lanes *end = lanes_in(pass->state + (pass->at - pass->first) * 2 * LANES);
+    const vector size = absolute(end[0].v[g]) + absolute(end[1].v[g]);
+    return (struct back){.z = all(pass->row == 0),
+                         .p = all(pass->row == 1),
+                         .weighted = size * pass->node[pass->at],
+                         .most = size};
+}
+
+INLINE void keep_back(const struct backward_pass *pass, const struct back *b, int g)
+{
+    const vector row[] = {b->z, b->p, b->cross, b->weighted, b->most, b->force_own, b->force_drive};
+    for (int i = 0; pass->carry != NULL && i < CARRY_BACK; i++)
+        lanes_out(pass->carry)[i].v[g] = row[i];
+}
+
 INLINE void pass_backward(const struct parts *p, const struct backward_pass *pass, bool is_forced,
                           double *sum, int g, int count)
 {
-    const struct lanes *end = lanes_in(pass->state + pass->at * 2 * LANES);
     struct back b[TOGETHER];
-    for (int k = 0; k < count; k++) {
-        vector size = absolute(end[0].v[g + k]) + absolute(end[1].v[g + k]);
-        b[k] = (struct back){.z = all(pass->row == 0),
-                             .p = all(pass->row == 1),
-                             .weighted = size * pass->node[pass->at],
-                             .most = size};
-    }
-    for (size_t n = pass->at, scaling = n / p->every; n-- > 0;) {
+    for (int k = 0; k < count; k++)
+        b[k] = begin_back(pass, g + k);
+    for (size_t n = pass->at - pass->passed, scaling = n / p->every; n-- > pass->first;) {
         if (n + 1 == scaling * p->every) {
             const struct lanes *factor = lanes_in(pass->scale + scaling-- * LANES);
             for (int k = 0; k < count; k++) {
@@ -333,8 +352,8 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
             }
         }
         const struct lanes *one = is_forced ? lanes_in(pass->one + scaling * LANES) : NULL;
-        if (n >= FAR_NODE)
-            prefetch_node(pass, n - NODES_AHEAD, g, count);
+        if (n - pass->first >= FAR_NODE)
+            prefetch_node(pass, n - pass->first - NODES_AHEAD, g, count);
         for (int k = 0; k < count; k++)
             step_back(&b[k], p, pass, n, one, g + k);
     }
@@ -342,6 +361,7 @@ INLINE void pass_backward(const struct parts *p, const struct backward_pass *pas
         lanes_out(sum)[0].v[g + k] = b[k].cross + b[k].force_own;
         lanes_out(sum)[1].v[g + k] = b[k].weighted + b[k].force_drive;
         lanes_out(sum)[2].v[g + k] = b[k].most;
+        keep_back(pass, &b[k], g + k);
     }
 }
 
@@ -374,40 +394,53 @@ static void multiply(const double *matrix, size_t n0, size_t n1, double *product
     }
 }
 
-INLINE void pass_conditioning(const struct parts *p, const double *matrix, const double *state,
-                              size_t at, int row, double *kappa_squared, int g, int count)
+INLINE void pass_conditioning(const struct parts *p, const struct backward_pass *pass,
+                              double *kappa_squared, int g, int count)
 {
     const double ratio = p->omega / p->rate, inverse = 1 / ratio;
+    struct lanes *carry = lanes_out(pass->carry);
     vector most[TOGETHER], z[TOGETHER], s[TOGETHER];
     for (int k = 0; k < count; k++) {
-        most[k] = all(0);
-        z[k] = all(row == 0);
-        s[k] = all(row == 1 ? p->omega : 0);
+        most[k] = pass->passed > 0 ? carry[CARRY_MOST].v[g + k] : all(0);
+        z[k] = pass->passed > 0 ? carry[CARRY_Z].v[g + k] : all(pass->row == 0);
+        s[k] = pass->passed > 0 ? carry[CARRY_P].v[g + k] : all(pass->row == 1 ? p->omega : 0);
     }
-    for (size_t n = at;; n--) {
-        const struct lanes *now = lanes_in(state + n * 2 * LANES);
+    for (size_t n = pass->at - pass->passed, scaling = n / p->every;; n--) {
+        const struct lanes *now = lanes_in(pass->state + (n - pass->first) * 2 * LANES);
         for (int k = 0; k < count; k++) {
             vector slope = now[1].v[g + k] * ratio, part = s[k] * inverse;
             vector size = now[0].v[g + k] * now[0].v[g + k] + slope * slope;
             most[k] = larger(most[k], size * (z[k] * z[k] + part * part));
         }
-        if (n == 0)
+        if (n == pass->first)
             break;
-        const struct lanes *m = lanes_in(matrix + (n - 1) * 4 * LANES);
+        const struct lanes *m = lanes_in(pass->matrix + (n - 1 - pass->first) * 4 * LANES);
         for (int k = 0; k < count; k++) {
             vector next = z[k] * m[0].v[g + k] + s[k] * m[2].v[g + k];
             s[k] = z[k] * m[1].v[g + k] + s[k] * m[3].v[g + k];
             z[k] = next;
         }
+        if (n != scaling * p->every)
+            continue;
+        const struct lanes *factor = lanes_in(pass->scale + scaling-- * LANES);
+        for (int k = 0; k < count; k++) {
+            z[k] *= factor->v[g + k];
+            s[k] *= factor->v[g + k];
+        }
     }
     for (int k = 0; k < count; k++)
         lanes_out(kappa_squared)->v[g + k] = most[k];
+    for (int k = 0; carry != NULL && k < count; k++) {
+        carry[CARRY_MOST].v[g + k] = most[k];
+        carry[CARRY_Z].v[g + k] = z[k];
+        carry[CARRY_P].v[g + k] = s[k];
+    }
 }
 
-static void conditioning(const struct parts *p, const double *matrix, size_t lanes,
-                         const double *state, size_t at, int row, double *kappa_squared)
+static void conditioning(const struct parts *p, const struct backward_pass *pass,
+                         double *kappa_squared)
 {
-    FOR_GROUPS(lanes, pass_conditioning, p, matrix, state, at, row, kappa_squared)
+    FOR_GROUPS(pass->lanes, pass_conditioning, p, pass, kappa_squared)
 }
 
 static void accumulate(double *out, const double *c, size_t c_stride, const double *row, size_t n,

@@ -29,15 +29,21 @@ struct reading {
     int has_exponents; /* any that is not 0, or may be */
 };
 
-/* What a backward pass reads. The arrays are as `forward` has left them. */
+/* What a backward pass reads. The arrays are as `forward` has left them. A pass may be made in
+ * sections, from the last to the first, which then share `carry`. */
 struct backward_pass {
     size_t lanes;
-    const double *matrix, *state, *scale;
+    const double *matrix, *state; /* from the node `first` on */
+    const double *scale;
     const double *one;  /* NULL: this solution has no force */
     const double *node; /* the weights of the drive's errors */
     size_t at;          /* the node from which it starts */
     int row;
+    size_t first, passed; /* this section leads from the node at - passed to the node `first` */
+    double *carry;        /* [KERNEL_CARRY][32]; NULL if there is only one section */
 };
+
+enum { KERNEL_CARRY = 10 };
 
 struct kernel {
     enum isa isa;
@@ -71,11 +77,11 @@ struct kernel {
     void (*backward)(const struct parts *p, const struct backward_pass *pass, double *sum);
     /* The matrices of parts [n0, n1) multiplied: product[4][32]. */
     void (*multiply)(const double *matrix, size_t n0, size_t n1, double *product);
-    /* kappa^2 of row 0 (z) or 1 (z'), a number for each lane, at node `at` of states that were
-     * never rescaled: the largest |row of P(at, s)|^2 |(z, z')(s)|^2 over the nodes s, Euclidean
-     * norms of z and z' / p->rate. */
-    void (*conditioning)(const struct parts *p, const double *matrix, size_t lanes,
-                         const double *state, size_t at, int row, double *kappa_squared);
+    /* kappa^2 of the pass, a number for each lane, relative to the scale of the state at its node:
+     * the largest |row of P(at, s)|^2 |(z, z')(s)|^2 over the nodes s, Euclidean norms of z and
+     * z' / p->rate. */
+    void (*conditioning)(const struct parts *p, const struct backward_pass *pass,
+                         double *kappa_squared);
     /* out[i] += sum over j < n of c[j * c_stride] row[j][i], i < width at least; rows of 64. */
     void (*accumulate)(double *out, const double *c, size_t c_stride, const double *row, size_t n,
                        size_t width);

@@ -16,6 +16,16 @@
 
 #define BOUNDS (STRIP + KERNEL_KNOT)
 
+/* Matrices and states take 1.5 kB for each part. Beyond this many parts, only those of one section
+ * are held. The backward passes compute each section again, from the state at which it begins. */
+enum { HELD_PARTS_MAX = 8192, SECTION_WINDOWS = 2 };
+
+/* The backward pass of a probe, where it is made in sections. */
+struct adjoint {
+    _Alignas(64) double state[2 * LANES]; /* at the probe's node */
+    double sum[3 * LANES], kappa[LANES], carry[KERNEL_CARRY * LANES];
+};
+
 struct lanes_work {
     const struct ivp *ivp;
     struct levels *levels;
@@ -40,6 +50,9 @@ struct lanes_work {
     double *kappa; /* kappa^2 of the number at hand, [32], ... */
     int has_kappa; /* ... once it was asked for */
     int rescaled;  /* any of the states at hand */
+    const double *reached;     /* [2][32]: the state of the number at hand */
+    struct backward_pass pass; /* of that number */
+    struct adjoint *adjoint;   /* [probe]; NULL until a level has several sections */
 };
 
 static const double nowhere[2] = {0};
@@ -99,13 +112,25 @@ void lanes_destroy(struct lanes_work *w)
     mem_free(w->error);
     mem_free(w->size);
     mem_free(w->doubtful);
+    mem_free(w->adjoint);
     mem_free(w);
 }
 
 void lanes_take_leaf(struct lanes_work *w, const struct parts *parts, const struct margin *margin)
 {
-    workspace_set_parts(&w->level[LEVEL_LEAF], parts);
+    workspace_set_parts(&w->level[LEVEL_LEAF], parts, parts->count);
+    workspace_reserve_matrices(&w->level[LEVEL_LEAF]);
     w->margin = margin;
+}
+
+static void take_level(struct lanes_work *w, struct workspace *l, const struct parts *p)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    const bool is_long = p->count > HELD_PARTS_MAX && !p->has_dense_output && !o->counts_zeros;
+    workspace_set_parts(l, p, is_long ? SECTION_WINDOWS * workspace_window(p) : p->count);
+    workspace_reserve_matrices(l);
+    if (is_long && w->adjoint == NULL)
+        w->adjoint = mem_alloc_aligned(64, o->probe_count * sizeof *w->adjoint);
 }
 
 static int has_level(struct lanes_work *w, enum level level)
@@ -113,7 +138,7 @@ static int has_level(struct lanes_work *w, enum level level)
     struct workspace *l = &w->level[level];
     const struct parts *p = l->parts != NULL ? l->parts : levels_parts(w->levels, level);
     if (p != NULL && l->parts == NULL)
-        workspace_set_parts(l, p);
+        take_level(w, l, p);
     if (p != NULL && p->has_dense_output && w->dense[level] == NULL)
         w->dense[level] = dense_create(w->ivp, p, w->kernel);
     return p != NULL;
@@ -203,37 +228,11 @@ static int exponent_at(const struct lanes_work *w, const struct parts *p, size_t
     return e;
 }
 
-/* max over the nodes up to `at` of |row of P(T, s)| |(z, z')(s)|, Euclidean norms of z and z' /
- * p->rate, relative to the scale at `at`. Only for the few points where rounding may decide. */
-static double kappa(const struct lanes_work *w, const struct parts *p, size_t at, int row,
-                    size_t lane)
+/* Only for the few points where rounding may decide. All lanes are computed with the first. */
+static double find_kappa(struct lanes_work *w, const struct parts *p, size_t lane)
 {
-    double z = row == 0, s = row == 1 ? p->omega : 0, most = 0, ratio = p->omega / p->rate;
-    for (size_t n = at;; n--) {
-        const double *state = w->now->state + n * 2 * LANES + lane;
-        double size = state[0] * state[0] + ratio * state[LANES] * (ratio * state[LANES]);
-        double length = z * z + s / ratio * (s / ratio), product = size * length;
-        if (!(product <= most))
-            most = product;
-        if (n == 0)
-            break;
-        const double *m = w->now->matrix + (n - 1) * 4 * LANES + lane;
-        double f = n % p->every == 0 ? w->now->scale[n / p->every * LANES + lane] : 1;
-        double next = (z * m[0] + s * m[2 * LANES]) * f;
-        s = (z * m[LANES] + s * m[3 * LANES]) * f;
-        z = next;
-    }
-    return sqrt(most);
-}
-
-/* Without rescaling all lanes at once, when the first is asked for. */
-static double kappa_of(struct lanes_work *w, const struct parts *p, const struct reading *r,
-                       size_t node, size_t lane)
-{
-    if (r->has_exponents)
-        return kappa(w, p, node, r->row, lane);
     if (!w->has_kappa)
-        w->kernel->conditioning(p, w->now->matrix, w->lanes, w->now->state, node, r->row, w->kappa);
+        w->kernel->conditioning(p, &w->pass, w->kappa);
     w->has_kappa = 1;
     return sqrt(w->kappa[lane]);
 }
@@ -251,7 +250,7 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
 {
     const struct ivp *ivp = w->ivp;
     size_t node = p->record[probe->record];
-    const double *state = w->now->state + node * 2 * LANES + lane;
+    const double *state = w->reached + lane;
     double omega = ivp_omega(ivp, w->a[lane], w->q != NULL ? w->own_q[lane] : w->now->q);
     double unit = probe->row == 0 ? 1 : p->omega, slope = state[LANES] * p->omega / omega;
     int exponent = exponent_at(w, p, node, lane);
@@ -267,7 +266,7 @@ static void judge(struct lanes_work *w, const struct parts *p, const struct prob
         *coarse = 1;
     /* In a leaf the margin knows. */
     if (w->now != &w->level[LEVEL_LEAF] && !(rounding <= allowed) &&
-        !(8 * DBL_EPSILON * kappa_of(w, p, r, node, lane) <= promised))
+        !(8 * DBL_EPSILON * find_kappa(w, p, lane) <= promised))
         *limited = 1;
     /* Where forces cancel, kappa does not say what is lost. */
     if (is_rough && parts_force(p, probe->vector) && is_finest(w))
@@ -360,6 +359,35 @@ static struct reading aim_reading(struct lanes_work *w, size_t index, struct str
     return r;
 }
 
+static struct backward_pass plan_pass(const struct lanes_work *w, const struct probe *probe)
+{
+    const struct workspace *l = w->now;
+    return (struct backward_pass){.lanes = w->lanes,
+                                  .matrix = l->matrix,
+                                  .state = l->state,
+                                  .scale = l->scale,
+                                  .one = parts_force(l->parts, probe->vector) ? l->one : NULL,
+                                  .node = l->node,
+                                  .at = l->parts->record[probe->record],
+                                  .row = probe->row};
+}
+
+/* Makes a probe the number at hand. With several sections, its pass has been made already. */
+static void pass_back(struct lanes_work *w, size_t index)
+{
+    w->has_kappa = w->now->checkpoint != NULL;
+    if (w->has_kappa) {
+        const struct adjoint *a = &w->adjoint[index];
+        w->reached = a->state;
+        memcpy(w->sum, a->sum, sizeof a->sum);
+        memcpy(w->kappa, a->kappa, sizeof a->kappa);
+        return;
+    }
+    w->pass = plan_pass(w, &w->ivp->outputs.probe[index]);
+    w->reached = w->now->state + w->pass.at * 2 * LANES;
+    w->kernel->backward(w->now->parts, &w->pass, w->sum);
+}
+
 /* One probe on all lanes; marks the lanes whose error is too large for this level. Returns whether
  * any lane called for a closer look. */
 static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, const uint16_t *at,
@@ -371,10 +399,8 @@ static int read_probe(struct lanes_work *w, size_t index, struct strip *strip, c
     size_t node = p->record[probe->record], straight;
     int leaf = w->now == &w->level[LEVEL_LEAF];
     struct reading r = aim_reading(w, index, strip, at, &straight);
-    const struct backward_pass pass = {.lanes = n, .matrix = w->now->matrix, .state = w->now->state, .scale = w->now->scale, .one = parts_force(p, probe->vector) ? w->now->one : NULL, .node = w->now->node, .at = node, .row = probe->row};
-    w->kernel->backward(p, &pass, w->sum);
-    w->has_kappa = 0;
-    int any = w->kernel->read(w->now->state + node * 2 * LANES, w->sum, n, &r);
+    pass_back(w, index);
+    int any = w->kernel->read(w->reached, w->sum, n, &r);
     r.has_exponents = w->rescaled;
     /* The margin knows nothing of powers of two; what other lanes needed must not matter. */
     for (size_t k = 0; leaf && r.has_exponents && k < n; k++)
@@ -407,9 +433,10 @@ static void evaluate_parts(const struct lanes_work *w, const struct parts *all, 
         w->kernel->propagate(&some, row, w->x, w->lanes, out);
 }
 
-/* Carries the states to the end, and returns whether any was rescaled. The matrices are evaluated
- * window by window, so that they are still in the cache when they are first used. */
-static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind vector,
+/* Carries the states through the section that begins with part `from`, and returns whether any was
+ * rescaled. The matrices are evaluated window by window, so that they are still in the cache when
+ * they are first used. */
+static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind vector, size_t from,
                  bool has_matrices)
 {
     struct workspace *to = w->now;
@@ -418,10 +445,12 @@ static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind v
     int any = 0;
     for (size_t k = 0; is_forced && k < LANES; k++)
         to->one[k] = ldexp(1, -w->exponent[k]);
-    for (size_t first = 0, scaled = 0; first < p->count; first += window, scaled += 2 * LANES) {
+    for (size_t first = from; first < p->count && first - from < to->section; first += window) {
+        const size_t scaled = first / p->every * LANES;
         const struct parts some = {.count = p->count - first < window ? p->count - first : window,
                                    .every = p->every};
-        double *matrix = to->matrix + first * 4 * LANES, *state = to->state + first * 2 * LANES;
+        double *matrix = to->matrix + (first - from) * 4 * LANES;
+ double *state = to->state + (first - from) * 2 * LANES;
         if (!has_matrices)
             evaluate_parts(w, p, to->row, first, some.count, matrix);
         if (!is_forced) {
@@ -432,6 +461,48 @@ static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind v
                        to->column);
         any |= w->kernel->forward_forced(&some, matrix, to->column, w->lanes, state,
                                          to->scale + scaled, to->one + scaled);
+    }
+    return any;
+}
+
+/* Takes the backward passes of a vector's probes through the section that begins at node `first`.
+ */
+static void pass_section(struct lanes_work *w, enum vector_kind vector, size_t first)
+{
+    const struct outputs *o = &w->ivp->outputs;
+    const size_t end = first + w->now->section;
+    for (size_t i = 0; i < o->probe_count; i++) {
+        struct adjoint *a = &w->adjoint[i];
+        struct backward_pass pass = plan_pass(w, &o->probe[i]);
+        if (o->probe[i].vector != vector || (pass.at <= first && first > 0))
+            continue;
+        pass.first = first;
+        pass.passed = pass.at > end ? pass.at - end : 0;
+        pass.carry = a->carry;
+        if (pass.passed == 0)
+            memcpy(a->state, pass.state + (pass.at - first) * 2 * LANES, sizeof a->state);
+        w->kernel->backward(w->now->parts, &pass, a->sum);
+        w->kernel->conditioning(w->now->parts, &pass, a->kappa);
+    }
+}
+
+/* Goes forwards and backwards through all sections. Returns as carry does. */
+static int cross_sections(struct lanes_work *w, const struct parts *p, enum vector_kind vector)
+{
+    enum { STATE = 2 * LANES };
+    struct workspace *l = w->now;
+    const size_t sections = (p->count - 1) / l->section + 1;
+    int any = 0;
+    for (size_t i = 0; i < sections; i++) {
+        if (i > 0)
+            memcpy(l->state, l->state + l->section * STATE, STATE * sizeof(double));
+        memcpy(l->checkpoint + i * STATE, l->state, STATE * sizeof(double));
+        any |= carry(w, p, vector, i * l->section, false);
+    }
+    for (size_t i = sections; i-- > 0;) {
+        memcpy(l->state, l->checkpoint + i * STATE, STATE * sizeof(double));
+        carry(w, p, vector, i * l->section, false);
+        pass_section(w, vector, i * l->section);
     }
     return any;
 }
@@ -452,7 +523,9 @@ static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const 
         if (!o->uses[v])
             continue;
         start(w, p, (enum vector_kind)v);
-        w->rescaled = carry(w, p, (enum vector_kind)v, has_matrices) || any_exponent(w);
+        w->rescaled = w->now->checkpoint != NULL ? cross_sections(w, p, (enum vector_kind)v)
+                                                 : carry(w, p, (enum vector_kind)v, 0, has_matrices);
+        w->rescaled |= any_exponent(w);
         has_matrices = true;
         for (size_t i = 0; i < o->probe_count; i++)
             if ((int)o->probe[i].vector == v)

@@ -15,6 +15,7 @@ void workspace_fini(struct workspace *w)
     mem_free(w->matrix);
     mem_free(w->state);
     mem_free(w->scale);
+    mem_free(w->checkpoint);
 }
 
 static void resize_array(double **array, size_t n)
@@ -44,10 +45,11 @@ static void make_room_for_force(struct workspace *w, const struct force_parts *f
     w->force_cap = f->pairs.row_count > w->force_cap ? f->pairs.row_count : w->force_cap;
 }
 
-void workspace_set_parts(struct workspace *w, const struct parts *p)
+void workspace_set_parts(struct workspace *w, const struct parts *p, size_t section)
 {
     size_t scales = (p->count / p->every + 1) * LANES;
     w->parts = p;
+    w->section = section;
     forget_rows(w);
     if (p->row_count > w->row_cap) {
         w->row_cap = p->row_count;
@@ -61,9 +63,10 @@ void workspace_set_parts(struct workspace *w, const struct parts *p)
     if (p->count + 1 > w->node_cap) {
         w->node_cap = p->count + 1;
         resize_array(&w->node, w->node_cap);
-        resize_array(&w->matrix, w->node_cap * 4 * LANES);
-        resize_array(&w->state, w->node_cap * 2 * LANES);
+        resize_array(&w->state, (section + 1) * 2 * LANES);
     }
+    if (section < p->count)
+        resize_array(&w->checkpoint, (p->count / section + 1) * 2 * LANES);
     const size_t columns = p->count < workspace_window(p) ? p->count + 1 : workspace_window(p);
     if (p->force != NULL && columns > w->column_cap) {
         w->column_cap = columns;
@@ -74,6 +77,14 @@ void workspace_set_parts(struct workspace *w, const struct parts *p)
         if (p->force != NULL)
             resize_array(&w->one, scales);
     }
+}
+
+void workspace_reserve_matrices(struct workspace *w)
+{
+    if (w->parts->has_dense_output || w->section < w->matrix_cap)
+        return;
+    w->matrix_cap = w->section + 1;
+    resize_array(&w->matrix, w->matrix_cap * 4 * LANES);
 }
 
 static void contract_rows(const struct kernel *kernel, const struct parts *p,

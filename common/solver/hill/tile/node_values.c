@@ -104,8 +104,7 @@ static int read_probe(struct node_values *s, const struct tile_nodes *nodes, siz
     const double *z = s->state + node * 2 * LANES, *slope = z + LANES, *sum = s->sum;
     const struct backward_pass pass = {.lanes = LANES, .matrix = nodes->matrix, .state = s->state, .scale = s->scale, .one = parts_force(p, probe->vector) ? s->one : NULL, .node = nodes->node, .at = node, .row = probe->row};
     s->kernel->backward(p, &pass, s->sum);
-    s->kernel->conditioning(p, nodes->matrix, LANES, s->state, node, probe->row,
-                            s->sum + 3 * LANES);
+    s->kernel->conditioning(p, &pass, s->sum + 3 * LANES);
     for (size_t k = 0; k < nodes->lanes; k++) {
         double omega = ivp_omega(s->ivp, nodes->at[k], nodes->q), dz = slope[k] * p->omega / omega;
         double size = (one + sqrt(z[k] * z[k] + dz * dz)) * (probe->row == 0 ? 1 : omega);
