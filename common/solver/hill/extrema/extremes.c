@@ -43,23 +43,46 @@ void extremes_find(struct turns_work *w, size_t index)
         w->loops->dips(&w->way, wish->from, wish->to, w->below, w->below, w->found);
 }
 
-/* The best value is off by no more than the largest error of any; where that is too much, by those
- * that matter. The errors never decrease, so the last of those decides. */
-static double find_error(const struct turns_work *w, const struct wish *wish, size_t k, double best)
+/* Whether a value of z in interval n may be better than `best`, given its error. The test with the
+ * lane's largest error is much cheaper. */
+static bool may_be_best(const struct turns_work *w, const struct wish *wish, size_t n, size_t k,
+                        double z, double best)
 {
-    double allowed = 0.1 * w->turns->ivp->promised * (1 + fabs(best)), most = w->error[k];
-    double out = wish->kind == EXPR_MAX ? 1 : -1;
-    if (most <= allowed)
-        return most;
-    for (size_t n = wish->to; n-- > wish->from;) {
-        double error = error_at(w, n, k), y = out * value_of(wish, z_at(w, n, k));
-        y = find_greater(y, out * value_of(wish, z_at(w, n + 1, k)));
-        for (const struct place *t = places_first(w, n, k); t != NULL; t = places_next(w, t))
-            y = find_greater(y, out * value_of(wish, t->z));
-        if (y + error > out * best)
-            return error;
+    const double out = wish->kind == EXPR_MAX ? 1 : -1, y = out * value_of(wish, z);
+    return !(y + w->error[k] <= out * best) && y + error_at(w, n, k) > out * best;
+}
+
+static bool is_turn_within(const struct place *p, const struct wish *wish)
+{
+    return p->aim == TURNS_TURN && p->node >= wish->from && p->node < wish->to;
+}
+
+/* The best value is off by no more than the largest error of any; where that is too much, by those
+ * that matter. The errors never decrease, so the last of those decides. `at_nodes` is the best value
+ * at the nodes alone, which are searched only if it comes near. */
+static void find_errors(const struct turns_work *w, const struct wish *wish, size_t lanes,
+                        const double *best, const double *at_nodes, double *error)
+{
+    const double out = wish->kind == EXPR_MAX ? 1 : -1;
+    size_t end[LANES] = {0}; /* of the last interval that matters */
+    uint32_t inexact = 0;
+    for (size_t k = 0; k < lanes; k++) {
+        error[k] = w->error[k];
+        inexact |= (uint32_t) !(error[k] <= 0.1 * w->turns->ivp->promised * (1 + fabs(best[k]))) << k;
     }
-    return 0;
+    for (const struct place *p = w->place; inexact != 0 && p < w->place + w->places; p++)
+        if (is_turn_within(p, wish) && p->node >= end[p->lane] &&
+            may_be_best(w, wish, p->node, p->lane, p->z, best[p->lane]))
+            end[p->lane] = p->node + 1;
+    for (; inexact != 0; inexact &= inexact - 1) {
+        const size_t k = (size_t)__builtin_ctz(inexact);
+        const bool is_near = !(out * at_nodes[k] + w->error[k] <= out * best[k]);
+        for (size_t n = wish->to; is_near && n-- > wish->from && n >= end[k];)
+            if (may_be_best(w, wish, n, k, z_at(w, n + 1, k), best[k]) ||
+                may_be_best(w, wish, n, k, z_at(w, n, k), best[k]))
+                end[k] = n + 1;
+        error[k] = end[k] > 0 ? error_at(w, end[k] - 1, k) : 0;
+    }
 }
 
 static void put_extremum(struct strip *strip, const struct wish *wish, size_t point, double y,
@@ -80,18 +103,23 @@ void extremes_put(struct turns_work *w, size_t index, struct strip *strip, const
     const struct wish *wish = &w->turns->wish[index];
     double allowed = w->turns->allowed, *low = w->tops[index].low;
     double *high = w->tops[index].high;
+    double best[LANES], at_nodes[LANES], found[LANES];
+    for (size_t k = 0; k < n; k++)
+        at_nodes[k] = best_of(wish, low[k], high[k]);
     for (size_t i = 0; i < w->places; i++) {
         const struct place *p = &w->place[i];
-        if (p->aim != TURNS_TURN || p->node < wish->from || p->node >= wish->to)
+        if (!is_turn_within(p, wish))
             continue;
         low[p->lane] = find_lesser(p->z, low[p->lane]);
         high[p->lane] = find_greater(p->z, high[p->lane]);
     }
+    for (size_t k = 0; k < n; k++)
+        best[k] = best_of(wish, low[k], high[k]);
+    find_errors(w, wish, n, best, at_nodes, found);
     for (size_t k = 0; k < n; k++) {
         int changes = wish->is_size && wish->kind == EXPR_MIN && low[k] <= 0 && high[k] >= 0;
-        double best = best_of(wish, low[k], high[k]);
-        double error = changes ? 0 : find_error(w, wish, k, best) + w->rest[k];
-        put_extremum(strip, wish, at[k], best, error);
-        w->is_left[k] |= !(error <= allowed * (1 + fabs(best)));
+        double error = changes ? 0 : found[k] + w->rest[k];
+        put_extremum(strip, wish, at[k], best[k], error);
+        w->is_left[k] |= !(error <= allowed * (1 + fabs(best[k])));
     }
 }

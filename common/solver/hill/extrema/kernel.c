@@ -2,6 +2,7 @@
  */
 #include "common/solver/hill/extrema/kernel.h"
 
+#include "common/base/prefetch.h"
 #include "common/solver/hill/propagator/vector.h"
 
 #define EACH   for (int g = 0; g < groups; g++)
@@ -15,6 +16,15 @@
 static inline int groups_of(size_t lanes)
 {
     return (int)((lanes + WIDTH - 1) / WIDTH);
+}
+
+/* The nodes of a long span do not stay in the cache, and the hardware does not foresee accesses
+ * that skip the other lanes. `at` is one of `rows` vectors of a node. */
+static inline __attribute__((always_inline)) void prefetch_later_node(const vector *at, size_t rows)
+{
+    enum { NODES_AHEAD = 12 };
+    for (size_t i = 0; i < rows; i++)
+        prefetch_ahead(at, (NODES_AHEAD * rows + i) * sizeof(struct lanes));
 }
 
 /* ---- from node to node ---- */
@@ -54,6 +64,8 @@ static void follow_lanes(const struct turns_way *way, const double *row, const d
             EVERY
             {
                 vector size = absolute(z[k]) + absolute(s[k]), own = size * size;
+                prefetch_later_node(&now->v[g + k], 2);
+                prefetch_later_node(&lanes_in(way->square + n * LANES)->v[g + k], 1);
                 now[0].v[g + k] = z[k];
                 now[1].v[g + k] = s[k];
                 e[k].zz += own * at_node;
@@ -196,6 +208,8 @@ static void find_tops(const struct turns_way *way, size_t from, size_t to, int s
         vector z = now[0].v[g], slope = now[1].v[g], low = z, high = z, then = none;
         for (size_t n = from; n < to; n++) {
             now = lanes_in(way->state + (n + 1) * 2 * LANES);
+            prefetch_later_node(&now->v[g], 2);
+            prefetch_later_node(&lanes_in(tops->square + n * LANES)->v[g], 1);
             vector next = now[0].v[g], rise = now[1].v[g];
             vector k = a + q * way->w[0][n], after = a + q * way->w[1][n];
             if (n == from || way->w[0][n] != way->w[1][n - 1])
