@@ -19,9 +19,9 @@ struct plan {
     struct model_plan *model_plan;  /* NULL unless it solves the grid */
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
-    /* The job without its axes whose only value is 0, if the Hill methods can solve only that. Its
-     * plan then solves the grid, which has the same points in the same order. Else both are NULL.
-     */
+    /* The job in which the axes whose only value is 0 are constants, and its plan. That plan solves
+     * the grid, with the same points in the same order. NULL unless it makes the Hill methods
+     * apply. */
     struct job *reduced_job;
     struct plan *reduced;
 

@@ -88,9 +88,9 @@ static bool retries_overflow(const struct plan *plan, enum plan_way way)
     return way == PLAN_MODEL && plan->has_slices && !plan->slicing.is_general;
 }
 
-/* In the y/w/z form, the error of the drive does not make a point limited, but only the Hill
- * methods can tell it apart. They are not asked where that would cost many times the first attempt.
- */
+/* In the y/w/z form, the error of the drive must not make a point limited. Only the Hill methods
+ * keep that error apart, so they solve such points again, unless their setup would cost many times
+ * the first attempt. */
 static bool retries_limited(const struct plan *plan, const struct solved_points *s)
 {
     const struct job *job = plan->job;
