@@ -378,6 +378,13 @@ class ErrorEstimates(unittest.TestCase):
 
 
 class LongRuns(unittest.TestCase):
+    def test_single_decays_are_covered(self):
+        plan = hs.plan("x' = -k*x", start={"x": 1}, t=10, output="x(10)")
+        for k in np.arange(128, 512) / 32:
+            point = plan(k=k)
+            self.assertLessEqual(abs(point["F"] - np.exp(-10 * k)), point.error["F"])
+            self.assertEqual(point.status, 1)
+
     def test_a_pendulum_at_rest_takes_long_implicit_steps(self):
         grid = {"a": np.linspace(5, 8, 4), "c": [0.05, 0.3, 1]}
         job = {

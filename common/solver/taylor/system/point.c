@@ -12,6 +12,7 @@
 #define ATTEMPTS_MAX    3
 #define CREDITED_GAIN   16   /* times the estimated gain, after steps with a credit */
 #define LAST_REDUCTION  1024 /* of the local tolerance in the last attempt, times the excess */
+#define SHOOTING_EXCESS 2    /* by which multiple shooting may enlarge an error */
 #define USEFUL_ERROR    1e-2 /* relative; an unreliable point is repeated if it can reach this */
 
 static void set_lane(uint32_t *set, size_t k, bool value)
@@ -207,6 +208,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (l->has_unresolved_step && l->attempts == 1)
         return 1;
+    if (l->has_used_shooting && !is_unreliable && excess <= SHOOTING_EXCESS)
+        return 1; /* further attempts take ordinary steps */
     bool is_credited = has_had_credit(w, k);
     if (!(gain > 2 || is_credited) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)

@@ -11,7 +11,6 @@
 #define LOG_PREDICTOR_MAX (-30.0) /* keeps the deviation small */
 #define LOG_CORRECTED_MIN (-44.0) /* a corrected step then has mainly rounding errors */
 #define LOG_TANGENT_LAG   13.0    /* the last term of the tangents over that of the states */
-#define LOG_SINGLE_STEPS  8.0     /* a longer run needs M d to more than single precision */
 
 /* Costs, in steps of round_run. */
 #define PREDICTED_STEP_COST 0.4
@@ -121,7 +120,7 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
     fill_row(p, p->log_tolerance, base);
     p->log_tolerance_min = find_lesser(base, ratio * min);
     p->lane[0] = w->lane[0];
-    p->live = p->fit_single = w->live;
+    p->live = w->live;
 }
 
 /* Returns false if the step is not for a block. */
@@ -180,12 +179,11 @@ uint32_t shooting_finish(struct shooting *s)
     return large | undefined;
 }
 
-/* The tangents start along the axes, with the sizes of the global errors. */
+/* The tangents start along the axes, with the sizes of the global errors. They keep double
+ * precision, because the series of a decay cancels. */
 static void load_tangents(struct shooting *s, const struct system_work *w)
 {
     struct system_work *wide = s->wide;
-    const bool is_single =
-        (w->fit_single & s->predictor->fit_single) != 0 && w->log_steps[0] < LOG_SINGLE_STEPS;
     for (size_t i = 0; i < w->state_count; i++) {
         const double size = row_of(w, w->error, i)[0] / (w->error_factor * sqrt(w->steps[0]));
         s->shrink[i] = 1 / size;
@@ -195,7 +193,6 @@ static void load_tangents(struct shooting *s, const struct system_work *w)
         spread_row(wide, row_of(wide, wide->peak, i), row_of(w, w->peak, i));
     }
     spread_row(wide, wide->tangent_shrink, w->tangent_shrink);
-    wide->fit_single = is_single ? wide->live : 0;
 }
 
 uint32_t shooting_propagate(struct shooting *s, int order)
@@ -275,7 +272,8 @@ static bool is_block_due(const struct system_work *w, double end)
     special |= w->repeating | w->has_bridged;
     for (size_t i = 0; i < w->program.monitor_count; i++)
         special |= w->due[i];
-    return (w->live & ~special) != 0 && w->steps[0] >= w->lane[0].next_block &&
+    return (w->live & ~special) != 0 && w->lane[0].attempts == 1 &&
+           w->steps[0] >= w->lane[0].next_block &&
            w->steps[0] < w->stiffness_check[0] + STIFFNESS_DELAY &&
            (end - w->program.time[0]) / w->program.unit[0] >= BLOCK_UNITS_MIN;
 }
@@ -285,6 +283,7 @@ static void schedule_block(struct system_work *w, size_t predicted, size_t accep
 {
     const double loss = BLOCK_COST + PREDICTED_STEP_COST * (double)predicted - (double)accepted;
     struct lane *l = &w->lane[0];
+    l->has_used_shooting |= accepted > 0;
     l->block_delay = find_greater(l->block_delay + STEPS_PER_LOSS * loss, -ADVANCE_MAX);
     l->next_block = w->steps[0] + find_greater(l->block_delay, accepted < LANES ? 1 : 0);
 }

@@ -11,8 +11,8 @@
 #define DEVIATION_MAX 0x1p-18 /* relative to that change */
 #define STATE_MAX     1e150   /* round_run deals with overflow */
 
-#define LOG_MATRIX_ERROR 10.0    /* the limit on that of M, over the predictor's local tolerance */
-#define SINGLE_ERROR     0x1p-21 /* of M in single precision */
+#define LOG_MATRIX_ERROR    10.0 /* the limit on that of M, over the predictor's local tolerance */
+#define LOG_MATRIX_ROUNDING (-45.0)
 
 #define CHAINS 4
 
@@ -62,9 +62,7 @@ static void find_matrix_errors(struct shooting *s)
     FOR_VECTORS (at, wide, wide->live) {
         const vector excess = rough_log2(load(wide->step, at)) - load(wide->tangent_limit, at);
         const vector last = load(wide->log_last_term, at) + excess * wide->tangent_order_max + 2;
-        store(s->matrix_error, at,
-              invert_rough_log2(larger(last, all(-53))) +
-                  keep(lane_mask(wide->fit_single, at), all(SINGLE_ERROR)));
+        store(s->matrix_error, at, invert_rough_log2(larger(last, all(LOG_MATRIX_ROUNDING))));
     }
 }
 
@@ -88,7 +86,8 @@ SPECIALISED double multiply_row(const struct shooting *s, struct system_work *w,
 {
     const struct system_work *wide = s->wide;
     const size_t place = i * LANES + k;
-    double row[SHOOTING_STATES_MAX], size = 0;
+    double row[SHOOTING_STATES_MAX];
+    double size = fabs(s->deviation[i]); /* the error of M does not decay with M */
     double next = (wide->program.state[i][k] - s->node[k + 1].state[i]) + wide->correction[place];
     for (size_t j = 0; j < n; j++) {
         row[j] = wide->next_tangent[j * n * LANES + place] * s->shrink[j];

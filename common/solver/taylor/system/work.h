@@ -68,10 +68,11 @@ struct lane {
     int attempts;
     int rejections, bridges, instant_steps; /* in a row */
     bool has_unresolved_step;               /* one was accepted with a large defect */
-    double checked_steps, checked_time;     /* of the last extrapolation of the number of steps */
-    double stiffness_delay;                 /* steps after implicit ones until the next check */
-    double rescue_time;                     /* of the last implicit_rescue */
-    double next_block, block_delay;         /* of multiple shooting, in steps */
+    bool has_used_shooting;
+    double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
+    double stiffness_delay;             /* steps after implicit ones until the next check */
+    double rescue_time;                 /* of the last implicit_rescue */
+    double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
     size_t released;     /* the switch whose surface it has left last, or NO_INDEX, ... */
     double release_time; /* ... and when */

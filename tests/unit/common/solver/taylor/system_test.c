@@ -489,13 +489,13 @@ static void expect_shooting(const char *system)
 static void test_single_trajectories(void **state)
 {
     (void)state;
-    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; out: x(5000)");
-    expect_shooting("x'' = -a*x - x^3; start x: 1; start x': 0; to: -2000; out: x(-2000)");
+    expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; out: x(9000)");
+    expect_shooting("x'' = -a*x - x^3; start x: 1; start x': 0; to: -1000; out: x(-1000)");
     expect_shooting("x'' = -tanh(a*x) + 0.1*step(t - 500); start x: 1; start x': 0; out: x(3000)");
     expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; to: 5000; out: mean(x^2)");
     expect_shooting("x'' = -a*sin(x); start x: 1; start x': 0; to: 5000; out: last(x > 0.5)");
     expect_shooting("x'' = -x/(x^2 + y^2)^1.5; y'' = -y/(x^2 + y^2)^1.5; "
-                    "start x: 1; start x': 0; start y: 0; start y': 0.6; out: x(300)");
+                    "start x: 1; start x': 0; start y: 0; start y': 0.6; out: x(900)");
     expect_shooting("x'' = y - a*x - x^3; y'' = x + u - a*y; u'' = y - a*u; start x: 0.3; "
                     "start x': 0; start y: 0; start y': 0; start u: 0; start u': 0; out: u(2000)");
 }
