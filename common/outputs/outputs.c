@@ -223,7 +223,8 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
         const struct output *out = &o->output[k];
         for (size_t i = 0; i < out->values * expr_solution_count(out->expr); i++) {
             double t;
-            struct demand want = demand_of(out, spec, o->first_time + i % out->values, i / out->values);
+            struct demand want =
+                demand_of(out, spec, o->first_time + i % out->values, i / out->values);
             if (want.reduction == NULL && !want.is_time &&
                 (period_split(spec, want.t, &t) == 0 || t > spec->times[0]))
                 o->record[o->record_count++] = t;
@@ -244,7 +245,8 @@ static void collect_times(struct outputs *o, const struct outputs_spec *spec, co
     for (size_t i = 0; i < distinct; i++)
         o->of_record[i] = NO_PROBE;
     total *= may_be_sensitive(o, spec) ? 4 : 1;
-    o->sensitivity = may_be_sensitive(o, spec) ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
+    o->sensitivity =
+        may_be_sensitive(o, spec) ? mem_alloc(4 * total + 11, sizeof *o->sensitivity) : NULL;
     o->quantity = mem_alloc(4 * total + 11, sizeof *o->quantity);
     o->probe = mem_alloc(3 * total + 7, sizeof *o->probe);
     o->derived = mem_alloc(total + 4, sizeof *o->derived);

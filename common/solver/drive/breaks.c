@@ -346,7 +346,7 @@ static int search_argument(struct search *s, const struct gauss *g, struct err *
         curve_build(&c, g, function_eval, &s->argument, &span, NULL);
         rc = search_curve(s, &c, err);
         const bool continues = c.count > CURVE_SEGMENTS_MAX && count < s->known->count_max &&
-                    !curve_exceeds_limit(&c, s->to, s->known->count_max - count);
+                               !curve_exceeds_limit(&c, s->to, s->known->count_max - count);
         count += c.count;
         span.from = continues ? c.segments[c.count - 1].t1 : s->to;
         curve_fini(&c);

@@ -329,9 +329,9 @@ static void add_noise(struct curve *c, const double *noise, int samples,
     }
 }
 
-/* Returns how many terms of a series are kept, and adds what the others amount to to its error. Between
- * close jumps, the higher terms are only rounding errors, but they take most of the memory. Only a
- * constant keeps fewer than 6, because the methods take a cubic to be exact. */
+/* Returns how many terms of a series are kept, and adds what the others amount to to its error.
+ * Between close jumps, the higher terms are only rounding errors, but they take most of the memory.
+ * Only a constant keeps fewer than 6, because the methods take a cubic to be exact. */
 static int shorten_series(struct draft *d, int n)
 {
     enum { TERMS_MIN = 6 };

@@ -98,8 +98,9 @@ static void an_expensive_region_counts_by_its_area(void **state)
 {
     (void)state;
 #define PENDULUM(k, rows)                                                                          \
-    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": [" #rows \
-    ", 1], \"grid\": {\"k\": " k ", \"v0\": [0, 0.01], \"x\": {\"from\": 0.1, \"to\": 1,"          \
+    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": "       \
+    "[" #rows ", 1], \"grid\": {\"k\": " k                                                         \
+    ", \"v0\": [0, 0.01], \"x\": {\"from\": 0.1, \"to\": 1,"                                       \
     " \"count\": 8192}}, \"output\": {\"F\": \"z(20)\"}}"
     static const char uneven[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17, 99]", 9);
     static const char cheap[] = PENDULUM("[0.1, 0.11, 0.12, 0.13, 0.14, 0.15, 0.16, 0.17]", 8);

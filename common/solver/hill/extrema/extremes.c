@@ -58,8 +58,8 @@ static bool is_turn_within(const struct place *p, const struct wish *wish)
 }
 
 /* The best value is off by no more than the largest error of any; where that is too much, by those
- * that matter. The errors never decrease, so the last of those decides. `at_nodes` is the best value
- * at the nodes alone, which are searched only if it comes near. */
+ * that matter. The errors never decrease, so the last of those decides. `at_nodes` is the best
+ * value at the nodes alone, which are searched only if it comes near. */
 static void find_errors(const struct turns_work *w, const struct wish *wish, size_t lanes,
                         const double *best, const double *at_nodes, double *error)
 {
@@ -68,7 +68,8 @@ static void find_errors(const struct turns_work *w, const struct wish *wish, siz
     uint32_t inexact = 0;
     for (size_t k = 0; k < lanes; k++) {
         error[k] = w->error[k];
-        inexact |= (uint32_t) !(error[k] <= 0.1 * w->turns->ivp->promised * (1 + fabs(best[k]))) << k;
+        inexact |= (uint32_t)!(error[k] <= 0.1 * w->turns->ivp->promised * (1 + fabs(best[k])))
+                   << k;
     }
     for (const struct place *p = w->place; inexact != 0 && p < w->place + w->places; p++)
         if (is_turn_within(p, wish) && p->node >= end[p->lane] &&

@@ -16,7 +16,7 @@
 #define POINTS_MOST  64 /* so few are left to others: nodes take a while to make */
 #define NODES_FEW    4096 /* beyond them, joints may add nodes ... */
 #define NODES_FACTOR 4    /* ... only up to this multiple: a dense table is better smoothed */
-#define POINTS_MANY  256   /* repay the setup of more nodes than NODES_FEW, ... */
+#define POINTS_MANY  256  /* repay the setup of more nodes than NODES_FEW, ... */
 #define NODES_MANY   16384 /* ... as many as fit in 64 MB */
 #define LOOKS        64   /* at a segment of w, for its turns */
 #define REST_SHARE   1e-3 /* of the tolerance, for the rest of w, */

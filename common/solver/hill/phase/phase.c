@@ -59,7 +59,7 @@ static bool has_short_atoms(const struct ivp *ivp)
     const struct drive *d = ivp->drive;
     const size_t segments = d->w.count + d->u.count + d->v.count + d->damping.count;
     return ivp_has_many_times(ivp) && times > TIMES_PER_SEGMENT * segments &&
- (double)times * SHORT_ATOM_ERROR > ivp->tolerance;
+           (double)times * SHORT_ATOM_ERROR > ivp->tolerance;
 }
 
 /* ---- the tree ---- */

@@ -151,7 +151,8 @@ void phase_subdivide_lanes(struct phase_work *w, double t0, double t1, int depth
     phase_coefficients_find_atom(w->p, t0, &atom);
     if (n <= FEW_LANES) {
         for (size_t i = 0; i < n; i++)
-            cross_run(w, &atom, lane[i], &(struct run){.count = 1, .depth = depth, .joint = {t0, t1}});
+            cross_run(w, &atom, lane[i],
+                      &(struct run){.count = 1, .depth = depth, .joint = {t0, t1}});
         return;
     }
     for (size_t i = 0; i < n; i++) {

@@ -313,14 +313,20 @@ INLINE void prefetch_node(const struct backward_pass *pass, size_t n, int g, int
 }
 
 /* The rows of backward_pass.carry: those of struct back, then those of the conditioning. */
-enum { CARRY_BACK = sizeof(struct back) / sizeof(vector), CARRY_Z = CARRY_BACK, CARRY_P, CARRY_MOST };
+enum {
+    CARRY_BACK = sizeof(struct back) / sizeof(vector),
+    CARRY_Z = CARRY_BACK,
+    CARRY_P,
+    CARRY_MOST
+};
 _Static_assert(CARRY_MOST + 1 == KERNEL_CARRY, "all rows have room");
 
 INLINE struct back begin_back(const struct backward_pass *pass, int g)
 {
     if (pass->passed > 0) {
         const struct lanes *c = lanes_in(pass->carry);
-        return (struct back){c[0].v[g], c[1].v[g], c[2].v[g], c[3].v[g], c[4].v[g], c[5].v[g], c[6].v[g]};
+        return (struct back){c[0].v[g], c[1].v[g], c[2].v[g], c[3].v[g],
+                             c[4].v[g], c[5].v[g], c[6].v[g]};
     }
     const struct lanes *end = lanes_in(pass->state + (pass->at - pass->first) * 2 * LANES);
     const vector size = absolute(end[0].v[g]) + absolute(end[1].v[g]);
@@ -440,7 +446,7 @@ INLINE void pass_conditioning(const struct parts *p, const struct backward_pass 
 static void conditioning(const struct parts *p, const struct backward_pass *pass,
                          double *kappa_squared)
 {
-    FOR_GROUPS(pass->lanes, pass_conditioning, p, pass, kappa_squared)
+    FOR_GROUPS (pass->lanes, pass_conditioning, p, pass, kappa_squared)
 }
 
 static void accumulate(double *out, const double *c, size_t c_stride, const double *row, size_t n,

@@ -450,7 +450,7 @@ static int carry(struct lanes_work *w, const struct parts *p, enum vector_kind v
         const struct parts some = {.count = p->count - first < window ? p->count - first : window,
                                    .every = p->every};
         double *matrix = to->matrix + (first - from) * 4 * LANES;
- double *state = to->state + (first - from) * 2 * LANES;
+        double *state = to->state + (first - from) * 2 * LANES;
         if (!has_matrices)
             evaluate_parts(w, p, to->row, first, some.count, matrix);
         if (!is_forced) {
@@ -523,8 +523,9 @@ static int solve_with_adjoints(struct lanes_work *w, struct strip *strip, const 
         if (!o->uses[v])
             continue;
         start(w, p, (enum vector_kind)v);
-        w->rescaled = w->now->checkpoint != NULL ? cross_sections(w, p, (enum vector_kind)v)
-                                                 : carry(w, p, (enum vector_kind)v, 0, has_matrices);
+        w->rescaled = w->now->checkpoint != NULL
+                          ? cross_sections(w, p, (enum vector_kind)v)
+                          : carry(w, p, (enum vector_kind)v, 0, has_matrices);
         w->rescaled |= any_exponent(w);
         has_matrices = true;
         for (size_t i = 0; i < o->probe_count; i++)
