@@ -3,12 +3,14 @@
 #include "common/base/arena.h"
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
+#include "common/job/convert.h"
 #include "common/outputs/point_status.h"
 #include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
 #include <stdio.h>
 
-enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
+enum { FURTHER_TRIALS = 4 };    /* slices that are tried if the first one is refused */
+enum { DDZ_POINTS_MIN = 1000 }; /* fewer points never repay the setup of a derived ddz */
 
 struct plan_request {
     const struct job *job;
@@ -210,6 +212,13 @@ static int choose_without_fast_reducer(const struct plan_request *r, struct err 
     return choose_ways(r, err);
 }
 
+static void report_slice(const struct slice *slice, struct plan_report *report)
+{
+    if (report != NULL)
+        *report = (struct plan_report){.summary = slice_plan_summary(slice->grid),
+                                       .point_ns = slice_plan_point_cost_ns(slice->grid)};
+}
+
 static int choose_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
@@ -223,10 +232,7 @@ static int choose_slices(const struct plan_request *r, struct err *err)
         slice_destroy(slice);
         return choose_without_fast_reducer(r, err);
     }
-    if (r->options.report != NULL)
-        *r->options.report =
-            (struct plan_report){.summary = slice_plan_summary(slice->grid),
-                                 .point_ns = slice_plan_point_cost_ns(slice->grid)};
+    report_slice(slice, r->options.report);
     if (plan->slices.count == 1)
         plan->shared = slice;
     else
@@ -299,11 +305,44 @@ static void plan_without_zero_axes(const struct plan_request *r)
         *r->options.report = report;
 }
 
+/* Returns whether the plan's derived ddz is one slice that is faster than the model plan. */
+static bool set_up_ddz(const struct plan_request *r)
+{
+    struct plan *plan = r->result;
+    describe_slices(plan);
+    if (plan->slices.count > 1)
+        return false;
+    plan->model = job_model_create(plan->job, &plan->slicing);
+    return route_prefers_general(plan->model->route, plan->model->axis) &&
+           create_slice(r, 0, &plan->shared, NULL) == 0;
+}
+
+/* Scattered points and curves of "equations" stay with the model plan. */
+static void plan_as_ddz(const struct plan_request *r)
+{
+    struct plan *plan = r->result;
+    if (!job_has_equations(r->job) || plan->sliced.hill != NULL || plan->reduced != NULL ||
+        plan->reference != NULL || job_points(r->job) < DDZ_POINTS_MIN)
+        return;
+    struct job *ddz = job_to_ddz(r->job);
+    if (ddz == NULL)
+        return;
+    struct plan *own = mem_alloc(1, sizeof *own);
+    *own = (struct plan){.job = r->job, .grid = PLAN_SLICES, .sliced = {.job = ddz, .hill = ddz}};
+    if (!set_up_ddz(&(struct plan_request){.job = r->job, .result = own})) {
+        plan_destroy(own);
+        return;
+    }
+    plan->reduced = own;
+    report_slice(own->shared, r->options.report);
+}
+
 static int build_plan(void *arg, struct err *err)
 {
     if (plan_job(arg, err) != 0)
         return -1;
     plan_without_zero_axes(arg);
+    plan_as_ddz(arg);
     return 0;
 }
 

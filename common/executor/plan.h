@@ -19,11 +19,10 @@ struct plan {
     struct model_plan *model_plan;  /* NULL unless it solves the grid */
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
-    /* The job in which the axes whose only value is 0 are constants, and its plan. That plan solves
-     * the grid, with the same points in the same order. NULL unless it makes the Hill methods
-     * apply. */
-    struct job *reduced_job;
+    /* A faster plan for the grid alone, with the same points in the same order, or NULL. It solves
+     * "equations" as a general ddz, or else reduced_job by the Hill methods. */
     struct plan *reduced;
+    struct job *reduced_job; /* in which the axes whose only value is 0 are constants, or NULL */
 
     bool has_slices;
     bool has_leaves; /* tiles may be sent as polynomials */
@@ -62,6 +61,13 @@ int plan_check(const struct job *job, struct err *err);
 static inline const struct plan *plan_of_grid(const struct plan *plan)
 {
     return plan->reduced != NULL ? plan->reduced : plan;
+}
+
+/* Whether the plan solves "equations" as a general ddz. It keeps only the points that are done, and
+ * leaves the others to the model plan. */
+static inline bool plan_has_derived_ddz(const struct plan *plan)
+{
+    return plan->sliced.hill != NULL && plan->slicing.is_general;
 }
 
 /* Whether scattered points are solved sooner if those of one slice are adjacent. */

@@ -3,7 +3,8 @@
  * Points that overflow in the model plan are retried too, because the Hill methods rescale z.
  * So are those that it leaves limited, which may be due to the errors of the drive alone.
  * Points that a slice's shortcut leaves limited are solved over the whole span. Points whose errors
- * the second-order Taylor method cannot follow are referred to the model plan. */
+ * the second-order Taylor method cannot follow are referred to the model plan. With "equations",
+ * that plan replaces all its results that are not done. */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
@@ -67,7 +68,8 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, false, &again, &waiting, err)
                                    : sliced_points_solve(e, &points, &again, &waiting, err);
     for (size_t i = 0; rc == 0 && i < f->count; i++) {
-        const bool was_limited = s->out->status[f->place[i]] == POINT_LIMITED;
+        const bool was_limited =
+            s->out->status[f->place[i]] == POINT_LIMITED && !plan_has_derived_ddz(e->plan);
         if (was_limited ? again.status[i] == POINT_DONE
                         : again.status[i] != POINT_FAILED || is_own_form)
             arrays_copy(job, &again, i, 1, s->out, f->place[i]);
@@ -85,7 +87,8 @@ static size_t count_fitting(const struct job *job)
 
 static bool retries_overflow(const struct plan *plan, enum plan_way way)
 {
-    return way == PLAN_MODEL && plan->has_slices && !plan->slicing.is_general;
+    return way == PLAN_MODEL ? plan->has_slices && !plan->slicing.is_general
+                             : plan_has_derived_ddz(plan);
 }
 
 /* In the y/w/z form, the error of the drive must not make a point limited. Only the Hill methods
@@ -94,6 +97,8 @@ static bool retries_overflow(const struct plan *plan, enum plan_way way)
 static bool retries_limited(const struct plan *plan, const struct solved_points *s)
 {
     const struct job *job = plan->job;
+    if (plan_has_derived_ddz(plan))
+        return true;
     const bool is_one_slice =
         s->rectangle != NULL ? plan->slices.count == 1 : !plan->has_outer_axes;
     return retries_overflow(plan, s->way) && !job_has_equations(job) && is_one_slice &&
@@ -338,7 +343,7 @@ int executor_retry_limited(struct executor *e, const struct solved_part *part,
 {
     const struct slicing *s = &e->plan->slicing;
     if (s->is_general)
-        return retry_referred(e, part, progress);
+        return plan_has_derived_ddz(e->plan) ? 0 : retry_referred(e, part, progress);
     const struct slice_plan *plan = slice_find_plan(part->slice->slice, part->range, NULL);
     if (!slice_plan_is_shortcut(plan) || !has_limited_point(part))
         return 0;

@@ -113,7 +113,8 @@ bool job_has_equations(const struct job *job)
 
 bool job_is_general(const struct job *job)
 {
-    return job->system || job->needs_model || (job->ddz && !job->form) ||
+    const bool has_ddz = job->ddz != NULL || job->is_derived;
+    return job->system || job->needs_model || (has_ddz && !job->form) ||
            job->interpolation == JOB_COUPLED;
 }
 

@@ -137,7 +137,7 @@ struct job {
 
     /* The expressions of the y/w/z form, parsed (formulas.h); NULL with "equations". */
     struct job_formulas *formulas;
-    bool is_derived; /* by job_to_hill: it has formulas, but no texts */
+    bool is_derived; /* by convert.h: it has formulas, but no texts */
 
     char *y_f; /* y'' + f y = 0; NULL: no y, or another background, */
     char *y_names[JOB_VARIABLES_MAX], *y_rates[JOB_VARIABLES_MAX]; /* y_name' = y_rate(t, ...) */

@@ -15,7 +15,7 @@
 struct sliced_job {
     /* `twin`, or else `hill`, or else the job itself. Slices solve none that has a model. */
     const struct job *job;
-    struct job *hill;  /* the y/w/z form of a job with "equations", or NULL */
+    struct job *hill;  /* the y/w/z form of a job with "equations" (convert.h), or NULL */
     struct job *twin;  /* with other slots; borrows from `hill` or the job itself; or NULL */
     bool is_exchanged; /* the twin is, and so owns its formulas */
     const char *why_no_slices; /* static text */

@@ -82,6 +82,51 @@ class HillAsEquations(unittest.TestCase):
         assert_covered(chart, "F", np.sin(end[:, None] * k) / k)
 
 
+class NonlinearOscillatorAsEquations(unittest.TestCase):
+    """The second-order method solves a large grid, and the method for systems scattered points."""
+
+    K = np.linspace(1.5, 3, 100)
+
+    def solve_both_ways(self, equation, start, axis, threads=1):
+        job = {"start": start, "t": 20, "output": {"x": "x(20)", "v": "x'(20)"}}
+        with warnings.catch_warnings(action="ignore"):
+            chart = hs.solve(equation, **job, k=self.K, p=axis, threads=threads)
+            return chart, hs.plan(equation, **job)(k=self.K[:, None], p=axis)
+
+    def test_each_variable_meets_the_tolerance_in_any_unit(self):
+        for unit, offset in ((1, 0), (1e-30, 0), (1e30, 0), (1, 100)):
+            equation = f"x'' = -p*x' - k*{unit}*sin(x/{unit} - {offset})"
+            start = {"x": unit * (offset + 1), "x'": 0}
+            chart, points = self.solve_both_ways(equation, start, np.linspace(0.1, 0.4, 40))
+            assert_array_equal(chart.status, 1)
+            self.assertGreater(np.mean(chart["x"] != points["x"]), 0.9)
+            amplitude = np.hypot(points["v"], np.sqrt(self.K[:, None]) * (points["x"] - offset))
+            np.testing.assert_array_less(chart.error["v"], 1.5e-9 * amplitude)
+            for name in "xv":
+                allowed = chart.error[name].astype(float) + points.error[name]
+                np.testing.assert_array_less(abs(chart[name] - points[name]), allowed)
+
+    def test_a_decaying_solution_keeps_its_digits(self):
+        start, damping = {"x": 1, "x'": 0}, np.linspace(1.5, 2, 40)
+        chart, _ = self.solve_both_ways("x'' = -p*x' - k*sin(x)", start, damping)
+        np.testing.assert_array_less(chart.error["x"], 1e-8 * np.hypot(chart["x"], chart["v"]))
+
+    def test_points_that_are_not_done_go_to_the_method_for_systems(self):
+        start = {"x": "p", "x'": 0}
+        starts = np.r_[np.linspace(0.1, 0.6, 58), 1.5, 2]  # a hilltop at k = 1.5, and an escape
+        chart, points = self.solve_both_ways("x'' = x^2 - k*x", start, starts)
+        is_done = chart.status == 1
+        self.assertGreater(np.count_nonzero(~is_done), 10)
+        self.assertGreater(np.mean(chart["x"] != points["x"]), 0.9)
+        assert_array_equal(chart.status[~is_done], points.status[~is_done])
+        assert_array_equal(chart["x"][~is_done], points["x"][~is_done])
+        other, _ = self.solve_both_ways("x'' = x^2 - k*x", start, starts, threads=3)
+        assert_array_equal(other["x"], chart["x"])
+        job = {"start": start, "t": 20, "output": {"x": "x(20)"}, "k": self.K, "p": starts}
+        with self.assertWarnsRegex(Warning, r"cannot be continued beyond .* p = 2; it may diverge"):
+            hs.solve("x'' = x^2 - k*x", **job)
+
+
 class TermsWithAFactorOfZero(unittest.TestCase):
     """Equal bits show that the job is solved as if the term were absent."""
 

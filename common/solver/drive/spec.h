@@ -93,6 +93,8 @@ struct sweep_spec {
     const struct output_formula *outputs;
     size_t output_count;
     double tolerance;
+    /* The tolerance of a ddz is relative to the amplitudes of z and z', as with "equations". */
+    bool has_amplitude_norm;
 
     enum sweep_method method;
     /* A method from outside the solver that replaces the planner's choice, or NULL; and for it the
@@ -128,7 +130,7 @@ static inline const char *spec_not_hill(const struct sweep_spec *s)
     if (s->ddz == NULL)
         return NULL;
     return s->not_hill != NULL ? s->not_hill
-                               : "the equation is not linear in z, or its swept parameters do not "
+                               : "the equation is nonlinear, or its swept parameters do not "
                                  "appear as they do in Hill's equation";
 }
 

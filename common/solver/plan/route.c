@@ -45,6 +45,8 @@
 #define GENERAL_VALUE_NS    200
 #define GENERAL_STIFF_STEPS 12000 /* as STIFF_STEPS; it solves one point at a time */
 #define GENERAL_STEPS_MAX   250e3
+#define GENERAL_SHORT_STEPS 1000 /* in longer runs it is hardly faster than the model plan */
+#define GENERAL_MARGIN      1.1
 #define REDUCER_POINTS_MIN  64 /* of a slice, for the fast reducer */
 #define REDUCER_STEP_NS     2000
 
@@ -486,6 +488,24 @@ enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
     if (MARGIN * model_ns + SAVING_MIN_NS < slices_ns)
         return PLAN_MODEL;
     return chooses_per_point(&r->slicing) ? PLAN_EITHER : PLAN_SLICES;
+}
+
+bool route_prefers_general(const struct route *r, const struct model_axis *axis)
+{
+    if (r == NULL)
+        return false;
+    struct router *router = router_create(r);
+    struct work w = describe_job(r, 1, r->slicing.points);
+    double model_ns = 0, general_ns = 0, steps = 0;
+    w.times = (double)r->model->observable_count;
+    for (size_t i = 0; i < GRID_SAMPLES; i++) {
+        sample_grid(router, axis, i, w.scale);
+        model_ns += estimate_model_ns(r, &w);
+        general_ns += estimate_general_ns(r, &w);
+        steps = fmax(steps, count_steps(&w, find_span(&w)));
+    }
+    router_destroy(router);
+    return steps <= GENERAL_SHORT_STEPS && GENERAL_MARGIN * general_ns < model_ns;
 }
 
 bool route_is_affordable(const struct route *r, const struct model_axis *axis)

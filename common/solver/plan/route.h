@@ -49,6 +49,10 @@ void route_destroy(struct route *r);
  * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
 
+/* Returns whether one general slice solves the grid clearly sooner than the model plan, for a model
+ * whose observables are values. `r` may be NULL. */
+bool route_prefers_general(const struct route *r, const struct model_axis *axis);
+
 /* Returns whether the model plan can be expected to finish the points of the grid at all. */
 bool route_is_affordable(const struct route *r, const struct model_axis *axis);
 

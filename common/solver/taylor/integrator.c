@@ -9,6 +9,7 @@
 
 enum {
     TRIAL_POINTS = 64,      /* spread evenly over the grid */
+    EASY_POINTS_MIN = 56,   /* of those */
     TRIAL_YIELDS_MAX = 64,  /* bounds the work of a trial */
     TUNED_POINTS_MIN = 1000 /* tuning does not pay for fewer points */
 };
@@ -89,6 +90,7 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
         .y_start_error = {spec->y_start_error[0], spec->y_start_error[1]},
         .from = spec->times[0],
         .tolerance = spec->tolerance,
+        .has_amplitude_norm = spec->has_amplitude_norm,
         .background_lost = ivp->drive->background_lost,
         .breaks = spec->breaks,
         .break_count = spec->break_count,
@@ -132,16 +134,20 @@ static struct integrator_workspace *solve_trial_points(const struct integrator *
 }
 
 /* The second round checks and corrects the first, and measures the cost. */
-void integrator_tune(struct integrator *in)
+bool integrator_tune(struct integrator *in, bool needs_easy_points)
 {
     if (in->ivp->q_count * in->ivp->a_count < TUNED_POINTS_MIN)
-        return;
+        return !needs_easy_points;
     for (int round = 0; round < 2; round++) {
         struct integrator_workspace *w = solve_trial_points(in, round > 0);
+        const bool is_hard = round == 0 && ode_work_count_easy(w->work) < EASY_POINTS_MIN;
         ode_tune(in->ode, w->work);
         in->point_ns = ode_work_cost_ns(w->work);
         integrator_workspace_destroy(w);
+        if (is_hard && needs_easy_points)
+            return false;
     }
+    return true;
 }
 
 double integrator_point_cost_ns(const struct integrator *in)

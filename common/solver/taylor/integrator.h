@@ -21,8 +21,9 @@ int integrator_init(struct integrator *in, const struct ivp *ivp, const struct o
 void integrator_fini(struct integrator *in);
 
 /* Chooses the local tolerance from trial points, so that most points of the grid need one attempt.
- */
-void integrator_tune(struct integrator *in);
+ * With needs_easy_points, returns false unless they show that nearly all points readily meet the
+ * tolerance. */
+bool integrator_tune(struct integrator *in, bool needs_easy_points);
 
 /* The expected time per point, from the number of steps of trial points. */
 double integrator_point_cost_ns(const struct integrator *in);

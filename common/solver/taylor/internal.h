@@ -60,6 +60,7 @@ struct ode {
     double *record;             /* outputs', and the end of what reductions look at */
     size_t record_count;
     double from, last, tolerance;
+    bool has_amplitude_norm;
     double background_lost; /* in the job's unit of time */
     double *breaks;
     size_t break_count;
@@ -159,6 +160,7 @@ struct lane {
 /* A point that was solved for the first time: its error over what is allowed. */
 struct first_try {
     double worst, share, axis[2];
+    bool is_limited; /* whatever its steps */
 };
 
 /* What a step's last terms may be, of the speed. */

@@ -14,6 +14,12 @@ static struct estimate estimate_cost(const struct ivp *ivp, const struct estimat
     return (struct estimate){.point_ns = (double)INFINITY};
 }
 
+static void destroy_shared(void *shared)
+{
+    integrator_fini(shared);
+    mem_free(shared);
+}
+
 static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
                   const struct estimate *estimate, void **shared, struct err *err)
 {
@@ -23,15 +29,13 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
         mem_free(in);
         return -1;
     }
-    integrator_tune(in);
+    /* With "equations", the method for systems would solve the hard points a second time. */
+    if (!integrator_tune(in, spec->has_amplitude_norm)) {
+        destroy_shared(in);
+        return err_set(err, ERR_JOB_REFUSED, "too many trial points have missed the tolerance");
+    }
     *shared = in;
     return 0;
-}
-
-static void destroy_shared(void *shared)
-{
-    integrator_fini(shared);
-    mem_free(shared);
 }
 
 static double predict_cost_ns(const void *shared)

@@ -167,6 +167,7 @@ int ode_create(const struct ode_spec *spec, const struct outputs *outputs, struc
     struct ode *o = mem_alloc(1, sizeof *o);
     o->outputs = outputs;
     o->tolerance = spec->tolerance;
+    o->has_amplitude_norm = spec->has_amplitude_norm;
     o->background_lost = spec->background_lost;
     o->w_terms = 1;
     copy_times(o, spec);

@@ -33,6 +33,7 @@ struct ode_spec {
     const struct formula *force[3];        /* the same; NULL: 0 */
     double y_from, y_start[2], y_start_error[2];
     double from, tolerance;
+    bool has_amplitude_norm; /* see struct sweep_spec */
     double background_lost; /* see struct drive */
     const double *breaks; /* times at which steps end, increasing */
     size_t break_count;
@@ -102,6 +103,10 @@ void ode_work_begin_trial(struct ode_work *w);
  * have met the tolerance at once. To be called before there is other work, and once more with new
  * work to see whether that is so. */
 void ode_tune(struct ode *o, const struct ode_work *w);
+
+/* Returns how many of the points that w has solved would meet the tolerance with steps that are at
+ * most a third shorter. It counts 64 at most. */
+size_t ode_work_count_easy(const struct ode_work *w);
 
 /* What a point takes here in nanoseconds, by those that this work has solved so far; what is known
  * of those that it has not ended counts, too. */

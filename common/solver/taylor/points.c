@@ -65,6 +65,7 @@ static void start_component(struct ode_work *w, int c, size_t k, size_t point)
     e->rounding[2][k] = 4 * UNIT * UNIT * r->dz[k] * r->dz[k] + 2 * error[1] * error[1];
     e->size[k] = find_greater(fabs(r->z[k]), DBL_MIN);
     e->speed[k] = find_greater(fabs(r->dz[k]), DBL_MIN);
+    e->peak[k] = fabs(r->z[k]);
     double share = w->lane[k].share * (c < o->first ? Y_SHARE : 1);
     const struct term_limit *limit = find_limit(w, find_greater(o->tolerance * share, TERM_LEAST));
     e->share[k] = limit->term;
@@ -249,19 +250,52 @@ double points_judge(struct ode_work *w, const struct taylor_errors *e, size_t k,
     return stated;
 }
 
-static void read_probe(struct ode_work *w, size_t index, size_t k, const struct sample *r)
+/* The error of z (row 0) or z' where a record is read. */
+static struct points_error find_error(const struct ode_work *w, size_t k, const struct sample *r,
+                                      int row, double time_error)
 {
-    const struct outputs *o = w->o->outputs;
     const struct taylor_errors *e = r->errors;
-    int row = o->probe[index].row;
-    double unit = row == 0 ? 1 : w->o->unit, steps = w->steps[k] + 1;
+    const double steps = w->steps[k] + 1;
     struct points_error error = {
         .method = sqrt(e->method[2 * row][k]) + r->remainder[row] + w->blur[row][k],
         .rounding = sqrt(steps * e->rounding[2 * row][k]) + last_rounding(w, k, r, row),
         .drive = sqrt(steps * e->drive[2 * row][k])};
-    if (o->probe[index].time_error > 0)
-        error.rounding += o->probe[index].time_error / w->o->unit * find_rate(w, k, r, row);
+    if (time_error > 0)
+        error.rounding += time_error / w->o->unit * find_rate(w, k, r, row);
+    return error;
+}
+
+/* Judges z and z' each by its own amplitude. That is the present one, so that a decaying variable
+ * keeps its digits, but no more than the largest value so far. */
+static void judge_amplitudes(struct ode_work *w, size_t k, const struct sample *r,
+                             double time_error)
+{
+    const struct taylor_errors *e = r->errors;
+    const double peak[] = {e->peak[k], e->speed[k]}, omega = omega_of(w, e, k);
+    const double tolerance = w->o->tolerance / drift_find_factor(w, k);
+    struct lane *l = &w->lane[k];
+    for (int row = 0; row < 2; row++) {
+        const struct points_error error = find_error(w, k, r, row, time_error);
+        const double present = root_of_squares(r->state[row], find_rate(w, k, r, row) / omega);
+        const double amplitude = find_lesser(present, find_greater(peak[row], fabs(r->state[row])));
+        const double left = tolerance * amplitude - (error.rounding + error.drive);
+        if (!(left > 0 && amplitude > SIZE_LEAST && error.method >= 0))
+            l->is_limited = true;
+        else
+            l->worst = find_greater(l->worst, error.method / left);
+    }
+}
+
+static void read_probe(struct ode_work *w, size_t index, size_t k, const struct sample *r)
+{
+    const struct outputs *o = w->o->outputs;
+    const struct taylor_errors *e = r->errors;
+    const int row = o->probe[index].row;
+    const double unit = row == 0 ? 1 : w->o->unit;
+    const struct points_error error = find_error(w, k, r, row, o->probe[index].time_error);
     double stated = points_judge(w, e, k, row, r->state, &error);
+    if (w->o->has_amplitude_norm)
+        judge_amplitudes(w, k, r, o->probe[index].time_error);
     double size = fabs(r->state[0]) + fabs(r->state[1]);
     bool underflows = size < SIZE_LEAST && (size > 0 || e->size[k] > DBL_MIN);
     stated = underflows && stated < ERROR_LEAST ? ERROR_LEAST : stated;
@@ -406,13 +440,17 @@ static int judge_point(struct ode_work *w, size_t k)
     struct lane *l = &w->lane[k];
     if (l->tries == 0 && w->first_count < FIRSTS)
         w->first[w->first_count++] = (struct first_try){
-            l->worst, l->share, {w->batch->seen[0][l->point], w->batch->seen[1][l->point]}};
+            .worst = l->worst,
+            .share = l->share,
+            .axis = {w->batch->seen[0][l->point], w->batch->seen[1][l->point]},
+            .is_limited = l->is_limited};
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
     w->batch->is_referred[l->point] = drift_explains_loss(w, k);
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
     bool has_result = !l->is_lost;
-    if (l->worst <= 1 || w->is_trial ||
+    bool is_handed_over = w->o->has_amplitude_norm && l->is_limited; /* to the model plan */
+    if (l->worst <= 1 || w->is_trial || is_handed_over ||
         !repeat_point(w, k, fmax(ERROR_GOAL / l->worst, FACTOR_LEAST)))
         return 0;
     l->has_result = has_result;

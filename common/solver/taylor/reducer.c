@@ -41,7 +41,7 @@ static int set_up(const struct reducer_problem *problem, void **shared, struct e
         return -1;
     }
     if (problem->is_first)
-        integrator_tune(&r->integrator);
+        integrator_tune(&r->integrator, false);
     *shared = r;
     return 0;
 }

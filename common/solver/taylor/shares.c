@@ -13,6 +13,7 @@
 #define SHARE_LARGE 20.0
 #define TERM_MOST   1e-4    /* of the speed: what is known of a step's error holds for small ones */
 #define ERROR_SMALL 0x1p-20 /* of what is allowed: less is as good */
+#define EXCESS_EASY 1024    /* of an error: steps of order 20 must then be 30 % shorter */
 #define GOAL        0.5     /* which most points stay below */
 
 void shares_reset(struct ode *o)
@@ -103,4 +104,12 @@ void ode_tune(struct ode *o, const struct ode_work *w)
     o->share = fmin(fmax(o->share * GOAL / most, SHARE_SMALL), o->share_most);
     /* ... but where steps end at switches it may leap up: a further try makes them no longer. */
     o->share_most = o->share;
+}
+
+size_t ode_work_count_easy(const struct ode_work *w)
+{
+    size_t count = 0;
+    for (const struct first_try *f = w->first; f < w->first + w->first_count; f++)
+        count += !f->is_limited && f->worst <= EXCESS_EASY;
+    return count;
 }

@@ -582,6 +582,7 @@ static inline __attribute__((always_inline)) void bring_errors(const struct tayl
         store_ellipse(to->drive, i, carry_ellipse(&p, load_ellipse(e->drive, i)));
     put(to->size, i, larger(get(e->size, i), size));
     put(to->speed, i, larger(get(e->speed, i), absolute(*dz)));
+    put(to->peak, i, larger(get(e->peak, i), absolute(*z)));
     put(to->stiffness, i, larger(get(e->stiffness, i), stiffness));
     for (int row = 0; row < 2; row++)
         put(to->lost[row], i, lost[row]);

@@ -41,6 +41,7 @@ struct taylor_errors {
     tape_row largest;   /* square of the error of z so far */
     tape_row size;      /* largest |z| or |z'| h so far, */
     tape_row speed;     /* and |z'| */
+    tape_row peak;      /* largest |z| alone */
     tape_row share;     /* of the speed, that the last terms of a step may have */
     tape_row doubted;   /* of put[1], as its propagator is not exact */
     tape_row stiffness; /* largest |df/dz| */
