@@ -38,18 +38,20 @@ static void merge_due(const double *own, bool is_first, const double *direction,
 /* A sample's error is `base` plus `rate` times the error of its time. */
 struct sample_error {
     double base, rate;
+    double end_value; /* which the same pass finds */
 };
 
 static inline struct sample_error bound_samples(const struct lane_polynomial *p)
 {
-    double slope = 0, tail = 0;
+    double slope = 0, tail = 0, sum = 0;
     for (size_t k = (size_t)p->order; k > 0; k--) {
+        sum += p->coefficient[k * p->stride];
         tail += fabs(p->coefficient[k * p->stride]);
         slope += tail;
     }
     const double rounding = slope > 0 ? 0x1p-53 * fabs(p->coefficient[0]) : 0;
     return (struct sample_error){p->error + rounding + DENSE_ROUNDING * slope,
-                                 slope * fabs(p->scale)};
+                                 slope * fabs(p->scale), sum + p->coefficient[0]};
 }
 
 /* Horner's rule for `chains` vectors of times at once. */
@@ -97,13 +99,9 @@ static void sample(const struct lane_polynomial *p, const struct sample_request 
     for (; i < r->count; i++) {
         const double s = (r->time[i] - p->start) * p->scale;
         double sum = 0;
-        if (s == 1) /* as for every final value; a sum has half the latency */
-            for (size_t k = (size_t)p->order + 1; k-- > 0;)
-                sum += p->coefficient[k * p->stride];
-        else
-            for (size_t k = (size_t)p->order + 1; k-- > 0;)
-                sum = sum * s + p->coefficient[k * p->stride];
-        r->value[i] = sum;
+        for (size_t k = (size_t)p->order + 1; s != 1 && k-- > 0;)
+            sum = sum * s + p->coefficient[k * p->stride];
+        r->value[i] = s == 1 ? bound.end_value : sum; /* as for every final value */
         r->error[i] = bound.base + (r->time_error != NULL ? r->time_error[i] * bound.rate : 0);
     }
 }
