@@ -99,7 +99,8 @@ static void init_constant_nodes(struct fundamental_work *w)
 void fundamental_work_init(struct fundamental_work *w, const struct fundamental *f, enum isa isa)
 {
     const struct linear_problem *p = f->problem;
-    const size_t capacity = 1 + COLUMNS_PER_BATCH / (p->order + 1);
+    const size_t columns = f->column_count > 0 ? f->column_count : p->order + 1;
+    const size_t capacity = columns < COLUMNS_PER_BATCH ? COLUMNS_PER_BATCH / columns : 1;
     *w = (struct fundamental_work){
         .capacity = capacity,
         .point = mem_alloc(capacity * p->model->parameter_count + 1, sizeof *w->point),

@@ -94,21 +94,15 @@ static bool is_stopped(const struct progress *progress)
     return progress->yield != NULL && progress->yield(progress->arg, progress->done) != 0;
 }
 
-/* Copies a sheet to a column of the table. Whole runs go there directly. */
-static void copy_sheet(const struct interpolator *w, const struct lane *lane, size_t count,
-                       const double *sheet, double *column)
+static void copy_run(const struct run *run, const double *from, double *column)
 {
-    double partial[RUN_LANES][RUN_LENGTH], *to[RUN_LANES];
-    for (size_t l = 0; l < RUN_LANES; l++) {
-        const struct run *run = l < count ? lane[l].run : NULL;
-        const bool is_whole = run != NULL && run->is_consecutive && run->length == RUN_LENGTH;
-        to[l] = is_whole ? column + run->point[0] : partial[l];
+    if (run->is_consecutive && run->length == RUN_LENGTH) {
+        memcpy(column + run->point[0], from, RUN_LENGTH * sizeof *from);
+        return;
     }
-    w->sheets.kernel->split_lanes(sheet, to);
-    for (size_t l = 0; l < count; l++)
-        for (size_t i = 0; to[l] == partial[l] && i < lane[l].run->length; i++)
-            if (lane[l].run->point[i] != NO_POINT)
-                column[lane[l].run->point[i]] = partial[l][i];
+    for (size_t i = 0; i < run->length; i++)
+        if (run->point[i] != NO_POINT)
+            column[run->point[i]] = from[i];
 }
 
 /* Also copies results that are not accurate, which are then replaced. */
@@ -116,8 +110,11 @@ static void copy_results(const struct interpolator *w, const struct lane *lane, 
 {
     for (size_t k = 0; k < w->sheets.result_count; k++) {
         const struct lane_result *r = &w->sheets.result[k];
-        copy_sheet(w, lane, count, r->sheets.value, w->table->observed[r->observable].value);
-        copy_sheet(w, lane, count, r->sheets.error, w->table->observed[r->observable].error);
+        const struct observed *to = &w->table->observed[r->observable];
+        for (size_t l = 0; l < count; l++) {
+            copy_run(lane[l].run, r->sheets.value + l * RUN_LENGTH, to->value);
+            copy_run(lane[l].run, r->sheets.error + l * RUN_LENGTH, to->error);
+        }
     }
 }
 
@@ -135,7 +132,7 @@ static int finish_lane(struct interpolator *w, const struct lane *lane, size_t l
         w->progress->done += run->length;
         return 0;
     }
-    for (size_t i = 0, at = l; i < run->length; i++, at += RUN_LANES) {
+    for (size_t i = 0, at = l * RUN_LENGTH; i < run->length; i++, at++) {
         const uint32_t point = run->point[i];
         if (point == NO_POINT || (w->guards != NULL && !passes_guards(w, lane->cell, at, point)))
             continue;
@@ -164,9 +161,17 @@ static int solve_lanes(struct interpolator *w, const struct lane *lane, size_t c
     return is_stopped(w->progress) ? -1 : 0;
 }
 
+/* Whether the run is the next one along the inner axis, in the same cell. */
+static bool continues(const struct chart_plan *plan, struct lane last, const struct run *run)
+{
+    return last.cell != NULL && run->index[INNER] == last.run->index[INNER] + RUN_LENGTH &&
+           run->grid_index == last.run->grid_index + RUN_LENGTH * plan->stride[plan->axis[INNER]] &&
+           run->index[INNER] < last.cell->first[INNER] + last.cell->count[INNER];
+}
+
 static int solve_runs(struct interpolator *w, const struct runs *runs)
 {
-    struct lane lane[RUN_LANES];
+    struct lane lane[RUN_LANES], last = {0};
     size_t count = 0;
     for (const struct run *run = runs->run; run < runs->run + runs->count; run++) {
         const bool is_crowded = cells_are_crowded(w->cells);
@@ -179,10 +184,13 @@ static int solve_runs(struct interpolator *w, const struct runs *runs)
             cells_clear(w->cells);
             sheets_forget_cells(&w->sheets);
         }
-        lane[count] = (struct lane){run, cells_find(w->cells, run->grid_index, w->progress)};
-        if (lane[count].cell == NULL)
+        if (is_crowded || !continues(w->plan, last, run))
+            last.cell = cells_find(w->cells, run->grid_index, w->progress);
+        if (last.cell == NULL)
             return -1;
-        count += lane[count].cell->state == CELL_FITTED;
+        last.run = run;
+        lane[count] = last;
+        count += last.cell->state == CELL_FITTED;
     }
     return count > 0 ? solve_lanes(w, lane, count) : 0;
 }

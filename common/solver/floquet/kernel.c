@@ -3,7 +3,7 @@
 
 #include "common/leaf/chebyshev.h"
 #include "common/simd/elementary.h"
-#include "common/simd/transpose.h"
+#include "common/simd/vector.h"
 #include "common/solver/floquet/multipliers.h"
 #include <string.h>
 
@@ -62,8 +62,10 @@ INLINE void combine_in_blocks(const struct combination *c, size_t vectors)
 
 static void combine(const struct combination *c)
 {
-    if (c->length > (size_t)4 * WIDTH) {
+    if (c->length > (size_t)5 * WIDTH) {
         combine_in_blocks(c, BLOCK);
+    } else if (c->length > (size_t)4 * WIDTH) {
+        combine_in_blocks(c, 5);
     } else if (c->length > (size_t)2 * WIDTH) {
         combine_in_blocks(c, 4);
     } else if (c->length >= WIDTH) {
@@ -78,39 +80,39 @@ static void combine(const struct combination *c)
     }
 }
 
-/* Evaluates BLOCK rows of one vector of lanes, whose basis fits into the first-level cache. */
-INLINE void evaluate_block(const struct run_series *s, size_t terms, size_t first)
+enum { RUN_BLOCK = RUN_LENGTH / WIDTH < 4 ? RUN_LENGTH / WIDTH : 4 };
+
+/* Clenshaw's recurrence on RUN_BLOCK vectors. */
+INLINE void sum_series(const double *c, size_t terms, const double *x, double *value)
 {
-    vector basis[CHEBYSHEV_MAX][BLOCK], twice[BLOCK];
-    for (size_t i = 0; i < BLOCK; i++) {
-        basis[0][i] = all(1);
-        basis[1][i] = load(s->x, first + i * RUN_LANES);
-        twice[i] = 2 * basis[1][i];
-    }
-    for (size_t k = 2; k < terms; k++)
-        for (size_t i = 0; i < BLOCK; i++)
-            basis[k][i] = twice[i] * basis[k - 1][i] - basis[k - 2][i];
-    for (size_t field = 0; field < s->field_count; field++) {
-        const double *coefficient = s->coefficient + field * CHEBYSHEV_MAX * RUN_LANES;
-        vector sum[BLOCK] = {0};
-        for (size_t k = s->terms[field]; k-- > 0;) {
-            const vector c = load(coefficient, k * RUN_LANES + first % RUN_LANES);
-            for (size_t i = 0; i < BLOCK; i++)
-                sum[i] += c * basis[k][i];
+    vector twice[RUN_BLOCK], newer[RUN_BLOCK] = {0}, older[RUN_BLOCK] = {0};
+    for (size_t i = 0; i < RUN_BLOCK; i++)
+        twice[i] = 2 * load(x, i * WIDTH);
+    for (size_t k = terms - 1; k > 0; k--)
+        for (size_t i = 0; i < RUN_BLOCK; i++) {
+            const vector next = twice[i] * newer[i] + (c[k] - older[i]);
+            older[i] = newer[i];
+            newer[i] = next;
         }
-        for (size_t i = 0; i < BLOCK; i++)
-            store(s->value, field * RUN_SHEET + first + i * RUN_LANES, sum[i]);
-    }
+    for (size_t i = 0; i < RUN_BLOCK; i++)
+        store(value, i * WIDTH, load(x, i * WIDTH) * newer[i] + (c[0] - older[i]));
 }
 
 static void evaluate(const struct run_series *s)
 {
-    size_t terms = 0;
+    for (size_t at = 0; at < RUN_LENGTH; at += WIDTH)
+        store(s->x, at,
+              (*(const loose *)(const void *)(s->coordinate + at) - s->middle) * s->scale);
     for (size_t field = 0; field < s->field_count; field++)
-        terms = s->terms[field] > terms ? s->terms[field] : terms;
-    for (size_t row = 0; row < RUN_LENGTH; row += BLOCK)
-        for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH)
-            evaluate_block(s, terms, row * RUN_LANES + lane);
+        for (size_t at = 0; at < RUN_LENGTH; at += (size_t)RUN_BLOCK * WIDTH)
+            sum_series(s->coefficient + field * CHEBYSHEV_MAX, s->terms[field], s->x + at,
+                       s->value + field * RUN_SHEET + at);
+}
+
+/* The entry of a row for the run that has the place `at` of a sheet. */
+INLINE vector load_row(const double *row, size_t at)
+{
+    return all(row[at / RUN_LENGTH]);
 }
 
 /* ---- the reciprocal quartic ---- */
@@ -138,12 +140,12 @@ INLINE vector find_quartic_radius(struct quartic q, vector *log_error)
 static void solve_quartic(const struct run_polynomials *p)
 {
     const vector tolerance = all(p->tolerance);
-    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
         const vector s = 2 * absolute(load(p->coefficient, at));
         const vector c2 = load(p->coefficient, RUN_SHEET + at), d = s * s + 2 - c2;
-        const vector s_error = 2 * load(p->error, at % RUN_LANES) + 8 * UNIT_ROUNDOFF * (s + 2);
-        const vector d_error = load(p->error, RUN_LANES + at % RUN_LANES) +
-                               s_error * (2 * s + s_error) + 4 * UNIT_ROUNDOFF * (2 + absolute(c2));
+        const vector s_error = 2 * load_row(p->error, at) + 8 * UNIT_ROUNDOFF * (s + 2);
+        const vector d_error = load_row(p->error + RUN_LANES, at) + s_error * (2 * s + s_error) +
+                               4 * UNIT_ROUNDOFF * (2 + absolute(c2));
         const vector room = 2 - s - s_error;
         const bits is_stable = (d > d_error) & (room > 0) & (d + d_error < room * room);
         vector radius = all(1), error = all(0), verdict = all(1);
@@ -168,8 +170,8 @@ static void solve_quartic(const struct run_polynomials *p)
  * that of the cosine, divided by the least sine within it. */
 static void solve_rotation(const struct run_polynomials *p)
 {
-    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
-        const vector cosine = load(p->coefficient, at), error = load(p->error, at % RUN_LANES);
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
+        const vector cosine = load(p->coefficient, at), error = load_row(p->error, at);
         const vector square = (1 - cosine) * (1 + cosine), sine = root(larger(square, all(0)));
         const vector r =
             error * inverse_root_above(square - error * (2 + error)) + 4 * UNIT_ROUNDOFF;
@@ -224,16 +226,45 @@ INLINE vector find_square(struct pair x)
     return x.re * x.re + x.im * x.im;
 }
 
+/* The iteration has one position of several runs in a vector, and lanes beyond the last run repeat
+ * the first. A quadratic needs no first guess, and so takes consecutive positions of one run. */
+INLINE size_t locate_lane(const struct run_polynomials *p, size_t at, size_t k)
+{
+    return at + k * RUN_LENGTH < p->count * RUN_LENGTH ? at + k * RUN_LENGTH : at;
+}
+
+INLINE vector load_lanes(const struct run_polynomials *p, size_t n, const double *sheet, size_t at)
+{
+    vector x = n == 2 ? load(sheet, at) : all(0);
+    for (size_t k = 0; n != 2 && k < WIDTH; k++)
+        x[k] = sheet[locate_lane(p, at, k)];
+    return x;
+}
+
+INLINE void store_lanes(size_t n, double *sheet, size_t at, vector x)
+{
+    if (n == 2)
+        store(sheet, at, x);
+    for (size_t k = 0; n != 2 && k < WIDTH; k++)
+        sheet[at + k * RUN_LENGTH] = x[k];
+}
+
+INLINE vector load_errors(const struct run_polynomials *p, size_t n, size_t field, size_t at)
+{
+    const double *row = p->error + field * RUN_LANES;
+    return n == 2 ? load_row(row, at) : load(row, at / RUN_LENGTH);
+}
+
 INLINE void load_polynomial(const struct run_polynomials *p, size_t n, size_t at,
                             struct iteration *it)
 {
-    const size_t width = p->is_complex ? 2 : 1, lane = at % RUN_LANES;
+    const size_t width = p->is_complex ? 2 : 1;
     for (size_t k = 0, field = 0; k < n; k++, field += width) {
-        struct pair c = {load(p->coefficient, field * RUN_SHEET + at), all(0)};
-        vector error = load(p->error, field * RUN_LANES + lane);
+        struct pair c = {load_lanes(p, n, p->coefficient + field * RUN_SHEET, at), all(0)};
+        vector error = load_errors(p, n, field, at);
         if (p->is_complex) {
-            c.im = load(p->coefficient, (field + 1) * RUN_SHEET + at);
-            error += load(p->error, (field + 1) * RUN_LANES + lane);
+            c.im = load_lanes(p, n, p->coefficient + (field + 1) * RUN_SHEET, at);
+            error += load_errors(p, n, field + 1, at);
         }
         it->c[k] = c;
         it->c_error[k] = error + 4 * (double)n * UNIT_ROUNDOFF * (absolute(c.re) + absolute(c.im));
@@ -317,14 +348,14 @@ INLINE void correct_roots(size_t n, struct iteration *it, bits lanes)
 }
 
 /* The spectral radius lies between low and high. */
-INLINE void store_growth(const struct run_polynomials *p, size_t at, vector radius, vector low,
-                         vector high, bits is_stable)
+INLINE void store_growth(const struct run_polynomials *p, size_t n, size_t at, vector radius,
+                         vector low, vector high, bits is_stable)
 {
     const vector error = larger(high - radius, radius - low) / low;
     const vector verdict = choose(is_stable, all(1), choose(low > 1, all(-1), all(0)));
-    store(p->radius, at, radius);
-    store(p->relative_error, at, error);
-    store(p->verdict, at, choose((low > 0) & (error <= p->tolerance), verdict, all(0)));
+    store_lanes(n, p->radius, at, radius);
+    store_lanes(n, p->relative_error, at, error);
+    store_lanes(n, p->verdict, at, choose((low > 0) & (error <= p->tolerance), verdict, all(0)));
 }
 
 /* Bounds the roots and the spectral radius, as multipliers_find_growth does. Returns the lanes
@@ -361,78 +392,102 @@ INLINE bits enclose_roots(const struct run_polynomials *p, size_t n, size_t at,
         is_stable &= is_on_circle | (modulus + r < 1);
         sum += modulus;
         if (p->root_re != NULL) {
-            store(p->root_re, i * RUN_SHEET + at, m.re);
-            store(p->root_im, i * RUN_SHEET + at, m.im);
-            store(p->root_radius, i * RUN_SHEET + at, r);
+            store_lanes(n, p->root_re + i * RUN_SHEET, at, m.re);
+            store_lanes(n, p->root_im + i * RUN_SHEET, at, m.im);
+            store_lanes(n, p->root_radius + i * RUN_SHEET, at, r);
             widest = choose(is_isolated, larger(r, widest), all(INFINITY));
         }
     }
     const bits is_finite = (sum < 0x1p500) & (radius > 0x1p-500); /* and so are the squares */
-    store_growth(p, at, radius, choose(is_finite & (widest <= p->tolerance * radius), low, all(0)),
-                 high, is_stable);
+    store_growth(p, n, at, radius,
+                 choose(is_finite & (widest <= p->tolerance * radius), low, all(0)), high,
+                 is_stable);
     return is_finite;
 }
 
-INLINE void follow_roots(const struct run_polynomials *p, size_t n)
+/* Iterates from the roots in `it`, and stores the results. Returns the lanes that have converged.
+ */
+INLINE bits refine_roots(const struct run_polynomials *p, size_t n, size_t at, struct iteration *it)
+{
+    bits is_open;
+    for (int count = 1; find_lanes(is_open = sweep(n, it)) != 0 && count < SWEEPS_MAX; count++)
+        correct_roots(n, it, is_open);
+    return enclose_roots(p, n, at, it) & ~is_open;
+}
+
+static void solve_quadratics(const struct run_polynomials *p)
 {
     struct pair known[RUN_SHEET / WIDTH][2]; /* a loop of its own overlaps their long chains */
-    for (size_t at = 0; n == 2 && at < p->length * RUN_LANES; at += WIDTH) {
-        struct iteration it;
-        load_polynomial(p, n, at, &it);
+    struct iteration it = {0};
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
+        load_polynomial(p, 2, at, &it);
         solve_quadratic(&it, known[at / WIDTH]);
     }
-    for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH) {
-        struct iteration it = {0};
-        for (size_t at = lane; at < p->length * RUN_LANES; at += RUN_LANES) {
-            load_polynomial(p, n, at, &it);
-            if (n == 2)
-                memcpy(it.z, known[at / WIDTH], sizeof known[0]);
-            else
-                guess_roots(n, &it);
-            bits is_open;
-            for (int count = 1; find_lanes(is_open = sweep(n, &it)) != 0 && count < SWEEPS_MAX;
-                 count++)
-                correct_roots(n, &it, is_open);
-            const bits is_known = enclose_roots(p, n, at, &it) & ~is_open;
-            it.known = choose(is_known, it.known + 1, all(0));
-        }
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
+        load_polynomial(p, 2, at, &it);
+        memcpy(it.z, known[at / WIDTH], sizeof known[0]);
+        refine_roots(p, 2, at, &it);
     }
 }
 
 static void find_roots(const struct run_polynomials *p)
 {
-    if (p->degree == 2)
-        follow_roots(p, 2);
-    else
-        follow_roots(p, p->degree);
+    const size_t n = p->degree;
+    if (n == 2) {
+        solve_quadratics(p);
+        return;
+    }
+    for (size_t first = 0; first < p->count * RUN_LENGTH; first += (size_t)WIDTH * RUN_LENGTH) {
+        struct iteration it = {0};
+        for (size_t at = first; at < first + p->length; at++) {
+            load_polynomial(p, n, at, &it);
+            guess_roots(n, &it);
+            it.known = choose(refine_roots(p, n, at, &it), it.known + 1, all(0));
+        }
+    }
 }
 
 static uint32_t find_undecided(const struct run_polynomials *p)
 {
     uint32_t lanes = 0;
-    for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH) {
+    for (size_t run = 0; run < p->count; run++) {
         bits is_undecided = {0};
-        for (size_t at = lane; at < p->length * RUN_LANES; at += RUN_LANES)
-            is_undecided |= load(p->verdict, at) == 0;
-        lanes |= find_lanes(is_undecided) << lane;
+        for (size_t at = 0; at < p->length; at += WIDTH)
+            is_undecided |= load(p->verdict, run * RUN_LENGTH + at) == 0;
+        lanes |= (uint32_t)any(is_undecided) << run;
     }
     return lanes;
 }
 
 /* ---- exponents ---- */
 
+struct rate {
+    vector value, error;
+};
+
+/* The reciprocal of the period, with its relative error. */
+INLINE struct rate invert_period(const struct run_polynomials *p, size_t at)
+{
+    const vector inverse = 1 / load(p->period, at);
+    return (struct rate){inverse, load_row(p->period_error, at) * inverse};
+}
+
+INLINE struct rate find_rate(vector x, vector error, struct rate inverse)
+{
+    const vector rate = x * inverse.value, relative = inverse.error;
+    return (struct rate){rate, (error * inverse.value + absolute(rate) * (relative + 0x1p-50)) *
+                                   (1 + 2 * relative)};
+}
+
 /* Divides by the period in place. */
 INLINE void divide_by_period(const struct run_polynomials *p, size_t at, size_t count,
                              struct result_sheets x)
 {
-    const vector period_error = load(p->period_error, at % RUN_LANES);
-    const vector inverse = 1 / load(p->period, at), relative = period_error * inverse;
+    const struct rate inverse = invert_period(p, at);
     for (size_t k = at; k < count * RUN_SHEET; k += RUN_SHEET) {
-        const vector rate = load(x.value, k) * inverse;
-        store(x.value, k, rate);
-        store(x.error, k,
-              (load(x.error, k) * inverse + absolute(rate) * (relative + 0x1p-50)) *
-                  (1 + 2 * relative));
+        const struct rate r = find_rate(load(x.value, k), load(x.error, k), inverse);
+        store(x.value, k, r.value);
+        store(x.error, k, r.error);
     }
 }
 
@@ -456,8 +511,8 @@ INLINE void find_logarithms(size_t count, const double *x, double *logarithm)
 
 static void find_mu(const struct run_polynomials *p, struct result_sheets mu)
 {
-    find_logarithms(p->length * RUN_LANES, p->radius, mu.value);
-    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
+    find_logarithms(p->count * RUN_LENGTH, p->radius, mu.value);
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
         store(mu.error, at, load(p->relative_error, at));
         divide_by_period(p, at, 1, mu);
     }
@@ -474,9 +529,13 @@ INLINE vector find_argument(struct pair z)
     const vector tangent =
         choose(is_last, all(1), choose(is_middle, all(0.41421356237309503), all(0)));
     const vector t = (y - tangent * x) / (x + tangent * y), square = t * t;
-    vector sum = all(1.0 / 21);
-    for (int k = 19; k > 0; k -= 2)
-        sum = 1.0 / k - square * sum;
+    const vector fourth = square * square;
+    vector even = all(1.0 / 21), odd = all(1.0 / 19); /* two chains halve the latency */
+    for (int k = 17; k > 1; k -= 4) {
+        even = 1.0 / k + fourth * even;
+        odd = 1.0 / (k - 2) + fourth * odd;
+    }
+    const vector sum = 1 + (fourth * even - square * odd);
     vector angle =
         t * sum + choose(is_last, all(M_PI / 4), choose(is_middle, all(M_PI / 8), all(0)));
     angle = choose(absolute(z.im) > absolute(z.re), M_PI / 2 - angle, angle);
@@ -499,8 +558,8 @@ INLINE void insert(vector *list, size_t n, vector x)
 INLINE void find_phases(const struct run_polynomials *p, struct result_sheets phase)
 {
     const bits is_matrix_real = all(p->is_complex) < 1;
-    for (size_t i = 0; i < (p->is_rotation ? 1 : p->degree); i++) {
-        const size_t first = i * RUN_SHEET, end = first + p->length * RUN_LANES;
+    for (size_t i = 0; i < p->degree; i++) {
+        const size_t first = i * RUN_SHEET, end = first + p->count * RUN_LENGTH;
         for (size_t k = first; k < end; k += WIDTH) {
             const vector r = load(p->root_radius, k);
             const bits touches_axis = absolute(load(p->root_im, k)) <= r,
@@ -517,16 +576,12 @@ INLINE void find_phases(const struct run_polynomials *p, struct result_sheets ph
             store(phase.value, k,
                   0 - find_argument((struct pair){load(p->root_re, k), load(phase.value, k)}));
     }
-    for (size_t k = 0; p->is_rotation && k < p->length * RUN_LANES; k += WIDTH) {
-        store(phase.value, RUN_SHEET + k, 0 - load(phase.value, k));
-        store(phase.error, RUN_SHEET + k, load(phase.error, k));
-    }
 }
 
 INLINE void sort_phases(const struct run_polynomials *p, size_t n, struct result_sheets energy)
 {
     const vector limit = all(M_PI * (1 + 0x1p-51));
-    for (size_t at = 0; at < p->length * RUN_LANES; at += WIDTH) {
+    for (size_t at = 0; at < p->count * RUN_LENGTH; at += WIDTH) {
         vector phase[DEGREE_MAX], low[DEGREE_MAX], high[DEGREE_MAX];
         for (size_t i = 0, k = at; i < n; i++, k += RUN_SHEET) {
             const vector x = load(energy.value, k), error = load(energy.error, k);
@@ -542,9 +597,30 @@ INLINE void sort_phases(const struct run_polynomials *p, size_t n, struct result
     }
 }
 
+/* Where the verdict is 1, the first root lies above the real axis, and its radius is the error of
+ * its angle. */
+INLINE void find_rotation_energies(const struct run_polynomials *p, struct result_sheets energy)
+{
+    const struct run_polynomials own = *p; /* which no store to a sheet can change */
+    for (size_t at = 0; at < own.count * RUN_LENGTH; at += WIDTH) {
+        const vector angle =
+            find_argument((struct pair){load(own.root_re, at), load(own.root_im, at)});
+        const struct rate r =
+            find_rate(angle, load(own.root_radius, at) + 0x1p-50, invert_period(&own, at));
+        store(energy.value, at, -r.value);
+        store(energy.value, RUN_SHEET + at, r.value);
+        store(energy.error, at, r.error);
+        store(energy.error, RUN_SHEET + at, r.error);
+    }
+}
+
 /* Short loops let the processor overlap the long chains of successive vectors. */
 static void find_quasienergies(const struct run_polynomials *p, struct result_sheets energy)
 {
+    if (p->is_rotation) {
+        find_rotation_energies(p, energy);
+        return;
+    }
     find_phases(p, energy);
     if (p->degree == 2)
         sort_phases(p, 2, energy);
@@ -552,21 +628,5 @@ static void find_quasienergies(const struct run_polynomials *p, struct result_sh
         sort_phases(p, p->degree, energy);
 }
 
-/* ---- results ---- */
-
-static void split_lanes(const double *sheet, double *const to[RUN_LANES])
-{
-    for (size_t lane = 0; lane < RUN_LANES; lane += WIDTH)
-        for (size_t row = 0; row < RUN_LENGTH; row += WIDTH) {
-            vector square[WIDTH];
-            for (size_t k = 0; k < WIDTH; k++)
-                square[k] = load(sheet, (row + k) * RUN_LANES + lane);
-            transpose(square);
-            for (size_t k = 0; k < WIDTH; k++)
-                *(loose *)(void *)(to[lane + k] + row) = square[k];
-        }
-}
-
-ISA_DEFINE(floquet_kernel) = {combine,        evaluate,           solve_quartic,
-                              solve_rotation, find_roots,         find_undecided,
-                              find_mu,        find_quasienergies, split_lanes};
+ISA_DEFINE(floquet_kernel) = {combine,    evaluate,       solve_quartic, solve_rotation,
+                              find_roots, find_undecided, find_mu,       find_quasienergies};

@@ -5,12 +5,12 @@
 #include "common/simd/isa.h"
 #include "common/solver/floquet/characteristic.h"
 
-/* From interpolated characteristic polynomials to multipliers, on lanes. Each lane works on one
- * *run*: RUN_LENGTH consecutive values of the inner axis, from a multiple of RUN_LENGTH on. A
- * result depends on its own run alone, and only on the part up to its own position.
+/* From interpolated characteristic polynomials to multipliers, on vectors. A *run* is RUN_LENGTH
+ * consecutive values of the inner axis, from a multiple of RUN_LENGTH on. A result depends on its
+ * own run alone, and only on the part up to its own position.
  *
- * A *row* is RUN_LANES numbers, one for each lane, and a *sheet* is RUN_LENGTH rows. All arrays are
- * aligned for vectors. */
+ * A *sheet* holds RUN_LANES runs, one after the other, and is aligned for vectors. A *row* has one
+ * number for each of those runs. */
 
 enum { RUN_LENGTH = 32, RUN_LANES = 8, RUN_SHEET = RUN_LENGTH * RUN_LANES };
 
@@ -22,12 +22,15 @@ struct combination {
     double *sum;          /* [length] */
 };
 
+/* Chebyshev series along one run. */
 struct run_series {
     size_t field_count;
     const size_t *terms;       /* [field_count] */
-    const double *coefficient; /* [field_count][CHEBYSHEV_MAX] rows, of Chebyshev series */
-    const double *x;           /* a sheet */
-    double *value;             /* [field_count] sheets */
+    const double *coefficient; /* [field_count][CHEBYSHEV_MAX] */
+    const double *coordinate;  /* [RUN_LENGTH], of any alignment */
+    double middle, scale;      /* map it to [-1, 1] */
+    double *x;                 /* receives that; the run in a sheet */
+    double *value;             /* the run in the first of [field_count] sheets */
 };
 
 /* Two sheets, or two arrays of them. */
@@ -36,7 +39,8 @@ struct result_sheets {
 };
 
 struct run_polynomials {
-    size_t length; /* of the part of the runs that is needed */
+    size_t count;  /* of the runs */
+    size_t length; /* of the part of them that is needed */
     size_t degree;
     bool is_complex, is_centred;
     bool is_rotation; /* the matrix is in SU(2), so its two roots are conjugate */
@@ -66,8 +70,6 @@ struct floquet_kernel {
     /* These follow, with the formulas of multipliers.c and findings.c. */
     void (*find_mu)(const struct run_polynomials *p, struct result_sheets mu);
     void (*find_quasienergies)(const struct run_polynomials *p, struct result_sheets energy);
-    /* Copies each lane of a sheet to to[lane][RUN_LENGTH], which may have any alignment. */
-    void (*split_lanes)(const double *sheet, double *const to[RUN_LANES]);
 };
 
 ISA_DECLARE(floquet_kernel)

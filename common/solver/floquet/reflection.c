@@ -91,15 +91,17 @@ static void add_product(size_t n, const size_t *partner, double sign, struct par
                         struct part sum)
 {
     for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < n; k++) {
-            const size_t at = partner[k] * n + partner[i];
-            const double a = sign * x.value[at], a_error = x.error[at] + 0x1p-53 * fabs(a);
-            for (size_t j = 0; j < n; j++) {
+        for (size_t j = 0; j < n; j++) {
+            double value = sum.value[i * n + j], error = sum.error[i * n + j];
+            for (size_t k = 0; k < n; k++) {
+                const size_t at = partner[k] * n + partner[i];
+                const double a = sign * x.value[at], a_error = x.error[at] + 0x1p-53 * fabs(a);
                 const double b = y.value[k * n + j], b_error = y.error[k * n + j];
-                sum.value[i * n + j] += a * b;
-                sum.error[i * n + j] += a_error * (fabs(b) + b_error) + fabs(a) * b_error +
-                                        0x1p-53 * fabs(sum.value[i * n + j]);
+                value += a * b;
+                error += a_error * (fabs(b) + b_error) + fabs(a) * b_error + 0x1p-53 * fabs(value);
             }
+            sum.value[i * n + j] = value;
+            sum.error[i * n + j] = error;
         }
 }
 

@@ -6,25 +6,35 @@
 
 #define FIRST_CAPACITY 256
 
-/* Returns the run with this first position, which is added if it is new. `slot` is a hash table of
- * the numbers of the runs, counted from 1; its size is a power of two. */
-static struct run *find_run(struct runs *r, uint32_t *slot, size_t slots, uint64_t grid_index)
+static struct run *add_run(struct runs *r, uint64_t grid_index)
 {
-    size_t k = (size_t)(grid_index * 0x9e3779b97f4a7c15 >> 32) & (slots - 1);
-    while (slot[k] != 0 && r->run[slot[k] - 1].grid_index != grid_index)
-        k = (k + 1) & (slots - 1);
-    if (slot[k] != 0)
-        return &r->run[slot[k] - 1];
     if (r->count == r->capacity) {
         r->capacity *= 2;
         r->run = mem_resize(r->run, r->capacity, sizeof *r->run);
     }
     struct run *run = &r->run[r->count++];
-    slot[k] = (uint32_t)r->count;
     run->grid_index = grid_index;
     run->length = 0;
     memset(run->point, 0xff, sizeof run->point);
     return run;
+}
+
+/* Returns the run with this first position, which is added if it is new. `slot` is a hash table of
+ * the numbers of the runs, counted from 1; its size is a power of two. Without it, only the last
+ * run can recur. */
+static struct run *find_run(struct runs *r, uint32_t *slot, size_t slots, uint64_t grid_index)
+{
+    if (r->count > 0 && r->run[r->count - 1].grid_index == grid_index)
+        return &r->run[r->count - 1];
+    if (slot == NULL)
+        return add_run(r, grid_index);
+    size_t k = (size_t)(grid_index * 0x9e3779b97f4a7c15 >> 32) & (slots - 1);
+    while (slot[k] != 0 && r->run[slot[k] - 1].grid_index != grid_index)
+        k = (k + 1) & (slots - 1);
+    if (slot[k] != 0)
+        return &r->run[slot[k] - 1];
+    slot[k] = (uint32_t)r->count + 1;
+    return add_run(r, grid_index);
 }
 
 static size_t find_index(const struct chart_plan *plan, uint64_t grid_index, int d)
@@ -57,14 +67,19 @@ void runs_init(struct runs *r, const struct chart_plan *plan, const struct point
     size_t slots = 1;
     while (slots < 2 * t->count)
         slots *= 2;
-    uint32_t *slot = mem_alloc(slots, sizeof *slot);
-    *r =
-        (struct runs){.run = mem_alloc(FIRST_CAPACITY, sizeof *r->run), .capacity = FIRST_CAPACITY};
-    for (size_t i = 0; i < t->count;) {
-        const size_t inner = find_index(plan, t->grid_index[i], INNER);
+    uint32_t *slot = stride > 1 ? mem_alloc(slots, sizeof *slot) : NULL;
+    *r = (struct runs){.run = mem_resize(NULL, FIRST_CAPACITY, sizeof *r->run),
+                       .capacity = FIRST_CAPACITY};
+    for (size_t i = 0, inner = 0, outer = 0; i < t->count;) {
+        /* Most points follow the one before, which saves the divisions. */
+        if (i == 0 || inner == plan->count[INNER] ||
+            t->grid_index[i] != t->grid_index[i - 1] + stride) {
+            inner = find_index(plan, t->grid_index[i], INNER);
+            outer = find_index(plan, t->grid_index[i], OUTER);
+        }
         const size_t position = inner % RUN_LENGTH;
         struct run *run = find_run(r, slot, slots, t->grid_index[i] - position * stride);
-        run->index[OUTER] = find_index(plan, t->grid_index[i], OUTER);
+        run->index[OUTER] = outer;
         run->index[INNER] = inner - position;
         const size_t rest = plan->count[INNER] - run->index[INNER];
         const size_t end = rest < RUN_LENGTH ? rest : RUN_LENGTH;
@@ -74,6 +89,7 @@ void runs_init(struct runs *r, const struct chart_plan *plan, const struct point
             run->point[position + k] = (uint32_t)(i + k);
         run->length = position + count > run->length ? position + count : run->length;
         i += count;
+        inner += count;
     }
     mem_free(slot);
 }

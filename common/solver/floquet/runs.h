@@ -21,7 +21,7 @@ struct runs {
     size_t count, capacity;
 };
 
-/* The points of the table must be distinct. runs_fini must follow. */
+/* The grid indices of the table must increase. runs_fini must follow. */
 void runs_init(struct runs *r, const struct chart_plan *plan, const struct point_table *t);
 void runs_fini(struct runs *r);
 

@@ -5,6 +5,8 @@
 #include <math.h>
 #include <string.h>
 
+#define DROPPED_MAX 0.0625 /* of the error of a field, for the terms that a row omits */
+
 /* ---- the workspace ---- */
 
 static double *take(double **next, size_t count)
@@ -27,11 +29,9 @@ static void allocate_sheets(struct sheets *w)
     const bool has_roots =
         plan->reduction != REDUCE_NOTHING && (p->needs_multipliers || p->needs_quasienergies);
     const size_t roots = has_roots ? p->order : 0;
-    const size_t count =
-        (12 + fields + 5 * roots) * RUN_SHEET + fields * (CHEBYSHEV_MAX + 1) * RUN_LANES;
+    const size_t count = (12 + fields + 5 * roots) * RUN_SHEET + fields * RUN_LANES;
     double *next = mem_alloc_aligned(64, count * sizeof *next);
     w->x = take(&next, RUN_SHEET);
-    w->coefficient = take(&next, fields * CHEBYSHEV_MAX * RUN_LANES);
     w->value = take(&next, fields * RUN_SHEET);
     w->error = take(&next, fields * RUN_LANES);
     w->period =
@@ -73,7 +73,16 @@ static struct row_series create_row_series(size_t first_field, size_t count)
 {
     return (struct row_series){.first_field = first_field,
                                .field_count = count,
-                               .coefficient = mem_alloc(CHEBYSHEV_MAX * count, sizeof(double))};
+                               .coefficient = mem_alloc(CHEBYSHEV_MAX * count, sizeof(double)),
+                               .terms = mem_alloc(count, sizeof(size_t)),
+                               .error = mem_alloc(count, sizeof(double))};
+}
+
+static void destroy_row_series(struct row_series *s)
+{
+    mem_free(s->coefficient);
+    mem_free(s->terms);
+    mem_free(s->error);
 }
 
 void sheets_init(struct sheets *w, const struct chart_plan *plan, enum isa isa)
@@ -83,8 +92,7 @@ void sheets_init(struct sheets *w, const struct chart_plan *plan, enum isa isa)
                          .plan = plan,
                          .kernel = floquet_kernel_for(isa),
                          .leading = create_row_series(0, plan->record_field + 1),
-                         .record = create_row_series(plan->record_field, p->record.length),
-                         .terms = mem_alloc(plan->record_field + 1, sizeof *w->terms)};
+                         .record = create_row_series(plan->record_field, p->record.length)};
     allocate_sheets(w);
     if (plan->reduction == REDUCE_NOTHING)
         return;
@@ -98,9 +106,8 @@ void sheets_init(struct sheets *w, const struct chart_plan *plan, enum isa isa)
 void sheets_fini(struct sheets *w)
 {
     mem_free(w->result);
-    mem_free(w->leading.coefficient);
-    mem_free(w->record.coefficient);
-    mem_free(w->terms);
+    destroy_row_series(&w->leading);
+    destroy_row_series(&w->record);
     mem_free(w->x);
     *w = (struct sheets){0};
 }
@@ -117,44 +124,62 @@ static double find_scale(const struct fit_range *r)
     return r->half > 0 ? 1 / r->half : 0;
 }
 
+static bool has_row(const struct row_series *s, const struct lane *lane)
+{
+    return s->cell == lane->cell && s->row == lane->run->index[OUTER];
+}
+
 static void select_row(const struct sheets *w, struct row_series *s, const struct lane *lane)
 {
-    const struct cell *cell = lane->cell;
+    const struct cell *cell = s->cell = lane->cell;
     const struct fit_range *r = &cell->range[OUTER];
-    const size_t row = lane->run->index[OUTER];
-    if (s->cell == cell && s->row == row)
-        return;
-    s->cell = cell;
-    s->row = row;
+    const size_t row = s->row = lane->run->index[OUTER];
     double basis[CHEBYSHEV_MAX];
     chebyshev_values(r->half > 0 ? (w->plan->coordinate[OUTER][row] - r->middle) * find_scale(r)
                                  : 0,
                      (int)cell->terms[OUTER], basis);
     for (size_t j = 0; j < s->field_count; j++) {
         const struct fitted_field *f = &cell->field[s->first_field + j];
-        double *sum = memset(&s->coefficient[j * CHEBYSHEV_MAX], 0, CHEBYSHEV_MAX * sizeof *sum);
+        double *sum = &s->coefficient[j * CHEBYSHEV_MAX];
         w->kernel->combine(
             &(struct combination){f->terms[OUTER], f->terms[INNER], basis, f->coefficient, sum});
+        s->terms[j] = f->terms[INNER];
+        s->error[j] = f->error;
     }
 }
 
-/* Further terms of zero do not change a lane's sums. */
-static void load_lane(struct sheets *w, size_t l, const struct lane *lane)
+/* A row with a short period needs far fewer terms than its cell. */
+static void drop_terms(struct row_series *s, size_t field)
 {
-    const struct cell *cell = lane->cell;
+    const double *c = &s->coefficient[field * CHEBYSHEV_MAX];
+    double dropped = 0;
+    size_t terms = s->terms[field];
+    while (terms > 1 && dropped + fabs(c[terms - 1]) <= DROPPED_MAX * s->error[field])
+        dropped += fabs(c[--terms]);
+    s->terms[field] = terms;
+    s->error[field] += dropped;
+}
+
+/* A short run repeats its last coordinate. */
+static void evaluate_run(struct sheets *w, size_t l, const struct lane *lane)
+{
+    struct row_series *s = &w->leading;
+    const struct fit_range *range = &lane->cell->range[INNER];
     const double *coordinate = &w->plan->coordinate[INNER][lane->run->index[INNER]];
-    const double middle = cell->range[INNER].middle, scale = find_scale(&cell->range[INNER]);
-    select_row(w, &w->leading, lane);
-    for (size_t j = 0; j < w->leading.field_count; j++) {
-        for (size_t k = j * CHEBYSHEV_MAX; k < j * CHEBYSHEV_MAX + w->terms[j]; k++)
-            w->coefficient[k * RUN_LANES + l] = w->leading.coefficient[k];
-        w->error[j * RUN_LANES + l] = cell->field[j].error;
+    const size_t length = lane->run->length;
+    double padded[RUN_LENGTH];
+    if (!has_row(s, lane)) {
+        select_row(w, s, lane);
+        for (size_t j = w->plan->guard_count; j < w->plan->record_field; j++)
+            drop_terms(s, j);
     }
-    size_t i = 0;
-    for (; i < lane->run->length; i++)
-        w->x[i * RUN_LANES + l] = (coordinate[i] - middle) * scale;
-    for (; i < RUN_LENGTH; i++)
-        w->x[i * RUN_LANES + l] = w->x[(i - 1) * RUN_LANES + l];
+    for (size_t j = 0; j < s->field_count; j++)
+        w->error[j * RUN_LANES + l] = s->error[j];
+    for (size_t i = 0; length < RUN_LENGTH && i < RUN_LENGTH; i++)
+        padded[i] = coordinate[i < length ? i : length - 1];
+    w->kernel->evaluate(&(struct run_series){
+        s->field_count, s->terms, s->coefficient, length < RUN_LENGTH ? padded : coordinate,
+        range->middle, find_scale(range), w->x + l * RUN_LENGTH, w->value + l * RUN_LENGTH});
 }
 
 static void find_trace(struct sheets *w, size_t part)
@@ -162,7 +187,7 @@ static void find_trace(struct sheets *w, size_t part)
     const struct run_polynomials *q = &w->polynomials;
     for (size_t at = 0, k = part * RUN_SHEET; at < RUN_SHEET && part <= q->is_complex; at++, k++) {
         w->trace.value[k] = (double)q->degree * q->coefficient[k];
-        w->trace.error[k] = (double)q->degree * q->error[part * RUN_LANES + at % RUN_LANES];
+        w->trace.error[k] = (double)q->degree * q->error[part * RUN_LANES + at / RUN_LENGTH];
     }
 }
 
@@ -184,24 +209,18 @@ static void find_results(struct sheets *w)
         if (p->observed.trace[part] != NOT_OBSERVED)
             find_trace(w, part);
     for (size_t at = 0; p->observed.period != NOT_OBSERVED && at < RUN_SHEET; at++)
-        w->period.error[at] = q->period_error[at % RUN_LANES];
+        w->period.error[at] = q->period_error[at / RUN_LENGTH];
 }
 
 void sheets_solve(struct sheets *w, const struct lane *lane, size_t count)
 {
     size_t length = 0;
-    memset(w->terms, 0, w->leading.field_count * sizeof *w->terms);
-    for (size_t l = 0; l < count; l++) {
+    for (size_t l = 0; l < count; l++)
         length = lane[l].run->length > length ? lane[l].run->length : length;
-        for (size_t j = 0; j < w->leading.field_count; j++)
-            if (lane[l].cell->field[j].terms[INNER] > w->terms[j])
-                w->terms[j] = lane[l].cell->field[j].terms[INNER];
-    }
+    w->polynomials.count = count;
     w->polynomials.length = length;
-    for (size_t l = 0; l < RUN_LANES; l++)
-        load_lane(w, l, &lane[l < count ? l : count - 1]);
-    w->kernel->evaluate(
-        &(struct run_series){w->leading.field_count, w->terms, w->coefficient, w->x, w->value});
+    for (size_t l = 0; l < count; l++)
+        evaluate_run(w, l, &lane[l]);
     if (w->plan->reduction != REDUCE_NOTHING)
         find_results(w);
     w->undecided_lanes = w->kernel->find_undecided(&w->polynomials);
@@ -211,10 +230,11 @@ void sheets_evaluate_record(struct sheets *w, const struct lane *lane, size_t at
 {
     double basis[CHEBYSHEV_MAX];
     chebyshev_values(w->x[at], (int)lane->cell->terms[INNER], basis);
-    select_row(w, &w->record, lane);
+    if (!has_row(&w->record, lane))
+        select_row(w, &w->record, lane);
     for (size_t j = 0; j < w->record.field_count; j++) {
         double sum = 0;
-        for (size_t k = lane->cell->field[w->record.first_field + j].terms[INNER]; k-- > 0;)
+        for (size_t k = w->record.terms[j]; k-- > 0;)
             sum += basis[k] * w->record.coefficient[j * CHEBYSHEV_MAX + k];
         record[j] = sum;
     }

@@ -19,6 +19,8 @@ struct row_series {
     size_t row;
     size_t first_field, field_count;
     double *coefficient; /* [field_count][CHEBYSHEV_MAX] */
+    size_t *terms;       /* [field_count] */
+    double *error;       /* [field_count] */
 };
 
 struct lane_result {
@@ -37,8 +39,7 @@ struct sheets {
     const struct chart_plan *plan;
     const struct floquet_kernel *kernel;
     struct row_series leading, record; /* the fields up to the period, and from the period on */
-    size_t *terms;
-    double *x, *coefficient, *error; /* in one block from x on */
+    double *x, *error;                 /* in one block from x on */
     struct result_sheets period, trace, mu, stable, quasienergy;
 };
 

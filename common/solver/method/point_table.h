@@ -34,7 +34,7 @@ struct point_table {
     const struct model *model; /* borrowed */
     size_t count, capacity;
     double **parameter;              /* [parameter_count][count] */
-    uint64_t *grid_index;            /* [count] position in the grid, in C order, ... */
+    uint64_t *grid_index;            /* [count] position in the grid, in C order, increasing, ... */
     bool is_on_grid;                 /* ... unless the points are scattered */
     bool is_alone;                   /* the caller has only this point; its last bits may differ */
     struct observed *observed;       /* [observable_count] */
