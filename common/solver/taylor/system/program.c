@@ -175,6 +175,19 @@ static void find_pairs(const struct builder *b)
             pair[p->pair_count++] = pair[i];
 }
 
+/* Unless it locates crossings, a predictor needs no errors, and only the diagonal of the Jacobian.
+ */
+static void want_function(struct builder *b, size_t f)
+{
+    const struct function_nodes *nodes = &b->function[f];
+    const bool has_errors = !b->system->is_predictor || b->program->monitor_count > 0;
+    want_node(b, nodes->value, nodes->need);
+    want_node(b, nodes->noise, has_errors ? TAPE_START : TAPE_UNUSED);
+    want_node(b, nodes->by_time, TAPE_START);
+    for (size_t j = 0; j < b->program->state_count; j++)
+        want_node(b, nodes->partial[j], has_errors || j == f ? TAPE_START : TAPE_UNUSED);
+}
+
 static void build_tape(struct builder *b, const struct tape_kernel *kernel)
 {
     struct program *p = b->program;
@@ -186,14 +199,9 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
                                        s.integral != NO_INDEX ? node[s.integral] : GRAPH_NONE};
         want_node(b, state[i].integral, TAPE_ALL);
     }
-    for (size_t f = 0; f < b->function_count; f++) {
-        want_node(b, b->function[f].value, b->function[f].need);
-        want_node(b, b->function[f].noise, TAPE_START);
-        want_node(b, b->function[f].by_time, TAPE_START);
-        for (size_t j = 0; j < p->state_count; j++)
-            want_node(b, b->function[f].partial[j], TAPE_START);
-    }
-    for (size_t i = 0; i < p->state_count * p->state_count; i++) {
+    for (size_t f = 0; f < b->function_count; f++)
+        want_function(b, f);
+    for (size_t i = 0; !b->system->is_predictor && i < p->state_count * p->state_count; i++) {
         want_node(b, b->jacobian[i].factor, TAPE_START);
         want_node(b, b->jacobian[i].series, TAPE_SOME);
     }

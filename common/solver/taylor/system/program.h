@@ -21,6 +21,7 @@ struct system {
     size_t *point_index; /* [node] its index as a coefficient, or NO_INDEX */
     int order;
     bool needs_all_tangents; /* one for each state, even where probes would do */
+    bool is_predictor;       /* it only chooses and takes steps; see shooting.h */
     bool may_end_early;      /* by a stop event, or when all observables are known */
     bool may_scale_states;   /* if the system is linear, to find a logarithm beyond overflow */
 };

@@ -35,6 +35,7 @@ static struct shooting *create_shooting(const struct system_work *w)
     s->predictor_system = s->wide_system = *w->system;
     s->predictor_system.order -= ORDER_REDUCTION;
     s->predictor_system.observers.needs_errors = false;
+    s->predictor_system.is_predictor = true;
     s->wide_system.needs_all_tangents = true;
     s->predictor = system_work_create(&s->predictor_system, w->isa, true);
     s->wide = system_work_create(&s->wide_system, w->widest_isa, false);
@@ -101,7 +102,8 @@ static void load_node(const struct shooting_node *node, const struct program *p,
 
 /* ---- the predictor ---- */
 
-/* In a very long run the tangents need a smaller last term, and so shorter steps. */
+/* In a very long run the tangents need a smaller last term, and so shorter steps. A short run keeps
+ * its credit. */
 static void start_predictor(struct shooting *s, const struct system_work *w)
 {
     struct system_work *p = s->predictor;
@@ -121,6 +123,8 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
     p->log_tolerance_min = find_lesser(base, ratio * min);
     p->lane[0] = w->lane[0];
     p->live = w->live;
+    p->credited = w->credited & w->live;
+    p->log_credit_run = p->credited != 0 ? w->log_credit_run : 0;
 }
 
 /* Returns false if the step is not for a block. */
