@@ -5,6 +5,7 @@
 struct count_workspace {
     struct trigger_follower trigger;
     struct uncertain count[OBSERVER_LANES_MAX];
+    struct uncertain before_cycle[OBSERVER_LANES_MAX];
 };
 
 static void add_transition(struct observer *ob, const struct transition *t)
@@ -20,6 +21,25 @@ static bool start_count(struct observer *ob, size_t lane)
     return trigger_start(ob, lane, add_transition);
 }
 
+static bool begin_count_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                              double *limit)
+{
+    struct count_workspace *w = ob->workspace;
+    w->before_cycle[lane] = w->count[lane];
+    return trigger_begin_cycle(ob, lane, cycle, limit);
+}
+
+static void skip_count_cycles(struct observer *ob, size_t lane, const struct cycle_skip *skip)
+{
+    struct count_workspace *w = ob->workspace;
+    struct uncertain *count = &w->count[lane];
+    const struct uncertain before = w->before_cycle[lane];
+    count->value += skip->count * (count->value - before.value);
+    count->error = isinf(count->error) || !trigger_closes_cycle(ob, lane)
+                       ? INFINITY
+                       : count->error + skip->count * (count->error - before.error);
+}
+
 static void finish_count(struct observer *ob, size_t lane, enum trajectory_end end)
 {
     const struct count_workspace *w = ob->workspace;
@@ -32,4 +52,6 @@ const struct observer_kind count_observer = {.setup_bytes = sizeof(struct trigge
                                              .start = start_count,
                                              .step = trigger_step,
                                              .event = trigger_event,
+.begin_cycle = begin_count_cycle,
+.skip_cycles = skip_count_cycles,
                                              .finish = finish_count};

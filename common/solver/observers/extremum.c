@@ -209,6 +209,15 @@ static void step_extremum(struct observer *ob, const struct dense_step *step, ui
     scanner_step(&w->scanner, ob, step, lanes, visit_arcs);
 }
 
+/* Repetitions add no value, but they would make the time of the extremum ambiguous. */
+static bool begin_extremum_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                                 double *limit)
+{
+    const struct extremum_workspace *w = ob->workspace;
+    return ob->what->kind != OBSERVE_VALUE_AT &&
+           window_begin_cycle(&w->scanner.window[lane], ob, lane, cycle, limit);
+}
+
 /* ---- the result ---- */
 
 static struct uncertain apply_outer(const struct observer *ob, size_t lane, struct uncertain core)
@@ -267,4 +276,5 @@ const struct observer_kind extremum_observer = {.setup_bytes = sizeof(struct ext
                                                 .destroy = destroy_extremum,
                                                 .start = start_extremum,
                                                 .step = step_extremum,
+.begin_cycle = begin_extremum_cycle,
                                                 .finish = finish_extremum};

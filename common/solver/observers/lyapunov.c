@@ -13,7 +13,10 @@
  *   short lags and at lags of about a sixth of the window (overlapping batch means). A drift, as
  *   during a transient, raises the latter.
  * - A perturbation may grow as a power of t, as on an invariant torus. The exponent is then 0, and
- *   the slope is a bias. The curvature of the block means limits that power. */
+ *   the slope is a bias. The curvature of the block means limits that power.
+ *
+ * Once the trajectory is known to be on a stable limit cycle, the long-run value is the cycle's
+ * Floquet exponent, and the error is the distance from it. */
 #include "common/base/extremes.h"
 #include "common/simd/scalar.h"
 #include "common/solver/observers/window.h"
@@ -37,6 +40,8 @@ struct lyapunov_lane {
     double block_start;
     size_t blocks;
     struct window window;
+    bool has_limit_cycle;
+    struct uncertain floquet_exponent;
     struct sample mean[BLOCKS];
 };
 
@@ -95,6 +100,7 @@ static bool start_lyapunov(struct observer *ob, size_t lane)
     w->waiting |= (uint32_t)1 << lane;
     w->rows.initial_time[lane] = ob->owner->lane[lane].initial.value;
     l->blocks = 0;
+    l->has_limit_cycle = false;
     if (!window_start(&l->window, ob, lane))
         return false;
     if (l->window.begin.value == w->rows.initial_time[lane])
@@ -127,6 +133,21 @@ static void step_lyapunov(struct observer *ob, const struct dense_step *step, ui
             open_block(ob, lane);
         }
     }
+}
+
+static bool begin_lyapunov_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                                 double *limit)
+{
+    const struct lyapunov_workspace *w = ob->workspace;
+    return window_begin_cycle(&w->lane[lane].window, ob, lane, cycle, limit);
+}
+
+/* The next step brings the growth over the skipped time. */
+static void skip_lyapunov_cycles(struct observer *ob, size_t lane, const struct cycle_skip *skip)
+{
+    struct lyapunov_lane *l = &((struct lyapunov_workspace *)ob->workspace)->lane[lane];
+    l->has_limit_cycle = true;
+    l->floquet_exponent = skip->exponent;
 }
 
 /* ---- the error ---- */
@@ -188,6 +209,10 @@ static double find_power_law_bias(const struct sample *mean, size_t n, double cu
 static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct sample last)
 {
     const double exponent = find_slope(l->first, last);
+    if (l->has_limit_cycle)
+        return (struct uncertain){
+            exponent, SAFETY_FACTOR * fabs(exponent - l->floquet_exponent.value) +
+                          l->floquet_exponent.error + RELATIVE_ERROR_MIN * fabs(exponent)};
     if (l->blocks < BLOCKS_MIN)
         return (struct uncertain){exponent, INFINITY};
     const size_t n = l->blocks - 1;
@@ -225,4 +250,6 @@ const struct observer_kind lyapunov_observer = {.workspace_bytes =
                                                 .plan = plan_lyapunov,
                                                 .start = start_lyapunov,
                                                 .step = step_lyapunov,
+.begin_cycle = begin_lyapunov_cycle,
+.skip_cycles = skip_lyapunov_cycles,
                                                 .finish = finish_lyapunov};

@@ -11,6 +11,7 @@ struct mean_setup {
 struct mean_lane {
     struct window window;
     double first; /* the node's value at its beginning */
+    double sum, compensation, error; /* of the integral at the start of a cycle */
 };
 
 struct mean_workspace {
@@ -101,6 +102,30 @@ static void step_mean(struct observer *ob, const struct dense_step *step, uint32
     w->waiting &= ~lanes;
 }
 
+static bool begin_mean_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                             double *limit)
+{
+    struct mean_workspace *w = ob->workspace;
+    struct mean_lane *l = &w->lane[lane];
+    l->sum = w->integral.sum[lane];
+    l->compensation = w->integral.compensation[lane];
+    l->error = w->integral.error[lane];
+    return window_begin_cycle(&l->window, ob, lane, cycle, limit);
+}
+
+static void skip_mean_cycles(struct observer *ob, size_t lane, const struct cycle_skip *skip)
+{
+    struct mean_workspace *w = ob->workspace;
+    const struct mean_lane *l = &w->lane[lane];
+    struct integral_rows *r = &w->integral;
+    const double cycle = (r->sum[lane] - l->sum) + (r->compensation[lane] - l->compensation);
+    const double error = r->error[lane] * (1 + 0x1p-40) - l->error + 0x1p-51 * fabs(cycle);
+    r->sum[lane] += isfinite(cycle) ? skip->count * cycle : 0;
+    r->error[lane] += isnan(error) ? INFINITY : skip->count * error;
+    r->error[lane] += skip->time_error * fabs(r->last[lane]) + 0x1p-53 * fabs(r->sum[lane]);
+    r->end[lane] = skip->end;
+}
+
 static struct uncertain read_mean(const struct mean_workspace *w, size_t lane)
 {
     const struct mean_lane *l = &w->lane[lane];
@@ -131,4 +156,6 @@ const struct observer_kind mean_observer = {.setup_bytes = sizeof(struct mean_se
                                             .plan = plan_mean,
                                             .start = start_mean,
                                             .step = step_mean,
+.begin_cycle = begin_mean_cycle,
+.skip_cycles = skip_mean_cycles,
                                             .finish = finish_mean};

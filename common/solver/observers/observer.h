@@ -12,10 +12,6 @@
  * On each lane an observer waits for a time. It is given the steps that end at or after that time,
  * and all events, until it declares itself complete. */
 
-struct uncertain {
-    double value, error;
-};
-
 struct observer;
 
 struct observer_kind {
@@ -32,6 +28,12 @@ struct observer_kind {
     void (*step)(struct observer *ob, const struct dense_step *step, uint32_t lanes);
     /* May be NULL. */
     void (*event)(struct observer *ob, const struct dense_step *step, size_t lane, size_t event);
+    /* Returns whether the observer can account for repetitions of the cycle, and then sets *limit to
+     * the time up to which it can. If it cannot, or if this is NULL, no skip passes the time or the
+     * event that the observer waits for. */
+    bool (*begin_cycle)(struct observer *ob, size_t lane, const struct limit_cycle *cycle, double *limit);
+    /* Accounts for them. May be NULL if they change nothing. */
+    void (*skip_cycles)(struct observer *ob, size_t lane, const struct cycle_skip *skip);
     /* Stores the observable, whether or not the observer is complete. */
     void (*finish)(struct observer *ob, size_t lane, enum trajectory_end end);
 };
@@ -89,7 +91,8 @@ struct observer {
     const struct observable *what;
     const struct observable *timing; /* for a value at a computed time, that time; else `what` */
     const struct observer_setup *setup;
-    void *workspace; /* aligned for vectors */
+    uint32_t repeats; /* the lanes on which begin_cycle has accepted the last cycle */
+    void *workspace;  /* aligned for vectors */
 };
 
 struct observers {

@@ -185,6 +185,36 @@ void observers_event(struct observers *o, const struct dense_step *step, size_t 
     update_lane(o, lane);
 }
 
+double observers_begin_cycle(struct observers *o, size_t lane, const struct limit_cycle *cycle)
+{
+    double limit = o->lane[lane].horizon;
+    for (size_t i = 0; i < o->plan->shared->setup_count; i++) {
+        struct observer *ob = &o->observer[i];
+        const bool awaits_events =
+            ob->timing->trigger.kind == TRIGGER_EVENT && !observer_is_complete(ob, lane);
+        double own = awaits_events ? cycle->start : o->direction[lane] * ob->due[lane];
+        const bool repeats = ob->setup->kind->begin_cycle != NULL &&
+                             !observer_is_complete(ob, lane) &&
+                             !(cycle->aperiodic[ob->setup->observable] & cycle->shifted) &&
+                             ob->setup->kind->begin_cycle(ob, lane, cycle, &own);
+        ob->repeats = (ob->repeats & ~((uint32_t)1 << lane)) | (uint32_t)repeats << lane;
+        limit = observer_precedes(ob, lane, own, limit) ? own : limit;
+    }
+    update_lane(o, lane);
+    return limit;
+}
+
+bool observers_skip_cycles(struct observers *o, size_t lane, const struct cycle_skip *skip)
+{
+    for (size_t i = 0; i < o->plan->shared->setup_count; i++) {
+        struct observer *ob = &o->observer[i];
+        if (ob->repeats >> lane & 1 && ob->setup->kind->skip_cycles != NULL)
+            ob->setup->kind->skip_cycles(ob, lane, skip);
+    }
+    update_lane(o, lane);
+    return o->due[lane] == INFINITY;
+}
+
 void observers_finish(struct observers *o, size_t lane, enum trajectory_end end)
 {
     for (size_t i = 0; o->lane[lane].has_started && i < o->plan->shared->setup_count; i++)

@@ -15,6 +15,10 @@
 #define OBSERVER_LANES_MAX 32
 #define DENSE_ORDER_MAX    28
 
+struct uncertain {
+    double value, error;
+};
+
 /* One step of each active lane. Time is t = start + s (end - start) for s in [0, 1]; end < start in
  * a backward integration. Any step may have length 0. Rows of inactive lanes hold
  * arbitrary numbers. */
@@ -70,6 +74,30 @@ uint32_t observers_step(struct observers *o, const struct dense_step *step);
 
 /* Reports an event at the end of a step, right after observers_step has seen that step. */
 void observers_event(struct observers *o, const struct dense_step *step, size_t lane, size_t event);
+
+/* An interval after which the trajectory may repeat itself, apart from turns of its angles. */
+struct limit_cycle {
+    double start;
+    struct uncertain length; /* negative in a backward integration */
+    /* The node of observable i repeats too unless aperiodic[i] & shifted (periodicity.h). */
+    const uint32_t *aperiodic;
+    uint32_t shifted;
+};
+
+/* Announces a cycle that starts at the end of the last step. Returns the time before which a skip
+ * of its repetitions must end. */
+double observers_begin_cycle(struct observers *o, size_t lane, const struct limit_cycle *cycle);
+
+struct cycle_skip {
+    double count;              /* of the repetitions */
+    double end;                /* the time at which the next step starts */
+    double time_error;         /* of the skipped time, relative to `count` times that of the cycle */
+    struct uncertain exponent; /* the largest Floquet exponent, if the plan needs the growth */
+};
+
+/* Skips repetitions of the cycle that has been announced, and that the last step has completed. The
+ * errors of its steps must hold for all repetitions. Returns whether the observables are complete. */
+bool observers_skip_cycles(struct observers *o, size_t lane, const struct cycle_skip *skip);
 
 enum trajectory_end {
     TRAJECTORY_COMPLETE,

@@ -13,10 +13,12 @@
 
 struct section_lane {
     size_t count, doubted; /* firings so far, and before the last doubt */
+    size_t before_cycle;   /* and before a limit cycle */
     bool has_doubt;
     /* A stroboscopic section samples at the initial time plus `next` to `last` periods. */
     struct uncertain period; /* negative in a backward integration */
     double next, last;
+    double drift; /* the most by which the phase of a copied entry may be wrong, in time */
 };
 
 struct section_workspace {
@@ -82,8 +84,8 @@ static struct uncertain find_strobe_time(const struct observer *ob, size_t lane)
     const struct section_lane *l = &w->lane[lane];
     const struct uncertain initial = ob->owner->lane[lane].initial;
     const double elapsed = l->next * l->period.value, time = initial.value + elapsed;
-    const double error =
-        initial.error + l->next * l->period.error + 0x1p-53 * (fabs(elapsed) + fabs(time));
+    const double error = initial.error + l->next * l->period.error +
+                         0x1p-53 * (fabs(elapsed) + fabs(time)) + l->drift;
     const double end = w->trigger.scanner.window[lane].end.value;
     return observer_precedes(ob, lane, end, time)
                ? (struct uncertain){end, error + fabs(time - end)}
@@ -151,6 +153,30 @@ static void step_strobe(struct observer *ob, const struct dense_step *step, size
     await_strobe(ob, lane);
 }
 
+/* The entries of a cycle can be copied if it is a whole number of periods, apart from rounding. An
+ * entry near its start might be counted at both ends. The cycle is sampled even if later entries
+ * will overwrite its own. */
+static bool begin_strobe_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                               double *limit)
+{
+    struct section_workspace *w = ob->workspace;
+    struct section_lane *l = &w->lane[lane];
+    const double entries = rint(cycle->length.value / l->period.value);
+    const double rounding =
+        entries * l->period.error + cycle->length.error + 0x1p-52 * fabs(cycle->length.value);
+    const double mismatch = fabs(entries * l->period.value - cycle->length.value);
+    const double elapsed = (cycle->start - ob->owner->lane[lane].initial.value) / l->period.value;
+    const double next = ceil(elapsed);
+    if (!(mismatch <= 4 * rounding && fabs(next - elapsed - 0.5) < 0.48 &&
+          entries <= find_lesser(l->last - next, (double)ob->what->length)) ||
+        !window_begin_cycle(&w->trigger.scanner.window[lane], ob, lane, cycle, limit))
+        return false;
+    l->next = next;
+    l->drift = (mismatch + rounding) * (l->last - next) / entries;
+    await_strobe(ob, lane);
+    return true;
+}
+
 /* ---- both kinds ---- */
 
 static bool start_section(struct observer *ob, size_t lane)
@@ -177,6 +203,47 @@ static void note_event(struct observer *ob, const struct dense_step *step, size_
         step_strobe(ob, step, lane);
         observer_complete(ob, lane);
     }
+}
+
+static bool begin_section_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                                double *limit)
+{
+    struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
+    l->before_cycle = l->count;
+    return is_stroboscopic(ob->what) ? begin_strobe_cycle(ob, lane, cycle, limit)
+                                     : trigger_begin_cycle(ob, lane, cycle, limit);
+}
+
+/* Adds entries that repeat those of the cycle. Whole cycles that would be overwritten are left out.
+ */
+static void copy_entries(struct observer *ob, size_t lane, double count)
+{
+    struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
+    const struct observed ring = observer_result(ob, lane);
+    const size_t length = ob->what->length, entries = l->count - l->before_cycle;
+    if (entries == 0 || entries > length)
+        return; /* the last cycle of the window fills the section */
+    count -= find_greater(floor((count - (double)length) / (double)entries), 0) * (double)entries;
+    for (const size_t end = l->count + (size_t)count; l->count < end; l->count++) {
+        ring.value[l->count % length] = ring.value[(l->count - entries) % length];
+        ring.error[l->count % length] = ring.error[(l->count - entries) % length];
+    }
+}
+
+/* A stroboscopic section is completed, whatever the length of the skip. */
+static void skip_section_cycles(struct observer *ob, size_t lane, const struct cycle_skip *skip)
+{
+    struct section_lane *l = &((struct section_workspace *)ob->workspace)->lane[lane];
+    if (is_stroboscopic(ob->what)) {
+        copy_entries(ob, lane, l->last + 1 - l->next);
+        observer_complete(ob, lane);
+        return;
+    }
+    const bool is_doubted =
+        (l->has_doubt && l->doubted >= l->before_cycle) || !trigger_closes_cycle(ob, lane);
+    copy_entries(ob, lane, skip->count * (double)(l->count - l->before_cycle));
+    l->doubted = is_doubted ? l->count : l->doubted;
+    l->has_doubt |= is_doubted;
 }
 
 static void reverse(double *x, size_t count)
@@ -222,4 +289,6 @@ const struct observer_kind section_observer = {.setup_bytes = sizeof(struct trig
                                                .start = start_section,
                                                .step = step_section,
                                                .event = note_event,
+.begin_cycle = begin_section_cycle,
+.skip_cycles = skip_section_cycles,
                                                .finish = finish_section};

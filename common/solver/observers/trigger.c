@@ -46,6 +46,24 @@ bool trigger_is_settled(const struct observer *ob, size_t lane)
     return !l->in_zone || l->is_lost;
 }
 
+bool trigger_begin_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                         double *limit)
+{
+    struct trigger_follower *w = ob->workspace;
+    w->lane[lane].cycle_side = w->lane[lane].computed;
+    if (!trigger_is_settled(ob, lane) ||
+        !window_begin_cycle(&w->scanner.window[lane], ob, lane, cycle, limit))
+        return false;
+    *limit -= cycle->length.value;
+    return true;
+}
+
+bool trigger_closes_cycle(const struct observer *ob, size_t lane)
+{
+    const struct trigger_lane *l = &((const struct trigger_follower *)ob->workspace)->lane[lane];
+    return trigger_is_settled(ob, lane) && l->computed == l->cycle_side;
+}
+
 static bool is_condition(const struct observer *ob)
 {
     return ob->timing->trigger.kind == TRIGGER_POSITIVE;

@@ -52,6 +52,7 @@ struct trigger_lane {
     double zone_from, zone_to,
         zone_reach; /* its undecided knots' times, and the last one's error */
     double longest_step;
+    int cycle_side; /* `computed` at the start of a limit cycle */
 };
 
 /* The workspace of an observer with a trigger must begin with this. */
@@ -67,6 +68,12 @@ void trigger_plan(struct observer_plan *plan, const struct observable *what, voi
 bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle);
 void trigger_step(struct observer *ob, const struct dense_step *step, uint32_t lanes);
 void trigger_event(struct observer *ob, const struct dense_step *step, size_t lane, size_t event);
+/* A skip leaves at least one cycle of the window, which has the last transitions. */
+bool trigger_begin_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                         double *limit);
+
+/* At the end of that cycle: whether its repetitions certainly have as many transitions. */
+bool trigger_closes_cycle(const struct observer *ob, size_t lane);
 
 /* Whether no doubt about the transitions so far is still to come. */
 bool trigger_is_settled(const struct observer *ob, size_t lane);

@@ -13,6 +13,16 @@ struct window {
  * beginning. Returns false after marking the point as failed. */
 bool window_start(struct window *w, struct observer *ob, size_t lane);
 
+/* As begin_cycle of struct observer_kind, for an observer that needs one whole cycle in its window.
+ */
+static inline bool window_begin_cycle(const struct window *w, const struct observer *ob,
+                                      size_t lane, const struct limit_cycle *cycle, double *limit)
+{
+    const bool has_begun = observer_precedes(ob, lane, w->begin.value, cycle->start);
+    *limit = has_begun ? w->end.value : w->begin.value;
+    return has_begun;
+}
+
 /* The part of a step that lies in the window, from s = from to s = to. */
 struct window_part {
     double from, to;

@@ -690,7 +690,7 @@ void implicit_propagate(struct system_work *w, size_t k)
             last += m < w->error_tangents ? fabs(value) : 0;
             middle += m < w->error_tangents ? fabs(evaluate(c, 0.5 * end)) : 0;
         }
-        double later = w->error_factor * sqrt(w->steps[k] + 1) * find_greater(middle, last);
+        double later = w->error_weight[k] * sqrt(w->steps[k] + 1) * find_greater(middle, last);
         row_of(w, w->step_error, i)[k] = 2 * find_greater(row_of(w, w->error, i)[k], later);
     }
 }

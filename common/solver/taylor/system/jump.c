@@ -72,7 +72,7 @@ void jump_measure(struct system_work *w, size_t k)
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
     w->time_error[k] = residual / fabs(c->rate) + UNIT_ROUNDOFF * fabs(w->program.time[k]);
-    w->end_error[k] = w->error_factor * sqrt(w->steps[k]) * sum + w->time_error[k];
+    w->end_error[k] = w->error_weight[k] * sqrt(w->steps[k]) * sum + w->time_error[k];
     if (jump_fires_event(w, k) && w->end_error[k] * c->bend > GRAZING_MAX * fabs(c->rate) &&
         w->step[k] > 0)
         w->grazed |= lane_bit(k);

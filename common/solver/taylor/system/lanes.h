@@ -124,7 +124,7 @@ static inline vector add_first_terms(const double *series, size_t lanes, vector 
 /* Global errors are this multiple of the sum of the magnitudes of the tangents. */
 static inline vector error_scale(const struct system_work *w, size_t at)
 {
-    return w->error_factor * root(load(w->steps, at) + 1);
+    return load(w->error_weight, at) * root(load(w->steps, at) + 1);
 }
 
 #endif

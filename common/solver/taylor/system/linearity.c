@@ -43,7 +43,7 @@ static bool has_uncertain_crossings(const struct system_work *w, size_t k)
 static void perturb_lane(struct system_work *w, size_t k)
 {
     size_t m = (size_t)w->steps[k] % w->error_tangents;
-    double scale = w->error_factor * sqrt(w->steps[k] + 1);
+    double scale = w->error_weight[k] * sqrt(w->steps[k] + 1);
     for (size_t i = 0; i < w->state_count; i++) {
         const struct function *f = &w->program.rhs[i];
         double change = 0;

@@ -3,6 +3,7 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/solver/taylor/system/cycle.h"
 #include <float.h>
 #include <math.h>
 #include <stdarg.h>
@@ -97,13 +98,14 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->program.time[k] = start;
     w->program.unit[k] = w->program.time[w->lanes + k] = ldexp(end < start ? -1 : 1, exponent - 5);
     w->step_limit[k] = INFINITY;
+    w->error_weight[k] = w->error_factor;
     w->stiffness_check[k] = STIFFNESS_INTERVAL;
     w->steps[k] = w->truncation[k] = w->rounding[k] = w->largest_error[k] = 0;
     w->growth_exponent[k] = w->exponent[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
     uint32_t *const cleared[] = {&w->unreliable,  &w->jumped,   &w->repeating,
-                                 &w->has_bridged, &w->implicit, &w->credited};
+                                 &w->has_bridged, &w->implicit, &w->credited, &w->in_trial};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     set_lane(&w->untracked, k, w->error_tangents == 0);
@@ -112,6 +114,8 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->starting |= lane_bit(k);
     load_state(w, k);
     tables_start(w, k);
+    if (w->cycle != NULL)
+        cycles_start(w, k);
     return true;
 }
 
@@ -170,7 +174,7 @@ static double find_excess(const struct system_work *w, size_t k, size_t judged)
     double excess = 0;
     double widening = m->has_unit_norm ? 1 + 1 / (row_of(w, w->peak, 0)[k] + DBL_MIN) : 1;
     for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
-        double error = row_of(w, w->observed_error, i)[k];
+        double error = row_of(w, w->observed_error, i)[k] * (w->error_factor / w->error_weight[k]);
         double allowed = m->tolerance * widening * row_of(w, w->peak, i)[k] + m->state[i].atol;
         if (!(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
             excess = find_greater(excess, error / allowed);

@@ -1,6 +1,7 @@
 #ifndef COMMON_SOLVER_TAYLOR_SYSTEM_PROGRAM_H
 #define COMMON_SOLVER_TAYLOR_SYSTEM_PROGRAM_H
 
+#include "common/model/periodicity.h"
 #include "common/solver/observers/observers.h"
 #include "common/solver/taylor/tape_kernel.h"
 
@@ -15,10 +16,13 @@ struct system {
     struct model *model; /* a copy, with the additional nodes of point_node */
     struct observer_plan observers;
     /* The point nodes (model.h) that a lane needs: the initial time, the initial state, the slope
-     * and the offset of the argument of each table node, and the coefficients of the equations. */
+     * and the offset of the argument of each table node, the coefficients of the equations, and
+     * their periods. */
     node_id *point_node, *table_node;
     size_t point_node_count, table_node_count;
     size_t *point_index; /* [node] its index as a coefficient, or NO_INDEX */
+    struct periodicity periodicity;
+    size_t period_slot[PERIODICITY_TIME + 1]; /* its index among the point nodes, or NO_INDEX */
     int order;
     bool needs_all_tangents; /* one for each state, even where probes would do */
     bool is_predictor;       /* it only chooses and takes steps; see shooting.h */

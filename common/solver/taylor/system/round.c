@@ -3,6 +3,7 @@
 #include "common/solver/taylor/system/work.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/taylor/system/cycle.h"
 #include "common/solver/taylor/system/method.h"
 #include <math.h>
 
@@ -332,6 +333,22 @@ static void end_step(struct system_work *w, size_t k, uint32_t complete, uint32_
         crossings_catch_up(w, k);
 }
 
+/* Returns the lanes whose step ends at the breakpoint of a table. */
+static uint32_t find_breakpoints(const struct system_work *w)
+{
+    return w->system->table_node_count > 0 ? w->stops & ~find_final(w) : 0;
+}
+
+/* Handles the steps that end at a stop before the final time. Returns the lanes whose state has
+ * changed. */
+static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
+{
+    if (w->cycle != NULL)
+        return cycles_sample(w, lanes);
+    tables_advance(w, lanes);
+    return 0;
+}
+
 /* Returns the lanes at whose initial time the right-hand side is not a number. */
 static uint32_t find_undefined_starts(const struct system_work *w)
 {
@@ -341,17 +358,25 @@ static uint32_t find_undefined_starts(const struct system_work *w)
     return lanes;
 }
 
+static void inject_errors(struct system_work *w)
+{
+    cycle_detach_image(w, w->in_trial & w->live);
+    const uint32_t large = w->tangent_kernel->inject(w);
+    cycle_attach_image(w, w->in_trial & w->live);
+    linearity_check(w, large);
+}
+
 void round_run(struct system_work *w)
 {
     uint32_t undefined = find_undefined_starts(w), changed;
     w->starting = 0;
-    linearity_check(w, w->tangent_kernel->inject(w));
+    inject_errors(w);
     choose_steps(w);
     w->step_kernel->write_dense(w);
     w->step_kernel->advance(w);
     round_evaluate(w);
     w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
-                     ~(w->crosses | (w->stops & ~find_final(w)) | w->untracked);
+                     ~(w->crosses | find_breakpoints(w) | w->untracked);
     if (w->correctable != 0)
         tape_run_second(w->program.tape);
 
@@ -375,7 +400,7 @@ void round_run(struct system_work *w)
         give_up(w, k, (undefined & lane_bit(k)) != 0);
     uint32_t ending = complete | overflowed | w->crosses, passing = w->stops & accepted & ~ending;
     if (passing != 0)
-        tables_advance(w, passing);
+        changed |= pass_stops(w, passing);
     FOR_LANES (k, (ending | w->bridging) & accepted & ~passing)
         end_step(w, k, complete, overflowed);
     FOR_LANES (k, w->scales_states ? accepted & w->live & ~(w->fresh | w->jumped) : 0)

@@ -273,7 +273,7 @@ static size_t correct(struct shooting *s, struct system_work *w, size_t count)
 static bool is_block_due(const struct system_work *w, double end)
 {
     uint32_t special = w->starting | w->exact | w->untracked | w->implicit;
-    special |= w->repeating | w->has_bridged;
+    special |= w->repeating | w->has_bridged | w->in_trial;
     for (size_t i = 0; i < w->program.monitor_count; i++)
         special |= w->due[i];
     return (w->live & ~special) != 0 && w->lane[0].attempts == 1 &&

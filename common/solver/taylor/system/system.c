@@ -89,6 +89,16 @@ static void find_point_nodes(struct system *s)
     mem_free(function);
 }
 
+static void add_periods(struct system *s)
+{
+    for (size_t v = 0; v <= PERIODICITY_TIME; v++) {
+        const node_id period = s->periodicity.period[v];
+        s->period_slot[v] = period != NODE_NONE ? s->point_node_count : NO_INDEX;
+        if (period != NODE_NONE)
+            add_node(&s->point_node, &s->point_node_count, period);
+    }
+}
+
 static int choose_table_order(const struct model_table *t, double tolerance)
 {
     int order = tolerance < 3e-11 ? 14 : tolerance < 3e-7 ? 12 : 10;
@@ -144,7 +154,9 @@ struct system *system_create(const struct model *model)
     struct system *s = mem_alloc(1, sizeof *s);
     s->model = model_copy(model);
     observer_plan_init(&s->observers, model);
+    periodicity_init(&s->periodicity, s->model);
     find_point_nodes(s);
+    add_periods(s);
     s->order = choose_order(s);
     s->may_scale_states = has_observable(model, OBSERVE_LNABS) && is_homogeneous(s);
     s->may_end_early = has_observable(model, OBSERVE_FIRST);
@@ -158,6 +170,7 @@ void system_destroy(struct system *s)
     if (s == NULL)
         return;
     observer_plan_fini(&s->observers);
+    periodicity_fini(&s->periodicity);
     model_destroy(s->model);
     mem_free(s->point_node);
     mem_free(s->table_node);

@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/solver/taylor/system/cycle.h"
 #include "common/solver/taylor/system/shooting.h"
 #include <math.h>
 
@@ -27,6 +28,8 @@ static void choose_tangents(struct system_work *w)
     w->error_tangents = !w->system->observers.needs_errors ? 0 : n < max ? n : max;
     w->tangent_count = w->error_tangents + w->system->observers.needs_growth;
     w->error_factor = n <= max ? sqrt((double)n) : PROBE_SAFETY / (double)max;
+    for (size_t k = 0; k < w->lanes; k++)
+        w->error_weight[k] = w->error_factor;
     if (p->is_smooth && w->error_tangents > 0)
         w->log_credit_run = n <= 2 ? LOG_CREDIT_RUN : LOG_CREDIT_RUN - 2;
 }
@@ -101,6 +104,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     choose_tangents(w);
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
+    w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
     w->due = mem_alloc(w->program.monitor_count + 1, sizeof *w->due);
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
@@ -137,6 +141,7 @@ void system_work_destroy(struct system_work *w)
     mem_free(w->chunk_value);
     mem_free(w->floor);
     mem_free(w->due);
+    mem_free(w->cycle);
     mem_free(w->table);
     mem_free(w->rows);
     mem_free(w);

@@ -20,6 +20,7 @@
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
  *   shooting*.c         consecutive steps of a single trajectory on the lanes
+ *   cycle*.c            skips the repetitions of a limit cycle
  *   point.c             puts points on lanes, and judges, repeats or finishes them
  *
  * Each lane has its own point, time and step size. Every decision about a lane reads only the
@@ -97,7 +98,7 @@ struct system_work {
     tape_row start_time, start_unit, end_time;
     tape_row end_error;       /* of the time of the last discontinuity, ... */
     tape_row time_error;      /* ... and that without the effect of the tangents */
-    tape_row stop;            /* the next breakpoint, or the final time */
+    tape_row stop;            /* the next breakpoint or stroboscopic sample, or the final time */
     tape_row span, steps;     /* the length of the integration, and the steps so far */
     tape_row log_steps;       /* log2 of the expected number of all steps */
     tape_row log_tolerance;   /* log2 of the relative local tolerance for a short run, ... */
@@ -109,6 +110,7 @@ struct system_work {
     tape_row tangent_shrink;  /* the power of two that scales the error tangents to SINGLE_SIZE */
     tape_row tangent_limit;   /* log2 of the step that the series of the tangents allow */
     tape_row truncation, rounding; /* sums of the relative local errors */
+    tape_row error_weight;         /* global error over sqrt(steps) sum |tangents| */
     tape_row largest_error;        /* so far, relative to the peak of its state */
     tape_row growth_exponent;      /* the growth tangent is scaled by 2^-growth_exponent */
     tape_row exponent;             /* the states of a linear system are scaled by 2^-exponent */
@@ -166,6 +168,7 @@ struct system_work {
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
     uint32_t jumped;                 /* the right-hand side has changed at its end */
+    uint32_t in_trial;               /* of a limit cycle; see cycle.h */
     uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
 
     struct lane lane[LANES];
@@ -175,7 +178,7 @@ struct system_work {
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
     int log_credit_run;  /* log2 of the steps of the longest run that gets a credit; 0: none does */
-    double error_factor; /* global error over sqrt(steps) sum |tangents| */
+    double error_factor; /* the usual value of error_weight */
     double log_tolerance_min; /* below which a long run does not go */
     bool scales_states;       /* see `exponent` */
     enum isa isa, widest_isa; /* of its kernels; of a wide workspace on this machine */
@@ -187,6 +190,7 @@ struct system_work {
     const struct crossing_kernel *crossing_kernel;
     struct implicit *stiff;    /* NULL until a lane is stiff */
     struct shooting *shooting; /* NULL until it is needed */
+    struct cycle_lane *cycle;  /* [lanes]; NULL unless cycles_apply */
     struct observers *observers;
     struct evaluator *evaluator;
     double *floor; /* [state] the amplitude at which the absolute tolerance takes over */

@@ -299,16 +299,21 @@ static void extremes_family(struct draft *d)
 }
 
 /* The first oscillator starts above a wall, from which it rebounds. */
-static void add_wall(struct draft *d)
+static void put_wall(struct draft *d)
 {
     struct random_job *job = d->job;
-    draw_oscillators(d, 2, 0, "0");
     job->state[0].start[0] = '\0';
     EXPAND(d, job->state[0].start, "0.5*K", 0);
     EXPAND(d, job->event[0].condition, choose(d, 2) ? "-0.1*K - X" : "-0.1*p - X", 0);
     EXPAND(d, job->event[0].reset, choose(d, 2) ? "-(0.95 + 0.05*C)*V" : "0.1*K - 0.8*V", 0);
     job->event[0].state = 1;
     job->event_count = 1;
+}
+
+static void add_wall(struct draft *d)
+{
+    draw_oscillators(d, 2, 0, "0");
+    put_wall(d);
 }
 
 static void events_family(struct draft *d)
@@ -379,6 +384,52 @@ static void pulses_family(struct draft *d)
     measure_all_series(d);
 }
 
+/* One or two damped oscillators with a periodic drive: smooth, rotating, with kinks or with a wall.
+ * Most settle on a limit cycle. */
+static void draw_driven(struct draft *d, double frequency)
+{
+    static const char *const own[] = {
+        "-K*X - 0.3*K*V",    "-K*sin(X) - 0.4*K*V + K",       "X - X^3 - 0.3*K*V",
+        "-K*sin(X) - 0.3*V", "-K*X - 0.2*V - 0.3*K*V*abs(V)", "-K*X - K*step(X - 0.1)*X - 0.4*V"};
+    static const char *const drives[] = {"K*p*cos(%s)", "3*K*p*cos(%s + C)", "K*p*sign(sin(%s + C))",
+                                         "K*p*sin(%s)^3", "K*p*cos(%s)*(1 + 0.3*cos(X))"};
+    const bool has_wall = choose(d, 6) == 0;
+    char phase[32], drive[96];
+    snprintf(phase, sizeof phase, "%.4f*t", frequency);
+    const char *pattern = ANY(d, drives), *hole = strchr(pattern, '%');
+    snprintf(drive, sizeof drive, "%.*s%s%s", (int)(hole - pattern), pattern, phase, hole + 2);
+    add_states(d, choose(d, 3) == 0 ? 2 : 1, 2, has_wall ? 0 : 6 * (double)choose(d, 2));
+    for (size_t i = 0; i < d->job->state_count; i += 2) {
+        const char *term = has_wall && i == 0 ? own[0] : ANY(d, own);
+        set_equation(d, i, 2, term, i == 0 ? drive : "0", "0.1*C*sin(Y)");
+    }
+    if (has_wall)
+        put_wall(d);
+}
+
+/* Each reduction is rare, because one that is not periodic prevents a skip within its window. */
+static void cycles_family(struct draft *d)
+{
+    static const char *const nodes[] = {"X", "X*Y", "abs(X - 0.01)", "sin(X)", "exp(-X^2)*p"};
+    static const char *const levels[] = {"X - 0.3*C", "sin(X) - 0.2*C", "X*Y - 0.05*C"};
+    const double frequency = uniform(d, 1.2, 3), from = d->job->time[0];
+    draw_driven(d, frequency);
+    set_times(d, from, from + uniform(d, 60, 150) * 2 * M_PI / frequency);
+    if (choose(d, 2))
+        measure_all_series(d);
+    measure(d, MEASURE_VALUE, "xa", "");
+    if (d->job->event_count > 0)
+        measure(d, MEASURE_FIRINGS, "", "");
+    for (enum random_measure what = MEASURE_MAX; what <= MEASURE_SECTION; what++) {
+        const char *node = what == MEASURE_AT_FIRST ? "xa" : ANY(d, nodes);
+        if (choose(d, 3) != 0)
+            continue;
+        struct random_quantity *q = measure(d, what, node, ANY(d, levels));
+        if (what < MEASURE_AT_FIRST && choose(d, 2))
+            q->first_time = choose(d, RANDOM_TIMES - 1);
+    }
+}
+
 static const struct {
     const char *name;
     void (*draw)(struct draft *d);
@@ -396,7 +447,8 @@ static const struct {
                 {"derivatives", derivatives_family, 4},
                 {"shear", shear_family, 100},
                 {"stiff", stiff_family, 12},
-                {"pulses", pulses_family, 24}};
+                {"pulses", pulses_family, 24},
+{"cycles", cycles_family, 6}};
 
 const char *random_family_name(size_t family)
 {

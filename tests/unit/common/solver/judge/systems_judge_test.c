@@ -213,7 +213,7 @@ static void expect_coverage(const char *kind, const struct tally *t)
     assert_true(t->uncovered <= t->numbers / 10000);
     assert_true(t->numbers > 2 * (t->infinite + t->unjudged));
     assert_true(t->numbers < 2 * t->tight);
-    if (strcmp(kind, "chaos") != 0) /* there, values agree by chance */
+    if (strcmp(kind, "chaos") != 0 && strcmp(kind, "cycles") != 0) /* chaotic values may agree */
         assert_true(t->needless <= t->numbers / 100);
     assert_true(t->without_reference <= t->points / 100 + 1);
 }

@@ -10,7 +10,7 @@
 enum {
     COLUMNS = 7, /* of the extrapolation, whose order is twice that */
     STEPS_MAX = 20000,
-    FIRINGS_MAX = 200,
+    FIRINGS_MAX = 600,
     DEPTH_MAX = 24, /* of the search for turning points in a step */
     BISECTIONS_MAX = 64,
     VARIABLES = 2 * RANDOM_STATES + 2 + RANDOM_QUANTITIES,

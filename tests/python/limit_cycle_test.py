@@ -1,0 +1,162 @@
+"""Damped, periodically driven systems over so many periods that only skipping the repetitions of
+their limit cycles can solve them; and systems whose periods must not be skipped."""
+
+import math
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+
+LONG = 1e8  # far more steps than a point may take
+OMEGA = np.linspace(0.6, 2.4, 12)
+REST = {"x": 0, "x'": 0}
+LINEAR = "x'' + 0.3*x' + x = cos(p*t)"
+RESPONSE = 1 / (1 - OMEGA**2 + 0.3j * OMEGA)
+
+
+def solve(equations, output, p=OMEGA, **job):
+    job = {"equations": equations, "start": REST, "t": LONG, "tolerance": 1e-4, "grid": {"p": p}} | job
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", hs.PointsWarning)
+        return hs.solve(job | {"output": output}, threads=1)
+
+
+def steady(t, response=RESPONSE):
+    """The linear oscillator's steady state; the phase needs more digits than a double has."""
+    phase = OMEGA.astype(np.longdouble) * t
+    return (response.real * np.cos(phase) - response.imag * np.sin(phase)).astype(float)
+
+
+class LimitCycles(unittest.TestCase):
+    def assert_covers(self, chart, name, true, useful):
+        np.testing.assert_array_less(abs(chart[name] - true), chart.error[name] + 1e-14 * (1 + abs(true)))
+        np.testing.assert_array_less(chart.error[name], useful)
+        self.assertTrue((chart.status == 1).all())
+
+    def test_values_and_sparse_series(self):
+        times = np.array([0, 1000.5, 123456.7, 3e6, LONG])
+        chart = solve(LINEAR, {"series": "x"}, t=times)
+        true = np.stack([steady(t) * (t > 0) for t in times], axis=1)
+        self.assert_covers(chart, "series", true, 1e-4)
+
+    def test_reductions(self):
+        amplitude = abs(RESPONSE)
+        chart = solve(
+            LINEAR,
+            {"top": "max(x, t > 500)", "power": "mean(x^2, t > 500)", "never": "first(x > 9)"},
+        )
+        self.assert_covers(chart, "top", amplitude, 1e-4)
+        ripple = (steady(2 * LONG, RESPONSE**2 / 1j) - steady(1000, RESPONSE**2 / 1j)) / (4 * OMEGA)
+        self.assert_covers(chart, "power", amplitude**2 / 2 + ripple / (LONG - 500), 1e-8)
+        self.assertTrue(np.isnan(chart["never"]).all() and (chart.error["never"] == 0).all())
+
+    def test_crossings(self):
+        chart = solve(
+            LINEAR,
+            {"n": "count(x = 0, t > 500)", "latest": "last(x = 0)", "tops": "section(x, x' < 0, 5)"},
+        )
+        first, final = (np.floor((OMEGA * t + np.angle(RESPONSE)) / np.pi - 0.5) for t in (500, LONG))
+        self.assert_covers(chart, "n", final - first, 0.5)
+        self.assert_covers(chart, "latest", ((final + 0.5) * np.pi - np.angle(RESPONSE)) / OMEGA, 1e-3)
+        self.assert_covers(chart, "tops", abs(RESPONSE)[:, None], 1e-4)
+
+    def test_a_section_keeps_its_phase(self):
+        # The section samples twice in each cycle, so its signs alternate.
+        equations = ["x' = cos(2*p*t) - x", "y' = sin(p*t) - y"]
+        for periods in 20_000_000, 20_000_001:
+            chart = solve(
+                equations,
+                {"S": "section(y, pi/p, 7)"},
+                start={"x": 0, "y": 0},
+                t=f"{periods}*pi/p",
+            )
+            signs = (-1) ** np.arange(periods - 6, periods + 1)
+            self.assert_covers(chart, "S", np.outer(-OMEGA / (1 + OMEGA**2), signs), 1e-4)
+
+    def test_a_rotation_is_locked_to_the_drive(self):
+        # x = p t + 1 is a stable solution, for any p.
+        chart = solve(
+            "x' = p + sin(p*t + 1 - x)",
+            {"angle": f"x({LONG})", "wave": "mean(sin(x)^2, t > 100)", "late": f"max(x, t > {LONG - 9})"},
+            start={"x": 0},
+        )
+        self.assert_covers(chart, "angle", OMEGA * LONG + 1, 1e-4)
+        self.assert_covers(chart, "late", OMEGA * LONG + 1, 1e-4)
+        np.testing.assert_allclose(chart["wave"], 0.5, rtol=1e-8)
+
+    def test_a_square_wave_backward_in_time(self):
+        chart = solve("x' = x + sign(sin(p*t))", {"top": "max(x, t < -100)"}, start={"x": 0}, t=[0, -LONG])
+        self.assert_covers(chart, "top", np.tanh(np.pi / (2 * OMEGA)), 1e-4)
+
+    def test_impacts(self):
+        # A ball on a vibrating table, which it hits once in each period.
+        chart = solve(
+            "x'' = -1",
+            {"n": "count(hit)", "speed": "section(x', hit, 3)"},
+            p=np.linspace(0.36, 0.42, 9),
+            start={"x": 0.1, "x'": math.pi},
+            t=2e7 * math.pi + 3,
+            events={"hit": {"when": "x < p*sin(t)", "set": {"x'": "1.8*p*cos(t) - 0.8*x'"}}},
+        )
+        self.assert_covers(chart, "n", 1e7, 0.5)
+        self.assert_covers(chart, "speed", -math.pi, 1e-4)
+
+    def test_lyapunov_exponents(self):
+        # Complex and real multipliers, alone and beside another output.
+        damping = np.array([0.1, 0.3, 1, 2.5, 4])
+        exponent = (-damping / 2 + np.sqrt(damping**2 / 4 - 1 + 0j)).real
+        for others in {}, {"top": "max(x)"}:
+            chart = solve("x'' + p*x' + x = cos(1.7*t)", {"L": "lyapunov"} | others, p=damping)
+            self.assert_covers(chart, "L", exponent, 1e-3 * abs(exponent))
+
+    def test_the_released_form_skips_too(self):
+        job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
+        chart = hs.solve(job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}})
+        short = solve("x'' + 0.3*x' + x + x^3 = cos(p*t)", {"F": "max(x, t > 150)"}, t=165, tolerance=1e-12)
+        np.testing.assert_allclose(chart["F"], short["F"], rtol=1e-5)
+
+    def test_the_bits_do_not_depend_on_other_points(self):
+        output = {"S": "section(x', 3*pi, 8)", "M": "mean(x')", "L": "lyapunov"}
+        equation, p = "x'' + 0.5*x' + sin(x) = p*sin(2/3*t)", np.linspace(1, 1.5, 40)
+        wide, narrow = (solve(equation, output, p=values, t=2000) for values in (p, p[::7]))
+        for name in output:
+            np.testing.assert_array_equal(wide[name][::7], narrow[name])
+            np.testing.assert_array_equal(wide.error[name][::7], narrow.error[name])
+
+    # In the following, the state repeats within its error for many periods, but does not for ever.
+
+    def test_a_slow_drift_is_followed(self):
+        chart = solve(
+            ["x' = cos(p*t) - x", "y' = 1e-15"], {"Y": "y(2e4)"}, start={"x": 0, "y": 1}, t=2e4
+        )
+        self.assert_covers(chart, "Y", 1 + 2e-11, 1e-11)
+
+    def test_an_unstable_cycle_is_left(self):
+        # x - y grows from below the rounding errors of x and y.
+        chart = solve(
+            ["x' = cos(p*t) - x + 0.505*(x - y)", "y' = cos(p*t) - y + 0.505*(y - x)"],
+            {"D": "x(2000) - y(2000)", "L": "lyapunov(t > 500)"},
+            start={"x": 2.0**-50, "y": 0},
+            t=2000,
+        )
+        self.assertTrue((abs(chart["D"] - 2.0**-50 * math.exp(20)) <= chart.error["D"]).all())
+        np.testing.assert_allclose(chart["L"], 0.01, rtol=1e-3)
+
+    def test_outputs_without_the_period_see_every_step(self):
+        chart = solve(
+            "x' = cos(p*t) - x",
+            {"ramp": "max(x + 1e-3*t)", "gate": "mean(step(t - 1500)*x^2)", "n": "count(tick)"},
+            start={"x": 0},
+            t="1000*pi/p",
+            events={"tick": {"when": "x > 0.1"}},
+        )
+        span = 1000 * np.pi / OMEGA
+        np.testing.assert_array_less(1e-3 * (span - 11) + 1 / np.hypot(1, OMEGA), chart["ramp"])
+        gate = np.maximum(span - 1500, 0) / span / (2 + 2 * OMEGA**2)
+        np.testing.assert_allclose(chart["gate"], gate, atol=2e-4)
+        np.testing.assert_allclose(chart["n"], 500, atol=1)
+
+
+if __name__ == "__main__":
+    unittest.main()
