@@ -16,7 +16,13 @@ RESPONSE = 1 / (1 - OMEGA**2 + 0.3j * OMEGA)
 
 
 def solve(equations, output, p=OMEGA, **job):
-    job = {"equations": equations, "start": REST, "t": LONG, "tolerance": 1e-4, "grid": {"p": p}} | job
+    job = {
+        "equations": equations,
+        "start": REST,
+        "t": LONG,
+        "tolerance": 1e-4,
+        "grid": {"p": p},
+    } | job
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", hs.PointsWarning)
         return hs.solve(job | {"output": output}, threads=1)
@@ -30,7 +36,9 @@ def steady(t, response=RESPONSE):
 
 class LimitCycles(unittest.TestCase):
     def assert_covers(self, chart, name, true, useful):
-        np.testing.assert_array_less(abs(chart[name] - true), chart.error[name] + 1e-14 * (1 + abs(true)))
+        np.testing.assert_array_less(
+            abs(chart[name] - true), chart.error[name] + 1e-14 * (1 + abs(true))
+        )
         np.testing.assert_array_less(chart.error[name], useful)
         self.assertTrue((chart.status == 1).all())
 
@@ -54,11 +62,19 @@ class LimitCycles(unittest.TestCase):
     def test_crossings(self):
         chart = solve(
             LINEAR,
-            {"n": "count(x = 0, t > 500)", "latest": "last(x = 0)", "tops": "section(x, x' < 0, 5)"},
+            {
+                "n": "count(x = 0, t > 500)",
+                "latest": "last(x = 0)",
+                "tops": "section(x, x' < 0, 5)",
+            },
         )
-        first, final = (np.floor((OMEGA * t + np.angle(RESPONSE)) / np.pi - 0.5) for t in (500, LONG))
+        first, final = (
+            np.floor((OMEGA * t + np.angle(RESPONSE)) / np.pi - 0.5) for t in (500, LONG)
+        )
         self.assert_covers(chart, "n", final - first, 0.5)
-        self.assert_covers(chart, "latest", ((final + 0.5) * np.pi - np.angle(RESPONSE)) / OMEGA, 1e-3)
+        self.assert_covers(
+            chart, "latest", ((final + 0.5) * np.pi - np.angle(RESPONSE)) / OMEGA, 1e-3
+        )
         self.assert_covers(chart, "tops", abs(RESPONSE)[:, None], 1e-4)
 
     def test_a_section_keeps_its_phase(self):
@@ -78,7 +94,11 @@ class LimitCycles(unittest.TestCase):
         # x = p t + 1 is a stable solution, for any p.
         chart = solve(
             "x' = p + sin(p*t + 1 - x)",
-            {"angle": f"x({LONG})", "wave": "mean(sin(x)^2, t > 100)", "late": f"max(x, t > {LONG - 9})"},
+            {
+                "angle": f"x({LONG})",
+                "wave": "mean(sin(x)^2, t > 100)",
+                "late": f"max(x, t > {LONG - 9})",
+            },
             start={"x": 0},
         )
         self.assert_covers(chart, "angle", OMEGA * LONG + 1, 1e-4)
@@ -86,7 +106,9 @@ class LimitCycles(unittest.TestCase):
         np.testing.assert_allclose(chart["wave"], 0.5, rtol=1e-8)
 
     def test_a_square_wave_backward_in_time(self):
-        chart = solve("x' = x + sign(sin(p*t))", {"top": "max(x, t < -100)"}, start={"x": 0}, t=[0, -LONG])
+        chart = solve(
+            "x' = x + sign(sin(p*t))", {"top": "max(x, t < -100)"}, start={"x": 0}, t=[0, -LONG]
+        )
         self.assert_covers(chart, "top", np.tanh(np.pi / (2 * OMEGA)), 1e-4)
 
     def test_impacts(self):
@@ -112,8 +134,12 @@ class LimitCycles(unittest.TestCase):
 
     def test_the_released_form_skips_too(self):
         job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
-        chart = hs.solve(job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}})
-        short = solve("x'' + 0.3*x' + x + x^3 = cos(p*t)", {"F": "max(x, t > 150)"}, t=165, tolerance=1e-12)
+        chart = hs.solve(
+            job | {"grid": {"p": OMEGA}, "tolerance": 1e-4, "output": {"F": "max(z, t > 900)"}}
+        )
+        short = solve(
+            "x'' + 0.3*x' + x + x^3 = cos(p*t)", {"F": "max(x, t > 150)"}, t=165, tolerance=1e-12
+        )
         np.testing.assert_allclose(chart["F"], short["F"], rtol=1e-5)
 
     def test_the_bits_do_not_depend_on_other_points(self):

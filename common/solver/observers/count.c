@@ -52,6 +52,6 @@ const struct observer_kind count_observer = {.setup_bytes = sizeof(struct trigge
                                              .start = start_count,
                                              .step = trigger_step,
                                              .event = trigger_event,
-.begin_cycle = begin_count_cycle,
-.skip_cycles = skip_count_cycles,
+                                             .begin_cycle = begin_count_cycle,
+                                             .skip_cycles = skip_count_cycles,
                                              .finish = finish_count};

@@ -276,5 +276,5 @@ const struct observer_kind extremum_observer = {.setup_bytes = sizeof(struct ext
                                                 .destroy = destroy_extremum,
                                                 .start = start_extremum,
                                                 .step = step_extremum,
-.begin_cycle = begin_extremum_cycle,
+                                                .begin_cycle = begin_extremum_cycle,
                                                 .finish = finish_extremum};

@@ -120,5 +120,5 @@ const struct observer_kind first_last_observer = {.setup_bytes = sizeof(struct t
                                                   .start = start_first_last,
                                                   .step = step_first_last,
                                                   .event = note_event,
-.begin_cycle = trigger_begin_cycle,
+                                                  .begin_cycle = trigger_begin_cycle,
                                                   .finish = finish_first_last};

@@ -250,6 +250,6 @@ const struct observer_kind lyapunov_observer = {.workspace_bytes =
                                                 .plan = plan_lyapunov,
                                                 .start = start_lyapunov,
                                                 .step = step_lyapunov,
-.begin_cycle = begin_lyapunov_cycle,
-.skip_cycles = skip_lyapunov_cycles,
+                                                .begin_cycle = begin_lyapunov_cycle,
+                                                .skip_cycles = skip_lyapunov_cycles,
                                                 .finish = finish_lyapunov};

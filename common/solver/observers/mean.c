@@ -10,7 +10,7 @@ struct mean_setup {
 
 struct mean_lane {
     struct window window;
-    double first; /* the node's value at its beginning */
+    double first;                    /* the node's value at its beginning */
     double sum, compensation, error; /* of the integral at the start of a cycle */
 };
 
@@ -156,6 +156,6 @@ const struct observer_kind mean_observer = {.setup_bytes = sizeof(struct mean_se
                                             .plan = plan_mean,
                                             .start = start_mean,
                                             .step = step_mean,
-.begin_cycle = begin_mean_cycle,
-.skip_cycles = skip_mean_cycles,
+                                            .begin_cycle = begin_mean_cycle,
+                                            .skip_cycles = skip_mean_cycles,
                                             .finish = finish_mean};

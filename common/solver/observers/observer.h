@@ -28,10 +28,11 @@ struct observer_kind {
     void (*step)(struct observer *ob, const struct dense_step *step, uint32_t lanes);
     /* May be NULL. */
     void (*event)(struct observer *ob, const struct dense_step *step, size_t lane, size_t event);
-    /* Returns whether the observer can account for repetitions of the cycle, and then sets *limit to
-     * the time up to which it can. If it cannot, or if this is NULL, no skip passes the time or the
-     * event that the observer waits for. */
-    bool (*begin_cycle)(struct observer *ob, size_t lane, const struct limit_cycle *cycle, double *limit);
+    /* Returns whether the observer can account for repetitions of the cycle, and then sets *limit
+     * to the time up to which it can. If it cannot, or if this is NULL, no skip passes the time or
+     * the event that the observer waits for. */
+    bool (*begin_cycle)(struct observer *ob, size_t lane, const struct limit_cycle *cycle,
+                        double *limit);
     /* Accounts for them. May be NULL if they change nothing. */
     void (*skip_cycles)(struct observer *ob, size_t lane, const struct cycle_skip *skip);
     /* Stores the observable, whether or not the observer is complete. */

@@ -89,14 +89,15 @@ struct limit_cycle {
 double observers_begin_cycle(struct observers *o, size_t lane, const struct limit_cycle *cycle);
 
 struct cycle_skip {
-    double count;              /* of the repetitions */
-    double end;                /* the time at which the next step starts */
-    double time_error;         /* of the skipped time, relative to `count` times that of the cycle */
+    double count;      /* of the repetitions */
+    double end;        /* the time at which the next step starts */
+    double time_error; /* of the skipped time, relative to `count` times that of the cycle */
     struct uncertain exponent; /* the largest Floquet exponent, if the plan needs the growth */
 };
 
 /* Skips repetitions of the cycle that has been announced, and that the last step has completed. The
- * errors of its steps must hold for all repetitions. Returns whether the observables are complete. */
+ * errors of its steps must hold for all repetitions. Returns whether the observables are complete.
+ */
 bool observers_skip_cycles(struct observers *o, size_t lane, const struct cycle_skip *skip);
 
 enum trajectory_end {

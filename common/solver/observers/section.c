@@ -289,6 +289,6 @@ const struct observer_kind section_observer = {.setup_bytes = sizeof(struct trig
                                                .start = start_section,
                                                .step = step_section,
                                                .event = note_event,
-.begin_cycle = begin_section_cycle,
-.skip_cycles = skip_section_cycles,
+                                               .begin_cycle = begin_section_cycle,
+                                               .skip_cycles = skip_section_cycles,
                                                .finish = finish_section};

@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/model/oscillator.h"
 #include "common/model/period.h"
+#include "common/model/periodicity.h"
 #include "common/solver/method/model_method.h"
 #include "common/solver/plan/planner.h"
 #include <math.h>
@@ -36,6 +37,12 @@
 #define MODEL_LONG_SERIES 2.5  /* ... costs this much more than the above says */
 #define MODEL_FLOQUET_NS  2000
 #define MODEL_STEP_ERROR  5e-15 /* the least that a step adds to the stated relative error */
+
+/* The model plan skips the repetitions of a limit cycle. It is expected to find one at this share
+ * of the points, after so many e-folds and further periods. */
+#define CYCLE_SHARE   0.7
+#define CYCLE_FOLDS   25
+#define CYCLE_PERIODS 16
 
 #define PEAK_RATIO_MAX 100 /* of frequencies; beyond, the model plan has the smaller errors */
 
@@ -69,6 +76,7 @@ enum scale {
     SCALE_START,
     SCALE_END,
     SCALE_PERIOD,    /* 0: none */
+    SCALE_CYCLE,     /* the period of the drive of a damped general equation; 0: none */
     SCALE_FREQUENCY, /* of z */
     SCALE_DECAY,
     SCALE_DRIVE, /* the frequency of the coefficients */
@@ -239,6 +247,8 @@ static void find_scales(struct route *r)
     if (period == NODE_NONE && r->slicing.background_period > 0)
         period = node_constant(&m->graph, r->slicing.background_period);
     r->scale[SCALE_PERIOD] = period != NODE_NONE ? period : r->scale[SCALE_PERIOD];
+    const node_id cycle = r->slicing.is_general ? periodicity_find_drive(m) : NODE_NONE;
+    r->scale[SCALE_CYCLE] = cycle != NODE_NONE ? cycle : r->scale[SCALE_CYCLE];
     r->scale[SCALE_START] = m->times.from;
     r->scale[SCALE_END] = find_end(r, r->scale[SCALE_PERIOD]);
     add_jacobian_rates(m, is_found ? o.position[0] : 0, rate);
@@ -367,11 +377,21 @@ static double count_taylor_steps(const struct route *r, const struct work *w, do
     return steps + r->pieces;
 }
 
+/* The part of the span that is integrated if the solution settles on a limit cycle. */
+static double find_unskipped_part(const struct work *w)
+{
+    const double decay = w->scale[SCALE_DECAY], frequency = w->scale[SCALE_FREQUENCY];
+    const double slowest = fmin(decay / 2, frequency * frequency / decay);
+    const double periods = CYCLE_PERIODS * w->scale[SCALE_CYCLE] * (1 + w->times);
+    return periods > 0 ? fmin((CYCLE_FOLDS / slowest + periods) / find_span(w), 1) : 1;
+}
+
 static double estimate_model_ns(const struct route *r, const struct work *w)
 {
-    double steps = count_taylor_steps(r, w, STIFF_STEPS);
-    if (steps > MODEL_STEPS_MAX)
+    double steps = count_taylor_steps(r, w, STIFF_STEPS), unskipped = find_unskipped_part(w);
+    if (steps * unskipped > MODEL_STEPS_MAX)
         return INFINITY;
+    steps *= 1 - CYCLE_SHARE * (1 - unskipped);
     double ns = MODEL_POINT_NS + MODEL_VALUE_NS * w->times;
     ns += r->has_trajectory || w->times > 0 ? MODEL_STEP_NS * steps : 0;
     if (r->has_floquet)

@@ -14,11 +14,11 @@
 #define STRIDE_STEPS_MIN   8
 #define SHOOTING_STEPS_MIN 128
 
-#define LIMIT_MARGIN 0x1p-6 /* periods between the end of a skip and the observers' limit */
-#define MOVE_SHARE 0.0625 /* e in move_lane */
-#define ERROR_MAX    1e-5   /* relative: up to here the variational equation needs no check */
-#define GROWTH_NOISE 0x1p-19 /* the relative error of the growth tangent over a cycle, ... */
-#define GAP_NOISE    8       /* ... plus this multiple of the relative gap */
+#define LIMIT_MARGIN 0x1p-6    /* periods between the end of a skip and the observers' limit */
+#define MOVE_SHARE   0.0625    /* e in move_lane */
+#define ERROR_MAX    1e-5      /* relative: up to here the variational equation needs no check */
+#define GROWTH_NOISE 0x1p-19   /* the relative error of the growth tangent over a cycle, ... */
+#define GAP_NOISE    8         /* ... plus this multiple of the relative gap */
 #define GROWTH_MAX   (-0x1p-6) /* the logarithm of the largest multiplier, ... */
 #define GROWTH_ERROR 0x1p-10   /* ... and its largest relative error */
 
@@ -220,7 +220,7 @@ static bool begin_trial(struct system_work *w, size_t k, const struct cycle_samp
         shifted |= (uint32_t)(c->turns[i] != 0) << i;
     }
     const struct limit_cycle cycle = {now->time, find_length(c), w->system->periodicity.aperiodic,
-                                shifted};
+                                      shifted};
     c->limit = observers_begin_cycle(w->observers, k, &cycle);
     if (!(count_periods(c, now->time, c->limit) > 2 * periods))
         return false;
@@ -238,8 +238,8 @@ static struct cycle_gap measure_gap(const struct system_work *w, size_t k,
 {
     const struct cycle_lane *c = &w->cycle[k];
     const struct uncertain length = find_length(c);
-    struct cycle_gap gap = {.time_error = fabs(now->time - c->first.time - length.value) +
-                                          2 * length.error};
+    struct cycle_gap gap = {.time_error =
+                                fabs(now->time - c->first.time - length.value) + 2 * length.error};
     for (size_t i = 0; i < w->state_count; i++) {
         const struct uncertain period = read_period(w, k, i);
         const double shift = c->turns[i] * period.value;
@@ -271,7 +271,8 @@ static double turn_state(struct system_work *w, size_t k, size_t i, double turns
     const struct uncertain period = read_period(w, k, i);
     const double shift = turns * period.value, state = w->program.state[i][k] += shift;
     row_of(w, w->peak, i)[k] = find_greater(row_of(w, w->peak, i)[k], fabs(state));
-    return turns != 0 ? fabs(turns) * period.error + UNIT_ROUNDOFF * (fabs(shift) + fabs(state)) : 0;
+    return turns != 0 ? fabs(turns) * period.error + UNIT_ROUNDOFF * (fabs(shift) + fabs(state))
+                      : 0;
 }
 
 /* Moves the lane ahead by whole cycles, from the end of its trial. Returns the error of the time

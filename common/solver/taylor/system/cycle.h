@@ -5,12 +5,12 @@
 
 /* Skips the repetitions of a stable limit cycle of a periodically driven system (periodicity.h).
  *
- * Steps end at *stroboscopic samples*, which are whole periods apart. If a sample repeats an earlier
- * one, the time between them is the length of a possible cycle, and the next cycle is a *trial*.
- * The trial succeeds if the cycle closes and is stable:
+ * Steps end at *stroboscopic samples*, which are whole periods apart. If a sample repeats an
+ * earlier one, the time between them is the length of a possible cycle, and the next cycle is a
+ * *trial*. The trial succeeds if the cycle closes and is stable:
  *
- * - If errors are tracked, the error ellipsoid at its start, enlarged by CYCLE_ERROR_FACTOR, must be
- *   mapped into itself, with the local errors and the gap between the two ends of the cycle added.
+ * - If errors are tracked, the error ellipsoid at its start, enlarged by CYCLE_ERROR_FACTOR, must
+ * be mapped into itself, with the local errors and the gap between the two ends of the cycle added.
  *   By induction, the exact solution then stays within the enlarged errors of the trial for ever.
  * - If a Lyapunov exponent is wanted, the largest Floquet exponent must be negative. It is found
  *   from the growth tangent at three samples, by Prony's method.

@@ -73,7 +73,8 @@ void cycle_detach_image(struct system_work *w, uint32_t lanes)
         }
 }
 
-/* Returns the norm of x in which the ellipsoid at the start of the trial is a ball. Overwrites x. */
+/* Returns the norm of x in which the ellipsoid at the start of the trial is a ball. Overwrites x.
+ */
 static double measure(const struct cycle_errors *e, size_t n, double *x)
 {
     solve_triangular(e->start, n, x);

@@ -391,8 +391,9 @@ static void draw_driven(struct draft *d, double frequency)
     static const char *const own[] = {
         "-K*X - 0.3*K*V",    "-K*sin(X) - 0.4*K*V + K",       "X - X^3 - 0.3*K*V",
         "-K*sin(X) - 0.3*V", "-K*X - 0.2*V - 0.3*K*V*abs(V)", "-K*X - K*step(X - 0.1)*X - 0.4*V"};
-    static const char *const drives[] = {"K*p*cos(%s)", "3*K*p*cos(%s + C)", "K*p*sign(sin(%s + C))",
-                                         "K*p*sin(%s)^3", "K*p*cos(%s)*(1 + 0.3*cos(X))"};
+    static const char *const drives[] = {"K*p*cos(%s)", "3*K*p*cos(%s + C)",
+                                         "K*p*sign(sin(%s + C))", "K*p*sin(%s)^3",
+                                         "K*p*cos(%s)*(1 + 0.3*cos(X))"};
     const bool has_wall = choose(d, 6) == 0;
     char phase[32], drive[96];
     snprintf(phase, sizeof phase, "%.4f*t", frequency);
@@ -448,7 +449,7 @@ static const struct {
                 {"shear", shear_family, 100},
                 {"stiff", stiff_family, 12},
                 {"pulses", pulses_family, 24},
-{"cycles", cycles_family, 6}};
+                {"cycles", cycles_family, 6}};
 
 const char *random_family_name(size_t family)
 {
