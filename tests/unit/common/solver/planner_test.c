@@ -33,7 +33,7 @@ static const struct choice {
     {FORCED ", 'solver': 'tile'", "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL,
      "max(z) of a forced"},
     {"'z': {'ddz': '-a*sin(z) + q', 'start': [1, 0], 't': 10}", VALUE, 5, 0, "Taylor series", NULL,
-     "not linear"},
+     "is nonlinear"},
 };
 
 static void write_job(const struct choice *c, char *text, size_t size)
