@@ -57,7 +57,7 @@ string(APPEND setup "|executor/(plan|job_model)|outputs/outputs|plan/(model_plan
 string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
 string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
 set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
-string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(implicit|jump|linearity|table|work)")
+string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
 string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|formula_period")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.

@@ -1,8 +1,7 @@
-/* The search for a limit cycle, its trial, and the skip. See cycle.h. */
+/* The search for a limit cycle, and its trial. See cycle.h. */
 #include "common/solver/taylor/system/cycle.h"
 
 #include "common/base/extremes.h"
-#include <math.h>
 
 #define PERIODS_MIN 32     /* of a run whose cycles are worth a search */
 #define PERIODS_MAX 0x1p40 /* beyond, the rounding of times blurs the phase */
@@ -15,7 +14,6 @@
 #define SHOOTING_STEPS_MIN 128
 
 #define LIMIT_MARGIN 0x1p-6    /* periods between the end of a skip and the observers' limit */
-#define MOVE_SHARE   0.0625    /* e in move_lane */
 #define ERROR_MAX    1e-5      /* relative: up to here the variational equation needs no check */
 #define GROWTH_NOISE 0x1p-19   /* the relative error of the growth tangent over a cycle, ... */
 #define GAP_NOISE    8         /* ... plus this multiple of the relative gap */
@@ -34,22 +32,7 @@ bool cycles_apply(const struct system_work *w)
            (w->error_tangents == w->state_count || w->error_tangents == 0);
 }
 
-/* The period in a variable; 0 if there is none. */
-static struct uncertain read_period(const struct system_work *w, size_t k, size_t variable)
-{
-    const size_t slot = w->system->period_slot[variable];
-    if (slot == NO_INDEX || !isfinite(row_of(w, w->point_value, slot)[k]))
-        return (struct uncertain){0, 0};
-    return (struct uncertain){row_of(w, w->point_value, slot)[k],
-                              row_of(w, w->point_error, slot)[k]};
-}
-
 /* ---- samples ---- */
-
-static double find_time(const struct cycle_lane *c, double index)
-{
-    return c->origin + index * c->period.value;
-}
 
 /* The number of periods from a time to a later one. */
 static double count_periods(const struct cycle_lane *c, double from, double to)
@@ -61,7 +44,7 @@ static double count_periods(const struct cycle_lane *c, double from, double to)
 static void await_sample(struct system_work *w, size_t k, double index)
 {
     struct cycle_lane *c = &w->cycle[k];
-    const double time = find_time(c, index), final = w->lane[k].final_time;
+    const double time = cycle_find_time(c, index), final = w->lane[k].final_time;
     c->index = index;
     c->steps = w->steps[k];
     w->stop[k] = count_periods(c, time, final) > c->stride ? time : final;
@@ -71,7 +54,7 @@ void cycles_start(struct system_work *w, size_t k)
 {
     struct cycle_lane *c = &w->cycle[k];
     const struct lane *l = &w->lane[k];
-    const struct uncertain period = read_period(w, k, PERIODICITY_TIME);
+    const struct uncertain period = cycle_read_period(w, k, PERIODICITY_TIME);
     const double reach = find_greater(fabs(l->initial_time), fabs(l->final_time));
     if (!(w->span[k] >= PERIODS_MIN * period.value && reach < PERIODS_MAX * period.value))
         return;
@@ -119,7 +102,7 @@ static void limit_gap(const struct system_work *w, size_t k, double *limit, doub
         limit[i] = is_reliable(w, k) ? row_of(w, w->error, i)[k] : INFINITY;
         if (!is_reliable(w, k) || has_growth_tangent(w))
             limit[i] = find_lesser(limit[i], relative * change + 0x1p-48 * fabs(series[0]));
-        period[i] = read_period(w, k, i).value;
+        period[i] = cycle_read_period(w, k, i).value;
     }
 }
 
@@ -166,31 +149,22 @@ static void continue_search(struct system_work *w, size_t k)
 
 /* ---- a trial ---- */
 
-static double count_cycle_periods(const struct cycle_lane *c)
-{
-    return c->first.index - c->previous.index;
-}
-
-static struct uncertain find_length(const struct cycle_lane *c)
-{
-    const double periods = count_cycle_periods(c), length = periods * c->period.value;
-    return (struct uncertain){length, periods * c->period.error + UNIT_ROUNDOFF * fabs(length)};
-}
-
 /* Trials cost time, so each failure lengthens the pause before the next one. */
 static void delay_trials(struct cycle_lane *c)
 {
-    c->resume = c->index + c->patience * count_cycle_periods(c);
+    c->resume = c->index + c->patience * cycle_count_periods(c);
     c->patience = 4 * c->patience + 1;
 }
 
 /* The repeated cycles must not decide the point's status. The factor 2 stands for the larger errors
- * within a step. */
+ * within a step. The peak of an angle says nothing about the range of the linearisation. */
 static bool is_small_error(const struct system_work *w, size_t k, size_t state, double error)
 {
     const struct model *m = w->system->model;
     const double peak = row_of(w, w->peak, state)[k];
-    return 2 * error <= find_lesser(m->tolerance * peak + m->state[state].atol, ERROR_MAX * peak);
+    const double turn = cycle_read_period(w, k, state).value;
+    const double size = turn > 0 ? find_lesser(peak, turn) : peak;
+    return 2 * error <= find_lesser(m->tolerance * peak + m->state[state].atol, ERROR_MAX * size);
 }
 
 /* Changes the stated errors of a lane, but not its tangents. */
@@ -216,11 +190,12 @@ static bool begin_trial(struct system_work *w, size_t k, const struct cycle_samp
         const double error = CYCLE_ERROR_FACTOR * row_of(w, w->error, i)[k];
         if (is_reliable(w, k) && !is_small_error(w, k, i, error))
             return false;
-        c->turns[i] = count_turns(now->state[i] - previous->state[i], read_period(w, k, i).value);
+        c->turns[i] =
+            count_turns(now->state[i] - previous->state[i], cycle_read_period(w, k, i).value);
         shifted |= (uint32_t)(c->turns[i] != 0) << i;
     }
-    const struct limit_cycle cycle = {now->time, find_length(c), w->system->periodicity.aperiodic,
-                                      shifted};
+    const struct limit_cycle cycle = {now->time, cycle_find_length(c),
+                                      w->system->periodicity.aperiodic, shifted};
     c->limit = observers_begin_cycle(w->observers, k, &cycle);
     if (!(count_periods(c, now->time, c->limit) > 2 * periods))
         return false;
@@ -237,11 +212,11 @@ static struct cycle_gap measure_gap(const struct system_work *w, size_t k,
                                     const struct cycle_sample *now)
 {
     const struct cycle_lane *c = &w->cycle[k];
-    const struct uncertain length = find_length(c);
+    const struct uncertain length = cycle_find_length(c);
     struct cycle_gap gap = {.time_error =
                                 fabs(now->time - c->first.time - length.value) + 2 * length.error};
     for (size_t i = 0; i < w->state_count; i++) {
-        const struct uncertain period = read_period(w, k, i);
+        const struct uncertain period = cycle_read_period(w, k, i);
         const double shift = c->turns[i] * period.value;
         gap.value[i] = now->state[i] - c->first.state[i] - shift;
         gap.error[i] = fabs(c->turns[i]) * period.error + 2 * UNIT_ROUNDOFF * fabs(shift);
@@ -263,80 +238,17 @@ static double find_error_factor(const struct system_work *w, size_t k, const str
     return 0;
 }
 
-/* ---- the skip ---- */
-
-/* Adds turns to an angle. Returns the error of that. */
-static double turn_state(struct system_work *w, size_t k, size_t i, double turns)
-{
-    const struct uncertain period = read_period(w, k, i);
-    const double shift = turns * period.value, state = w->program.state[i][k] += shift;
-    row_of(w, w->peak, i)[k] = find_greater(row_of(w, w->peak, i)[k], fabs(state));
-    return turns != 0 ? fabs(turns) * period.error + UNIT_ROUNDOFF * (fabs(shift) + fabs(state))
-                      : 0;
-}
-
-/* Moves the lane ahead by whole cycles, from the end of its trial. Returns the error of the time
- * that has been skipped.
- *
- * The errors of the move are added to the tangents by (a + b)^2 <= (1 + e) a^2 + (1 + 1 / e) b^2.
- * As ordinary local errors they would be multiplied by the root of the number of steps. */
-static double move_lane(struct system_work *w, size_t k, double count, double error_factor)
-{
-    struct cycle_lane *c = &w->cycle[k];
-    const struct uncertain length = find_length(c);
-    c->index += count * count_cycle_periods(c);
-    const double time = find_time(c, c->index);
-    const double drift = fabs(time - w->program.time[k] - count * length.value) +
-                         count * (length.error + 2 * UNIT_ROUNDOFF * fabs(length.value));
-    const double old_weight = error_factor * sqrt(1 + MOVE_SHARE);
-    const double new_weight = sqrt((1 + 1 / MOVE_SHARE) / w->steps[k]);
-    w->time_error[k] = 0;
-    w->crossing_kernel->fix_time(w, lane_bit(k));
-    w->crossing_kernel->begin_jump(w, lane_bit(k)); /* so that the switches find their sides */
-    for (size_t i = 0; i < w->state_count; i++) {
-        const double error = turn_state(w, k, i, count * c->turns[i]);
-        row_of(w, w->local, i)[k] = new_weight * (error + fabs(rate_of(w, i, k)) * drift);
-        for (size_t m = 0; c->is_reliable && m < w->error_tangents; m++)
-            tangent_of(w, m, i)[k] = old_weight * c->errors.start[m][i];
-    }
-    w->program.time[k] = time;
-    return drift;
-}
-
-/* Makes the start of the trial the only sample, one cycle before the lane's new time. */
-static void restart_samples(struct system_work *w, size_t k, double count, double growth)
-{
-    struct cycle_lane *c = &w->cycle[k];
-    struct cycle_sample *s = &c->sample[0];
-    *s = c->first;
-    s->index = c->index - count_cycle_periods(c);
-    s->time = find_time(c, s->index);
-    s->growth_exponent += count * growth / M_LN2;
-    for (size_t i = 0; i < w->state_count; i++)
-        s->state[i] += count * c->turns[i] * read_period(w, k, i).value;
-    c->sample_count = 1;
-    c->stride = count_cycle_periods(c);
-    c->patience = 0;
-}
-
-/* What a trial has found out. */
-struct verdict {
-    double count; /* of the cycles that can be skipped */
-    double error_factor, time_error;
-    struct uncertain growth; /* the logarithm of the largest Floquet multiplier */
-};
-
 /* At the end of a trial, whose last sample repeats the first. Returns whether it has succeeded. */
 static bool judge_trial(const struct system_work *w, size_t k, const struct cycle_sample *now,
-                        struct verdict *v)
+                        struct cycle_verdict *v)
 {
     const struct cycle_lane *c = &w->cycle[k];
     const struct cycle_sample *const samples[] = {&c->previous, &c->first, now};
     const struct cycle_gap gap = measure_gap(w, k, now);
     const double periods_left = count_periods(c, now->time, c->limit) - LIMIT_MARGIN;
-    *v = (struct verdict){.count = floor(periods_left / count_cycle_periods(c)),
-                          .error_factor = c->is_reliable ? find_error_factor(w, k, &gap) : 1,
-                          .time_error = gap.time_error};
+    *v = (struct cycle_verdict){.count = floor(periods_left / cycle_count_periods(c)),
+                                .error_factor = c->is_reliable ? find_error_factor(w, k, &gap) : 1,
+                                .time_error = gap.time_error};
     if (v->error_factor == 0 || v->count < 1 || c->is_reliable != is_reliable(w, k))
         return false;
     if (!has_growth_tangent(w))
@@ -346,26 +258,11 @@ static bool judge_trial(const struct system_work *w, size_t k, const struct cycl
     return v->growth.value < GROWTH_MAX && v->growth.error < -GROWTH_ERROR * v->growth.value;
 }
 
-/* Returns whether the observables are complete. */
-static bool skip_cycles(struct system_work *w, size_t k, const struct verdict *v)
-{
-    const double length = fabs(find_length(&w->cycle[k]).value);
-    const double drift = move_lane(w, k, v->count, v->error_factor);
-    const struct cycle_skip skip = {
-        .count = v->count,
-        .end = w->program.time[k],
-        .time_error = drift + v->count * v->time_error,
-        .exponent = {v->growth.value / length, v->growth.error / length}};
-    w->growth_exponent[k] += v->count * v->growth.value / M_LN2;
-    restart_samples(w, k, v->count, v->growth.value);
-    return observers_skip_cycles(w->observers, k, &skip);
-}
-
 /* ---- one sample ---- */
 
 /* Begins a trial if the sample repeats an earlier one, or else continues the search. */
-static void go_on(struct system_work *w, size_t k, const struct cycle_sample *match,
-                  const struct cycle_sample *now)
+static void schedule_next(struct system_work *w, size_t k, const struct cycle_sample *match,
+                          const struct cycle_sample *now)
 {
     struct cycle_lane *c = &w->cycle[k];
     const bool has_trial = match != NULL && c->index >= c->resume && begin_trial(w, k, match, now);
@@ -380,7 +277,7 @@ static bool take_sample(struct system_work *w, size_t k)
     struct cycle_lane *c = &w->cycle[k];
     const bool ends_trial = (w->in_trial & lane_bit(k)) != 0;
     struct cycle_sample now;
-    struct verdict verdict;
+    struct cycle_verdict verdict;
     read_sample(w, k, &now);
     w->in_trial &= ~lane_bit(k);
     if (ends_trial)
@@ -390,14 +287,14 @@ static bool take_sample(struct system_work *w, size_t k)
         !judge_trial(w, k, &now, &verdict)) {
         if (ends_trial)
             delay_trials(c);
-        go_on(w, k, match, &now);
+        schedule_next(w, k, match, &now);
         return false;
     }
-    if (skip_cycles(w, k, &verdict)) {
+    if (cycle_skip_repetitions(w, k, &verdict)) {
         point_finish(w, k, TRAJECTORY_COMPLETE);
     } else {
         read_sample(w, k, &now);
-        go_on(w, k, &c->sample[0], &now);
+        schedule_next(w, k, &c->sample[0], &now);
     }
     return true;
 }

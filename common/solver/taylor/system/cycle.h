@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_TAYLOR_SYSTEM_CYCLE_H
 
 #include "common/solver/taylor/system/work.h"
+#include <math.h>
 
 /* Skips the repetitions of a stable limit cycle of a periodically driven system (periodicity.h).
  *
@@ -9,9 +10,9 @@
  * earlier one, the time between them is the length of a possible cycle, and the next cycle is a
  * *trial*. The trial succeeds if the cycle closes and is stable:
  *
- * - If errors are tracked, the error ellipsoid at its start, enlarged by CYCLE_ERROR_FACTOR, must
- * be mapped into itself, with the local errors and the gap between the two ends of the cycle added.
- *   By induction, the exact solution then stays within the enlarged errors of the trial for ever.
+ * - If errors are tracked, the stated ones are enlarged by CYCLE_ERROR_FACTOR during the trial. The
+ *   cycle must map that ellipsoid into itself, with its local errors and the gap between its ends
+ *   added. By induction, the errors of the trial then hold for all later cycles.
  * - If a Lyapunov exponent is wanted, the largest Floquet exponent must be negative. It is found
  *   from the growth tangent at three samples, by Prony's method.
  *
@@ -64,6 +65,41 @@ struct cycle_gap {
     double time_error; /* the difference between the cycle's length and the exact one */
 };
 
+/* What a trial has found out. */
+struct cycle_verdict {
+    double count; /* of the cycles that can be skipped */
+    double error_factor, time_error;
+    struct uncertain growth; /* the logarithm of the largest Floquet multiplier */
+};
+
+/* The period in a variable; 0 if there is none. */
+static inline struct uncertain cycle_read_period(const struct system_work *w, size_t k,
+                                                 size_t variable)
+{
+    const size_t slot = w->system->period_slot[variable];
+    if (slot == NO_INDEX || !isfinite(row_of(w, w->point_value, slot)[k]))
+        return (struct uncertain){0, 0};
+    return (struct uncertain){row_of(w, w->point_value, slot)[k],
+                              row_of(w, w->point_error, slot)[k]};
+}
+
+static inline double cycle_find_time(const struct cycle_lane *c, double index)
+{
+    return c->origin + index * c->period.value;
+}
+
+/* Of the cycle in a trial. */
+static inline double cycle_count_periods(const struct cycle_lane *c)
+{
+    return c->first.index - c->previous.index;
+}
+
+static inline struct uncertain cycle_find_length(const struct cycle_lane *c)
+{
+    const double periods = cycle_count_periods(c), length = periods * c->period.value;
+    return (struct uncertain){length, periods * c->period.error + UNIT_ROUNDOFF * fabs(length)};
+}
+
 /* ---- cycle.c ---- */
 
 /* Whether cycles can be skipped in the workspace's system. */
@@ -73,6 +109,11 @@ void cycles_start(struct system_work *w, size_t k);
 /* Handles the lanes whose accepted step ends at a sample. Returns those that have skipped cycles,
  * which require round_prepare. */
 uint32_t cycles_sample(struct system_work *w, uint32_t lanes);
+
+/* ---- cycle_skip.c ---- */
+
+/* Skips cycles at the end of a successful trial. Returns whether the observables are complete. */
+bool cycle_skip_repetitions(struct system_work *w, size_t k, const struct cycle_verdict *v);
 
 /* ---- cycle_stability.c ---- */
 
