@@ -11,7 +11,7 @@
 
 #define LOG_LOCAL_SHARE (-4) /* the first local tolerance is this power of 2 times the job's */
 #define ATTEMPTS_MAX    3
-#define CREDITED_GAIN   16   /* times the estimated gain, after steps with a credit */
+#define RELAXED_GAIN    16   /* times the estimated gain, after steps with a relaxed tolerance */
 #define LAST_REDUCTION  1024 /* of the local tolerance in the last attempt, times the excess */
 #define SHOOTING_EXCESS 2    /* by which multiple shooting may enlarge an error */
 #define USEFUL_ERROR    1e-2 /* relative; an unreliable point is repeated if it can reach this */
@@ -104,8 +104,8 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->growth_exponent[k] = w->exponent[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
-    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,   &w->repeating, &w->has_bridged,
-                                 &w->implicit,   &w->credited, &w->in_trial};
+    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,  &w->repeating, &w->has_bridged,
+                                 &w->implicit,   &w->relaxed, &w->in_trial};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     set_lane(&w->untracked, k, w->error_tangents == 0);
@@ -193,16 +193,16 @@ bool point_may_recover(const struct system_work *w, size_t k, double error)
     return error < USEFUL_ERROR * find_gain(w, k);
 }
 
-/* A much longer run than those that get a credit has had one in few of its steps. */
-static bool has_had_credit(const struct system_work *w, size_t k)
+/* A much longer run than those that get a relaxed tolerance has had it in few of its steps. */
+static bool was_relaxed(const struct system_work *w, size_t k)
 {
-    return (w->credited & lane_bit(k)) != 0 && w->steps[k] < ldexp(1.5, w->log_credit_run);
+    return (w->relaxed & lane_bit(k)) != 0 && w->steps[k] < ldexp(1.5, w->log_relaxed_run);
 }
 
 /* Returns the factor by which another attempt should reduce the local tolerance, or 0 if that would
  * not help. The gain ignores that early errors grow most, so it is too low an estimate for a run
- * with a credit, which must not end worse than one without. A second attempt mostly misses because
- * the tolerance did not limit its steps, so the last one reduces it much further. */
+ * with a relaxed tolerance, which must not end worse than one without. A second attempt mostly
+ * misses because the tolerance did not limit its steps, so the last one reduces it much further. */
 static double plan_repetition(const struct system_work *w, size_t k, double excess)
 {
     const struct lane *l = &w->lane[k];
@@ -214,13 +214,13 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 1;
     if (l->has_used_shooting && !is_unreliable && excess <= SHOOTING_EXCESS)
         return 1; /* further attempts take ordinary steps */
-    bool is_credited = has_had_credit(w, k);
-    if (!(gain > 2 || is_credited) || (w->untracked & lane_bit(k)) != 0 ||
+    bool is_relaxed = was_relaxed(w, k);
+    if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)
         return 0;
     if (is_unreliable)
         return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
-    if (!(excess < (is_credited ? CREDITED_GAIN : 1) * gain))
+    if (!(excess < (is_relaxed ? RELAXED_GAIN : 1) * gain))
         return 0;
     return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
 }

@@ -103,7 +103,7 @@ static void load_node(const struct shooting_node *node, const struct program *p,
 /* ---- the predictor ---- */
 
 /* In a very long run the tangents need a smaller last term, and so shorter steps. A short run keeps
- * its credit. */
+ * its relaxed tolerance. */
 static void start_predictor(struct shooting *s, const struct system_work *w)
 {
     struct system_work *p = s->predictor;
@@ -123,8 +123,8 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
     p->log_tolerance_min = find_lesser(base, ratio * min);
     p->lane[0] = w->lane[0];
     p->live = w->live;
-    p->credited = w->credited & w->live;
-    p->log_credit_run = p->credited != 0 ? w->log_credit_run : 0;
+    p->relaxed = w->relaxed & w->live;
+    p->log_relaxed_run = p->relaxed != 0 ? w->log_relaxed_run : 0;
 }
 
 /* Returns false if the step is not for a block. */

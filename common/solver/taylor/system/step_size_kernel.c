@@ -21,10 +21,10 @@
 #define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
-#define LOG_CREDIT        3.0     /* the most that find_credit adds to log2 of the tolerance */
-#define LOG_SIGNAL_CREDIT 2.0     /* more for a signal, whose errors are not propagated */
-#define LOG_CREDIT_FOLDS  0.5     /* of the most e-folds in a step with a credit */
-#define LOG_CREDIT_END    (-41.0) /* of a tolerance so small that rounding errors matter */
+#define LOG_RELAXATION        3.0 /* the most that find_relaxation adds to log2 of the tolerance */
+#define LOG_SIGNAL_RELAXATION 2.0 /* more for a signal, whose errors are not propagated */
+#define LOG_RELAXATION_FOLDS  0.5 /* of the most e-folds in a relaxed step */
+#define LOG_RELAXATION_END    (-41.0) /* of a tolerance so small that rounding errors matter */
 
 #define TANGENT_ORDER_MIN 8
 #define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step */
@@ -34,7 +34,7 @@
 struct order_policy {
     double log_cost;      /* over the order: what they add to log2 of the cost of a step */
     double log_tolerance; /* the loosest local tolerance whose steps the tangents keep up with */
-    double log_first;     /* first steps with a credit aim at a last term of at most this log2 */
+    double log_first;     /* relaxed first steps aim at a last term of at most this log2 */
 };
 
 /* For more than two tangents, a higher order costs about as much as its longer steps save. The
@@ -147,9 +147,9 @@ static void find_log_step(struct system_work *w, size_t at)
         if (s->integral != NO_INDEX && w->floor[s->state] > 0)
             limit_by_state(w, s->integral, at, tolerance, &limit);
     }
-    const vector signal_credit = keep(lane_mask(w->credited, at), all(LOG_SIGNAL_CREDIT));
+    const vector signal_relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit_by_function(w, &p->signal[i], at, tolerance + signal_credit, &limit);
+        limit_by_function(w, &p->signal[i], at, tolerance + signal_relaxation, &limit);
     for (size_t i = 0; i < p->monitor_count; i++) {
         vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
         limit_by_function(w, &p->monitor[i].argument, at, own, &limit);
@@ -165,20 +165,20 @@ static inline vector estimate_run(const struct system_work *w, size_t at, vector
     return smaller(larger(rough_log2(span) - log_step, all(0)), all(LOG_RUN_MAX));
 }
 
-/* Returns the credit: log2 of the factor by which the local tolerance may be larger because every
- * step gets a defect correction. A long run gets none, because it may amplify its errors so much
- * that it would have to be repeated. Neither does a step of several e-folds, after which a decaying
- * state is far smaller than the terms by which the tolerance is measured. */
-static inline vector find_credit(struct system_work *w, size_t at, vector log_run, vector log_folds,
-                                 vector tolerance)
+/* Returns the relaxation: log2 of the factor by which the local tolerance may be larger because
+ * every step gets a defect correction. A long run gets none, because it may amplify its errors so
+ * much that it would have to be repeated. Neither does a step of several e-folds, after which a
+ * decaying state is far smaller than the terms by which the tolerance is measured. */
+static inline vector find_relaxation(struct system_work *w, size_t at, vector log_run,
+                                     vector log_folds, vector tolerance)
 {
-    vector room = smaller((double)w->log_credit_run - log_run, LOG_CREDIT_FOLDS - log_folds);
-    vector credit = smaller(1 + 2 * room, all(LOG_CREDIT));
-    credit = smaller(credit, find_order_policy(w).log_tolerance - tolerance);
-    credit = smaller(credit, tolerance - LOG_CREDIT_END);
-    credit = keep(credit >= 1, credit);
-    w->credited |= find_lanes(credit > 0) << at;
-    return credit;
+    vector room = smaller((double)w->log_relaxed_run - log_run, LOG_RELAXATION_FOLDS - log_folds);
+    vector relaxation = smaller(1 + 2 * room, all(LOG_RELAXATION));
+    relaxation = smaller(relaxation, find_order_policy(w).log_tolerance - tolerance);
+    relaxation = smaller(relaxation, tolerance - LOG_RELAXATION_END);
+    relaxation = keep(relaxation >= 1, relaxation);
+    w->relaxed |= find_lanes(relaxation > 0) << at;
+    return relaxation;
 }
 
 /* Reduces the local tolerance of a long run, and the logarithm in natural_step with it. That
@@ -191,8 +191,8 @@ static inline vector adapt_to_run(struct system_work *w, size_t at, vector log_r
     double log_short_run = w->program.is_linear ? LOG_SHORT_LINEAR_RUN : LOG_SHORT_RUN;
     vector log_run = estimate_run(w, at, log_step);
     vector tolerance = base - RUN_EXPONENT * larger(log_run - log_short_run, all(0));
-    if (w->log_credit_run > 0)
-        tolerance += find_credit(w, at, log_run, log_step + log_rate, tolerance);
+    if (w->log_relaxed_run > 0)
+        tolerance += find_relaxation(w, at, log_run, log_step + log_rate, tolerance);
     tolerance = choose(lane_mask(w->untracked, at), base, tolerance);
     tolerance = larger(smaller(tolerance, all(-w->program.order)), all(w->log_tolerance_min));
     store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
@@ -218,13 +218,13 @@ static inline void limit_last_term(struct system_work *w, size_t at)
 
 /* Returns the even order at which the tangents would meet that limit in about the step of the
  * states. The terms of both decrease geometrically, but in a linear system more slowly at first. A
- * run with a credit is too short to find a higher order by itself. */
+ * run with a relaxed tolerance is too short to find a higher order by itself. */
 static inline vector predict_tangent_order(const struct system_work *w, size_t at, vector tolerance)
 {
     const double to_even = 0x1.8p53; /* doubles of this size are even integers */
     vector log_last = load(w->log_last_term, at) - (w->program.is_linear ? 7.5 : 0.5);
     log_last =
-        smaller(log_last, keep(lane_mask(w->credited, at), all(find_order_policy(w).log_first)));
+        smaller(log_last, keep(lane_mask(w->relaxed, at), all(find_order_policy(w).log_first)));
     return w->program.order * log_last / tolerance + to_even - to_even;
 }
 

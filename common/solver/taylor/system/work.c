@@ -13,9 +13,9 @@
 #define LINEAR_TANGENTS    8
 #define PROBE_SAFETY       5.0 /* times the mean magnitude of the probes */
 
-/* Runs of up to this log2 of steps get a credit (step_size_kernel.c). More than two tangents limit
- * the steps sooner, so that it gains less, and is given to fewer runs. */
-#define LOG_CREDIT_RUN 8
+/* Runs of up to this log2 of steps get a relaxed local tolerance (step_size_kernel.c). More than
+ * two tangents limit the steps sooner, so that it gains less, and is given to fewer runs. */
+#define LOG_RELAXED_RUN 8
 
 #define YIELD_OPERATIONS 200000 /* of one lane, between two calls of progress->yield */
 
@@ -31,7 +31,7 @@ static void choose_tangents(struct system_work *w)
     for (size_t k = 0; k < w->lanes; k++)
         w->error_weight[k] = w->error_factor;
     if (p->is_smooth && w->error_tangents > 0)
-        w->log_credit_run = n <= 2 ? LOG_CREDIT_RUN : LOG_CREDIT_RUN - 2;
+        w->log_relaxed_run = n <= 2 ? LOG_RELAXED_RUN : LOG_RELAXED_RUN - 2;
 }
 
 /* The Jacobian and the series of all tangents, for two vectors of at most 8 lanes. */

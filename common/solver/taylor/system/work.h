@@ -155,7 +155,7 @@ struct system_work {
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
-    uint32_t credited;   /* a step of this attempt has had a credit; see step_size_kernel.c */
+    uint32_t relaxed;    /* a step of this attempt has had a relaxed local tolerance */
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
@@ -177,8 +177,8 @@ struct system_work {
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
-    int log_credit_run;  /* log2 of the steps of the longest run that gets a credit; 0: none does */
-    double error_factor; /* the usual value of error_weight */
+    int log_relaxed_run;      /* log2 of the steps of the longest relaxed run; 0: there is none */
+    double error_factor;      /* the usual value of error_weight */
     double log_tolerance_min; /* below which a long run does not go */
     bool scales_states;       /* see `exponent` */
     enum isa isa, widest_isa; /* of its kernels; of a wide workspace on this machine */
