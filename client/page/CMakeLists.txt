@@ -53,7 +53,7 @@ endif()
 # The page must stay small. Code that reads or plans a job is compiled for size alone, and code that runs
 # once for each slice, or seldom within a step, mainly for size.
 set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|word)")
-string(APPEND setup "|executor/(plan|job_model)|outputs/outputs|plan/(model_plan|route)|observers/plan")
+string(APPEND setup "|executor/(plan|job_model)|outputs/outputs|plan/(model_plan|route|step_cost)|observers/plan")
 string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
 string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
 set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")

@@ -112,6 +112,8 @@ struct solved_points {
     const struct job_tile *rectangle;
     const struct point_set *points;
     size_t count, first_failure;
+    size_t total;      /* of scattered points that are known to share the slice of these */
+    bool is_tentative; /* all of them are (route.h); set by executor_retry */
     const struct arrays *out;
 };
 

@@ -4,13 +4,14 @@
 #include "common/executor/executor.h"
 #include "common/executor/job_model.h"
 #include "common/job/convert.h"
+#include "common/job/formulas.h"
 #include "common/outputs/point_status.h"
 #include "common/solver/plan/model_plan.h"
 #include "common/solver/plan/planner.h"
 #include <stdio.h>
 
-enum { FURTHER_TRIALS = 4 };    /* slices that are tried if the first one is refused */
-enum { DDZ_POINTS_MIN = 1000 }; /* fewer points never repay the setup of a derived ddz */
+enum { FURTHER_TRIALS = 4 };   /* slices that are tried if the first one is refused */
+enum { DDZ_POINTS_MIN = 400 }; /* fewer points never repay the setup of a derived ddz */
 
 struct plan_request {
     const struct job *job;
@@ -194,6 +195,7 @@ static void describe_slices(struct plan *plan)
                                      .is_requested = requests_slices(plan->job),
                                      .is_general = job_is_general(job),
                                      .is_forced = job->form != NULL && job->form->is_forced,
+                                     .has_drive = formula_uses(job->formulas->ddz, VARIABLE_W),
                                      .has_series = job->series != 0,
                                      .has_reductions = job->reduces,
                                      .has_fast_reducer = has_fast_reducer(job)};
@@ -242,6 +244,17 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 
 /* ---- the plan ---- */
 
+/* A tentative model plan must not hide a fault of w, for which slices refuse the job. */
+static bool may_hide_refusal(struct plan *plan)
+{
+    if (!plan->slicing.has_drive || !route_is_tentative(plan->model->route, plan->model->axis))
+        return false;
+    plan->grid = PLAN_MODEL;
+    const bool is_solved = solves_corners(plan);
+    plan->grid = PLAN_SLICES;
+    return !is_solved;
+}
+
 static int choose_ways(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
@@ -251,7 +264,7 @@ static int choose_ways(const struct plan_request *r, struct err *err)
         plan->model = job_model_create(r->job, &plan->slicing);
     const struct job_model *m = plan->model;
     enum plan_way way = m != NULL ? route_choose(m->route, m->axis) : PLAN_SLICES;
-    if (way == PLAN_MODEL && plan_model(plan, NULL) == 0)
+    if (way == PLAN_MODEL && plan_model(plan, NULL) == 0 && !may_hide_refusal(plan))
         return choose_model(r);
     plan->points = way == PLAN_EITHER ? PLAN_EITHER : PLAN_SLICES;
     return choose_slices(r, err);

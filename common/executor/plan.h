@@ -16,7 +16,7 @@ struct plan {
     const struct method *reference; /* if the job asks for it, else NULL */
     enum plan_way grid, points;     /* how the grid, and scattered points, are solved */
     struct job_model *model;        /* NULL if neither needs it */
-    struct model_plan *model_plan;  /* NULL unless it solves the grid */
+    struct model_plan *model_plan;  /* NULL unless it solves the grid, or was tried for that */
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
     /* A faster plan for the grid alone, with the same points in the same order, or NULL. It solves

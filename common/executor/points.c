@@ -203,8 +203,11 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
                          enum plan_way way, struct err *err)
 {
     struct executor *e = call->executor;
-    const struct solved_points solved = {
-        .way = way, .points = points, .count = points->count, .out = call->out};
+    const struct solved_points solved = {.way = way,
+                                         .points = points,
+                                         .count = points->count,
+                                         .total = call->total,
+                                         .out = call->out};
     char earlier[sizeof e->reason] = "";
     int rc;
     if (e->reason[0] != '\0')
@@ -276,7 +279,8 @@ static int solve_points(void *arg, struct err *err)
     const struct points_call *call = arg;
     const struct plan *plan = call->executor->plan;
     enum plan_way way = plan->points;
-    if (way == PLAN_EITHER && !route_needs_model_for(&plan->slicing, (double)call->total))
+    if (way == PLAN_EITHER && !route_needs_model_for(&plan->slicing, (double)call->total) &&
+        !route_has_costly_steps(plan->model->route))
         way = PLAN_SLICES;
     return way == PLAN_EITHER ? solve_either_way(call, err)
                               : solve_one_way(call, call->points, way, err);

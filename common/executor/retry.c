@@ -4,7 +4,8 @@
  * So are those that it leaves limited, which may be due to the errors of the drive alone.
  * Points that a slice's shortcut leaves limited are solved over the whole span. Points whose errors
  * the second-order Taylor method cannot follow are referred to the model plan. With "equations",
- * that plan replaces all its results that are not done. */
+ * that plan replaces all its results that are not done. Conversely, that method replaces those of a
+ * tentative model plan (route.h). */
 #include "common/executor/internal.h"
 
 #include "common/outputs/point_status.h"
@@ -54,6 +55,17 @@ static int yield_without_progress(void *arg, size_t points_done)
     return executor_yield(arg, 0);
 }
 
+/* Whether the second status of a point replaces its first. */
+static bool is_replaced(const struct plan *plan, enum plan_way way, uint8_t first, uint8_t second)
+{
+    const bool is_own_form = job_has_equations(plan->job) == (way == PLAN_SLICES);
+    if (way == PLAN_MODEL && plan->slicing.is_general)
+        return second != POINT_FAILED || first == POINT_FAILED;
+    if (first == POINT_LIMITED && !plan_has_derived_ddz(plan))
+        return second == POINT_DONE;
+    return second != POINT_FAILED || is_own_form;
+}
+
 /* Returns how many of the points still fail, or -1 if the call was stopped. */
 static int solve_again(struct executor *e, const struct solved_points *s, const struct failures *f,
                        struct progress *progress, struct err *err)
@@ -61,17 +73,13 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
     const struct job *job = e->plan->job;
     const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
     struct progress waiting = {yield_without_progress, progress, 0};
-    bool is_own_form = job_has_equations(job) == (s->way == PLAN_SLICES);
     struct arrays again;
     int failed = 0;
     arrays_init(&again, job, f->count, s->out->error[0] != NULL);
     int rc = s->way == PLAN_SLICES ? model_batch_points(e, &points, false, &again, &waiting, err)
                                    : sliced_points_solve(e, &points, &again, &waiting, err);
     for (size_t i = 0; rc == 0 && i < f->count; i++) {
-        const bool was_limited =
-            s->out->status[f->place[i]] == POINT_LIMITED && !plan_has_derived_ddz(e->plan);
-        if (was_limited ? again.status[i] == POINT_DONE
-                        : again.status[i] != POINT_FAILED || is_own_form)
+        if (is_replaced(e->plan, s->way, s->out->status[f->place[i]], again.status[i]))
             arrays_copy(job, &again, i, 1, s->out, f->place[i]);
         failed += s->out->status[f->place[i]] == POINT_FAILED;
     }
@@ -105,14 +113,46 @@ static bool retries_limited(const struct plan *plan, const struct solved_points 
            !job->reduces && (job->series == 0 || job->times.count <= PLANNER_SHORT_SERIES);
 }
 
-static size_t find_failure(const struct plan *plan, const struct solved_points *s, size_t from)
+static bool may_be_tentative(const struct plan *plan, enum plan_way way)
 {
+    return way == PLAN_MODEL && plan->model != NULL && route_has_costly_steps(plan->model->route);
+}
+
+static bool is_tentative_point(struct executor *e, const struct solved_points *s, size_t i)
+{
+    double point[JOB_AXES_MAX];
+    if (s->is_tentative || s->points == NULL || !may_be_tentative(e->plan, s->way))
+        return s->is_tentative;
+    for (size_t axis = 0; axis < e->plan->job->axis_count; axis++)
+        point[axis] = s->points->coordinate[axis][point_set_index(s->points, i)];
+    return router_is_tentative(executor_find_router(e), point, s->total);
+}
+
+static uint8_t read_status(const struct solved_points *s, size_t i)
+{
+    return s->out->status[s->points != NULL ? point_set_index(s->points, i) : i];
+}
+
+/* Scattered points share the grid's choice if they all lie in its slice. */
+static bool has_tentative_grid(const struct plan *plan, const struct solved_points *s)
+{
+    if (!may_be_tentative(plan, s->way) || (s->points != NULL && plan->has_outer_axes))
+        return false;
+    for (size_t i = 0; i < s->count; i++)
+        if (read_status(s, i) != POINT_DONE)
+            return route_is_tentative(plan->model->route, plan->model->axis);
+    return false; /* it does not matter */
+}
+
+static size_t find_failure(struct executor *e, const struct solved_points *s, size_t from)
+{
+    const struct plan *plan = e->plan;
     const uint8_t other = retries_overflow(plan, s->way) ? POINT_OVERFLOW : POINT_FAILED;
     const uint8_t third = retries_limited(plan, s) ? POINT_LIMITED : POINT_FAILED;
     for (; from < s->count; from++) {
-        uint8_t status =
-            s->out->status[s->points != NULL ? point_set_index(s->points, from) : from];
-        if (status == POINT_FAILED || status == other || status == third)
+        const uint8_t status = read_status(s, from);
+        if (status == POINT_FAILED || status == other || status == third ||
+            (status != POINT_DONE && is_tentative_point(e, s, from)))
             break;
     }
     return from;
@@ -125,9 +165,8 @@ static int retry_failures(struct executor *e, const struct solved_points *s, str
     bool any_failed = false;
     memcpy(first_reason, e->reason, sizeof first_reason);
     e->reason[0] = '\0';
-    for (size_t i = find_failure(e->plan, s, 0); i < s->count;) {
-        for (f->count = 0; i < s->count && f->count < f->capacity;
-             i = find_failure(e->plan, s, i + 1))
+    for (size_t i = find_failure(e, s, 0); i < s->count;) {
+        for (f->count = 0; i < s->count && f->count < f->capacity; i = find_failure(e, s, i + 1))
             add_failure(f, e->plan->job, s, i);
         int failed = solve_again(e, s, f, progress, err);
         if (failed < 0)
@@ -148,11 +187,13 @@ int executor_retry(struct executor *e, struct solved_points solved, struct progr
                    struct err *err)
 {
     const struct job *job = e->plan->job;
-    if ((e->reason[0] == '\0' && !retries_overflow(e->plan, solved.way)) ||
-        !may_help(e, solved.way))
+    const bool retries_others =
+        retries_overflow(e->plan, solved.way) || may_be_tentative(e->plan, solved.way);
+    if ((e->reason[0] == '\0' && !retries_others) || !may_help(e, solved.way))
         return 0;
+    solved.is_tentative = has_tentative_grid(e->plan, &solved);
     struct failures f = {.axis_count = job->axis_count, .capacity = count_fitting(job)};
-    solved.first_failure = find_failure(e->plan, &solved, 0);
+    solved.first_failure = find_failure(e, &solved, 0);
     if (solved.first_failure == solved.count)
         return 0;
     f.place = mem_alloc(f.capacity, sizeof *f.place);

@@ -352,8 +352,8 @@ static bool varies(const struct expr_graph *g, node_id n)
     return (g->node[n].uses & (USES_TIME | USES_STATE)) != 0;
 }
 
-/* Whether a node is a sum, product, low power, sine or cosine of what varies in time. Any other
- * function has a switch or is monitored, which the method for systems does faster. */
+/* Whether a node is a sum, product, low power, sin, cos, tan, sinh or cosh of what varies in time.
+ * Any other function has a switch or is monitored, which the method for systems does faster. */
 static bool is_plain(const struct expr_graph *g, node_id id)
 {
     const struct expr_node *n = &g->node[id];
@@ -364,7 +364,8 @@ static bool is_plain(const struct expr_graph *g, node_id id)
     if (n->op == NODE_POWI)
         return g->node[n->b].value >= 0 && g->node[n->b].value <= POWER_MAX;
     return n->op == NODE_NEG || n->op == NODE_ADD || n->op == NODE_SUB || n->op == NODE_MUL ||
-           n->op == NODE_SIN || n->op == NODE_COS || n->op == NODE_TIME || n->op == NODE_STATE;
+           n->op == NODE_SIN || n->op == NODE_COS || n->op == NODE_TAN || n->op == NODE_SINH ||
+           n->op == NODE_COSH || n->op == NODE_TIME || n->op == NODE_STATE;
 }
 
 static bool suits_ddz(const struct model *m)

@@ -9,9 +9,11 @@
 #include "common/model/periodicity.h"
 #include "common/solver/method/model_method.h"
 #include "common/solver/plan/planner.h"
+#include "common/solver/plan/step_cost.h"
 #include <math.h>
 
-#define SAVING_MIN_NS    2e6 /* small jobs stay with slices, which also check their formulas */
+#define SAVING_MIN_NS    2e6   /* small jobs stay with slices, which also check their formulas */
+#define TENTATIVE_MIN_NS 1.3e6 /* the same, if the saving is in costly steps */
 #define MARGIN           1.2
 #define SLICE_POINTS_MIN 2000 /* a Hill slice of this many points repays any setup */
 
@@ -89,6 +91,7 @@ struct route {
     node_id scale[SCALES];
     struct slicing slicing;
     double pieces; /* of all tables */
+    enum step_kind step_kind;
     bool has_trajectory, has_floquet;
     bool has_period; /* needed by an output, or stated and not evident from the formulas */
 };
@@ -291,6 +294,7 @@ struct route *route_create(const struct model *m, const struct slicing *s)
     }
     for (size_t i = 0; i < m->table_count; i++)
         r->pieces += (double)m->table[i].pieces;
+    r->step_kind = s->is_general ? step_cost_classify(m, s->has_drive) : STEP_PLAIN;
     find_scales(r);
     return r;
 }
@@ -351,6 +355,7 @@ struct work {
     double rows;  /* of a slice of the grid; 0 for scattered points */
     double times; /* of series; 0 without */
     bool has_step_reducer;
+    bool counts_step_kind; /* otherwise all steps count as plain */
 };
 
 static double count_smooth_steps(const struct work *w, double span)
@@ -377,6 +382,11 @@ static double count_taylor_steps(const struct route *r, const struct work *w, do
     return steps + r->pieces;
 }
 
+static bool reaches_tolerance(const struct route *r, const struct work *w)
+{
+    return MODEL_STEP_ERROR * count_taylor_steps(r, w, STIFF_STEPS) <= r->model->tolerance;
+}
+
 /* The part of the span that is integrated if the solution settles on a limit cycle. */
 static double find_unskipped_part(const struct work *w)
 {
@@ -386,12 +396,22 @@ static double find_unskipped_part(const struct work *w)
     return periods > 0 ? fmin((CYCLE_FOLDS / slowest + periods) / find_span(w), 1) : 1;
 }
 
+/* If the model plan cannot reach the tolerance, it saves nothing: slices solve the points again. */
+static struct step_cost find_step_cost(const struct route *r, const struct work *w)
+{
+    if (!w->counts_step_kind || !reaches_tolerance(r, w))
+        return (struct step_cost){1, 1};
+    const struct step_run run = {.folds = w->scale[SCALE_DECAY] * find_span(w),
+                                 .table_share = r->pieces / count_taylor_steps(r, w, STIFF_STEPS)};
+    return step_cost_of(r->step_kind, run);
+}
+
 static double estimate_model_ns(const struct route *r, const struct work *w)
 {
     double steps = count_taylor_steps(r, w, STIFF_STEPS), unskipped = find_unskipped_part(w);
     if (steps * unskipped > MODEL_STEPS_MAX)
         return INFINITY;
-    steps *= 1 - CYCLE_SHARE * (1 - unskipped);
+    steps *= find_step_cost(r, w).model * (1 - CYCLE_SHARE * (1 - unskipped));
     double ns = MODEL_POINT_NS + MODEL_VALUE_NS * w->times;
     ns += r->has_trajectory || w->times > 0 ? MODEL_STEP_NS * steps : 0;
     if (r->has_floquet)
@@ -404,11 +424,11 @@ static double estimate_general_ns(const struct route *r, const struct work *w)
 {
     double steps = w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces
                                        : count_taylor_steps(r, w, GENERAL_STIFF_STEPS);
-    double points = fmax(w->points, GENERAL_LANES * w->slices);
+    const double lanes = GENERAL_LANES * w->slices, cost = find_step_cost(r, w).general;
     if (steps > GENERAL_STEPS_MAX)
         return INFINITY;
-    return w->slices * GENERAL_SETUP_NS +
-           points * (GENERAL_STEP_NS * steps + GENERAL_VALUE_NS * w->times) +
+    return w->slices * GENERAL_SETUP_NS + fmax(w->points * cost, lanes) * GENERAL_STEP_NS * steps +
+           fmax(w->points, lanes) * GENERAL_VALUE_NS * w->times +
            (w->has_step_reducer ? w->points * REDUCER_STEP_NS * steps : 0);
 }
 
@@ -475,7 +495,7 @@ static double estimate_alternative_ns(const struct route *r, const struct work *
         return ns;
     const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
     const bool has_peak = w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
-    if (MODEL_STEP_ERROR * steps > r->model->tolerance && !has_peak)
+    if (!reaches_tolerance(r, w) && !has_peak)
         return INFINITY;
     return is_short_grid_series(w) && steps > MODEL_SHORT_STEPS ? MODEL_LONG_SERIES * ns : ns;
 }
@@ -491,23 +511,42 @@ static void sample_grid(struct router *r, const struct model_axis *axis, size_t 
     evaluate_scales(r, point, scale);
 }
 
-enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
+static bool is_model_faster(const struct route *r, const struct model_axis *axis,
+                            bool counts_step_kind)
 {
-    if (r == NULL)
-        return PLAN_SLICES;
     struct router *router = router_create(r);
     struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
     double model_ns = 0, slices_ns = 0;
     w.rows = sqrt(w.points / w.slices);
+    w.counts_step_kind = counts_step_kind;
     for (size_t i = 0; i < GRID_SAMPLES; i++) {
         sample_grid(router, axis, i, w.scale);
         model_ns += estimate_alternative_ns(r, &w) / GRID_SAMPLES;
         slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
     }
     router_destroy(router);
-    if (MARGIN * model_ns + SAVING_MIN_NS < slices_ns)
+    return MARGIN * model_ns + (counts_step_kind ? TENTATIVE_MIN_NS : SAVING_MIN_NS) < slices_ns;
+}
+
+bool route_has_costly_steps(const struct route *r)
+{
+    return r != NULL && r->step_kind != STEP_PLAIN;
+}
+
+enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
+{
+    if (r == NULL)
+        return PLAN_SLICES;
+    if ((route_has_costly_steps(r) && is_model_faster(r, axis, true)) ||
+        is_model_faster(r, axis, false))
         return PLAN_MODEL;
     return chooses_per_point(&r->slicing) ? PLAN_EITHER : PLAN_SLICES;
+}
+
+bool route_is_tentative(const struct route *r, const struct model_axis *axis)
+{
+    return route_has_costly_steps(r) && !is_model_faster(r, axis, false) &&
+           is_model_faster(r, axis, true);
 }
 
 bool route_prefers_general(const struct route *r, const struct model_axis *axis)
@@ -547,11 +586,25 @@ bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, s
     read_scales(r, i, w.scale);
     double model_ns = estimate_alternative_ns(r->route, &w);
     double slices_ns = estimate_slices_ns(r->route, &w);
+    if (!(model_ns < slices_ns) && route_has_costly_steps(r->route)) {
+        w.counts_step_kind = true;
+        return MARGIN * estimate_model_ns(r->route, &w) < estimate_general_ns(r->route, &w);
+    }
     if (!shares_slice || total >= EXPECTED_CALLS * HILL_NARROW || r->route->slicing.is_general ||
         !(slices_ns < SHARED_SETUP_MAX_NS))
         return model_ns < slices_ns;
     w.points = EXPECTED_CALLS * HILL_NARROW;
     return model_ns < slices_ns && EXPECTED_CALLS * model_ns < estimate_slices_ns(r->route, &w);
+}
+
+bool router_is_tentative(struct router *r, const double *point, size_t total)
+{
+    struct work w = describe_job(r->route, 1, (double)total);
+    if (!route_has_costly_steps(r->route))
+        return false;
+    evaluate_scales(r, point, w.scale);
+    return !route_needs_model_for(&r->route->slicing, (double)total) ||
+           !(estimate_model_ns(r->route, &w) < estimate_general_ns(r->route, &w));
 }
 
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end)

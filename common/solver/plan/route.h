@@ -22,6 +22,7 @@ struct slicing {
     bool is_requested;     /* the job names a method of slices */
     bool is_general;       /* by the second-order Taylor method, not by the Hill methods */
     bool is_forced;
+    bool has_drive; /* a general ddz uses w */
     bool has_series, has_reductions;
     bool has_fast_reducer;    /* the reductions need no Taylor steps */
     double background_period; /* not stated as a number, to which slices reduce the span; else 0 */
@@ -30,7 +31,7 @@ struct slicing {
 /* Returns false if slices are known to be the better choice for the grid, without a model. */
 bool route_needs_model(const struct slicing *s);
 
-/* The same for that many scattered points of one slice. */
+/* The same for that many scattered points of one slice, unless route_has_costly_steps. */
 bool route_needs_model_for(const struct slicing *s, double points);
 
 /* Whether the estimates for the grid count on the fast reducer. */
@@ -48,6 +49,15 @@ void route_destroy(struct route *r);
 /* Returns PLAN_MODEL if the model plan solves the grid, axis[parameter], clearly sooner. Otherwise
  * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
+
+/* Returns whether the equation is a general ddz with switches, monitored functions or a dense
+ * table, which cost the second-order Taylor method more than the model plan (step_cost.h). `r` may
+ * be NULL. */
+bool route_has_costly_steps(const struct route *r);
+
+/* Returns whether the model plan solves the grid only because of such steps. Slices must then solve
+ * every point again that is not done, as their rounding errors are smaller. `r` may be NULL. */
+bool route_is_tentative(const struct route *r, const struct model_axis *axis);
 
 /* Returns whether one general slice solves the grid clearly sooner than the model plan, for a model
  * whose observables are values. `r` may be NULL. */
@@ -69,7 +79,11 @@ void router_load(struct router *r, const double *points, size_t stride, size_t c
  * of later calls, are likely to lie in its slice. `total` points are known to. */
 bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total);
 
-/* The same for the trajectory of a point at `count` times up to `end`. It loads that point. */
+/* As route_is_tentative, for a point that router_prefers_model has chosen. It loads that point. */
+bool router_is_tentative(struct router *r, const double *point, size_t total);
+
+/* As router_prefers_model, for the trajectory of a point at `count` times up to `end`. It loads
+ * that point. */
 bool router_prefers_model_curve(struct router *r, const double *point, size_t count, double end);
 
 #endif

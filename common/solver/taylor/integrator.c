@@ -136,8 +136,8 @@ static struct integrator_workspace *solve_trial_points(const struct integrator *
 /* The second round checks and corrects the first, and measures the cost. */
 bool integrator_tune(struct integrator *in, bool needs_easy_points)
 {
-    if (in->ivp->q_count * in->ivp->a_count < TUNED_POINTS_MIN)
-        return !needs_easy_points;
+    if (in->ivp->q_count * in->ivp->a_count < TUNED_POINTS_MIN && !needs_easy_points)
+        return true;
     for (int round = 0; round < 2; round++) {
         struct integrator_workspace *w = solve_trial_points(in, round > 0);
         const bool is_hard = round == 0 && ode_work_count_easy(w->work) < EASY_POINTS_MIN;

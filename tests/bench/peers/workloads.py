@@ -382,6 +382,9 @@ START = {"z": 1, "z'": 0}
 CHART = ddz_job(MATHIEU, 20, spread(k=300, b=300))
 FORCED = ddz_job("-0.1*dz - z + cos(Om*t)", 20, spread(Om=10000))
 SWING = ddz_job(PENDULUM, 20, spread(k=100, c=100))
+DRAG = ddz_job("-c*dz*abs(dz) - k*z", 20, spread(k=50, c=50))
+FRICTION = ddz_job("-0.1*c*sign(dz) - k*z", 20, spread(k=40, c=40))
+SOFTENING = ddz_job("-k*z*(1 - 0.5/sqrt(1 + z^2))", 100, spread(k=500))
 LONG = ddz_job(MATHIEU, 10000, spread(k=10, b=10))
 PEAK = ddz_job(MATHIEU, 20, spread(k=100, b=100), "max(abs(z))")
 
@@ -394,6 +397,9 @@ SPELLINGS: dict[str, Sequence[Job]] = {
         as_equations(CHART),
     ),
     "pendulum; as equations": (SWING, as_equations(SWING)),
+    "quadratic drag; as equations": (DRAG, as_equations(DRAG)),
+    "dry friction; as equations": (FRICTION, as_equations(FRICTION)),
+    "a spring with a root; as equations": (SOFTENING, as_equations(SOFTENING)),
     "a force in ddz; in w": (FORCED, FORCED | {"ddz": "-0.1*dz - z + w", "w": "cos(Om*t)"}),
     "with its period; without; from a background": (
         LONG | {"period": "pi"},

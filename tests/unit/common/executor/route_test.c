@@ -1,6 +1,7 @@
 /* Which way the planner solves a job, and that slices and the model agree wherever both apply. */
 #include "tests/unit/common/executor/rig.h"
 
+#include "common/base/buf.h"
 #include "common/executor/internal.h"
 #include "common/outputs/point_status.h"
 #include <limits.h>
@@ -16,14 +17,19 @@ enum { TEXT_MAX = 2048, SAMPLES = 3 };
 #define MATHIEU             "`equations`: `x'' + (a - 2*q*cos(2*t))*x = 0`, "
 #define TEN(name, from, to) "`" name "`: {`from`: " from ", `to`: " to ", `count`: 10}"
 
-/* The texts of this file are the members of a job, with ` for ". */
+/* The texts of this file have ` for ". */
+static const char *restore_quotes(char *text)
+{
+    for (char *c = strchr(text, '`'); c != NULL; c = strchr(c, '`'))
+        *c = '"';
+    return text;
+}
+
 static void rig_init_members(struct rig *r, const char *members)
 {
     char text[TEXT_MAX];
     snprintf(text, sizeof text, "{%s}", members);
-    for (char *c = strchr(text, '`'); c != NULL; c = strchr(c, '`'))
-        *c = '"';
-    rig_init(r, text);
+    rig_init(r, restore_quotes(text));
 }
 
 struct one_way {
@@ -199,6 +205,109 @@ static void test_a_stiff_equation_is_solved_as_a_model(void **state)
     expect_way((const char *const[]){VAN_DER_POL("5", "6"), NULL}, PLAN_SLICES, true);
 }
 
+#define GRID(count) "`grid`: {`k`: {`from`: 1, `to`: 3, `count`: " count "}}"
+#define DDZ(ddz, count)                                                                            \
+    "`z`: {`ddz`: `" ddz "`, `start`: [1, 0], `t`: 40}, `output`: {`x`: `z(40)`}, " GRID(count)
+#define FRICTION "-0.2*sign(dz) - k*z"
+
+static void test_switches_and_monitored_functions_are_solved_as_a_model(void **state)
+{
+    static const char *const costly[] = {DDZ("-0.1*dz*abs(dz) - k*z", "100"),
+                                         DDZ(FRICTION, "900"),
+                                         DDZ("-0.1*dz - k*sin(z) + 0.3*sign(sin(1.3*t))", "900"),
+                                         DDZ("-k*tanh(z)", "900"),
+                                         DDZ("-k*z - z^7", "900"),
+                                         "`w`: `exp(-(t - 5)^2)`, " DDZ("-k*sin(z) + w", "900"),
+                                         NULL};
+    static const char *const others[] = {
+        DDZ("-0.1*dz*abs(dz) - k*z", "4"),
+        DDZ("-abs(k)*sin(z)/k^2 + exp(-t)", "900"),
+        DDZ("-z - k*max(z, 0)^1.5", "900"),
+        "`w`: `sign(sin(1.3*t))`, " DDZ("-0.1*dz - k*sin(z) + 0.3*w", "900"),
+        "`tolerance`: 1e-13, " DDZ(FRICTION, "900"),
+        NULL};
+    (void)state;
+    expect_way(costly, PLAN_MODEL, true);
+    expect_way(others, PLAN_SLICES, true);
+}
+
+static void test_a_dense_table_is_solved_as_a_model(void **state)
+{
+    (void)state;
+    for (size_t rows = 41; rows < 500; rows += 400) {
+        struct buf text = {0};
+        struct rig r;
+        buf_str(&text, "{`w`: {`table`: {`t`: [0");
+        for (size_t i = 1; i < rows; i++)
+            buf_printf(&text, ", %g", 40 * (double)i / (double)(rows - 1));
+        buf_str(&text, "], `w`: [0");
+        for (size_t i = 1; i < rows; i++)
+            buf_printf(&text, ", %zu", i % 2);
+        buf_str(&text, "]}}, " DDZ("-k*sin(z) + 0.1*w", "900") "}");
+        char *job = buf_take(&text);
+        rig_init(&r, restore_quotes(job));
+        assert_int_equal(r.plan->grid, rows > 400 ? PLAN_MODEL : PLAN_SLICES);
+        rig_fini(&r);
+        mem_free(job);
+    }
+}
+
+enum { TIGHT_POINTS = 2000 };
+
+static size_t count_done(const struct arrays *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < TIGHT_POINTS; i++)
+        count += out->status[i] == POINT_DONE;
+    return count;
+}
+
+static void test_slices_finish_what_a_tentative_model_plan_leaves_limited(void **state)
+{
+    struct rig r;
+    struct err err;
+    struct progress progress = {0};
+    (void)state;
+    rig_init_members(&r, "`tolerance`: 4e-13, " DDZ(FRICTION, "2000"));
+    assert_int_equal(r.plan->grid, PLAN_MODEL);
+    const double *k = r.job->axis[0].values.values;
+    struct one_way s = {
+        .executor = &r.executor, .way = PLAN_MODEL, .points = {&k, NULL, 0, TIGHT_POINTS}};
+    arrays_init(&s.out, r.job, TIGHT_POINTS, true);
+    assert_int_equal(executor_run(&r.executor, solve_one_way, &s, &err), 0);
+    assert_in_range(count_done(&s.out), 0, TIGHT_POINTS - 1);
+    const struct job_tile all = {0, job_rows(r.job), 0, job_columns(r.job)};
+    assert_int_equal(executor_block(&r.executor, &all, &s.out, NULL, &progress, &err), 0);
+    assert_int_equal(count_done(&s.out), TIGHT_POINTS);
+    assert_int_equal(
+        executor_slice_points(&r.executor, &s.points, TIGHT_POINTS, &s.out, &progress, &err), 0);
+    assert_int_equal(count_done(&s.out), TIGHT_POINTS);
+    arrays_fini(&s.out);
+    rig_fini(&r);
+}
+
+static void test_a_pole_of_w_is_refused_despite_switches(void **state)
+{
+    char text[] = "{`w`: `1/(t - 5)`, " DDZ(FRICTION " + w", "900") "}";
+    struct job *job;
+    struct err err;
+    (void)state;
+    assert_int_equal(job_parse(restore_quotes(text), sizeof text - 1, NULL, &job, &err), 0);
+    assert_int_equal(plan_check(job, &err), -1);
+    assert_non_null(strstr(err.text, "singularity"));
+    job_destroy(job);
+}
+
+static void test_a_small_grid_of_plain_equations_is_solved_as_a_ddz(void **state)
+{
+    struct rig r;
+    (void)state;
+    rig_init_members(&r, "`equations`: `x'' = -0.1*x' - k*sinh(x)`, `start`: {`x`: 1, `x'`: 0}, "
+                         "`t`: 60, `output`: {`x`: `x(60)`}, " GRID("600"));
+    assert_true(plan_has_derived_ddz(plan_of_grid(r.plan)));
+    rig_fini(&r);
+}
+
 static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **state)
 {
     static const char *const jobs[] = {
@@ -331,6 +440,11 @@ int main(void)
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
         cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
+        cmocka_unit_test(test_switches_and_monitored_functions_are_solved_as_a_model),
+        cmocka_unit_test(test_a_dense_table_is_solved_as_a_model),
+        cmocka_unit_test(test_slices_finish_what_a_tentative_model_plan_leaves_limited),
+        cmocka_unit_test(test_a_pole_of_w_is_refused_despite_switches),
+        cmocka_unit_test(test_a_small_grid_of_plain_equations_is_solved_as_a_ddz),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
         cmocka_unit_test(test_constant_coefficients_keep_the_fast_reducer),
         cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_fast_reducer),
