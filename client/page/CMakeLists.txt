@@ -51,15 +51,16 @@ if(HILLSWEEP_WERROR)
     list(APPEND flags -Werror)
 endif()
 # The page must stay small. Code that reads or plans a job is compiled for size alone, and code that runs
-# once for each slice, or seldom within a step, mainly for size.
-set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|word)")
-string(APPEND setup "|executor/(plan|job_model)|outputs/outputs|plan/(model_plan|route|step_cost)|observers/plan")
+# once for each slice, or seldom within a step, mainly for size. CMake allows nine groups in a pattern.
+set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|switch|word)")
+string(APPEND setup "|executor/(plan|job_model|retry)|outputs/outputs|plan/(model_plan|planner|route|step_cost)|observers/plan")
 string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
 string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
-set(once "solver/(hill/stability|hill/methods|method|plan/planner|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
-string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
-string(APPEND once "|drive/(period|breaks|y_s|symmetry|cycle|drive)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
-string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|formula_period")
+string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
+set(once "solver/(hill/stability|hill/methods|course/|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
+string(APPEND once "|taylor/(integrator|method|ode\\.c|reducer|shares|slides|stiff|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
+string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
+string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
 # Unrolling the others in part would add 19 kB to the compressed page, and gains no speed.
 set(speed -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false)
