@@ -111,6 +111,19 @@ struct expr_switch {
 /* Returns whether step i can be such, and then fills *out. */
 int expr_switch(const struct expr *e, size_t i, struct expr_switch *out);
 
+/* Where a step of the code is not analytic: at a pole or a branch point, which its argument reaches
+ * at `at`, or at one of `at` + k `every`. If width > 0 the step is smooth there, but the argument
+ * need only change by that much to pass a peak or an edge. Kinks and jumps do not count.
+ * The argument of 1/z^2 or log(abs(z)) is z, which passes 0 where their operand only touches it. */
+struct expr_singularity {
+    struct expr *argument; /* of the same inputs; the caller destroys it */
+    double at, every, width;
+    bool is_unbounded; /* the step may grow without bound there */
+    bool is_break; /* the step's switch lies at the same places */
+};
+/* Returns whether step i has one, and then fills *out. */
+bool expr_singularity(const struct expr *e, size_t i, struct expr_singularity *out);
+
 /* The names an expression may call or use, for messages and completion; NULL-terminated. */
 const char *const *expr_function_names(void);
 

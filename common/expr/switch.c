@@ -6,8 +6,8 @@
 #include <math.h>
 #include <string.h>
 
-/* What of a step's operands decides: one of them, their difference or their ratio. */
-enum decides { BY_FIRST, BY_SECOND, BY_DIFFERENCE, BY_RATIO };
+/* What of a step's operands decides: one of them, their difference, their ratio or their norm. */
+enum decides { BY_FIRST, BY_SECOND, BY_DIFFERENCE, BY_RATIO, BY_NORM };
 
 static const struct rule {
     const char *name;
@@ -50,6 +50,33 @@ static const struct rule {
     {"erf", BY_FIRST, EXPR_SWITCH_FEATURE, 0, 0},
     {"erfc", BY_FIRST, EXPR_SWITCH_FEATURE, 0, 0},
 };
+
+/* The operations with a pole or a branch point on the real axis. */
+static const struct singular_rule {
+    const char *name;
+    enum decides by;
+    bool is_unbounded;
+    double at, every;
+} singular_rules[] = {
+    {"div", BY_SECOND, true, 0, 0},
+    {"powi", BY_FIRST, true, 0, 0},
+    {"pow", BY_FIRST, true, 0, 0},
+    {"log", BY_FIRST, true, 0, 0},
+    {"log2", BY_FIRST, true, 0, 0},
+    {"log10", BY_FIRST, true, 0, 0},
+    {"log1p", BY_FIRST, true, -1, 0},
+    {"atanh", BY_FIRST, true, 1, 2},
+    {"tan", BY_FIRST, true, M_PI_2, M_PI},
+    {"sqrt", BY_FIRST, false, 0, 0},
+    {"cbrt", BY_FIRST, false, 0, 0},
+    {"asin", BY_FIRST, false, 1, 2},
+    {"acos", BY_FIRST, false, 1, 2},
+    {"acosh", BY_FIRST, false, 1, 0},
+    {"hypot", BY_NORM, false, 0, 0},
+    {"atan2", BY_NORM, false, 0, 0},
+};
+
+#define HIGH_POWER 16 /* from here on, x^n is a peak at |x| = 1 */
 
 static const struct rule *find_rule(const struct expr *e, const struct expr_instruction *c)
 {
@@ -111,7 +138,7 @@ static struct expr *make_argument(const struct expr *e, size_t i, enum decides b
 {
     const struct expr_instruction *c = &e->code[i];
     struct expr_ref result = by == BY_SECOND ? c->b : c->a;
-    int combines = by == BY_DIFFERENCE || by == BY_RATIO;
+    int combines = by >= BY_DIFFERENCE;
     if (!combines && result.kind == EXPR_CONSTANT)
         return NULL;
     struct expr *out = mem_alloc(1, sizeof *out);
@@ -125,7 +152,8 @@ static struct expr *make_argument(const struct expr *e, size_t i, enum decides b
     memcpy(out->code, e->code, i * sizeof *out->code);
     out->code_count = i;
     if (combines) {
-        const struct expr_op *op = expr_op(by == BY_RATIO ? EXPR_DIV : EXPR_SUB);
+        const struct expr_op *op = by == BY_NORM ? expr_op_find("hypot", strlen("hypot"))
+                                                 : expr_op(by == BY_RATIO ? EXPR_DIV : EXPR_SUB);
         result = (struct expr_ref){EXPR_REGISTER, free_register(c)};
         out->code[out->code_count++] = (struct expr_instruction){op, c->a, c->b, result.index};
     }
@@ -141,5 +169,58 @@ int expr_switch(const struct expr *e, size_t i, struct expr_switch *out)
     if (rule == NULL)
         return 0;
     *out = (struct expr_switch){make_argument(e, i, rule->by), rule->kind, rule->at, rule->every};
+    return out->argument != NULL;
+}
+
+/* Returns the exponent of a power if it is a constant, or else NaN. */
+static double find_exponent(const struct expr *e, const struct expr_instruction *c)
+{
+    const bool is_power = c->op == expr_op(EXPR_POWI) || strcmp(c->op->name, "pow") == 0;
+    return is_power && c->b.kind == EXPR_CONSTANT ? e->constants[c->b.index].value[0] : (double)NAN;
+}
+
+/* Whether the result is 0 exactly where the first operand is. */
+static bool keeps_zeros(const struct expr *e, const struct expr_instruction *c)
+{
+    const bool is_square =
+        c->op == expr_op(EXPR_MUL) && c->a.kind == c->b.kind && c->a.index == c->b.index;
+    return is_square || find_exponent(e, c) > 0 || c->op == expr_op(EXPR_SQRT) || strcmp(c->op->name, "abs") == 0;
+}
+
+/* Removes the last operations of an argument as long as they keep its zeros. */
+static void strip_powers(struct expr *argument)
+{
+    while (argument->code_count > 0 &&
+           keeps_zeros(argument, &argument->code[argument->code_count - 1]))
+        argument->result = argument->code[--argument->code_count].a;
+}
+
+static const struct singular_rule *find_singular_rule(const struct expr_instruction *c)
+{
+    for (size_t i = 0; i < sizeof singular_rules / sizeof *singular_rules; i++)
+        if (strcmp(singular_rules[i].name, c->op->name) == 0)
+            return &singular_rules[i];
+    return NULL;
+}
+
+bool expr_singularity(const struct expr *e, size_t i, struct expr_singularity *out)
+{
+    const struct expr_instruction *c = &e->code[i];
+    const struct rule *feature = find_rule(e, c);
+    const struct singular_rule *rule = find_singular_rule(c);
+    const double exponent = find_exponent(e, c);
+    *out = (struct expr_singularity){.argument = NULL};
+    if (exponent >= HIGH_POWER) {
+        *out = (struct expr_singularity){make_argument(e, i, BY_FIRST), .at = 1, .every = 2,
+                                         .width = 1 / exponent};
+    } else if (feature != NULL && feature->kind == EXPR_SWITCH_FEATURE) {
+        *out = (struct expr_singularity){make_argument(e, i, feature->by), .width = 1};
+    } else if (rule != NULL && (c->op != expr_op(EXPR_POWI) || exponent < 0)) {
+        *out = (struct expr_singularity){make_argument(e, i, rule->by), rule->at, rule->every,
+                                         .is_unbounded = rule->is_unbounded && !(exponent > 0),
+                                         .is_break = rule->by != BY_NORM};
+        if (out->argument != NULL && rule->at == 0)
+            strip_powers(out->argument);
+    }
     return out->argument != NULL;
 }

@@ -3,8 +3,8 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
-#include "common/leaf/chebyshev.h"
-#include "common/solver/drive/peak.h"
+#include "common/base/extremes.h"
+#include "common/solver/course/singularities.h"
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,34 +13,29 @@
 #define REST       3    /* last terms of a series, which tell what it lacks, */
 #define REST_SHARE 0.1  /* of what the function is off by anyway, */
 #define REST_LEAST 1e-3 /* or of the tolerance: so much they may be */
+#define TAIL       4.0  /* the terms that it lacks may add up to this many times the last ones */
+#define CUSP_TAIL  128.0 /* the same at a cusp, down to that of |z|^0.1 */
+#define PROBED     2.0 /* the truncation error may be this many times what samples have shown */
 #define ROUNDINGS  8.0  /* of 2^-53 of the largest value: there is nothing below */
 #define HALVINGS   40
 #define POLE_LOOK  20  /* halvings left when a function's range is noted: what bounds it has hold */
 #define PIECES     1024 /* of a function on a stretch: one that needs more is not followed */
-#define CUTS       64
 #define VALUE_MAX  0x1p1018 /* below it the series through TERMS values is finite */
 #define NOTHING    1e-290   /* a smaller value may have lost digits to underflow */
 
 enum { POLL_PIECES = 64 };
 
-_Static_assert(TERMS == PEAK_NODES, "peaks are sought between the points of a piece");
-
-/* Where a function may have kinks and jumps, and the arguments that locate its narrow peaks. */
+/* Where a function may have kinks and jumps, and its singularities. */
 struct breaks {
     struct expr_switch *list;
-    struct expr **features;
-    size_t count, feature_count;
+    struct expr_singularity *singularities;
+    size_t *earlier; /* for each of the list, how many singularities its argument may have */
+    size_t count, singularity_count;
 };
 
 /* Of a function on a piece. */
 struct range {
     double low, high, area; /* area: under the largest size */
-};
-
-/* z and the like at the points of a piece. */
-struct samples {
-    double from, to;
-    double value[FUNCTION_COUNT][TERMS];
 };
 
 struct course {
@@ -52,9 +47,7 @@ struct course {
     double a[LANES], q[LANES];
     size_t pieces; /* fitted so far */
     /* the stretch at hand */
-    const struct stretch *stretch;
     struct samples samples;
-    const struct breaks *of_reduction;
     double rounding_share; /* of the largest piece so far, below which nothing is resolved */
     double negligible;
     int pieces_left;
@@ -66,15 +59,25 @@ struct course {
 static void find_breaks(const struct expr *e, struct breaks *b)
 {
     b->list = mem_alloc(expr_step_count(e), sizeof *b->list);
-    b->features = mem_alloc(expr_step_count(e), sizeof *b->features);
+    b->singularities = mem_alloc(expr_step_count(e), sizeof *b->singularities);
+    b->earlier = mem_alloc(expr_step_count(e), sizeof *b->earlier);
     for (size_t i = 0; i < expr_step_count(e); i++) {
+        struct expr_singularity *singularity = &b->singularities[b->singularity_count];
         struct expr_switch s;
-        if (!expr_switch(e, i, &s))
-            continue;
-        if (s.kind == EXPR_SWITCH_BREAK)
+        const bool is_singular = expr_singularity(e, i, singularity);
+        if (expr_switch(e, i, &s) && s.kind == EXPR_SWITCH_BREAK) {
+            if (is_singular && singularity->is_break) { /* its argument is the simpler one */
+                struct expr_singularity own;
+                expr_singularity(e, i, &own);
+                expr_destroy(s.argument);
+                s.argument = own.argument;
+            }
+            b->earlier[b->count] = b->singularity_count;
             b->list[b->count++] = s;
-        else
-            b->features[b->feature_count++] = s.argument;
+        } else {
+            expr_destroy(s.argument);
+        }
+        b->singularity_count += is_singular;
     }
 }
 
@@ -84,6 +87,7 @@ struct course *course_create(const struct outputs *o, double tolerance)
     c->outputs = o;
     c->tolerance = tolerance;
     chebyshev_init(&c->chebyshev, TERMS);
+    c->samples.chebyshev = &c->chebyshev;
     c->breaks = mem_alloc(o->reduction_count, sizeof *c->breaks);
     c->tally = mem_alloc(o->reduction_count * LANES, sizeof *c->tally);
     for (size_t i = 0; i < o->reduction_count; i++)
@@ -98,10 +102,11 @@ void course_destroy(struct course *c)
     for (size_t i = 0; i < c->outputs->reduction_count; i++) {
         for (size_t k = 0; k < c->breaks[i].count; k++)
             expr_destroy(c->breaks[i].list[k].argument);
-        for (size_t k = 0; k < c->breaks[i].feature_count; k++)
-            expr_destroy(c->breaks[i].features[k]);
+        for (size_t k = 0; k < c->breaks[i].singularity_count; k++)
+            expr_destroy(c->breaks[i].singularities[k].argument);
         mem_free(c->breaks[i].list);
-        mem_free(c->breaks[i].features);
+        mem_free(c->breaks[i].singularities);
+        mem_free(c->breaks[i].earlier);
     }
     mem_free(c->breaks);
     mem_free(c->tally);
@@ -126,74 +131,34 @@ int course_uses_w(const struct outputs *o)
 
 /* ---- functions at the points of a piece ---- */
 
-/* Power series at the times s[TERMS]. */
-static void sample_series(const struct course_series *series, const double *s, double *value)
+/* Returns the largest error of the function at the points, and in *noise the largest noise. */
+static double find_error(const struct course *c, const struct expr *e, const struct sampled *f,
+                         double *noise)
 {
-    double sum[TERMS] = {0};
-    for (int k = series->terms; k-- > 0;)
-        for (int i = 0; i < TERMS; i++)
-            sum[i] = sum[i] * s[i] + series->c[k];
-    memcpy(value, sum, sizeof sum);
-}
-
-static void take_samples(struct course *c, size_t lane, double from, double to)
-{
-    const struct stretch *stretch = c->stretch;
-    struct samples *all = &c->samples;
-    double s[TERMS];
-    if (all->from == from && all->to == to)
-        return;
-    all->from = from;
-    all->to = to;
+    double most = *noise = 0, enclosed[TERMS];
     for (int i = 0; i < TERMS; i++) {
-        s[i] = 0.5 * (from + to) + 0.5 * (to - from) * c->chebyshev.x[i];
-        all->value[FUNCTION_T][i] = (stretch->from + s[i]) * stretch->unit;
-        all->value[FUNCTION_A][i] = c->a[lane];
-        all->value[FUNCTION_Q][i] = c->q[lane];
+        most = find_greater(f->error[i], most);
+        *noise = find_greater(f->noise[i], *noise);
     }
-    sample_series(&stretch->z, s, all->value[FUNCTION_Z]);
-    sample_series(&stretch->dz, s, all->value[FUNCTION_DZ]);
-    sample_series(&stretch->w, s, all->value[FUNCTION_W]);
-}
-
-/* Returns the largest error of the function at the points. *noise is the part of it that varies from
- * point to point, which no series resolves. */
-static double find_error(const struct course *c, double grad[FUNCTION_COUNT][TERMS],
-                         const double *rounding, double *noise)
-{
-    const struct stretch *s = c->stretch;
-    const double *t = c->samples.value[FUNCTION_T];
-    const double z_noise = UNIT * (fabs(s->z.c[0]) + fabs(s->z.c[1]) * s->length);
-    const double dz_noise = UNIT * (fabs(s->dz.c[0]) + fabs(s->dz.c[1]) * s->length);
-    double most = *noise = 0;
-    for (int i = 0; i < TERMS; i++) {
-        const double off[] = {fabs(grad[FUNCTION_Z][i]) * s->z.error,
-                              fabs(grad[FUNCTION_DZ][i]) * s->dz.error,
-                              fabs(grad[FUNCTION_W][i]) * s->w.error,
-                              fabs(grad[FUNCTION_T][i]) * 2 * UNIT * fabs(t[i])};
-        double sum = rounding[i];
-        for (int k = 0; k < 4; k++) /* 0 times infinity is 0 */
-            sum += off[k] == off[k] ? off[k] : 0;
-        most = sum > most ? sum : most;
-        *noise = fmax(*noise, rounding[i] + off[3] + fabs(grad[FUNCTION_Z][i]) * z_noise +
-                                  fabs(grad[FUNCTION_DZ][i]) * dz_noise);
-    }
+    if (*noise < INFINITY)
+        return most;
+    /* An infinite slope, as that of a root at 0, need not make the error infinite. */
+    samples_enclose(&c->samples, e, enclosed);
+    most = 0;
+    for (int i = 0; i < TERMS; i++)
+        most = find_greater(isinf(f->noise[i]) ? enclosed[i] : f->error[i], most);
     return most;
 }
 
 /* Returns how much the series lacks, and in allowed[] how much it may, and may without an error. */
-static inline double fit_series(struct course *c, size_t lane, const struct expr *e,
-                                struct piece *p, double *value, double allowed[2])
+static inline double fit_series(struct course *c, const struct expr *e, struct piece *p,
+                                struct sampled *f, double allowed[2])
 {
-    double rounding[TERMS], grad[FUNCTION_COUNT][TERMS];
-    double *grads[] = {grad[0], grad[1], grad[2], NULL, NULL, grad[FUNCTION_W]};
-    const double *in[FUNCTION_COUNT];
+    const double *value = f->value;
     double size = 0, rest = 0, noise;
-    take_samples(c, lane, p->from, p->to);
-    for (int i = 0; i < FUNCTION_COUNT; i++)
-        in[i] = c->samples.value[i];
-    expr_eval_grad(e, TERMS, in, value, grads, rounding);
-    p->error = find_error(c, grad, rounding, &noise);
+    samples_take(&c->samples, p->from, p->to);
+    samples_evaluate(&c->samples, e, f);
+    p->error = find_error(c, e, f, &noise);
     for (int k = 0; k < TERMS; k++)
         p->c[k] = 0;
     for (int i = 0; i < TERMS; i++)
@@ -211,21 +176,6 @@ static inline double fit_series(struct course *c, size_t lane, const struct expr
     return rest;
 }
 
-/* Whether the function may have a peak between the samples at hand. */
-static bool hides_peak(const struct course *c)
-{
-    const double *in[FUNCTION_COUNT];
-    double argument[TERMS];
-    for (int i = 0; i < FUNCTION_COUNT; i++)
-        in[i] = c->samples.value[i];
-    for (size_t k = 0; k < c->of_reduction->feature_count; k++) {
-        expr_eval_batch(c->of_reduction->features[k], TERMS, in, argument);
-        if (peak_is_hidden(-1, 1, c->chebyshev.x, argument))
-            return true;
-    }
-    return false;
-}
-
 static struct range find_range(const struct piece *p, const double *value)
 {
     struct range r = {value[0], value[0], 0};
@@ -237,9 +187,13 @@ static struct range find_range(const struct piece *p, const double *value)
     return r;
 }
 
-/* A piece that is no longer than roundings of time: the function jumps there, or bends. */
-static void take_line(struct piece *p, const double *value)
+/* A piece that is no longer than roundings of time: the function jumps there, or bends. At a cusp
+ * it varies far less than on a longer piece, and the samples fall short of the tip. */
+static void take_line(struct piece *p, const double *value, double rest, const struct range *outer)
 {
+    const struct range own = find_range(p, value);
+    if (own.high - own.low < 0.5 * (outer->high - outer->low) && isfinite(outer->area))
+        p->error += CUSP_TAIL * rest;
     memset(p->c, 0, sizeof p->c);
     p->c[0] = 0.5 * (value[0] + value[TERMS - 1]);
     p->c[1] = 0.5 * (value[0] - value[TERMS - 1]);
@@ -255,6 +209,19 @@ static void find_pole(struct piece *p, const double *value, const struct range *
     p->has_no_bottom = own.low < outer->low - 0.5 * spread;
     if (p->has_no_top || p->has_no_bottom)
         p->unseen = own.area > 0.1 * outer->area ? INFINITY : own.area;
+}
+
+/* The same for a longer piece, which is not halved because its error is large anyway. The integral
+ * diverges if the function grows like the reciprocal of the distance from the singularity. */
+static void find_hidden_pole(struct piece *p, const double *value, const struct hidden_errors *h)
+{
+    const struct range own = find_range(p, value);
+    const double margin = 0.5 * (own.high - own.low);
+    if (!h->may_be_unbounded || !(h->truncation > margin))
+        return;
+    p->has_no_top |= h->cusp > 0;
+    p->has_no_bottom |= h->cusp < 0;
+    p->unseen += h->truncation * h->closeness > margin ? INFINITY : 0;
 }
 
 /* Makes a piece whose series has overflowed an infinite constant. Returns whether it also has
@@ -274,11 +241,14 @@ static int settle_overflow(struct piece *p, const double *value)
 typedef void visit_fn(void *arg, const struct piece *p);
 
 /* Visits the pieces of [from, to], on each of which the series is complete. */
-static void walk_pieces(struct course *c, size_t lane, const struct expr *e, double from, double to,
+static void walk_pieces(struct course *c, const struct function *f, double from, double to,
                         int halvings, visit_fn *visit, void *arg)
 {
     struct piece p = {.from = from, .to = to};
-    double value[TERMS], allowed[2], rest = fit_series(c, lane, e, &p, value, allowed);
+    struct sampled sampled;
+    struct hidden_errors hidden = {0};
+    const double *value = sampled.value;
+    double allowed[2], rest = fit_series(c, f->expr, &p, &sampled, allowed);
     double middle = 0.5 * (from + to);
     if (++c->pieces % POLL_PIECES == 0)
         cancel_poll();
@@ -286,9 +256,12 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
         c->outer = find_range(&p, value);
     int has_overflowed = !isfinite(allowed[1]) && !isnan(p.c[0]); /* allowed[1] follows its size */
     int is_incomplete = has_overflowed ? settle_overflow(&p, value) : rest > allowed[0];
-    if (halvings > 0 && (is_incomplete || hides_peak(c)) && --c->pieces_left > 0) {
-        walk_pieces(c, lane, e, from, middle, halvings - 1, visit, arg);
-        walk_pieces(c, lane, e, middle, to, halvings - 1, visit, arg);
+    if (!is_incomplete && !has_overflowed)
+        hidden = singularities_inspect(f, &c->samples, &p, TAIL * allowed[0]);
+    is_incomplete |= hidden.truncation > TAIL * allowed[0];
+    if (halvings > 0 && is_incomplete && --c->pieces_left > 0) {
+        walk_pieces(c, f, from, middle, halvings - 1, visit, arg);
+        walk_pieces(c, f, middle, to, halvings - 1, visit, arg);
         return;
     }
     if (has_overflowed) {
@@ -298,19 +271,16 @@ static void walk_pieces(struct course *c, size_t lane, const struct expr *e, dou
     int is_vague = p.error > c->outer.high - c->outer.low; /* as a logarithm beside z = 0 */
     if (is_vague || (rest > allowed[1] && halvings < POLE_LOOK))
         find_pole(&p, value, &c->outer);
+    find_hidden_pole(&p, value, &hidden);
+    p.tip = hidden.cusp * CUSP_TAIL * rest;
+    p.is_near_singularity = hidden.inherited > 0;
+    p.error = fmax(p.error, hidden.inherited) + PROBED * hidden.truncation;
     if (rest > allowed[0] && halvings == 0)
-        take_line(&p, value);
+        take_line(&p, value, rest, &c->outer);
     else
-        p.error += rest > allowed[0] ? INFINITY : rest;
+        p.error += rest > allowed[0] ? INFINITY : TAIL * rest;
     visit(arg, &p);
 }
-
-/* Places at which a function is cut, in order. */
-struct cuts {
-    const struct expr_switch *at;
-    double s[CUTS + 2], error[CUTS + 2];
-    size_t count;
-};
 
 static void add_cut(struct cuts *cuts, double s, double error)
 {
@@ -326,11 +296,30 @@ static void add_cut(struct cuts *cuts, double s, double error)
     cuts->count++;
 }
 
+/* The search for the cuts of one switch. */
+struct cutter {
+    const struct samples *samples;
+    const struct expr_switch *at;
+    struct cuts *cuts;
+};
+
+/* Returns where the argument itself has the level. A steep function of it would magnify the error
+ * of the series, so the crossing of the series is corrected once. */
+static double find_crossing(const struct cutter *c, const struct piece *p, const struct knot *arc,
+                            double level)
+{
+    const double x = piece_cross(p, &arc[0], &arc[1], level);
+    const double time = 0.5 * (p->from + p->to) + 0.5 * (p->to - p->from) * x;
+    const double miss = samples_evaluate_at(c->samples, c->at->argument, time) - level;
+    return miss != 0 && fabs(miss) <= p->error ? piece_cross(p, &arc[0], &arc[1], level - miss) : x;
+}
+
 /* Where the argument of a switch passes a level at which the function is not smooth. */
 static void cut_piece(void *arg, const struct piece *p)
 {
-    struct cuts *cuts = arg;
-    const struct expr_switch *at = cuts->at;
+    const struct cutter *cutter = arg;
+    struct cuts *cuts = cutter->cuts;
+    const struct expr_switch *at = cutter->at;
     struct knot knot[TERMS + 1];
     int count = piece_turns(p, knot);
     for (int i = 0; i + 1 < count; i++) {
@@ -341,7 +330,7 @@ static void cut_piece(void *arg, const struct piece *p)
             double level = at->at + k * at->every;
             if (!(level >= low && level <= high))
                 break;
-            double x = piece_cross(p, &knot[i], &knot[i + 1], level);
+            double x = find_crossing(cutter, p, &knot[i], level);
             double half = 0.5 * (p->to - p->from);
             add_cut(cuts, 0.5 * (p->from + p->to) + half * x, half * piece_crossing_error(p, x));
             if (!(at->every > 0))
@@ -394,7 +383,7 @@ static void look_at_piece(void *arg, const struct piece *p)
 static void follow_expression(struct course *c, size_t lane, size_t i)
 {
     const struct reduction *r = &c->outputs->reduction[i];
-    const struct stretch *s = c->stretch;
+    const struct stretch *s = c->samples.stretch;
     const struct breaks *b = &c->breaks[i];
     double from = fmax(r->from / s->unit - s->from, 0);
     double to = fmin(r->to / s->unit - s->from, s->length);
@@ -403,19 +392,20 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     if (!(from < to) || looker.tally->is_lost)
         return;
     c->pieces_left = PIECES;
-    c->of_reduction = b;
     c->rounding_share = 0;
     c->negligible = NOTHING;
     for (size_t k = 0; k < b->count; k++) {
-        cuts.at = &b->list[k];
-        walk_pieces(c, lane, cuts.at->argument, from, to, HALVINGS, cut_piece, &cuts);
+        const struct function argument = {b->list[k].argument, b->singularities, b->earlier[k], NULL};
+        struct cutter cutter = {&c->samples, &b->list[k], &cuts};
+        walk_pieces(c, &argument, from, to, HALVINGS, cut_piece, &cutter);
     }
+    const struct function f = {r->what->of, b->singularities, b->singularity_count, &cuts};
     cuts.s[cuts.count++] = to;
     c->outer = (struct range){-INFINITY, INFINITY, INFINITY};
     c->rounding_share = r->what->kind <= EXPR_MEAN ? UNIT : 0; /* conditions need every sign */
     for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
         if (cuts.s[k] > from)
-            walk_pieces(c, lane, r->what->of, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
+            walk_pieces(c, &f, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
     looker.tally->is_lost = c->pieces_left <= 0;
 }
 
@@ -453,7 +443,9 @@ void course_start(struct course *c, size_t k, double a, double q, double t, doub
 
 void course_follow(struct course *c, size_t k, const struct stretch *s)
 {
-    c->stretch = s;
+    c->samples.stretch = s;
+    c->samples.a = c->a[k];
+    c->samples.q = c->q[k];
     c->samples.from = c->samples.to = NAN;
     for (size_t i = 0; i < c->outputs->reduction_count; i++)
         follow_expression(c, k, i);

@@ -4,7 +4,7 @@
 #include "common/solver/course/course.h"
 
 /* Between course.c (functions as pieces of series), piece.c (where these turn and cross) and
- * tally.c (what is kept of them). */
+ * tally.c (what is kept of them). samples.h and singularities.h serve course.c. */
 
 #define TERMS 16 /* of a piece */
 
@@ -15,6 +15,8 @@ struct piece {
     double from, to, c[TERMS], error;
     int has_no_top, has_no_bottom; /* it grows without bound towards an end, as 1 / z does, ... */
     double unseen;                 /* ... and its integral may have so much more */
+    double tip;                    /* the tip of a cusp may lie that far above it, or below if < 0 */
+    bool is_near_singularity;      /* within its error, the true function may have any shape */
 };
 
 double piece_value(const struct piece *p, double x); /* x from -1 to 1 */

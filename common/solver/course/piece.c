@@ -1,11 +1,12 @@
 /* Chebyshev series on a piece of time: values, turns, crossings. */
 #include "common/solver/course/internal.h"
 
+#include "common/numeric/polynomial.h"
 #include "common/numeric/root.h"
 #include <math.h>
 
-#define SMALLEST    0x1p-20 /* half an interval whose turns differ by roundings alone */
-#define SCALE       0x1p-64
+#define SCALE       0x1p-64 /* keeps the derivatives of a series of huge terms finite */
+#define HUGE_SIZE   0x1p900
 #define ROUNDINGS   0x1p-50 /* of the terms */
 #define NOISE_SHARE 0.01    /* of the error */
 
@@ -70,69 +71,51 @@ static double close_in(const double *c, const double *slope, int n, double level
                        root_middle(b), 1);
 }
 
-/* The derivative of a piece and its own, with bounds of the next ones. */
-struct slopes {
-    double first[TERMS - 1], second[TERMS - 2], third[TERMS - 3], bend, twist;
-    double noise; /* of the piece: what changes less does not turn */
-};
-
-static int add_turn(const struct piece *p, const struct slopes *s, double from, double to,
-                    struct knot *knot, int count)
+/* Clenshaw's recurrence on polynomials: the series of n < TERMS terms in powers of x. */
+static void convert_to_powers(const double *c, int n, double power[TERMS])
 {
-    double before = eval_series(s->first, TERMS - 1, from),
-           after = eval_series(s->first, TERMS - 1, to);
-    if ((before > 0) == (after > 0) || count >= TERMS)
-        return count;
-    double x = close_in(s->first, s->second, TERMS - 1, 0, from, to, after > 0);
-    knot[count] = (struct knot){x, piece_value(p, x)};
-    return count + 1;
+    double later[TERMS] = {0};
+    for (int j = 0; j < TERMS; j++)
+        power[j] = 0;
+    for (int k = n - 1; k >= 0; k--)
+        for (int j = n - 1 - k; j >= 0; j--) {
+            const double next = (j == 0 ? c[k] : k == 0 ? power[j - 1] : 2 * power[j - 1]) - later[j];
+            later[j] = power[j];
+            power[j] = next;
+        }
 }
 
-static int find_turns(const struct piece *p, const struct slopes *s, double from, double to,
-                      struct knot *knot, int count)
+/* Writes the zeros of the derivative in increasing order, and returns their number. Each half of
+ * the piece is searched from the middle, where the powers are well conditioned. */
+static int find_turns(const double slope[TERMS - 1], double x[2 * TERMS])
 {
-    double x = 0.5 * (from + to), r = 0.5 * (to - from);
-    double slope = fabs(eval_series(s->first, TERMS - 1, x));
-    bool is_flat = 2 * r * (slope + r * s->bend) <= s->noise;
-    if (slope > r * s->bend || (is_flat && r == 1))
-        return count;
-    /* A flat part of a piece may still hold the turn between two long arcs. */
-    if (is_flat || r < SMALLEST || fabs(eval_series(s->second, TERMS - 2, x)) > r * s->twist)
-        return add_turn(p, s, from, to, knot, count);
-    count = find_turns(p, s, from, x, knot, count);
-    return find_turns(p, s, x, to, knot, count);
-}
-
-/* Returns whether their bounds are finite. */
-static int derive_slopes(const double *c, struct slopes *s)
-{
-    derive_series(c, TERMS, s->first);
-    s->bend = derive_series(s->first, TERMS - 1, s->second);
-    s->twist = derive_series(s->second, TERMS - 2, s->third);
-    return isfinite(s->bend + s->twist);
-}
-
-/* For coefficients whose derivatives overflow. Scaling by a power of two moves no turn. */
-static int derive_scaled_slopes(const struct piece *p, struct slopes *s)
-{
-    double c[TERMS];
+    double power[TERMS], mirrored[TERMS], left[TERMS];
+    convert_to_powers(slope, TERMS - 1, power);
     for (int k = 0; k < TERMS; k++)
-        c[k] = SCALE * p->c[k];
-    s->noise *= SCALE;
-    return derive_slopes(c, s);
+        mirrored[k] = k % 2 == 0 ? power[k] : -power[k];
+    const int count = polynomial_roots(mirrored, TERMS - 2, left);
+    for (int i = 0; i < count; i++)
+        x[i] = -left[count - 1 - i];
+    return count + polynomial_roots(power, TERMS - 2, x + count);
 }
 
 int piece_turns(const struct piece *p, struct knot *knot)
 {
-    struct slopes s = {.noise = NOISE_SHARE * p->error};
+    double c[TERMS], slope[TERMS - 1], x[2 * TERMS], size = 0;
     for (int k = 0; k < TERMS; k++)
-        s.noise += ROUNDINGS * fabs(p->c[k]);
-    /* Without finite bounds nothing would end the bisection early. */
-    int is_finite = derive_slopes(p->c, &s) || derive_scaled_slopes(p, &s);
-    knot[0] = (struct knot){-1, piece_value(p, -1)};
-    int count = is_finite ? find_turns(p, &s, -1, 1, knot, 1) : 1;
-    knot[count] = (struct knot){1, piece_value(p, 1)};
-    return count + 1;
+        size += fabs(p->c[k]);
+    const double scale = size > HUGE_SIZE ? SCALE : 1;
+    for (int k = 0; k < TERMS; k++)
+        c[k] = scale * p->c[k];
+    const double steepest = derive_series(c, TERMS, slope);
+    const bool is_flat = !(2 * steepest > scale * (NOISE_SHARE * p->error + ROUNDINGS * size));
+    const int turns = is_flat || 2 * fabs(slope[0]) > steepest ? 0 : find_turns(slope, x);
+    int count = 0;
+    knot[count++] = (struct knot){-1, piece_value(p, -1)};
+    for (int i = 0; i < turns && count < TERMS; i++)
+        knot[count++] = (struct knot){x[i], piece_value(p, x[i])};
+    knot[count++] = (struct knot){1, piece_value(p, 1)};
+    return count;
 }
 
 double piece_cross(const struct piece *p, const struct knot *a, const struct knot *b, double value)

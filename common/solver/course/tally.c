@@ -121,7 +121,8 @@ enum joint {
 static enum joint find_joint(const struct tally *t, const struct piece *p, const struct knot *a,
                              int before, int heading)
 {
-    if (t->side == 0 || !(fabs(a->value - t->reached) <= fmax(p->error, t->reached_error)))
+    if (t->side == 0 || p->is_near_singularity ||
+        !(fabs(a->value - t->reached) <= fmax(p->error, t->reached_error)))
         return JOINT_NOTHING;
     if (!t->in_zone && before == 0 && heading == t->side)
         return JOINT_LEAVES;
@@ -155,6 +156,8 @@ static void add_arc(struct tally *t, int is_passage, const struct piece *p, cons
         enter_zone(t, time_at(p, piece_cross(p, a, b, before * p->error)));
     if (before == 0 && after == 0 && p->error > 0)
         t->undecided += time_at(p, b->x) - time_at(p, a->x);
+    if (p->is_near_singularity && isinf(p->error))
+        t->undecided = INFINITY;
     if (heading * t->heading < 0) {
         t->turns++;
         t->touch = time_at(p, a->x);
@@ -194,7 +197,7 @@ static void add_extremes(struct tally *t, const struct piece *p, const struct kn
     for (int i = 0; i < count && (p->has_no_top || !p->has_no_bottom); i++) {
         t->best = fmax(t->best, knot[i].value);
         t->low = fmax(t->low, knot[i].value - p->error);
-        t->high = fmax(t->high, p->has_no_top ? INFINITY : knot[i].value + p->error);
+        t->high = fmax(t->high, p->has_no_top ? INFINITY : knot[i].value + p->error + fmax(p->tip, 0));
     }
 }
 
@@ -218,12 +221,14 @@ void tally_add(struct tally *t, const struct expr_reduction *what, const struct 
     if (what->kind == EXPR_MIN) {
         turned.has_no_top = p->has_no_bottom;
         turned.has_no_bottom = p->has_no_top;
+        turned.tip = -p->tip;
     }
     int count = piece_turns(&turned, knot);
     if (what->kind <= EXPR_MIN)
         add_extremes(t, &turned, knot, count);
+    turned.error += fabs(p->tip);
     for (int i = 0; what->kind >= EXPR_FIRST && i + 1 < count; i++)
-        add_arc(t, what->is_passage, p, &knot[i], &knot[i + 1]);
+        add_arc(t, what->is_passage, &turned, &knot[i], &knot[i + 1]);
 }
 
 /* What is undecided when the time is over. */

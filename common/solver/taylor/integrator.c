@@ -114,7 +114,21 @@ static int stop_long_trial(void *arg, size_t points_done)
     return ++*yields > TRIAL_YIELDS_MAX;
 }
 
-/* Returns the workspace, owned, with the statistics of the trial. */
+/* Solves the points whose coefficients are in the batch. */
+static int solve_batch(struct integrator_workspace *w, size_t count,
+                       const struct progress *progress)
+{
+    struct ode_batch *b = w->batch;
+    b->count = count;
+    input_errors_evaluate_start(w->integrator->ivp, count, w->a, w->q,
+                                (double *const[]){b->start[0], b->start[1]},
+                                (double *const[]){b->start_error[0], b->start_error[1]});
+    return ode_work_solve(w->work, b, progress->yield, progress->arg, progress->done);
+}
+
+/* The axes of a plan for a range hold coefficients instead of parameters, so the coefficients must
+ * not be derived from them again. Returns the workspace, owned, with the statistics of the trial.
+ */
 static struct integrator_workspace *solve_trial_points(const struct integrator *in, bool may_repeat)
 {
     const struct ivp *ivp = in->ivp;
@@ -128,8 +142,10 @@ static struct integrator_workspace *solve_trial_points(const struct integrator *
         size_t at = (size_t)((double)points * ((double)i + 0.5) / (double)count);
         w->q[i] = ivp->q_parameter.axis[at / ivp->a_count];
         w->a[i] = ivp->a_parameter.axis[at % ivp->a_count];
+        w->batch->q[i] = ivp->q_parameter.taken[at / ivp->a_count];
+        w->batch->a[i] = ivp->a_parameter.taken[at % ivp->a_count];
     }
-    integrator_solve(w, count, &(struct progress){stop_long_trial, &yields, 0});
+    solve_batch(w, count, &(struct progress){stop_long_trial, &yields, 0});
     return w;
 }
 
@@ -182,10 +198,7 @@ int integrator_solve(struct integrator_workspace *w, size_t count, const struct 
 {
     const struct ivp *ivp = w->integrator->ivp;
     struct ode_batch *b = w->batch;
-    b->count = count;
     memmove(b->q, parameter_take(&ivp->q_parameter, w->q, count, b->q), count * sizeof *b->q);
     memmove(b->a, parameter_take(&ivp->a_parameter, w->a, count, b->a), count * sizeof *b->a);
-    input_errors_evaluate_start(ivp, count, w->a, w->q, (double *const[]){b->start[0], b->start[1]},
-                                (double *const[]){b->start_error[0], b->start_error[1]});
-    return ode_work_solve(w->work, b, progress->yield, progress->arg, progress->done);
+    return solve_batch(w, count, progress);
 }

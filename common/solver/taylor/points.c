@@ -127,7 +127,7 @@ void points_next(struct ode_work *w, size_t k)
         size_t point = w->next_point++;
         if (!isfinite(w->batch->start[0][point]) || !isfinite(w->batch->start[1][point]))
             continue; /* fields_put says so */
-        const double axis[] = {w->batch->seen[0][point], w->batch->seen[1][point]};
+        const double axis[] = {w->batch->a[point], w->batch->q[point]};
         l->point = point;
         l->share = shares_find(w->o, axis);
         l->tries = 0;
@@ -442,7 +442,7 @@ static int judge_point(struct ode_work *w, size_t k)
         w->first[w->first_count++] = (struct first_try){
             .worst = l->worst,
             .share = l->share,
-            .axis = {w->batch->seen[0][l->point], w->batch->seen[1][l->point]},
+            .axis = {w->batch->a[l->point], w->batch->q[l->point]},
             .is_limited = l->is_limited};
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
     w->batch->is_referred[l->point] = drift_explains_loss(w, k);

@@ -1,0 +1,113 @@
+"""Reductions of steep and nearly singular functions of x = cos(p t), against closed forms."""
+
+import math
+import signal
+import unittest
+import warnings
+from collections.abc import Callable
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal
+from numpy.typing import ArrayLike, NDArray
+
+Array = NDArray[np.float64]
+
+END = 6
+START = {"x": 1, "x'": 0}
+SHORT = np.linspace(0.05, 0.52, 96)  # x falls up to the end
+LONG = np.linspace(0.6, 4, 48)  # x passes all its values
+KILL_AFTER_S = 20  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+
+
+def solve(output: str, p: ArrayLike, tolerance: float) -> tuple[Array, Array]:
+    """Returns values and errors. The solver "tile" keeps the job from the model plan."""
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        chart = hs.solve(
+            "x'' = -p^2*x",
+            start=START,
+            t=END,
+            p=p,
+            tolerance=tolerance,
+            output={"F": output},
+            solver="tile",
+        )
+    return chart["F"], chart.error["F"].astype(float)
+
+
+class Coverage(unittest.TestCase):
+    def assert_covers(
+        self, output: str, p: ArrayLike, true: ArrayLike, useful: float = math.inf
+    ) -> None:
+        for tolerance in 1e-2, 1e-4, 1e-12:
+            with self.subTest(output=output, tolerance=tolerance):
+                value, error = solve(output, p, tolerance)
+                assert_array_equal(np.flatnonzero(~(abs(value - true) <= error + 1e-15)), [])
+                self.assertLessEqual(np.median(error), useful)
+
+    def test_an_extremum_beyond_the_last_sample(self) -> None:
+        p = np.append(SHORT, 0.4858806791407363)
+        cases: dict[str, Callable[[Array], Array]] = {
+            "max(1/(1.01 + x))": lambda x: 1 / (1.01 + x),
+            "min(tanh(200*(x - 0.3)))": lambda x: np.tanh(200 * (x - 0.3)),
+            "max(asin(0.9999*x))": lambda x: np.full_like(x, math.asin(0.9999)),
+        }
+        for output, f in cases.items():
+            self.assert_covers(output, p, f(np.cos(END * p)), useful=1e-3)
+
+    def test_a_peak_between_samples(self) -> None:
+        for peak in (
+            "1/(1 + 1e12*(x - 0.3)^2)",
+            "1/(1 + (100*(x - 0.3))^10)",
+            "(1 - 0.5*(x - 0.3)^2)^5000",
+            "1 - tanh(500*(x - 0.3))^2",
+        ):
+            self.assert_covers(f"max(1 + {peak})", LONG, 2)
+
+    def test_every_narrow_peak_is_counted(self) -> None:
+        angle = math.acos(0.3)
+        passes = sum(np.floor((END * LONG - a) / math.tau) + 1 for a in (angle, math.tau - angle))
+        self.assert_covers("count(1/(1 + 1e8*(x - 0.3)^2) > 0.5)", LONG, passes)
+
+    def test_a_pole_within_the_error_of_a_turning_point(self) -> None:
+        self.assert_covers("max(1/(1.0000001 + x)^2)", LONG, (1.0000001 - 1) ** -2)
+        peaks = np.floor((END * LONG - math.acos(1 / 105 - 1.0001)) / math.tau) + 1
+        self.assert_covers("count(1/(1.0001 + x) > 105)", LONG, peaks)
+
+    def test_the_tip_of_a_cusp(self) -> None:
+        self.assert_covers("min(1 + 1e-4*abs(x - 0.3)^0.2)", LONG, 1, useful=1e-3)
+        self.assert_covers("max(exp(-300*abs(x - 0.3)))", LONG, 1, useful=1)
+
+    def test_a_pole_gives_an_infinite_error(self) -> None:
+        for output in "max(1/x)", "max(x + 1e-9/x)", "min(log(x^2))", "mean(1/x^2)":
+            self.assert_covers(output, LONG, 1e300)
+
+    def test_a_removable_singularity_keeps_its_accuracy(self) -> None:
+        self.assert_covers("max(sin(x)/x)", LONG, 1, useful=1e-2)
+        self.assert_covers("max((1 - cos(x))/x^2)", LONG, 0.5, useful=1e-2)
+
+    def test_a_root_at_zero_has_a_finite_error(self) -> None:
+        _, error = solve("mean(sqrt(abs(x - 0.3)))", np.linspace(0.6, 4, 400), 1e-12)
+        self.assertLess(error.max(), 1e-8)
+
+
+class Work(unittest.TestCase):
+    def test_a_zero_of_high_order(self) -> None:
+        """Bisection with one bound for a whole piece would take minutes."""
+        signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
+        self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
+        value, error = solve("max((1 + x)^4)", np.linspace(0.6, 4, 3000), 1e-12)
+        self.assertTrue((abs(value - 16) <= error).all())
+
+    def test_scattered_points_are_tuned_on_their_own_range(self) -> None:
+        """Equal bits show equal local tolerances, whether the coefficient is p^2 or a."""
+        job = {"start": START, "t": 0.5, "output": {"F": "max(exp(-8*x))"}, "solver": "tile"}
+        p = np.arange(130, 250) / 8
+        squared = hs.plan("x'' = -p^2*x", tolerance=1e-4, **job)(p=p)
+        plain = hs.plan("x'' = -a*x", tolerance=1e-4, **job)(a=p**2)
+        assert_array_equal(squared["F"], plain["F"])
+
+
+if __name__ == "__main__":
+    unittest.main()
