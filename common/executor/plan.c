@@ -100,7 +100,7 @@ static int choose_model(const struct plan_request *r)
     if (plan->grid_model != NULL)
         model_plan_create(plan->grid_model, plan->model->axis, plan->reference, &plan->grid_plan,
                           NULL);
-    if (r->options.report != NULL)
+    if (r->options.report != NULL && plan->reduced == NULL)
         report_model(plan, r->options.report);
     return 0;
 }
@@ -126,6 +126,8 @@ static bool solves_corners(const struct plan *plan)
     return is_solved;
 }
 
+static void plan_without_zero_axes(const struct plan_request *r);
+
 /* Slices refuse what exceeds their limits, but also what has no solution. A trial tells the two
  * apart. Equations were never promised slices. */
 static int replace_slices(const struct plan_request *r, struct err *err)
@@ -137,7 +139,8 @@ static int replace_slices(const struct plan_request *r, struct err *err)
     plan->has_slices = plan->has_outer_axes = false;
     plan->sliced.why_no_slices = "the problem is too large for those methods";
     plan->grid = PLAN_MODEL;
-    if (plan->sliced.hill == NULL &&
+    plan_without_zero_axes(r); /* the refusal may be due to a term that vanishes on the grid */
+    if (plan->sliced.hill == NULL && plan->reduced == NULL &&
         (m->route == NULL || job_has_period(plan->job) || !route_is_affordable(m->route, m->axis) ||
          !solves_corners(plan)))
         return -1;
@@ -283,41 +286,6 @@ static int plan_job(struct plan_request *r, struct err *err)
     return choose_ways(r, err);
 }
 
-static bool has_hill_grid(const struct plan *plan)
-{
-    return plan->grid == PLAN_SLICES && !plan->slicing.is_general;
-}
-
-/* A term with an amplitude of 0 still counts for the period. */
-static bool has_period(const struct job *job)
-{
-    const struct model *m = job->model;
-    return job_has_period(job) || (m != NULL && m->period != NODE_NONE);
-}
-
-/* A term whose factor is such an axis vanishes on the grid, but not at scattered points. */
-static void plan_without_zero_axes(const struct plan_request *r)
-{
-    struct plan *plan = r->result;
-    struct plan_report report;
-    struct err refusal;
-    struct plan_request reduced = {.options.report = &report};
-    if (has_hill_grid(plan) || plan->reference != NULL || job_points(r->job) == 1 ||
-        has_period(r->job))
-        return;
-    struct job *job = job_without_zero_axes(r->job);
-    reduced.job = job;
-    if (job == NULL || plan_job(&reduced, &refusal) != 0 || !has_hill_grid(reduced.result)) {
-        plan_destroy(reduced.result);
-        job_destroy(job);
-        return;
-    }
-    plan->reduced_job = job;
-    plan->reduced = reduced.result;
-    if (r->options.report != NULL)
-        *r->options.report = report;
-}
-
 /* Returns whether the plan's derived ddz is one slice that is faster than the model plan. */
 static bool set_up_ddz(const struct plan_request *r)
 {
@@ -348,6 +316,49 @@ static void plan_as_ddz(const struct plan_request *r)
     }
     plan->reduced = own;
     report_slice(own->shared, r->options.report);
+}
+
+static bool has_hill_grid(const struct plan *plan)
+{
+    return plan->grid == PLAN_SLICES && !plan->slicing.is_general &&
+           (plan->shared == NULL || slice_plan_is_hill(plan->shared->grid));
+}
+
+/* A term with an amplitude of 0 still counts for the period. */
+static bool has_period(const struct job *job)
+{
+    const struct model *m = job->model;
+    return job_has_period(job) || (m != NULL && m->period != NODE_NONE);
+}
+
+/* An axis whose only value is 0 is a constant on the grid, but not at scattered points. A term with
+ * that factor vanishes, even where its other factor is not finite. */
+static void plan_without_zero_axes(const struct plan_request *r)
+{
+    struct plan *plan = r->result;
+    struct plan_report report;
+    struct err refusal;
+    struct plan_request reduced = {.options.report = &report};
+    if (has_hill_grid(plan) || plan->reduced != NULL || plan->reference != NULL ||
+        has_period(r->job))
+        return;
+    struct job *job = job_without_zero_axes(r->job);
+    reduced.job = job;
+    if (job == NULL || plan_job(&reduced, &refusal) != 0) {
+        plan_destroy(reduced.result);
+        job_destroy(job);
+        return;
+    }
+    plan_as_ddz(&reduced);
+    plan->reduced_job = job;
+    plan->reduced = reduced.result;
+    if (reduced.result->reduced != NULL) { /* that plan alone solves the grid */
+        plan->reduced = reduced.result->reduced;
+        reduced.result->reduced = NULL;
+        plan_destroy(reduced.result);
+    }
+    if (r->options.report != NULL)
+        *r->options.report = report;
 }
 
 static int build_plan(void *arg, struct err *err)

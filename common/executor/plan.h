@@ -19,8 +19,8 @@ struct plan {
     struct model_plan *model_plan;  /* NULL unless it solves the grid, or was tried for that */
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
-    /* A faster plan for the grid alone, with the same points in the same order, or NULL. It solves
-     * "equations" as a general ddz, or else reduced_job by the Hill methods. */
+    /* A plan for the grid alone, with the same points in the same order, or NULL. It solves
+     * reduced_job, or "equations" as a general ddz, or both. */
     struct plan *reduced;
     struct job *reduced_job; /* in which the axes whose only value is 0 are constants, or NULL */
 

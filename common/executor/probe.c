@@ -264,7 +264,9 @@ static void sample_all(struct estimate *s)
         solve_sample(s, choose_tile(s->job, i));
         s->point_ns += s->tile_point_ns / samples;
     }
-    if (s->points < job_points(s->job) && integrates_each_point(plan_of_grid(s->plan)))
+    /* Scattered points would keep the terms that a reduced job leaves out. */
+    if (s->points < job_points(s->job) && s->plan->reduced_job == NULL &&
+        integrates_each_point(plan_of_grid(s->plan)))
         time_scattered_points(s);
 }
 

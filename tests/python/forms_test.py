@@ -152,6 +152,21 @@ class TermsWithAFactorOfZero(unittest.TestCase):
         chart = hs.solve(f"z'' = {self.PLAIN} - e*z^3", e=[0], **job)
         assert_array_equal(chart["x"].squeeze(), hs.solve(f"z'' = {self.PLAIN}", **job)["x"])
 
+    def test_the_other_factor_need_not_be_finite(self):
+        job = {"t": 1, "output": {"x": "z(1)"}}
+        for force in "-k*z + e*log(z - 2)", "-k*sin(z) + e*log(z - 2)", "-k*z + e*log(t - 2)*z":
+            for form in (
+                {"ddz": force, "start": [1, 0]},
+                {"equations": f"z'' = {force}", "start": {"z": 1, "z'": 0}},
+                {"equations": [f"z'' = {force} + s", "s' = z"], "start": {"z": 1, "z'": 0, "s": 0}},
+            ):
+                for k in 2, [1, 2], np.linspace(1, 2, 1500):
+                    with self.subTest(form=form, points=np.size(k)):
+                        true = hs.solve(**form, **job, k=k, e=0)["x"]
+                        self.assertTrue(np.isfinite(true).all())
+                        value = hs.solve(**form, **job, k=k, e=[0])["x"]
+                        assert_array_equal(value.ravel(), np.ravel(true))
+
     def test_a_term_of_the_drive(self):
         job = {"ddz": "-(k + b*w)*z", "output": "z(3000)", "end": 3000, "k": [2, 3], "b": [0.1]}
         value = self.solve(w="cos(2*t) + 0*cos(sqrt(2)*t)", **job)

@@ -194,6 +194,11 @@ double slice_plan_radians(const struct slice_plan *plan, const double value[2], 
     return (end - ivp->from) * sqrt(ivp->u_bound + a * ivp->v_bound + q * ivp->w_bound);
 }
 
+bool slice_plan_is_hill(const struct slice_plan *plan)
+{
+    return plan->ivp.not_hill == NULL;
+}
+
 bool slice_plan_has_fast_reducer(const struct slice_plan *plan)
 {
     return plan->reducers.count > 0 && !plan->reducers.reducer[0]->is_complete;

@@ -73,6 +73,9 @@ bool slice_plan_uses_monodromy(const struct slice_plan *plan);
 /* A bound on the phase of Hill's form at the parameter values (q, a), up to the time `end`. */
 double slice_plan_radians(const struct slice_plan *plan, const double value[2], double end);
 
+/* Whether a method for Hill's form solves it. One that has that form may exceed their limits. */
+bool slice_plan_is_hill(const struct slice_plan *plan);
+
 /* Whether most points get their reductions without Taylor steps. */
 bool slice_plan_has_fast_reducer(const struct slice_plan *plan);
 
