@@ -23,7 +23,7 @@ from job_families import TOLERANCES, Draw
 FAILED, LIMITED = 2, 4
 REFERENCE_ROUNDING = 2e-18
 TIGHT, USELESS = 1e3, 1e8  # stated over true error
-SAMPLE_JOBS = 9  # the fewest from which a family is found not to be tight
+SAMPLE_JOBS = 9  # the fewest from which a family is found not to be tight, or too often infinite
 
 
 def solve(job):
@@ -91,6 +91,14 @@ class Tally:
     def is_tight(self):
         """Counts jobs: all numbers of one job may share a single lucky rounding of its drive."""
         return self.tight_jobs > self.jobs / 2
+
+    def is_mostly_finite(self, infinite_max):
+        """One job says little: a chaotic background makes all its later errors infinite."""
+        return self.infinite <= infinite_max * self.numbers
+
+    def needs_more_jobs(self, infinite_max):
+        is_good = self.is_tight() and self.is_mostly_finite(infinite_max)
+        return self.jobs < SAMPLE_JOBS and not is_good
 
     def __str__(self):
         median = np.median(np.concatenate(self.ratios))
@@ -188,18 +196,20 @@ class Judge(unittest.TestCase):
         jobs = int(os.environ.get("JUDGE_JOBS", jobs))
         numbers = int(os.environ.get("JUDGE_NUMBERS", 0))
         tally, faults, began = Tally(), [], time.process_time()
-        while (
-            tally.jobs < jobs
-            or tally.numbers < numbers
-            or (tally.jobs < SAMPLE_JOBS and not tally.is_tight())
-        ):
+        while tally.jobs < jobs or tally.numbers < numbers or tally.needs_more_jobs(infinite_max):
             seed = first + tally.jobs
             faults += [f"seed {seed}: {fault}" for fault in judge_job(tally, family, seed)]
         print(f"{family.__name__}: {tally}; {time.process_time() - began:.0f} s", file=sys.stderr)
         if faults:
             self.fail("\n".join(faults))
         self.assertTrue(tally.is_tight(), tally)
-        self.assertLessEqual(tally.infinite, infinite_max * tally.numbers)
+        self.assertTrue(tally.is_mostly_finite(infinite_max), tally)
+
+    def test_one_job_does_not_decide_the_share_of_infinite_errors(self):
+        tally = Tally(jobs=1, tight_jobs=1, numbers=100, infinite=43)
+        self.assertTrue(tally.needs_more_jobs(0.4))
+        tally.jobs = tally.tight_jobs = SAMPLE_JOBS
+        self.assertFalse(tally.needs_more_jobs(0.4) or tally.is_mostly_finite(0.4))
 
     def test_rare_misses_of_the_error_estimates(self):
         phase, outputs = job_families.phase, job_families.outputs
