@@ -1,12 +1,12 @@
 """Work is bounded and can be interrupted: singular drives, long intervals, infinite outputs."""
 
+import collections
 import locale
 import math
 import os
 import signal
 import subprocess
 import tempfile
-import time
 import unittest
 import warnings
 from pathlib import Path
@@ -208,26 +208,33 @@ class Interrupt(BaseException):
     pass
 
 
-def raise_interrupt(number, frame):
-    raise Interrupt
-
-
 class Interrupts(Bounded):
-    """Each call takes seconds. The signal comes after 50 ms of processor time."""
+    """Each call would take seconds or more, almost all in the phase that the test names. A timer
+    keeps sending signals. The interpreter answers only one after a call of the library returns, so
+    several answers at one instruction show that the library polls."""
+
+    ANSWERS = 10
 
     def assert_interrupted(self, call):
-        signal.signal(signal.SIGPROF, raise_interrupt)
-        start = time.process_time()
-        signal.setitimer(signal.ITIMER_PROF, 0.05)
+        answers = collections.Counter()
+
+        def answer(number, frame):
+            place = frame.f_code, frame.f_lasti
+            answers[place] += 1
+            if answers[place] == self.ANSWERS:
+                raise Interrupt
+
+        signal.signal(signal.SIGPROF, answer)
+        signal.setitimer(signal.ITIMER_PROF, 0.01, 0.01)
         try:
             self.assertRaises(Interrupt, call)
         finally:
             signal.setitimer(signal.ITIMER_PROF, 0)
-        self.assertLess(time.process_time() - start, 0.5, "the call ran to its end")
 
     def test_searching_for_breakpoints(self):
         w = " + ".join(f"abs(sin({100 + k}*t))" for k in range(40))
-        self.assert_interrupted(lambda: hs.plan(JOB | {"w": w, "solver": "tile"}))
+        job = JOB | {"w": w + " + 1/t", "solver": "tile"}  # it is refused right after the search
+        self.assert_interrupted(lambda: hs.plan(job))
 
     def test_searching_for_a_period(self):
         w = " + ".join(f"abs(sin({math.sqrt(1e5 * k):.3f}*t))" for k in range(2, 50))
@@ -235,7 +242,7 @@ class Interrupts(Bounded):
         self.assert_interrupted(lambda: hs.plan(job))
 
     def test_subdividing_towards_a_tiny_breakpoint(self):
-        breaks = np.geomspace(1e-300, 0.5, 1000).tolist()
+        breaks = np.geomspace(1e-300, 0.5, 10_000).tolist()
         job = {"w": {"is": "cos(t)", "breaks": breaks}, "z": {"ddz": "-(1e16 + w)*z", "t": 2}}
         self.assert_interrupted(lambda: hs.solve(job | {"output": {"F": "z(2)"}}))
 
@@ -260,7 +267,8 @@ class Interrupts(Bounded):
         before = plan(a=1.0)["F"]
         self.assert_interrupted(lambda: plan.curve(a=1e6, t=[0, 1000]))
         self.assert_interrupted(lambda: plan(a=1e6))
-        self.assert_interrupted(lambda: plan(a=np.full(5000, 1e6), threads=3))
+        # A thread that went on to the end of its points would outlast KILL_AFTER_S.
+        self.assert_interrupted(lambda: plan(a=np.full(5000, 1e7), threads=3))
         self.assertEqual(plan(a=1.0)["F"], before)
 
 

@@ -14,7 +14,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 import unittest.mock
 import warnings
@@ -423,10 +422,16 @@ class Interrupts(unittest.TestCase):
             signal.pthread_kill(main, signal.SIGINT)
 
         threading.Thread(target=press).start()
-        before = time.monotonic()
+        axis = np.linspace(0.1, 1, 2000)  # the whole job would outlast the suite's timeout
+        left = []
+
+        def note(done: int, points: int) -> None:
+            left.append(points - done)
+            started.set()
+
         with self.assertRaises(KeyboardInterrupt):
-            hs.solve(**SLOW, progress=lambda done, points: started.set())
-        self.assertLess(time.monotonic() - before, 60)
+            hs.solve(**SLOW | {"q": axis, "a": axis}, progress=note)
+        self.assertGreater(min(left), 0)
 
     def test_progress_may_be_a_line(self) -> None:
         with contextlib.redirect_stderr(io.StringIO()) as shown:

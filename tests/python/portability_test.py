@@ -9,7 +9,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -81,11 +80,17 @@ class Process(Case):
     def test_ctrl_c_stops_all_threads(self):
         started = threading.Event()
         threading.Thread(target=lambda: started.wait() and _thread.interrupt_main()).start()
-        axis, before = np.linspace(0.1, 1, 2000), time.process_time()
+        axis = np.linspace(0.1, 1, 2000)  # the whole job would outlast the suite's timeout
         job = {"ddz": "-a*dz - q*sin(z) + cos(t)", "start": [1, 0], "t": 2e3, "output": "z(2e3)"}
+        left = []
+
+        def note(done, points):
+            left.append(points - done)
+            started.set()
+
         with self.assertRaises(KeyboardInterrupt):
-            hs.solve(**job, q=axis, a=axis, threads=3, progress=lambda *_: started.set())
-        self.assertLess(time.process_time() - before, 60)  # the whole job takes hours
+            hs.solve(**job, q=axis, a=axis, threads=3, progress=note)
+        self.assertGreater(min(left), 0)
 
     def test_instruction_sets_and_threads_change_no_bit(self):
         script = (

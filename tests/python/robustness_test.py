@@ -2,7 +2,8 @@
 
 Each job of random_jobs.py and random_systems.py is solved as a grid, as a point and as a curve, in
 a child process with a memory cap. A call that outlasts a small budget is interrupted by a signal,
-as by Ctrl-C. Budgets and response times are processor time, so the machine's load does not matter.
+as by Ctrl-C, and a child that does not answer is killed. Both timers count processor time, so the
+machine's load does not matter.
 
 RANDOM_JOBS=20000 tries more jobs; RANDOM_FIRST=17 begins at another seed.
 """
@@ -23,7 +24,7 @@ import random_jobs
 import random_systems
 
 MEMORY_BYTES = 2 << 30  # in addition to what the interpreter has mapped
-RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # a slower response to a signal is a hang
+RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # the timeout for answering a signal
 BLOCKED_S = 300  # of wall time, for a call that hangs without using the processor
 FAULTS = ("abort", "hang", "foreign exception")
 
@@ -71,10 +72,10 @@ def make_calls(seed):
 
 
 def try_call(call, budget_s):
-    """The outcome, its details, and the time by which the call outlasted its budget."""
+    """The outcome, its details, and for the report the time by which it outlasted its budget."""
     start, details = time.process_time(), ""
     # SIGVTALRM and SIGALRM have no handlers: they kill a process that hangs.
-    signal.setitimer(signal.ITIMER_VIRTUAL, budget_s + 3 * RESPONSE_S)
+    signal.setitimer(signal.ITIMER_VIRTUAL, budget_s + RESPONSE_S)
     signal.alarm(BLOCKED_S)
     try:
         try:
@@ -91,10 +92,8 @@ def try_call(call, budget_s):
         outcome, details = "foreign exception", traceback.format_exc(-2)
         if traceback.extract_tb(e.__traceback__)[-1].filename == random_systems.FUNCTION_FILE:
             outcome = "refused"  # the user's function has raised it, as it would with SciPy
-    delay_s = time.process_time() - start - budget_s
-    if delay_s > RESPONSE_S:
-        outcome, details = "hang", f"responded after {delay_s:.2f} s"
-    return outcome, details, delay_s
+    signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+    return outcome, details, time.process_time() - start - budget_s
 
 
 def work(seeds, calls_of, pipe):
