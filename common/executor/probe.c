@@ -8,7 +8,11 @@
  * Each tile stands for an equal area of the grid, so the mean cost of a point is the mean over the
  * tiles, however few points of an expensive tile were solved. If points are integrated
  * separately, the mean is instead measured on points scattered over the whole grid, which finds
- * a cost that is concentrated in a few tiles. */
+ * a cost that is concentrated in a few tiles.
+ *
+ * The cost of a tile need not follow its solved points. A few points with long series take as long
+ * as full lanes, and points that are solved again over the whole span come last. A tile that was
+ * stopped although it seems short is therefore solved to its end, within a further budget. */
 #include "common/executor/probe.h"
 
 #include "common/base/clock.h"
@@ -24,6 +28,7 @@
 #include <string.h>
 
 enum { SAMPLES = 9, BUDGET_MS = 450, LONGEST_MS = 10000, PARTS = 4, FULL_LANES = 32 };
+enum { FURTHER_BUDGET_MS = 1500, SHORT_TILE_MS = 500 };
 
 struct estimate {
     const struct job *job;
@@ -39,6 +44,8 @@ struct estimate {
     double tile_point_ns;           /* and the cost of a point in that try */
     double point_ns;                /* the mean over the tiles */
     double scattered_ns;            /* a point, roughly; 0: not measured */
+    double finished_ns;             /* the part of the mean that the further budget gave */
+    double late_setup_ns;           /* of plans that were made for the sample tiles */
     double sent_bytes, sent_points; /* answers to whole tiles, as another machine would send them */
     size_t counts[POINT_LIMITED + 1];
     struct worst {
@@ -126,11 +133,16 @@ static void note_cost(struct estimate *s, size_t points, int64_t ns)
     }
 }
 
-/* True: solved, or there is no time for anything. */
-static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
+static size_t count_points(const struct job_tile *b)
+{
+    return (b->row1 - b->row0) * (b->column1 - b->column0);
+}
+
+/* Returns whether the block was solved by the time end_ns. */
+static bool try_block(struct estimate *s, const struct job_tile *b, bool whole, int64_t end_ns)
 {
     struct err err;
-    size_t points = (b->row1 - b->row0) * (b->column1 - b->column0);
+    size_t points = count_points(b);
     struct tile_result *result = tile_result_create(s->job, (uint32_t)points);
     const struct arrays out = tile_result_arrays(result, s->job);
     if (whole) {
@@ -138,7 +150,7 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
         tile_result_leaves(result)->suffice = false; /* all points are looked at */
     }
     int64_t start = s->clock.cpu_ns();
-    s->sample_end_ns = start + (s->end_ns - start) / 2;
+    s->sample_end_ns = end_ns;
     s->try_points = 0;
     bool solved = executor_block(&s->executor, b, &out, tile_result_leaves(result),
                                  &(struct progress){on_yield, s, 0}, &err) == 0;
@@ -150,7 +162,7 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole)
             weigh_answer(s, result, points);
     }
     tile_result_destroy(result);
-    return solved || is_over(s, s->end_ns);
+    return solved;
 }
 
 /* The middle part of a range, at least one value. */
@@ -161,15 +173,50 @@ static void narrow_range(size_t *from, size_t *to)
     *to = *from + width;
 }
 
-static void solve_sample(struct estimate *s, uint32_t tile)
+/* Returns whether the tile was stopped although it seems short: no point has ended and the planner
+ * expects little, or its solved points suggest that it had nearly ended. */
+static bool solve_sample(struct estimate *s, uint32_t tile)
 {
     struct job_tile b = job_tile(s->job, tile);
-    for (bool whole = true;
-         !try_block(s, &b, whole) && (b.row1 - b.row0) * (b.column1 - b.column0) > 1;
-         whole = false) {
+    const double points = (double)count_points(&b);
+    const double share_ns = BUDGET_MS * (double)CLOCK_MS_NS / SAMPLES;
+    const int64_t start = s->clock.cpu_ns();
+    if (try_block(s, &b, true, start + (s->end_ns - start) / 2))
+        return false;
+    const int64_t stop = s->clock.cpu_ns();
+    for (bool is_solved = false; !is_solved && count_points(&b) > 1 && !is_over(s, s->end_ns);) {
         narrow_range(&b.row0, &b.row1);
         narrow_range(&b.column0, &b.column1);
+        const int64_t now = s->clock.cpu_ns();
+        is_solved = try_block(s, &b, false, now + (s->end_ns - now) / 2);
     }
+    const bool is_short =
+        s->tile_points < FULL_LANES
+            ? points * s->planned.point_ns < SHORT_TILE_MS * (double)CLOCK_MS_NS
+            : points * s->tile_point_ns < fmax(1.5 * (double)(stop - start), share_ns);
+    if (is_short) /* only a setup does not stop in time */
+        s->late_setup_ns += fmax((double)(stop - start) - share_ns, 0);
+    return is_short;
+}
+
+/* Solves such tiles while the further budget lasts, and returns the cost of a point. The first
+ * tile may include a setup that later ones share, so it counts only if no other one ends. */
+static double finish_tiles(struct estimate *s, const uint32_t *tile, size_t count)
+{
+    const int64_t end_ns = s->clock.cpu_ns() + (int64_t)FURTHER_BUDGET_MS * CLOCK_MS_NS;
+    double first = 0, sum = 0;
+    size_t ended = 0;
+    for (; ended < count; ended++) {
+        const struct job_tile b = job_tile(s->job, tile[ended]);
+        const int64_t start = s->clock.cpu_ns();
+        const bool is_solved = try_block(s, &b, true, end_ns);
+        const double point_ns = (double)(s->clock.cpu_ns() - start) / (double)count_points(&b);
+        first = ended == 0 ? point_ns : first;
+        if (!is_solved)
+            break;
+        sum += point_ns;
+    }
+    return ended > 1 ? (sum - first) / (double)(ended - 1) : first;
 }
 
 /* Returns sample i of SAMPLES. The samples form a Latin hypercube: each has its own ninth of the
@@ -257,12 +304,19 @@ static void sample_all(struct estimate *s)
     int64_t start = s->clock.cpu_ns();
     uint32_t tiles = job_tile_count(s->job);
     uint32_t samples = tiles < SAMPLES ? tiles : SAMPLES;
+    uint32_t stopped[SAMPLES], count = 0;
     for (uint32_t i = 0; i < samples; i++) {
         s->end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS * (i + 1) / samples;
         s->tile_points = 0;
         s->tile_point_ns = 0;
-        solve_sample(s, choose_tile(s->job, i));
-        s->point_ns += s->tile_point_ns / samples;
+        if (solve_sample(s, choose_tile(s->job, i)))
+            stopped[count++] = choose_tile(s->job, i);
+        else
+            s->point_ns += s->tile_point_ns / samples;
+    }
+    if (count > 0) {
+        s->finished_ns = finish_tiles(s, stopped, count) * count / samples;
+        s->point_ns += s->finished_ns;
     }
     /* Scattered points would keep the terms that a reduced job leaves out. */
     if (s->points < job_points(s->job) && s->plan->reduced_job == NULL &&
@@ -374,12 +428,27 @@ static uint64_t count_worker_bytes(const struct estimate *s)
            (results < UNACKNOWLEDGED_BYTES ? results : UNACKNOWLEDGED_BYTES);
 }
 
+/* The planner assumes full lanes. Returns how much longer the points of a model plan's tile take.
+ */
+static double find_lane_factor(const struct estimate *s)
+{
+    enum { NARROW_POINTS_MAX = 8, NARROW_LANES = 4, NARROW_COST = 10 /* points on full lanes */ };
+    const struct job_tile tile = job_tile(s->job, 0);
+    const double points = (double)count_points(&tile);
+    if (plan_of_grid(s->plan)->grid != PLAN_MODEL)
+        return 1;
+    return points <= NARROW_POINTS_MAX ? NARROW_COST * ceil(points / NARROW_LANES) / points
+                                       : FULL_LANES * ceil(points / FULL_LANES) / points;
+}
+
 static struct probe_report report_estimate(const struct estimate *s, unsigned threads, double cores,
                                            double setup_ms)
 {
     uint64_t points = job_points(s->job);
     double planned = s->planned.point_ns;
-    double cost = s->points > 0 ? s->point_ns : fmax(planned, s->scattered_ns);
+    double cost = s->points > 0
+                      ? s->point_ns
+                      : fmax(fmax(planned * find_lane_factor(s), s->scattered_ns), s->finished_ns);
     size_t point_bytes = job_point_bytes(s->job);
     double sent = s->sent_points > 0 ? s->sent_bytes / s->sent_points : (double)point_bytes;
     struct job_tile tile = job_tile(s->job, 0);
@@ -423,6 +492,7 @@ int probe_run(const struct job *job, unsigned threads, double cores,
     s.last_ns = s.clock.now_ns() + (int64_t)LONGEST_MS * CLOCK_MS_NS;
     setup_ms += prepare_slices(&s);
     sample_all(&s);
+    setup_ms += s.late_setup_ns * 1e-6;
     weigh_limited(&s);
     compare_with_exact(&s);
     *out = report_estimate(&s, threads, cores, setup_ms);

@@ -127,6 +127,20 @@ static void a_cost_between_the_sample_tiles_is_found(void **state)
     job_destroy(b);
 }
 
+/* Each tile takes more than its share of the budget, and no point ends before the tile does. */
+static void a_short_tile_is_solved_to_its_end(void **state)
+{
+    (void)state;
+    static const char text[] =
+        "{\"equations\": [\"x'' = -k*sin(x) + y\", \"y' = -y\"], \"t\": {\"from\": 0, \"to\": 30000,"
+        " \"count\": 20000}, \"start\": {\"x\": 1, \"x'\": 0, \"y\": 0}, \"tolerance\": 1e-4,"
+        " \"tiles\": [1, 9], \"grid\": {\"k\": {\"from\": 1, \"to\": 1.001, \"count\": 18}},"
+        " \"output\": {\"F\": \"x\"}}";
+    struct job *job = read_job(text, strlen(text));
+    assert_true(probe(job, 2).samples.points > 0);
+    job_destroy(job);
+}
+
 /* Scattered points would show the cost of the chart without its interpolation. */
 static void an_interpolated_chart_is_timed_by_tiles(void **state)
 {
@@ -211,6 +225,7 @@ int main(void)
         cmocka_unit_test(a_large_grid_is_sampled),
         cmocka_unit_test(an_expensive_region_counts_by_its_area),
         cmocka_unit_test(a_cost_between_the_sample_tiles_is_found),
+        cmocka_unit_test(a_short_tile_is_solved_to_its_end),
         cmocka_unit_test(an_interpolated_chart_is_timed_by_tiles),
         cmocka_unit_test(a_quota_makes_it_longer),
         cmocka_unit_test(a_bad_job_is_refused),
