@@ -19,6 +19,7 @@
 #define ROUNDINGS  8.0  /* of 2^-53 of the largest value: there is nothing below */
 #define HALVINGS   40
 #define POLE_LOOK  20  /* halvings left when a function's range is noted: what bounds it has hold */
+#define CUSP_LOOK  8   /* halvings left when rounding begins to hide a cusp from probes */
 #define PIECES     1024 /* of a function on a stretch: one that needs more is not followed */
 #define VALUE_MAX  0x1p1018 /* below it the series through TERMS values is finite */
 #define NOTHING    1e-290   /* a smaller value may have lost digits to underflow */
@@ -187,13 +188,18 @@ static struct range find_range(const struct piece *p, const double *value)
     return r;
 }
 
-/* A piece that is no longer than roundings of time: the function jumps there, or bends. At a cusp
- * it varies far less than on a longer piece, and the samples fall short of the tip. */
-static void take_line(struct piece *p, const double *value, double rest, const struct range *outer)
+/* Returns how far the samples of a very short piece may fall short of the tip of a cusp. There the
+ * function varies far less than on a longer piece, unlike at a jump or a pole. */
+static double find_cusp_error(const struct piece *p, const double *value, const struct range *outer)
 {
     const struct range own = find_range(p, value);
-    if (own.high - own.low < 0.5 * (outer->high - outer->low) && isfinite(outer->area))
-        p->error += CUSP_TAIL * rest;
+    const double spread = own.high - own.low;
+    return spread < 0.5 * (outer->high - outer->low) && isfinite(outer->area) ? TAIL * spread : 0;
+}
+
+/* A piece that is no longer than roundings of time: the function jumps there, or bends. */
+static void take_line(struct piece *p, const double *value)
+{
     memset(p->c, 0, sizeof p->c);
     p->c[0] = 0.5 * (value[0] + value[TERMS - 1]);
     p->c[1] = 0.5 * (value[0] - value[TERMS - 1]);
@@ -222,6 +228,15 @@ static void find_hidden_pole(struct piece *p, const double *value, const struct 
     p->has_no_top |= h->cusp > 0;
     p->has_no_bottom |= h->cusp < 0;
     p->unseen += h->truncation * h->closeness > margin ? INFINITY : 0;
+}
+
+static void add_hidden_errors(struct piece *p, const double *value, double rest,
+                              const struct hidden_errors *h)
+{
+    find_hidden_pole(p, value, h);
+    p->tip = h->cusp * CUSP_TAIL * rest;
+    p->is_near_singularity = h->inherited > 0;
+    p->error = fmax(p->error, h->inherited) + PROBED * h->truncation;
 }
 
 /* Makes a piece whose series has overflowed an infinite constant. Returns whether it also has
@@ -271,12 +286,11 @@ static void walk_pieces(struct course *c, const struct function *f, double from,
     int is_vague = p.error > c->outer.high - c->outer.low; /* as a logarithm beside z = 0 */
     if (is_vague || (rest > allowed[1] && halvings < POLE_LOOK))
         find_pole(&p, value, &c->outer);
-    find_hidden_pole(&p, value, &hidden);
-    p.tip = hidden.cusp * CUSP_TAIL * rest;
-    p.is_near_singularity = hidden.inherited > 0;
-    p.error = fmax(p.error, hidden.inherited) + PROBED * hidden.truncation;
+    add_hidden_errors(&p, value, rest, &hidden);
+    if ((rest > allowed[0] && halvings == 0) || (hidden.cusp != 0 && halvings < CUSP_LOOK))
+        p.error += find_cusp_error(&p, value, &c->outer);
     if (rest > allowed[0] && halvings == 0)
-        take_line(&p, value, rest, &c->outer);
+        take_line(&p, value);
     else
         p.error += rest > allowed[0] ? INFINITY : TAIL * rest;
     visit(arg, &p);

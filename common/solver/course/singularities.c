@@ -6,7 +6,7 @@
 #include "common/base/extremes.h"
 #include <math.h>
 
-#define NOISE_MARGIN 16      /* a difference counts if it is this many times the noise */
+#define NOISE_MARGIN 16      /* a smaller multiple of an argument's noise counts as 0 */
 #define SHORTEST     0x1p-44 /* of the stretch: the times of closer samples are mostly rounding */
 #define CUT_WIDTH    0x1p-32 /* of the piece: a jump this near its cut counts as lying on it */
 #define LINEAR_RANGE 16      /* first order suffices this many errors away from a singularity */
@@ -70,7 +70,7 @@ static int find_tail_sign(const struct piece *p, double time)
     return piece_value(&tail, find_place(p, time)) > 0 ? 1 : -1;
 }
 
-/* Notes the largest difference between the function and the series, unless noise explains it. */
+/* Notes the largest difference between the function and the series, less the noise. */
 static void compare_with_series(const struct function *f, const struct samples *s,
                                 const struct piece *p, const double *offset, double outer_offset,
                                 struct hidden_errors *hidden)
@@ -78,8 +78,9 @@ static void compare_with_series(const struct function *f, const struct samples *
     struct sampled exact;
     samples_evaluate(s, f->expr, &exact);
     for (int i = 0; i < TERMS; i++) {
-        const double difference = fabs(exact.value[i] - piece_value(p, find_place(p, s->time[i])));
-        if (difference > find_greater(NOISE_MARGIN * exact.noise[i], hidden->truncation) &&
+        const double series = piece_value(p, find_place(p, s->time[i]));
+        const double difference = fabs(exact.value[i] - series) - exact.noise[i];
+        if (difference > hidden->truncation &&
             !is_near_cut(f->cuts, s->time[i], CUT_WIDTH * (p->to - p->from))) {
             hidden->truncation = difference;
             hidden->closeness = fabs(offset[i] / outer_offset);
