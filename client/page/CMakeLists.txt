@@ -61,6 +61,8 @@ set(once "solver/(hill/stability|hill/methods|course/|method|plan/slice_plan)|ti
 string(APPEND once "|taylor/(integrator|method|ode\\.c|reducer|shares|slides|stiff|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
 string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
+string(APPEND once "|observers/(sampler|scanner|section|trigger)|outputs/transpose|floquet/cells|floquet/sheets|leaf/margin")
+string(APPEND once "|phase/subdivide\\.c|drive/curve")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
 # Unrolling the others in part would add 19 kB to the compressed page, and gains no speed.
 set(speed -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false)
