@@ -7,6 +7,7 @@ set(try ${CMAKE_CURRENT_BINARY_DIR}/try)
 file(WRITE ${try}.c "#include <math.h>\n#include <stdlib.h>\nint main(void) { return (int)sin(atof(\"1\")); }\n")
 find_program(WASM_CC clang)
 find_program(XZ xz)
+find_program(PYTHON3 python3)
 set(WASM_LINK ${WASM_CC} --target=wasm32-wasi -mexec-model=reactor)
 execute_process(COMMAND ${WASM_LINK} -msimd128 ${try}.c -lm -o ${try}.wasm RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
 
@@ -14,8 +15,8 @@ add_library(page STATIC template.c)
 target_link_libraries(page PUBLIC house)
 # A compiler cache does not see the file that the assembler includes, and would return an old page.
 set_target_properties(page PROPERTIES C_COMPILER_LAUNCHER "")
-if(failed OR NOT XZ OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
-    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc, libclang-rt-dev-wasm32 or xz is missing")
+if(failed OR NOT XZ OR NOT PYTHON3 OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
+    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc, libclang-rt-dev-wasm32, xz or python3 is missing")
     return()
 endif()
 
@@ -97,14 +98,14 @@ add_custom_command(OUTPUT ${module}
 # --- the file -------------------------------------------------------------------------------------
 
 set(scripts)
-foreach(script lzma solver worker crew axis address trail mode job numbers passes profile picture frame legend
-               chart below questions readout equation explorer pointer keys share controls main)
+foreach(script lzma streams solver worker crew axis address trail mode job numbers passes profile picture frame
+               legend chart below questions readout equation explorer pointer keys share controls main)
     list(APPEND scripts ${CMAKE_CURRENT_SOURCE_DIR}/script/${script}.js)
 endforeach()
 set(template ${CMAKE_CURRENT_BINARY_DIR}/page.html)
 add_custom_command(OUTPUT ${template}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${scripts}
-    DEPENDS join page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${scripts} VERBATIM)
+    DEPENDS join split page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${scripts} VERBATIM)
 add_custom_target(page_file DEPENDS ${template})
 set_target_properties(page_file PROPERTIES FILE ${template})
 add_dependencies(page page_file)

@@ -8,6 +8,7 @@ import { confine, namesOf } from "./mode.js";
 import { askPoint } from "./questions.js";
 import { $ } from "./readout.js";
 import { startSolver } from "./solver.js";
+import { mergeStreams } from "./streams.js";
 import { serve } from "./worker.js";
 
 const HANDS = 8; // workers at most
@@ -16,7 +17,7 @@ const HANDS = 8; // workers at most
 async function compile() {
   const packed = atob($("module").textContent), bytes = new Uint8Array(packed.length);
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
-  return WebAssembly.compile(decompress(bytes, Number($("module").dataset.size)));
+  return WebAssembly.compile(mergeStreams(decompress(bytes, Number($("module").dataset.size))));
 }
 
 /** Solvers for the page itself, for points and for pictures, and what they say of the job.
