@@ -94,6 +94,15 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     tape_run_start(w->program.tape);
 }
 
+/* The tangents must be zero at once, or they would limit this step only if another lane is tracked.
+ */
+static void stop_tracking(struct system_work *w, size_t k)
+{
+    w->untracked |= lane_bit(k);
+    for (size_t i = 0; i < w->error_tangents * w->state_count; i++)
+        row_of(w, w->tangent, i)[k] = 0;
+}
+
 void linearity_check(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes) {
@@ -103,7 +112,8 @@ void linearity_check(struct system_work *w, uint32_t lanes)
         if ((w->unreliable & lane_bit(k)) == 0)
             continue;
         w->largest_error[k] = find_greater(w->largest_error[k], error);
-        w->untracked |= error < TRACKED_MAX || point_may_recover(w, k, error) ? 0 : lane_bit(k);
+        if (!(error < TRACKED_MAX || point_may_recover(w, k, error)))
+            stop_tracking(w, k);
     }
     lanes &= ~w->unreliable;
     if (lanes != 0 && !w->program.is_linear)
