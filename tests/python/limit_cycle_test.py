@@ -132,6 +132,24 @@ class LimitCycles(unittest.TestCase):
             chart = solve("x'' + p*x' + x = cos(1.7*t)", {"L": "lyapunov"} | others, p=damping)
             self.assert_covers(chart, "L", exponent, 1e-3 * abs(exponent))
 
+    def test_the_lyapunov_exponent_near_critical_damping(self):
+        # A perturbation decays as t exp(-t), so its direction converges long before its rate.
+        damping = 2 + np.array([-1e-7, 0, 1e-9, 1e-7])
+        exponent = (-damping / 2 + np.sqrt(damping**2 / 4 - 1 + 0j)).real
+        for end, output in (3e4, "lyapunov"), (1000, "lyapunov(t > 500)"):
+            chart = solve("x'' + p*x' + x + 1e-30*x^3 = cos(t)", {"L": output}, p=damping, t=end)
+            self.assert_covers(chart, "L", exponent, 1e-2)
+
+    def test_the_lyapunov_exponent_of_a_state_at_rest(self):
+        # The solution is exactly zero, so only the perturbation can limit the step.
+        p = np.linspace(0.3, 4, 24)
+        mu = hs.solve("x'' + 0.1*x' + (p + 0.8*cos(2*t))*x = 0", p=p, output="mu")["mu"]
+        for end in 1000, 3e4:
+            chart = solve(
+                "x'' + 0.1*x' + (p + 0.8*cos(2*t))*sin(x) = 0", {"L": "lyapunov"}, p, t=end
+            )
+            self.assert_covers(chart, "L", mu, 1e-2)
+
     def test_the_released_form_skips_too(self):
         job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
         chart = hs.solve(
@@ -149,6 +167,14 @@ class LimitCycles(unittest.TestCase):
         for name in output:
             np.testing.assert_array_equal(wide[name][::7], narrow[name])
             np.testing.assert_array_equal(wide.error[name][::7], narrow.error[name])
+
+    def test_chaotic_values_do_not_depend_on_other_points(self):
+        equation, p = "x'' + 0.5*x' + sin(x) = p*cos(2/3*t)", np.linspace(1.1, 1.25, 40)
+        wide, *pairs = (
+            solve(equation, {"X": "x(3000)"}, p=values, t=3000, tolerance=1e-6)["X"]
+            for values in (p, *p.reshape(-1, 2))
+        )
+        np.testing.assert_array_equal(wide, np.concatenate(pairs))
 
     # In the following, the state repeats within its error for many periods, but does not for ever.
 

@@ -13,7 +13,8 @@
  *   short lags and at lags of about a sixth of the window (overlapping batch means). A drift, as
  *   during a transient, raises the latter.
  * - A perturbation may grow as a power of t, as on an invariant torus. The exponent is then 0, and
- *   the slope is a bias. The curvature of the block means limits that power.
+ *   the slope is a bias. The curvature of the block means limits that power. A clear curvature also
+ *   shows a power that multiplies an exponential, as at critical damping.
  *
  * Once the trajectory is known to be on a stable limit cycle, the long-run value is the cycle's
  * Floquet exponent, and the error is the distance from it. */
@@ -26,6 +27,7 @@
 /* Standard errors in the stated error: Student's t for 99.5% at about 7 degrees of freedom. */
 #define COVERAGE_FACTOR 4.2
 #define SAFETY_FACTOR   1.2 /* of the two parts that are not random */
+#define CLEAR_CURVATURE 3   /* times its error; a random walk rarely has as much */
 #define POWER_MAX       3   /* faster growth or decay counts as exponential */
 /* The tangent vector is integrated with few digits. */
 #define RELATIVE_ERROR_MIN 1e-5
@@ -197,12 +199,15 @@ static double find_power_law_bias(const struct sample *mean, size_t n, double cu
     logarithm[n] = (struct sample){mean[n].time, scalar_log(mean[n].time)};
     const double rate = find_slope(logarithm[0], logarithm[n]);
     const double power = find_slope(mean[0], mean[n]) / rate;
-    if (!(fabs(power) < POWER_MAX))
+    const bool is_clear = fabs(curvature) > CLEAR_CURVATURE * noise;
+    if (!(fabs(power) < POWER_MAX || is_clear))
         return 0;
     for (size_t i = 1; i < n; i++)
         logarithm[i] = (struct sample){mean[i].time, scalar_log(mean[i].time)};
-    const double limit =
-        ((power < 0 ? -curvature : curvature) + noise) / find_departures(logarithm, n, departure);
+    const double per_power = find_departures(logarithm, n, departure);
+    if (is_clear)
+        return rate * find_lesser((fabs(curvature) + noise) / per_power, POWER_MAX);
+    const double limit = ((power < 0 ? -curvature : curvature) + noise) / per_power;
     return rate * find_greater(find_lesser(limit, fabs(power)), 0);
 }
 

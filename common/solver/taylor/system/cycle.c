@@ -254,7 +254,8 @@ static bool judge_trial(const struct system_work *w, size_t k, const struct cycl
     if (!has_growth_tangent(w))
         return true;
     v->growth =
-        cycle_find_growth(samples, w->state_count, GROWTH_NOISE + GAP_NOISE * find_relative_gap(w));
+        cycle_find_growth(samples, w->state_count, GROWTH_NOISE + GAP_NOISE * find_relative_gap(w),
+                          (FIRST_SAMPLE + c->index) / cycle_count_periods(c));
     return v->growth.value < GROWTH_MAX && v->growth.error < -GROWTH_ERROR * v->growth.value;
 }
 

@@ -126,9 +126,9 @@ void cycle_detach_image(struct system_work *w, uint32_t lanes);
 bool cycle_encloses_errors(const struct system_work *w, size_t k, const struct cycle_gap *gap,
                            double factor);
 /* Returns the logarithm of the largest Floquet multiplier from three samples, each a cycle after
- * the other. `noise` is the relative error of the tangent over a cycle. The result's error is large
- * or NaN if more than two multipliers matter. */
+ * the other. `noise` is the relative error of the tangent over a cycle, and `cycles` the length of
+ * the run so far. The result's error is large or NaN if more than two multipliers matter. */
 struct uncertain cycle_find_growth(const struct cycle_sample *const sample[3], size_t state_count,
-                                   double noise);
+                                   double noise, double cycles);
 
 #endif

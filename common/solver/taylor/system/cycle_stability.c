@@ -11,8 +11,7 @@
 
 /* An angle below this many times the noise makes two tangents parallel. */
 #define PARALLEL_NOISE 2
-/* The error of a multiplier over the angle by which the tangent still turns in a cycle. Near a
- * Jordan block this is about the number of cycles so far. */
+/* The error of a multiplier over the angle by which the tangent still turns in a cycle. */
 #define TURNING_FACTOR 32
 
 static double dot(const double *x, const double *y, size_t n)
@@ -189,9 +188,12 @@ static double find_log_root(double a, double b)
 }
 
 /* With the unit vectors, u2 = a u1 + b u0. The multipliers are the roots of y^2 = a y + b r, times
- * the growth in the last cycle, where r is the growth in the first cycle over that in the last. */
+ * the growth in the last cycle, where r is the growth in the first cycle over that in the last.
+ *
+ * Parallel tangents may still grow as a power of t, near a Jordan block. After N cycles the growth
+ * then differs from its limit by N times its last change. */
 struct uncertain cycle_find_growth(const struct cycle_sample *const sample[3], size_t state_count,
-                                   double noise)
+                                   double noise, double cycles)
 {
     const size_t n = state_count;
     struct directions d = find_directions(sample, n);
@@ -201,7 +203,8 @@ struct uncertain cycle_find_growth(const struct cycle_sample *const sample[3], s
     const double along = project(d.unit[2], d.unit[1], n);
     const double turn = sqrt(dot(d.unit[2], d.unit[2], n));
     if (turn <= PARALLEL_NOISE * noise)
-        return (struct uncertain){growth, noise + TURNING_FACTOR * turn};
+        return (struct uncertain){growth,
+                                  noise + TURNING_FACTOR * turn + 2 * cycles * fabs(log_ratio)};
     const double angle = sqrt(dot(d.unit[0], d.unit[0], n)), ratio = scalar_exp(log_ratio);
     for (size_t i = 0; i < n; i++)
         d.unit[0][i] /= angle;

@@ -204,7 +204,8 @@ SPECIALISED pack add_last_terms(const pack *v, size_t stride, size_t count, size
     return add_magnitudes(v, count, pair) + (real)0.5 * add_magnitudes(v - stride, count, pair);
 }
 
-/* Each state is measured against its own amplitude. */
+/* The error of each state is measured against its amplitude. The growth tangent has no weights,
+ * because it may grow along states that are exactly zero. */
 SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const struct expansion *x,
                                             const struct tangent_block *b, size_t u, size_t count,
                                             size_t pair)
@@ -216,7 +217,8 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
     struct term_sizes total = {0};
     for (size_t i = 0; i < w->state_count; i++) {
         const pack *v = b->series + i * size + u;
-        pack weight = load_pack(row_of(w, w->weight, i), s);
+        const bool is_growth = count == 1 && b->first == w->error_tangents;
+        pack weight = is_growth ? pack_all(1) : load_pack(row_of(w, w->weight, i), s);
         pack last = add_last_terms(v + lowest * stride, stride, count, pair);
         for (size_t k = lowest + 2; k < x->terms; k += 2)
             last = pack_keep(order < (real)k, last) +
