@@ -3,12 +3,14 @@
  */
 #include "common/solver/taylor/system/work.h"
 
+#include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
 
 #define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
+#define STALL_ROUNDINGS   8  /* rounding errors from zero, at which an argument may stall */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
 /* ---- sides ---- */
@@ -31,6 +33,7 @@ static void update_event(struct system_work *w, size_t index, size_t k)
     bool is_due = side > 0 && is_armed;
     m->side[k] = is_due ? -1 : side;
     w->due[index] = (w->due[index] & ~lane_bit(k)) | (is_due ? lane_bit(k) : 0);
+    w->bridged[index] &= ~lane_bit(k);
 }
 
 static bool is_held(const struct monitor *m, size_t k)
@@ -98,9 +101,10 @@ bool crossings_update_sides(struct system_work *w)
 void crossings_catch_up(struct system_work *w, size_t k)
 {
     const struct lane *l = &w->lane[k];
-    w->end_error[k] = fabs(w->step[k] * w->start_unit[k]);
+    const double length = fabs(w->step[k] * w->start_unit[k]);
     bool is_after_crossing =
-        fabs(w->program.time[k] - l->last_crossing) <= 2 * w->end_error[k] && l->bridges <= 4;
+        fabs(w->program.time[k] - l->last_crossing) <= 2 * length && l->bridges <= 4;
+    w->end_error[k] = is_after_crossing ? find_greater(w->end_error[k], length) : length;
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         double x = m->argument.series[k];
@@ -108,20 +112,49 @@ void crossings_catch_up(struct system_work *w, size_t k)
             (is_held(m, k) && !m->is_weight))
             continue;
         /* One that was crossed a moment ago may not have reached its level yet. */
-        if (i != l->crossing.monitor || !is_after_crossing)
+        if (i != l->crossing.monitor || !is_after_crossing) {
             w->due[i] |= lane_bit(k);
+            w->bridged[i] |= lane_bit(k);
+        }
     }
+}
+
+double crossings_find_resolution(const struct system_work *w, size_t k)
+{
+    double resolution = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct function *g = &w->program.monitor[i].argument;
+        double rounding = 0;
+        for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+            rounding += 4 * UNIT_ROUNDOFF * fabs(d->value[k] * w->program.state[d->state][k]);
+        if (g->terms > 1 && fabs(g->series[k]) < STALL_ROUNDINGS * rounding)
+            resolution = find_greater(rounding / fabs(g->series[w->lanes + k]), resolution);
+    }
+    return resolution;
+}
+
+/* An argument that a bridging step has moved across its level has a rate, so that the errors of the
+ * states move the time of the crossing. One that has jumped across has none. */
+static struct crossing describe_due(const struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    struct crossing c = {.monitor = index,
+                         .side = m->event != NO_INDEX ? -m->side[k] : find_side(w, m, k)};
+    if ((w->bridged[index] & lane_bit(k)) != 0 && m->argument.terms > 1) {
+        const double rate = m->argument.series[w->lanes + k] / w->program.unit[k];
+        c.rate = isfinite(rate) ? rate : 0;
+        c.level = m->kind == GRAPH_FLOOR ? find_greater(c.side, m->side[k]) : 0;
+    }
+    return c;
 }
 
 uint32_t crossings_take_due(struct system_work *w)
 {
     uint32_t taken = 0;
     for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
         uint32_t lanes = w->due[i] & ~taken;
         FOR_LANES (k, lanes)
-            w->lane[k].crossing = (struct crossing){
-                .monitor = i, .side = m->event != NO_INDEX ? -m->side[k] : find_side(w, m, k)};
+            w->lane[k].crossing = describe_due(w, i, k);
         w->due[i] &= ~lanes;
         taken |= lanes;
     }

@@ -1,6 +1,7 @@
 /* Hands the accepted steps to the observers. */
 #include "common/solver/taylor/system/work.h"
 
+#include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include <math.h>
 #include <string.h>
@@ -24,22 +25,41 @@ static uint32_t find_not_finite(const struct system_work *w, const double *row)
     return lanes;
 }
 
+static bool ends_within_crossing_error(const struct system_work *w, size_t k)
+{
+    return fabs(w->end_time[k] - w->lane[k].last_crossing) <=
+           find_lesser(2 * w->end_error[k], BRIEF_SHARE * w->span[k]);
+}
+
+/* A root has no value where its argument is beyond zero by its error: for an instant, or just after
+ * the crossing of that zero. The signal then repeats its last value. Returns false if the step must
+ * be shorter to find out where the signal has values. */
+static bool pass_undefined_signal(struct system_work *w, size_t s, size_t k)
+{
+    const bool had_value = isfinite(row_of(w, w->signal_end, s)[k]);
+    const bool has_value = isfinite(w->program.signal[s].series[k]);
+    const bool is_pending = had_value && !has_value && ends_within_crossing_error(w, k);
+    const bool is_special = ((w->bridging | w->standing | w->crosses) & lane_bit(k)) != 0;
+    const double length = fabs(w->end_time[k] - w->start_time[k]);
+    if (had_value && (has_value || is_pending || is_special))
+        w->repeats_signal |= lane_bit(k);
+    return is_pending || !(had_value || has_value) ||
+           length <= INSTANT_STEPS * round_min_step(w, k);
+}
+
 uint32_t dense_check_signals(struct system_work *w)
 {
     size_t terms = (size_t)w->program.order + 1;
-    uint32_t returning = 0;
+    uint32_t too_long = w->repeats_signal = 0;
     for (size_t s = 0; w->observed != 0 && s < w->system->observers.signal_count; s++) {
-        const struct function *f = &w->program.signal[s];
         double *rows = row_of(w, w->dense, s * terms);
-        FOR_LANES (k, f->state == NO_INDEX ? find_not_finite(w, rows) : 0) {
-            double length = fabs(w->end_time[k] - w->start_time[k]);
-            if (isfinite(f->series[k]) && length > INSTANT_STEPS * round_min_step(w, k))
-                returning |= lane_bit(k);
+        FOR_LANES (k, w->program.signal[s].state == NO_INDEX ? find_not_finite(w, rows) : 0) {
+            too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
             for (size_t order = 1; order < terms; order++)
                 row_of(w, rows, order)[k] = 0;
         }
     }
-    return returning;
+    return too_long;
 }
 
 uint32_t dense_hand_over(struct system_work *w)
@@ -47,7 +67,7 @@ uint32_t dense_hand_over(struct system_work *w)
     const bool needs_growth = w->tangent_count > w->error_tangents;
     _Alignas(64) tape_row end_error;
     memset(end_error, 0, w->lanes * sizeof *end_error);
-    FOR_LANES (k, w->crosses & w->observed)
+    FOR_LANES (k, (w->crosses | w->repeats_signal) & w->observed)
         end_error[k] = (w->unreliable & lane_bit(k)) != 0 ? INFINITY : w->end_error[k];
     const struct dense_step step = {.active = w->observed,
                                     .unreliable = w->unreliable & w->observed,

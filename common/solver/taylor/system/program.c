@@ -21,7 +21,8 @@ struct builder {
     int *switch_node;                /* [monitor]; GRAPH_NONE for events and weights */
     struct function_nodes *function; /* right-hand sides, signals, resets, monitors */
     size_t function_count;
-    struct graph_affine *jacobian; /* [state_count][state_count] */
+    struct graph_affine *gradient; /* [right-hand sides and signals][state_count] */
+    size_t gradient_count;
     struct tape_want *want;
     size_t want_count, want_capacity;
 };
@@ -128,18 +129,19 @@ static void differentiate_functions(struct builder *b)
     mem_free(root);
 }
 
-/* Most entries of a Jacobian are affine functions of a series that the tape has anyway. They need
- * no series of their own. */
-static void split_jacobian(struct builder *b)
+/* Most partial derivatives are affine functions of a series that the tape has anyway. They need no
+ * series of their own. */
+static void split_gradients(struct builder *b)
 {
     const size_t n = b->program->state_count;
-    b->jacobian = mem_alloc(n * n + 1, sizeof *b->jacobian);
-    for (size_t i = 0; i < n * n; i++) {
+    b->gradient_count = (n + b->system->observers.signal_count) * n;
+    b->gradient = mem_alloc(b->gradient_count + 1, sizeof *b->gradient);
+    for (size_t i = 0; i < b->gradient_count; i++) {
         int *entry = &b->function[i / n].partial[i % n];
-        b->jacobian[i] = (struct graph_affine){GRAPH_NONE, GRAPH_NONE, GRAPH_NONE};
+        b->gradient[i] = (struct graph_affine){GRAPH_NONE, GRAPH_NONE, GRAPH_NONE};
         if (*entry == GRAPH_NONE || b->graph->node[*entry].degree == 0)
             continue;
-        const struct graph_affine a = b->jacobian[i] = graph_split_affine(b->graph, *entry);
+        const struct graph_affine a = b->gradient[i] = graph_split_affine(b->graph, *entry);
         *entry = graph_add(b->graph, a.offset, graph_multiply(b->graph, a.factor, a.series));
     }
 }
@@ -201,9 +203,9 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t f = 0; f < b->function_count; f++)
         want_function(b, f);
-    for (size_t i = 0; !b->system->is_predictor && i < p->state_count * p->state_count; i++) {
-        want_node(b, b->jacobian[i].factor, TAPE_START);
-        want_node(b, b->jacobian[i].series, TAPE_SOME);
+    for (size_t i = 0; !b->system->is_predictor && i < b->gradient_count; i++) {
+        want_node(b, b->gradient[i].factor, TAPE_START);
+        want_node(b, b->gradient[i].series, TAPE_SOME);
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
@@ -310,10 +312,9 @@ static void locate_entries(const struct builder *b, size_t i)
 {
     const struct program *p = b->program;
     struct function *f = &p->rhs[i];
-    f->diagonal = find_row(b, b->function[i].partial[i]);
     for (size_t j = 0; j < f->partial_count; j++) {
         struct partial d = f->partial[j], *place = &f->partial[j];
-        const struct graph_affine *entry = &b->jacobian[i * p->state_count + d.state];
+        const struct graph_affine *entry = &b->gradient[i * p->state_count + d.state];
         d.series = find_row(b, entry->series);
         d.factor = find_row(b, entry->factor);
         d.terms = d.series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
@@ -337,12 +338,14 @@ static void list_terms(struct program *p, const struct function *f, struct jacob
     }
 }
 
-static void locate_jacobian(const struct builder *b)
+static void locate_gradients(const struct builder *b)
 {
     struct program *p = b->program;
     p->jacobian = mem_alloc(p->state_count + 1, sizeof *p->jacobian);
-    for (size_t i = 0; i < p->state_count; i++) {
+    for (size_t i = 0; i < p->state_count + b->system->observers.signal_count; i++)
         locate_entries(b, i);
+    for (size_t i = 0; i < p->state_count; i++) {
+        p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
         list_terms(p, &p->rhs[i], &p->jacobian[i]);
     }
 }
@@ -364,7 +367,7 @@ static void release_builder(struct builder *b)
     for (size_t f = 0; f < b->function_count; f++)
         mem_free(b->function[f].partial);
     mem_free(b->switch_node);
-    mem_free(b->jacobian);
+    mem_free(b->gradient);
     mem_free(b->function);
     mem_free(b->want);
     translation_fini(&b->translation);
@@ -379,12 +382,12 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     add_model_functions(&b);
     add_monitors(&b);
     differentiate_functions(&b);
-    split_jacobian(&b);
+    split_gradients(&b);
     find_pairs(&b);
     build_tape(&b, kernel);
     locate_rows(&b);
     locate_monitors(&b);
-    locate_jacobian(&b);
+    locate_gradients(&b);
     p->is_linear = has_constant_jacobian(&b);
     release_builder(&b);
 }

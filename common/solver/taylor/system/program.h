@@ -41,8 +41,8 @@ static inline size_t point_table_slope(const struct system *s, size_t table_node
 struct system *system_create(const struct model *model);
 void system_destroy(struct system *s);
 
-/* A partial derivative that is not identically zero. Only those of the Jacobian have more than one
- * term. Their terms of order 1 and more are those of `series` times `factor`. */
+/* A partial derivative that is not identically zero. Only those of right-hand sides and signals
+ * have more than one term. Their terms of order 1 and more are those of `series` times `factor`. */
 struct partial {
     size_t state;
     const double *value, *series, *factor;

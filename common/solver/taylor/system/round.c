@@ -75,7 +75,7 @@ void round_stand_still(struct system_work *w, size_t k, double next_unit)
 /* An Euler step, where the radius of convergence is below the resolution of time. A derivative that
  * is not a number, as just before the zero of a root's argument, is taken from before the switch.
  */
-static void bridge_singularity(struct system_work *w, size_t k)
+static void bridge_singularity(struct system_work *w, size_t k, double shortest)
 {
     double unit = w->program.unit[k];
     clear_series(w, k, 2);
@@ -84,7 +84,7 @@ static void bridge_singularity(struct system_work *w, size_t k)
         double before = row_of(w, w->rate_before, i)[k] * unit;
         *rate = isfinite(*rate) ? *rate : isfinite(before) ? before : 0;
     }
-    w->natural_step[k] = ldexp(round_min_step(w, k), ++w->lane[k].bridges) / fabs(unit);
+    w->natural_step[k] = ldexp(shortest, ++w->lane[k].bridges) / fabs(unit);
     round_end_step_at(w, k, w->natural_step[k]);
     w->bridging |= lane_bit(k);
 }
@@ -98,9 +98,23 @@ static void decide_step(struct system_work *w, size_t k)
     else if (step < RESCALE_STEP && unit > min)
         round_stand_still(w, k, find_greater(step, RESCALE_STEP / 16));
     else if (step * unit < find_lesser(min, rest))
-        bridge_singularity(w, k);
+        bridge_singularity(w, k, min);
     else
         round_end_step_at(w, k, step * unit < rest ? step : 2 * step);
+}
+
+/* Steps shrink toward the zero of a root's argument. If that is the difference of a state and an
+ * offset, they may be too short to change the state before they reach the resolution of time. */
+static void bridge_stalls(struct system_work *w, uint32_t lanes)
+{
+    FOR_LANES (k, lanes) {
+        const double unit = fabs(w->program.unit[k]), longest = BRIEF_SHARE * w->span[k];
+        if (w->natural_step[k] * unit >= longest)
+            continue;
+        const double resolution = crossings_find_resolution(w, k);
+        if (resolution > w->natural_step[k] && resolution * unit < longest)
+            bridge_singularity(w, k, resolution * unit);
+    }
 }
 
 /* Returns the lanes whose step ends at their final time. */
@@ -115,7 +129,7 @@ static uint32_t find_final(const struct system_work *w)
 static uint32_t find_observed(const struct system_work *w)
 {
     uint32_t lanes = w->step_size_kernel->find_reaching(w, observers_next_time(w->observers));
-    lanes = (lanes & ~w->standing) | find_final(w);
+    lanes = (lanes & (~w->standing | w->crosses)) | find_final(w);
     FOR_LANES (k, w->crosses)
         lanes |= jump_fires_event(w, k) ? lane_bit(k) : 0;
     return lanes & w->live;
@@ -147,6 +161,8 @@ static void choose_steps(struct system_work *w)
     tape_run_short(w->program.tape, w->tangent_order_max - 1);
     FOR_LANES (k, special & ~(due | implicit))
         decide_step(w, k);
+    if (w->program.has_state_crossings)
+        bridge_stalls(w, w->live & ~(due | implicit | w->bridging | w->standing));
     implicit_step(w, implicit);
     FOR_LANES (k, due)
         round_stand_still(w, k, 1);

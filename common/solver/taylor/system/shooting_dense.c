@@ -63,6 +63,8 @@ static void show_step(const struct shooting *s, struct system_work *w, size_t k)
     const size_t signals = w->system->observers.signal_count;
     copy_lane(w->dense, wide->dense, signals * ((size_t)w->program.order + 1), k);
     copy_lane(w->dense_error, wide->dense_error, signals, k);
+    copy_lane(w->signal_end, wide->signal_end, signals, k);
+    copy_lane(w->signal_end_error, wide->signal_end_error, signals, k);
     raise_lane(w->observed_error, wide->step_error, w->state_count, k);
     raise_lane(w->signal_peak, wide->signal_peak, signals, k);
     w->start_time[0] = s->node[k].time;
@@ -78,13 +80,14 @@ void shooting_show(struct shooting *s, struct system_work *w, size_t count)
     if (count == 0 || (s->observed & lane_bit(count - 1)) == 0)
         return;
     shooting_expand(s, count);
+    tape_run_short(wide->program.tape, GRADIENT_TERMS - 1);
     wide->observed = s->observed & wide->live;
     memset(wide->signal_peak, 0, w->system->observers.signal_count * LANES * sizeof(double));
     wide->step_kernel->write_dense(wide);
     shooting_finish(s);
     wide->step_kernel->write_dense_errors(wide);
     w->observed = w->live;
-    w->crosses = 0;
+    w->crosses = w->repeats_signal = 0;
     FOR_LANES (k, wide->observed)
         if (reaches_observers(s, w, k))
             show_step(s, w, k);

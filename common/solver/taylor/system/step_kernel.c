@@ -182,13 +182,31 @@ static void expand_tables(struct system_work *w)
 
 /* ---- dense output ---- */
 
-/* The error that a signal inherits from the states and from its own evaluation. */
-static inline vector find_signal_error(const struct system_work *w, const struct function *f,
-                                       size_t at)
+/* The larger magnitude of a partial derivative: now, or after `step` time units. */
+static inline vector bound_partial(const struct system_work *w, const struct partial *d, size_t at,
+                                   vector step)
 {
+    const vector now = finite_magnitude(d->value, at);
+    if (d->terms == 1)
+        return now;
+    vector change = all(0);
+    for (size_t k = (size_t)(d->terms < GRADIENT_TERMS ? d->terms : GRADIENT_TERMS); --k > 0;)
+        change = (change + load(d->series, k * w->lanes + at)) * step;
+    const vector later = absolute(load(d->value, at) + load(d->factor, at) * change);
+    return larger(now, keep(is_finite(later), later));
+}
+
+/* The error that a signal inherits from the states and from its own evaluation. At the start of a
+ * step it also covers the middle: the gradient may vanish at both ends, as that of x^2 does. */
+SPECIALISED vector find_signal_error(const struct system_work *w, const struct function *f,
+                                     size_t at, bool is_start)
+{
+    const uint32_t has_series = ~(w->bridging | w->standing | w->stepping_implicitly);
+    const vector middle = keep(lane_mask(has_series, at), 0.5 * load(w->step, at));
     vector sum = UNIT_ROUNDOFF * finite_magnitude(f->noise, at);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-        sum += finite_magnitude(d->value, at) * load(w->step_error, d->state * w->lanes + at);
+        sum += (is_start ? bound_partial(w, d, at, middle) : finite_magnitude(d->value, at)) *
+               load(w->step_error, d->state * w->lanes + at);
     return sum;
 }
 
@@ -235,7 +253,7 @@ SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, bool n
     store(w->signal_change, s * lanes + at, sums[0].change + sums[1].change);
     store(w->signal_slope, s * lanes + at, sums[0].slope + sums[1].slope);
     store(w->signal_variation, s * lanes + at, sums[0].variation + sums[1].variation);
-    store(w->dense_error, s * lanes + at, find_signal_error(w, f, at));
+    store(w->dense_error, s * lanes + at, find_signal_error(w, f, at, true));
 }
 
 static void write_dense(struct system_work *w)
@@ -289,7 +307,7 @@ static inline struct end_correction measure_mismatch(const struct system_work *w
 }
 
 /* Corrects the polynomial of a signal that is not a state, unless its mismatch grows much faster
- * than its next term would. Returns its error. Its gradient is known at both ends of the step. */
+ * than its next term would. Returns its error.  */
 static vector complete_signal(struct system_work *w, size_t s, size_t at)
 {
     const struct function *f = &w->program.signal[s];
@@ -313,7 +331,24 @@ static vector complete_signal(struct system_work *w, size_t s, size_t at)
     store(w->signal_peak, place,
           choose(lane_mask(w->observed & ~w->bridging, at), larger(size, peak), peak));
     return choose(is_pole, all(INFINITY), truncation) + 4 * UNIT_ROUNDOFF * size +
-           load(w->dense_error, place) + find_signal_error(w, f, at);
+           load(w->dense_error, place) + find_signal_error(w, f, at, false);
+}
+
+/* Keeps the end of a signal, or repeats that where the step has no value (dense_check_signals).
+ * Returns the signal's error. */
+static vector continue_signal(struct system_work *w, size_t s, size_t at, vector error)
+{
+    const size_t place = s * w->lanes + at;
+    double *c = w->dense + s * ((size_t)w->program.order + 1) * w->lanes + at;
+    const vector start = load(c, 0), last = load(w->signal_end, place);
+    const vector change = absolute(load(w->program.signal[s].series, at) - last);
+    const bits repeats = lane_mask(w->repeats_signal, at) & ~(absolute(start) <= INFINITY);
+    const bits is_new = lane_mask(w->observed, at) & ~repeats;
+    error = choose(is_new, error, load(w->signal_end_error, place));
+    store(c, 0, choose(repeats, last, start));
+    store(w->signal_end, place, choose(is_new, start + load(w->signal_change, place), last));
+    store(w->signal_end_error, place, error);
+    return error + keep(repeats & is_finite(change), 2 * change);
 }
 
 static inline struct end_correction find_state_correction(const struct system_work *w, size_t i,
@@ -361,8 +396,9 @@ static void write_dense_errors(struct system_work *w)
             store(w->observed_error, place, choose(is_shown, larger(worst, error), worst));
         }
         for (size_t s = 0; s < w->system->observers.signal_count; s++) {
-            vector error = w->program.signal[s].state != NO_INDEX ? complete_state(w, s, at)
-                                                                  : complete_signal(w, s, at);
+            vector error = w->program.signal[s].state != NO_INDEX
+                               ? complete_state(w, s, at)
+                               : continue_signal(w, s, at, complete_signal(w, s, at));
             store(w->dense_error, s * w->lanes + at,
                   choose(is_unreliable | ~is_finite(error), all(INFINITY), error));
         }

@@ -76,6 +76,8 @@ static void allocate_rows(struct system_work *w)
         {&w->dense, signals * ((size_t)s->order + 1)},
         {&w->dense_error, signals},
         {&w->signal_peak, signals},
+        {&w->signal_end, signals},
+        {&w->signal_end_error, signals},
         {&w->signal_change, signals},
         {&w->signal_slope, signals},
         {&w->signal_variation, signals},
@@ -105,7 +107,8 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(w->program.monitor_count + 1, sizeof *w->due);
+    w->due = mem_alloc(2 * w->program.monitor_count + 1, sizeof *w->due);
+    w->bridged = w->due + w->program.monitor_count;
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
         w->floor[i] = s->model->state[i].atol / s->model->tolerance;

@@ -40,8 +40,10 @@
 #define STATE_NEGLIGIBLE   0x1p-900 /* smaller states are set to zero */
 #define RESCALE_STEP       0x1p-20 /* time units; a shorter step is computed again in smaller ones */
 #define INSTANT_STEPS      4096    /* times that are no more minimum steps apart count as equal */
+#define BRIEF_SHARE        0x1p-24 /* of the span: the longest time spent within rounding of a zero */
 #define STIFFNESS_INTERVAL 32      /* steps between two checks for stiffness */
-#define POINT_CHUNK        128     /* points whose point nodes are evaluated together */
+#define GRADIENT_TERMS     7   /* of a signal; the lowest order of the tangents provides as many */
+#define POINT_CHUNK        128 /* points whose point nodes are evaluated together */
 
 /* Sets of lanes are bit masks. */
 // NOLINTBEGIN(bugprone-macro-parentheses): k is declared
@@ -139,16 +141,18 @@ struct system_work {
     /* ---- other arrays of rows ---- */
     double *tangent, *next_tangent; /* [tangent][state], at the start and at the end of the step */
     double *time_shift;             /* [tangent] of a crossing */
-    double *point_value, *point_error; /* [point node] */
-    double *old_argument;              /* [monitor] before a discontinuity */
-    double *last_firing;               /* [event] its time */
-    double *firing_residual;           /* [event] the magnitude of its condition then */
-    double *dense, *dense_error;       /* see struct dense_step */
-    double *signal_peak;               /* [signal] */
+    double *point_value, *point_error;     /* [point node] */
+    double *old_argument;                  /* [monitor] before a discontinuity */
+    double *last_firing;                   /* [event] its time */
+    double *firing_residual;               /* [event] the magnitude of its condition then */
+    double *dense, *dense_error;           /* see struct dense_step */
+    double *signal_peak;                   /* [signal] */
+    double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
-    uint32_t *due; /* [monitor] lanes on which it changes its side before the next step */
+    uint32_t *due;     /* [monitor] lanes on which it changes its side before the next step */
+    uint32_t *bridged; /* [monitor] those on which a bridging step has caused that */
 
     /* ---- sets of lanes ---- */
     uint32_t live;
@@ -167,6 +171,7 @@ struct system_work {
     uint32_t stops;                  /* it ends at `stop` */
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
+    uint32_t repeats_signal;         /* a signal without a value repeats its last one */
     uint32_t jumped;                 /* the right-hand side has changed at its end */
     uint32_t in_trial;               /* of a limit cycle; see cycle.h */
     uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
@@ -357,6 +362,9 @@ void crossings_find(struct system_work *w);
 bool crossings_update_sides(struct system_work *w);
 /* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
 void crossings_release(struct system_work *w, size_t weight, size_t k, double side);
+/* Returns the time units that the states need to change a monitor's argument at all, if that is
+ * within their rounding errors of zero; otherwise 0. */
+double crossings_find_resolution(const struct system_work *w, size_t k);
 /* Makes the monitors due that a bridging step has passed. */
 void crossings_catch_up(struct system_work *w, size_t k);
 
@@ -383,8 +391,8 @@ const struct model_table *tables_find_exceeded(const struct system_work *w, size
 /* ---- dense.c ---- */
 
 /* A signal without a finite value has no series, and does not limit the step. Makes its polynomial
- * a constant. Returns the lanes on which it has a value again at the end of the step, which must
- * then be repeated with a shorter one. */
+ * a constant. Sets repeats_signal. Returns the lanes whose step must be repeated with a shorter
+ * one, because the signal may have values within it. */
 uint32_t dense_check_signals(struct system_work *w);
 /* Shows the accepted steps to the observers. Returns the lanes whose observables are complete. */
 uint32_t dense_show(struct system_work *w, uint32_t accepted);

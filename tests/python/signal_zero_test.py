@@ -1,0 +1,90 @@
+"""Outputs and forces that are singular or flat at a zero of their argument."""
+
+import math
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal, assert_array_less
+
+P = np.linspace(0.5, 3, 40)
+DUFFING = "x'' + 0.3*x' - x + x^3 = p*cos(1.2*t)"
+
+
+def solve(equations, start, end, output, tolerance, p=P):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", hs.PointsWarning)
+        return hs.solve(
+            equations, start=start, t=end, p=p, output=output, tolerance=tolerance, threads=1
+        )
+
+
+def rotate(output, tolerance):
+    """Five periods of x = cos(p t)."""
+    return solve(["x' = p*y", "y' = -p*x"], {"x": 1, "y": 0}, "10*pi/p", output, tolerance)
+
+
+def mean_power(exponent):
+    """The mean of |cos|^exponent."""
+    return math.gamma((exponent + 1) / 2) / math.gamma(exponent / 2 + 1) / math.sqrt(math.pi)
+
+
+class Zeros(unittest.TestCase):
+    def assert_covers(self, chart, name, true, useful, doubt=0):
+        assert_array_equal(
+            np.flatnonzero(~(abs(chart[name] - true) <= chart.error[name] + doubt)), []
+        )
+        assert_array_less(chart.error[name], useful)
+
+    def test_roots_of_the_positive_part(self):
+        means = {
+            "mean(sqrt(max(x, 0)))": mean_power(0.5) / 2,
+            "mean(max(x, 0)^1.5)": mean_power(1.5) / 2,
+            "mean(step(x) + sqrt(max(x, 0)))": 0.5 + mean_power(0.5) / 2,
+        }
+        for tolerance in 1e-2, 1e-11:
+            for output, true in means.items():
+                with self.subTest(output=output, tolerance=tolerance):
+                    self.assert_covers(rotate({"M": output}, tolerance), "M", true, 1e-7)
+
+    def test_a_root_with_an_offset_and_brief_contacts(self):
+        p = np.linspace(0.2, 0.5, 100)
+        for output in "mean(max(x - 1, 0)^1.5)", "mean(sqrt(max(x, 0)))":
+            with self.subTest(output=output):
+                loose, tight = (
+                    solve(DUFFING, {"x": 0.2, "x'": 0}, 40, {"M": output}, tolerance, p)
+                    for tolerance in (1e-2, 1e-10)
+                )
+                self.assert_covers(loose, "M", tight["M"], 1e-2, tight.error["M"])
+
+    def test_a_root_of_a_negative_number_still_fails(self):
+        assert_array_equal(rotate({"M": "mean(sqrt(x))"}, 1e-6).status, 2)
+        assert_array_equal(rotate({"M": "mean(step(x) + sqrt(x))"}, 1e-6).status, 2)
+
+    def test_a_root_does_not_hide_the_error_of_a_crossing(self):
+        job = DUFFING, {"x": 0.2, "x'": 0}, 60
+        p = np.linspace(0.3, 0.5, 16)
+        tight = solve(*job, {"D": "mean(x > 0)"}, 1e-12, p)
+        both = solve(*job, {"D": "mean(x > 0)", "R": "mean(sqrt(abs(x)))"}, 1e-3, p)
+        self.assert_covers(both, "D", tight["D"], 1e-2, tight.error["D"])
+
+    def test_a_force_with_a_root_may_have_an_offset(self):
+        def shifted(c):
+            equation = f"x'' = -p*cbrt(x - {c})"
+            return solve(equation, {"x": c + 1, "x'": 0}, 12, {"X": f"x(12) - {c}"}, 1e-6, P[::8])
+
+        centred = shifted(0)
+        for c in 1, 1000, 1e6:
+            self.assert_covers(shifted(c), "X", centred["X"], 1e-5, centred.error["X"])
+
+    def test_a_gradient_that_vanishes_at_both_ends_of_a_step(self):
+        # The mass slips once, within one step, from t = 1 - p to 1 + 2 p.
+        p = 2.0 ** -np.arange(5, 12)
+        equations = "x'' + sign(x') = 1 + p^2 - (t - 1)^2"
+        chart = solve(equations, {"x": 0, "x'": 0}, 2, {"M": "mean(x'^2)"}, 1e-6, p)
+        self.assert_covers(chart, "M", 81 / 70 * p**7, 1e-3 * p**7)
+
+
+if __name__ == "__main__":
+    unittest.main()
