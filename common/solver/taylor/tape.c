@@ -366,15 +366,39 @@ static bool is_continued(const struct tape *t, const struct tape_code *first,
     }
 }
 
+/* The second order of a damped state needs the first. Moves the term with the state itself from the
+ * sum of an integral to its factor b. Returns false unless that leaves a sum without the state. */
+static bool separate_damping(const struct tape *t, struct tape_code *c, struct tape_term *term)
+{
+    struct tape_term *own = NULL;
+    for (struct tape_term *x = term; x < term + c->n; x++) {
+        if (x->row + t->kernel->lanes != c->to)
+            continue;
+        if (own != NULL || c->n == 1)
+            return false;
+        own = x;
+    }
+    if (own != NULL) {
+        c->b = own->by;
+        *own = term[--c->n];
+        for (int i = 0; i < c->n; i++)
+            term[i].is_last = i == c->n - 1;
+    }
+    return true;
+}
+
 /* Merges the instructions from `start` on, which compute two orders of one series, if it can. */
 static void merge_orders(struct tape *t, struct position start)
 {
     struct tape_code *first = t->code + start.code;
     if (t->code_count != start.code + 2 || !is_continued(t, first, t->term + start.term))
         return;
+    if (first->op == TAPE_INTEGRAL && !separate_damping(t, first, t->term + start.term))
+        return;
     first->has_two_orders = true;
     t->code_count--;
-    t->term_count -= (t->term_count - start.term) / 2;
+    if (first->op == TAPE_SUM || first->op == TAPE_INTEGRAL)
+        t->term_count = start.term + (size_t)first->n;
 }
 
 static void emit_starts(struct tape *t, bool uses_state)
@@ -404,7 +428,7 @@ static void emit_level(struct tape *t, int k, enum tape_need level)
     }
     for (size_t i = 0; level == TAPE_ALL && i < t->spec.state_count; i++) {
         struct position start = find_end(t);
-        int count = count_orders(tape_are_parts_ahead(t, t->spec.state[i].rhs, TAPE_ALL), k);
+        int count = count_orders(tape_is_force_ahead(t, &t->spec.state[i]), k);
         for (int j = 0; j < count; j++)
             emit_state(t, &t->spec.state[i], k + j);
         merge_orders(t, start);

@@ -80,6 +80,28 @@ static inline void put_integrals(const struct tape_code *c, int at, int count, i
     }
 }
 
+/* The same for two orders of a state with a damping term. */
+static inline void put_damped(const struct tape_code *c, int at, vector s[][2])
+{
+    const double *a = c->a, *b = c->b, *inverse = reciprocal + c->m;
+    double *to = c->to, *to2 = c->to2;
+    vector scale[FLIGHT][3];
+    FOR_SUM (g, r, FLIGHT, 3)
+        scale[g][r] = all(inverse[r]);
+    if (a != NULL)
+        FOR_SUM (g, r, FLIGHT, 3)
+            scale[g][r] *= get(a, at + g);
+    EACH
+    {
+        vector damping = get_once(b, at + g), state = get(to - ROW, at + g);
+        FOR_EACH (r, 2)
+            put(to + r * ROW, at + g, state = s[g][r] = (s[g][r] + damping * state) * scale[g][r]);
+    }
+    if (to2 != NULL)
+        FOR_SUM (g, r, FLIGHT, 2)
+            put(to2 + r * ROW, at + g, s[g][r] * scale[g][r + 1]);
+}
+
 /* Returns the end of its terms. */
 static inline const struct tape_term *
 sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool is_integral)
@@ -92,7 +114,9 @@ sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool
         load_term(t = term, at, count, rows, s);
         while (!t++->is_last)
             add_term(t, at, count, rows, s);
-        if (is_integral)
+        if (is_integral && rows == 2 && c->b != NULL)
+            put_damped(c, at, s);
+        else if (is_integral)
             put_integrals(c, at, count, rows, s);
         else
             FOR_SUM (g, r, count, rows)
@@ -199,8 +223,7 @@ sum_two_orders(const double *a, const double *b, ptrdiff_t n, int at, vector *x,
     for (const double *end = a + n * ROW; a != end;) {
         a += ROW;
         b -= ROW;
-        EACH
-        {
+        for (int g = 0; g < FLIGHT; g++) {
             vector u = get_once(a, at + g);
             y[g] += u * last[g];
             last[g] = get_once(b, at + g);
@@ -512,7 +535,7 @@ static void turn_pair(const struct tape_code *code)
             d -= ROW;
             oj += ROW;
             sj += ROW;
-            FOR_EACH (g, FEW) {
+            for (int g = 0; g < FEW; g++) {
                 vector cosine = get_once(oj, at + g), sine = get_once(sj, at + g);
                 x2[g] += e[g] * cosine;
                 y2[g] += e[g] * sine;

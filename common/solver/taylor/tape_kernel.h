@@ -11,7 +11,8 @@
 #define TAPE_SWEEP_FIRST  2
 
 enum tape_op {
-    /* to = a (the sum of n > 0 terms) / m, and to2 = a to / (m + 1); a and to2 may be NULL */
+    /* to = a (the sum of n > 0 terms) / m, and to2 = a to / (m + 1); a and to2 may be NULL.
+     * With two orders, each sum also gets b times the order before it, unless b is NULL. */
     TAPE_INTEGRAL,
     TAPE_SUM,   /* to = the sum of n > 0 terms */
     TAPE_SIZES, /* the same for their magnitudes */

@@ -265,13 +265,18 @@ static bool is_ahead(const struct tape *t, int n, enum tape_need stage)
     return n < 0 || t->plan[n].is_ahead || t->plan[n].read > stage;
 }
 
-bool tape_are_parts_ahead(const struct tape *t, int n, enum tape_need stage)
+static bool are_parts_ahead(const struct tape *t, int n, enum tape_need stage, int exception)
 {
     const struct parts parts = tape_find_parts(t, n, false);
     for (int i = 0; i < parts.count; i++)
-        if (!is_ahead(t, parts.part[i].node, stage))
+        if (parts.part[i].node != exception && !is_ahead(t, parts.part[i].node, stage))
             return false;
     return true;
+}
+
+bool tape_is_force_ahead(const struct tape *t, const struct tape_state *s)
+{
+    return are_parts_ahead(t, s->rhs, TAPE_ALL, s->node);
 }
 
 /* A general function has to wait for its slope. A sine needs one order less of its rate. */
@@ -286,7 +291,7 @@ static bool may_be_ahead(const struct tape *t, int n)
     if (x->op == GRAPH_COSINE)
         return t->plan[x->b].is_ahead;
     if (is_linear(t, x))
-        return tape_are_parts_ahead(t, n, p->read);
+        return are_parts_ahead(t, n, p->read, GRAPH_NONE);
     return is_ahead(t, x->a, p->read) && is_ahead(t, x->b, p->read);
 }
 

@@ -90,8 +90,8 @@ void tape_plan(struct tape *t);
 /* The parts of a linear node. Its value is computed as it is written, because the bound on its
  * rounding error assumes that. In higher orders, c (a - b) becomes c a - c b. */
 struct parts tape_find_parts(const struct tape *t, int n, bool is_value);
-/* Whether all of those parts are known one order ahead, for a sum of the given level. */
-bool tape_are_parts_ahead(const struct tape *t, int n, enum tape_need stage);
+/* Whether all parts of a state's derivative, other than that state, are known one order ahead. */
+bool tape_is_force_ahead(const struct tape *t, const struct tape_state *s);
 size_t tape_row_count(const struct tape *t, int n);
 
 #endif
