@@ -9,23 +9,23 @@
 
 typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
 
-/* The bits of x >= 0 as a number: LOG_SCALE log2 x plus a constant. Differences are exact. */
-#define LOG_SCALE 0x1p40
+/* The bits of |x| as a number: about log2 |x| + LOG_BIAS. Differences are exact. */
+#define LOG_BIAS (0x1p12 + 1023)
 static inline vector raw_log2(vector x)
 {
-    return (vector)((words)x >> 12 | 0x4330000000000000);
+    return (vector)(((words)x >> 12 & 0x0007ffffffffffff) | 0x40b0000000000000);
 }
 
 /* log2 |x| within 0.09. It is -1023 for 0, and at least 1024 unless x is finite. */
 static inline vector rough_log2(vector x)
 {
-    return (raw_log2(absolute(x)) - 0x1p52) * (1 / LOG_SCALE) - 1023;
+    return raw_log2(x) - LOG_BIAS;
 }
 
 /* The inverse of rough_log2, for -1000 < x < 1000: 2^x, or up to 6.2 % more. */
 static inline vector invert_rough_log2(vector x)
 {
-    return (vector)((words)(x * LOG_SCALE + (0x1p52 + 1023 * LOG_SCALE)) << 12);
+    return (vector)((words)(x + LOG_BIAS) << 12);
 }
 
 /* 1 / k, for the orders of a series. */
@@ -50,8 +50,7 @@ static const double integer[TAPE_ORDER_MOST + 1] = {
 /* raw_log2 of the larger of two consecutive terms, over the power of the step in the later one. */
 static inline vector measure_term_pair(const double *term, size_t lanes, vector log_step)
 {
-    return larger(raw_log2(absolute(load(term, 0))),
-                  raw_log2(absolute(load(term - lanes, 0))) - log_step * LOG_SCALE);
+    return larger(raw_log2(load(term, 0)), raw_log2(load(term - lanes, 0)) - log_step);
 }
 
 /* Returns log2 of the longest step within the radius of convergence, which follows from the last
@@ -65,7 +64,7 @@ static inline vector limit_by_radius(const double *series, size_t lanes, size_t 
     const size_t half = last / 2;
     vector fall = measure_term_pair(series + (last - half) * lanes, lanes, log_step) -
                   measure_term_pair(series + last * lanes, lanes, log_step);
-    return larger(fall * (reciprocal[half] / LOG_SCALE) + LOG_RADIUS_FRACTION,
+    return larger(fall * reciprocal[half] + LOG_RADIUS_FRACTION,
                   log_step - (53 + log_tolerance) * reciprocal[last]);
 }
 

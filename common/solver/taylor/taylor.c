@@ -11,7 +11,6 @@
 #define UNUSUAL    16.0  /* times the last terms that a step may have */
 #define FADING     0.5   /* what a damped error may lose while it is made */
 #define STIFFEST   7.0   /* damping times step: where the polynomial still fades */
-#define LOG_UNIT   (1 / LOG_SCALE)
 #define NOTHING    0x1p-1000
 #define UNKNOWN    -1e9  /* logarithm of a step */
 #define TOO_LARGE  1e150 /* the squares of errors are kept */
@@ -33,12 +32,6 @@ static inline bits find_resting(const struct taylor_rows *c, const struct taylor
     return (get(e->speed, g) <= NOTHING) & (absolute(get(c->dz + LANES, g)) <= NOTHING);
 }
 
-/* raw_log2 of |x|, in one instruction less where two masks merge. */
-static inline vector raw_log2_abs(vector x)
-{
-    return (vector)(((words)x >> 12 & 0x0007ffffffffffff) | 0x4330000000000000);
-}
-
 /* Raw logarithms of the bounds on a series of the Jacobian. */
 struct term_bounds {
     vector first, last; /* `last` is for the two highest orders, at a local tolerance of 1 */
@@ -51,11 +44,11 @@ static inline __attribute__((always_inline)) void limit_by_terms(const double *x
                                                                  vector *least)
 {
     for (int g = 0; g < VECTORS; g++) {
-        const vector last = b.last + smaller(get(tolerance, g), all(LOOSEST)) * (LOG_SCALE / 3);
+        const vector last = b.last + smaller(get(tolerance, g), all(LOOSEST)) * (1.0 / 3);
         FOR_EACH (i, terms - 1) {
             const int j = i + 1;
-            vector room = (j < TAPE_FEW - 1 ? b.first : last) - raw_log2_abs(get(x + j * LANES, g));
-            least[g] = smaller(least[g], room * (LOG_UNIT * reciprocal[j + power]));
+            vector room = (j < TAPE_FEW - 1 ? b.first : last) - raw_log2(get(x + j * LANES, g));
+            least[g] = smaller(least[g], room * reciprocal[j + power]);
         }
     }
 }
@@ -78,11 +71,10 @@ limit_by_jacobian(const struct taylor_rows *c, const double *tolerance, vector *
 {
     const vector fastest = raw_log2(all(FASTEST * FASTEST)), stiffest = raw_log2(all(STIFFEST));
     for (int g = 0; g < VECTORS; g++)
-        least[g] = c->by_z != NULL ? (fastest - raw_log2_abs(get(c->by_z, g))) * (0.5 * LOG_UNIT)
-                                   : all(1000);
+        least[g] = c->by_z != NULL ? (fastest - raw_log2(get(c->by_z, g))) * 0.5 : all(1000);
     for (int g = 0; c->by_dz != NULL && g < VECTORS; g++)
-        least[g] = smaller(least[g], (stiffest - raw_log2_abs(get(c->by_dz, g))) * LOG_UNIT);
-    const vector factor = raw_log2_abs(all(c->by_z_factor)) - raw_log2(all(1));
+        least[g] = smaller(least[g], stiffest - raw_log2(get(c->by_dz, g)));
+    const vector factor = raw_log2(all(c->by_z_factor)) - raw_log2(all(1));
     const vector last = raw_log2(all(LAST_TERMS_MAX));
     const struct term_bounds by_z = {raw_log2(all(FIRST_TERMS_MAX)) - factor, last - factor};
     const struct term_bounds by_dz = {raw_log2(all(FIRST_TERMS_MAX / 4)), last};
@@ -99,18 +91,17 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
     vector longest[VECTORS];
     limit_by_jacobian(c, tolerance, longest);
     for (int g = 0; g < VECTORS; g++) {
-        vector force = absolute(get(c->dz + LANES, g)), share = get(tolerance, g) * LOG_SCALE;
+        vector force = absolute(get(c->dz + LANES, g)), share = get(tolerance, g);
         vector speed = share + raw_log2(get(e->speed, g));
         vector f = share + raw_log2(force), least = all(1000); /* the speed may be that of f h */
         for (int i = 0; i < 3; i++) {
-            vector x = get(last - i * LANES, g), size = absolute(x), term = raw_log2_abs(x);
-            vector own = larger((speed - term) * (LOG_UNIT * reciprocal[order - i]),
-                                (f - term) * (LOG_UNIT * reciprocal[order - i - 1]));
+            vector x = get(last - i * LANES, g), size = absolute(x), term = raw_log2(x);
+            vector own = larger((speed - term) * reciprocal[order - i],
+                                (f - term) * reciprocal[order - i - 1]);
             vector slow = all(UNKNOWN);
             for (int j = 2; some_rest && j < order - 2; j++) {
                 vector later = absolute(get(c->dz + j * LANES, g));
-                vector reach =
-                    (share + raw_log2(later) - term) * (LOG_UNIT * reciprocal[order - i - j]);
+                vector reach = (share + raw_log2(later) - term) * reciprocal[order - i - j];
                 slow = choose(later > NOTHING, larger(slow, reach), slow);
             }
             if (some_rest) /* a series of nothing but last terms tells nothing */

@@ -55,12 +55,12 @@ static inline void measure_defect(struct system_work *w, size_t i, size_t at,
                                   const struct step_end *e, bits is_bridging, struct findings *f)
 {
     const struct program *p = &w->program;
-    const size_t place = i * w->lanes + at;
+    const size_t place = i * row_length(w) + at;
     const double *series = p->state[i] + at;
     vector end = absolute(load(series, 0));
     vector variation = load(w->variation, place), last = load(w->last_terms, place);
-    vector signed_defect = load(series, w->lanes) * e->step - load(w->slope, place);
-    vector bend = load(series, 2 * w->lanes) * (e->step * e->step) - load(w->curvature, place);
+    vector signed_defect = load(series, row_length(w)) * e->step - load(w->slope, place);
+    vector bend = load(series, 2 * row_length(w)) * (e->step * e->step) - load(w->curvature, place);
     bits is_defined = absolute(signed_defect) < INFINITY;
     vector defect = choose(is_defined, absolute(signed_defect), 8.0 * p->order * last);
     vector noise = larger(load(w->start_noise, place), finite_magnitude(p->rhs[i].noise, at));
@@ -153,7 +153,7 @@ SPECIALISED void begin_corrections(struct system_work *w, size_t at, int count, 
             FOR_EACH (g, count)
                 sum[g] += get(d->value + at, g) * get(row_of(w, w->defect, d->state) + at, g);
         FOR_EACH (g, count)
-            begin_correction(w, i * w->lanes + at + (size_t)g * WIDTH, e[g].h * sum[g],
+            begin_correction(w, i * row_length(w) + at + (size_t)g * WIDTH, e[g].h * sum[g],
                              remainder_min[g], &e[g]);
     }
 }
@@ -176,10 +176,10 @@ SPECIALISED void complete_errors(struct system_work *w, size_t i, size_t at, int
                                  const struct step_end *e, bool corrects)
 {
     const struct function *f = &w->program.rhs[i];
-    const size_t place = i * w->lanes + at;
+    const size_t place = i * row_length(w) + at;
     vector bound[GROUP_MAX] = {0}, sum[GROUP_MAX] = {0}, change[GROUP_MAX] = {0};
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        const size_t column = d->state * w->lanes + at;
+        const size_t column = d->state * row_length(w) + at;
         vector entry[GROUP_MAX];
         FOR_EACH (g, count)
             entry[g] = keep_finite(get(d->value + at, g));
@@ -191,7 +191,7 @@ SPECIALISED void complete_errors(struct system_work *w, size_t i, size_t at, int
                 sum[g] += entry[g] * get(w->variation + column, g);
         if (corrects && d->terms > 1)
             FOR_EACH (g, count)
-                change[g] += get(d->series + w->lanes + at, g) * get(d->factor + at, g) *
+                change[g] += get(d->series + row_length(w) + at, g) * get(d->factor + at, g) *
                              get(w->defect + column, g);
     }
     FOR_EACH (g, count) {
@@ -215,7 +215,8 @@ SPECIALISED uint32_t check_group(struct system_work *w, size_t at, int count, ui
     const bool corrects = w->corrected >> at != 0;
     if (corrects)
         begin_corrections(w, at, count, e);
-    for (size_t place = at; !corrects && place < w->state_count * w->lanes; place += w->lanes)
+    for (size_t place = at; !corrects && place < w->state_count * row_length(w);
+         place += row_length(w))
         FOR_EACH (g, count)
             set_truncation(w, place + (size_t)g * WIDTH, get(w->scratch + place, g), &e[g]);
     for (size_t i = 0; i < w->state_count; i++)
@@ -245,7 +246,7 @@ static uint32_t accept_steps(struct system_work *w, uint32_t accepted)
         bits is_accepted = lane_mask(accepted, at), is_huge = {0};
         bits is_regular = lane_mask(accepted & ~w->bridging, at);
         for (size_t i = 0; i < w->state_count; i++) {
-            size_t place = i * w->lanes + at;
+            size_t place = i * row_length(w) + at;
             vector size = absolute(load(w->program.state[i], at)), peak = load(w->peak, place);
             /* A step from one zero of a state to the next shows its size only in the slope. */
             vector reach = larger(size, 0.125 * absolute(load(w->slope, place)));
@@ -266,7 +267,7 @@ static void correct_states(struct system_work *w, uint32_t lanes)
     FOR_VECTORS (at, w, lanes)
         for (size_t i = 0; i < w->state_count; i++) {
             vector state = load(w->program.state[i], at);
-            vector corrected = state + load(w->correction, i * w->lanes + at);
+            vector corrected = state + load(w->correction, i * row_length(w) + at);
             store(w->program.state[i], at, choose(lane_mask(lanes, at), corrected, state));
         }
 }

@@ -19,7 +19,7 @@
 
 /* Loops over the vectors that have a lane of the set. */
 #define FOR_VECTORS(at, w, set)                                                                    \
-    for (size_t at = 0; (at) < (w)->lanes; (at) += WIDTH)                                          \
+    for (size_t at = 0; (at) < row_length(w); (at) += WIDTH)                                       \
         if (((set) >> (at) & VECTOR_LANES) != 0)
 
 #define LOG_UNLIMITED   1000.0 /* log2 of a step that nothing limits */
@@ -30,12 +30,12 @@
 
 static inline size_t group_size(const struct system_work *w)
 {
-    return w->lanes >= (size_t)GROUP_MAX * WIDTH ? GROUP_MAX : 1;
+    return row_length(w) >= (size_t)GROUP_MAX * WIDTH ? GROUP_MAX : 1;
 }
 
 /* Loops over the groups that have a lane of the set. */
 #define FOR_GROUPS(at, w, set)                                                                     \
-    for (size_t at = 0; (at) < (w)->lanes && (at) < LANES; (at) += group_size(w) * WIDTH)          \
+    for (size_t at = 0; (at) < row_length(w) && (at) < LANES; (at) += group_size(w) * WIDTH)       \
         if (((uint64_t)(set) >> (at) & (((uint64_t)1 << group_size(w) * WIDTH) - 1)) != 0)
 
 static inline vector keep(bits mask, vector x)
@@ -108,7 +108,7 @@ static inline void begin_next_step(struct system_work *w, size_t at)
     vector next = binade(larger(load(w->natural_step, at) * absolute(unit), min_step(w, at)));
     next = (vector)((bits)larger(next, all(0x1p-1000)) | ((bits)unit & INT64_MIN));
     store(p->time, at, load(w->end_time, at));
-    store(p->time, w->lanes + at, next);
+    store(p->time, row_length(w) + at, next);
     store(p->unit, at, next);
 }
 

@@ -15,21 +15,25 @@ typedef float pack __attribute__((vector_size(VECTOR_BYTES)));
 typedef int32_t pack_bits __attribute__((vector_size(VECTOR_BYTES)));
 typedef float half_pack __attribute__((vector_size(VECTOR_BYTES / PARTS)));
 
-/* Joins and splits the halves in registers, where GCC would use the stack. */
+/* Joins and splits the halves in registers, where GCC would use the stack, and converts a half in
+ * one instruction, where it would use four. */
 #if defined(__AVX512DQ__) && VECTOR_BYTES == 64
 #define JOIN_HALVES(low, high) _mm512_insertf32x8(_mm512_castps256_ps512(low), high, 1)
 #define TAKE_HALF(x, i)        _mm512_extractf32x8_ps(x, i)
+#define WIDEN                  _mm512_cvtps_pd
 #define NATIVE_PACK_MAX        _mm512_max_ps
 #define NATIVE_PACK_MIN        _mm512_min_ps
 #elif defined(__AVX__) && VECTOR_BYTES == 32
 #include <immintrin.h>
 #define JOIN_HALVES(low, high) _mm256_insertf128_ps(_mm256_castps128_ps256(low), high, 1)
 #define TAKE_HALF(x, i)        _mm256_extractf128_ps(x, i)
+#define WIDEN                  _mm256_cvtps_pd
 #define NATIVE_PACK_MAX        _mm256_max_ps
 #define NATIVE_PACK_MIN        _mm256_min_ps
 #else
 #define JOIN_HALVES(low, high) ((pack){(low)[0], (low)[1], (high)[0], (high)[1]})
 #define TAKE_HALF(x, i)        ((half_pack){(x)[2 * (i)], (x)[2 * (i) + 1]})
+#define WIDEN(half)            __builtin_convertvector(half, vector)
 #endif
 
 static inline pack pack_from(const vector part[PARTS])
@@ -42,8 +46,8 @@ static inline pack pack_from(const vector part[PARTS])
 static inline void unpack(pack x, vector part[PARTS])
 {
     half_pack low = TAKE_HALF(x, 0), high = TAKE_HALF(x, 1);
-    part[0] = __builtin_convertvector(low, vector);
-    part[1] = __builtin_convertvector(high, vector);
+    part[0] = WIDEN(low);
+    part[1] = WIDEN(high);
 }
 
 static inline pack pack_absolute(pack x)

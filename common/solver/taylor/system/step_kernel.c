@@ -44,7 +44,8 @@ SPECIALISED void sum_series(const double *state, const double *integral, size_t 
 static inline vector move_state(struct system_work *w, size_t i, size_t at, vector step,
                                 vector power, struct term_sums s)
 {
-    const size_t lanes = w->lanes, place = i * lanes + at, row = (size_t)w->program.order * lanes;
+    const size_t lanes = row_length(w), place = i * lanes + at,
+                 row = (size_t)w->program.order * lanes;
     double *series = w->program.state[i] + at;
     vector start = load(series, 0), end = start + s.change;
     vector last = absolute(load(series, row)) * step + 0.25 * absolute(load(series, row - lanes));
@@ -68,15 +69,15 @@ SPECIALISED void advance_pair(struct system_work *w, struct state_pair pair, siz
     const size_t order = (size_t)p->order;
     const double *state = p->state[pair.state] + at;
     struct term_sums sums[GROUP_MAX][2];
-    sum_series(state, has_integral ? p->state[pair.integral] + at : NULL, w->lanes, order, step,
-               count, has_integral, sums);
+    sum_series(state, has_integral ? p->state[pair.integral] + at : NULL, row_length(w), order,
+               step, count, has_integral, sums);
     FOR_EACH (g, count) {
         const size_t own = at + (size_t)g * WIDTH;
         vector end = move_state(w, pair.state, own, step[g], power[g], sums[g][0]);
         if (!has_integral)
             continue;
         vector h = step[g] * load(p->unit, own);
-        vector last = get(state + order * w->lanes, g) * step[g] * power[g];
+        vector last = get(state + order * row_length(w), g) * step[g] * power[g];
         sums[g][1].slope = h * (end - last);
         sums[g][1].curvature = 0.5 * h * (sums[g][0].slope - (double)order * last);
         move_state(w, pair.integral, own, step[g], power[g], sums[g][1]);
@@ -147,7 +148,7 @@ static void expand_table(struct system_work *w, size_t index, size_t at)
 {
     const struct input *input = &w->program.table[index];
     const struct table_rows *rows = &w->table[index];
-    size_t lanes = w->lanes, first = point_table_slope(w->system, index) * lanes + at;
+    size_t lanes = row_length(w), first = point_table_slope(w->system, index) * lanes + at;
     vector slope = load(w->point_value, first), offset = load(w->point_value, first + lanes);
     vector time = load(w->program.time, at), x = slope * time + offset - load(rows->origin, at);
     vector c[MODEL_TABLE_TERMS + 1], size = all(0), power = all(1);
@@ -191,7 +192,7 @@ static inline vector bound_partial(const struct system_work *w, const struct par
         return now;
     vector change = all(0);
     for (size_t k = (size_t)(d->terms < GRADIENT_TERMS ? d->terms : GRADIENT_TERMS); --k > 0;)
-        change = (change + load(d->series, k * w->lanes + at)) * step;
+        change = (change + load(d->series, k * row_length(w) + at)) * step;
     const vector later = absolute(load(d->value, at) + load(d->factor, at) * change);
     return larger(now, keep(is_finite(later), later));
 }
@@ -206,7 +207,7 @@ SPECIALISED vector find_signal_error(const struct system_work *w, const struct f
     vector sum = UNIT_ROUNDOFF * finite_magnitude(f->noise, at);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
         sum += (is_start ? bound_partial(w, d, at, middle) : finite_magnitude(d->value, at)) *
-               load(w->step_error, d->state * w->lanes + at);
+               load(w->step_error, d->state * row_length(w) + at);
     return sum;
 }
 
@@ -215,56 +216,63 @@ struct signal_sums {
     vector change, slope, variation; /* of T[k], k T[k] and |T[k]| */
 };
 
-/* Writes term k of a signal, given that power of the step. */
-SPECIALISED void write_term(const double *from, double *to, vector power, double k, bits is_regular,
-                            struct signal_sums *sums)
-{
-    vector term = keep(is_regular, load(from, 0) * power);
-    store(to, 0, term);
-    if (sums != NULL)
-        *sums = (struct signal_sums){sums->change + term, sums->slope + k * term,
-                                     sums->variation + absolute(term)};
-}
-
-/* The odd and the even terms are independent chains, which halves the latency. */
-SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, bool needs_sums)
+/* Writes `count` vectors of a signal. A step that uses no series gets a constant. */
+SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, int count,
+                              bool needs_sums)
 {
     const struct function *f = &w->program.signal[s];
-    const size_t lanes = w->lanes, terms = (size_t)w->program.order + 1, end = (size_t)f->terms;
-    const bits is_regular = ~lane_mask(w->bridging | w->standing, at);
+    const size_t lanes = row_length(w), place = s * lanes + at, end = (size_t)f->terms;
     const double *from = f->series + at;
-    const vector step = load(w->step, at), square = step * step;
-    double *to = w->dense + s * terms * lanes + at;
-    vector power[2] = {step, square};
-    struct signal_sums sums[2] = {0};
-    size_t k = 1;
-    store(to, 0, load(from, 0));
-    for (; k + 1 < end; k += 2)
-        FOR_EACH (j, (size_t)2) {
-            write_term(from + (k + j) * lanes, to + (k + j) * lanes, power[j], integer[k + j],
-                       is_regular, needs_sums ? &sums[j] : NULL);
-            power[j] *= square;
+    double *to = w->dense + s * ((size_t)w->program.order + 1) * lanes + at;
+    struct signal_sums sums[GROUP_MAX];
+    vector step[GROUP_MAX], power[GROUP_MAX];
+    FOR_EACH (g, count) {
+        bits is_regular = ~lane_mask(w->bridging | w->standing, at + (size_t)g * WIDTH);
+        step[g] = power[g] = keep(is_regular, get(w->step + at, g));
+        sums[g] = (struct signal_sums){all(0), all(0), all(0)};
+        put(to, g, get(from, g));
+    }
+    for (size_t k = 1; k < end; k++)
+        for (int g = 0; g < count; g++) {
+            vector term = keep(step[g] != 0, get(from + k * lanes, g) * power[g]);
+            put(to + k * lanes, g, term);
+            power[g] *= step[g];
+            sums[g].change += term;
+            sums[g].slope += integer[k] * term;
+            sums[g].variation += absolute(term);
         }
-    if (k < end)
-        write_term(from + k * lanes, to + k * lanes, power[0], integer[k], is_regular,
-                   needs_sums ? &sums[0] : NULL);
     if (!needs_sums)
         return;
-    store(w->signal_change, s * lanes + at, sums[0].change + sums[1].change);
-    store(w->signal_slope, s * lanes + at, sums[0].slope + sums[1].slope);
-    store(w->signal_variation, s * lanes + at, sums[0].variation + sums[1].variation);
-    store(w->dense_error, s * lanes + at, find_signal_error(w, f, at, true));
+    FOR_EACH (g, count) {
+        put(w->signal_change + place, g, sums[g].change);
+        put(w->signal_slope + place, g, sums[g].slope);
+        put(w->signal_variation + place, g, sums[g].variation);
+    }
 }
 
+SPECIALISED void write_signals(struct system_work *w, size_t at, int count)
+{
+    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+        if (w->program.signal[s].state == NO_INDEX)
+            write_signal(w, s, at, count, true);
+        else
+            write_signal(w, s, at, count, false);
+}
+
+/* Where a run is observed throughout, the vectors of a group hide each other's latency. */
 static void write_dense(struct system_work *w)
 {
     for (size_t s = 0; s < w->system->observers.signal_count; s++)
-        FOR_VECTORS (at, w, w->observed) {
-            if (w->program.signal[s].state == NO_INDEX)
-                write_signal(w, s, at, true);
-            else
-                write_signal(w, s, at, false);
-        }
+        FOR_VECTORS (at, w, w->program.signal[s].state == NO_INDEX ? w->observed : 0)
+            store(w->dense_error, s * row_length(w) + at,
+                  find_signal_error(w, &w->program.signal[s], at, true));
+    if (w->observed == w->live && group_size(w) == GROUP_MAX) {
+        FOR_GROUPS (at, w, w->observed)
+            write_signals(w, at, GROUP_MAX);
+    } else {
+        FOR_VECTORS (at, w, w->observed)
+            write_signals(w, at, 1);
+    }
 }
 
 /* The error of a polynomial of order N arises near the end of the step, where its value and its
@@ -291,17 +299,17 @@ static inline struct end_correction measure_mismatch(const struct system_work *w
                                                      vector *inherited)
 {
     const struct function *f = &w->program.signal[s];
-    const size_t place = s * w->lanes + at;
+    const size_t place = s * row_length(w) + at;
     vector value = load(f->series, at) - load(polynomial, 0) - load(w->signal_change, place);
     vector h = load(w->step, at) * load(w->start_unit, at);
     *inherited = all(0);
     for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
-        vector change = load(d->value, at) * load(w->correction, d->state * w->lanes + at);
+        vector change = load(d->value, at) * load(w->correction, d->state * row_length(w) + at);
         change = keep(is_finite(change), change);
         value += change;
         *inherited += absolute(change);
     }
-    vector slope = f->terms > 1 ? load(f->series + w->lanes, at) : all(0);
+    vector slope = f->terms > 1 ? load(f->series + row_length(w), at) : all(0);
     slope *= h * reciprocal_unit(load(w->program.unit, at));
     return find_end_correction(w->program.order, value, slope - load(w->signal_slope, place));
 }
@@ -311,7 +319,7 @@ static inline struct end_correction measure_mismatch(const struct system_work *w
 static vector complete_signal(struct system_work *w, size_t s, size_t at)
 {
     const struct function *f = &w->program.signal[s];
-    const size_t lanes = w->lanes, place = s * lanes + at, order = (size_t)w->program.order;
+    const size_t lanes = row_length(w), place = s * lanes + at, order = (size_t)w->program.order;
     double *c = w->dense + s * (order + 1) * lanes + at;
     vector inherited, size = absolute(load(c, 0)) + load(w->signal_variation, place);
     const struct end_correction m = measure_mismatch(w, s, at, c, &inherited);
@@ -338,8 +346,8 @@ static vector complete_signal(struct system_work *w, size_t s, size_t at)
  * Returns the signal's error. */
 static vector continue_signal(struct system_work *w, size_t s, size_t at, vector error)
 {
-    const size_t place = s * w->lanes + at;
-    double *c = w->dense + s * ((size_t)w->program.order + 1) * w->lanes + at;
+    const size_t place = s * row_length(w) + at;
+    double *c = w->dense + s * ((size_t)w->program.order + 1) * row_length(w) + at;
     const vector start = load(c, 0), last = load(w->signal_end, place);
     const vector change = absolute(load(w->program.signal[s].series, at) - last);
     const bits repeats = lane_mask(w->repeats_signal, at) & ~(absolute(start) <= INFINITY);
@@ -354,7 +362,7 @@ static vector continue_signal(struct system_work *w, size_t s, size_t at, vector
 static inline struct end_correction find_state_correction(const struct system_work *w, size_t i,
                                                           size_t at)
 {
-    const size_t place = i * w->lanes + at;
+    const size_t place = i * row_length(w) + at;
     return find_end_correction(w->program.order, load(w->correction, place),
                                keep(lane_mask(w->corrected, at), load(w->curvature, place)));
 }
@@ -362,7 +370,7 @@ static inline struct end_correction find_state_correction(const struct system_wo
 /* Corrects the polynomial of a signal that is a state, and returns its error. */
 static vector complete_state(struct system_work *w, size_t s, size_t at)
 {
-    const size_t i = w->program.signal[s].state, lanes = w->lanes;
+    const size_t i = w->program.signal[s].state, lanes = row_length(w);
     const struct end_correction c = find_state_correction(w, i, at);
     double *last = w->dense + ((s + 1) * ((size_t)w->program.order + 1) - 2) * lanes + at;
     store(last, 0, load(last, 0) + (c.value - c.excess));
@@ -374,7 +382,7 @@ static vector complete_state(struct system_work *w, size_t s, size_t at)
  * is not propagated. The factor allows for a derivative that peaks within the step. */
 static inline vector find_ripple_error(const struct system_work *w, size_t i, size_t at)
 {
-    vector start = load(w->start_noise, i * w->lanes + at) * load(w->start_ripple_gain, at);
+    vector start = load(w->start_noise, i * row_length(w) + at) * load(w->start_ripple_gain, at);
     vector end = finite_magnitude(w->program.rhs[i].noise, at) * load(w->ripple_gain, at);
     return 4 * larger(start, end);
 }
@@ -385,7 +393,7 @@ static void write_dense_errors(struct system_work *w)
         bits is_shown = lane_mask(w->observed, at), is_unreliable = lane_mask(w->unreliable, at);
         vector scale = root(load(w->steps, at) + 1);
         for (size_t i = 0; i < w->state_count; i++) {
-            size_t place = i * w->lanes + at;
+            size_t place = i * row_length(w) + at;
             vector error = load(w->step_error, place) + scale * load(w->local, place);
             const struct end_correction c = find_state_correction(w, i, at);
             error += bound_remainder(w->program.order, c) + SLOPE_DOUBT * absolute(c.value);
@@ -399,7 +407,7 @@ static void write_dense_errors(struct system_work *w)
             vector error = w->program.signal[s].state != NO_INDEX
                                ? complete_state(w, s, at)
                                : continue_signal(w, s, at, complete_signal(w, s, at));
-            store(w->dense_error, s * w->lanes + at,
+            store(w->dense_error, s * row_length(w) + at,
                   choose(is_unreliable | ~is_finite(error), all(INFINITY), error));
         }
     }

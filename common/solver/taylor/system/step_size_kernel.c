@@ -71,7 +71,7 @@ SPECIALISED vector limit_by_series(const struct system_work *w, const double *ro
                                    int last, vector tolerance, double floor)
 {
     const double *series = rows + at;
-    const size_t lanes = w->lanes;
+    const size_t lanes = row_length(w);
     vector c0 = absolute(load(series, 0)) + floor, c1 = absolute(load(series, lanes));
     vector c2 = absolute(load(series, 2 * lanes)), sum = c1 + c2, limit = all(INFINITY);
     vector log0 = raw_log2(c0 + STATE_NEGLIGIBLE), log1 = raw_log2(c1), log2 = raw_log2(c2);
@@ -79,36 +79,34 @@ SPECIALISED vector limit_by_series(const struct system_work *w, const double *ro
     for (int i = 0; i < 2; i++) {
         const double *inverse = reciprocal + last - i;
         vector c = absolute(load(series, (size_t)(last - i) * lanes));
-        vector excess = (tolerance + 2.0 * i) * LOG_SCALE - raw_log2(c);
+        vector excess = tolerance + 2.0 * i - raw_log2(c);
         vector step = larger((excess + log0) * inverse[0], (excess + log1) * inverse[-1]);
         limit = smaller(limit, larger(step, (excess + log2) * inverse[-2]));
         sum += c;
     }
-    limit *= 1 / LOG_SCALE;
     if ((find_lanes(vanishes) & w->live >> at) != 0) /* an idle lane may have no series */
         limit = choose(vanishes, limit_from_rest(series, lanes, last, tolerance), limit);
     return choose(sum < INFINITY, limit, all(-LOG_UNLIMITED));
 }
 
-/* Logarithms of the step that the tolerance allows, and of the longest one for any tolerance. */
-struct step_limits {
-    vector accurate, longest;
-};
-
-static inline void apply_series(const double *series, size_t lanes, int last, vector step,
-                                vector tolerance, struct step_limits *limit)
+/* Lowers natural_step, which is a logarithm at this stage, and log_step_max. */
+static inline void apply_series(struct system_work *w, const double *rows, size_t at, int last,
+                                vector step, vector tolerance)
 {
-    limit->accurate = smaller(limit->accurate, step);
-    limit->longest =
-        smaller(limit->longest, limit_by_radius(series, lanes, (size_t)last, step, tolerance));
+    vector longest = limit_by_radius(rows + at, row_length(w), (size_t)last, step, tolerance);
+    store(w->natural_step, at, smaller(load(w->natural_step, at), step));
+    store(w->log_step_max, at, smaller(load(w->log_step_max, at), longest));
 }
 
-static inline void limit_by_state(const struct system_work *w, size_t i, size_t at,
-                                  vector tolerance, struct step_limits *limit)
+static void limit_by_state(struct system_work *w, size_t i)
 {
-    const struct program *p = &w->program;
-    vector step = limit_by_series(w, p->state[i], at, p->order, tolerance, w->floor[i]);
-    apply_series(p->state[i] + at, w->lanes, p->order, step, tolerance, limit);
+    const double *rows = w->program.state[i], floor = w->floor[i];
+    const int last = w->program.order;
+    FOR_VECTORS (at, w, w->live) {
+        vector tolerance = load(w->log_tolerance, at);
+        vector step = limit_by_series(w, rows, at, last, tolerance, floor);
+        apply_series(w, rows, at, last, step, tolerance);
+    }
 }
 
 /* A solution at rest on an equilibrium has no series, but the errors that it makes grow or decay.
@@ -125,37 +123,43 @@ static inline vector limit_by_diagonal(struct system_work *w, size_t at)
 }
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
-static inline void limit_by_function(const struct system_work *w, const struct function *f,
-                                     size_t at, vector tolerance, struct step_limits *limit)
+static void limit_by_function(struct system_work *w, const struct function *f,
+                              const double *log_tolerance)
 {
+    const double *rows = f->series;
+    const int last = f->terms - 1;
     if (f->terms != w->program.order)
         return; /* a polynomial, or a state */
-    vector step = limit_by_series(w, f->series, at, f->terms - 1, tolerance + 2, 0);
-    step = choose(is_finite(load(f->series, at)), step, all(LOG_UNLIMITED));
-    apply_series(f->series + at, w->lanes, f->terms - 1, step, tolerance + 2, limit);
+    FOR_VECTORS (at, w, w->live) {
+        vector tolerance = load(log_tolerance, at) + 2;
+        vector step = limit_by_series(w, rows, at, last, tolerance, 0);
+        step = choose(is_finite(load(rows, at)), step, all(LOG_UNLIMITED));
+        apply_series(w, rows, at, last, step, tolerance);
+    }
 }
 
 /* Stores log2 of the step for the tolerance of a short run in natural_step. */
-static void find_log_step(struct system_work *w, size_t at)
+static void find_log_steps(struct system_work *w)
 {
     const struct program *p = &w->program;
-    const vector tolerance = load(w->log_tolerance, at);
-    struct step_limits limit = {all(LOG_UNLIMITED), all(LOG_UNLIMITED)};
+    _Alignas(64) tape_row of_signals, of_marks;
+    FOR_VECTORS (at, w, w->live) {
+        vector relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
+        store(of_signals, at, load(w->log_tolerance, at) + relaxation);
+        store(of_marks, at, all(LOG_MARK_TOLERANCE));
+        store(w->natural_step, at, all(LOG_UNLIMITED));
+        store(w->log_step_max, at, all(LOG_UNLIMITED));
+    }
     for (const struct state_pair *s = p->pair; s < p->pair + p->pair_count; s++) {
-        limit_by_state(w, s->state, at, tolerance, &limit);
+        limit_by_state(w, s->state);
         /* An integral has the relative accuracy of its state, unless that has an atol. */
         if (s->integral != NO_INDEX && w->floor[s->state] > 0)
-            limit_by_state(w, s->integral, at, tolerance, &limit);
+            limit_by_state(w, s->integral);
     }
-    const vector signal_relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit_by_function(w, &p->signal[i], at, tolerance + signal_relaxation, &limit);
-    for (size_t i = 0; i < p->monitor_count; i++) {
-        vector own = p->monitor[i].side != NULL ? tolerance : all(LOG_MARK_TOLERANCE);
-        limit_by_function(w, &p->monitor[i].argument, at, own, &limit);
-    }
-    store(w->natural_step, at, limit.accurate);
-    store(w->log_step_max, at, limit.longest);
+        limit_by_function(w, &p->signal[i], of_signals);
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        limit_by_function(w, &m->argument, m->side != NULL ? w->log_tolerance : of_marks);
 }
 
 /* Returns log2 of the steps that the run would take with a step of that logarithm. */
@@ -302,8 +306,7 @@ static uint32_t choose_steps(struct system_work *w)
     _Alignas(64) tape_row log_rate, tolerance;
     uint32_t special = 0;
     w->unchecked = 0;
-    FOR_VECTORS (at, w, w->live)
-        find_log_step(w, at);
+    find_log_steps(w);
     FOR_VECTORS (at, w, w->live)
         store(log_rate, at, limit_by_diagonal(w, at));
     FOR_VECTORS (at, w, w->live)

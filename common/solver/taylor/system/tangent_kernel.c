@@ -19,7 +19,7 @@ static inline words draw_bits(words x)
 /* Each draw gives four factors of mean 0 and variance 1, from 16 bits each. */
 static void inject_into_probes(struct system_work *w, size_t at)
 {
-    size_t lanes = w->lanes, n = w->state_count, next = n * lanes, count = w->error_tangents;
+    size_t lanes = row_length(w), n = w->state_count, next = n * lanes, count = w->error_tangents;
     for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH) {
         words *random = (words *)(void *)&w->random[at], state = *random;
         for (size_t place = at; place < next; place += lanes) {
@@ -96,7 +96,7 @@ SPECIALISED void eliminate_row(struct error_matrix *a, size_t n, size_t i, doubl
 SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
 {
     struct error_matrix a[GROUP_MAX];
-    size_t lanes = w->lanes, count = group_size(w);
+    size_t lanes = row_length(w), count = group_size(w);
     double *tangent = w->tangent + at;
     for (size_t u = 0; u < count; u++)
         load_matrix(tangent + u * WIDTH, w->local + at + u * WIDTH, lanes, n, &a[u]);
@@ -110,9 +110,9 @@ static __attribute__((noinline)) void inject_into_large_covariance(struct system
     struct error_matrix a;
     size_t n = w->state_count;
     for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH) {
-        load_matrix(w->tangent + at, w->local + at, w->lanes, n, &a);
+        load_matrix(w->tangent + at, w->local + at, row_length(w), n, &a);
         for (size_t i = 0; i < n; i++)
-            eliminate_row(&a, n, i, tangent_of(w, i, 0) + at, w->lanes);
+            eliminate_row(&a, n, i, tangent_of(w, i, 0) + at, row_length(w));
     }
 }
 
@@ -166,9 +166,9 @@ static void clear_tangents(struct system_work *w, size_t at, bits lanes)
 {
     bits is_untracked = lane_mask(w->untracked, at);
     for (size_t i = 0; i < w->error_tangents * w->state_count; i++) {
-        vector v = load(w->tangent, i * w->lanes + at);
+        vector v = load(w->tangent, i * row_length(w) + at);
         bits is_negligible = lanes & (absolute(v) < 0x1p-60 * STATE_NEGLIGIBLE);
-        store(w->tangent, i * w->lanes + at, keep(~(is_untracked | is_negligible), v));
+        store(w->tangent, i * row_length(w) + at, keep(~(is_untracked | is_negligible), v));
     }
 }
 
@@ -176,7 +176,7 @@ static void clear_tangents(struct system_work *w, size_t at, bits lanes)
  * of the errors is large. */
 static struct range measure_errors(struct system_work *w, size_t at, bits *is_large)
 {
-    size_t lanes = w->lanes, next = w->state_count * lanes, end = w->error_tangents * next;
+    size_t lanes = row_length(w), next = w->state_count * lanes, end = w->error_tangents * next;
     struct range range = {.smallest = all(INFINITY)};
     vector scale = error_scale(w, at);
     bits is_small = ~(bits){0}, is_exact = load(w->steps, at) == 0;
@@ -199,7 +199,7 @@ static struct range measure_errors(struct system_work *w, size_t at, bits *is_la
  * state that starts from zero is known only from its seed. */
 static void find_weights(struct system_work *w, size_t at, bits is_seeded)
 {
-    size_t lanes = w->lanes, end = w->state_count * lanes;
+    size_t lanes = row_length(w), end = w->state_count * lanes;
     vector largest = all(0);
     for (size_t place = at; place < end; place += lanes) {
         vector peak = load(w->peak, place), error = load(w->error, place);
@@ -253,7 +253,7 @@ static bits add_seeds(struct system_work *w, size_t at, bits lanes)
     vector step = load(w->step, at), length = step * absolute(load(p->unit, at));
     bits is_seeded = {0};
     for (size_t i = 0; i < w->state_count; i++) {
-        vector change = add_first_terms(p->state[i] + at, w->lanes, step);
+        vector change = add_first_terms(p->state[i] + at, row_length(w), step);
         vector seed = SEED_ERROR * (absolute(load(p->state[i], at)) + change +
                                     8 * length * finite_magnitude(p->rhs[i].noise, at));
         bits is_due = lanes & (change > 0x1p60 * STATE_NEGLIGIBLE) & (seed < INFINITY) &
@@ -283,7 +283,7 @@ static void seed_errors(struct system_work *w)
 
 static void measure_growth(struct system_work *w)
 {
-    for (size_t at = 0; at < w->lanes; at += WIDTH) {
+    for (size_t at = 0; at < row_length(w); at += WIDTH) {
         vector square = all(0);
         for (size_t i = 0; i < w->state_count; i++) {
             vector v = load(tangent_of(w, w->error_tangents, i), at);
@@ -291,8 +291,8 @@ static void measure_growth(struct system_work *w)
         }
         store(w->log_growth, at, square);
     }
-    elementary_log(w->lanes, w->log_growth, w->log_growth);
-    for (size_t at = 0; at < w->lanes; at += WIDTH)
+    elementary_log(row_length(w), w->log_growth, w->log_growth);
+    for (size_t at = 0; at < row_length(w); at += WIDTH)
         store(w->log_growth, at,
               0.5 * load(w->log_growth, at) + M_LN2 * load(w->growth_exponent, at));
 }

@@ -88,7 +88,7 @@ SPECIALISED void copy_entry(const struct system_work *w, const struct partial *d
         FOR_PARTS (j)
             scale[u][j] *= load(d->factor, place[u].at[j]);
     const double *row = d->series;
-    for (size_t k = 1, lanes = w->lanes; k < terms; k++) {
+    for (size_t k = 1, lanes = row_length(w); k < terms; k++) {
         pack *term = to + r->end[k - 1] * pair;
         row += lanes;
         FOR_EACH (u, pair)
@@ -116,7 +116,7 @@ static inline vector find_shrink(const struct system_work *w, const struct tange
 SPECIALISED void load_block(const struct system_work *w, const struct expansion *x,
                             const struct tangent_block *b, size_t count, size_t pair)
 {
-    size_t lanes = w->lanes, next = w->state_count * lanes;
+    size_t lanes = row_length(w), next = w->state_count * lanes;
     const double *first = tangent_of(w, b->first, 0);
     FOR_EACH (u, pair) {
         const struct pack_lanes s = x->place[u];
@@ -311,7 +311,7 @@ SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
                            const struct tangent_block *b, size_t count, size_t pair)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
-    size_t lanes = w->lanes, next = w->state_count * lanes, terms = x->terms;
+    size_t lanes = row_length(w), next = w->state_count * lanes, terms = x->terms;
     size_t stride = w->state_count * count * pair;
     double *first = w->next_tangent + b->first * next;
     const pack *series = b->series;
@@ -362,10 +362,10 @@ SPECIALISED void measure_middle(struct system_work *w, const struct expansion *x
 static void find_step_errors(struct system_work *w, size_t at, uint32_t lanes)
 {
     uint32_t moving = ~(w->bridging | w->standing | w->stepping_implicitly | w->untracked);
-    const size_t next = w->state_count * w->lanes, end = w->error_tangents * next;
+    const size_t next = w->state_count * row_length(w), end = w->error_tangents * next;
     const vector scale = error_scale(w, at), grow = reciprocal_binade(load(w->tangent_shrink, at));
     const bits is_moving = lane_mask(moving, at), is_own = lane_mask(lanes, at);
-    for (size_t place = at; place < next; place += w->lanes) {
+    for (size_t place = at; place < next; place += row_length(w)) {
         vector last = all(0);
         for (size_t entry = place; entry < end; entry += next)
             last += absolute(load(w->next_tangent, entry));
@@ -470,8 +470,9 @@ static uint32_t propagate(struct system_work *w, uint32_t *lanes)
 {
     const size_t size = (size_t)2 * PARTS * WIDTH;
     uint32_t shortened = 0;
-    for (size_t at = 0; at < w->lanes; at += size)
-        shortened |= propagate_packs(w, at, at + size < w->lanes ? at + size : w->lanes, lanes);
+    for (size_t at = 0; at < row_length(w); at += size)
+        shortened |=
+            propagate_packs(w, at, at + size < row_length(w) ? at + size : row_length(w), lanes);
     return shortened;
 }
 

@@ -207,10 +207,17 @@ struct system_work {
     double lane_steps;                   /* of all points so far, for the cost estimate */
 };
 
+/* Returns w->lanes. That is a constant in kernels whose vectors do not fit a narrow row, which
+ * saves them most of their address arithmetic. */
+static inline size_t row_length(const struct system_work *w)
+{
+    return VECTOR_BYTES > TAPE_NARROW_LANES * sizeof(double) ? LANES : w->lanes;
+}
+
 /* Row `index` of an array of rows. */
 static inline double *row_of(const struct system_work *w, double *rows, size_t index)
 {
-    return rows + index * w->lanes;
+    return rows + index * row_length(w);
 }
 
 static inline double *tangent_of(const struct system_work *w, size_t tangent, size_t state)
