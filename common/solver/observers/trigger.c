@@ -8,6 +8,7 @@
 
 /* Consecutive steps that differ by less than this fraction of the slope join without a jump. */
 #define JOINT_TOLERANCE 0x1p-30
+#define INSTANT         0x1p-60 /* of a window; the steps that pass an initial singularity are shorter */
 
 void trigger_plan(struct observer_plan *plan, const struct observable *what, void *own)
 {
@@ -194,6 +195,16 @@ static void stay_in_zone(struct observer *ob, const struct probe *p)
 
 /* ---- transitions ---- */
 
+/* Whether the node is leaving an exact zero that it had only at the beginning of the window. */
+static bool leaves_initial_zero(const struct observer *ob, size_t lane)
+{
+    const struct trigger_follower *w = ob->workspace;
+    const struct trigger_lane *l = &w->lane[lane];
+    const double begin = w->scanner.window[lane].begin.value;
+    return l->is_exact && l->zone == 1 &&
+           fabs(l->zone_from - begin) <= INSTANT * fabs(w->scanner.window[lane].end.value - begin);
+}
+
 /* The computed node is on a new side at the probe. */
 static void change_side(struct observer *ob, const struct probe *p, int side)
 {
@@ -204,9 +215,10 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     l->computed = side;
     if (before == 0 && !(is_condition(ob) && side > 0))
         return;
-    t.kind = before == 0 || (l->is_exact && l->zone == 1 && is_condition(ob)) ? TRANSITION_HOLDS
-             : is_condition(ob) && side < 0                                   ? TRANSITION_CEASES
-                                                                              : TRANSITION_FIRES;
+    const bool holds = before == 0 || (is_condition(ob) && leaves_initial_zero(ob, arcs->lane));
+    t.kind = holds                          ? TRANSITION_HOLDS
+             : is_condition(ob) && side < 0 ? TRANSITION_CEASES
+                                            : TRANSITION_FIRES;
     if (p->knot == arcs->knot) { /* a jump, or the beginning of the window */
         t.time.value = step_time(arcs->step, arcs->lane, p->knot->s);
         t.time.error = p->knot->time_error + (fabs(p->d) <= p->error ? find_reach(ob, p) : 0) +
@@ -252,10 +264,12 @@ static void visit_probe(struct observer *ob, const struct probe *p)
         visit_exact_zero(ob, p);
         return;
     }
+    /* The error of a step may put the node back behind a level that it has just crossed. */
+    const bool is_rounding =
+        l->computed != 0 && ((is_joint && fabs(p->d) <= JOINT_TOLERANCE * arcs->slope) ||
+                             (l->in_zone && l->turns == 0 && side * l->heading < 0));
     if (!is_decided)
         stay_in_zone(ob, p);
-    const bool is_rounding =
-        is_joint && l->computed != 0 && fabs(p->d) <= JOINT_TOLERANCE * arcs->slope;
     if (side != l->computed && (is_decided || !(is_rounding || l->is_exact)))
         change_side(ob, p, side);
     if (is_decided)
