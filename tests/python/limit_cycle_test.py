@@ -140,16 +140,6 @@ class LimitCycles(unittest.TestCase):
             chart = solve("x'' + p*x' + x + 1e-30*x^3 = cos(t)", {"L": output}, p=damping, t=end)
             self.assert_covers(chart, "L", exponent, 1e-2)
 
-    def test_the_lyapunov_exponent_of_a_state_at_rest(self):
-        # The solution is exactly zero, so only the perturbation can limit the step.
-        p = np.linspace(0.3, 4, 24)
-        mu = hs.solve("x'' + 0.1*x' + (p + 0.8*cos(2*t))*x = 0", p=p, output="mu")["mu"]
-        for end in 1000, 3e4:
-            chart = solve(
-                "x'' + 0.1*x' + (p + 0.8*cos(2*t))*sin(x) = 0", {"L": "lyapunov"}, p, t=end
-            )
-            self.assert_covers(chart, "L", mu, 1e-2)
-
     def test_the_released_form_skips_too(self):
         job = {"z": {"ddz": "-0.3*dz - z - z^3 + cos(p*t)", "start": [0, 0], "t": [0, LONG]}}
         chart = hs.solve(

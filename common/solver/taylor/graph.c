@@ -339,6 +339,16 @@ struct graph_affine graph_split_affine(struct graph *g, int node)
 
 /* ---- derivatives ---- */
 
+/* A factor times the slope of node n. That of a root is infinite at its zero, so the factor goes
+ * into the numerator: the slope of x sqrt(x) is then 0 there, and not NaN. */
+static int scale_slope(struct graph *g, int factor, int n, const int *by)
+{
+    const struct graph_node x = g->node[n];
+    if (x.op != GRAPH_ROOT || g->node[factor].degree == 0 || graph_is(g, by[n], 0))
+        return graph_multiply(g, factor, by[n]);
+    return graph_make(g, GRAPH_OVER, graph_multiply(g, factor, g->node[by[n]].a), n);
+}
+
 static int slope_of(struct graph *g, int n, const int *by)
 {
     struct graph_node x = g->node[n];
@@ -351,7 +361,8 @@ static int slope_of(struct graph *g, int n, const int *by)
     case GRAPH_NEGATE:
         return graph_negate(g, a);
     case GRAPH_MULTIPLY:
-        return graph_add(g, graph_multiply(g, a, x.b), graph_multiply(g, x.a, b));
+        a = scale_slope(g, x.b, x.a, by);
+        return graph_add(g, a, scale_slope(g, x.a, x.b, by));
     case GRAPH_DIVIDE:
         return graph_divide(g, graph_subtract(g, a, graph_multiply(g, n, b)), x.b);
     case GRAPH_OVER:

@@ -22,6 +22,7 @@
 #define EXTRAPOLATION_MAX 1e-2 /* of a state: the last term of a polynomial beyond its step */
 #define TOLERANCE_MIN     0x1p-50
 #define TOLERANCE_MAX     0x1p-24 /* a less accurate step may push a state over a fold */
+#define GROWTH_TOLERANCE  0x1p-12 /* of the growth tangent between the nodes; its end is better */
 #define EXPLICIT_REACH    3.0     /* |h lambda| of an explicit step */
 #define RESOLVED_REACH    5.0     /* a mode with a larger |h lambda| must decay by e^-5 in a step */
 #define GROWTH_MAX        4.0     /* of the step size */
@@ -558,10 +559,12 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
     return isnan(error) ? INFINITY : error;
 }
 
-/* A tangent v + V satisfies D V = h J (v + V) at the nodes. */
-static void solve_tangents(const struct system_work *w, size_t k, struct lane_step *s)
+/* A tangent v + V satisfies D V = h J (v + V) at the nodes. Returns the error of the growth tangent
+ * over what is allowed: it may vary much faster than the solution. */
+static double solve_tangents(const struct system_work *w, size_t k, struct lane_step *s)
 {
     size_t n = w->state_count;
+    double growth_error = 0, growth_size = 0;
     for (size_t m = 0; m < w->tangent_count; m++) {
         for (size_t row = 0; row < STAGES * n; row++) {
             s->correction[row] = 0;
@@ -571,10 +574,13 @@ static void solve_tangents(const struct system_work *w, size_t k, struct lane_st
         collocation_solve(&s->collocation, s->correction);
         for (size_t i = 0; i < n; i++) {
             double *c = s->tangent + (m * n + i) * (STAGES + 1);
-            collocation_interpolate(s->correction + i, n, c);
+            const double error = collocation_interpolate(s->correction + i, n, c);
             c[0] = tangent_of(w, m, i)[k];
+            growth_error += m == w->error_tangents ? error : 0;
+            growth_size += m == w->error_tangents ? fabs(c[0]) : 0;
         }
     }
+    return growth_size > 0 ? growth_error / (GROWTH_TOLERANCE * growth_size) : 0;
 }
 
 static void reject_step(struct system_work *w, size_t k, struct lane_step *s)
@@ -620,15 +626,17 @@ static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
     double excess = s->has_failed ? INFINITY : write_states(w, k, s);
     for (size_t f = 0; excess <= 1 && f < count_functions(w); f++)
         excess = find_greater(write_function(w, k, s, f), excess);
+    if (excess <= 1)
+        excess = find_greater(solve_tangents(w, k, s), excess);
     double room = excess <= 1 ? limit_by_eigenvalues(w, s) : INFINITY;
     double factor = find_lesser(find_lesser(control_step(s, excess), 0.9 * room), GROWTH_MAX);
     bool is_accepted = excess <= 1 && room >= 1;
     if (!is_accepted || (w->stops & lane_bit(k)) == 0) /* a stop says nothing of the next step */
         s->next_step = s->step * factor;
     w->natural_step[k] = s->next_step / fabs(w->program.unit[k]);
-    if (is_accepted || (excess > 1 && leap(w, k, s)))
+    if (excess > 1 && leap(w, k, s))
         solve_tangents(w, k, s);
-    else
+    else if (!is_accepted)
         reject_step(w, k, s);
     reconsider(w, k, s);
 }

@@ -1,0 +1,41 @@
+"""Lyapunov exponents of solutions that say nothing about their perturbations: at rest, on an
+invariant subspace, or sliding."""
+
+import unittest
+
+import hillsweep as hs
+import numpy as np
+
+P = np.linspace(0.3, 3, 12)
+REST = {"x": 0, "x'": 0}
+PUMP = "x'' + 0.1*x' + (p + 0.8*cos(2*t))"
+
+
+class Exponents(unittest.TestCase):
+    def assert_covers(self, equations, start, end, true):
+        chart = hs.solve(
+            equations, start=start, t=end, p=P, output={"L": "lyapunov(t > 50)"}, threads=1
+        )
+        np.testing.assert_array_less(abs(chart["L"] - true), chart.error["L"])
+        np.testing.assert_array_less(chart.error["L"], 0.02)
+
+    def test_a_state_at_rest(self):
+        mu = hs.solve(f"{PUMP}*x = 0", p=P, output="mu")["mu"]
+        for force, end in ("sin(x)", 1000), ("sin(x)", 3e4), ("x + max(x, 0)^1.5", 1000):
+            with self.subTest(force=force, end=end):
+                self.assert_covers(f"{PUMP}*{force} = 0", REST, end, mu)
+
+    def test_a_transverse_exponent_of_a_stiff_system(self):
+        equations = ["x' = -1000*(x - 1)", "y' = (p + 5*cos(7*t))*x*y"]
+        self.assert_covers(equations, {"x": 0, "y": 0}, 500, P)
+
+    def test_a_sliding_motion(self):
+        control = "x'' = -3*sign(x' + p*x) + 0.1*cos(t)"
+        self.assert_covers(control, {"x": 0.3, "x'": 0}, 200, -P)
+
+    def test_a_state_at_rest_on_a_sliding_surface(self):
+        self.assert_covers(["x' = y/2 - sign(x)", "y' = x - p*y"], {"x": 0, "y": 0}, 100, -P)
+
+
+if __name__ == "__main__":
+    unittest.main()
