@@ -1,4 +1,4 @@
-"""Outputs and forces that are singular or flat at a zero of their argument."""
+"""Outputs, forces and conditions that are singular or flat at a zero of their argument."""
 
 import math
 import unittest
@@ -12,11 +12,11 @@ P = np.linspace(0.5, 3, 40)
 DUFFING = "x'' + 0.3*x' - x + x^3 = p*cos(1.2*t)"
 
 
-def solve(equations, start, end, output, tolerance, p=P):
+def solve(equations, start, end, output, tolerance, p=P, **job):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", hs.PointsWarning)
         return hs.solve(
-            equations, start=start, t=end, p=p, output=output, tolerance=tolerance, threads=1
+            equations, start=start, t=end, p=p, output=output, tolerance=tolerance, threads=1, **job
         )
 
 
@@ -78,12 +78,75 @@ class Zeros(unittest.TestCase):
         for c in 1, 1000, 1e6:
             self.assert_covers(shifted(c), "X", centred["X"], 1e-5, centred.error["X"])
 
+    def test_a_contact_may_start_at_its_wall(self):
+        def drop(wall, force, speed):
+            equation = f"x'' = {force} + 1000*p*max({wall} - x, 0)^1.5"
+            return solve(
+                equation, {"x": wall, "x'": speed}, 1, {"X": f"x(1) - {wall}"}, 1e-6, P[::8]
+            )
+
+        for force, speed in ("-9.8", 0), ("-9.8", -1), ("-t", 0):
+            with self.subTest(force=force, speed=speed):
+                centred = drop(0, force, speed)
+                self.assert_covers(
+                    drop(1, force, speed), "X", centred["X"], 1e-7, centred.error["X"]
+                )
+
+    def test_a_contact_is_not_disturbed_by_stiff_neighbours(self):
+        job = "x'' + 2*x' + p*x + max(x, 0)^1.5 = 0", {"x": 1, "x'": 0}, 100, {"X": "x(100)"}, 1e-9
+        p = np.linspace(2, 4, 12)
+        together = solve(*job, p)
+        assert_array_equal(together.status, 1)
+        assert_array_equal(together["X"][:2], solve(*job, p[:2])["X"])
+
     def test_a_gradient_that_vanishes_at_both_ends_of_a_step(self):
         # The mass slips once, within one step, from t = 1 - p to 1 + 2 p.
         p = 2.0 ** -np.arange(5, 12)
         equations = "x'' + sign(x') = 1 + p^2 - (t - 1)^2"
         chart = solve(equations, {"x": 0, "x'": 0}, 2, {"M": "mean(x'^2)"}, 1e-6, p)
         self.assert_covers(chart, "M", 81 / 70 * p**7, 1e-3 * p**7)
+
+
+class Conditions(unittest.TestCase):
+    """x = sin(t) exceeds each level once per period."""
+
+    LEVEL = np.linspace(0.05, 0.95, 46)
+
+    def solve(self, output, extra=(), **job):
+        start = {"x": 0, "x'": 1} | ({"y": 0} if extra else {})
+        return solve(["x'' = -x", *extra], start, "10*pi", output, 1e-9, self.LEVEL, **job)
+
+    def assert_close(self, chart, name, true):
+        assert_array_less(abs(chart[name] - true), np.minimum(chart.error[name], 1e-9) + 1e-14)
+
+    def test_a_clipped_argument_comes_to_rest_on_its_level(self):
+        for inside in "max(x - p, 0) > 0", "max(x, p) > p", "sign(max(x - p, 0))":
+            with self.subTest(inside):
+                chart = self.solve({"Y": "y(10*pi)"}, [f"y' = ({inside})"])
+                self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL))
+
+    def test_events_with_roots(self):
+        offsets = {
+            "max(x - p, 0)^1.5 > 0.001": 0.01,
+            "max(x - p, 0)^1.5 > 0": 0,
+            "cbrt(x - p) > 0": 0,
+        }
+        for when, offset in offsets.items():
+            with self.subTest(when):
+                chart = self.solve({"N": "count(e)", "T": "first(e)"}, events={"e": {"when": when}})
+                assert_array_equal(chart["N"], 5)
+                self.assert_close(chart, "T", np.arcsin(self.LEVEL + offset))
+
+    def test_a_section_whose_condition_starts_on_its_level(self):
+        chart = self.solve({"S": "section(t, max(x - p, 0) > 0, 5)"})
+        self.assert_close(chart, "S", np.arcsin(self.LEVEL)[:, None] + 2 * np.pi * np.arange(5))
+
+    def test_a_section_at_the_root_of_a_force_has_no_duplicates(self):
+        equation = "x'' + 0.05*x' + x^3 + 0.22*max(x + 0.42, 0)^1.5 + 0.11*max(x', 0)^1.5 = p"
+        output = {"S": "section(t, x' > 0, 3)"}
+        for tolerance in 1e-7, 1e-12:
+            times = solve(equation, {"x": -0.8, "x'": -0.35}, 20, output, tolerance, P / 6)["S"]
+            self.assertFalse((np.diff(times) < 1).any())
 
 
 if __name__ == "__main__":

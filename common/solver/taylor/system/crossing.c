@@ -5,12 +5,14 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/simd/scalar.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
 
 #define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
 #define STALL_ROUNDINGS   8  /* rounding errors from zero, at which an argument may stall */
+#define STALL_ORDER       4  /* an argument that starts from rest has no first terms */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
 /* ---- sides ---- */
@@ -119,7 +121,19 @@ void crossings_catch_up(struct system_work *w, size_t k)
     }
 }
 
-double crossings_find_resolution(const struct system_work *w, size_t k)
+/* The time units in which one of the first terms of a series grows to the given size. */
+static double find_time_to_change(const double *series, size_t lanes, int terms, double size)
+{
+    double time = INFINITY;
+    for (int j = 1; j < terms && j <= STALL_ORDER; j++) {
+        const double term = fabs(series[(size_t)j * lanes]);
+        if (term > 0 && isfinite(term))
+            time = find_lesser(scalar_exp(scalar_log(size / term) / j), time);
+    }
+    return time;
+}
+
+double crossings_find_resolution(const struct system_work *w, size_t k, double longest)
 {
     double resolution = 0;
     for (size_t i = 0; i < w->program.monitor_count; i++) {
@@ -127,8 +141,10 @@ double crossings_find_resolution(const struct system_work *w, size_t k)
         double rounding = 0;
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
             rounding += 4 * UNIT_ROUNDOFF * fabs(d->value[k] * w->program.state[d->state][k]);
-        if (g->terms > 1 && fabs(g->series[k]) < STALL_ROUNDINGS * rounding)
-            resolution = find_greater(rounding / fabs(g->series[w->lanes + k]), resolution);
+        if (!(fabs(g->series[k]) < STALL_ROUNDINGS * rounding))
+            continue;
+        const double time = find_time_to_change(g->series + k, w->lanes, g->terms, rounding);
+        resolution = time < longest ? find_greater(time, resolution) : resolution;
     }
     return resolution;
 }
@@ -148,18 +164,48 @@ static struct crossing describe_due(const struct system_work *w, size_t index, s
     return c;
 }
 
+/* An event may be armed just before its condition becomes false (rearm_event). It must not fire
+ * because a bridging step has ended before that. */
+static void cancel_falling_events(struct system_work *w, size_t index)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    FOR_LANES (k, m->event != NO_INDEX && m->argument.terms > 1 ? w->bridged[index] : 0)
+        if (m->side[k] < 0 && m->argument.series[w->lanes + k] < 0)
+            w->due[index] &= ~lane_bit(k);
+}
+
 uint32_t crossings_take_due(struct system_work *w)
 {
     uint32_t taken = 0;
     for (size_t i = 0; i < w->program.monitor_count; i++) {
+        cancel_falling_events(w, i);
         uint32_t lanes = w->due[i] & ~taken;
         FOR_LANES (k, lanes)
             w->lane[k].crossing = describe_due(w, i, k);
         w->due[i] &= ~lanes;
+        w->bridged[i] &= w->due[i];
         taken |= lanes;
     }
     w->crosses |= taken;
     return taken;
+}
+
+void crossings_confine_growth(struct system_work *w, uint32_t lanes)
+{
+    double *growth = tangent_of(w, w->error_tangents, 0);
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        FOR_LANES (k, m->held != NULL && !m->is_weight ? lanes : 0) {
+            double along = 0, square = 0;
+            for (const struct partial *d = first; is_held(m, k) && d < end; d++) {
+                along += d->value[k] * row_of(w, growth, d->state)[k];
+                square += d->value[k] * d->value[k];
+            }
+            for (const struct partial *d = first; square > 0 && d < end; d++)
+                row_of(w, growth, d->state)[k] -= d->value[k] * (along / square);
+        }
+    }
 }
 
 /* ---- within a step ---- */
@@ -207,10 +253,15 @@ static void note_crossing(struct system_work *w, struct search *s, size_t k, dou
         w->lane[k].crossing = crossing;
 }
 
+static bool is_just_released(const struct system_work *w, size_t index, size_t k)
+{
+    return w->lane[k].released == index && w->lane[k].release_time == w->program.time[k];
+}
+
 /* Returns where the lane leaves the monitor's side, or -1. */
 static double find_exit(const struct system_work *w, size_t index, struct margin *margin, size_t k)
 {
-    if (w->lane[k].released == index && w->lane[k].release_time == w->program.time[k]) {
+    if (is_just_released(w, index, k)) {
         margin->c[0] = 0; /* it leaves slowly, from 0 but for errors */
         return margin_exit(margin, MARGIN_SOON * w->step[k], w->step[k]);
     }
@@ -297,7 +348,8 @@ static void rearm_event(const struct system_work *w, const struct monitor *m, si
         m->side[k] = -1;
 }
 
-/* An argument that starts from exactly 0 takes the side of its first nonzero term. */
+/* An argument that starts from exactly 0 takes the side of its first nonzero term. Without one, a
+ * sliding motion is tried once, because that decides what happens to a perturbation. */
 static void leave_zero(struct system_work *w, size_t index, struct search *s, size_t k)
 {
     const struct function *f = &w->program.monitor[index].argument;
@@ -309,6 +361,21 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
             return;
         }
     }
+    if (w->program.monitor[index].held != NULL && w->lane[k].released == NO_INDEX)
+        note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
+}
+
+/* An argument may come to rest exactly on its level, as max(x, 0) does. It neither crosses the
+ * level nor jumps, but its side changes. */
+static void settle_on_level(struct system_work *w, size_t index, struct search *s, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    for (size_t order = 1; order < (size_t)m->argument.terms; order++)
+        if (m->argument.series[order * w->lanes + k] != 0)
+            return;
+    const double side = find_side(w, m, k);
+    if (side != m->side[k] && !isnan(m->argument.series[k]) && !is_just_released(w, index, k))
+        note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
 }
 
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
@@ -326,6 +393,8 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         s->monitor.level[k] = bound.level;
         if (m->kind == GRAPH_SIGN && side == 0 && !is_held(m, k))
             leave_zero(w, index, s, k);
+        else if (m->side != NULL && !m->is_weight && !is_held(m, k))
+            settle_on_level(w, index, s, k);
     }
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {

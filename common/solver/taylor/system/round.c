@@ -10,6 +10,8 @@
 #define REJECTIONS_MAX   3      /* in a row; then the step is accepted with its large error */
 #define BRIDGES_MAX      24     /* in a row */
 #define BRIDGE_ERROR     1e-6   /* of a state's peak: a larger error means a pole */
+#define SINGULAR_SHARE   0x1p-8 /* of the span: the longest bridge where there is no series */
+#define FIRST_STEPS      64     /* show neither the usual step nor the size of a state */
 #define STATE_HUGE       1e150  /* a failure beyond it counts as overflow */
 #define PROJECTION_STEPS 131072 /* after so many steps the total is extrapolated, ... */
 #define PROJECTION_MAX   50     /* ... and may be this multiple of SYSTEM_STEPS_MAX */
@@ -26,12 +28,26 @@ void round_evaluate(struct system_work *w)
     tape_run_start(w->program.tape);
 }
 
+/* Just after a crossing, the argument of a root may be beyond zero by its error. A condition that
+ * contains the root then has no value, and would not keep the next step from passing its zeros. */
+static void limit_undefined_conditions(struct system_work *w)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        FOR_LANES (k, m->side != NULL ? w->jumped : 0)
+            if (isnan(m->argument.series[k]))
+                w->step_limit[k] = find_lesser(
+                    find_greater(w->time_error[k], 4 * round_min_step(w, k)), w->step_limit[k]);
+    }
+}
+
 void round_prepare(struct system_work *w)
 {
     round_evaluate(w);
     for (int i = 0; i < SIDE_UPDATES_MAX && crossings_update_sides(w); i++)
         tape_run_start(w->program.tape);
     w->crossing_kernel->complete_jump(w, w->jumped | w->fresh);
+    limit_undefined_conditions(w);
     w->jumped = w->fresh = 0;
 }
 
@@ -89,32 +105,45 @@ static void bridge_singularity(struct system_work *w, size_t k, double shortest)
     w->bridging |= lane_bit(k);
 }
 
+/* Steps shrink toward the zero of a root's argument. If that is the difference of a state and an
+ * offset, they may be too short to change the state long before they reach the resolution of time.
+ * Returns the shortest step that changes it, or 0. That must be far shorter than the usual steps.
+ */
+static double find_stalling_step(const struct system_work *w, size_t k)
+{
+    const double unit = fabs(w->program.unit[k]);
+    const double elapsed = fabs(w->program.time[k] - w->lane[k].initial_time);
+    const double usual = w->steps[k] > FIRST_STEPS ? elapsed / w->steps[k] : INFINITY;
+    const bool is_singular = w->natural_step[k] * unit < round_min_step(w, k);
+    const double share = is_singular ? SINGULAR_SHARE : BRIEF_SHARE;
+    const double longest = find_lesser(share * w->span[k], usual / 16) / unit;
+    return w->natural_step[k] < longest ? unit * crossings_find_resolution(w, k, longest) : 0;
+}
+
 static void decide_step(struct system_work *w, size_t k)
 {
-    double unit = fabs(w->program.unit[k]), step = w->natural_step[k], min = round_min_step(w, k);
+    double unit = fabs(w->program.unit[k]), step = w->natural_step[k];
     double rest = fabs(w->stop[k] - w->program.time[k]);
+    double shortest = find_greater(find_stalling_step(w, k), round_min_step(w, k));
     if (rest == 0)
         round_stand_still(w, k, 1);
-    else if (step < RESCALE_STEP && unit > min)
+    else if (step < RESCALE_STEP && unit > shortest)
         round_stand_still(w, k, find_greater(step, RESCALE_STEP / 16));
-    else if (step * unit < find_lesser(min, rest))
-        bridge_singularity(w, k, min);
+    else if (step * unit < find_lesser(shortest, rest))
+        bridge_singularity(w, k, shortest);
     else
         round_end_step_at(w, k, step * unit < rest ? step : 2 * step);
 }
 
-/* Steps shrink toward the zero of a root's argument. If that is the difference of a state and an
- * offset, they may be too short to change the state before they reach the resolution of time. */
-static void bridge_stalls(struct system_work *w, uint32_t lanes)
+static uint32_t find_stalling(const struct system_work *w)
 {
-    FOR_LANES (k, lanes) {
-        const double unit = fabs(w->program.unit[k]), longest = BRIEF_SHARE * w->span[k];
-        if (w->natural_step[k] * unit >= longest)
-            continue;
-        const double resolution = crossings_find_resolution(w, k);
-        if (resolution > w->natural_step[k] && resolution * unit < longest)
-            bridge_singularity(w, k, resolution * unit);
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->program.has_state_crossings ? w->live : 0) {
+        const double length = w->natural_step[k] * fabs(w->program.unit[k]);
+        if (length < BRIEF_SHARE * w->span[k] && length < find_stalling_step(w, k))
+            lanes |= lane_bit(k);
     }
+    return lanes;
 }
 
 /* Returns the lanes whose step ends at their final time. */
@@ -159,11 +188,9 @@ static void choose_steps(struct system_work *w)
     uint32_t special = w->step_size_kernel->choose(w), due = crossings_take_due(w);
     uint32_t implicit = find_implicit(w) & ~due;
     tape_run_short(w->program.tape, w->tangent_order_max - 1);
-    FOR_LANES (k, special & ~(due | implicit))
+    implicit_step(w, implicit); /* first, because it evaluates the rates of all lanes again */
+    FOR_LANES (k, (special | find_stalling(w)) & ~(due | implicit))
         decide_step(w, k);
-    if (w->program.has_state_crossings)
-        bridge_stalls(w, w->live & ~(due | implicit | w->bridging | w->standing));
-    implicit_step(w, implicit);
     FOR_LANES (k, due)
         round_stand_still(w, k, 1);
     crossings_find(w);
@@ -247,12 +274,15 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    t);
 }
 
-/* Whether a bridging step has crossed a singularity that the solution survives. */
+/* Whether a bridging step has crossed a singularity that the solution survives. A state that starts
+ * from zero has no size by which to judge that at first. */
 static bool is_bridge_sound(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++) {
         double peak = row_of(w, w->peak, i)[k], error = row_of(w, w->local, i)[k];
-        if (!(error <= BRIDGE_ERROR * peak) && !(peak == 0 && isfinite(error)))
+        bool is_starting =
+            w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
+        if (!(error <= BRIDGE_ERROR * peak) && !((peak == 0 || is_starting) && isfinite(error)))
             return false;
     }
     return w->lane[k].bridges < BRIDGES_MAX;

@@ -40,7 +40,7 @@
 #define STATE_NEGLIGIBLE   0x1p-900 /* smaller states are set to zero */
 #define RESCALE_STEP       0x1p-20 /* time units; a shorter step is computed again in smaller ones */
 #define INSTANT_STEPS      4096    /* times that are no more minimum steps apart count as equal */
-#define BRIEF_SHARE        0x1p-24 /* of the span: the longest time spent within rounding of a zero */
+#define BRIEF_SHARE        0x1p-20 /* of the span: the longest time spent within rounding of a zero */
 #define STIFFNESS_INTERVAL 32      /* steps between two checks for stiffness */
 #define GRADIENT_TERMS     7   /* of a signal; the lowest order of the tangents provides as many */
 #define POINT_CHUNK        128 /* points whose point nodes are evaluated together */
@@ -370,8 +370,11 @@ bool crossings_update_sides(struct system_work *w);
 /* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
 void crossings_release(struct system_work *w, size_t weight, size_t k, double side);
 /* Returns the time units that the states need to change a monitor's argument at all, if that is
- * within their rounding errors of zero; otherwise 0. */
-double crossings_find_resolution(const struct system_work *w, size_t k);
+ * within their rounding errors of zero, and if they are less than `longest`; otherwise 0. */
+double crossings_find_resolution(const struct system_work *w, size_t k, double longest);
+/* Projects the growth tangent onto the surfaces along which the lanes slide. Its normal component
+ * is a rounding error, but one that would never decay. */
+void crossings_confine_growth(struct system_work *w, uint32_t lanes);
 /* Makes the monitors due that a bridging step has passed. */
 void crossings_catch_up(struct system_work *w, size_t k);
 
