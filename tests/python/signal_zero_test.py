@@ -41,6 +41,7 @@ class Zeros(unittest.TestCase):
         means = {
             "mean(sqrt(max(x, 0)))": mean_power(0.5) / 2,
             "mean(max(x, 0)^1.5)": mean_power(1.5) / 2,
+            "mean(cbrt(max(x, 0)))": mean_power(1 / 3) / 2,
             "mean(step(x) + sqrt(max(x, 0)))": 0.5 + mean_power(0.5) / 2,
         }
         for tolerance in 1e-2, 1e-11:
@@ -50,7 +51,11 @@ class Zeros(unittest.TestCase):
 
     def test_a_root_with_an_offset_and_brief_contacts(self):
         p = np.linspace(0.2, 0.5, 100)
-        for output in "mean(max(x - 1, 0)^1.5)", "mean(sqrt(max(x, 0)))":
+        for output in (
+            "mean(max(x - 1, 0)^1.5)",
+            "mean(sqrt(max(abs(x) - 0.7, 0)))",
+            "mean(sqrt(max(x, 0)))",
+        ):
             with self.subTest(output=output):
                 loose, tight = (
                     solve(DUFFING, {"x": 0.2, "x'": 0}, 40, {"M": output}, tolerance, p)

@@ -2,6 +2,11 @@
  * Compiled once per instruction set. */
 #include "common/solver/taylor/system/lanes.h"
 
+/* A signal has a pole if a bridging step finds it this large and changes it by this much, relative
+ * to its peak. At the zero of a root it may change as much, but it is small. */
+#define POLE_SIZE   0x1p-8
+#define POLE_CHANGE 1e-6
+
 #define EXCESS_MAX     8.0    /* over the mismatch of a signal that is smooth enough to correct */
 #define NEXT_TERM_LEFT 0x1p-5 /* the part of a signal's next term that a correction may leave */
 #define SLOPE_DOUBT    0.125  /* of a defect correction: the effect of the error of its slope */
@@ -335,9 +340,11 @@ static vector complete_signal(struct system_work *w, size_t s, size_t at)
         store(c, order * lanes, keep(is_smooth, m.excess));
     }
     const vector peak = load(w->signal_peak, place);
-    bits is_pole = lane_mask(w->bridging, at) & (mismatch > 1e-6 * peak) & (peak > 0);
+    bits is_pole = lane_mask(w->bridging, at) & (mismatch > POLE_CHANGE * peak) &
+                   (size > POLE_SIZE * peak) & (peak > 0);
     store(w->signal_peak, place,
-          choose(lane_mask(w->observed & ~w->bridging, at), larger(size, peak), peak));
+          choose(lane_mask(w->observed & ~(w->bridging | w->standing), at), larger(size, peak),
+                 peak));
     return choose(is_pole, all(INFINITY), truncation) + 4 * UNIT_ROUNDOFF * size +
            load(w->dense_error, place) + find_signal_error(w, f, at, false);
 }
