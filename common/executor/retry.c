@@ -55,13 +55,18 @@ static int yield_without_progress(void *arg, size_t points_done)
     return executor_yield(arg, 0);
 }
 
+static bool may_be_tentative(const struct plan *plan, enum plan_way way)
+{
+    return way == PLAN_MODEL && plan->model != NULL && route_may_be_tentative(plan->model->route);
+}
+
 /* Whether the second status of a point replaces its first. */
 static bool is_replaced(const struct plan *plan, enum plan_way way, uint8_t first, uint8_t second)
 {
     const bool is_own_form = job_has_equations(plan->job) == (way == PLAN_SLICES);
     if (way == PLAN_MODEL && plan->slicing.is_general)
         return second != POINT_FAILED || first == POINT_FAILED;
-    if (first == POINT_LIMITED && !plan_has_derived_ddz(plan))
+    if (first == POINT_LIMITED && !plan_has_derived_ddz(plan) && !may_be_tentative(plan, way))
         return second == POINT_DONE;
     return second != POINT_FAILED || is_own_form;
 }
@@ -111,11 +116,6 @@ static bool retries_limited(const struct plan *plan, const struct solved_points 
         s->rectangle != NULL ? plan->slices.count == 1 : !plan->has_outer_axes;
     return retries_overflow(plan, s->way) && !job_has_equations(job) && is_one_slice &&
            !job->reduces && (job->series == 0 || job->times.count <= PLANNER_SHORT_SERIES);
-}
-
-static bool may_be_tentative(const struct plan *plan, enum plan_way way)
-{
-    return way == PLAN_MODEL && plan->model != NULL && route_has_costly_steps(plan->model->route);
 }
 
 static bool is_tentative_point(struct executor *e, const struct solved_points *s, size_t i)

@@ -14,6 +14,7 @@
 
 #define SAVING_MIN_NS    2e6   /* small jobs stay with slices, which also check their formulas */
 #define TENTATIVE_MIN_NS 1.3e6 /* the same, if the saving is in costly steps */
+#define TENTATIVE_SHARE  0.125 /* of the time of slices: what a model plan may spend in vain */
 #define MARGIN           1.2
 #define SLICE_POINTS_MIN 2000 /* a Hill slice of this many points repays any setup */
 
@@ -93,6 +94,7 @@ struct route {
     double pieces; /* of all tables */
     enum step_kind step_kind;
     bool has_trajectory, has_floquet;
+    bool has_swept_background; /* each slice of a Hill equation must solve its own */
     bool has_period; /* needed by an output, or stated and not evident from the formulas */
 };
 
@@ -241,6 +243,8 @@ static void find_scales(struct route *r)
         rhs[i] = m->state[i].rhs;
     for (size_t i = 0; i < SCALES; i++)
         r->scale[i] = rate[i] = node_constant(&m->graph, 0);
+    r->has_swept_background =
+        is_found && o.background_count > 0 && r->slicing.has_outer_axes && !r->slicing.is_general;
     if (is_found && o.background_count == 0 && !r->slicing.is_general &&
         (period == NODE_NONE || !r->has_floquet)) {
         const node_id derived = period_derive(m, rhs, m->state_count);
@@ -355,7 +359,7 @@ struct work {
     double rows;  /* of a slice of the grid; 0 for scattered points */
     double times; /* of series; 0 without */
     bool has_step_reducer;
-    bool counts_step_kind; /* otherwise all steps count as plain */
+    bool is_tentative; /* the model plan may be; otherwise all its steps count as plain */
 };
 
 static double count_smooth_steps(const struct work *w, double span)
@@ -399,7 +403,7 @@ static double find_unskipped_part(const struct work *w)
 /* If the model plan cannot reach the tolerance, it saves nothing: slices solve the points again. */
 static struct step_cost find_step_cost(const struct route *r, const struct work *w)
 {
-    if (!w->counts_step_kind || !reaches_tolerance(r, w))
+    if (!w->is_tentative || !reaches_tolerance(r, w))
         return (struct step_cost){1, 1};
     const struct step_run run = {.folds = w->scale[SCALE_DECAY] * find_span(w),
                                  .table_share = r->pieces / count_taylor_steps(r, w, STIFF_STEPS)};
@@ -488,15 +492,22 @@ enum { GRID_SAMPLES = 8 };
 /* The Hill methods have smaller rounding errors, so they keep a job whose tolerance the model plan
  * cannot reach. But they measure all errors by the highest frequency, which is no use if the
  * typical one is far lower. */
+static bool needs_hill_accuracy(const struct route *r, const struct work *w)
+{
+    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
+    const bool has_peak = w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
+    return !reaches_tolerance(r, w) && !has_peak;
+}
+
+/* Damping may keep the errors of the model plan below their estimate, so it is worth a try beside
+ * slices that are far more costly. */
 static double estimate_alternative_ns(const struct route *r, const struct work *w)
 {
     const double steps = count_taylor_steps(r, w, STIFF_STEPS), ns = estimate_model_ns(r, w);
     if (r->slicing.is_general)
         return ns;
-    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
-    const bool has_peak = w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
-    if (!reaches_tolerance(r, w) && !has_peak)
-        return INFINITY;
+    if (needs_hill_accuracy(r, w))
+        return w->is_tentative ? ns / TENTATIVE_SHARE : INFINITY;
     return is_short_grid_series(w) && steps > MODEL_SHORT_STEPS ? MODEL_LONG_SERIES * ns : ns;
 }
 
@@ -511,21 +522,20 @@ static void sample_grid(struct router *r, const struct model_axis *axis, size_t 
     evaluate_scales(r, point, scale);
 }
 
-static bool is_model_faster(const struct route *r, const struct model_axis *axis,
-                            bool counts_step_kind)
+static bool is_model_faster(const struct route *r, const struct model_axis *axis, bool is_tentative)
 {
     struct router *router = router_create(r);
     struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
     double model_ns = 0, slices_ns = 0;
     w.rows = sqrt(w.points / w.slices);
-    w.counts_step_kind = counts_step_kind;
+    w.is_tentative = is_tentative;
     for (size_t i = 0; i < GRID_SAMPLES; i++) {
         sample_grid(router, axis, i, w.scale);
         model_ns += estimate_alternative_ns(r, &w) / GRID_SAMPLES;
         slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
     }
     router_destroy(router);
-    return MARGIN * model_ns + (counts_step_kind ? TENTATIVE_MIN_NS : SAVING_MIN_NS) < slices_ns;
+    return MARGIN * model_ns + (is_tentative ? TENTATIVE_MIN_NS : SAVING_MIN_NS) < slices_ns;
 }
 
 bool route_has_costly_steps(const struct route *r)
@@ -533,11 +543,16 @@ bool route_has_costly_steps(const struct route *r)
     return r != NULL && r->step_kind != STEP_PLAIN;
 }
 
+bool route_may_be_tentative(const struct route *r)
+{
+    return route_has_costly_steps(r) || (r != NULL && r->has_swept_background);
+}
+
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
 {
     if (r == NULL)
         return PLAN_SLICES;
-    if ((route_has_costly_steps(r) && is_model_faster(r, axis, true)) ||
+    if ((route_may_be_tentative(r) && is_model_faster(r, axis, true)) ||
         is_model_faster(r, axis, false))
         return PLAN_MODEL;
     return chooses_per_point(&r->slicing) ? PLAN_EITHER : PLAN_SLICES;
@@ -545,7 +560,7 @@ enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
 
 bool route_is_tentative(const struct route *r, const struct model_axis *axis)
 {
-    return route_has_costly_steps(r) && !is_model_faster(r, axis, false) &&
+    return route_may_be_tentative(r) && !is_model_faster(r, axis, false) &&
            is_model_faster(r, axis, true);
 }
 
@@ -584,10 +599,11 @@ bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, s
 {
     struct work w = describe_job(r->route, 1, (double)total);
     read_scales(r, i, w.scale);
+    w.is_tentative = r->route->has_swept_background && !shares_slice;
     double model_ns = estimate_alternative_ns(r->route, &w);
     double slices_ns = estimate_slices_ns(r->route, &w);
     if (!(model_ns < slices_ns) && route_has_costly_steps(r->route)) {
-        w.counts_step_kind = true;
+        w.is_tentative = true;
         return MARGIN * estimate_model_ns(r->route, &w) < estimate_general_ns(r->route, &w);
     }
     if (!shares_slice || total >= EXPECTED_CALLS * HILL_NARROW || r->route->slicing.is_general ||
@@ -600,9 +616,11 @@ bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, s
 bool router_is_tentative(struct router *r, const double *point, size_t total)
 {
     struct work w = describe_job(r->route, 1, (double)total);
-    if (!route_has_costly_steps(r->route))
+    if (!route_may_be_tentative(r->route))
         return false;
     evaluate_scales(r, point, w.scale);
+    if (r->route->has_swept_background)
+        return needs_hill_accuracy(r->route, &w);
     return !route_needs_model_for(&r->route->slicing, (double)total) ||
            !(estimate_model_ns(r->route, &w) < estimate_general_ns(r->route, &w));
 }

@@ -286,6 +286,27 @@ static void test_slices_finish_what_a_tentative_model_plan_leaves_limited(void *
     rig_fini(&r);
 }
 
+static void test_a_swept_background_tries_the_model_plan_at_a_tight_tolerance(void **state)
+{
+    struct rig r;
+    struct err err;
+    struct arrays out;
+    struct progress progress = {0};
+    (void)state;
+    rig_init_members(&r, "`equations`: [`y'' = -0.1*y' - sin(y)`, `x'' = -(0.25 + cos(y))*x`], "
+                         "`start`: {`x`: 1, `x'`: 0, `y`: `p`, `y'`: 0}, `t`: 300, "
+                         "`output`: {`F`: `x(300)`}, `tolerance`: 1e-12, "
+                         "`grid`: {" TEN("p", "0.5", "1.6") "}");
+    assert_int_equal(r.plan->grid, PLAN_MODEL);
+    const struct job_tile all = {0, job_rows(r.job), 0, job_columns(r.job)};
+    arrays_init(&out, r.job, job_points(r.job), true);
+    assert_int_equal(executor_block(&r.executor, &all, &out, NULL, &progress, &err), 0);
+    for (size_t i = 0; i < job_points(r.job); i++)
+        assert_int_equal(out.status[i], POINT_DONE); /* only slices reach the tolerance */
+    arrays_fini(&out);
+    rig_fini(&r);
+}
+
 static void test_a_pole_of_w_is_refused_despite_switches(void **state)
 {
     char text[] = "{`w`: `1/(t - 5)`, " DDZ(FRICTION " + w", "900") "}";
@@ -443,6 +464,7 @@ int main(void)
         cmocka_unit_test(test_switches_and_monitored_functions_are_solved_as_a_model),
         cmocka_unit_test(test_a_dense_table_is_solved_as_a_model),
         cmocka_unit_test(test_slices_finish_what_a_tentative_model_plan_leaves_limited),
+        cmocka_unit_test(test_a_swept_background_tries_the_model_plan_at_a_tight_tolerance),
         cmocka_unit_test(test_a_pole_of_w_is_refused_despite_switches),
         cmocka_unit_test(test_a_small_grid_of_plain_equations_is_solved_as_a_ddz),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
