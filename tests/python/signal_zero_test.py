@@ -130,6 +130,10 @@ class Conditions(unittest.TestCase):
                 chart = self.solve({"Y": "y(10*pi)"}, [f"y' = ({inside})"])
                 self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL))
 
+    def test_a_dip_below_the_resolution_of_time_is_no_crossing(self):
+        chart = self.solve({"Y": "y(10*pi)"}, ["y' = (max(x - p, 0)^2 > 0)"])
+        assert_array_less(abs(chart["Y"] - 10 * np.arccos(self.LEVEL)), chart.error["Y"])
+
     def test_events_with_roots(self):
         offsets = {
             "max(x - p, 0)^1.5 > 0.001": 0.01,

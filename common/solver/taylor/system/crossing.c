@@ -258,6 +258,15 @@ static bool is_just_released(const struct system_work *w, size_t index, size_t k
     return w->lane[k].released == index && w->lane[k].release_time == w->program.time[k];
 }
 
+/* A margin may dip below zero for less than the resolution of time, because the rounding error of
+ * another crossing has given it a slope. Returns a time after that dip, or 0 if there is none. */
+static double skip_dip(const struct system_work *w, const struct margin *m, size_t k)
+{
+    const double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
+    const bool may_dip = m->terms > 2 && m->c[1] < 0 && -m->c[1] < soon * m->c[2];
+    return may_dip && soon < w->step[k] && margin_value(m, soon) > 0 ? soon : 0;
+}
+
 /* Returns where the lane leaves the monitor's side, or -1. */
 static double find_exit(const struct system_work *w, size_t index, struct margin *margin, size_t k)
 {
@@ -270,6 +279,9 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     bool is_sharp = m->event != NO_INDEX || (m->kind == GRAPH_FLOOR && !m->is_weight);
     if (is_sharp && is_double_root && margin->c[2] < 0)
         return 0; /* bisection would find it only where the margin exceeds its rounding error */
+    const double after_dip = m->event == NO_INDEX ? skip_dip(w, margin, k) : 0;
+    if (after_dip > 0)
+        return margin_exit(margin, after_dip, w->step[k]);
     double at = margin_next_exit(margin, w->step[k]);
     bool is_instant = w->step[k] * fabs(w->program.unit[k]) < INSTANT_STEPS * round_min_step(w, k);
     bool is_entering = margin->c[0] < 0 && margin->c[1] > 0;
