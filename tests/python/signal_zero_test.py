@@ -121,8 +121,8 @@ class Conditions(unittest.TestCase):
         start = {"x": 0, "x'": 1} | ({"y": 0} if extra else {})
         return solve(["x'' = -x", *extra], start, "10*pi", output, 1e-9, self.LEVEL, **job)
 
-    def assert_close(self, chart, name, true):
-        assert_array_less(abs(chart[name] - true), np.minimum(chart.error[name], 1e-9) + 1e-14)
+    def assert_close(self, chart, name, true, useful=1e-9):
+        assert_array_less(abs(chart[name] - true), np.fmin(chart.error[name], useful) + 1e-14)
 
     def test_a_clipped_argument_comes_to_rest_on_its_level(self):
         for inside in "max(x - p, 0) > 0", "max(x, p) > p", "sign(max(x - p, 0))":
@@ -132,7 +132,7 @@ class Conditions(unittest.TestCase):
 
     def test_a_dip_below_the_resolution_of_time_is_no_crossing(self):
         chart = self.solve({"Y": "y(10*pi)"}, ["y' = (max(x - p, 0)^2 > 0)"])
-        assert_array_less(abs(chart["Y"] - 10 * np.arccos(self.LEVEL)), chart.error["Y"])
+        self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL), 1e-5)
 
     def test_events_with_roots(self):
         offsets = {
@@ -155,6 +155,7 @@ class Conditions(unittest.TestCase):
         output = {"S": "section(t, x' > 0, 3)"}
         for tolerance in 1e-7, 1e-12:
             times = solve(equation, {"x": -0.8, "x'": -0.35}, 20, output, tolerance, P / 6)["S"]
+            assert_array_less(1, times[:, -1] - times[:, -2])
             self.assertFalse((np.diff(times) < 1).any())
 
 
