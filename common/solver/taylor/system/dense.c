@@ -92,7 +92,7 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     bool needs_growth = w->tangent_count > w->error_tangents;
     if (needs_growth) {
         clear_auxiliary_growth(w);
-        crossings_confine_growth(w, accepted & ~(w->bridging | w->standing));
+        sides_confine_growth(w, accepted & ~(w->bridging | w->standing));
     }
     w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
     w->observed &= accepted;

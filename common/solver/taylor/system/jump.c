@@ -171,7 +171,7 @@ static void change_side(struct system_work *w, size_t k)
     const struct crossing *c = &w->lane[k].crossing;
     const struct monitor *m = &w->program.monitor[c->monitor];
     if (m->is_weight) {
-        crossings_release(w, c->monitor, k, c->side > 0 ? 1 : -1);
+        sides_release(w, c->monitor, k, c->side > 0 ? 1 : -1);
     } else if (m->held != NULL) {
         m->side[k] = 0;
         m->held[k] = 1;

@@ -74,6 +74,11 @@ struct monitor {
     bool is_weight;
 };
 
+static inline bool is_held(const struct monitor *m, size_t k)
+{
+    return m->held != NULL && m->held[k] != 0;
+}
+
 /* The terms of the Jacobian are listed row by row, and within a row by increasing order. The first
  * end[j] terms of a row are those up to order j. Its partials are sorted by decreasing degree, so
  * that each has the same place among the terms of every order. */

@@ -8,10 +8,6 @@
 #include <math.h>
 
 #define REJECTIONS_MAX   3      /* in a row; then the step is accepted with its large error */
-#define BRIDGES_MAX      24     /* in a row */
-#define BRIDGE_ERROR     1e-6   /* of a state's peak: a larger error means a pole */
-#define SINGULAR_SHARE   0x1p-8 /* of the span: the longest bridge where there is no series */
-#define FIRST_STEPS      64     /* show neither the usual step nor the size of a state */
 #define STATE_HUGE       1e150  /* a failure beyond it counts as overflow */
 #define PROJECTION_STEPS 131072 /* after so many steps the total is extrapolated, ... */
 #define PROJECTION_MAX   50     /* ... and may be this multiple of SYSTEM_STEPS_MAX */
@@ -44,7 +40,7 @@ static void limit_undefined_conditions(struct system_work *w)
 void round_prepare(struct system_work *w)
 {
     round_evaluate(w);
-    for (int i = 0; i < SIDE_UPDATES_MAX && crossings_update_sides(w); i++)
+    for (int i = 0; i < SIDE_UPDATES_MAX && sides_update(w); i++)
         tape_run_start(w->program.tape);
     w->crossing_kernel->complete_jump(w, w->jumped | w->fresh);
     limit_undefined_conditions(w);
@@ -64,7 +60,7 @@ static bool has_finite_rates(const struct system_work *w, size_t k)
     return true;
 }
 
-static void clear_series(struct system_work *w, size_t k, size_t from)
+void round_clear_series(struct system_work *w, size_t k, size_t from)
 {
     for (size_t i = 0; i < w->state_count; i++)
         for (size_t order = from; order <= (size_t)w->program.order; order++)
@@ -82,49 +78,17 @@ void round_end_step_at(struct system_work *w, size_t k, double step)
 
 void round_stand_still(struct system_work *w, size_t k, double next_unit)
 {
-    clear_series(w, k, 1);
+    round_clear_series(w, k, 1);
     round_end_step_at(w, k, 0);
     w->natural_step[k] = next_unit;
     w->standing |= lane_bit(k);
-}
-
-/* An Euler step, where the radius of convergence is below the resolution of time. A derivative that
- * is not a number, as just before the zero of a root's argument, is taken from before the switch.
- */
-static void bridge_singularity(struct system_work *w, size_t k, double shortest)
-{
-    double unit = w->program.unit[k];
-    clear_series(w, k, 2);
-    for (size_t i = 0; i < w->state_count; i++) {
-        double *rate = &w->program.state[i][w->lanes + k];
-        double before = row_of(w, w->rate_before, i)[k] * unit;
-        *rate = isfinite(*rate) ? *rate : isfinite(before) ? before : 0;
-    }
-    w->natural_step[k] = ldexp(shortest, ++w->lane[k].bridges) / fabs(unit);
-    round_end_step_at(w, k, w->natural_step[k]);
-    w->bridging |= lane_bit(k);
-}
-
-/* Steps shrink toward the zero of a root's argument. If that is the difference of a state and an
- * offset, they may be too short to change the state long before they reach the resolution of time.
- * Returns the shortest step that changes it, or 0. That must be far shorter than the usual steps.
- */
-static double find_stalling_step(const struct system_work *w, size_t k)
-{
-    const double unit = fabs(w->program.unit[k]);
-    const double elapsed = fabs(w->program.time[k] - w->lane[k].initial_time);
-    const double usual = w->steps[k] > FIRST_STEPS ? elapsed / w->steps[k] : INFINITY;
-    const bool is_singular = w->natural_step[k] * unit < round_min_step(w, k);
-    const double share = is_singular ? SINGULAR_SHARE : BRIEF_SHARE;
-    const double longest = find_lesser(share * w->span[k], usual / 16) / unit;
-    return w->natural_step[k] < longest ? unit * crossings_find_resolution(w, k, longest) : 0;
 }
 
 static void decide_step(struct system_work *w, size_t k)
 {
     double unit = fabs(w->program.unit[k]), step = w->natural_step[k];
     double rest = fabs(w->stop[k] - w->program.time[k]);
-    double shortest = find_greater(find_stalling_step(w, k), round_min_step(w, k));
+    double shortest = bridge_find_shortest_step(w, k);
     if (rest == 0)
         round_stand_still(w, k, 1);
     else if (step < RESCALE_STEP && unit > shortest)
@@ -133,17 +97,6 @@ static void decide_step(struct system_work *w, size_t k)
         bridge_singularity(w, k, shortest);
     else
         round_end_step_at(w, k, step * unit < rest ? step : 2 * step);
-}
-
-static uint32_t find_stalling(const struct system_work *w)
-{
-    uint32_t lanes = 0;
-    FOR_LANES (k, w->program.has_state_crossings ? w->live : 0) {
-        const double length = w->natural_step[k] * fabs(w->program.unit[k]);
-        if (length < BRIEF_SHARE * w->span[k] && length < find_stalling_step(w, k))
-            lanes |= lane_bit(k);
-    }
-    return lanes;
 }
 
 /* Returns the lanes whose step ends at their final time. */
@@ -185,11 +138,11 @@ static void choose_steps(struct system_work *w)
 {
     w->bridging = w->standing = w->crosses = w->stops = 0;
     tape_run_full(w->program.tape);
-    uint32_t special = w->step_size_kernel->choose(w), due = crossings_take_due(w);
+    uint32_t special = w->step_size_kernel->choose(w), due = sides_take_due(w);
     uint32_t implicit = find_implicit(w) & ~due;
     tape_run_short(w->program.tape, w->tangent_order_max - 1);
     implicit_step(w, implicit); /* first, because it evaluates the rates of all lanes again */
-    FOR_LANES (k, (special | find_stalling(w)) & ~(due | implicit))
+    FOR_LANES (k, (special | bridge_find_stalling(w)) & ~(due | implicit))
         decide_step(w, k);
     FOR_LANES (k, due)
         round_stand_still(w, k, 1);
@@ -274,32 +227,6 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    t);
 }
 
-/* Whether a bridging step has crossed a singularity that the solution survives. A state that starts
- * from zero has no size by which to judge that at first. */
-static bool is_bridge_sound(const struct system_work *w, size_t k)
-{
-    for (size_t i = 0; i < w->state_count; i++) {
-        double peak = row_of(w, w->peak, i)[k], error = row_of(w, w->local, i)[k];
-        bool is_starting =
-            w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
-        if (!(error <= BRIDGE_ERROR * peak) && !((peak == 0 || is_starting) && isfinite(error)))
-            return false;
-    }
-    return w->lane[k].bridges < BRIDGES_MAX;
-}
-
-/* Returns the lanes that cannot go on. */
-static uint32_t find_stuck(struct system_work *w, uint32_t undefined_at_start)
-{
-    uint32_t stuck = undefined_at_start;
-    FOR_LANES (k, w->bridging)
-        stuck |= is_bridge_sound(w, k) ? 0 : lane_bit(k);
-    FOR_LANES (k, w->has_bridged & ~(w->bridging | w->standing))
-        w->lane[k].bridges = 0;
-    w->has_bridged = (w->has_bridged & w->standing) | w->bridging;
-    return stuck;
-}
-
 /* ---- after the step ---- */
 
 /* Exchanges the tangents at the start and at the end of the step, on the lanes that have moved. */
@@ -376,7 +303,7 @@ static void end_step(struct system_work *w, size_t k, uint32_t complete, uint32_
     else if ((w->crosses & bit) != 0)
         jump_cross(w, k);
     else
-        crossings_catch_up(w, k);
+        sides_catch_up(w, k);
 }
 
 /* Returns the lanes whose step ends at the breakpoint of a table. */
@@ -426,7 +353,7 @@ void round_run(struct system_work *w)
     if (w->correctable != 0)
         tape_run_second(w->program.tape);
 
-    uint32_t rejected = find_rejected(w), stuck = find_stuck(w, undefined);
+    uint32_t rejected = find_rejected(w), stuck = undefined | bridge_find_stuck(w);
     uint32_t accepted = w->live & ~(rejected | stuck);
     uint32_t overflowed = w->defect_kernel->accept(w, accepted);
     FOR_LANES (k, w->standing & accepted)

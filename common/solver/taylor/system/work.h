@@ -14,7 +14,9 @@
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
  *   implicit.c          implicit steps for stiff lanes, with collocation*.c
+ *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
+ *   sides.c             follows those that a step has not located
  *   jump.c              applies them, with their saltation matrices
  *   table.c             the current piece of each tabulated function
  *   dense.c             dense output for the observers
@@ -331,6 +333,8 @@ void round_run(struct system_work *w);
 void round_evaluate(struct system_work *w);
 /* Sets the length of a lane's step in time units, but not beyond its next stop. */
 void round_end_step_at(struct system_work *w, size_t k, double step);
+/* Sets the terms of a lane's states to zero, from an order on. */
+void round_clear_series(struct system_work *w, size_t k, size_t from);
 /* Gives a lane a step of length 0, and a new time unit in terms of the old one. */
 void round_stand_still(struct system_work *w, size_t k, double next_unit);
 /* Sets next_tangent on the live lanes. Returns those whose step it has shortened. */
@@ -358,25 +362,38 @@ void implicit_propagate(struct system_work *w, size_t k);
 void implicit_set_local_errors(struct system_work *w, size_t k);
 void implicit_destroy(struct implicit *s);
 
+/* ---- bridge.c ---- */
+
+/* The length in time below which a lane's step is replaced by a bridging one. */
+double bridge_find_shortest_step(const struct system_work *w, size_t k);
+/* Returns the lanes whose step is too short to change a state on which a root depends. */
+uint32_t bridge_find_stalling(const struct system_work *w);
+/* Gives a lane a bridging step. Each in a row is twice as long as the last. */
+void bridge_singularity(struct system_work *w, size_t k, double shortest);
+/* After the local errors are known: returns the lanes whose bridging step has met a pole. */
+uint32_t bridge_find_stuck(struct system_work *w);
+
 /* ---- crossing.c ---- */
 
-/* Returns the lanes that must take a step of length 0 to a monitor that is due. */
-uint32_t crossings_take_due(struct system_work *w);
 /* Ends the steps at the first crossing. */
 void crossings_find(struct system_work *w);
+
+/* ---- sides.c ---- */
+
+/* The side on which a monitor's argument is now. */
+double sides_find(const struct system_work *w, const struct monitor *m, size_t k);
 /* Sets the sides on fresh lanes, and those whose arguments have jumped. Returns whether the
  * right-hand side may have changed. */
-bool crossings_update_sides(struct system_work *w);
+bool sides_update(struct system_work *w);
 /* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
-void crossings_release(struct system_work *w, size_t weight, size_t k, double side);
-/* Returns the time units that the states need to change a monitor's argument at all, if that is
- * within their rounding errors of zero, and if they are less than `longest`; otherwise 0. */
-double crossings_find_resolution(const struct system_work *w, size_t k, double longest);
+void sides_release(struct system_work *w, size_t weight, size_t k, double side);
+/* Makes the monitors due that a bridging step has passed. */
+void sides_catch_up(struct system_work *w, size_t k);
+/* Returns the lanes that must take a step of length 0 to a monitor that is due. */
+uint32_t sides_take_due(struct system_work *w);
 /* Projects the growth tangent onto the surfaces along which the lanes slide. Its normal component
  * is a rounding error, but one that would never decay. */
-void crossings_confine_growth(struct system_work *w, uint32_t lanes);
-/* Makes the monitors due that a bridging step has passed. */
-void crossings_catch_up(struct system_work *w, size_t k);
+void sides_confine_growth(struct system_work *w, uint32_t lanes);
 
 /* ---- jump.c ---- */
 

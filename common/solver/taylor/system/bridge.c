@@ -1,0 +1,117 @@
+/* A bridging step is an Euler step across a singularity of the series, such as the zero of a root,
+ * where the radius of convergence is below the resolution of the time or of a state. */
+#include "common/solver/taylor/system/work.h"
+
+#include "common/base/extremes.h"
+#include "common/simd/scalar.h"
+#include <math.h>
+
+#define STALL_ROUNDINGS 8      /* rounding errors from zero, at which an argument may stall */
+#define STALL_ORDER     4      /* an argument that starts from rest has no first terms */
+#define BRIDGES_MAX     24     /* in a row */
+#define BRIDGE_ERROR    1e-6   /* of a state's peak: a larger error means a pole */
+#define SINGULAR_SHARE  0x1p-8 /* of the span: the longest bridge where there is no series */
+#define FIRST_STEPS     64     /* too few to show the usual step or the size of a state */
+
+/* The time units in which one of the first terms of a series grows to the given size. */
+static double find_time_to_change(const double *series, size_t lanes, int terms, double size)
+{
+    double time = INFINITY;
+    for (int j = 1; j < terms && j <= STALL_ORDER; j++) {
+        const double term = fabs(series[(size_t)j * lanes]);
+        if (term > 0 && isfinite(term))
+            time = find_lesser(scalar_exp(scalar_log(size / term) / j), time);
+    }
+    return time;
+}
+
+/* Returns the time units that the states need to change a monitor's argument at all, if that is
+ * within their rounding errors of zero, and if they are less than `longest`; otherwise 0. */
+static double find_resolution(const struct system_work *w, size_t k, double longest)
+{
+    double resolution = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct function *g = &w->program.monitor[i].argument;
+        double rounding = 0;
+        for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+            rounding += 4 * UNIT_ROUNDOFF * fabs(d->value[k] * w->program.state[d->state][k]);
+        if (!(fabs(g->series[k]) < STALL_ROUNDINGS * rounding) ||
+            is_held(&w->program.monitor[i], k))
+            continue;
+        const double time = find_time_to_change(g->series + k, w->lanes, g->terms, rounding);
+        resolution = time < longest ? find_greater(time, resolution) : resolution;
+    }
+    return resolution;
+}
+
+/* Steps shrink toward the zero of a root's argument. If that is the difference of a state and an
+ * offset, they may be too short to change the state long before they reach the resolution of time.
+ * Returns the shortest step that changes it, or 0. That must be far shorter than the usual steps.
+ */
+static double find_stalling_step(const struct system_work *w, size_t k)
+{
+    const double unit = fabs(w->program.unit[k]);
+    const double elapsed = fabs(w->program.time[k] - w->lane[k].initial_time);
+    const double usual = w->steps[k] > FIRST_STEPS ? elapsed / w->steps[k] : INFINITY;
+    const bool is_singular = w->natural_step[k] * unit < round_min_step(w, k);
+    const double share = is_singular ? SINGULAR_SHARE : BRIEF_SHARE;
+    const double longest = find_lesser(share * w->span[k], usual / 16) / unit;
+    return w->natural_step[k] < longest ? unit * find_resolution(w, k, longest) : 0;
+}
+
+double bridge_find_shortest_step(const struct system_work *w, size_t k)
+{
+    return find_greater(find_stalling_step(w, k), round_min_step(w, k));
+}
+
+uint32_t bridge_find_stalling(const struct system_work *w)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->program.has_state_crossings ? w->live : 0) {
+        const double length = w->natural_step[k] * fabs(w->program.unit[k]);
+        if (length < BRIEF_SHARE * w->span[k] && length < find_stalling_step(w, k))
+            lanes |= lane_bit(k);
+    }
+    return lanes;
+}
+
+/* A derivative that is not a number, as just before the zero of a root's argument, is taken from
+ * before the switch. */
+void bridge_singularity(struct system_work *w, size_t k, double shortest)
+{
+    double unit = w->program.unit[k];
+    round_clear_series(w, k, 2);
+    for (size_t i = 0; i < w->state_count; i++) {
+        double *rate = &w->program.state[i][w->lanes + k];
+        double before = row_of(w, w->rate_before, i)[k] * unit;
+        *rate = isfinite(*rate) ? *rate : isfinite(before) ? before : 0;
+    }
+    w->natural_step[k] = ldexp(shortest, ++w->lane[k].bridges) / fabs(unit);
+    round_end_step_at(w, k, w->natural_step[k]);
+    w->bridging |= lane_bit(k);
+}
+
+/* Whether a bridging step has crossed a singularity that the solution survives. A state that starts
+ * from zero has no size by which to judge that at first. */
+static bool is_bridge_sound(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->state_count; i++) {
+        double peak = row_of(w, w->peak, i)[k], error = row_of(w, w->local, i)[k];
+        bool is_starting =
+            w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
+        if (!(error <= BRIDGE_ERROR * peak) && !((peak == 0 || is_starting) && isfinite(error)))
+            return false;
+    }
+    return w->lane[k].bridges < BRIDGES_MAX;
+}
+
+uint32_t bridge_find_stuck(struct system_work *w)
+{
+    uint32_t stuck = 0;
+    FOR_LANES (k, w->bridging)
+        stuck |= is_bridge_sound(w, k) ? 0 : lane_bit(k);
+    FOR_LANES (k, w->has_bridged & ~(w->bridging | w->standing))
+        w->lane[k].bridges = 0;
+    w->has_bridged = (w->has_bridged & w->standing) | w->bridging;
+    return stuck;
+}

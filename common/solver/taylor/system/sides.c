@@ -1,0 +1,168 @@
+/* Keeps the side of each monitor (program.h) in step with its argument, where that has not crossed
+ * its level within an ordinary step: at the start, after a jump, and after a bridging step.
+ *
+ * A side is -1 or 1 for a sign or an event, and an integer for a floor. The side of a sign is 0
+ * while its argument stays exactly 0. */
+#include "common/solver/taylor/system/work.h"
+
+#include "common/base/extremes.h"
+#include "common/simd/bits.h"
+#include <math.h>
+
+double sides_find(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    double x = m->argument.series[k];
+    if (m->event != NO_INDEX)
+        return x > 0 || (x == 0 && w->system->model->event[m->event].includes_zero) ? 1 : -1;
+    return m->kind == GRAPH_FLOOR ? floor(x) : (x > 0) - (x < 0);
+}
+
+/* An event whose condition has become true by a jump is due, and so is a stop at the start. */
+static void update_event(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    double side = sides_find(w, m, k);
+    bool is_armed =
+        (w->fresh & lane_bit(k)) != 0 ? w->system->model->event[m->event].stops : m->side[k] < 0;
+    bool is_due = side > 0 && is_armed;
+    m->side[k] = is_due ? -1 : side;
+    w->due[index] = (w->due[index] & ~lane_bit(k)) | (is_due ? lane_bit(k) : 0);
+    w->bridged[index] &= ~lane_bit(k);
+}
+
+void sides_release(struct system_work *w, size_t weight, size_t k, double side)
+{
+    const struct monitor *m = &w->program.monitor[weight - 1];
+    m->held[k] = 0;
+    m->side[k] = side;
+    w->lane[k].released = weight - 1;
+    w->lane[k].release_time = w->program.time[k];
+}
+
+/* A sliding motion is tried at every crossing, and ends at once unless its weight is within (0, 1).
+ * Returns whether it has ended. */
+static bool update_weight(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const struct crossing *c = &w->lane[k].crossing;
+    double weight = m->argument.series[k];
+    if (!is_held(m, k) || (weight > 0 && weight < 1))
+        return false;
+    bool is_trial = (w->crosses & lane_bit(k)) != 0 && c->monitor == index - 1;
+    sides_release(w, index, k, is_trial ? c->side : weight >= 1 ? 1 : -1);
+    return true;
+}
+
+/* Returns whether the right-hand side has changed. */
+static bool update_switch(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    double side = sides_find(w, m, k);
+    if (side == m->side[k] || isnan(side))
+        return false;
+    m->side[k] = side;
+    if (m->held != NULL)
+        m->held[k] = 0;
+    return true;
+}
+
+/* An argument that has not jumped keeps its side, although it may be beyond its level by a rounding
+ * error. */
+bool sides_update(struct system_work *w)
+{
+    bool has_changed = false;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        double *old = row_of(w, w->old_argument, i);
+        FOR_LANES (k, m->side != NULL ? w->fresh | w->jumped : 0) {
+            double x = m->argument.series[k];
+            if ((w->fresh & lane_bit(k)) == 0 && bits_of(x) == bits_of(old[k]))
+                continue;
+            old[k] = x;
+            if (m->event != NO_INDEX)
+                update_event(w, i, k);
+            else
+                has_changed |= m->is_weight ? update_weight(w, i, k) : update_switch(w, m, k);
+        }
+    }
+    return has_changed;
+}
+
+void sides_catch_up(struct system_work *w, size_t k)
+{
+    const struct lane *l = &w->lane[k];
+    const double length = fabs(w->step[k] * w->start_unit[k]);
+    bool is_after_crossing =
+        fabs(w->program.time[k] - l->last_crossing) <= 2 * length && l->bridges <= 4;
+    w->end_error[k] = is_after_crossing ? find_greater(w->end_error[k], length) : length;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        double x = m->argument.series[k];
+        if (m->side == NULL || x == 0 || isnan(x) || sides_find(w, m, k) == m->side[k] ||
+            (is_held(m, k) && !m->is_weight))
+            continue;
+        /* One that was crossed a moment ago may not have reached its level yet. */
+        if (i != l->crossing.monitor || !is_after_crossing) {
+            w->due[i] |= lane_bit(k);
+            w->bridged[i] |= lane_bit(k);
+        }
+    }
+}
+
+/* An argument that a bridging step has moved across its level has a rate, so that the errors of the
+ * states move the time of the crossing. One that has jumped across has none. */
+static struct crossing describe_due(const struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    struct crossing c = {.monitor = index,
+                         .side = m->event != NO_INDEX ? -m->side[k] : sides_find(w, m, k)};
+    if ((w->bridged[index] & lane_bit(k)) != 0 && m->argument.terms > 1) {
+        const double rate = m->argument.series[w->lanes + k] / w->program.unit[k];
+        c.rate = isfinite(rate) ? rate : 0;
+        c.level = m->kind == GRAPH_FLOOR ? find_greater(c.side, m->side[k]) : 0;
+    }
+    return c;
+}
+
+/* An event may be armed just before its condition becomes false (rearm_event). It must not fire
+ * because a bridging step has ended before that. */
+static void cancel_falling_events(struct system_work *w, size_t index)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    FOR_LANES (k, m->event != NO_INDEX && m->argument.terms > 1 ? w->bridged[index] : 0)
+        if (m->side[k] < 0 && m->argument.series[w->lanes + k] < 0)
+            w->due[index] &= ~lane_bit(k);
+}
+
+uint32_t sides_take_due(struct system_work *w)
+{
+    uint32_t taken = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        cancel_falling_events(w, i);
+        uint32_t lanes = w->due[i] & ~taken;
+        FOR_LANES (k, lanes)
+            w->lane[k].crossing = describe_due(w, i, k);
+        w->due[i] &= ~lanes;
+        w->bridged[i] &= w->due[i];
+        taken |= lanes;
+    }
+    w->crosses |= taken;
+    return taken;
+}
+
+void sides_confine_growth(struct system_work *w, uint32_t lanes)
+{
+    double *growth = tangent_of(w, w->error_tangents, 0);
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        FOR_LANES (k, m->held != NULL && !m->is_weight ? lanes : 0) {
+            double along = 0, square = 0;
+            for (const struct partial *d = first; is_held(m, k) && d < end; d++) {
+                along += d->value[k] * row_of(w, growth, d->state)[k];
+                square += d->value[k] * d->value[k];
+            }
+            for (const struct partial *d = first; square > 0 && d < end; d++)
+                row_of(w, growth, d->state)[k] -= d->value[k] * (along / square);
+        }
+    }
+}
