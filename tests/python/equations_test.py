@@ -61,6 +61,14 @@ class Text(unittest.TestCase):
                 chart = hs.solve("x' = W(t)", start={"x": 0}, t=3, output="x(3)", **given)
                 assert_allclose(chart["F"], np.sin(3), atol=1e-3)
 
+    def test_a_table_that_only_an_event_or_an_output_uses(self):
+        job = {"start": {"x": 0}, "t": 3, "W": (np.arange(4.0), np.arange(4.0))}
+        chart = hs.solve(
+            "x' = 1", events={"e": {"when": "W(t) > 2", "stop": True}}, output="end", **job
+        )
+        assert_allclose(chart["end"], 2)
+        assert_allclose(hs.solve("x' = 1", output={"F": "mean(W(t))"}, **job)["F"], 1.5)
+
     def test_rotation_number_of_a_table_in_any_spelling(self):
         t = np.linspace(0, np.pi, 41)
         w = np.cos(2 * t)

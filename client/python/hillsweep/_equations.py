@@ -256,9 +256,13 @@ class EquationsWriter(Writer):
 
     # ---- data ----
 
+    def _list_expressions(self) -> Any:
+        texts = [self.job.get(key) for key in ("equations", "events", "output")]
+        return to_json("", [*texts, self.let])
+
     def _take_data(self, keywords: dict[str, Any]) -> dict[str, Any]:
-        """Removes the keywords that the equations call as functions."""
-        texts = json.dumps(to_json("", [self.job.get("equations"), self.let]), ensure_ascii=False)
+        """Removes the keywords that the job's expressions call as functions."""
+        texts = json.dumps(self._list_expressions(), ensure_ascii=False)
         called = set(re.findall(r"(\w+)'*\s*[(\[]", texts))
         is_data = {name: not isinstance(x, int | float) for name, x in keywords.items()}
         return {
@@ -271,8 +275,7 @@ class EquationsWriter(Writer):
         Arguments are affine in t, so their extremes lie at the first and the last time.
         """
         span, is_one_period = self._find_sampling_span(), self._covers_one_period()
-        texts = [self.job.get(key) for key in ("equations", "events", "output")]
-        arguments = _find_arguments(name, to_json("", [*texts, self.let]))
+        arguments = _find_arguments(name, self._list_expressions())
         if arguments <= {"t"}:
             return span, is_one_period
 
