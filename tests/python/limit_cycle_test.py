@@ -124,6 +124,17 @@ class LimitCycles(unittest.TestCase):
         self.assert_covers(chart, "n", 1e7, 0.5)
         self.assert_covers(chart, "speed", -math.pi, 1e-4)
 
+    def test_a_condition_with_a_switch_does_not_fire_at_a_skip(self):
+        chart = solve(
+            "x' = -p*x",
+            {"n": "count(dose)", "X": "x(end)"},
+            start={"x": 0},
+            t=1000.25,
+            events={"dose": {"when": "mod(t, 1) < 0.5", "set": {"x": "x + 1"}}},
+        )
+        self.assert_covers(chart, "n", 1000, 0.5)
+        self.assert_covers(chart, "X", np.exp(-OMEGA / 4) / (1 - np.exp(-OMEGA)), 1e-8)
+
     def test_lyapunov_exponents(self):
         # Complex and real multipliers, alone and beside another output.
         damping = np.array([0.1, 0.3, 1, 2.5, 4])

@@ -11,7 +11,6 @@
 #define STATE_HUGE       1e150  /* a failure beyond it counts as overflow */
 #define PROJECTION_STEPS 131072 /* after so many steps the total is extrapolated, ... */
 #define PROJECTION_MAX   50     /* ... and may be this multiple of SYSTEM_STEPS_MAX */
-#define SIDE_UPDATES_MAX 16     /* for switches within the arguments of others */
 
 double round_min_step(const struct system_work *w, size_t k)
 {
@@ -40,8 +39,7 @@ static void limit_undefined_conditions(struct system_work *w)
 void round_prepare(struct system_work *w)
 {
     round_evaluate(w);
-    for (int i = 0; i < SIDE_UPDATES_MAX && sides_update(w); i++)
-        tape_run_start(w->program.tape);
+    sides_update(w);
     w->crossing_kernel->complete_jump(w, w->jumped | w->fresh);
     limit_undefined_conditions(w);
     w->jumped = w->fresh = 0;

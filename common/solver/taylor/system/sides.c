@@ -9,6 +9,8 @@
 #include "common/simd/bits.h"
 #include <math.h>
 
+#define UPDATES_MAX 16 /* for switches within the arguments of others */
+
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k)
 {
     double x = m->argument.series[k];
@@ -66,25 +68,39 @@ static bool update_switch(const struct system_work *w, const struct monitor *m, 
 }
 
 /* An argument that has not jumped keeps its side, although it may be beyond its level by a rounding
- * error. */
-bool sides_update(struct system_work *w)
+ * error. Returns the other lanes. */
+static uint32_t take_jumped(struct system_work *w, size_t index)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    double *old = row_of(w, w->old_argument, index);
+    uint32_t lanes = w->fresh;
+    FOR_LANES (k, w->fresh | w->jumped) {
+        lanes |= bits_of(m->argument.series[k]) != bits_of(old[k]) ? lane_bit(k) : 0;
+        old[k] = m->argument.series[k];
+    }
+    return lanes;
+}
+
+/* Returns whether the right-hand side may have changed. */
+static bool update_switches(struct system_work *w)
 {
     bool has_changed = false;
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
+    for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        double *old = row_of(w, w->old_argument, i);
-        FOR_LANES (k, m->side != NULL ? w->fresh | w->jumped : 0) {
-            double x = m->argument.series[k];
-            if ((w->fresh & lane_bit(k)) == 0 && bits_of(x) == bits_of(old[k]))
-                continue;
-            old[k] = x;
-            if (m->event != NO_INDEX)
-                update_event(w, i, k);
-            else
-                has_changed |= m->is_weight ? update_weight(w, i, k) : update_switch(w, m, k);
-        }
+        FOR_LANES (k, m->side != NULL ? take_jumped(w, i) : 0)
+            has_changed |= m->is_weight ? update_weight(w, i, k) : update_switch(w, m, k);
     }
     return has_changed;
+}
+
+/* Events come last, because a condition with an outdated switch may be false for a moment. */
+void sides_update(struct system_work *w)
+{
+    for (int i = 0; i < UPDATES_MAX && update_switches(w); i++)
+        tape_run_start(w->program.tape);
+    for (size_t i = 0; i < w->system->model->event_count; i++)
+        FOR_LANES (k, take_jumped(w, i))
+            update_event(w, i, k);
 }
 
 void sides_catch_up(struct system_work *w, size_t k)

@@ -382,9 +382,9 @@ void crossings_find(struct system_work *w);
 
 /* The side on which a monitor's argument is now. */
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k);
-/* Sets the sides on fresh lanes, and those whose arguments have jumped. Returns whether the
- * right-hand side may have changed. */
-bool sides_update(struct system_work *w);
+/* Sets the sides on fresh lanes, and those whose arguments have jumped, and evaluates the tape
+ * with them. */
+void sides_update(struct system_work *w);
 /* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
 void sides_release(struct system_work *w, size_t weight, size_t k, double side);
 /* Makes the monitors due that a bridging step has passed. */
