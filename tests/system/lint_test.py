@@ -48,6 +48,7 @@ class Lint(unittest.TestCase):
             "layout.c": ("int main(void){return 0;}\n", "clang-format-violations"),
             "null.c": ("int main(void)\n{\n    int *p = 0;\n    return *p;\n}\n", "core.NullDereference"),
             "new.h": (BAD_HEADER, "misc-redundant-expression"),
+            "reserved.c": ("int __count;\n", "reserved-identifier"),
             "tests/unused.py": ("import os\n", "F401"),
             "tests/script": ("#!/usr/bin/env python3\nprint(undefined)\n", "F821"),
             "untyped.py": ("def f(x):\n    return x\n", "no-untyped-def"),
@@ -63,6 +64,29 @@ class Lint(unittest.TestCase):
             self.assertIn(finding, output)
         for tool in ["clang-format-19", "clang-tidy-19", "ruff", "mypy", "shellcheck", "eslint", "tsc"]:
             self.assertIn(f"lint: {tool} failed", output)
+
+    def test_a_header_is_checked_beside_its_source(self):
+        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+                                     "include_directories(.)\nadd_executable(old old.c)\n")
+        modules = {
+            "macro": ("#define TWICE(x) x * 2\n", "", "bugprone-macro-parentheses"),
+            "inline": ("static inline int crash(void)\n{\n    int *p = 0;\n    return *p;\n}\n", "",
+                       "core.NullDereference"),
+            "needy": ("extern size_t count;\n", "#include <stddef.h>\n\n", "unknown type name"),
+        }
+        for name, (header, before, _) in modules.items():
+            self.write(f"module/{name}.h", header)
+            self.write(f"module/{name}.c", f'{before}#include "module/{name}.h"\n\n{GOOD_C}')
+        output = self.lint(status=1)
+        for name, (_, _, finding) in modules.items():
+            self.assertRegex(output, rf"module/{name}\.h:.*{finding}")
+
+    def test_every_variant_of_conditional_code_is_checked(self):
+        self.write("CMakeLists.txt", "project(small C)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+                                     "foreach(width 1 2 3)\nadd_library(v${width} kernel.c)\n"
+                                     "target_compile_definitions(v${width} PRIVATE WIDTH=${width})\nendforeach()\n")
+        self.write("kernel.c", f"#if WIDTH == 2\n{BAD_HEADER}#endif\n")
+        self.assertIn("misc-redundant-expression", self.lint(status=1))
 
     def test_exempt_files_and_untyped_tests_pass(self):
         self.write("new.c", '#include "old.h"\n\n' + GOOD_C)
