@@ -87,6 +87,8 @@ if(NOT HILLSWEEP_PROGRAMS) # the library needs no other one, and is built for pr
 endif()
 
 find_package(PkgConfig REQUIRED)
+# CMake orders the -isystem flags of a cached answer differently, which would compile much of the tree again.
+unset(ZMQ_FOUND CACHE)
 pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq>=4.3.3)
 pkg_check_modules(GSL REQUIRED IMPORTED_TARGET gsl)
 pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson>=1.7.13)
