@@ -1,3 +1,9 @@
+# The level for the inner loops. With sanitizers, -O3 takes a third longer to compile and gains little.
+set(OPTIMISE -O3)
+if(HILLSWEEP_SANITIZE)
+    set(OPTIMISE -O1)
+endif()
+
 # An archive that the library links takes its elementary functions from simd/scalar.h.
 add_library(own_math INTERFACE)
 target_include_directories(own_math INTERFACE simd/include)
@@ -17,7 +23,7 @@ add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES} outputs/quantities
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
 # The values do not change.
 set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c simd/elementary.c simd/exponential.c simd/scalar.c simd/trig.c PROPERTIES
-    COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
+    COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 target_link_libraries(common PUBLIC house m)
 
 if(HILLSWEEP_PROGRAMS)
@@ -59,10 +65,10 @@ file(GLOB LEAF_SOURCES CONFIGURE_DEPENDS leaf/*.c outputs/*.c)
 list(FILTER LEAF_SOURCES EXCLUDE REGEX "/quantities\\.c$")
 add_library(leaf STATIC ${LEAF_SOURCES})
 target_link_libraries(leaf PUBLIC house common m)
-set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c PROPERTIES COMPILE_OPTIONS "-O3")
+set_source_files_properties(leaf/chebyshev.c outputs/fields.c outputs/kernel.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
 # Nobody looks at errno: sqrt is one instruction.
 set_source_files_properties(outputs/end_step.c outputs/floquet.c outputs/monodromy.c
-    PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
+    PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 isa_variants(leaf outputs/kernel.c outputs/monodromy.c)
 add_subdirectory(solver)
 
@@ -71,7 +77,7 @@ file(GLOB PROBLEM_SOURCES CONFIGURE_DEPENDS executor/*.c problem/*.c)
 set(PROBE_SOURCES executor/failure.c executor/probe.c)
 list(FILTER PROBLEM_SOURCES EXCLUDE REGEX "/executor/(failure|probe)\\.c$")
 add_library(problem STATIC ${PROBLEM_SOURCES})
-set_source_files_properties(executor/model_batch.c problem/model_outputs.c PROPERTIES COMPILE_OPTIONS "-O3")
+set_source_files_properties(executor/model_batch.c problem/model_outputs.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
 target_link_libraries(problem PUBLIC common solver)
 
 foreach(archive common leaf solver problem)

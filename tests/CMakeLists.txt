@@ -2,6 +2,9 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
 include(suites.cmake)
+if(HILLSWEEP_SANITIZE AND NOT HILLSWEEP_FUZZ)
+    include(unoptimised.cmake)
+endif()
 
 set(TRUTH ${CMAKE_CURRENT_SOURCE_DIR}/truth)
 set(UNDER_TSAN OFF)
@@ -55,7 +58,7 @@ foreach(source ${UNIT_TESTS})
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
     set_property(TEST unit.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
     # Optimising these tests takes longer than running them. They contain no reference solvers.
-    if(source MATCHES "/unit/(broker|client|worker)/")
+    if(source MATCHES "/unit/(broker|client|worker|common/model)/|/unit/common/job_")
         target_compile_options(${name} PRIVATE $<IF:$<C_COMPILER_ID:Clang>,-O0,-O1>)
     endif()
 endforeach()
@@ -129,7 +132,7 @@ foreach(source ${SYSTEM_TESTS})
         set(name slow.${name})
     endif()
     set(cost 0)
-    if(name MATCHES "^(slow|path|chaos)") # the longest begin first
+    if(name MATCHES "^(slow|path|chaos|released_kinds|results|terminal|top|upgrade|words)") # the longest begin first
         set(cost 100)
     endif()
     add_python_suite(system.${name} ${source})
