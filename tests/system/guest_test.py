@@ -15,8 +15,9 @@ from house import ROOT, SLOW, House, program, said_by, threads, until
 
 def long_job():
     """Minutes of work for one thread; it ends with its broker."""
-    return {"name": "long", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, 3000]}, "solver": "point",
-            "z": {"start": [1, 0], "t": [0, 3000]}, "output": {"F": "z(3000)"}, "tolerance": 1e-9,
+    t = 3000 / SLOW**2  # under TSan, tabulating a drive to t = 3000 takes seconds
+    return {"name": "long", "w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, t]}, "solver": "point",
+            "z": {"start": [1, 0], "t": [0, t]}, "output": {"F": f"z({t})"}, "tolerance": 1e-9,
             "grid": {"q": {"from": 0, "to": 4, "count": 8000},
                      "a": {"from": 5, "to": 7, "count": 8000}}}
 

@@ -4,7 +4,7 @@ that end anywhere have the numbers of whole slices."""
 
 import unittest
 
-from house import House, driven, read_folder, until
+from house import SLOW, House, driven, read_folder, until
 
 SIDE = 20
 
@@ -27,7 +27,7 @@ class Slices(House):
             self.assertEqual(one[name], other[name], name)
 
     def test_a_killed_worker_changes_no_byte(self):
-        slices = 600
+        slices = round(600 / SLOW)
         job = three_axes(slices, tiles=[slices // 10, 1])
         self.broker()
         first, _ = self.worker(), self.worker()

@@ -131,9 +131,14 @@ static void a_cost_between_the_sample_tiles_is_found(void **state)
 static void a_short_tile_is_solved_to_its_end(void **state)
 {
     (void)state;
+#ifdef SANITIZED /* a tile takes about as long as in the release build */
+#define TIMES "{\"from\": 0, \"to\": 6000, \"count\": 4000}"
+#else
+#define TIMES "{\"from\": 0, \"to\": 30000, \"count\": 20000}"
+#endif
     static const char text[] =
-        "{\"equations\": [\"x'' = -k*sin(x) + y\", \"y' = -y\"], \"t\": {\"from\": 0, \"to\": 30000,"
-        " \"count\": 20000}, \"start\": {\"x\": 1, \"x'\": 0, \"y\": 0}, \"tolerance\": 1e-4,"
+        "{\"equations\": [\"x'' = -k*sin(x) + y\", \"y' = -y\"], \"t\": " TIMES ","
+        " \"start\": {\"x\": 1, \"x'\": 0, \"y\": 0}, \"tolerance\": 1e-4,"
         " \"tiles\": [1, 9], \"grid\": {\"k\": {\"from\": 1, \"to\": 1.001, \"count\": 18}},"
         " \"output\": {\"F\": \"x\"}}";
     struct job *job = read_job(text, strlen(text));

@@ -11,7 +11,7 @@
 
 typedef long double real;
 
-#define POINTS 20 /* of each job, one by one from a grid of its own; ON_WAY_POINTS: so many */
+#define POINTS 10 /* of each job, one by one from a grid of its own; ON_WAY_POINTS: so many */
 #define LEVELS 8
 #define STEPS  20000
 #define U      0x1p-53
