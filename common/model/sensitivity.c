@@ -8,6 +8,7 @@
  */
 #include "common/model/sensitivity.h"
 
+#include "common/model/clipping.h"
 #include "common/model/table_value.h"
 #include <math.h>
 #include <string.h>
@@ -179,28 +180,12 @@ bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving)
     return has_jump;
 }
 
-/* Removes signs and constant factors from the node, and changes *sign accordingly. */
-static node_id strip_factors(const struct expr_graph *g, node_id n, int *sign)
-{
-    for (;;) {
-        const struct expr_node *x = &g->node[n];
-        bool is_left = x->op == NODE_MUL && g->node[x->a].op == NODE_CONSTANT;
-        bool is_right =
-            (x->op == NODE_MUL || x->op == NODE_DIV) && g->node[x->b].op == NODE_CONSTANT;
-        if (x->op != NODE_NEG && !is_left && !is_right)
-            return n;
-        if (x->op == NODE_NEG || g->node[is_left ? x->a : x->b].value < 0)
-            *sign = -*sign;
-        n = is_left ? x->b : x->a;
-    }
-}
-
 /* Returns 1 if a and b evidently have the same sign everywhere, -1 if opposite signs, else 0. */
 static int compare_signs(const struct expr_graph *g, node_id a, node_id b)
 {
     int sign = 1;
-    const struct expr_node *x = &g->node[strip_factors(g, a, &sign)];
-    const struct expr_node *y = &g->node[strip_factors(g, b, &sign)];
+    const struct expr_node *x = &g->node[clipping_strip_factors(g, a, &sign)];
+    const struct expr_node *y = &g->node[clipping_strip_factors(g, b, &sign)];
     if (x->op == NODE_SUB && y->op == NODE_SUB && x->a == y->b && x->b == y->a)
         return -sign;
     return x == y ? sign : 0;
@@ -235,7 +220,10 @@ static bool is_reset_by(const struct model *m, const struct model_event *e, node
 void sensitivity_check_crossing(struct variational *v, node_id condition,
                                 const struct model_event *own)
 {
-    const struct model *m = v->model;
+    struct model *m = v->model;
+    if (clipping_is_found(&m->graph, condition))
+        sensitivity_refuse(v, "it depends on a condition that compares min or max with its bound",
+                           "compare the operands instead: write x > k for max(x - k, 0) > 0");
     if (sensitivity_has_jump(v, condition, false))
         sensitivity_refuse(v, "it depends on a condition whose expression is discontinuous",
                            "write the condition with continuous functions");
@@ -477,6 +465,8 @@ static void add_sensitivities(struct variational *v, node_id g)
     for (size_t i = 0; i < s.first; i++)
         if (is_needed[i] && sensitivity_find_state(v, v->parameter, i) == NODE_NONE)
             s.origin[s.count++] = i;
+    for (size_t j = 0; j < s.count; j++)
+        m->state[s.origin[j]].rhs = clipping_remove(&m->graph, m->state[s.origin[j]].rhs);
     bool *is_affected = s.count > 0 ? find_affected(v) : NULL;
     size_t kept = 0;
     for (size_t j = 0; j < s.count; j++)

@@ -130,6 +130,15 @@ class Conditions(unittest.TestCase):
                 chart = self.solve({"Y": "y(10*pi)"}, [f"y' = ({inside})"])
                 self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL))
 
+    def test_derivatives_through_a_clipped_argument(self):
+        spellings = "max(x - p, 0) > 0", "min(p, x) != x", "-sign(min(p - x, 0))", "max(x - p, 0)^1.5 > 0"
+        for inside in spellings:
+            with self.subTest(inside):
+                chart = self.solve({"D": "diff(y(10*pi), p)"}, [f"y' = ({inside})"])
+                self.assert_close(chart, "D", -10 / np.sqrt(1 - self.LEVEL**2))
+        with self.assertRaisesRegex(hs.JobError, "compares min or max with its bound"):
+            self.solve({"D": "diff(first(max(x - p, 0) > 0), p)"})
+
     def test_a_dip_below_the_resolution_of_time_is_no_crossing(self):
         chart = self.solve({"Y": "y(10*pi)"}, ["y' = (max(x - p, 0)^2 > 0)"])
         self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL), 1e-5)
