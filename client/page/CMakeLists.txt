@@ -58,12 +58,10 @@ string(APPEND setup "|executor/(plan|job_model|retry)|outputs/outputs|plan/(mode
 string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
 string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
 string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
-set(once "solver/(hill/stability|hill/methods|course/|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
-string(APPEND once "|taylor/(integrator|method|ode\\.c|reducer|shares|slides|stiff|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
+set(once "solver/(hill/stability|hill/methods|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
+string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|table|work)")
 string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
-string(APPEND once "|observers/(sampler|scanner|section|trigger)|outputs/transpose|floquet/cells|floquet/sheets|leaf/margin")
-string(APPEND once "|phase/subdivide\\.c|drive/curve")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
 # Unrolling the others in part would add 19 kB to the compressed page, and gains no speed.
 set(speed -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false)

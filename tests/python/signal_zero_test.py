@@ -131,7 +131,12 @@ class Conditions(unittest.TestCase):
                 self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL))
 
     def test_derivatives_through_a_clipped_argument(self):
-        spellings = "max(x - p, 0) > 0", "min(p, x) != x", "-sign(min(p - x, 0))", "max(x - p, 0)^1.5 > 0"
+        spellings = (
+            "max(x - p, 0) > 0",
+            "min(p, x) != x",
+            "-sign(min(p - x, 0))",
+            "max(x - p, 0)^1.5 > 0",
+        )
         for inside in spellings:
             with self.subTest(inside):
                 chart = self.solve({"D": "diff(y(10*pi), p)"}, [f"y' = ({inside})"])
