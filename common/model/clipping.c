@@ -32,7 +32,7 @@ static bool is_extremum(const struct expr_node *x)
 static bool is_positive_power(const struct expr_graph *g, const struct expr_node *x)
 {
     const bool is_power = x->op == NODE_POW || x->op == NODE_POWI;
-    return x->op == NODE_SQRT ||
+    return x->op == NODE_SQRT || (x->op == NODE_MUL && x->a == x->b) ||
            (is_power && g->node[x->b].op == NODE_CONSTANT && g->node[x->b].value > 0);
 }
 

@@ -125,7 +125,7 @@ class Conditions(unittest.TestCase):
         assert_array_less(abs(chart[name] - true), np.fmin(chart.error[name], useful) + 1e-14)
 
     def test_a_clipped_argument_comes_to_rest_on_its_level(self):
-        for inside in "max(x - p, 0) > 0", "max(x, p) > p", "sign(max(x - p, 0))":
+        for inside in "max(x - p, 0) > 0", "max(x, p) > p", "sign(max(x - p, 0)*(2 + x))":
             with self.subTest(inside):
                 chart = self.solve({"Y": "y(10*pi)"}, [f"y' = ({inside})"])
                 self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL))
@@ -145,8 +145,23 @@ class Conditions(unittest.TestCase):
             self.solve({"D": "diff(first(max(x - p, 0) > 0), p)"})
 
     def test_a_dip_below_the_resolution_of_time_is_no_crossing(self):
-        chart = self.solve({"Y": "y(10*pi)"}, ["y' = (max(x - p, 0)^2 > 0)"])
+        chart = self.solve({"Y": "y(10*pi)"}, ["y' = (max(x - p, 0)^2*(2 + x) > 0)"])
         self.assert_close(chart, "Y", 10 * np.arccos(self.LEVEL), 1e-5)
+
+    def test_a_solution_may_slide_along_a_clipped_condition(self):
+        def follow(condition):
+            equation = f"x'' + 0.2*x' + x + 0.3*({condition}) = p*cos(1.3*t)"
+            return solve(equation, {"x": 0.7, "x'": -0.4}, 15, {"X": "x(15)"}, 1e-9)
+
+        self.assert_close(follow("max(x' - 0.2, 0)^2 > 0"), "X", follow("x' > 0.2")["X"])
+
+    def test_friction_that_holds_from_the_start(self):
+        pull = "x'' + x + sign(x') = (1 + p)*step(t - 1)"
+        chart = solve(pull, {"x": 0, "x'": 0}, 4, {"T": "first(x > 0)"}, 1e-9)
+        self.assert_close(chart, "T", 1)
+        self.assertTrue(np.isfinite(chart.error["T"]).all())
+        at_limit = "x'' + x + sign(x') = 0.05*p*max(t - 1, 0)"
+        self.assert_close(solve(at_limit, {"x": 1, "x'": 0}, 7, {"X": "x(7)"}, 1e-9), "X", 1)
 
     def test_events_with_roots(self):
         offsets = {

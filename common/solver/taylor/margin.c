@@ -116,7 +116,7 @@ double margin_exit(struct margin *m, double from, double to)
     double bend = find_lesser(2 * fabs(half_bend) + m->third * r, m->bend);
     if (f > r * (fabs(slope) + 0.5 * bend * r))
         return -1;
-    if (fabs(slope) >= bend * r || ++m->looks > LOOKS_MAX) { /* monotonic, or constant */
+    if (fabs(slope) > bend * r || bend == 0 || ++m->looks > LOOKS_MAX) { /* it is monotonic */
         if (margin_value(m, to) >= (m->looks > LOOKS_MAX ? -m->noise : 0))
             return -1;
         return margin_value(m, from) < 0 ? from : find_root(m, from, to);

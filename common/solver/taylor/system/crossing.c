@@ -77,7 +77,7 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     bool is_sharp = m->event != NO_INDEX || (m->kind == GRAPH_FLOOR && !m->is_weight);
     if (is_sharp && is_double_root && margin->c[2] < 0)
         return 0; /* bisection would find it only where the margin exceeds its rounding error */
-    const double after_dip = m->event == NO_INDEX ? skip_dip(w, margin, k) : 0;
+    const double after_dip = m->event == NO_INDEX && m->held == NULL ? skip_dip(w, margin, k) : 0;
     if (after_dip > 0)
         return margin_exit(margin, after_dip, w->step[k]);
     double at = margin_next_exit(margin, w->step[k]);
@@ -159,7 +159,8 @@ static void rearm_event(const struct system_work *w, const struct monitor *m, si
 }
 
 /* An argument that starts from exactly 0 takes the side of its first nonzero term. Without one, a
- * sliding motion is tried once, because that decides what happens to a perturbation. */
+ * Lyapunov exponent needs a trial of the sliding motion, which decides what happens to a
+ * perturbation. */
 static void leave_zero(struct system_work *w, size_t index, struct search *s, size_t k)
 {
     const struct function *f = &w->program.monitor[index].argument;
@@ -171,17 +172,21 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
             return;
         }
     }
-    if (w->program.monitor[index].held != NULL && w->lane[k].released == NO_INDEX)
+    const bool needs_growth = w->tangent_count > w->error_tangents;
+    if (needs_growth && w->program.monitor[index].held != NULL && w->lane[k].released == NO_INDEX)
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
 }
 
-/* An argument may come to rest exactly on its level, as max(x, 0) does. It neither crosses the
- * level nor jumps, but its side changes. */
+/* An argument may become flat exactly on its level, as max(x, 0) does. It neither crosses the level
+ * nor jumps, but its side changes. One with a gradient is at rest because the states are. */
 static void settle_on_level(struct system_work *w, size_t index, struct search *s, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     for (size_t order = 1; order < (size_t)m->argument.terms; order++)
         if (m->argument.series[order * w->lanes + k] != 0)
+            return;
+    for (size_t j = 0; j < m->argument.partial_count; j++)
+        if (m->argument.partial[j].value[k] != 0)
             return;
     const double side = sides_find(w, m, k);
     if (side != m->side[k] && !isnan(m->argument.series[k]) && !is_just_released(w, index, k))

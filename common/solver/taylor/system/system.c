@@ -2,6 +2,7 @@
 #include "common/solver/taylor/system/program.h"
 
 #include "common/base/buf.h"
+#include "common/model/clipping.h"
 
 /* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
 #define DENSE_TABLE_PIECES 100
@@ -154,6 +155,8 @@ struct system *system_create(const struct model *model)
     struct system *s = mem_alloc(1, sizeof *s);
     s->model = model_copy(model);
     observer_plan_init(&s->observers, model);
+    for (struct model_state *x = s->model->state; x < s->model->state + model->state_count; x++)
+        x->rhs = clipping_remove(&s->model->graph, x->rhs);
     periodicity_init(&s->periodicity, s->model);
     find_point_nodes(s);
     add_periods(s);
