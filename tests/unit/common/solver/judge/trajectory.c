@@ -9,7 +9,7 @@
 
 enum {
     COLUMNS = 7, /* of the extrapolation, whose order is twice that */
-    STEPS_MAX = 100000,
+    STEPS_MAX = 20000,
     FIRINGS_MAX = 600,
     DEPTH_MAX = 24, /* of the search for turning points in a step */
     BISECTIONS_MAX = 64,
