@@ -8,7 +8,7 @@
 
 /* Consecutive steps that differ by less than this fraction of the slope join without a jump. */
 #define JOINT_TOLERANCE 0x1p-30
-#define INSTANT         0x1p-60 /* of a window; the steps that pass an initial singularity are shorter */
+#define INSTANT         0x1p-60 /* of a window; a bridging step at its start is shorter */
 
 void trigger_plan(struct observer_plan *plan, const struct observable *what, void *own)
 {

@@ -320,7 +320,7 @@ static inline struct end_correction measure_mismatch(const struct system_work *w
 }
 
 /* Corrects the polynomial of a signal that is not a state, unless its mismatch grows much faster
- * than its next term would. Returns its error.  */
+ * than its next term would. Returns its error. */
 static vector complete_signal(struct system_work *w, size_t s, size_t at)
 {
     const struct function *f = &w->program.signal[s];
