@@ -343,10 +343,10 @@ struct graph_affine graph_split_affine(struct graph *g, int node)
  * into the numerator: the slope of x sqrt(x) is then 0 there, and not NaN. */
 static int scale_slope(struct graph *g, int factor, int n, const int *by)
 {
-    const struct graph_node x = g->node[n];
-    if (x.op != GRAPH_ROOT || g->node[factor].degree == 0 || graph_is(g, by[n], 0))
+    const struct graph_node slope = g->node[by[n]];
+    if (g->node[n].op != GRAPH_ROOT || slope.op != GRAPH_OVER || g->node[factor].degree == 0)
         return graph_multiply(g, factor, by[n]);
-    return graph_make(g, GRAPH_OVER, graph_multiply(g, factor, g->node[by[n]].a), n);
+    return graph_make(g, GRAPH_OVER, graph_multiply(g, factor, slope.a), slope.b);
 }
 
 static int slope_of(struct graph *g, int n, const int *by)
