@@ -27,10 +27,10 @@ print(read_peak() - before - 12 * {values} * t.size)
 class LongSeries(unittest.TestCase):
     """The tolerances are too tight for the Taylor method for systems, which needs little memory."""
 
-    def assert_small(self, call: str, times: int, values: int, megabytes: int = 64) -> None:
+    def assert_small(self, call: str, times: int, values: int) -> None:
         program = PROGRAM.format(call=call, times=times, values=values)
         used = subprocess.check_output([sys.executable, "-c", program], text=True)
-        self.assertLess(int(used), megabytes << 20)
+        self.assertLess(int(used), 64 << 20)
 
     def test_a_trajectory_that_is_solved_in_parts(self) -> None:
         self.assert_small("hs.odeint(mathieu, [1, 0], t, rtol=1e-13, atol=1e-13)", 200_000, 2)
@@ -51,9 +51,9 @@ class LongSeries(unittest.TestCase):
         job = "w='cos(2*t + sin(sqrt(2)*t))', t=12500, q=[0, 1], a=np.linspace(1, 7, 64)"
         self.assert_small(f"hs.solve({job}, output={{'F': 'z(12500)'}}, threads=1)", 2, 0)
 
-    def test_a_quarter_of_200000_jumps(self) -> None:
-        job = "w='sign(sin(t*(t + 1e5)/637))', t=1000, q=np.linspace(0, 0.1, 30), a=t[1:31]"
-        self.assert_small(f"hs.solve({job}, output={{'F': 'z(1000)'}}, threads=1)", 1000, 0, 16)
+    def test_200000_jumps(self) -> None:
+        job = "w='sign(sin(t*(t + 1e5)/637))', t=4000, q=np.linspace(0, 0.1, 30), a=t[1:31]"
+        self.assert_small(f"hs.solve({job}, output={{'F': 'z(4000)'}}, threads=1)", 1000, 0)
 
 
 if __name__ == "__main__":
