@@ -92,6 +92,10 @@ static struct node_pair divide_pairs(struct expr_graph *g, struct node_pair x, s
     if (y.im != NODE_NONE && node_is(g, y.re, 0)) {
         x = pair_of(g, pair_imaginary(g, x), node_neg(g, x.re));
         divisor = y.im;
+    } else if (y.im != NODE_NONE && (pair_uses(g, y) & USES_OBSERVABLE) != 0) {
+        divisor = find_modulus(g, y); /* the square of a solution may overflow or underflow */
+        const node_id cosine = node_div(g, y.re, divisor), sine = node_div(g, y.im, divisor);
+        x = multiply_pairs(g, x, pair_of(g, cosine, node_neg(g, sine)));
     } else if (y.im != NODE_NONE) {
         x = multiply_pairs(g, x, pair_conjugate(g, y));
         divisor = square_modulus(g, y.re, y.im);

@@ -97,6 +97,19 @@ static node_id differentiate_power(struct expr_graph *g, node_id f, node_id da, 
     return node_add(g, by_base, node_mul(g, node_mul(g, f, call(g, NODE_LOG, x.a)), db));
 }
 
+/* The derivative of hypot or atan2 without products of two operands. The values of a solution may
+ * be so large or so small that those would leave the range of doubles. */
+static node_id differentiate_polar(struct expr_graph *g, node_id f, node_id da, node_id db)
+{
+    const struct expr_node x = g->node[f];
+    const node_id radius = node_apply(g, NODE_HYPOT, x.a, x.b);
+    const node_id a = node_div(g, x.a, radius), b = node_div(g, x.b, radius);
+    const node_id first = node_mul(g, x.op == NODE_HYPOT ? a : b, da);
+    const node_id second = node_mul(g, x.op == NODE_HYPOT ? b : a, db);
+    return x.op == NODE_HYPOT ? node_add(g, first, second)
+                              : node_div(g, node_sub(g, first, second), radius);
+}
+
 /* The derivative of f, whose two operands have the derivatives da and db. */
 static node_id differentiate_binary(struct expr_graph *g, node_id f, node_id da, node_id db)
 {
@@ -113,12 +126,11 @@ static node_id differentiate_binary(struct expr_graph *g, node_id f, node_id da,
     if (op == NODE_MAX || op == NODE_MIN)
         return node_where(g, call(g, NODE_STEP, node_sub(g, a, b)), op == NODE_MAX ? da : db,
                           op == NODE_MAX ? db : da);
-    node_id first = node_mul(g, op == NODE_HYPOT ? a : b, da);
-    node_id second = node_mul(g, op == NODE_HYPOT ? b : a, db);
+    if (op == NODE_HYPOT || (op == NODE_ATAN2 && (g->node[f].uses & USES_OBSERVABLE) != 0))
+        return differentiate_polar(g, f, da, db);
+    node_id first = node_mul(g, b, da), second = node_mul(g, a, db);
     if (op == NODE_MUL)
         return node_add(g, first, second);
-    if (op == NODE_HYPOT)
-        return node_div(g, node_add(g, first, second), f);
     node_id a2 = square(g, a), b2 = square(g, b), radius2 = node_add(g, a2, b2);
     return node_div(g, node_sub(g, first, second), radius2); /* atan2 */
 }

@@ -168,6 +168,15 @@ void point_take_next(struct system_work *w, size_t k)
     free_lane(w, k);
 }
 
+/* Both parts of a complex variable have one scale, because either may consist of rounding errors.
+ */
+static double find_amplitude(const struct system_work *w, size_t i, size_t k)
+{
+    const enum state_part part = w->system->model->state[i].part;
+    const size_t other = part == STATE_RE ? i + 1 : part == STATE_IM ? i - 1 : i;
+    return find_greater(row_of(w, w->peak, i)[k], row_of(w, w->peak, other)[k]);
+}
+
 /* The largest error that the observers have seen in the first `judged` states, over what the
  * tolerance allows. */
 static double find_excess(const struct system_work *w, size_t k, size_t judged)
@@ -177,7 +186,7 @@ static double find_excess(const struct system_work *w, size_t k, size_t judged)
     double widening = m->has_unit_norm ? 1 + 1 / (row_of(w, w->peak, 0)[k] + DBL_MIN) : 1;
     for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
         double error = row_of(w, w->observed_error, i)[k] * (w->error_factor / w->error_weight[k]);
-        double allowed = m->tolerance * widening * row_of(w, w->peak, i)[k] + m->state[i].atol;
+        double allowed = m->tolerance * widening * find_amplitude(w, i, k) + m->state[i].atol;
         if (!(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
             excess = find_greater(excess, error / allowed);
     }
