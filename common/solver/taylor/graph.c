@@ -39,6 +39,7 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     case GRAPH_RISE:
     case GRAPH_EXPONENT:
     case GRAPH_FALL:
+    case GRAPH_REMOVABLE:
     case GRAPH_EDGE:
     case GRAPH_STEP:
     case GRAPH_MAGNITUDE:

@@ -25,7 +25,7 @@ enum graph_op {
     GRAPH_NEGATE,
     GRAPH_MULTIPLY,
     GRAPH_DIVIDE,
-    GRAPH_OVER, /* a / b of a power: 0 where b is 0 for ever */
+    GRAPH_OVER, /* a / b, where 0 / 0 is 0 */
     GRAPH_HELD, /* b where the node `value`, which is constant over a step, is not 0; else a */
     GRAPH_ROOT,
     GRAPH_RATE,      /* da/dt */
@@ -39,7 +39,8 @@ enum graph_op {
     GRAPH_DROP,      /* ... or this one's a < 0: what z'' has more on its upper and lower side */
     GRAPH_RISE,      /* marks, which nothing uses: a may not rise by much in a step, ... */
     GRAPH_EXPONENT,  /* ... unless it is the argument of an e^a that has overflowed, ... */
-    GRAPH_FALL,      /* ... nor |a| fall to a fraction, for 1 / a, ... */
+    GRAPH_FALL,      /* ... nor |a| fall to a fraction, for 1 / a or a root, ... */
+    GRAPH_REMOVABLE, /* ... or for a quotient whose numerator may vanish with a, ... */
     GRAPH_EDGE,      /* ... nor |a| come down from where tanh a is 1 */
     GRAPH_STEP,      /* 1 where a switch is not negative, else 0 */
     GRAPH_MAGNITUDE, /* |a| where the step begins */
@@ -49,6 +50,11 @@ enum graph_op {
 #define GRAPH_T       0    /* time, the first input of every graph */
 #define GRAPH_ENDLESS 1000 /* degree of what is no polynomial in t */
 #define GRAPH_NONE    (-1) /* no node: zero */
+
+static inline bool graph_marks_zero(enum graph_op op)
+{
+    return op == GRAPH_FALL || op == GRAPH_REMOVABLE;
+}
 
 struct graph_node {
     enum graph_op op;

@@ -112,7 +112,7 @@ static int cancel_factor(struct graph *g, int a, int b)
 static int divide_with_mark(struct graph *g, int a, int b)
 {
     if (g->node[b].degree > 1)
-        add_mark(g, GRAPH_FALL, b);
+        add_mark(g, g->node[a].degree > 0 ? GRAPH_REMOVABLE : GRAPH_FALL, b);
     return graph_divide(g, a, b);
 }
 
@@ -564,7 +564,10 @@ static int make_min(struct graph *g, int x, int y)
 static int make_atan2(struct graph *g, int y, int x)
 {
     int to_axis = graph_add(g, make_hypot(g, x, y), add_magnitude(g, x));
-    int half = make_atan(g, add_quotient(g, y, to_axis), GRAPH_NONE);
+    int tangent = graph_make(g, GRAPH_OVER, y, to_axis); /* 0 at the origin */
+    if (g->node[to_axis].degree > 1)
+        add_mark(g, GRAPH_FALL, to_axis);
+    int half = make_atan(g, tangent, GRAPH_NONE);
     int angle = graph_multiply(g, graph_constant(g, 2), half), up = make_step(g, y, GRAPH_NONE);
     int turn = choose_either(g, up, add_constant(g, M_PI), add_constant(g, -M_PI));
     return choose_either(g, make_step(g, x, GRAPH_NONE), angle, graph_subtract(g, turn, angle));

@@ -26,6 +26,9 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
+#define SIMPLE_SLOPE 0x1p-5  /* at a simple zero, relative to the mean slope before it */
+#define DOUBLE_ZERO  0x1p-30 /* of the value at the start: a lower minimum counts as zero */
+
 #define POLE_MIN 0x1p-49 /* a weaker pole may be the rounding error of a removable singularity */
 
 struct bound margin_bound(enum graph_op kind, double argument, double side, int upper)
@@ -41,6 +44,7 @@ struct bound margin_bound(enum graph_op kind, double argument, double side, int 
         return (struct bound){-1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x
                                                            : fmax(x + RISE_MAX, RISE_FROM)};
     case GRAPH_FALL:
+    case GRAPH_REMOVABLE:
         return (struct bound){sign, FALL_MAX * x};
     case GRAPH_EDGE:
         sign = fabs(x) > EDGE_END ? sign : 0;
@@ -171,6 +175,17 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     double from = to / 4; /* before that, the remainder is negligible */
     double at = margin_value(&lowest, from) > 0 ? margin_exit(&lowest, from, to) : -1;
     return at >= 0 ? SAFE_SHARE * at : -1;
+}
+
+struct zero margin_find_zero(struct margin m, enum graph_op kind, double h)
+{
+    struct margin lowered = m;
+    double at = margin_exit(&m, 0, h);
+    if (kind != GRAPH_REMOVABLE)
+        return (struct zero){at, at >= 0 && -margin_slope(&m, at) * at >= SIMPLE_SLOPE * m.c[0]};
+    lowered.c[0] *= 1 - DOUBLE_ZERO; /* rounding or truncation may have lifted it */
+    at = at >= 0 ? at : margin_exit(&lowered, 0, h);
+    return (struct zero){at, at >= 0};
 }
 
 int margin_shows_pole(const double *series, size_t stride, int last, double zero, double noise)

@@ -8,6 +8,12 @@
 
 #define MARGIN_SOON 1e-6 /* the fraction of a step over which a series is a straight line */
 
+/* The limit on the second-order term of a GRAPH_FALL's argument, relative to its value. It keeps a
+ * step within a few times its distance from a double zero. Further out, the series of a root
+ * consists of amplified rounding errors. In a product such as x hypot(x, y) they cancel, at times
+ * exactly in the last terms, which then allow any step. */
+#define MARGIN_CURVATURE_MAX 32.0
+
 /* The margin is sign (argument - level). A sign of 0 means that there is no bound. */
 struct bound {
     double sign, level;
@@ -44,6 +50,18 @@ double margin_next_exit(struct margin *m, double h);
  * pulse. Returns a shorter step if the margin comes within its truncation error of zero without a
  * clear crossing, or else -1. `exit` is the result of the search over the step h. */
 double margin_find_safe_step(const struct margin *m, double exit, double h);
+
+/* Where the argument of a mark vanishes, or -1, and whether a step may pass that time unless there
+ * is a pole. */
+struct zero {
+    double at;
+    bool may_be_removable;
+};
+
+/* The margin is the magnitude of the argument over a step of length h. A double zero is removable
+ * only in a quotient. The series of a root passes it smoothly too, but then has the wrong sign:
+ * that of sqrt(x^2 + y^2) is x if y is negligible. */
+struct zero margin_find_zero(struct margin m, enum graph_op kind, double h);
 
 /* Whether the zero of a divisor may be a pole of a state's rate that is too weak to limit the step,
  * as that of x/(1e-9 + x). Its residue then shows in the term `last` of the state's series. `noise`

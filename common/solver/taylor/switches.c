@@ -176,10 +176,23 @@ static uint32_t find_vague(const struct switch_rows *s, const double *h)
     return lanes;
 }
 
+/* See MARGIN_CURVATURE_MAX. */
+static void limit_near_double_zero(struct ode_work *w, const struct switch_rows *s)
+{
+    for (size_t k = 0; k < LANES; k++) {
+        const double room = MARGIN_CURVATURE_MAX * fabs(s->argument[k]);
+        const double curvature = fabs(s->argument[2 * LANES + k]);
+        if (curvature * w->h[k] * w->h[k] > room && room > 0)
+            w->h[k] = fmin(w->h[k], fmax(sqrt(room / curvature), 2 * w->least[k]));
+    }
+}
+
 void switches_limit(struct ode_work *w)
 {
     for (size_t i = 0; i < w->equation.switch_count; i++) {
         const struct switch_rows *s = &w->equation.switches[i];
+        if (s->kind == GRAPH_FALL && s->terms > 2)
+            limit_near_double_zero(w, s);
         if (s->terms < w->equation.order) /* a polynomial holds for ever */
             continue;
         for (uint32_t left = find_vague(s, w->h); left != 0; left &= left - 1) {
@@ -264,7 +277,7 @@ struct change {
     bool nears_pole;
 };
 
-enum zero {
+enum zero_kind {
     ZERO_NONE,
     ZERO_HARMLESS, /* a removable singularity, or a switch ends the step there */
     ZERO_POLE,     /* perhaps; the next series, from much closer, decides */
@@ -283,15 +296,16 @@ static bool shows_pole(const struct ode_work *w, size_t k, double zero)
 
 /* What the step meets where a divisor, or the argument of a root, falls. A switch may end
  * the step at `end`. */
-static enum zero classify_zero(const struct ode_work *w, const struct switch_rows *s, const struct limits *l, size_t k, double end)
+static enum zero_kind classify_zero(const struct ode_work *w, const struct switch_rows *s, const struct limits *l, size_t k, double end)
 {
     struct margin m = margin_of(s, l, k, w->h[k], s->terms);
     m.c[0] = fabs(s->argument[k]);
-    double zero = margin_exit(&m, 0, w->h[k]);
-    bool is_passed = zero >= 0 && zero < (1 - 1e-6) * end;
-    if (is_passed && shows_pole(w, k, zero))
-        return ZERO_POLE;
-    return zero >= 0 ? ZERO_HARMLESS : ZERO_NONE;
+    const struct zero zero = margin_find_zero(m, s->kind, w->h[k]);
+    if (zero.at >= (1 - 1e-6) * end)
+        return ZERO_HARMLESS;
+    if (!zero.may_be_removable)
+        return ZERO_NONE;
+    return shows_pole(w, k, zero.at) ? ZERO_POLE : ZERO_HARMLESS;
 }
 
 static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
@@ -318,7 +332,8 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
         }
         if (at < 0 || at >= first[k].at)
             continue;
-        enum zero zero = s->kind == GRAPH_FALL ? classify_zero(w, s, &limits, k, first[k].at) : ZERO_NONE;
+        enum zero_kind zero =
+            graph_marks_zero(s->kind) ? classify_zero(w, s, &limits, k, first[k].at) : ZERO_NONE;
         if (zero == ZERO_HARMLESS)
             continue;
         double side = s->kind == GRAPH_FLOOR ? s->side[k] - sign : -sign;
@@ -390,7 +405,7 @@ void switches_find(struct ode_work *w)
         for (size_t i = 0; i < w->equation.switch_count; i++) {
             const struct switch_rows *s = &w->equation.switches[i];
             for (int upper = 0; upper <= (s->kind == GRAPH_FLOOR); upper++)
-                if (s->terms > 1 && (s->kind == GRAPH_FALL) == is_fall)
+                if (s->terms > 1 && graph_marks_zero(s->kind) == is_fall)
                     look_at(w, i, upper, first);
         }
     for (size_t k = 0; k < LANES; k++) {

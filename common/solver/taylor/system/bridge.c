@@ -8,6 +8,7 @@
 
 #define STALL_ROUNDINGS 8      /* rounding errors from zero, at which an argument may stall */
 #define STALL_ORDER     4      /* an argument that starts from rest has no first terms */
+#define STALL_DOUBLINGS 4      /* of the shortest step that changes it, in consecutive bridges */
 #define BRIDGES_MAX     24     /* in a row */
 #define BRIDGE_ERROR    1e-6   /* of a state's peak: a larger error means a pole */
 #define SINGULAR_SHARE  0x1p-8 /* of the span: the longest bridge where there is no series */
@@ -32,7 +33,8 @@ static double find_resolution(const struct system_work *w, size_t k, double long
     double resolution = 0;
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct function *g = &w->program.monitor[i].argument;
-        double rounding = 0;
+        const bool has_noise = w->program.monitor[i].kind == GRAPH_FALL && g->noise != NULL;
+        double rounding = has_noise ? UNIT_ROUNDOFF * g->noise[k] : 0;
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
             rounding += 4 * UNIT_ROUNDOFF * fabs(d->value[k] * w->program.state[d->state][k]);
         if (!(fabs(g->series[k]) < STALL_ROUNDINGS * rounding) ||
@@ -86,7 +88,9 @@ void bridge_singularity(struct system_work *w, size_t k, double shortest)
         double before = row_of(w, w->rate_before, i)[k] * unit;
         *rate = isfinite(*rate) ? *rate : isfinite(before) ? before : 0;
     }
-    w->natural_step[k] = ldexp(shortest, ++w->lane[k].bridges) / fabs(unit);
+    const int count = ++w->lane[k].bridges;
+    const double length = ldexp(shortest, count < STALL_DOUBLINGS ? count : STALL_DOUBLINGS);
+    w->natural_step[k] = find_greater(ldexp(round_min_step(w, k), count), length) / fabs(unit);
     round_end_step_at(w, k, w->natural_step[k]);
     w->bridging |= lane_bit(k);
 }

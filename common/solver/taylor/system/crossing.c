@@ -86,6 +86,17 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     return is_instant && is_entering ? -1 : at;
 }
 
+/* A signal is not integrated, so a pole of the size of its noise leaves larger terms than one in a
+ * rate does. */
+static bool has_pole(const struct system_work *w, const struct function *signal, double zero,
+                     size_t k)
+{
+    const int last = signal->terms - 1;
+    const double noise = signal->noise != NULL ? signal->noise[k] : 0;
+    return signal->terms == w->program.order &&
+           margin_shows_pole(signal->series + k, w->lanes, last, zero, last * last * noise);
+}
+
 /* The polynomials of an implicit step show no residue, so it approaches every zero until explicit
  * steps take over, unless it starts on that zero. */
 static bool may_be_pole(const struct system_work *w, double zero, size_t k)
@@ -99,7 +110,22 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
         if (margin_shows_pole(p->state[i] + k, w->lanes, p->order, zero, noise))
             return true;
     }
+    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+        if (has_pole(w, &p->signal[s], zero, k))
+            return true;
     return false;
+}
+
+/* A step may pass a removable singularity, or end at a switch there. */
+static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
+                           const struct search *s, size_t k)
+{
+    struct margin magnitude = make_margin(w, m, s, k);
+    magnitude.c[0] = fabs(m->argument.series[k]);
+    const struct zero zero = margin_find_zero(magnitude, m->kind, w->step[k]);
+    if (zero.at >= 0 && (s->found & lane_bit(k)) != 0 && zero.at >= (1 - 1e-6) * s->first[k])
+        return true;
+    return zero.may_be_removable && !may_be_pole(w, zero.at, k);
 }
 
 /* `slope` and `bend` are derivatives of the margin by time units. */
@@ -108,15 +134,8 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
 {
     const struct monitor *m = &w->program.monitor[index];
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
-    if (m->kind ==
-        GRAPH_FALL) { /* a step may pass a removable singularity, or end at a switch there */
-        struct margin to_zero = make_margin(w, m, s, k);
-        to_zero.c[0] = fabs(m->argument.series[k]);
-        double zero = margin_exit(&to_zero, 0, w->step[k]);
-        bool is_cut_off = (s->found & lane_bit(k)) != 0 && zero >= (1 - 1e-6) * s->first[k];
-        if (zero >= 0 && (is_cut_off || !may_be_pole(w, zero, k)))
-            return;
-    }
+    if (graph_marks_zero(m->kind) && may_reach_zero(w, m, s, k))
+        return;
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
     note_crossing(w, s, k, at,
                   (struct crossing){index, side, s->monitor.level[k], sign * slope / unit,
@@ -230,11 +249,12 @@ void crossings_find(struct system_work *w)
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         for (int upper = 0; upper <= (m->kind == GRAPH_FLOOR) && m->argument.terms > 1; upper++)
-            if (m->kind != GRAPH_FALL)
+            if (!graph_marks_zero(m->kind))
                 search_monitor(w, i, upper, &s);
     }
     for (size_t i = 0; i < w->program.monitor_count; i++) /* last: a switch may cut off a zero */
-        if (w->program.monitor[i].kind == GRAPH_FALL && w->program.monitor[i].argument.terms > 1)
+        if (graph_marks_zero(w->program.monitor[i].kind) &&
+            w->program.monitor[i].argument.terms > 1)
             search_monitor(w, i, 0, &s);
     FOR_LANES (k, s.found) {
         bool is_mark = (s.unclear & lane_bit(k)) != 0 ||

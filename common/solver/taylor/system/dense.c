@@ -31,6 +31,18 @@ static bool ends_within_crossing_error(const struct system_work *w, size_t k)
            find_lesser(2 * w->end_error[k], BRIEF_SHARE * w->span[k]);
 }
 
+/* Whether a shorter step could leave the states of a signal unchanged, and so make no progress. */
+static bool is_below_resolution(const struct system_work *w, const struct function *f, size_t k)
+{
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const double start = row_of(w, w->start, d->state)[k];
+        if (!(fabs(w->program.state[d->state][k] - start) <= 32 * UNIT_ROUNDOFF * fabs(start)))
+            return false;
+    }
+    return f->partial_count > 0 &&
+           fabs(w->end_time[k] - w->start_time[k]) <= BRIEF_SHARE * w->span[k];
+}
+
 /* A root has no value where its argument is beyond zero by its error: for an instant, or just after
  * the crossing of that zero. The signal then repeats its last value. Returns false if the step must
  * be shorter to find out where the signal has values. */
@@ -44,7 +56,8 @@ static bool pass_undefined_signal(struct system_work *w, size_t s, size_t k)
     if (had_value && (has_value || is_pending || is_special))
         w->repeats_signal |= lane_bit(k);
     return is_pending || !(had_value || has_value) ||
-           length <= INSTANT_STEPS * round_min_step(w, k);
+           length <= INSTANT_STEPS * round_min_step(w, k) ||
+           is_below_resolution(w, &w->program.signal[s], k);
 }
 
 uint32_t dense_check_signals(struct system_work *w)

@@ -550,7 +550,7 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
         return 0;
     /* The polynomial of a mark must also resolve the distance to its level (margin.c). The argument
      * of exp or tanh has the scale 1, even where it consists of rounding errors. */
-    size += is_mark && w->program.monitor[index].kind != GRAPH_FALL ? 1 : 0;
+    size += is_mark && !graph_marks_zero(w->program.monitor[index].kind) ? 1 : 0;
     double allowed =
         is_mark ? find_lesser(1e-6 * size, 0.1 + 1e-4 * fabs(f->series[k])) : s->tolerance * size;
     /* An error that consists of noise does not grow with the step, and must not hold it back. */

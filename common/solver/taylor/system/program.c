@@ -116,6 +116,11 @@ static void differentiate_functions(struct builder *b)
     graph_noises(b->graph, root, count, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].noise = result[f];
+    for (size_t i = 0; i < p->monitor_count; i++) { /* for bridge.c */
+        struct function_nodes *argument = &b->function[p->function_count + i];
+        if (p->monitor[i].kind == GRAPH_FALL)
+            argument->noise = graph_noise(b->graph, argument->value);
+    }
     graph_slopes(b->graph, root, count, GRAPH_T, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].by_time = b->function[f].need == TAPE_START ? result[f] : GRAPH_NONE;

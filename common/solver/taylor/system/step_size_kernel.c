@@ -6,6 +6,8 @@
  * 14 (2005) 99). */
 #include "common/solver/taylor/system/lanes.h"
 
+#include "common/solver/taylor/margin.h"
+
 #define LOG_MARK_TOLERANCE   (-20.0)
 #define LOG_SHORT_RUN        4.0  /* log2 of the steps for which log_tolerance is meant */
 #define LOG_SHORT_LINEAR_RUN 6.0  /* the same without shear or chaos */
@@ -138,6 +140,20 @@ static void limit_by_function(struct system_work *w, const struct function *f,
     }
 }
 
+/* See MARGIN_CURVATURE_MAX. */
+static void limit_near_double_zero(struct system_work *w, const double *series)
+{
+    FOR_VECTORS (at, w, w->live) {
+        const vector room = MARGIN_CURVATURE_MAX * absolute(load(series, at));
+        const vector curvature = absolute(load(series, 2 * row_length(w) + at));
+        const vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
+        const vector limit =
+            larger(0.5 * (raw_log2(room) - raw_log2(curvature)), rough_log2(shortest) + 1);
+        const vector old = load(w->log_step_max, at);
+        store(w->log_step_max, at, choose((room > 0) & (curvature > 0), smaller(limit, old), old));
+    }
+}
+
 /* Stores log2 of the step for the tolerance of a short run in natural_step. */
 static void find_log_steps(struct system_work *w)
 {
@@ -158,8 +174,11 @@ static void find_log_steps(struct system_work *w)
     }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
         limit_by_function(w, &p->signal[i], of_signals);
-    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
         limit_by_function(w, &m->argument, m->side != NULL ? w->log_tolerance : of_marks);
+        if (m->kind == GRAPH_FALL && m->argument.terms > 2)
+            limit_near_double_zero(w, m->argument.series);
+    }
 }
 
 /* Returns log2 of the steps that the run would take with a step of that logarithm. */

@@ -1,0 +1,97 @@
+"""Roots and quotients whose argument touches zero, as a modulus does when it passes the origin."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal, assert_array_less
+
+PHASES = np.linspace(0.05, 3.1, 100)
+K = np.linspace(0.5, 3, 200)
+RABI = ["i*u' = k*v + d*u", "i*v' = k*u - d*v"]
+
+
+def solve(*equations, **job):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", hs.PointsWarning)
+        return hs.solve(*equations, threads=1, **job)
+
+
+def average(function):
+    """The mean of a function of X = cos(t + p): as a force in both forms, and as a reduction."""
+    job = {"t": "4*pi", "p": PHASES}
+    force, of_x = function.replace("X", "cos(t + p)"), function.replace("X", "x")
+    system = job | {"start": {"x": "cos(p)", "x'": "-sin(p)", "s": 0}}
+    return {
+        "ddz": solve(ddz=force, start=[0, 0], output={"F": "dz(4*pi)/(4*pi)"}, **job),
+        "rate": solve(["x'' = -x", f"s' = {of_x}"], output={"F": "s(4*pi)/(4*pi)"}, **system),
+        "mean": solve(["x'' = -x", "s' = x"], output={"F": f"mean({of_x})"}, **system),
+    }
+
+
+class DoubleZeros(unittest.TestCase):
+    def assert_covers(self, chart, name, true, useful=1e-8):
+        is_covered = abs(chart[name] - true) <= chart.error[name] + 1e-15 * np.abs(true)
+        assert_array_equal(np.flatnonzero(~is_covered), [])
+        assert_array_less(chart.error[name], useful)
+
+    def assert_mean(self, function, true):
+        for form, chart in average(function).items():
+            with self.subTest(function=function, form=form):
+                self.assert_covers(chart, "F", true)
+
+    def test_a_smoothed_absolute_value(self):
+        for width in "1e-9", "1e-15":
+            self.assert_mean(f"hypot(X, {width})", 2 / np.pi)
+
+    def test_products_in_which_the_rounding_errors_of_a_root_cancel(self):
+        for width in "1e-11", "1e-15":
+            self.assert_mean(f"(X^2 + {width}^2)^1.5", 4 / 3 / np.pi)
+
+    def test_an_argument_that_is_rounded_to_zero_around_its_zero(self):
+        self.assert_mean("sqrt(2 - 2*cos(2*asin(X/2)))", 2 / np.pi)
+
+    def test_a_removable_singularity(self):
+        self.assert_mean("(X^2 + X^4)/X^2", 1.5)
+
+    def test_a_narrow_pulse_is_not_taken_for_a_removable_singularity(self):
+        output = {"F": "mean((1 + x)*1e-10/(x^2 + 1e-20))"}
+        chart = solve("x' = 1", start={"x": "-p"}, t=4, p=PHASES, output=output)
+        true = (np.arctan(1e10 * PHASES) + np.arctan(1e10 * (4 - PHASES))) / 4
+        self.assert_covers(chart, "F", true + 1e-10 / 4 * np.log(4 / PHASES - 1), 1e-3)
+
+    def test_resonant_rabi_oscillations(self):
+        output = {"low": "min(abs(u))", "mean": "mean(abs(u))", "time": "first(abs(u) < 0.1)"}
+        chart = solve(RABI, start={"u": 1, "v": 0}, t=5, k=K, d=0, output=output)
+        turns = np.round(5 * K / np.pi)
+        self.assert_covers(chart, "low", 0)
+        self.assert_covers(chart, "mean", (2 * turns + np.sin(5 * K - np.pi * turns)) / (5 * K))
+        self.assert_covers(chart, "time", np.arccos(0.1) / K)
+
+    def test_the_argument_of_a_variable_that_starts_from_zero(self):
+        chart = solve("u' = i*k*u + 1", start={"u": 0}, t=2, k=K, output={"F": "mean(arg(u))"})
+        self.assert_covers(chart, "F", K / 2)
+
+
+class ComplexScales(unittest.TestCase):
+    def test_a_part_that_consists_of_rounding_errors_meets_the_tolerance(self):
+        chart = solve(RABI, start={"u": 1, "v": 0}, t=5, k=K, d=0.3, output={"P": "abs(v(5))^2"})
+        assert_array_equal(chart.status, 1)
+
+    def test_outputs_of_values_whose_squares_are_out_of_range(self):
+        true = {
+            "diff(lnabs(u(380)), g)": 380,
+            "diff(arg(u(380)), k)": 380,
+            "re(1/u(380))*exp(380*g)": np.cos(380),
+        }
+        for output, value in true.items():
+            with self.subTest(output):
+                job = {"start": {"u": 1}, "t": 380, "g": [-1, 1], "k": [1], "output": {"F": output}}
+                chart = solve("u' = (g + i*k)*u", **job)
+                assert_array_less(abs(chart["F"] - value), chart.error["F"])
+                assert_array_less(chart.error["F"], 1e-4)
+
+
+if __name__ == "__main__":
+    unittest.main()
