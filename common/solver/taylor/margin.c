@@ -26,7 +26,7 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
-#define SIMPLE_SLOPE 0x1p-5  /* at a simple zero, relative to the mean slope before it */
+#define SIMPLE_SLOPE 0.125   /* at FALL_MAX, over the mean slope: twice that of a double zero */
 #define DOUBLE_ZERO  0x1p-30 /* of the value at the start: a lower minimum counts as zero */
 
 #define POLE_MIN 0x1p-49 /* a weaker pole may be the rounding error of a removable singularity */
@@ -177,15 +177,16 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     return at >= 0 ? SAFE_SHARE * at : -1;
 }
 
-struct zero margin_find_zero(struct margin m, enum graph_op kind, double h)
+struct zero margin_find_zero(struct margin m, enum graph_op kind, double fall, double end, double h)
 {
-    struct margin lowered = m;
-    double at = margin_exit(&m, 0, h);
-    if (kind != GRAPH_REMOVABLE)
-        return (struct zero){at, at >= 0 && -margin_slope(&m, at) * at >= SIMPLE_SLOPE * m.c[0]};
-    lowered.c[0] *= 1 - DOUBLE_ZERO; /* rounding or truncation may have lifted it */
-    at = at >= 0 ? at : margin_exit(&lowered, 0, h);
-    return (struct zero){at, at >= 0};
+    const bool is_simple = -margin_slope(&m, fall) * fall >= SIMPLE_SLOPE * m.c[0];
+    const bool is_passable = is_simple || kind == GRAPH_REMOVABLE;
+    if (!is_simple && is_passable)
+        m.c[0] *= 1 - DOUBLE_ZERO; /* rounding or truncation may have lifted it */
+    const double at = is_passable || end <= h ? margin_exit(&m, 0, h) : -1;
+    if (at >= (1 - 1e-6) * end)
+        return (struct zero){ZERO_CUT_OFF, at};
+    return (struct zero){at >= 0 && is_passable ? ZERO_PASSABLE : ZERO_NONE, at};
 }
 
 int margin_shows_pole(const double *series, size_t stride, int last, double zero, double noise)

@@ -51,17 +51,22 @@ double margin_next_exit(struct margin *m, double h);
  * clear crossing, or else -1. `exit` is the result of the search over the step h. */
 double margin_find_safe_step(const struct margin *m, double exit, double h);
 
-/* Where the argument of a mark vanishes, or -1, and whether a step may pass that time unless there
- * is a pole. */
+/* What follows where the argument of a mark has fallen to its level. */
 struct zero {
+    enum zero_kind {
+        ZERO_NONE,     /* no zero that a step may reach */
+        ZERO_CUT_OFF,  /* the step ends there anyway */
+        ZERO_PASSABLE, /* unless it is a pole */
+    } kind;
     double at;
-    bool may_be_removable;
 };
 
-/* The margin is the magnitude of the argument over a step of length h. A double zero is removable
- * only in a quotient. The series of a root passes it smoothly too, but then has the wrong sign:
- * that of sqrt(x^2 + y^2) is x if y is negligible. */
-struct zero margin_find_zero(struct margin m, enum graph_op kind, double h);
+/* The margin is the magnitude of that argument over a step of length h. It has its level at the
+ * time `fall`, and a switch ends the step at `end`, which may be infinite. A double zero is
+ * passable only in a quotient. The series of a root passes it smoothly too, but then has the wrong
+ * sign: that of sqrt(x^2 + y^2) is x if y is negligible. */
+struct zero margin_find_zero(struct margin m, enum graph_op kind, double fall, double end,
+                             double h);
 
 /* Whether the zero of a divisor may be a pole of a state's rate that is too weak to limit the step,
  * as that of x/(1e-9 + x). Its residue then shows in the term `last` of the state's series. `noise`

@@ -277,12 +277,6 @@ struct change {
     bool nears_pole;
 };
 
-enum zero_kind {
-    ZERO_NONE,
-    ZERO_HARMLESS, /* a removable singularity, or a switch ends the step there */
-    ZERO_POLE,     /* perhaps; the next series, from much closer, decides */
-};
-
 static bool shows_pole(const struct ode_work *w, size_t k, double zero)
 {
     for (int c = w->o->first; c < w->equation.count; c++) {
@@ -294,18 +288,15 @@ static bool shows_pole(const struct ode_work *w, size_t k, double zero)
     return false;
 }
 
-/* What the step meets where a divisor, or the argument of a root, falls. A switch may end
- * the step at `end`. */
-static enum zero_kind classify_zero(const struct ode_work *w, const struct switch_rows *s, const struct limits *l, size_t k, double end)
+/* What the step meets after the argument of a mark has fallen. A switch may end the step at `end`. */
+static struct zero find_zero(const struct ode_work *w, const struct switch_rows *s,
+                             const struct limits *l, size_t k, double fall, double end)
 {
+    if (!graph_marks_zero(s->kind))
+        return (struct zero){.kind = ZERO_NONE};
     struct margin m = margin_of(s, l, k, w->h[k], s->terms);
     m.c[0] = fabs(s->argument[k]);
-    const struct zero zero = margin_find_zero(m, s->kind, w->h[k]);
-    if (zero.at >= (1 - 1e-6) * end)
-        return ZERO_HARMLESS;
-    if (!zero.may_be_removable)
-        return ZERO_NONE;
-    return shows_pole(w, k, zero.at) ? ZERO_POLE : ZERO_HARMLESS;
+    return margin_find_zero(m, s->kind, fall, end, w->h[k]);
 }
 
 static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
@@ -332,12 +323,13 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
         }
         if (at < 0 || at >= first[k].at)
             continue;
-        enum zero_kind zero =
-            graph_marks_zero(s->kind) ? classify_zero(w, s, &limits, k, first[k].at) : ZERO_NONE;
-        if (zero == ZERO_HARMLESS)
+        const struct zero zero = find_zero(w, s, &limits, k, at, first[k].at);
+        /* The next series, from much closer, decides whether there is a pole. */
+        const bool nears_pole = zero.kind == ZERO_PASSABLE && shows_pole(w, k, zero.at);
+        if (zero.kind != ZERO_NONE && !nears_pole)
             continue;
         double side = s->kind == GRAPH_FLOOR ? s->side[k] - sign : -sign;
-        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index, zero == ZERO_POLE};
+        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index, nears_pole};
     }
 }
 
@@ -401,7 +393,7 @@ void switches_find(struct ode_work *w)
         first[k].at = INFINITY;
         first[k].nears_pole = false;
     }
-    for (int is_fall = 0; is_fall <= 1; is_fall++) /* classify_zero needs the other ends */
+    for (int is_fall = 0; is_fall <= 1; is_fall++) /* find_zero needs the other ends */
         for (size_t i = 0; i < w->equation.switch_count; i++) {
             const struct switch_rows *s = &w->equation.switches[i];
             for (int upper = 0; upper <= (s->kind == GRAPH_FLOOR); upper++)

@@ -118,14 +118,13 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
 
 /* A step may pass a removable singularity, or end at a switch there. */
 static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
-                           const struct search *s, size_t k)
+                           const struct search *s, size_t k, double fall)
 {
     struct margin magnitude = make_margin(w, m, s, k);
     magnitude.c[0] = fabs(m->argument.series[k]);
-    const struct zero zero = margin_find_zero(magnitude, m->kind, w->step[k]);
-    if (zero.at >= 0 && (s->found & lane_bit(k)) != 0 && zero.at >= (1 - 1e-6) * s->first[k])
-        return true;
-    return zero.may_be_removable && !may_be_pole(w, zero.at, k);
+    const double end = (s->found & lane_bit(k)) != 0 ? s->first[k] : INFINITY;
+    const struct zero zero = margin_find_zero(magnitude, m->kind, fall, end, w->step[k]);
+    return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
 }
 
 /* `slope` and `bend` are derivatives of the margin by time units. */
@@ -134,7 +133,7 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
 {
     const struct monitor *m = &w->program.monitor[index];
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
-    if (graph_marks_zero(m->kind) && may_reach_zero(w, m, s, k))
+    if (graph_marks_zero(m->kind) && may_reach_zero(w, m, s, k, at))
         return;
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
     note_crossing(w, s, k, at,
