@@ -95,10 +95,22 @@ static void apply_midpoint_rule(const struct solution *s, const struct state *fi
     }
 }
 
+/* The sizes of the terms that cancel in each rate, from its response to scaled states. At an
+ * equilibrium a rate consists of their rounding errors, which no step size can resolve. */
+static void measure_terms(const struct solution *s, const struct state *rate, struct state *size)
+{
+    struct state scaled = s->now;
+    for (size_t i = 0; i < s->time; i++)
+        scaled.x[i] *= 1 + SLOPE_SPACING;
+    find_rates(s, &scaled, size);
+    for (size_t i = 0; i < s->variables; i++)
+        size->x[i] = fabsl(size->x[i] - rate->x[i]) / SLOPE_SPACING;
+}
+
 /* Finds the state after a time h. Returns whether it is accurate. */
 static bool advance(const struct solution *s, long double h, struct state *y)
 {
-    struct state rate, table[COLUMNS];
+    struct state rate, terms, table[COLUMNS];
     /* No step is more accurate than the times at which it evaluates the right-hand side. */
     const long double tolerance = LOCAL_TOLERANCE + 4 * TIME_ROUNDING * fabsl(s->now.x[s->time]);
     bool is_accurate = true;
@@ -109,6 +121,7 @@ static bool advance(const struct solution *s, long double h, struct state *y)
         return true;
     }
     find_rates(s, &s->now, &rate);
+    measure_terms(s, &rate, &terms);
     for (int k = 0; k < COLUMNS; k++) {
         apply_midpoint_rule(s, &rate, h, 2 * k + 2, &table[k]);
         for (int j = k; j-- > 0;) {
@@ -119,7 +132,8 @@ static bool advance(const struct solution *s, long double h, struct state *y)
     }
     for (size_t i = 0; i < s->variables; i++) {
         const long double size = fabsl(y->x[i]) + fabsl(table[0].x[i]) + (i > s->time);
-        is_accurate &= fabsl(table[0].x[i] - table[1].x[i]) <= tolerance * size;
+        const long double noise = fmaxl(LDBL_EPSILON * fabsl(h) * terms.x[i], 0); /* not NaN */
+        is_accurate &= fabsl(table[0].x[i] - table[1].x[i]) <= tolerance * size + noise;
         y->x[i] += i == s->time ? h : table[0].x[i];
     }
     apply_closed_form(s, y);
