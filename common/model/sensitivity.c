@@ -9,6 +9,7 @@
 #include "common/model/sensitivity.h"
 
 #include "common/model/clipping.h"
+#include "common/model/sign_quotient.h"
 #include "common/model/table_value.h"
 #include <math.h>
 #include <string.h>
@@ -465,8 +466,10 @@ static void add_sensitivities(struct variational *v, node_id g)
     for (size_t i = 0; i < s.first; i++)
         if (is_needed[i] && sensitivity_find_state(v, v->parameter, i) == NODE_NONE)
             s.origin[s.count++] = i;
-    for (size_t j = 0; j < s.count; j++)
-        m->state[s.origin[j]].rhs = clipping_remove(&m->graph, m->state[s.origin[j]].rhs);
+    for (size_t j = 0; j < s.count; j++) {
+        node_id *rhs = &m->state[s.origin[j]].rhs;
+        *rhs = clipping_remove(&m->graph, sign_quotient_rewrite(&m->graph, *rhs));
+    }
     bool *is_affected = s.count > 0 ? find_affected(v) : NULL;
     size_t kept = 0;
     for (size_t j = 0; j < s.count; j++)
