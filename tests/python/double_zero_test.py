@@ -74,6 +74,35 @@ class DoubleZeros(unittest.TestCase):
         self.assert_covers(chart, "F", K / 2)
 
 
+class Bridges(unittest.TestCase):
+    """Euler steps pass the places where a root has no series."""
+
+    def test_a_crossing_within_a_bridge_has_an_error(self):
+        job = {"start": {"x": "-k", "s": 0}, "t": 4, "k": K, "output": {"F": "first(x > 0)"}}
+        chart = solve(["x' = 1", "s' = sqrt(1 - cos(x))"], **job)
+        assert_array_less(abs(chart["F"] - K), chart.error["F"])
+
+    def test_a_condition_is_decided_after_bridges_from_rest(self):
+        equation = "x'' + sin(x) + 0.3*x*hypot(x, x') = k*max(sin(t), 0)"
+        chart = solve(equation, start={"x": 0, "x'": 0}, t=1, k=K, output={"F": "count(x' > 0)"})
+        assert_array_equal(chart["F"], 1)
+        assert_array_equal(chart.error["F"], 0)
+
+    def test_a_hidden_jump_fails_a_lyapunov_exponent(self):
+        equation = "x' = 2 + k + sin(x)/sqrt(1 - cos(x))"
+        with self.assertWarnsRegex(hs.PointsWarning, "write jumps with sign"):
+            chart = hs.solve(equation, start={"x": 1}, t=30, k=K[::20], output="lyapunov")
+        assert_array_equal(chart.status, 2)
+
+    def test_derivatives_through_a_sign_that_is_written_as_a_quotient(self):
+        output = {"F": "diff(s(4), k)"}
+        for sign in "x/abs(x)", "abs(x)/x", "-(-2*x)/sqrt(x^2)/2", "x/hypot(x, 0)":
+            with self.subTest(sign):
+                job = {"start": {"x": "-k", "s": 0}, "t": 4, "k": K, "output": output}
+                chart = solve(["x' = 1", f"s' = {sign}"], **job)
+                assert_array_less(abs(chart["F"] + 2), 1e-10)
+
+
 class ComplexScales(unittest.TestCase):
     def test_a_part_that_consists_of_rounding_errors_meets_the_tolerance(self):
         chart = solve(RABI, start={"u": 1, "v": 0}, t=5, k=K, d=0.3, output={"P": "abs(v(5))^2"})

@@ -153,11 +153,20 @@ static double find_reach(const struct observer *ob, const struct probe *p)
                         : shift * fabs(step->end[p->arcs->lane] - step->start[p->arcs->lane]);
 }
 
-/* Returns how many firings are uncertain in a zone that d leaves on a side, or 0 at the end. */
-static double count_doubts(const struct observer *ob, const struct trigger_lane *l, int side)
+static double find_instant(const struct observer *ob, size_t lane)
 {
+    const struct window *w =
+        &((const struct trigger_follower *)ob->workspace)->scanner.window[lane];
+    return INSTANT * fabs(w->end.value - w->begin.value);
+}
+
+/* Returns how many firings are uncertain in a zone that d leaves on a side, or 0 at the end. */
+static double count_doubts(const struct observer *ob, size_t lane, int side)
+{
+    const struct trigger_lane *l = &((const struct trigger_follower *)ob->workspace)->lane[lane];
+    const double longest = find_greater(0.25 * l->longest_step, find_instant(ob, lane));
     const bool stays_true = is_condition(ob) && (l->certain > 0 ? side == 0 : side > 0);
-    if (l->is_lost || fabs(l->zone_to - l->zone_from) > 0.25 * l->longest_step)
+    if (l->is_lost || fabs(l->zone_to - l->zone_from) > longest)
         return INFINITY;
     if (l->is_exact || (l->turns == 0 && (stays_true || l->certain * side < 0)))
         return 0;
@@ -167,7 +176,7 @@ static double count_doubts(const struct observer *ob, const struct trigger_lane 
 static void leave_zone(struct observer *ob, const struct dense_step *step, size_t lane, int side)
 {
     struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[lane];
-    const double doubt = l->in_zone ? count_doubts(ob, l, side) : 0;
+    const double doubt = l->in_zone ? count_doubts(ob, lane, side) : 0;
     if (doubt > 0)
         report_doubt(ob, step, lane, l->zone_to, doubt);
     l->in_zone = l->is_exact = l->is_lost = false;
@@ -201,8 +210,7 @@ static bool leaves_initial_zero(const struct observer *ob, size_t lane)
     const struct trigger_follower *w = ob->workspace;
     const struct trigger_lane *l = &w->lane[lane];
     const double begin = w->scanner.window[lane].begin.value;
-    return l->is_exact && l->zone == 1 &&
-           fabs(l->zone_from - begin) <= INSTANT * fabs(w->scanner.window[lane].end.value - begin);
+    return l->is_exact && l->zone == 1 && fabs(l->zone_from - begin) <= find_instant(ob, lane);
 }
 
 /* The computed node is on a new side at the probe. */

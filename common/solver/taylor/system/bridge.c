@@ -12,6 +12,8 @@
 #define BRIDGES_MAX     24     /* in a row */
 #define BRIDGE_ERROR    1e-6   /* of a state's peak: a larger error means a pole */
 #define SINGULAR_SHARE  0x1p-8 /* of the span: the longest bridge where there is no series */
+#define JUMP_MIN        1e-3   /* of a state's peak, in a usual step: what counts as a jump */
+#define USUAL_MIN       1024   /* bridges in a usual step; fewer mean that the run has just begun */
 #define FIRST_STEPS     64     /* too few to show the usual step or the size of a state */
 
 /* The time units in which one of the first terms of a series grows to the given size. */
@@ -109,11 +111,29 @@ static bool is_bridge_sound(const struct system_work *w, size_t k)
     return w->lane[k].bridges < BRIDGES_MAX;
 }
 
+bool bridge_hides_jump(const struct system_work *w, size_t k)
+{
+    const struct model_state *state = w->system->model->state;
+    const double length = fabs(w->step[k] * w->start_unit[k]);
+    const double usual = fabs(w->start_time[k] - w->lane[k].initial_time) / (w->steps[k] + 1);
+    const bool matters =
+        state[w->state_count - 1].is_auxiliary || w->tangent_count > w->error_tangents;
+    if (!matters || (w->bridging & lane_bit(k)) == 0 || !(usual > USUAL_MIN * length))
+        return false;
+    for (size_t i = 0; i < w->state_count && !state[i].is_auxiliary; i++) {
+        const double jump = fabs(row_of(w, w->defect, i)[k]) / length;
+        const double peak = row_of(w, w->peak, i)[k];
+        if (peak > 0 && jump * usual > JUMP_MIN * peak)
+            return true;
+    }
+    return false;
+}
+
 uint32_t bridge_find_stuck(struct system_work *w)
 {
     uint32_t stuck = 0;
     FOR_LANES (k, w->bridging)
-        stuck |= is_bridge_sound(w, k) ? 0 : lane_bit(k);
+        stuck |= is_bridge_sound(w, k) && !bridge_hides_jump(w, k) ? 0 : lane_bit(k);
     FOR_LANES (k, w->has_bridged & ~(w->bridging | w->standing))
         w->lane[k].bridges = 0;
     w->has_bridged = (w->has_bridged & w->standing) | w->bridging;

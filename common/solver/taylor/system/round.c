@@ -211,6 +211,11 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    table->name, t);
     else if (is_huge)
         point_finish(w, k, TRAJECTORY_OVERFLOW);
+    else if (bridge_hides_jump(w, k))
+        point_fail(w, k,
+                   "the right-hand side jumps or has a pole at t = %.9g; for diff and lyapunov, "
+                   "write jumps with sign, step or a comparison",
+                   t);
     else if (!is_undefined && implicit_rescue(w, k))
         repeat_implicitly(w, k);
     else if (is_undefined)

@@ -221,7 +221,8 @@ struct signal_sums {
     vector change, slope, variation; /* of T[k], k T[k] and |T[k]| */
 };
 
-/* Writes `count` vectors of a signal. A step that uses no series gets a constant. */
+/* Writes `count` vectors of a signal. A step that uses no series gets a constant, but the states of
+ * a bridging step are straight lines. */
 SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, int count,
                               bool needs_sums)
 {
@@ -229,10 +230,11 @@ SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, int co
     const size_t lanes = row_length(w), place = s * lanes + at, end = (size_t)f->terms;
     const double *from = f->series + at;
     double *to = w->dense + s * ((size_t)w->program.order + 1) * lanes + at;
+    const uint32_t constant = w->standing | (f->state == NO_INDEX ? w->bridging : 0);
     struct signal_sums sums[GROUP_MAX];
     vector step[GROUP_MAX], power[GROUP_MAX];
     FOR_EACH (g, count) {
-        bits is_regular = ~lane_mask(w->bridging | w->standing, at + (size_t)g * WIDTH);
+        bits is_regular = ~lane_mask(constant, at + (size_t)g * WIDTH);
         step[g] = power[g] = keep(is_regular, get(w->step + at, g));
         sums[g] = (struct signal_sums){all(0), all(0), all(0)};
         put(to, g, get(from, g));

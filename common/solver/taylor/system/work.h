@@ -372,6 +372,9 @@ uint32_t bridge_find_stalling(const struct system_work *w);
 void bridge_singularity(struct system_work *w, size_t k, double shortest);
 /* After the local errors are known: returns the lanes whose bridging step has met a pole. */
 uint32_t bridge_find_stuck(struct system_work *w);
+/* Whether a rate has jumped within the lane's bridging step, as x / hypot(x, y) does at the origin,
+ * and sensitivities or a Lyapunov exponent would need the saltation matrix that no switch gives. */
+bool bridge_hides_jump(const struct system_work *w, size_t k);
 
 /* ---- crossing.c ---- */
 
