@@ -96,11 +96,26 @@ class Bridges(unittest.TestCase):
 
     def test_derivatives_through_a_sign_that_is_written_as_a_quotient(self):
         output = {"F": "diff(s(4), k)"}
-        for sign in "x/abs(x)", "abs(x)/x", "-(-2*x)/sqrt(x^2)/2", "x/hypot(x, 0)":
+        for sign in "x/abs(x)", "abs(x)/x", "-(-2*x)/sqrt(x^2)/2", "k*x/(k*hypot(x, 0))":
             with self.subTest(sign):
                 job = {"start": {"x": "-k", "s": 0}, "t": 4, "k": K, "output": output}
                 chart = solve(["x' = 1", f"s' = {sign}"], **job)
                 assert_array_less(abs(chart["F"] + 2), 1e-10)
+
+    def test_derivatives_through_such_a_quotient_in_a_continuous_force(self):
+        job = {
+            "start": {"x": 1.3, "x'": 0.1},
+            "t": 7,
+            "k": K[::20],
+            "output": {"F": "diff(x(7), k)"},
+        }
+        for quotient, plain in (
+            ("k*x/abs(x)*abs(x)^1.5", "k*x*abs(x)^0.5"),
+            ("x + k*x'/abs(x')*x'^2", "x + k*x'*abs(x')"),
+        ):
+            with self.subTest(quotient):
+                charts = [solve(f"x'' + {force} = 0", **job) for force in (quotient, plain)]
+                assert_array_less(abs(charts[0]["F"] - charts[1]["F"]), 1e-6)
 
 
 class ComplexScales(unittest.TestCase):
