@@ -45,6 +45,11 @@ class DoubleZeros(unittest.TestCase):
         for width in "1e-9", "1e-15":
             self.assert_mean(f"hypot(X, {width})", 2 / np.pi)
 
+    def test_steps_that_start_far_from_the_zero(self):
+        job = {"start": {"x": "cos(p)", "x'": "-sin(p)", "s": 0}, "t": "4*pi", "tolerance": 1e-2}
+        job |= {"p": np.linspace(0.01, 3.13, 1000), "output": {"F": "mean(hypot(x, 1e-12))"}}
+        self.assert_covers(solve(["x'' = -x", "s' = x"], **job), "F", 2 / np.pi, 1e-6)
+
     def test_products_in_which_the_rounding_errors_of_a_root_cancel(self):
         for width in "1e-11", "1e-15":
             self.assert_mean(f"(X^2 + {width}^2)^1.5", 4 / 3 / np.pi)
@@ -57,7 +62,7 @@ class DoubleZeros(unittest.TestCase):
 
     def test_a_narrow_pulse_is_not_taken_for_a_removable_singularity(self):
         output = {"F": "mean((1 + x)*1e-10/(x^2 + 1e-20))"}
-        chart = solve("x' = 1", start={"x": "-p"}, t=4, p=PHASES, output=output)
+        chart = solve("x' = 1", start={"x": "-p"}, t=4, p=PHASES, output=output, tolerance=1e-3)
         true = (np.arctan(1e10 * PHASES) + np.arctan(1e10 * (4 - PHASES))) / 4
         self.assert_covers(chart, "F", true + 1e-10 / 4 * np.log(4 / PHASES - 1), 1e-3)
 

@@ -26,7 +26,7 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
-#define SIMPLE_SLOPE 0.125   /* at FALL_MAX, over the mean slope: twice that of a double zero */
+#define SIMPLE_RATIO 8.0     /* see nears_simple_zero */
 #define DOUBLE_ZERO  0x1p-30 /* of the value at the start: a lower minimum counts as zero */
 
 #define POLE_MIN 0x1p-49 /* a weaker pole may be the rounding error of a removable singularity */
@@ -177,9 +177,20 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     return at >= 0 ? SAFE_SHARE * at : -1;
 }
 
+/* Whether the zero that follows the time s is a simple one. Near a multiple zero, the square of the
+ * slope is at most twice the value times the second derivative. */
+static bool nears_simple_zero(const struct margin *m, double s)
+{
+    double bend = 0;
+    for (int i = m->terms - 1; i > 1; i--)
+        bend = bend * s + i * (i - 1) * m->c[i];
+    const double slope = margin_slope(m, s);
+    return slope < 0 && -slope >= SIMPLE_RATIO * bend * (margin_value(m, s) / -slope);
+}
+
 struct zero margin_find_zero(struct margin m, enum graph_op kind, double fall, double end, double h)
 {
-    const bool is_simple = -margin_slope(&m, fall) * fall >= SIMPLE_SLOPE * m.c[0];
+    const bool is_simple = nears_simple_zero(&m, fall);
     const bool is_passable = is_simple || kind == GRAPH_REMOVABLE;
     if (!is_simple && is_passable)
         m.c[0] *= 1 - DOUBLE_ZERO; /* rounding or truncation may have lifted it */

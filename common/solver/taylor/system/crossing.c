@@ -86,17 +86,6 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     return is_instant && is_entering ? -1 : at;
 }
 
-/* A signal is not integrated, so a pole of the size of its noise leaves larger terms than one in a
- * rate does. */
-static bool has_pole(const struct system_work *w, const struct function *signal, double zero,
-                     size_t k)
-{
-    const int last = signal->terms - 1;
-    const double noise = signal->noise != NULL ? signal->noise[k] : 0;
-    return signal->terms == w->program.order &&
-           margin_shows_pole(signal->series + k, w->lanes, last, zero, last * last * noise);
-}
-
 /* The polynomials of an implicit step show no residue, so it approaches every zero until explicit
  * steps take over, unless it starts on that zero. */
 static bool may_be_pole(const struct system_work *w, double zero, size_t k)
@@ -110,9 +99,6 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
         if (margin_shows_pole(p->state[i] + k, w->lanes, p->order, zero, noise))
             return true;
     }
-    for (size_t s = 0; s < w->system->observers.signal_count; s++)
-        if (has_pole(w, &p->signal[s], zero, k))
-            return true;
     return false;
 }
 
