@@ -92,8 +92,8 @@ bool observer_extend(struct observer *ob, size_t lane, struct uncertain *time)
         const double distance = fabs(time->value - l->initial.value);
         if (distance > time->error + l->initial.error) {
             point_table_fail(ob->owner->points, l->point,
-                             "the output time %g is before the initial time %g", time->value,
-                             l->initial.value);
+                             "the output time %g is %s the initial time %g", time->value,
+                             time->value < l->initial.value ? "before" : "after", l->initial.value);
             return false;
         }
         *time = (struct uncertain){l->initial.value, time->error + distance};

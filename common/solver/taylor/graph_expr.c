@@ -456,8 +456,8 @@ static int add_power(struct graph *g, int x, int y)
 {
     if (g->node[x].degree > 1)
         add_mark(g, GRAPH_FALL, x);
-    int power = graph_make(g, GRAPH_POWER, x, y), less = graph_make(g, GRAPH_OVER, power, x);
-    int slope = graph_multiply(g, y, less);
+    int power = graph_make(g, GRAPH_POWER, x, y);
+    int slope = graph_make(g, GRAPH_OVER, graph_multiply(g, y, power), x); /* 0 for 0^0 */
     g->node[power].slope = slope;
     g->node[power].units = 8;
     return power;

@@ -87,8 +87,9 @@ void bridge_singularity(struct system_work *w, size_t k, double shortest)
     round_clear_series(w, k, 2);
     for (size_t i = 0; i < w->state_count; i++) {
         double *rate = &w->program.state[i][w->lanes + k];
-        double before = row_of(w, w->rate_before, i)[k] * unit;
-        *rate = isfinite(*rate) ? *rate : isfinite(before) ? before : 0;
+        double *before = &row_of(w, w->rate_before, i)[k];
+        *rate = isfinite(*rate) ? *rate : isfinite(*before * unit) ? *before * unit : 0;
+        *before = *rate / unit;
     }
     const int count = ++w->lane[k].bridges;
     const double length = ldexp(shortest, count < STALL_DOUBLINGS ? count : STALL_DOUBLINGS);
@@ -98,14 +99,16 @@ void bridge_singularity(struct system_work *w, size_t k, double shortest)
 }
 
 /* Whether a bridging step has crossed a singularity that the solution survives. A state that starts
- * from zero has no size by which to judge that at first. */
+ * from zero has no size by which to judge that at first. The rate of a sensitivity is infinite at
+ * the zero of a root, so its error may be large. */
 static bool is_bridge_sound(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++) {
         double peak = row_of(w, w->peak, i)[k], error = row_of(w, w->local, i)[k];
         bool is_starting =
             w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
-        if (!(error <= BRIDGE_ERROR * peak) && !((peak == 0 || is_starting) && isfinite(error)))
+        bool is_exempt = peak == 0 || is_starting || w->system->model->state[i].is_auxiliary;
+        if (!(error <= BRIDGE_ERROR * peak) && !(is_exempt && isfinite(error)))
             return false;
     }
     return w->lane[k].bridges < BRIDGES_MAX;
@@ -118,7 +121,8 @@ bool bridge_hides_jump(const struct system_work *w, size_t k)
     const double usual = fabs(w->start_time[k] - w->lane[k].initial_time) / (w->steps[k] + 1);
     const bool matters =
         state[w->state_count - 1].is_auxiliary || w->tangent_count > w->error_tangents;
-    if (!matters || (w->bridging & lane_bit(k)) == 0 || !(usual > USUAL_MIN * length))
+    if (!matters || (w->bridging & ~w->mid_jump & lane_bit(k)) == 0 ||
+        !(usual > USUAL_MIN * length))
         return false;
     for (size_t i = 0; i < w->state_count && !state[i].is_auxiliary; i++) {
         const double jump = fabs(row_of(w, w->defect, i)[k]) / length;

@@ -141,12 +141,25 @@ static inline vector find_rate(const struct system_work *w, size_t state, size_t
     return load(p->state[state], w->lanes + at) * reciprocal_unit(load(p->unit, at));
 }
 
+/* A root may be undefined within rounding of its zero. The rate is then the slope of the step that
+ * has ended there, or else that of the last bridging step. */
+static inline vector find_rate_before(const struct system_work *w, size_t state, size_t at)
+{
+    const vector rate = find_rate(w, state, at);
+    if (!any(~is_finite(rate)))
+        return rate;
+    const vector length = load(w->step, at) * load(w->start_unit, at);
+    const vector slope = load(row_of(w, w->slope, state), at) / length;
+    return choose(is_finite(rate), rate,
+                  choose(length != 0, slope, load(row_of(w, w->rate_before, state), at)));
+}
+
 static void begin_jump(struct system_work *w, uint32_t lanes)
 {
     FOR_VECTORS (at, w, lanes) {
         bits mask = lane_mask(lanes, at);
         for (size_t i = 0; i < w->state_count; i++)
-            store_lanes(row_of(w, w->rate_before, i), at, mask, find_rate(w, i, at));
+            store_lanes(row_of(w, w->rate_before, i), at, mask, find_rate_before(w, i, at));
         for (size_t i = 0; i < w->program.monitor_count; i++)
             store_lanes(row_of(w, w->old_argument, i), at, mask,
                         load(w->program.monitor[i].argument.series, at));
@@ -164,12 +177,15 @@ static void fix_time(struct system_work *w, uint32_t lanes)
     }
 }
 
-/* A jump that is not finite is ignored: a root may be undefined within rounding of its zero. */
+/* The jump of a rate that is undefined for that reason is left to a later call. */
 static void complete_jump(struct system_work *w, uint32_t lanes)
 {
+    const uint32_t crossing = (w->crosses | w->mid_jump) & ~w->fresh;
+    w->mid_jump &= ~lanes;
     FOR_VECTORS (at, w, lanes)
         for (size_t i = 0; i < w->state_count; i++) {
-            vector jump = load(row_of(w, w->rate_before, i), at) - find_rate(w, i, at);
+            double *before = row_of(w, w->rate_before, i);
+            const vector rate = find_rate(w, i, at), jump = load(before, at) - rate;
             bits mask = lane_mask(lanes, at) & (jump != 0) & is_finite(jump);
             double *local = row_of(w, w->local, i);
             for (size_t m = 0; m < w->tangent_count; m++) {
@@ -179,6 +195,8 @@ static void complete_jump(struct system_work *w, uint32_t lanes)
             }
             store_lanes(local, at, mask,
                         load(local, at) + absolute(jump) * load(w->time_error, at));
+            store_lanes(before, at, mask, rate);
+            w->mid_jump |= find_lanes(~is_finite(rate)) << at & lanes & crossing;
         }
 }
 

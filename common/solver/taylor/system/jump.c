@@ -78,6 +78,15 @@ void jump_measure(struct system_work *w, size_t k)
         w->grazed |= lane_bit(k);
 }
 
+void jump_resume(struct system_work *w, uint32_t accepted)
+{
+    w->mid_jump &= w->bridging | w->standing | ~accepted;
+    FOR_LANES (k, w->mid_jump & w->bridging & accepted) {
+        jump_measure(w, k); /* the tangents have been recombined since the crossing */
+        w->crossing_kernel->complete_jump(w, lane_bit(k));
+    }
+}
+
 /* ---- events ---- */
 
 /* Copies scratch to the entries of a vector of rows that the reset changes. */
@@ -188,7 +197,9 @@ void jump_cross(struct system_work *w, size_t k)
         fabs(w->program.time[k] - l->last_crossing) <= INSTANT_STEPS * round_min_step(w, k);
     l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
     l->last_crossing = w->program.time[k];
-    if (m->event == NO_INDEX) /* first, because the side may be the argument of another switch */
+    /* First, because the side may be the argument of another switch. An event may precede a switch
+     * on the same surface, which then needs the rates of this step. */
+    if (m->event == NO_INDEX || !round_has_finite_rates(w, k))
         w->crossing_kernel->begin_jump(w, lane_bit(k));
     if (jump_fires_event(w, k)) {
         fire_events(w, k);

@@ -6,11 +6,12 @@
 #include "common/base/extremes.h"
 #include <math.h>
 
-#define REMAINDER_MAX   0.03 /* of the error, per step: the nonlinear part of its growth */
-#define REMAINDER_FLOOR 1e-6 /* of the state's peak: a smaller remainder does not matter */
-#define SWITCHING_MAX   0.05 /* relative error of a state that decides a switch or an event */
-#define SETTLING_STEPS  64   /* before that, a state that starts from rest may have no digits */
-#define TRACKED_MAX     1e4  /* a larger relative error is followed only if a repetition can help */
+#define REMAINDER_MAX    0.03 /* of the error, per step: the nonlinear part of its growth */
+#define REMAINDER_FLOOR  1e-6 /* of the state's peak: a smaller remainder does not matter */
+#define REMAINDER_SAFETY 8.0  /* a step may be two time units, and only one tangent is tried */
+#define SWITCHING_MAX    0.05 /* relative error of a state that decides a switch or an event */
+#define SETTLING_STEPS   64   /* before that, a state that starts from rest may have no digits */
+#define TRACKED_MAX      1e4 /* a larger relative error is followed only if a repetition can help */
 
 /* Returns NaN if an error is not a number. */
 static double find_relative_error(const struct system_work *w, size_t k)
@@ -57,15 +58,32 @@ static void perturb_lane(struct system_work *w, size_t k)
     }
 }
 
+static bool is_large_change(const struct system_work *w, size_t i, size_t k, double *change)
+{
+    double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
+    return size > REMAINDER_MAX * row_of(w, w->error, i)[k] && size > REMAINDER_FLOOR * peak &&
+           peak > 0;
+}
+
 static bool has_large_change(const struct system_work *w, size_t k, double *change)
 {
-    for (size_t i = 0; i < w->state_count; i++) {
-        double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
-        if (size > REMAINDER_MAX * row_of(w, w->error, i)[k] && size > REMAINDER_FLOOR * peak &&
-            peak > 0)
+    for (size_t i = 0; i < w->state_count && !w->system->model->state[i].is_auxiliary; i++)
+        if (is_large_change(w, i, k, change))
             return true;
-    }
     return false;
+}
+
+/* The auxiliary states solve linear equations, so their own errors may have any size. They are
+ * often as large as a sensitivity that has just begun to grow from zero. A remainder is one more
+ * error. */
+static void add_auxiliary_remainders(struct system_work *w, size_t k, double *remainder)
+{
+    const double scale = w->error_weight[k] * sqrt(w->steps[k] + 1);
+    for (size_t i = 0; i < w->state_count; i++)
+        if (w->system->model->state[i].is_auxiliary && is_large_change(w, i, k, remainder)) {
+            double *v = &tangent_of(w, i % w->error_tangents, i)[k];
+            *v += copysign(REMAINDER_SAFETY * row_of(w, remainder, i)[k] / scale, *v);
+        }
 }
 
 /* The remainder accumulates over an explicit step, but a stiff mode forgets most of it. */
@@ -86,8 +104,10 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     FOR_LANES (k, lanes)
         perturb_lane(w, k);
     tape_run_start(w->program.tape);
-    FOR_LANES (k, lanes)
+    FOR_LANES (k, lanes) {
         w->unreliable |= has_large_remainder(w, k) ? lane_bit(k) : 0;
+        add_auxiliary_remainders(w, k, w->slope);
+    }
     for (size_t i = 0; i < w->state_count; i++)
         FOR_LANES (k, lanes)
             w->program.state[i][k] = row_of(w, w->start, i)[k];

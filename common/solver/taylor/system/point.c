@@ -107,7 +107,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
     uint32_t *const cleared[] = {&w->unreliable, &w->jumped,  &w->repeating, &w->has_bridged,
-                                 &w->implicit,   &w->relaxed, &w->in_trial};
+                                 &w->implicit,   &w->relaxed, &w->in_trial,  &w->mid_jump};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     set_lane(&w->untracked, k, w->error_tangents == 0);

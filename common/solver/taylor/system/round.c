@@ -49,7 +49,7 @@ void round_prepare(struct system_work *w)
 
 /* A sensitivity may start from 0/0, as that of a drag v |v| from rest. A bridging step passes it.
  */
-static bool has_finite_rates(const struct system_work *w, size_t k)
+bool round_has_finite_rates(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++)
         if (!isfinite(w->program.state[i][w->lanes + k]) &&
@@ -127,6 +127,7 @@ static uint32_t find_implicit(struct system_work *w)
 
 uint32_t round_propagate_tangents(struct system_work *w)
 {
+    w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
     uint32_t single = w->live & w->fit_single, shortened = w->single_kernel->propagate(w, &single);
     uint32_t rest = w->live & ~single;
     return rest != 0 ? shortened | w->double_kernel->propagate(w, &rest) : shortened;
@@ -238,7 +239,7 @@ static void accept_tangents(struct system_work *w, uint32_t accepted)
     double *start = w->tangent;
     w->tangent = w->next_tangent;
     w->next_tangent = start;
-    FOR_LANES (k, w->live & (~accepted | ((w->bridging | w->standing) & ~w->stepping_implicitly)))
+    FOR_LANES (k, w->live & (~accepted | w->keeps_tangents))
         for (size_t i = 0; i < w->tangent_count * w->state_count; i++)
             row_of(w, w->tangent, i)[k] = row_of(w, start, i)[k];
 }
@@ -330,7 +331,7 @@ static uint32_t find_undefined_starts(const struct system_work *w)
 {
     uint32_t lanes = 0;
     FOR_LANES (k, w->starting)
-        lanes |= w->span[k] > 0 && !has_finite_rates(w, k) ? lane_bit(k) : 0;
+        lanes |= w->span[k] > 0 && !round_has_finite_rates(w, k) ? lane_bit(k) : 0;
     return lanes;
 }
 
@@ -362,6 +363,7 @@ void round_run(struct system_work *w)
     FOR_LANES (k, w->standing & accepted)
         w->step_limit[k] /= 4; /* only a step that has moved may relax it */
     accept_tangents(w, accepted);
+    jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)
         jump_measure(w, k);
     uint32_t complete = dense_show(w, accepted) | find_final(w);

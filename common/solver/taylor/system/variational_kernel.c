@@ -266,18 +266,22 @@ static inline void store_limit(struct system_work *w, const struct pack_lanes *s
     }
 }
 
-/* Returns the lanes whose step had to be shortened. Those that overflowed leave *lanes. */
+/* Returns the lanes whose step had to be shortened. Those that overflowed leave *lanes. Next to the
+ * zero of a root, the series may diverge even within the shortest step. */
 static uint32_t shorten_steps(struct system_work *w, size_t at, uint32_t *lanes)
 {
     vector log_limit = load(w->tangent_limit, at);
     uint32_t regular = *lanes & ~(w->bridging | w->standing | w->stepping_implicitly);
     uint32_t overflowed = regular & find_lanes(~(log_limit > -INFINITY)) << at;
     vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
-    vector limit = larger(rough_exp2(log_limit), shortest), natural = load(w->natural_step, at);
+    vector allowed = rough_exp2(log_limit), natural = load(w->natural_step, at);
+    vector limit = larger(allowed, shortest);
     bits is_regular = lane_mask(regular & ~overflowed, at);
     bits is_shortened = (limit < load(w->step, at)) & is_regular;
     vector deficit = smaller(larger(rough_log2(load(w->step, at)) - log_limit, all(-1)), all(1));
     *lanes &= ~overflowed;
+    w->keeps_tangents |= find_lanes(is_regular & (allowed < smaller(shortest, load(w->step, at))))
+                         << at;
     store(w->tangent_deficit, at, load(w->tangent_deficit, at) + keep(is_regular, deficit));
     store(w->natural_step, at, choose(is_regular, smaller(limit, natural), natural));
     set_step(w, at, is_shortened, limit);
@@ -361,7 +365,7 @@ SPECIALISED void measure_middle(struct system_work *w, const struct expansion *x
 /* Sets the errors over the whole step, from the tangents at its start, middle and end. */
 static void find_step_errors(struct system_work *w, size_t at, uint32_t lanes)
 {
-    uint32_t moving = ~(w->bridging | w->standing | w->stepping_implicitly | w->untracked);
+    uint32_t moving = ~(w->keeps_tangents | w->stepping_implicitly | w->untracked);
     const size_t next = w->state_count * row_length(w), end = w->error_tangents * next;
     const vector scale = error_scale(w, at), grow = reciprocal_binade(load(w->tangent_shrink, at));
     const bits is_moving = lane_mask(moving, at), is_own = lane_mask(lanes, at);

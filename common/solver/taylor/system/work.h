@@ -165,8 +165,9 @@ struct system_work {
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
-    uint32_t bridging; /* this step is an Euler step across a singularity of the series */
-    uint32_t standing; /* this step has length 0, and uses no series */
+    uint32_t bridging;       /* this step is an Euler step across a singularity of the series */
+    uint32_t standing;       /* this step has length 0, and uses no series */
+    uint32_t keeps_tangents; /* it is too short to change them, and their series are unusable */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t crosses;                /* this step ends at lane.crossing */
@@ -175,6 +176,7 @@ struct system_work {
     uint32_t observed;               /* the observers see it */
     uint32_t repeats_signal;         /* a signal without a value repeats its last one */
     uint32_t jumped;                 /* the right-hand side has changed at its end */
+    uint32_t mid_jump;               /* and has no value until a bridging step has been taken */
     uint32_t in_trial;               /* of a limit cycle; see cycle.h */
     uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
 
@@ -331,6 +333,8 @@ void round_prepare(struct system_work *w);
 void round_run(struct system_work *w);
 /* Evaluates order 0 of the tables and the tape. */
 void round_evaluate(struct system_work *w);
+/* Whether the right-hand side of a lane is finite, apart from that of auxiliary states. */
+bool round_has_finite_rates(const struct system_work *w, size_t k);
 /* Sets the length of a lane's step in time units, but not beyond its next stop. */
 void round_end_step_at(struct system_work *w, size_t k, double step);
 /* Sets the terms of a lane's states to zero, from an order on. */
@@ -406,6 +410,8 @@ bool jump_fires_event(const struct system_work *w, size_t k);
 bool jump_fires_also(const struct system_work *w, size_t k, size_t event);
 /* Finds the error of the time of the crossing at the end of a lane's step. */
 void jump_measure(struct system_work *w, size_t k);
+/* Completes the crossings of the lanes in mid_jump that have now taken a bridging step. */
+void jump_resume(struct system_work *w, uint32_t accepted);
 /* Applies the crossing at the end of a lane's step. This may finish the point. */
 void jump_cross(struct system_work *w, size_t k);
 
