@@ -368,6 +368,35 @@ void node_transfer(struct expr_graph *to, const struct expr_graph *from, const n
     mem_free(reached);
 }
 
+static bool may_be_singular(const struct expr_graph *g, const struct expr_node *x)
+{
+    switch (x->op) {
+    case NODE_DIV:
+        return node_varies(g, x->b);
+    case NODE_POW:
+    case NODE_POWI:
+        return node_varies(g, x->a) && !(is_constant(g, x->b) && g->node[x->b].value > 0);
+    case NODE_LOG:
+    case NODE_LOG2:
+    case NODE_LOG10:
+    case NODE_LOG1P:
+    case NODE_TAN:
+    case NODE_ATANH:
+        return node_varies(g, x->a);
+    default:
+        return false;
+    }
+}
+
+bool node_may_be_singular(const struct expr_graph *g, const node_id *roots, size_t count)
+{
+    bool *is_used = node_reachable(g, roots, count), is_found = false;
+    for (size_t n = 0; n < g->count && !is_found; n++)
+        is_found = is_used[n] && may_be_singular(g, &g->node[n]);
+    mem_free(is_used);
+    return is_found;
+}
+
 void node_substitute(struct expr_graph *g, const node_id *roots, size_t count, const node_id *from,
                      const node_id *to, size_t pairs, node_id *out)
 {

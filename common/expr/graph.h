@@ -92,6 +92,18 @@ enum node_op node_power_op(const struct expr_graph *g, node_id exponent);
 /* Whether the node is exactly this constant. */
 bool node_is(const struct expr_graph *g, node_id n, double value);
 
+/* Whether the node depends on the time or on a state. */
+static inline bool node_varies(const struct expr_graph *g, node_id n)
+{
+    return (g->node[n].uses & (USES_TIME | USES_STATE)) != 0;
+}
+
+static inline bool node_op_jumps(enum node_op op)
+{
+    return op == NODE_SIGN || op == NODE_STEP || op == NODE_FLOOR || op == NODE_CEIL ||
+           op == NODE_ROUND || op == NODE_MOD || op == NODE_ATAN2;
+}
+
 /* The name of an operation of NODE_OPERATIONS, and its row in the table of expr/op.c. */
 const char *node_op_name(enum node_op op);
 const struct expr_op *node_op_row(enum node_op op);
@@ -103,6 +115,10 @@ uint32_t node_classify_multiple(const struct expr_graph *g, node_id id);
 /* Returns an owned array of g->count flags: the nodes on which any of the roots depends, including
  * the roots. Roots may be NODE_NONE, here and below. */
 bool *node_reachable(const struct expr_graph *g, const node_id *roots, size_t count);
+
+/* Whether the roots contain a quotient, a power, a logarithm or a tangent that may become infinite
+ * at some time. */
+bool node_may_be_singular(const struct expr_graph *g, const node_id *roots, size_t count);
 
 /* out[i] is roots[i] with each node from[j] replaced by to[j]. out may be roots. */
 void node_substitute(struct expr_graph *g, const node_id *roots, size_t count, const node_id *from,

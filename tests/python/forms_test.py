@@ -228,6 +228,22 @@ class EitherWay(unittest.TestCase):
         chart = hs.solve(y0=np.linspace(0.1, 1, 8), **job)
         assert_covered(chart, "L", np.full(8, 1000 - np.log(2)), 1e-9)
 
+    def test_reductions_that_pass_a_pole_of_their_argument(self):
+        job = {"ddz": "-a*z - 1e-30*q*z^3", "start": [1, 0], "t": "2*pi"}
+        job |= {"q": np.linspace(0, 1, 32), "a": np.arange(1, 9) ** 2}
+        cases = {
+            "max(atan(dz/z))": np.pi / 2,
+            "mean(tanh(dz/z))": 0,
+            "mean(log(abs(z)))": -np.log(2),
+            "count(sqrt(z^2) < 1e-9)": 2 * np.arange(1, 9),
+        }
+        for output, true in cases.items():
+            with self.subTest(output=output):
+                chart = hs.solve(output=output, **job)
+                assert_array_equal(chart.status, 1)
+                assert_array_equal(abs(chart["F"] - true) <= chart.error["F"], True)
+                self.assertLess(chart.error["F"].max(), 1e-6)
+
     def test_conditions_at_rest_keep_their_errors(self):
         job = {
             "ddz": "-c*sign(dz) - k*z",

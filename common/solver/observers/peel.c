@@ -35,8 +35,12 @@ static int find_slope(const struct expr_graph *g, const struct expr_node *n, boo
         return g->node[n->b].value > 0 && fmod(g->node[n->b].value, 2) != 0;
     case NODE_NEG:
     case NODE_ACOS:
-    case NODE_ERFC:
         return -1;
+    case NODE_ATAN:
+    case NODE_TANH:
+    case NODE_ERF:
+    case NODE_ERFC: /* these stay finite at a pole of their argument */
+        return node_may_be_singular(g, &n->a, 1) ? 0 : n->op == NODE_ERFC ? -1 : 1;
     case NODE_ADD:
     case NODE_MIN:
     case NODE_MAX:
@@ -55,11 +59,8 @@ static int find_slope(const struct expr_graph *g, const struct expr_node *n, boo
     case NODE_LOG10:
     case NODE_LOG1P:
     case NODE_ASIN:
-    case NODE_ATAN:
     case NODE_SINH:
-    case NODE_TANH:
     case NODE_ASINH:
-    case NODE_ERF:
         return 1;
     default:
         return 0;
@@ -153,6 +154,10 @@ struct peeled peel_condition(struct expr_graph *g, node_id node, node_id *level)
         const enum node_op op = g->node[f.core].op;
         if (layer.inner != NODE_NONE && op == NODE_ABS)
             return (struct peeled){layer.inner, f.sign, true};
+        if (op == NODE_POWI && node_is(g, layer.other, 2) && sign_of_constant(g, *level) > 0) {
+            *level = node_apply(g, NODE_SQRT, *level, NODE_NONE);
+            return (struct peeled){layer.inner, f.sign, true};
+        }
         const node_id inner_level =
             layer.slope != 0 ? invert_layer(g, op, layer, *level) : NODE_NONE;
         if (inner_level == NODE_NONE)

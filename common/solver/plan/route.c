@@ -94,7 +94,8 @@ struct route {
     double pieces; /* of all tables */
     enum step_kind step_kind;
     bool has_trajectory, has_floquet;
-    bool has_swept_background; /* each slice of a Hill equation must solve its own */
+    bool has_swept_background;    /* each slice of a Hill equation must solve its own */
+    bool has_singular_reductions; /* only slices bound the error next to a pole */
     bool has_period; /* needed by an output, or stated and not evident from the formulas */
 };
 
@@ -282,6 +283,14 @@ static bool may_stick_at_threshold(const struct model *m)
 }
 
 /* A period that must be found numerically is found once per slice, but otherwise once per point. */
+static bool is_singular_reduction(const struct model *m, const struct observable *o)
+{
+    const bool has_signal =
+        o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN || o->kind == OBSERVE_MEAN;
+    const node_id signal = has_signal ? o->node : o->trigger.node;
+    return node_may_be_singular(&m->graph, &signal, 1);
+}
+
 struct route *route_create(const struct model *m, const struct slicing *s)
 {
     for (size_t i = 0; i < m->observable_count; i++)
@@ -295,6 +304,7 @@ struct route *route_create(const struct model *m, const struct slicing *s)
     for (size_t i = 0; i < m->observable_count; i++) {
         r->has_trajectory |= observable_needs_trajectory(&m->observable[i]);
         r->has_floquet |= !observable_needs_trajectory(&m->observable[i]);
+        r->has_singular_reductions |= is_singular_reduction(m, &m->observable[i]);
     }
     for (size_t i = 0; i < m->table_count; i++)
         r->pieces += (double)m->table[i].pieces;
@@ -543,24 +553,30 @@ bool route_has_costly_steps(const struct route *r)
     return r != NULL && r->step_kind != STEP_PLAIN;
 }
 
-bool route_may_be_tentative(const struct route *r)
+static bool has_costly_slices(const struct route *r)
 {
     return route_has_costly_steps(r) || (r != NULL && r->has_swept_background);
+}
+
+bool route_may_be_tentative(const struct route *r)
+{
+    return has_costly_slices(r) || (r != NULL && r->has_singular_reductions);
 }
 
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
 {
     if (r == NULL)
         return PLAN_SLICES;
-    if ((route_may_be_tentative(r) && is_model_faster(r, axis, true)) ||
-        is_model_faster(r, axis, false))
+    if ((has_costly_slices(r) && is_model_faster(r, axis, true)) || is_model_faster(r, axis, false))
         return PLAN_MODEL;
     return chooses_per_point(&r->slicing) ? PLAN_EITHER : PLAN_SLICES;
 }
 
 bool route_is_tentative(const struct route *r, const struct model_axis *axis)
 {
-    return route_may_be_tentative(r) && !is_model_faster(r, axis, false) &&
+    if (r != NULL && r->has_singular_reductions)
+        return true;
+    return has_costly_slices(r) && !is_model_faster(r, axis, false) &&
            is_model_faster(r, axis, true);
 }
 
@@ -616,8 +632,8 @@ bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, s
 bool router_is_tentative(struct router *r, const double *point, size_t total)
 {
     struct work w = describe_job(r->route, 1, (double)total);
-    if (!route_may_be_tentative(r->route))
-        return false;
+    if (r->route->has_singular_reductions || !has_costly_slices(r->route))
+        return r->route->has_singular_reductions;
     evaluate_scales(r, point, w.scale);
     if (r->route->has_swept_background)
         return needs_hill_accuracy(r->route, &w);

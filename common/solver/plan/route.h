@@ -55,13 +55,13 @@ enum plan_way route_choose(const struct route *r, const struct model_axis *axis)
  * be NULL. */
 bool route_has_costly_steps(const struct route *r);
 
-/* Returns whether it has such steps, or is a Hill equation whose slices each solve a background.
- * `r` may be NULL. */
+/* Returns whether it has such steps, is a Hill equation whose slices each solve a background, or
+ * has a reduction that may be singular. `r` may be NULL. */
 bool route_may_be_tentative(const struct route *r);
 
-/* Returns whether the model plan solves the grid only because of these costs. Slices must then
- * solve every point again that is not done, as their rounding errors are smaller. `r` may be NULL.
- */
+/* Returns whether the model plan solves the grid only because of these costs, or has such a
+ * reduction. Slices must then solve every point again that is not done, as they state smaller
+ * errors. `r` may be NULL. */
 bool route_is_tentative(const struct route *r, const struct model_axis *axis);
 
 /* Returns whether one general slice solves the grid clearly sooner than the model plan, for a model

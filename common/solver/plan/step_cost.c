@@ -8,11 +8,6 @@
 #define TABLE_COST    2   /* that the second-order method adds to a step that ends in one */
 #define SETTLED_FOLDS 10  /* a monitor hardly limits the steps of a solution that has decayed */
 
-static bool varies(const struct expr_graph *g, node_id n)
-{
-    return (g->node[n].uses & (USES_TIME | USES_STATE)) != 0;
-}
-
 static bool is_switch(enum node_op op)
 {
     return op == NODE_ABS || op == NODE_SIGN || op == NODE_STEP || op == NODE_FLOOR ||
@@ -25,7 +20,7 @@ static bool is_monitored(const struct expr_graph *g, const struct expr_node *n)
 {
     switch (n->op) {
     case NODE_DIV:
-        return varies(g, n->b);
+        return node_varies(g, n->b);
     case NODE_POWI:
         return g->node[n->b].value < 0 || g->node[n->b].value > POWER_MAX;
     case NODE_NEG:
@@ -84,7 +79,7 @@ enum step_kind step_cost_classify(const struct model *m, bool has_drive)
     bool *has_z = mem_alloc(g->count, sizeof *has_z);
     enum step_kind kind = STEP_PLAIN;
     for (node_id i = 0; i < (node_id)g->count; i++) {
-        if (!is_used[i] || !varies(g, i))
+        if (!is_used[i] || !node_varies(g, i))
             continue;
         const enum step_kind own = classify_node(m, &g->node[i], has_z, has_drive);
         has_z[i] = depends_on_z(&g->node[i], has_z);
