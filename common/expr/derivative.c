@@ -87,14 +87,29 @@ static node_id find_slope(struct expr_graph *g, enum node_op op, node_id f, node
     }
 }
 
+/* slope da. The slope of a root is infinite where max(x, 0) is flat, but the product is 0. */
+static node_id multiply_by_slope(struct expr_graph *g, node_id slope, node_id da)
+{
+    const struct expr_node x = g->node[da];
+    if (x.op != NODE_WHERE || !(node_is(g, x.b, 0) || node_is(g, x.c, 0)))
+        return node_mul(g, slope, da);
+    const node_id yes = node_mul(g, slope, x.b);
+    return node_where(g, x.a, yes, node_mul(g, slope, x.c));
+}
+
+/* The derivative of 0^b by b is 0 for b > 0. A negligible shift of the base keeps its logarithm
+ * finite there, as on the flat side of max(x, 0)^b. */
 static node_id differentiate_power(struct expr_graph *g, node_id f, node_id da, node_id db)
 {
     const struct expr_node x = g->node[f];
     node_id lower = node_apply(g, NODE_POW, x.a, node_sub(g, x.b, node_constant(g, 1)));
-    node_id by_base = node_mul(g, node_mul(g, x.b, lower), da);
+    node_id by_base = multiply_by_slope(g, node_mul(g, x.b, lower), da);
     if (node_is(g, db, 0))
         return by_base;
-    return node_add(g, by_base, node_mul(g, node_mul(g, f, call(g, NODE_LOG, x.a)), db));
+    node_id base = x.a;
+    if (g->node[base].op != NODE_CONSTANT || node_is(g, base, 0))
+        base = node_add(g, base, node_mul(g, node_constant(g, 0x1p-1000), x.b));
+    return node_add(g, by_base, node_mul(g, node_mul(g, f, call(g, NODE_LOG, base)), db));
 }
 
 /* The derivative of hypot or atan2 without products of two operands. The values of a solution may
@@ -147,7 +162,7 @@ static node_id differentiate_node(struct expr_graph *g, node_id f, const node_id
     if (x.op == NODE_TABLE)
         return node_mul(g, node_table(g, x.index, x.order + 1, x.a), d[x.a]);
     if (x.b == NODE_NONE)
-        return node_mul(g, find_slope(g, x.op, f, x.a), d[x.a]);
+        return multiply_by_slope(g, find_slope(g, x.op, f, x.a), d[x.a]);
     return differentiate_binary(g, f, d[x.a], d[x.b]);
 }
 

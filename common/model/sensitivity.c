@@ -3,12 +3,13 @@
  *
  *     s+ = DR + (R' - f+(R)) dt/dk,
  *
- * where R' uses the right-hand side f- before the event, and f+ is the one after it. A step or sign
- * in f whose time depends on k becomes two events, one for each direction, with the identity as R.
+ * where R' uses the right-hand side f- before the event, and f+ is the one after it. A jump of f
+ * whose time depends on k becomes two events, one for each direction, with the identity as R.
  */
 #include "common/model/sensitivity.h"
 
 #include "common/model/clipping.h"
+#include "common/model/one_sided.h"
 #include "common/model/sign_quotient.h"
 #include "common/model/table_value.h"
 #include <math.h>
@@ -149,24 +150,33 @@ static bool table_jumps(const struct model_table *t, unsigned order)
     return jump > TABLE_JUMP_MIN * largest;
 }
 
-static bool is_jump(const struct model *m, const struct expr_node *x)
+static bool is_jump(const struct variational *v, node_id n)
 {
+    const struct model *m = v->model;
+    const struct expr_node *x = &m->graph.node[n];
     if ((x->uses & (USES_TIME | USES_STATE)) == 0)
         return false;
     if (x->op == NODE_TABLE)
         return table_jumps(&m->table[x->index], x->order);
-    return x->op == NODE_SIGN || x->op == NODE_STEP || x->op == NODE_FLOOR || x->op == NODE_CEIL ||
-           x->op == NODE_ROUND || x->op == NODE_MOD || x->op == NODE_ATAN2;
+    return node_op_jumps(x->op);
 }
 
-/* Appends the jumps in the roots as node_id; only the affected ones, unless that is NULL. */
-static void list_jumps(const struct model *m, const node_id *roots, size_t count,
+/* Appends the nodes that make a root jump, as node_id; only the affected ones, unless that is NULL.
+ */
+static void list_jumps(struct variational *v, const node_id *roots, size_t count,
                        const bool *is_affected, struct buf *jumps)
 {
-    bool *reached = node_reachable(&m->graph, roots, count);
-    for (node_id n = 0; (size_t)n < m->graph.count; n++)
-        if (reached[n] && (is_affected == NULL || is_affected[n]) && is_jump(m, &m->graph.node[n]))
+    struct expr_graph *g = &v->model->graph;
+    const size_t end = g->count;
+    bool *reached = node_reachable(g, roots, count);
+    for (node_id n = 0; (size_t)n < end; n++) {
+        const struct expr_node x = g->node[n];
+        if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n))
+            continue;
+        if ((x.op != NODE_STEP && x.op != NODE_SIGN) ||
+            !one_sided_limits_agree(g, roots, count, x.a, &v->exponents))
             buf_add(jumps, &n, sizeof n);
+    }
     mem_free(reached);
 }
 
@@ -174,38 +184,11 @@ bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving)
 {
     struct buf jumps = {0};
     bool *is_affected = is_moving ? find_affected(v) : NULL;
-    list_jumps(v->model, &g, 1, is_affected, &jumps);
+    list_jumps(v, &g, 1, is_affected, &jumps);
     bool has_jump = jumps.len > 0;
     mem_free(is_affected);
     buf_fini(&jumps);
     return has_jump;
-}
-
-/* Returns 1 if a and b evidently have the same sign everywhere, -1 if opposite signs, else 0. */
-static int compare_signs(const struct expr_graph *g, node_id a, node_id b)
-{
-    int sign = 1;
-    const struct expr_node *x = &g->node[clipping_strip_factors(g, a, &sign)];
-    const struct expr_node *y = &g->node[clipping_strip_factors(g, b, &sign)];
-    if (x->op == NODE_SUB && y->op == NODE_SUB && x->a == y->b && x->b == y->a)
-        return -sign;
-    return x == y ? sign : 0;
-}
-
-/* Replaces the steps and signs of the condition in the roots by their values on one side of it. */
-static void take_side(struct expr_graph *g, node_id *roots, size_t count, node_id condition,
-                      int side)
-{
-    const node_id value[] = {node_constant(g, -1), node_constant(g, 0), node_constant(g, 1)};
-    node_id *image = mem_alloc(g->count, sizeof *image);
-    for (size_t n = 0; n < g->count; n++) {
-        const struct expr_node *x = &g->node[n];
-        bool switches = x->op == NODE_STEP || x->op == NODE_SIGN;
-        int sign = switches ? side * compare_signs(g, x->a, condition) : 0;
-        image[n] = sign == 0 ? NODE_NONE : value[sign > 0 ? 2 : x->op == NODE_STEP];
-    }
-    node_transfer(g, g, roots, count, image, roots);
-    mem_free(image);
 }
 
 static bool is_reset_by(const struct model *m, const struct model_event *e, node_id g)
@@ -218,10 +201,21 @@ static bool is_reset_by(const struct model *m, const struct model_event *e, node
     return is_reset;
 }
 
+/* Whether the times at which a condition changes may depend on the parameter. */
+static bool is_moved(const struct variational *v, node_id condition)
+{
+    bool *is_affected = find_affected(v);
+    const bool result = is_affected[condition];
+    mem_free(is_affected);
+    return result;
+}
+
 void sensitivity_check_crossing(struct variational *v, node_id condition,
                                 const struct model_event *own)
 {
     struct model *m = v->model;
+    if (!is_moved(v, condition))
+        return;
     if (clipping_is_found(&m->graph, condition))
         sensitivity_refuse(v, "it depends on a condition that compares min or max with its bound",
                            "compare the operands instead: write x > k for max(x - k, 0) > 0");
@@ -237,7 +231,7 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
                                "condition at the same instant",
                                NULL);
         if (own == NULL && !e->is_auxiliary &&
-            compare_signs(&m->graph, e->condition, condition) != 0)
+            one_sided_compare_signs(&m->graph, e->condition, condition) != 0)
             sensitivity_refuse(
                 v, "a condition or a discontinuity occurs at the same instant as an event",
                 "refer to the event by its name instead of repeating its condition, as in "
@@ -257,13 +251,11 @@ static void add_jump_events(struct variational *v, node_id jump)
         return;
     }
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-        if (e->is_auxiliary && compare_signs(&m->graph, e->condition, x.a) != 0)
+        if (e->is_auxiliary && one_sided_compare_signs(&m->graph, e->condition, x.a) != 0)
             return;
     sensitivity_check_crossing(v, x.a, NULL);
-    node_id rate = sensitivity_rate(v, x.a), below = rate, above = rate;
-    take_side(&m->graph, &below, 1, x.a, -1);
-    take_side(&m->graph, &above, 1, x.a, 1);
-    if (below != above)
+    const node_id rate = sensitivity_rate(v, x.a);
+    if (!one_sided_limits_agree(&m->graph, &rate, 1, x.a, &v->exponents))
         sensitivity_refuse(
             v, "the solution may stick to a discontinuity, as in dry friction",
             "smooth the discontinuity, for example by replacing sign(x') with tanh(x'/0.001)");
@@ -411,8 +403,8 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     before[n] = sensitivity_rate(v, e->condition);
     vary_nodes(v, varied, n + 1, varied);
     if (e->is_auxiliary) {
-        take_side(g, before, n + 1, e->condition, -1);
-        take_side(g, after, n, e->condition, 1);
+        one_sided_take_limits(g, before, n + 1, e->condition, -1);
+        one_sided_take_limits(g, after, n, e->condition, 1);
     }
     if (e->reset != NULL)
         set_states(m, after, n, e->reset, s->first);
@@ -434,7 +426,7 @@ static void add_equations(struct variational *v, const struct group *s, const bo
     struct buf jumps = {0};
     for (size_t j = 0; j < s->count; j++)
         rhs[j] = m->state[s->origin[j]].rhs;
-    list_jumps(m, rhs, s->count, is_affected, &jumps);
+    list_jumps(v, rhs, s->count, is_affected, &jumps);
     for (size_t j = 0; j < s->count; j++)
         sensitivity_add_state(v, v->parameter, s->origin[j]);
     vary_nodes(v, rhs, s->count, varied);

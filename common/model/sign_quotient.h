@@ -4,8 +4,7 @@
 #include "common/expr/graph.h"
 
 /* Returns the root with each quotient of an expression and its magnitude, such as k x / abs(x),
- * written with sign, where it makes the root jump. The derivative of such a quotient is 0, and does
- * not show that jump. */
+ * written with sign. The derivative of such a quotient is 0, and does not show its jump. */
 node_id sign_quotient_rewrite(struct expr_graph *g, node_id root);
 
 #endif

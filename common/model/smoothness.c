@@ -30,6 +30,11 @@ static node_id guard_margin(struct variational *v, node_id margin, node_id slope
     return at_zero(g, margin, node_where(g, slope, unknown, node_constant(g, 0)));
 }
 
+static node_id sample(struct model *m, node_id n, node_id time)
+{
+    return time != NODE_NONE ? sample_at(m, n, time) : sample_series(m, n);
+}
+
 node_id smoothness_guard_condition(struct variational *v, node_id condition, node_id time)
 {
     struct model *m = v->model;
@@ -37,7 +42,7 @@ node_id smoothness_guard_condition(struct variational *v, node_id condition, nod
     if (node_is(&m->graph, pair[1], 0))
         return pair[1];
     for (int i = 0; i < 2; i++)
-        pair[i] = time != NODE_NONE ? sample_at(m, pair[i], time) : sample_series(m, pair[i]);
+        pair[i] = sample(m, pair[i], time);
     return guard_margin(v, pair[0], pair[1]);
 }
 
@@ -48,9 +53,9 @@ node_id smoothness_guard_count(struct variational *v, node_id count)
     return at_zero(g, parity, make_unknown(g));
 }
 
-static bool is_corner(enum node_op op)
+static bool is_switch(enum node_op op)
 {
-    return op == NODE_ABS || op == NODE_MIN || op == NODE_MAX;
+    return op == NODE_ABS || op == NODE_MIN || op == NODE_MAX || op == NODE_SIGN || op == NODE_STEP;
 }
 
 /* Returns a node that vanishes where node n has a jump or a corner, or NODE_NONE. */
@@ -83,23 +88,45 @@ static bool *find_varied_nodes(const struct variational *v)
     return reached;
 }
 
-node_id smoothness_guard_sample(struct variational *v, node_id time)
+static node_id guard_resets(struct variational *v, node_id time)
+{
+    struct model *m = v->model;
+    node_id sum = node_constant(&m->graph, 0);
+    for (size_t e = 0; e < m->event_count; e++)
+        if (m->event[e].reset != NULL)
+            sum = node_add(&m->graph, sum,
+                           smoothness_guard_condition(v, m->event[e].condition, time));
+    return sum;
+}
+
+/* A solution counts as having stayed on a corner if it starts there, and is at rest there at the
+ * time of the sample. */
+static node_id guard_corners(struct variational *v, node_id time)
 {
     struct model *m = v->model;
     struct expr_graph *g = &m->graph;
     node_id sum = node_constant(g, 0);
-    for (size_t e = 0; e < m->event_count; e++)
-        if (m->event[e].reset != NULL)
-            sum = node_add(g, sum, smoothness_guard_condition(v, m->event[e].condition, time));
     const size_t end = g->count;
     bool *is_varied = find_varied_nodes(v);
-    for (node_id n = 0; (size_t)n < end; n++)
-        if (is_varied[n] && is_corner(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0) {
-            node_id margin = find_margin(g, n), initial = sensitivity_at_start(v, margin);
-            sum =
-                node_add(g, sum, at_zero(g, initial, smoothness_guard_condition(v, margin, time)));
-        }
+    for (node_id n = 0; (size_t)n < end; n++) {
+        if (!is_varied[n] || !is_switch(g->node[n].op) || (g->node[n].uses & USES_STATE) == 0)
+            continue;
+        const node_id margin = find_margin(g, n), initial = sensitivity_at_start(v, margin);
+        const node_id rate = sample(m, sensitivity_rate(v, margin), time);
+        const node_id guard = at_zero(g, rate, smoothness_guard_condition(v, margin, time));
+        sum = node_add(g, sum, at_zero(g, initial, guard));
+    }
     mem_free(is_varied);
+    return sum;
+}
+
+node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_moving)
+{
+    struct model *m = v->model;
+    struct expr_graph *g = &m->graph;
+    node_id sum = guard_corners(v, time);
+    if (!is_moving)
+        sum = node_add(g, sum, guard_resets(v, time));
     if (time != NODE_NONE)
         return sum;
     node_id elapsed = node_sub(g, node_variable(g, NODE_TIME, 0), m->times.from);
@@ -129,8 +156,17 @@ static bool *find_system_nodes(const struct model *m)
     return reached;
 }
 
-/* A corner of an observable needs no guard: the observable's error makes the error of the
- * derivative cover both slopes. */
+/* A function such as sign(x) abs(x)^p has a jump or a pole unless p is positive. */
+static node_id guard_exponents(struct variational *v)
+{
+    struct expr_graph *g = &v->model->graph;
+    const node_id *exponent = (const void *)v->exponents.data, zero = node_constant(g, 0);
+    node_id guard = zero;
+    for (size_t i = 0; i < v->exponents.len / sizeof *exponent; i++)
+        guard = node_where(g, node_apply(g, NODE_MAX, exponent[i], zero), guard, make_unknown(g));
+    return guard;
+}
+
 node_id smoothness_guard_output(struct variational *v, node_id output,
                                 node_id (*vary)(struct variational *v, node_id output))
 {
@@ -141,8 +177,8 @@ node_id smoothness_guard_output(struct variational *v, node_id output,
     bool *in_output = node_reachable(g, &output, 1), *in_system = find_system_nodes(m);
     for (node_id n = 0; (size_t)n < end; n++) {
         const struct expr_node x = g->node[n];
-        const bool is_needed = (in_system[n] && (x.uses & ~USES_TABLE) == USES_PARAMETER) ||
-                               (in_output[n] && !(is_corner(x.op) && (x.uses & USES_OBSERVABLE)));
+        const bool is_needed =
+            in_output[n] || (in_system[n] && (x.uses & ~USES_TABLE) == USES_PARAMETER);
         node_id margin = is_needed ? find_margin(g, n) : NODE_NONE;
         if (margin != NODE_NONE)
             sum = node_add(g, sum, guard_margin(v, margin, vary(v, margin)));
@@ -154,5 +190,5 @@ node_id smoothness_guard_output(struct variational *v, node_id output,
     }
     mem_free(in_system);
     mem_free(in_output);
-    return sum;
+    return node_add(g, sum, guard_exponents(v));
 }

@@ -11,15 +11,16 @@
  * is as in sample_at, or NODE_NONE for the times of a series. */
 node_id smoothness_guard_condition(struct variational *v, node_id condition, node_id time);
 
-/* For a sample at a fixed time that coincides with a reset or a jump, or up to which the solution
- * has stayed on a corner of the right-hand side. `time` is as above. */
-node_id smoothness_guard_sample(struct variational *v, node_id time);
+/* For a sample up to which the solution has stayed on a corner of the right-hand side, or that
+ * coincides with a reset or a jump although it does not move. `time` is as above. */
+node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_moving);
 
 /* For a count that is undecided. */
 node_id smoothness_guard_count(struct variational *v, node_id count);
 
-/* For the jumps and corners in an output and in the model's constants, and for an initial state on
- * the surface of an event. `vary` differentiates an expression of parameters and observables. */
+/* For the jumps and corners in an output and in the model's constants, for an initial state on the
+ * surface of an event, and for v->exponents. `vary` differentiates an expression of parameters and
+ * observables. */
 node_id smoothness_guard_output(struct variational *v, node_id output,
                                 node_id (*vary)(struct variational *v, node_id output));
 

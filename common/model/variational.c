@@ -229,9 +229,10 @@ static node_id vary_value(struct variational *v, node_id g, node_id time)
     const node_id shift = time != NODE_NONE ? vary_output(v, time) : vary_times(v);
     node_id varied = vary_moving(v, g, shift);
     varied = time != NODE_NONE ? sample_at(m, varied, time) : sample_series(m, varied);
-    if (!node_is(&m->graph, shift, 0) || node_is(&m->graph, varied, 0))
+    if (node_is(&m->graph, varied, 0))
         return varied;
-    return node_add(&m->graph, varied, smoothness_guard_sample(v, time));
+    const bool is_moving = !node_is(&m->graph, shift, 0);
+    return node_add(&m->graph, varied, smoothness_guard_sample(v, time, is_moving));
 }
 
 static node_id vary_observable(struct variational *v, size_t index)
@@ -310,6 +311,7 @@ static node_id vary_output(struct variational *v, node_id output)
 void variational_fini(struct variational *v)
 {
     buf_fini(&v->added);
+    buf_fini(&v->exponents);
 }
 
 int variational_differentiate(struct variational *v, node_id output, node_id parameter,

@@ -18,6 +18,7 @@
 struct variational {
     struct model *model;
     struct buf added;           /* of struct added_state (sensitivity.h) */
+    struct buf exponents;       /* of node_id: the derivatives hold only if these are positive */
     node_id parameter;          /* of the current derivative */
     const char *fault, *remedy; /* the first reason to refuse it */
 };
