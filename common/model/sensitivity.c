@@ -10,6 +10,7 @@
 
 #include "common/model/clipping.h"
 #include "common/model/one_sided.h"
+#include "common/model/removable.h"
 #include "common/model/sign_quotient.h"
 #include "common/model/table_value.h"
 #include <math.h>
@@ -154,6 +155,10 @@ static bool is_jump(const struct variational *v, node_id n)
 {
     const struct model *m = v->model;
     const struct expr_node *x = &m->graph.node[n];
+    const node_id *seam = (const void *)v->seams.data;
+    for (size_t i = 0; i < v->seams.len / sizeof *seam; i++)
+        if (seam[i] == n)
+            return false;
     if ((x->uses & (USES_TIME | USES_STATE)) == 0)
         return false;
     if (x->op == NODE_TABLE)
@@ -461,6 +466,7 @@ static void add_sensitivities(struct variational *v, node_id g)
     for (size_t j = 0; j < s.count; j++) {
         node_id *rhs = &m->state[s.origin[j]].rhs;
         *rhs = clipping_remove(&m->graph, sign_quotient_rewrite(&m->graph, *rhs));
+        removable_rewrite(&m->graph, rhs, 1, &v->seams);
     }
     bool *is_affected = s.count > 0 ? find_affected(v) : NULL;
     size_t kept = 0;

@@ -311,6 +311,7 @@ static node_id vary_output(struct variational *v, node_id output)
 void variational_fini(struct variational *v)
 {
     buf_fini(&v->added);
+    buf_fini(&v->seams);
     buf_fini(&v->exponents);
 }
 

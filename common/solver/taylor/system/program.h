@@ -15,6 +15,7 @@
 struct system {
     struct model *model; /* a copy, with the additional nodes of point_node */
     struct observer_plan observers;
+    node_id *signal; /* those of the observers, without removable singularities */
     /* The point nodes (model.h) that a lane needs: the initial time, the initial state, the slope
      * and the offset of the argument of each table node, the coefficients of the equations, and
      * their periods. */

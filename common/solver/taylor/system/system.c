@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/clipping.h"
+#include "common/model/removable.h"
 
 /* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
 #define DENSE_TABLE_PIECES 100
@@ -23,7 +24,7 @@ static node_id *list_functions(const struct system *s, size_t *count)
     for (size_t i = 0; i < m->state_count; i++)
         add_node(&list, count, m->state[i].rhs);
     for (size_t i = 0; i < s->observers.signal_count; i++)
-        add_node(&list, count, s->observers.signal[i]);
+        add_node(&list, count, s->signal[i]);
     for (size_t e = 0; e < m->event_count; e++) {
         add_node(&list, count, m->event[e].condition);
         for (size_t i = 0; m->event[e].reset != NULL && i < m->state_count; i++)
@@ -150,6 +151,18 @@ static bool is_homogeneous(struct system *s)
     return result;
 }
 
+static void remove_singularities(struct system *s)
+{
+    struct model *m = s->model;
+    const size_t signals = s->observers.signal_count, count = signals + m->state_count;
+    node_id *function = s->signal = mem_alloc(count + 1, sizeof *s->signal);
+    for (size_t i = 0; i < count; i++)
+        function[i] = i < signals ? s->observers.signal[i] : m->state[i - signals].rhs;
+    removable_rewrite(&m->graph, function, count, NULL);
+    for (size_t i = 0; i < m->state_count; i++)
+        m->state[i].rhs = function[signals + i];
+}
+
 struct system *system_create(const struct model *model)
 {
     struct system *s = mem_alloc(1, sizeof *s);
@@ -158,6 +171,7 @@ struct system *system_create(const struct model *model)
     for (struct model_state *x = s->model->state; x < s->model->state + model->state_count; x++)
         x->rhs = clipping_remove(&s->model->graph, x->rhs);
     periodicity_init(&s->periodicity, s->model);
+    remove_singularities(s);
     find_point_nodes(s);
     add_periods(s);
     s->order = choose_order(s);
@@ -175,6 +189,7 @@ void system_destroy(struct system *s)
     observer_plan_fini(&s->observers);
     periodicity_fini(&s->periodicity);
     model_destroy(s->model);
+    mem_free(s->signal);
     mem_free(s->point_node);
     mem_free(s->table_node);
     mem_free(s->point_index);

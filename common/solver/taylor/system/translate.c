@@ -96,7 +96,7 @@ void translate_functions(struct translation *t, int *function)
     for (size_t i = 0; i < m->state_count; i++)
         function[i] = translate(t, m->state[i].rhs);
     for (size_t i = 0; i < t->system->observers.signal_count; i++)
-        function[m->state_count + i] = translate(t, t->system->observers.signal[i]);
+        function[m->state_count + i] = translate(t, t->system->signal[i]);
 }
 
 void translate_on_surface(struct translation *t, int surface, bool is_above, int *function)
