@@ -79,7 +79,6 @@ int stability_find(struct source *source, const struct axis *q, const struct axi
 /* --- as the solver traces them --------------------------------------------------------------- */
 
 #define TRACED 600 /* values across the picture */
-#define ENDS   2   /* of the range that edges are looked for in */
 
 /* From edge to edge of the axis. */
 static struct job_values make_range(const struct axis *axis, size_t count)
@@ -114,9 +113,10 @@ int stability_trace(const struct job *job, const struct axis *q, const struct ax
 {
     struct job wanted = *job, *part;
     struct boundaries edges;
-    bool turned = job->slot[1].axis == 0;
-    wanted.axis[0].values = make_range(q, turned ? ENDS : TRACED);
-    wanted.axis[1].values = make_range(a, turned ? TRACED : ENDS);
+    /* Only the ends of the axis y matter, but it must be the longer one to remain y. */
+    bool turned = boundaries_find_axis(job) == 0;
+    wanted.axis[0].values = make_range(q, TRACED + turned);
+    wanted.axis[1].values = make_range(a, TRACED + !turned);
     job_cut_tiles(&wanted);
     int rc = place_job(&wanted, NULL, &part, err);
     free(wanted.axis[0].values.values);

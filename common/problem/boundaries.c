@@ -283,3 +283,13 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
     job_destroy(hill);
     return rc;
 }
+
+int boundaries_find_axis(const struct job *job)
+{
+    if (!job_has_equations(job))
+        return job->slot[1].axis;
+    struct job *hill = job_to_hill_chart(job);
+    int y = hill != NULL ? hill->slot[1].axis : -1;
+    job_destroy(hill);
+    return y;
+}

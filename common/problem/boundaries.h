@@ -22,6 +22,10 @@ struct boundaries {
 int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err);
 void boundaries_fini(struct boundaries *e);
 
+/* Returns the axis y, or -1 if there is none. If either of two axes could be y, but they cannot
+ * share a slice, it is the one with more values. */
+int boundaries_find_axis(const struct job *job);
+
 /* "even", "odd": a_m, b_m; "lower", "upper": of gap m. */
 const char *boundaries_kind(const struct boundary_curve *c);
 

@@ -7,6 +7,7 @@ import shutil
 import unittest
 
 import numpy
+import pixels
 
 from house import House
 
@@ -17,6 +18,12 @@ def hill(w="-2*cos(2*t)", a=(-1, 6), q=(0, 20, 41), **more):
             "grid": {"q": {"from": q[0], "to": q[1], "count": q[2]},
                      "a": {"from": a[0], "to": a[1], "count": 9}},
             "output": {"F": "z(1)"}}
+
+
+def equations(text, output="mu", **axes):
+    """A tuple (from, to, count) is a range."""
+    grid = {name: dict(zip(("from", "to", "count"), v)) if isinstance(v, tuple) else v for name, v in axes.items()}
+    return {"equations": text, "grid": grid, "output": {"F": output}}
 
 
 def characteristic(kind, m, q):
@@ -134,6 +141,18 @@ class Boundaries(House):
         self.client("run", self.write_job(job), "-o", "other", broker=False)
         p = self.client("plot", "other", "--boundaries", broker=False, code=8)
         self.assertIn("period", p.stderr)
+
+    def draw(self, job, *more):
+        self.client("run", self.write_job(job), "-o", "out", "--force", "-j", "1", broker=False)
+        p = self.client("plot", "out", "--boundaries", "-o", "chart.png", "--json", *more, broker=False)
+        self.assertTrue(json.loads(p.stdout)["boundary"])
+        return pixels.read(self.path("chart.png"))
+
+    def test_plot_in_any_order_of_axes(self):
+        text, a, q = "x'' + (a + q*cos(2*t))*x = 0", (-2, 10, 9), (0, 8, 9)
+        want = self.draw(equations(text, "1", q=q, a=a))
+        turned = self.draw(equations(text, "1", a=a, q=q), "--transpose")
+        self.assertLess(abs(turned - want).max(), 8)
 
     def test_many_values(self):
         q, a = self.one(self.curves(hill(), "--q", "1:0:2001"), "a_0")
