@@ -282,13 +282,20 @@ static void say_limits(const struct curve *c)
 
 /* --- what comes out -------------------------------------------------------------------------- */
 
+/* A name such as diff(x, k) is quoted (RFC 4180). No name contains a quotation mark. */
+static void write_column(const char *name, const char *suffix, struct buf *out)
+{
+    const char *quote = strchr(name, ',') != NULL ? "\"" : "";
+    buf_printf(out, ",%s%s%s%s", quote, name, suffix, quote);
+}
+
 static void write_header(const struct curve *c, struct buf *out)
 {
     buf_str(out, "t");
     for (size_t k = 0; k < c->variable_count; k++)
-        buf_printf(out, ",%s", c->names[k]);
+        write_column(c->names[k], "", out);
     for (size_t k = 0; job_has_equations(c->job) && k < c->variable_count; k++)
-        buf_printf(out, ",%s.error", c->names[k]);
+        write_column(c->names[k], ".error", out);
     buf_str(out, job_has_equations(c->job) ? "\n" : ",error\n");
 }
 

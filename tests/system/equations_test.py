@@ -22,6 +22,7 @@ ROTATION = {
     "grid": {"Ω": [0, 0.5], "w": [1, 2, 3]},
     "output": {"x": "x", "φ": "x'(-1)"},
 }
+DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": [0, 1, 2], "grid": {"k": [1, 2]}, "output": ["x"]}
 SECTIONS = {
     "equations": "x'' + x = 0",
     "start": {"x": "r", "x'": 0},
@@ -88,6 +89,11 @@ class Results(Case):
         with xarray.open_dataset(self.path("curve.nc")) as file:
             np.testing.assert_allclose(file["x'"], -np.sin(file["t"]), atol=1e-8)
         self.assertIn("the variables are: x, x'", self.client("curve", job, "--variable", "y", broker=False, code=2).stderr)
+
+    def test_curve_quotes_a_name_with_a_comma(self):
+        job = self.write_job(DECAY | {"output": {"d": "diff(x(1), k)"}})
+        text = self.client("curve", job, "--format", "csv", broker=False).stdout
+        self.assertEqual(text.splitlines()[0], 't,x,"diff(x, k)",x.error,"diff(x, k).error"')
 
 
 class Dynamics(Case):
