@@ -1,6 +1,8 @@
 /* results: from a source (a broker's job or a folder) to a file or standard output. Rows go out as
  * they become durable; a file appears when it is whole. */
 #include "common/base/clock.h"
+#include "common/base/npy.h"
+#include "common/results/file_names.h"
 #include "client/commands/command.h"
 #include "client/results/rows.h"
 #include "common/message/message.h"
@@ -26,6 +28,9 @@
 
 enum { WAIT_MS = 1000, LATE_MS = 20, LATES_MAX = 250 };
 
+/* What a .npy file holds. Other formats have ARRAY_VALUES. */
+enum array { ARRAY_VALUES, ARRAY_ERRORS, ARRAY_STATUS, ARRAY_TIMES };
+
 /* One export. */
 struct export
 {
@@ -36,6 +41,7 @@ struct export
     struct progress progress;
     int wake_fd;
     enum format format;
+    enum array array;
     bool partial;   /* do not wait for the rest: nan */
     bool on_screen; /* rows are progress enough */
     bool resumable; /* cut short it can be carried on */
@@ -105,6 +111,13 @@ static int write_nc(struct export *x, struct batch *b, size_t count, struct err 
     return netcdf_points(x->nc, x->done, count, fields, errors, b->status.data, err);
 }
 
+static int write_errors(struct export *x, struct batch *b, size_t count, struct err *err)
+{
+    if (points_errors(&x->points, 0, x->done, count, b->status.data, &b->errors[0], err))
+        return -1;
+    return output_file_write(&x->save, b->errors[0].data, b->errors[0].len, err);
+}
+
 /* The next points, `most` of them if they are there. */
 static int write_batch(struct export *x, struct batch *b, size_t most, size_t *count,
                        struct err *err)
@@ -113,6 +126,10 @@ static int write_batch(struct export *x, struct batch *b, size_t most, size_t *c
         return -1;
     if (*count == 0)
         return 0;
+    if (x->array == ARRAY_STATUS)
+        return output_file_write(&x->save, b->status.data, *count, err);
+    if (x->array == ARRAY_ERRORS)
+        return write_errors(x, b, *count, err);
     for (size_t k = 0; k < x->points.count; k++)
         if (points_values(&x->points, k, x->done, *count, b->status.data, &b->fields[k], err))
             return -1;
@@ -246,10 +263,28 @@ static int carry_on(struct export *x, struct batch *b, struct err *err)
     return count_failed(x, b, err);
 }
 
+/* Appends the header of an array other than values, and the times, which need no solved point. */
+static void begin_npy(const struct export *x, struct buf *out)
+{
+    static const char *const DTYPES[] = {
+        [ARRAY_ERRORS] = "<f4", [ARRAY_STATUS] = "|u1", [ARRAY_TIMES] = "<f8"};
+    const struct job *job = x->source.job;
+    uint64_t shape[JOB_AXES_MAX + 1];
+    unsigned rank = x->array == ARRAY_TIMES ? job_times_shape(job, shape) : job_shape(job, shape);
+    if (x->array == ARRAY_ERRORS && x->points.values[0] > 1)
+        shape[rank++] = x->points.values[0];
+    npy_format_head(buf_grow(out, NPY_HEAD_BYTES), DTYPES[x->array], rank, shape);
+    if (x->array == ARRAY_TIMES)
+        job_times_write(job, buf_grow(out, job_times_count(job) * sizeof(double)));
+}
+
 static int write_head(struct export *x, struct batch *b, struct err *err)
 {
     const char *names[JOB_OUTPUTS_MAX];
-    int rc = points_open(&x->points, x->format == FORMAT_NPY ? &b->text : NULL, err);
+    bool has_stored_head = x->format == FORMAT_NPY && x->array == ARRAY_VALUES;
+    int rc = points_open(&x->points, has_stored_head ? &b->text : NULL, err);
+    if (x->array != ARRAY_VALUES)
+        begin_npy(x, &b->text);
     if (rc == 0 && x->format == FORMAT_NC)
         return begin_nc(x, err);
     for (size_t k = 0; k < x->points.count; k++)
@@ -301,7 +336,9 @@ static int export(struct export *x, struct err *err)
     int rc = watch_ends(x, err);
     if (rc == 0)
         rc = write_head(x, &b, err);
-    if (rc == 0)
+    if (x->array == ARRAY_TIMES)
+        x->done = job_points(job);
+    else if (rc == 0)
         rc = write_body(x, &b, err);
     progress_clear(&x->progress);
     if (end_nc(x, rc == 0 ? err : NULL))
@@ -324,6 +361,35 @@ static int export(struct export *x, struct err *err)
     return quiet ? 0 : rc;
 }
 
+/* A file that has the name of a stored array gets that array, unless --field contradicts the name.
+ * An axis is an exception, because a name such as a.npy is often chosen arbitrarily. */
+static int choose_array(struct export *x, const char *to, struct err *err)
+{
+    const struct job *job = x->source.job;
+    const char *slash = strrchr(to, '/'), *name = slash ? slash + 1 : to;
+    char stored[FILE_NAME_ROOM];
+    if (strcmp(name, file_name_output(job, x->points.fields[0], FILE_NAME_ERRORS, stored)) == 0) {
+        x->array = ARRAY_ERRORS;
+        if (job->errors)
+            return 0;
+        err_set(err, ERR_USAGE, "%s has no stored errors to write to %s", x->source.label, name);
+        return err_hint(err, "remove \"errors\": false from the job, and solve it again");
+    }
+    if (args_has(x->session->args, "field"))
+        return 0;
+    if (strcmp(name, FILE_NAME_STATUS) == 0)
+        x->array = ARRAY_STATUS;
+    if (strcmp(name, FILE_NAME_TIMES) == 0 && job->series)
+        x->array = ARRAY_TIMES;
+    for (size_t i = 0; i < job->axis_count; i++)
+        if (strcmp(name, file_name_axis(job, i, stored)) == 0)
+            session_say(x->session,
+                        "%s will hold the output %s, not the axis %s; to get the axes, export a "
+                        ".nc file",
+                        name, points_name(&x->points, 0), job->axis[i].name);
+    return 0;
+}
+
 /* By default all fields; for npy the one that the file is called after, else the first. */
 static int choose_fields(struct export *x, const char *to, struct err *err)
 {
@@ -333,9 +399,10 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
     if (x->points.count > 1 && x->format == FORMAT_NPY)
         return err_set(err, ERR_USAGE,
                        "a .npy file can hold only one output; select one with --field");
-    if (x->format == FORMAT_NPY)
-        points_choose_as_file(&x->points, x->session->args, to);
-    return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);
+    if (x->format != FORMAT_NPY)
+        return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);
+    points_choose_as_file(&x->points, x->session->args, to);
+    return choose_array(x, to, err);
 }
 
 static int choose_format(const struct session *s, const char *to, enum format *format,
@@ -361,9 +428,10 @@ static void say_result(const struct export *x, const char *to)
                     x->source.view.first_failure);
     if (x->save.direct)
         return;
-    bool has_one = x->format == FORMAT_NPY;
-    session_say(x->session, "wrote %s: %s%s%s points of %s", to,
-                has_one ? points_name(&x->points, 0) : "", has_one ? ", " : "",
+    static const char *const ARRAYS[] = {"", "the errors of ", "the status", "the output times"};
+    bool is_npy = x->format == FORMAT_NPY, has_name = is_npy && x->array <= ARRAY_ERRORS;
+    session_say(x->session, "wrote %s: %s%s%s%s points of %s", to, ARRAYS[x->array],
+                has_name ? points_name(&x->points, 0) : "", is_npy ? ", " : "",
                 count_format(x->done, points), x->source.label);
     if (!x->session->json)
         return;
@@ -379,7 +447,7 @@ static int open_file(struct export *x, const char *to, struct err *err)
 {
     struct stat st;
     bool plain = strcmp(to, "-") != 0 && (stat(to, &st) != 0 || S_ISREG(st.st_mode));
-    x->resumable = plain && !x->partial && x->format != FORMAT_NC;
+    x->resumable = plain && !x->partial && x->format != FORMAT_NC && x->array == ARRAY_VALUES;
     if (x->resumable &&
         output_file_resume(&x->save, to, resume_identity(&x->points, x->format), err))
         return -1;
