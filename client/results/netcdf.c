@@ -1,6 +1,7 @@
 /* See netcdf.h. */
 #include "client/results/netcdf.h"
 
+#include "client/results/rows.h"
 #include "common/base/buf.h"
 
 #include <dlfcn.h>
@@ -164,24 +165,6 @@ static void define_axes(struct netcdf *f, int dimensions[JOB_AXES_MAX])
     }
 }
 
-static bool is_taken(const struct job *job, const char *name)
-{
-    bool taken = job_find_axis(job, name) >= 0;
-    for (size_t i = 0; i < job->output_count; i++)
-        taken |= strcmp(job->outputs[i].name, name) == 0;
-    return taken;
-}
-
-/* The name, or with as many _ behind it as make it none of the job's own. */
-static const char *find_free_name(const struct job *job, const char *name,
-                                  char room[JOB_FIELD_MAX + 2])
-{
-    size_t len = (size_t)snprintf(room, JOB_FIELD_MAX + 2, "%s", name);
-    for (; is_taken(job, room); room[len] = '\0')
-        room[len++] = '_';
-    return room;
-}
-
 static size_t count_values(const struct netcdf *f, size_t k)
 {
     return job_output_values(f->about.job, f->about.fields[k]);
@@ -209,8 +192,8 @@ static void define_times(struct netcdf *f, int dimensions[JOB_AXES_MAX + 1])
         if (job->time_axes >> i & 1)
             of_time[count++] = dimensions[i];
     of_time[count++] = dimensions[job->axis_count];
-    DO(f, def_var, count > 1 ? find_free_name(job, "time", room) : "t", NC_DOUBLE, count, of_time,
-       &f->times);
+    DO(f, def_var, count > 1 ? rows_find_free_name(job, "time", room) : "t", NC_DOUBLE, count,
+       of_time, &f->times);
     put_text(f, f->times, "long_name", "time");
     put_text(f, f->times, "units", "1");
 }
@@ -228,7 +211,7 @@ static int define_crossings(struct netcdf *f, size_t k)
         is_first &= job->outputs[f->about.fields[i]].section_length == 0;
     }
     if (is_first)
-        find_free_name(job, "crossing", room);
+        rows_find_free_name(job, "crossing", room);
     else
         snprintf(room, sizeof room, "crossing.%zu", length);
     DO(f, def_dim, room, length, &f->crossings[k]);
@@ -256,7 +239,7 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
     put_text(f, f->fields[k], "units", "1");
     put_text(f, f->fields[k], "ancillary_variables", beside);
     if (count_values(f, k) > 1 && output->section_length == 0 && f->about.job->time_axes)
-        put_text(f, f->fields[k], "coordinates", find_free_name(f->about.job, "time", room));
+        put_text(f, f->fields[k], "coordinates", rows_find_free_name(f->about.job, "time", room));
     if (!f->about.job->errors)
         return;
     const float no_bound = NAN;
@@ -279,7 +262,7 @@ static void define_drive(struct netcdf *f)
 {
     int dimension;
     char room[JOB_FIELD_MAX + 2];
-    const char *t = has_series(f) ? find_free_name(f->about.job, "t_w", room) : "t";
+    const char *t = has_series(f) ? rows_find_free_name(f->about.job, "t_w", room) : "t";
     if (f->about.drive_count == 0)
         return;
     DO(f, def_dim, t, f->about.drive_count, &dimension);

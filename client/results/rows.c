@@ -7,6 +7,7 @@
 #include "client/results/points.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -80,6 +81,23 @@ void row_writer_fini(struct row_writer *w)
     *w = (struct row_writer){0};
 }
 
+static bool is_taken(const struct job *job, const char *name)
+{
+    bool taken = job_find_axis(job, name) >= 0;
+    for (size_t i = 0; i < job->output_count; i++)
+        taken |= strcmp(job->outputs[i].name, name) == 0;
+    return taken;
+}
+
+const char *rows_find_free_name(const struct job *job, const char *name,
+                                char room[JOB_FIELD_MAX + 2])
+{
+    size_t len = (size_t)snprintf(room, JOB_FIELD_MAX + 2, "%s", name);
+    for (; is_taken(job, room); room[len] = '\0')
+        room[len++] = '_';
+    return room;
+}
+
 void row_writer_head(const struct row_writer *w, const char *const *fields, struct buf *out)
 {
     if (w->format != FORMAT_CSV)
@@ -87,8 +105,10 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
     for (size_t i = 0; i < w->job->axis_count; i++)
         buf_printf(out, "%s%s", i ? "," : "", w->job->axis[i].name);
     size_t before = w->job->axis_count;
+    char room[JOB_FIELD_MAX + 2];
     if (w->series)
-        buf_printf(out, "%s%s", before++ > 0 ? "," : "", w->are_sections ? "crossing" : "t");
+        buf_printf(out, "%s%s", before++ > 0 ? "," : "",
+                   w->are_sections ? rows_find_free_name(w->job, "crossing", room) : "t");
     for (size_t k = 0; k < w->field_count; k++)
         buf_printf(out, "%s%s", k || before > 0 ? "," : "", fields[k]);
     buf_str(out, "\n");

@@ -127,6 +127,11 @@ class Dynamics(Case):
         rows, columns = np.nonzero(plot[..., 2] - plot[..., 0] > 30)
         np.testing.assert_allclose((rows.mean(), columns.mean()), np.array(plot.shape[:2]) / 2, atol=3)
 
+    def test_a_section_named_crossing(self):
+        self.solve(DECAY | {"output": {"crossing": "section(x, 1, 2)"}})
+        text = self.client("results", "out", "--format", "csv", broker=False).stdout
+        self.assertEqual(text.splitlines()[0], "k,crossing_,crossing")
+
     def test_lyapunov_colours_are_centred_on_zero(self):
         job = {"equations": "x' = -a*x + b*sin(t)", "start": {"x": 1}, "t": 50,
                "grid": {"a": [1, 2], "b": [1, 2]}, "output": {"L": "lyapunov(t > 10)"}}  # fmt: skip
