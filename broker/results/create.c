@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -139,14 +140,26 @@ static int make_loaders(struct making *m, struct err *err)
 
 /* A search for another file of the job whose name differs from `name` only in case. */
 struct case_search {
+    const struct result_folder *f;
     const char *name;
     char found[FILE_NAME_ROOM];
 };
 
+/* Only the file system knows which letters beyond ASCII it takes for the same. */
+static bool is_same_file(const struct result_folder *f, const char *name, const char *other)
+{
+    char path[2][PATH_MAX];
+    struct stat st[2];
+    folder_path(f, name, path[0]);
+    folder_path(f, other, path[1]);
+    return stat(path[0], &st[0]) == 0 && stat(path[1], &st[1]) == 0 && st[0].st_ino == st[1].st_ino;
+}
+
 static void compare_case(void *arg, const char *other)
 {
     struct case_search *search = arg;
-    if (strcasecmp(search->name, other) == 0 && strcmp(search->name, other) != 0)
+    if (strcmp(search->name, other) != 0 &&
+        (strcasecmp(search->name, other) == 0 || is_same_file(search->f, search->name, other)))
         snprintf(search->found, sizeof search->found, "%s", other);
 }
 
@@ -159,7 +172,8 @@ static int check_case(const struct result_folder *f, struct err *err)
     if (access(path, F_OK) != 0)
         return 0;
     for (size_t i = 0; i < f->job->output_count; i++) {
-        struct case_search search = {.name = file_name_output(f->job, i, FILE_NAME_VALUES, name)};
+        struct case_search search = {.f = f,
+                                     .name = file_name_output(f->job, i, FILE_NAME_VALUES, name)};
         file_name_each(f->job, compare_case, &search);
         if (!*search.found)
             continue;

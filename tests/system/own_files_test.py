@@ -155,6 +155,13 @@ class UsersFiles(Folder):
         self.solve(job("A"))
         self.assertEqual(np.load(self.out / "a.npy").shape, (3,))
 
+    def test_the_same_with_greek_letters(self):
+        self.out.mkdir()
+        (self.out / "JOB.JSON").symlink_to("job.json")
+        (self.out / "Ω.npy").symlink_to("ω.npy")
+        text = {"equations": "x' = -ω*x", "start": {"x": 1}, "t": 1, "grid": {"ω": [1]}, "output": {"Ω": "x(1)"}}
+        self.assert_refused(text, 11, "the files Ω.npy and ω.npy would overwrite each other")
+
 
 class Repairs(Folder):
     def setUp(self):
