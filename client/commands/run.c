@@ -31,6 +31,7 @@
 enum {
     AGAIN_MS = 500,
     LOOK_BYTES = 1 << 20,
+    REASON_BYTES = 1024,
 };
 
 /* One run. */
@@ -231,30 +232,31 @@ static int find_failed(struct source *from, uint64_t *point)
     return -1;
 }
 
-static void say_reason(const struct run *run)
+/* Writes why the first failed point failed, or "". Returns whether that is known. */
+static bool find_reason(const struct run *run, char reason[REASON_BYTES])
 {
     struct source from;
     uint64_t point;
-    char reason[1024] = "";
+    *reason = '\0';
     if (source_open_folder(run->folder.path, &from, NULL) != 0)
-        return;
+        return false;
     if (find_failed(&from, &point) == 0)
-        failure_explain(from.job, point, reason, sizeof reason);
-    if (*reason)
-        session_say(run->session, "  reason for the first failed point: %s", reason);
+        failure_explain(from.job, point, reason, REASON_BYTES);
     source_close(&from);
+    return *reason != '\0';
 }
 
 static void say_failed(const struct run *run, uint64_t points)
 {
-    char count[TEXT_MAX];
+    char count[TEXT_MAX], reason[REASON_BYTES];
     if (points == 0)
         return;
     session_say(
         run->session,
         "%s points failed; their values are nan, and they are marked with a 2 in %s/status.npy",
         count_format(points, count), run->folder.path);
-    say_reason(run);
+    if (!run->session->json && find_reason(run, reason))
+        session_say(run->session, "  reason for the first failed point: %s", reason);
 }
 
 /* Counts the points with a value of which nothing is known; of a series the last one counts. */
@@ -332,13 +334,16 @@ static int report_end(const struct run *run, struct err *err)
 static void print_done(const struct run *run)
 {
     const struct job *job = run->job.job;
+    char reason[REASON_BYTES];
     cJSON *out = cJSON_CreateObject();
     message_put_integer(out, "id", 1);
     message_put_string(out, "name", job->name);
     message_put_string(out, "state", job_state_name(JOB_DONE));
     message_put_integer(out, "points_total", (int64_t)job_points(job));
-    message_put_integer(out, "points_done", (int64_t)(job_points(job) - run->folder.points_failed));
+    message_put_integer(out, "points_done", (int64_t)job_points(job));
     message_put_integer(out, "points_failed", (int64_t)run->folder.points_failed);
+    if (run->folder.points_failed > 0 && find_reason(run, reason))
+        message_put_string(out, "first_failure", reason);
     message_put_integer(out, "rows_done", (int64_t)job_rows(job));
     message_put_number(out, "rate", 0);
     message_put_null(out, "eta_s");

@@ -2,6 +2,7 @@
 """A queued job says why its first point failed, in the words of `run`."""
 
 import glob
+import json
 import os
 import unittest
 
@@ -39,6 +40,12 @@ class FirstFailure(House):
                 self.assertIn(reason, p.stdout + p.stderr)
         self.client("delete", "1")
         self.assertEqual(glob.glob(os.path.join(self.data, "copies/1.*")), [])
+
+    def test_a_repeated_run_gives_the_same_json(self):
+        command = "run", self.write_job(JOB), "-j", "1", "--json"
+        first, again = (json.loads(self.client(*command, broker=False, code=3).stdout) for _ in range(2))
+        for key in ("points_done", "points_failed", "first_failure"):
+            self.assertEqual(again.get(key), first[key], key)
 
     def test_an_output_that_is_not_a_number_in_a_tile_of_polynomials(self):
         broker = self.broker()
