@@ -202,8 +202,8 @@ HILLSWEEP_API int hillsweep_trajectory(const struct hillsweep_plan *plan, const 
                                        float *const *errors, struct hillsweep_error *error);
 
 /* When a curve may begin and end that nobody gave times: span[0] is the job's first time, span[1]
- * its last one, else that of the outputs, else twelve periods later. Where there is none of them
- * the two are the same. */
+ * its last one, else that of the outputs, else twelve periods later, or as many as the tables in
+ * "data" cover. Where there is none of them the two are the same. */
 HILLSWEEP_API int hillsweep_span(const struct hillsweep_plan *plan, const double *coordinates,
                                  double span[2], struct hillsweep_error *error);
 

@@ -163,6 +163,8 @@ int model_trajectory_solve(struct executor *e, const struct trajectory_request *
                            struct err *err);
 void model_trajectory_span(struct executor *e, const double *coordinates, double span[2]);
 double model_trajectory_period(struct executor *e, const double *coordinates);
+/* Returns whether a tabulated function is undefined at the time t. */
+bool model_trajectory_exceeds_table(struct executor *e, const double *coordinates, double t);
 void model_trajectory_destroy(struct model_trajectory *d);
 
 #endif

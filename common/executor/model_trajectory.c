@@ -5,6 +5,7 @@
 
 #include "common/executor/periodic_curve.h"
 #include "common/outputs/point_status.h"
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -34,8 +35,9 @@ static void load_point(struct point_table *t, const double *coordinates)
         t->parameter[i][0] = coordinates[i];
 }
 
-/* The node must not use observables. */
-static double evaluate_at(const struct model *m, node_id node, const double *coordinates)
+/* The node must not use states or observables. */
+static double evaluate_at_time(const struct model *m, node_id node, const double *coordinates,
+                               double t)
 {
     struct variable_values parameter[JOB_AXES_MAX];
     double value;
@@ -44,10 +46,16 @@ static double evaluate_at(const struct model *m, node_id node, const double *coo
     for (size_t i = 0; i < m->parameter_count; i++)
         parameter[i] = (struct variable_values){.value = &coordinates[i]};
     struct evaluator *evaluator = evaluator_create(m, &node, 1);
-    evaluator_run(evaluator, &(struct evaluator_inputs){.parameter = parameter}, 1,
-                  (double *[]){&value}, NULL);
+    const struct evaluator_inputs inputs = {.time = {.value = &t}, .parameter = parameter};
+    evaluator_run(evaluator, &inputs, 1, (double *[]){&value}, NULL);
     evaluator_destroy(evaluator);
     return value;
+}
+
+/* The node must not use the time either. */
+static double evaluate_at(const struct model *m, node_id node, const double *coordinates)
+{
+    return evaluate_at_time(m, node, coordinates, 0);
 }
 
 void model_trajectory_span(struct executor *e, const double *coordinates, double span[2])
@@ -71,6 +79,23 @@ double model_trajectory_period(struct executor *e, const double *coordinates)
         return isfinite(t->observed[i].value[0]) ? t->observed[i].value[0] : 0;
     }
     return 0;
+}
+
+bool model_trajectory_exceeds_table(struct executor *e, const double *coordinates, double t)
+{
+    const struct model *m = plan_model(e);
+    for (const struct expr_node *n = m->graph.node; n < m->graph.node + m->graph.count; n++) {
+        if (n->op != NODE_TABLE || m->table[n->index].outside != TABLE_ERROR ||
+            (n->uses & (USES_STATE | USES_OBSERVABLE)) != 0)
+            continue;
+        const struct model_table *table = &m->table[n->index];
+        double from = table->breakpoint[0], to = table->breakpoint[table->pieces];
+        double x = evaluate_at_time(m, n->a, coordinates, t);
+        double rounding = 4 * DBL_EPSILON * fmax(fabs(from), fabs(to));
+        if (x < from - rounding || x > to + rounding)
+            return true;
+    }
+    return false;
 }
 
 /* ---- the derived model ---- */

@@ -283,8 +283,12 @@ static int find_span(void *arg, struct err *err)
     double *span = call->span;
     if (!e->plan->has_slices || job_has_equations(job)) {
         model_trajectory_span(e, call->coordinates, span);
-        if (span[1] == span[0])
-            span[1] += PERIODS * model_trajectory_period(e, call->coordinates);
+        double period = span[1] == span[0] ? model_trajectory_period(e, call->coordinates) : 0;
+        int n = PERIODS;
+        while (period != 0 && n > 1 &&
+               model_trajectory_exceeds_table(e, call->coordinates, span[0] + n * period))
+            n--;
+        span[1] += n * period;
         return 0;
     }
     span[0] = job->times.values[0];

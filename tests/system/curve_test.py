@@ -75,6 +75,12 @@ class Curve(House):
             wrong = numpy.cos(frequency * numpy.array(curve["t"])) - curve["z"]
             self.assertTrue((abs(wrong) <= numpy.array(curve["error"]) + 1e-15 * frequency * 10).all())
 
+    def test_as_many_periods_as_a_table_covers(self):
+        for periods, outside, end in ((1, "error", 2), (3, "error", 6), (1, "constant", 24)):
+            table = {"breakpoints": list(range(2 * periods + 1)), "coefficients": [1, -1] * periods, "outside": outside}
+            job = {"equations": "x'' + (3 + W(t))*x = 0", "period": 2, "data": {"W": table}, "output": ["mu"]}
+            self.assertEqual(self.curve(self.write_job(job))["t"][-1], end)
+
     def test_places_and_first_values(self):
         job = self.write_job(JOB)
         want = self.client("curve", job, "q=1", broker=False)
