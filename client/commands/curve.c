@@ -46,6 +46,7 @@ struct curve {
     const char **names; /* of the variables; a figure shows the first */
     double *values;     /* [variable_count][t.count] */
     float *error;       /* the same */
+    struct err failure; /* why the values end early; its code is 0 if they do not */
 };
 
 /* What the library says, as an error of the command; places are in a text that nobody sees. */
@@ -227,10 +228,16 @@ static int solve_curve(struct curve *c, struct err *err)
     size_t n = c->variable_count * c->t.count;
     c->values = mem_resize(c->values, n, sizeof *c->values);
     c->error = mem_resize(c->error, n, sizeof *c->error);
-    if (solve_variables(c, &error) == 0 && error.code == HILLSWEEP_OK)
+    int rc = solve_variables(c, &error);
+    if (rc == 0 && error.code == HILLSWEEP_OK)
         return 0;
     take_error(&error, err);
-    return *error.hint ? -1 : err_hint(err, "choose other times with --t FROM:TO:COUNT");
+    if (!*error.hint)
+        err_hint(err, "choose other times with --t FROM:TO:COUNT");
+    if (rc != 0 || c->session->json || c->t.count < 2 || isnan(c->values[1]))
+        return -1;
+    c->failure = *err; /* reported after the values before it have been written */
+    return 0;
 }
 
 /* Whether every other value is where a cubic through its neighbours has it (Hermite). The first
@@ -252,7 +259,7 @@ static bool is_smooth(const struct curve *c)
 static int solve_smoothly(struct curve *c, struct err *err)
 {
     int rc = solve_curve(c, err);
-    while (rc == 0 && !c->listed && c->t.count <= SMOOTHEST && !is_smooth(c)) {
+    while (rc == 0 && !c->failure.code && !c->listed && c->t.count <= SMOOTHEST && !is_smooth(c)) {
         fill_times(c, 4 * (c->t.count - 1) + 1);
         rc = solve_curve(c, err);
     }
@@ -475,9 +482,13 @@ int command_curve(struct session *s, struct err *err)
                      choose_times(&c, err) || solve_smoothly(&c, err) || write_curve(&c, err)
                  ? -1
                  : 0;
-    if (rc == 0) {
+    if (rc == 0 && !c.failure.code)
         say_limits(&c);
+    if (rc == 0)
         report_curve(&c);
+    if (rc == 0 && c.failure.code) {
+        *err = c.failure;
+        rc = -1;
     }
     hillsweep_plan_destroy(c.plan);
     free(c.at);

@@ -3,6 +3,7 @@
 form, from every place that a job can be in; and what is refused."""
 
 import json
+import os
 import unittest
 
 import numpy
@@ -80,6 +81,16 @@ class Curve(House):
             table = {"breakpoints": list(range(2 * periods + 1)), "coefficients": [1, -1] * periods, "outside": outside}
             job = {"equations": "x'' + (3 + W(t))*x = 0", "period": 2, "data": {"W": table}, "output": ["mu"]}
             self.assertEqual(self.curve(self.write_job(job))["t"][-1], end)
+
+    def test_up_to_a_failure(self):
+        job = self.write_job({"equations": "x' = x^2", "start": {"x": 1}, "t": 3, "output": ["x"]})
+        p = self.client("curve", job, broker=False, code=3)
+        self.assertIn("cannot be continued beyond t = 1", p.stderr)
+        t, x, _ = numpy.array([line.split() for line in p.stdout.splitlines()], dtype=float).reshape(-1, 3).T
+        self.assertEqual(len(t), 1001)
+        numpy.testing.assert_allclose(x, numpy.where(t < 1, 1 / (1 - t), numpy.nan), rtol=1e-5)
+        self.client("curve", job, "-o", "x.png", broker=False, code=3)
+        self.assertTrue(os.path.exists(self.path("x.png")))
 
     def test_places_and_first_values(self):
         job = self.write_job(JOB)
