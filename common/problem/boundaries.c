@@ -270,6 +270,26 @@ static int trace_job(const struct job *job, const struct job *named, struct boun
     return rc;
 }
 
+/* Rewrites an error about the derived job `hill` in the terms of the job with "equations". */
+static void translate_error(const struct job *hill, struct err *err)
+{
+    static const char HINT[] = "sweep a parameter that changes the natural frequency, like a in "
+                               "x'' + (a + q*cos(2*t))*x = 0, or plot the output \"stable\"";
+    bool is_v = strcmp(err->path, "z.v") == 0;
+    if (is_v)
+        err_set(err, ERR_JOB_REFUSED,
+                "stability boundaries cannot be computed as values of %s, because its coefficient "
+                "in the equation is zero or changes sign during a period",
+                hill->axis[hill->slot[1].axis].name);
+    bool is_grid = is_v || strcmp(err->path, "grid") == 0;
+    if (is_grid)
+        err_hint(err, "%s", HINT);
+    if (strstr(err->hint, "z.t") != NULL)
+        err_hint(err, "state the period with the key \"period\"");
+    if (is_grid || *err->path)
+        snprintf(err->path, sizeof err->path, is_grid ? "grid" : "equations");
+}
+
 int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err)
 {
     if (!job_has_equations(job))
@@ -280,6 +300,8 @@ int boundaries_trace(const struct job *job, struct boundaries *out, struct err *
             err, "equations", "request the output \"stable\" or \"mu\" and plot it instead",
             "stability boundaries can be computed only for a single linear second-order equation");
     int rc = trace_job(hill, job, out, err);
+    if (rc != 0 && err != NULL)
+        translate_error(hill, err);
     job_destroy(hill);
     return rc;
 }

@@ -192,6 +192,13 @@ class Boundaries(House):
         self.assertIn(word, error["message"])
         self.assertEqual(p.stdout, "")
 
+    def test_refused_in_the_terms_of_equations(self):
+        faraday = equations("x'' + (1 + h*cos(Om*t))*x = 0", Om=[1, 2], h=[0, 1])
+        self.refused(faraday, "grid", "as values of h, because its coefficient")
+        self.refused(equations("x'' - x' + (a + cos(t))*x = 0", a=[0, 1]), "equations", "negative on average")
+        constant = self.write_job(equations("x'' + a*x = 0", a=[0, 1]))
+        self.assertIn('the key "period"', self.client("boundaries", constant, broker=False, code=8).stderr)
+
     def test_refused(self):
         job = hill()
         job["w"] = {"is": "cos(2*t)", "t": [0, 4]}
