@@ -68,16 +68,21 @@ static int read_word(struct job *job, const char *word, double *at, size_t *x, s
 }
 
 /* Of the axes that are left free one is what the edges are values of, and one that they go along.
- * All others have their first value. */
+ * All others have their first value. With "equations", the curves go along the longest one. */
 static void fix_others(const struct request *r, const struct job *job, size_t x, double *at)
 {
-    size_t y = job->slot[1].axis < 0 ? job->axis_count : (size_t)job->slot[1].axis;
+    int found = boundaries_find_axis(job);
+    size_t y = found < 0 ? job->axis_count : (size_t)found;
+    bool is_given = x < job->axis_count;
     struct buf first = {0};
     for (size_t i = 0; i < job->axis_count; i++)
         if (y == x || y == job->axis_count || !isnan(at[y]))
             y = isnan(at[i]) && i != x ? i : y;
-    for (size_t i = 0; i < job->axis_count && x == job->axis_count; i++)
-        x = isnan(at[i]) && i != y ? i : x;
+    for (size_t i = 0; i < job->axis_count && !is_given; i++)
+        if (isnan(at[i]) && i != y &&
+            (x == job->axis_count ||
+             (job_has_equations(job) && job->axis[i].values.count > job->axis[x].values.count)))
+            x = i;
     for (size_t i = 0; i < job->axis_count; i++)
         if (isnan(at[i]) && i != x && i != y) {
             at[i] = job->axis[i].values.values[0];

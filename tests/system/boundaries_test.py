@@ -122,6 +122,12 @@ class Boundaries(House):
         self.submit(hill(q=(0, 2, 5)))
         self.assertEqual(self.client("boundaries", "last").stdout, want)
 
+    def test_default_axes_of_equations(self):
+        axes = {"d": (-1, 4, 5), "c": [0, 0.1], "e": (0, 3, 4), "W": [1, 2]}
+        for names in ("dceW", "Wecd", "ceWd"):
+            job = equations("u'' + c*u' + (d + e*cos(W*t))*u = 0", **{name: axes[name] for name in names})
+            self.assertEqual(self.curves(job)["axes"], ["e", "d"])
+
     def test_no_symmetry(self):
         document = self.curves(hill("cos(2*t) + 0.3*sin(4*t + 1)", q=(0, 4, 9)))
         self.assertIsNone(document["even_about"])
