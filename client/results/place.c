@@ -62,16 +62,28 @@ void place_names(const struct job *job, const char *names[JOB_AXES_MAX])
         names[i] = job->axis[i].name;
 }
 
-int place_job(const struct job *job, const double *at, struct job **out, struct err *err)
+/* `zero` replaces the values that are 0. */
+static int decode_at(const struct job *job, const double *at, double zero, struct job **out,
+                     struct err *err)
 {
     struct expr_name fixed[JOB_AXES_MAX];
     struct expr_names names = {fixed, 0};
     struct buf document = {0};
     for (size_t i = 0; i < job->axis_count; i++)
         if (at && !isnan(at[i]))
-            fixed[names.count++] = (struct expr_name){.name = job->axis[i].name, .value = at[i]};
+            fixed[names.count++] = (struct expr_name){
+                .name = job->axis[i].name, .value = at[i] == 0 && zero != 0 ? zero : at[i]};
     job_encode(job, &document);
     int rc = job_decode_at(document.data, document.len, names, out, err);
     buf_fini(&document);
     return rc;
+}
+
+/* A term with the constant factor 0 is dropped, and with it may go the period that an output needs.
+ * A factor far below round-off keeps the term. */
+int place_job(const struct job *job, const double *at, struct job **out, struct err *err)
+{
+    if (decode_at(job, at, 0, out, err) == 0)
+        return 0;
+    return job_has_equations(job) ? decode_at(job, at, 0x1p-100, out, &(struct err){0}) : -1;
 }

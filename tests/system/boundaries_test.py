@@ -160,6 +160,12 @@ class Boundaries(House):
         turned = self.draw(equations(text, "1", a=a, q=q), "--transpose")
         self.assertLess(abs(turned - want).max(), 8)
 
+    def test_an_amplitude_fixed_at_zero(self):
+        job = equations("x'' + (a + b + q*cos(2*t))*x = 0", "nu", q=[0, 1], b=[0, 0.5], a=(0.1, 2, 3))
+        b, a = self.one(self.curves(job, "q=0"), "a_1")
+        numpy.testing.assert_allclose(a + b, [1, 1], atol=1e-12)
+        self.draw(job, "q=0")
+
     def test_many_values(self):
         q, a = self.one(self.curves(hill(), "--q", "1:0:2001"), "a_0")
         self.assertTrue((q == numpy.linspace(1, 0, 2001)).all())
