@@ -80,13 +80,16 @@ int stability_find(struct source *source, const struct axis *q, const struct axi
 
 #define TRACED 600 /* values across the picture */
 
-/* From edge to edge of the axis. */
-static struct job_values make_range(const struct axis *axis, size_t count)
+/* From edge to edge of the axis, or from the least to the greatest of the grid's values. */
+static struct job_values make_range(const struct axis *axis, const struct job_values *grid,
+                                    bool to_edges, size_t count)
 {
+    double least = grid->values[axis->order[0]],
+           greatest = grid->values[axis->order[axis->count - 1]];
     struct job_values v = {.count = count,
                            .log = axis->scale.kind == SCALE_LOG,
-                           .from = axis->scale.lo,
-                           .to = axis->scale.hi};
+                           .from = to_edges ? axis->scale.lo : least,
+                           .to = to_edges ? axis->scale.hi : greatest};
     double *values = mem_alloc(count, sizeof *values);
     job_values_write(&v, values);
     v.values = values;
@@ -108,15 +111,15 @@ static void add_curve(const struct boundaries *e, const struct boundary_curve *c
     }
 }
 
-int stability_trace(const struct job *job, const struct axis *q, const struct axis *a,
-                    struct contour *out, const char **label, struct err *err)
+static int trace_range(const struct job *job, const struct axis *q, const struct axis *a,
+                       bool to_edges, struct contour *out, struct err *err)
 {
     struct job wanted = *job, *part;
     struct boundaries edges;
     /* Only the ends of the axis y matter, but it must be the longer one to remain y. */
     bool turned = boundaries_find_axis(job) == 0;
-    wanted.axis[0].values = make_range(q, TRACED + turned);
-    wanted.axis[1].values = make_range(a, TRACED + !turned);
+    wanted.axis[0].values = make_range(q, &job->axis[0].values, to_edges, TRACED + turned);
+    wanted.axis[1].values = make_range(a, &job->axis[1].values, to_edges, TRACED + !turned);
     job_cut_tiles(&wanted);
     int rc = place_job(&wanted, NULL, &part, err);
     free(wanted.axis[0].values.values);
@@ -129,8 +132,19 @@ int stability_trace(const struct job *job, const struct axis *q, const struct ax
         for (size_t k = 0; k < edges.count; k++)
             add_curve(&edges, &edges.curve[k], q, a, turned, out);
         boundaries_fini(&edges);
-        *label = CRITERION_BOUNDARY;
     }
     job_destroy(part);
     return rc;
+}
+
+/* The picture extends half a cell beyond the grid, where a damping of 0 becomes negative, for
+ * example. The curves then end with the grid. */
+int stability_trace(const struct job *job, const struct axis *q, const struct axis *a,
+                    struct contour *out, const char **label, struct err *err)
+{
+    if (trace_range(job, q, a, true, out, &(struct err){0}) != 0 &&
+        trace_range(job, q, a, false, out, err) != 0)
+        return -1;
+    *label = CRITERION_BOUNDARY;
+    return 0;
 }

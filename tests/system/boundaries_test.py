@@ -160,6 +160,9 @@ class Boundaries(House):
         turned = self.draw(equations(text, "1", a=a, q=q), "--transpose")
         self.assertLess(abs(turned - want).max(), 8)
 
+    def test_plot_of_an_axis_that_must_not_become_negative(self):
+        self.draw(equations("x'' + (k^2 + q*cos(2*t))*x = 0", k=(0, 1.2, 3), q=(0, 1, 3)))
+
     def test_an_amplitude_fixed_at_zero(self):
         job = equations("x'' + (a + b + q*cos(2*t))*x = 0", "nu", q=[0, 1], b=[0, 0.5], a=(0.1, 2, 3))
         b, a = self.one(self.curves(job, "q=0"), "a_1")
