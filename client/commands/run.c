@@ -208,8 +208,12 @@ static void say_files(const struct run *run)
     const char *path = SHELL_WORD(run->folder.path);
     session_say(run->session, "  to draw a chart: hillsweep plot %s%s -o %s.png", here, path,
                 job->outputs[0].name);
-    session_say(run->session, "  to export as text: hillsweep results %s%s -o %s.csv", here, path,
-                job->outputs[0].name);
+    struct points all = {.source = &(struct source){.job = run->job.job}};
+    for (; all.count < job->output_count; all.count++)
+        all.fields[all.count] = all.count;
+    bool fits = points_check_lines(&all, NULL) == 0;
+    session_say(run->session, "  to export as text: hillsweep results %s%s%s%s -o %s.csv", here,
+                path, fits ? "" : " -f ", fits ? "" : job->outputs[0].name, job->outputs[0].name);
 }
 
 /* Finds the first failed point of a folder. */

@@ -127,6 +127,11 @@ class Dynamics(Case):
         rows, columns = np.nonzero(plot[..., 2] - plot[..., 0] > 30)
         np.testing.assert_allclose((rows.mean(), columns.mean()), np.array(plot.shape[:2]) / 2, atol=3)
 
+    def test_the_suggested_export_of_a_series_and_a_section(self):
+        job = self.write_job(DECAY | {"output": {"x": "x", "s": "section(x, 1, 2)"}})
+        said = self.client("run", job, broker=False).stderr
+        self.client(*said.split("to export as text: hillsweep")[1].split(), broker=False)
+
     def test_a_section_named_crossing(self):
         self.solve(DECAY | {"output": {"crossing": "section(x, 1, 2)"}})
         text = self.client("results", "out", "--format", "csv", broker=False).stdout
