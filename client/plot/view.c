@@ -187,6 +187,15 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
         if (points->count == 1 && !args_has(s->args, "field") &&
             job->outputs[i].section_length == length)
             points->fields[points->count++] = i;
+    if (points->count == 2 && points_check_lines(points, NULL) != 0) {
+        err_set(err, ERR_USAGE,
+                "a Poincaré map needs two sections with the same number of values, but %s has %zu "
+                "and %s has %zu",
+                points_name(points, 0), points->values[0], points_name(points, 1),
+                points->values[1]);
+        return err_hint(err, "select one section with --field, or omit a NAME=NUMBER argument to "
+                             "draw both as bifurcation diagrams");
+    }
     if (points->count > 2 || points_series(points) != (1U << points->count) - 1) {
         err_set(err, ERR_USAGE,
                 "all parameters are fixed at one value, and for a single point only one or two "
@@ -199,14 +208,25 @@ static int choose_map(struct view *v, const struct session *s, struct points *po
     return 0;
 }
 
-/* The statuses and the figure's size come from the last value of each section. */
+/* The statuses and the figure's size come from one value of each section. */
 static int take_sections(struct view *v, const struct session *s, struct points *points,
                          struct err *err)
 {
-    if (points_check_lines(points, err) ||
-        (job_points(points->source->job) == 1 && choose_map(v, s, points, err)))
+    const struct job *job = points->source->job;
+    size_t shortest = SIZE_MAX;
+    for (size_t k = 0; k < points->count; k++) {
+        size_t length = job->outputs[points->fields[k]].section_length;
+        if (length == 0 && points->values[k] > 1) {
+            err_set(err, ERR_USAGE,
+                    "the time series %s cannot share a figure with a Poincaré section",
+                    points_name(points, k));
+            return err_hint(err, "draw them in separate figures, selecting each with --field");
+        }
+        shortest = length > 0 && length < shortest ? length : shortest;
+    }
+    if (job_points(job) == 1 && choose_map(v, s, points, err))
         return -1;
-    points_choose_time(points, points_section_length(points) - 1);
+    points_choose_time(points, shortest - 1);
     return 0;
 }
 

@@ -132,6 +132,13 @@ class Dynamics(Case):
         said = self.client("run", job, broker=False).stderr
         self.client(*said.split("to export as text: hillsweep")[1].split(), broker=False)
 
+    def test_plot_sections_of_different_lengths(self):
+        self.solve(DECAY | {"output": {"x": "x", "long": "section(x, 0.5, 4)", "short": "section(x, 1, 2)"}})
+        answer = self.ask("plot", "out", "-f", "long", "-f", "short")
+        np.testing.assert_allclose([answer["greatest"], answer["more"][0]["greatest"]], np.exp([-0.5, -1]))
+        for words, *args in (("long has 4 and short has 2", "short", "k=1"), ("x cannot share a figure", "x")):
+            self.assertIn(words, self.client("plot", "out", "-f", "long", "-f", *args, broker=False, code=2).stderr)
+
     def test_a_section_named_crossing(self):
         self.solve(DECAY | {"output": {"crossing": "section(x, 1, 2)"}})
         text = self.client("results", "out", "--format", "csv", broker=False).stdout
