@@ -37,14 +37,14 @@ static int read_breakpoints(struct job_reader *r, const struct json *v)
 static int read_nested_coefficients(struct job_reader *r, const struct json *v)
 {
     struct job_data *d = r->function;
-    size_t pieces = d->breakpoint_count - 1, terms = 1, piece = 0;
+    size_t pieces = d->breakpoint_count - 1, terms = 1;
     if (json_length(v) != pieces) {
         job_refuse(r, v, "the piecewise polynomial has %zu lists of coefficients, but %zu pieces",
                    json_length(v), pieces);
         return err_hint(r->err, "give one list for each interval between two breakpoints");
     }
     for (const struct json *row = json_first(v); row != NULL; row = json_next(row)) {
-        if (json_numbers(row) == NULL || json_length(row) > MODEL_TABLE_TERMS) {
+        if (json_type(row) != JSON_ARRAY || json_length(row) > MODEL_TABLE_TERMS) {
             job_refuse(
                 r, row,
                 "the coefficients of each polynomial piece must be a list of 1 to %d numbers",
@@ -56,9 +56,10 @@ static int read_nested_coefficients(struct job_reader *r, const struct json *v)
     }
     d->coefficient_count = pieces * terms;
     d->coefficient = mem_alloc(d->coefficient_count, sizeof *d->coefficient);
-    for (const struct json *row = json_first(v); row != NULL; row = json_next(row))
-        memcpy(d->coefficient + terms * piece++, json_numbers(row),
-               json_length(row) * sizeof(double));
+    double *to = d->coefficient;
+    for (const struct json *row = json_first(v); row != NULL; row = json_next(row), to += terms)
+        if (job_read_elements(r, row, to) != 0)
+            return -1;
     return job_count_listed(r, v, d->coefficient_count);
 }
 

@@ -174,6 +174,8 @@ bool job_range_is_valid(const struct job_values *v);
 
 /* A list of numbers, or its placeholder in a document. *values is returned owned. */
 int job_read_list(struct job_reader *r, const struct json *v, double **values, size_t *count);
+/* Reads the numbers and constant expressions of a JSON array into out[0..json_length). */
+int job_read_elements(struct job_reader *r, const struct json *list, double *out);
 bool job_is_placeholder(const struct job_reader *r, const struct json *v);
 /* Adds to the numbers in all lists, and refuses more than JOB_LISTED_MAX. */
 int job_count_listed(struct job_reader *r, const struct json *v, size_t count);

@@ -210,7 +210,7 @@ bool job_is_placeholder(const struct job_reader *r, const struct json *v)
 }
 
 /* Numbers, or expressions of numbers; out has room for all of them. */
-static int read_elements(struct job_reader *r, const struct json *list, double *out)
+int job_read_elements(struct job_reader *r, const struct json *list, double *out)
 {
     const double *numbers = json_numbers(list);
     if (numbers && json_length(list) > 0)
@@ -238,7 +238,7 @@ static int read_any_list(struct job_reader *r, const struct json *v, double **va
     }
     *count = json_length(v);
     *values = mem_alloc(*count, sizeof **values);
-    return read_elements(r, v, *values);
+    return job_read_elements(r, v, *values);
 }
 
 int job_read_list(struct job_reader *r, const struct json *v, double **values, size_t *count)
@@ -268,7 +268,7 @@ int job_read_pair(struct job_reader *r, const struct json *v, double out[2])
         return err_hint(r->err, "write two numbers, as in \"%s\": [0, 1]%s", json_key(v),
                         json_length(v) > 2 ? "; write decimals with a point, not a comma" : "");
     }
-    return read_elements(r, v, out);
+    return job_read_elements(r, v, out);
 }
 
 int job_read_span(struct job_reader *r, const struct json *v, double *from, double *to)

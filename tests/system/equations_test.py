@@ -73,6 +73,11 @@ class Results(Case):
         self.assertIn("at T = 3", said)
         np.testing.assert_allclose(np.load(self.path("out/F.npy")), [0.5, np.nan])
 
+    def test_constant_expressions_in_the_lists_of_coefficients(self):
+        table = {"breakpoints": [0, 1, 2], "coefficients": [["1/3"], [2, "pi"]]}
+        data = self.solve(DECAY | {"equations": "x' = k*W(t)", "data": {"W": table}})
+        np.testing.assert_allclose(data["x"][0], [1, 4 / 3, 10 / 3 + np.pi / 2])
+
     def test_check_prints_the_system(self):
         self.assertIn("x'' = ", self.ask("check", self.write_job(ROTATION))["system"])
         self.assertRegex(self.client("check", "job.json", broker=False).stdout, r"(?m)^system +x'")
