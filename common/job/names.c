@@ -89,10 +89,10 @@ int job_check_name(struct job_reader *r, const struct json *v)
     if (job_is_name(name))
         return 0;
     job_refuse_key(r, v, "\"%.64s\" is not a valid name", name);
-    return err_hint(
-        r->err,
-        "start with a letter, continue with letters, digits or _, and use at most %d characters",
-        JOB_FIELD_MAX);
+    return err_hint(r->err,
+                    "start with a letter, continue with letters, digits or _, and use at most %d "
+                    "bytes (a Greek or Cyrillic letter takes 2)",
+                    JOB_FIELD_MAX);
 }
 
 bool job_names_use(struct expr_names names, const char *text, const char *word)

@@ -58,10 +58,10 @@ static int check_field_name(struct job_reader *r, const struct json *v)
     if (!json_key(v))
         return err_hint(r->err, "to store an expression, give it a name, as in {\"F\": \"%.100s\"}",
                         name);
-    return err_hint(
-        r->err,
-        "start with a letter, continue with letters, digits or _, and use at most %d characters",
-        JOB_FIELD_MAX);
+    return err_hint(r->err,
+                    "start with a letter, continue with letters, digits or _, and use at most %d "
+                    "bytes (a Greek or Cyrillic letter takes 2)",
+                    JOB_FIELD_MAX);
 }
 
 /* Whether it would compile if w had a period: then that is what to say. If not, what was meant may
