@@ -299,9 +299,9 @@ static void say_unknown(const struct run *run)
         uint64_t count = count_unknown(&from, k);
         if (count > 0)
             session_say(run->session,
-                        "%s values of %s have an infinite error estimate and may be completely "
-                        "wrong; a common cause is chaotic motion",
-                        count_format(count, text), job->outputs[k].name);
+                        "the output %s has an infinite error estimate at %s grid point%s, where it "
+                        "may be completely wrong; a common cause is chaotic motion",
+                        job->outputs[k].name, count_format(count, text), count == 1 ? "" : "s");
     }
     source_close(&from);
 }

@@ -54,14 +54,14 @@ class Trust(House):
         self.assertIn("cannot be continued beyond t = 2", said)
 
     def test_chaos(self) -> None:
-        """A run says how many values are noise, and not that of others."""
+        """A run says at how many points values are noise, and not that of others."""
         job = {"z": {"ddz": "-0.05*dz - (1 + h*cos(1.77*t))*sin(z)", "start": [0.1, 0], "t": [0, 400]},
                "grid": {"h": {"from": 0.1, "to": 0.9, "count": 5}}, "output": {"A": "z(400)", "B": "z(1)"}}
         said = self.client("run", self.write_job(job), broker=False).stderr
         unknown = numpy.count_nonzero(numpy.isinf(numpy.load(self.path("job/A.error.npy"))))
         self.assertGreater(unknown, 0)
-        self.assertIn(f"\n{unknown} values of A have an infinite error", said)
-        self.assertNotIn("values of B", said)
+        self.assertIn(f"the output A has an infinite error estimate at {unknown} grid point", said)
+        self.assertNotIn("the output B", said)
 
 
 if __name__ == "__main__":
