@@ -58,7 +58,7 @@ const char *advice_error_name(enum advice_error error)
         [ERROR_UNKNOWN] = "unknown",
         [ERROR_METHOD] = "method",
         [ERROR_INTERPOLATION] = "interpolation",
-        [ERROR_ROUNDING] = "round-off",
+        [ERROR_ROUNDING] = "rounding",
     };
     return NAMES[error];
 }

@@ -23,6 +23,10 @@ ROTATION = {
     "output": {"x": "x", "φ": "x'(-1)"},
 }
 DECAY = {"equations": "x' = -k*x", "start": {"x": 1}, "t": [0, 1, 2], "grid": {"k": [1, 2]}, "output": ["x"]}
+UNCERTAIN = DECAY | {
+    "equations": "x' = -k*W(t)*x^2",
+    "data": {"W": {"breakpoints": [0, 2], "coefficients": [1], "error": [1e-3]}},
+}
 SECTIONS = {
     "equations": "x'' + x = 0",
     "start": {"x": "r", "x'": 0},
@@ -77,6 +81,9 @@ class Results(Case):
         table = {"breakpoints": [0, 1, 2], "coefficients": [["1/3"], [2, "pi"]]}
         data = self.solve(DECAY | {"equations": "x' = k*W(t)", "data": {"W": table}})
         np.testing.assert_allclose(data["x"][0], [1, 4 / 3, 10 / 3 + np.pi / 2])
+
+    def test_check_of_an_error_beyond_the_tolerance(self):
+        self.assertEqual(self.ask("check", self.write_job(UNCERTAIN))["leading_error"], "rounding")
 
     def test_check_prints_the_system(self):
         self.assertIn("x'' = ", self.ask("check", self.write_job(ROTATION))["system"])
