@@ -38,6 +38,17 @@ static bool is_interpolated(const struct job *job)
     return !job_has_equations(job) && (!job->w_is || job->interpolation != JOB_EXACT);
 }
 
+bool advice_has_uncertain_table(const struct job *job)
+{
+    for (size_t i = 0; job_has_equations(job) && i < job->model->table_count; i++) {
+        const struct model_table *table = &job->model->table[i];
+        for (size_t k = 0; table->error != NULL && k < table->pieces; k++)
+            if (table->error[k] > job->tolerance)
+                return true;
+    }
+    return false;
+}
+
 /* By the error contract the method stays within the tolerance: what is beyond it is something else.
  */
 enum advice_error advice_leading_error(const struct job *job, const struct probe_samples *samples)
@@ -371,7 +382,9 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
             "in a trial run on a few grid points, the error reached %.3g times the tolerance, "
             "mainly due to %s",
             s->worst_error,
-            job_has_equations(job) ? "the sensitivity of the solution or the output to small errors"
+            advice_has_uncertain_table(job) ? ADVICE_TABLE_ERROR
+            : job_has_equations(job)
+                ? "the sensitivity of the solution or the output to small errors"
             : 2 * s->limited > s->points ? "round-off"
             : is_interpolated(job)       ? "the interpolation of w"
                                    : "the sensitivity of the output to the errors of z and z'");
@@ -386,8 +399,9 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
     if (s->limited && job_has_equations(job))
         advice_add(list, "limited",
                    "in a trial run, the error exceeded the tolerance at %s of %lld grid points, "
-                   "because of round-off or because the solution is sensitive to small errors",
-                   count_format((uint64_t)s->limited, text), (long long)s->points);
+                   "because of %s or because the solution is sensitive to small errors",
+                   count_format((uint64_t)s->limited, text), (long long)s->points,
+                   advice_has_uncertain_table(job) ? ADVICE_TABLE_ERROR : "round-off");
     else if (s->limited)
         advice_add(
             list, "limited",

@@ -27,6 +27,11 @@ enum advice_error {
 enum advice_error advice_leading_error(const struct job *job, const struct probe_samples *samples);
 const char *advice_error_name(enum advice_error error); /* "method", ... */
 
+/* Returns whether a function in "data" states an error above the tolerance. That error then takes
+ * the place of round-off. */
+bool advice_has_uncertain_table(const struct job *job);
+#define ADVICE_TABLE_ERROR "the stated error of a tabulated function"
+
 /* Each appends to the list; what exceeds ADVICE_MAX is left out. */
 void advice_add(struct advice *list, const char *kind, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -220,9 +220,11 @@ static void print_error(const struct check *c)
     };
     if (c->error == ERROR_UNKNOWN)
         return;
+    bool is_table = c->error == ERROR_ROUNDING && advice_has_uncertain_table(c->job);
     line("error",
          "the error is mainly due to %s, and reaches %.3g times the tolerance at %lld trial points",
-         LED[c->error], c->probe.samples.worst_error, (long long)c->probe.samples.points);
+         is_table ? ADVICE_TABLE_ERROR : LED[c->error], c->probe.samples.worst_error,
+         (long long)c->probe.samples.points);
 }
 
 static void print_fields(const struct job *job)

@@ -84,6 +84,9 @@ class Results(Case):
 
     def test_check_of_an_error_beyond_the_tolerance(self):
         self.assertEqual(self.ask("check", self.write_job(UNCERTAIN))["leading_error"], "rounding")
+        said = self.client("check", "job.json", broker=False).stdout
+        self.assertIn("due to the stated error of a tabulated function", said)
+        self.assertNotIn("round-off", said)
 
     def test_check_prints_the_system(self):
         self.assertIn("x'' = ", self.ask("check", self.write_job(ROTATION))["system"])
