@@ -204,7 +204,11 @@ static int conclude(struct verification *v, struct err *err)
         print_report(v);
     if (strcmp(r->state, "failed") == 0) {
         err_set(err, ERR_STORAGE, "%s could not be checked: %s", v->label, r->reason);
-        return err_hint(err, "restore the file, or delete the job and submit it again");
+        return err_hint(
+            err, "restore the file, or %s",
+            v->processes != NULL
+                ? "solve the job again in a new folder with `hillsweep run JOB.json -o DIR`"
+                : "delete the job and submit it again");
     }
     if (r->repaired < r->damaged) {
         err_set(err, ERR_STORAGE,

@@ -120,6 +120,7 @@ class Verify(House):
         os.truncate(os.path.join(out, "F.npy"), 5000)
         p = self.client("verify", out, broker=False, code=11)
         self.assertIn("F.npy is truncated", p.stderr)
+        self.assertIn("in a new folder with `hillsweep run", p.stderr)
         p = self.client("verify", self.folder + "/nothing", broker=False, code=2)
         self.assertIn("was not written by `hillsweep run", p.stderr)
 
