@@ -100,6 +100,13 @@ static int check_time(struct builder *b, struct expr_word w, node_id time)
     if (t == NULL || from == NULL || to == NULL || t->value == from->value ||
         (t->value > from->value) == (to->value >= from->value))
         return 0;
+    if (t->value > from->value) {
+        parse_fail(
+            p, w.at,
+            "the time %.15g is after the initial time, %.15g, but the job integrates backward",
+            t->value, from->value);
+        return err_hint(p->err, "use a time within the job's time span \"t\"");
+    }
     parse_fail(p, w.at, "the time %.15g is before the initial time, %.15g", t->value, from->value);
     return err_hint(p->err, "use a time within the job's time span \"t\"; to integrate backward, "
                             "list the times in decreasing order");

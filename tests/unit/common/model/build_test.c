@@ -219,6 +219,7 @@ static void test_refusals(void **state)
         {OSCILLATOR "out: max(x)", "out", 1,
          "is computed over a time span, but the job has only one time", "\"t\""},
         {OSCILLATOR "to: 5; out: x(-1)", "out", 1, "before the initial time", "backward"},
+        {OSCILLATOR "to: -5; out: x(1)", "out", 1, "the job integrates backward", "time span"},
         {OSCILLATOR "to: 5; out: x(t[11])", "out", 3, "out of range; the last output time", ""},
         {OSCILLATOR "to: 5; out: max(x, t > 6)", "out", 1, "outside", "from 0 to 5"},
         {OSCILLATOR "to: 5; out: max(x - mean(x))", "out", 1, "cannot contain another result",
