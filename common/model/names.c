@@ -126,6 +126,22 @@ static int parse_symbol(struct builder *b, struct expr_word w, const struct symb
 
 /* ---- unknown names ---- */
 
+/* Keyboards have the micro sign, U+00B5, which looks like the Greek letter mu, U+03BC. */
+static bool starts_with_mu(const char *s)
+{
+    return strncmp(s, "\xc2\xb5", 2) == 0 || strncmp(s, "\xce\xbc", 2) == 0;
+}
+
+/* Returns whether the unknown word is the name, but for the two kinds of mu. */
+static bool differs_in_mu(struct expr_word w, const char *name)
+{
+    size_t i = 0;
+    while (i < w.len &&
+           (w.at[i] == name[i] || (starts_with_mu(w.at + i) && starts_with_mu(name + i))))
+        i += w.at[i] == name[i] ? 1 : 2;
+    return i == w.len && name[i] == '\0';
+}
+
 static int refuse_unknown(struct builder *b, struct expr_word w)
 {
     struct expr_parser *p = &b->parser;
@@ -137,6 +153,13 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
     for (size_t i = 0; i < b->symbol_count; i++)
         names[n++] = b->symbol[i].name;
     parse_unknown(p, w, &(struct expr_scope){.variables = names, .variable_count = n});
+    for (size_t i = 0; i < n; i++)
+        if (!expr_word_is(w, names[i]) && differs_in_mu(w, names[i]))
+            err_hint(
+                p->err,
+                "did you mean \"%s\"? The micro sign (U+00B5) and the Greek letter mu (U+03BC) "
+                "look alike, but are different characters",
+                names[i]);
     mem_free((void *)names);
     struct expr_word rest = {w.at + 1, w.len - 1};
     if (w.at[0] == 'd' && (symbols_find_variable(b, rest) != NULL || expr_word_is(rest, "t")))

@@ -209,6 +209,7 @@ static void test_refusals(void **state)
         {"x' = x^2; periodic:", "start", 0, "requires a linear system", "transient"},
         {"x' = 1; to: t", "to", 1, "a time must not depend on time", "parameters"},
         {"x' = cos(t)*x; period: 3", "period", 0, "the stated period is wrong", "remove"},
+        {"μ' = 1; out: µ(0)", "out", 1, "unknown", "micro sign"},
         {"x' = 1; atol: -1", "atol", 0, "non-negative", "1e-12"},
         {"x' = 1; when e: x == 1", "when", 0, "must be an inequality", "two events"},
         {"x' = x^2; out: mu", "out", 1, "is nonlinear", "lyapunov"},
