@@ -289,7 +289,7 @@ static const struct command COMMANDS[] = {
      ALL_UNFINISHED, 2, ARGS_WORDS_MAX, command_priority},
     {"results", "JOB|DIR|JOB.json", "export results as .npy, .csv, .txt, .dat or .nc",
      "  hillsweep results 7 -o F.npy              write the output F of job 7 for NumPy\n  "
-     "hillsweep results 7 -o F.error.npy        write its errors; also status.npy, t.npy\n  "
+     "hillsweep results 7 -o F.error.npy        write its errors; also status.npy\n  "
      "hillsweep results out -o chart.nc         export the folder out as NetCDF, for xarray\n  "
      "hillsweep results out -o F.dat            write a table for gnuplot's splot\n  hillsweep "
      "results last | head             print a table, even while the job runs\n",

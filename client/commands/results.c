@@ -29,7 +29,7 @@
 enum { WAIT_MS = 1000, LATE_MS = 20, LATES_MAX = 250 };
 
 /* What a .npy file holds. Other formats have ARRAY_VALUES. */
-enum array { ARRAY_VALUES, ARRAY_ERRORS, ARRAY_STATUS, ARRAY_TIMES };
+enum array { ARRAY_VALUES, ARRAY_ERRORS, ARRAY_STATUS };
 
 /* One export. */
 struct export
@@ -263,19 +263,15 @@ static int carry_on(struct export *x, struct batch *b, struct err *err)
     return count_failed(x, b, err);
 }
 
-/* Appends the header of an array other than values, and the times, which need no solved point. */
+/* Appends the header of an array other than values. */
 static void begin_npy(const struct export *x, struct buf *out)
 {
-    static const char *const DTYPES[] = {
-        [ARRAY_ERRORS] = "<f4", [ARRAY_STATUS] = "|u1", [ARRAY_TIMES] = "<f8"};
-    const struct job *job = x->source.job;
     uint64_t shape[JOB_AXES_MAX + 1];
-    unsigned rank = x->array == ARRAY_TIMES ? job_times_shape(job, shape) : job_shape(job, shape);
+    unsigned rank = job_shape(x->source.job, shape);
     if (x->array == ARRAY_ERRORS && x->points.values[0] > 1)
         shape[rank++] = x->points.values[0];
-    npy_format_head(buf_grow(out, NPY_HEAD_BYTES), DTYPES[x->array], rank, shape);
-    if (x->array == ARRAY_TIMES)
-        job_times_write(job, buf_grow(out, job_times_count(job) * sizeof(double)));
+    npy_format_head(buf_grow(out, NPY_HEAD_BYTES), x->array == ARRAY_ERRORS ? "<f4" : "|u1", rank,
+                    shape);
 }
 
 static int write_head(struct export *x, struct batch *b, struct err *err)
@@ -336,9 +332,7 @@ static int export(struct export *x, struct err *err)
     int rc = watch_ends(x, err);
     if (rc == 0)
         rc = write_head(x, &b, err);
-    if (x->array == ARRAY_TIMES)
-        x->done = job_points(job);
-    else if (rc == 0)
+    if (rc == 0)
         rc = write_body(x, &b, err);
     progress_clear(&x->progress);
     if (end_nc(x, rc == 0 ? err : NULL))
@@ -361,8 +355,15 @@ static int export(struct export *x, struct err *err)
     return quiet ? 0 : rc;
 }
 
+static void say_not_coordinate(const struct export *x, const char *file, const char *coordinate)
+{
+    session_say(x->session,
+                "%s will hold the output %s, not the values of %s; to get those, export a .nc file",
+                file, points_name(&x->points, 0), coordinate);
+}
+
 /* A file that has the name of a stored array gets that array, unless --field contradicts the name.
- * An axis is an exception, because a name such as a.npy is often chosen arbitrarily. */
+ * Axes and times are exceptions, because a.npy and t.npy are often arbitrary names. */
 static int choose_array(struct export *x, const char *to, struct err *err)
 {
     const struct job *job = x->source.job;
@@ -380,13 +381,10 @@ static int choose_array(struct export *x, const char *to, struct err *err)
     if (strcmp(name, FILE_NAME_STATUS) == 0)
         x->array = ARRAY_STATUS;
     if (strcmp(name, FILE_NAME_TIMES) == 0 && job->series)
-        x->array = ARRAY_TIMES;
+        say_not_coordinate(x, name, "t");
     for (size_t i = 0; i < job->axis_count; i++)
         if (strcmp(name, file_name_axis(job, i, stored)) == 0)
-            session_say(x->session,
-                        "%s will hold the output %s, not the axis %s; to get the axes, export a "
-                        ".nc file",
-                        name, points_name(&x->points, 0), job->axis[i].name);
+            say_not_coordinate(x, name, job->axis[i].name);
     return 0;
 }
 
@@ -428,7 +426,7 @@ static void say_result(const struct export *x, const char *to)
                     x->source.view.first_failure);
     if (x->save.direct)
         return;
-    static const char *const ARRAYS[] = {"", "the errors of ", "the status", "the output times"};
+    static const char *const ARRAYS[] = {"", "the errors of ", "the status"};
     bool is_npy = x->format == FORMAT_NPY, has_name = is_npy && x->array <= ARRAY_ERRORS;
     session_say(x->session, "wrote %s: %s%s%s%s points of %s", to, ARRAYS[x->array],
                 has_name ? points_name(&x->points, 0) : "", is_npy ? ", " : "",

@@ -305,18 +305,19 @@ class Results(House):
             self.same(numpy.load(self.path(name)), numpy.load(self.path(f"out/{field}.npy")), name)
         self.assertIn("slope of out", self.client("plot", "out", "-o", "slope.svg", broker=False).stderr)
 
-    def test_a_file_is_named_after_errors_status_or_times(self):
+    def test_a_file_is_named_after_errors_or_status(self):
         job = {"z": {"ddz": "-a*z", "t": [0, "1/a", 2]}, "grid": {"a": [1, 2]}, "output": {"F": "z(1)", "x": "z"}}
         self.broker()
         self.worker()
         self.client("wait", self.submit(job))
         stored = self.results(1)
-        for name, *more in (["F.error.npy"], ["x.error.npy", "-f", "x"], ["status.npy"], ["t.npy"]):
+        for name, *more in (["F.error.npy"], ["x.error.npy", "-f", "x"], ["status.npy"]):
             self.client("results", "1", "-o", name, *more)
             self.assertEqual(read_bytes(self.path(name)), stored[name], name)
-        self.client("results", "1", "-o", "t.npy", "-f", "F")
-        self.assertEqual(read_bytes(self.path("t.npy")), stored["F.npy"])
-        self.assertIn("the output F, not the axis a", self.client("results", "1", "-o", "a.npy").stderr)
+        for name in "at":
+            said = self.client("results", "1", "-o", f"{name}.npy").stderr
+            self.assertIn(f"the output F, not the values of {name}", said)
+            self.assertEqual(read_bytes(self.path(f"{name}.npy")), stored["F.npy"])
         said = self.client("results", self.submit(job | {"errors": False}), "-o", "F.error.npy", code=2).stderr
         self.assertIn("has no stored errors", said)
 
