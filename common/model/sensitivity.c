@@ -163,7 +163,7 @@ static bool is_jump(const struct variational *v, node_id n)
         return false;
     if (x->op == NODE_TABLE)
         return table_jumps(&m->table[x->index], x->order);
-    return node_op_jumps(x->op);
+    return node_op_jumps(x->op) || (x->op == NODE_ATAN && m->graph.node[x->a].op == NODE_TAN);
 }
 
 /* Appends the nodes that make a root jump, as node_id; only the affected ones, unless that is NULL.
@@ -251,7 +251,8 @@ static void add_jump_events(struct variational *v, node_id jump)
     const struct expr_node x = m->graph.node[jump];
     if (x.op != NODE_STEP && x.op != NODE_SIGN) {
         sensitivity_refuse(
-            v, "the parameter shifts a discontinuity of floor, ceil, round, mod, arg or a table",
+            v,
+            "the parameter shifts a discontinuity of floor, ceil, round, mod, an angle or a table",
             "write jumps with step, sign or comparisons, as in sign(sin(omega*t))");
         return;
     }

@@ -28,6 +28,9 @@ class Switches(unittest.TestCase):
         forces = [
             "-sign(x)*abs(x)^p",
             "-x/abs(x)*abs(x)^p",
+            "-x/abs(3*p*x)",
+            "abs(-x/p)/(-3*x)",
+            "-x*abs(x)^-1*(p + 0.1)",
             "1 - max(x, 0)^p",
             "1 - where(x > 0, x^p, 0)",
             "1 - step(x)*abs(x)^p",
@@ -97,6 +100,10 @@ class Switches(unittest.TestCase):
         for drag in "sign(x')*(1 + x'^2)", "sign(x*x')*x", "sign(x')*x'*(1/x')", "step(x')*cos(x')":
             with self.subTest(drag=drag), self.assertRaisesRegex(hs.JobError, "may stick"):
                 solve(f"x'' = -x - c*{drag}", **job)
+
+    def test_a_sawtooth_wave_is_refused(self):
+        with self.assertRaisesRegex(hs.JobError, "discontinuity"):
+            solve("x' = atan(tan(k*t))", start={"x": 0}, t=5, k=K, output="diff(x(5), k)")
 
     def test_a_start_from_rest_on_the_switch(self):
         job = {"start": {"x": 0, "x'": 0}, "t": 15, "k": K, "output": "diff(x(15), k)"}
