@@ -30,6 +30,7 @@ struct model_state {
     /* It serves an output, as a sensitivity does, and is no part of the system. Such states come
      * last, and the others do not depend on them. */
     bool is_auxiliary;
+    bool has_sensitivity; /* an auxiliary state is its derivative by a parameter */
 };
 
 /* A piecewise polynomial: on [breakpoint[i], breakpoint[i + 1]) it is the sum over k of

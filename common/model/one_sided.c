@@ -3,6 +3,7 @@
  * graph's constructors remove the terms that vanish. */
 #include "common/model/one_sided.h"
 
+#include "common/base/buf.h"
 #include "common/model/clipping.h"
 #include <math.h>
 #include <string.h>
@@ -98,59 +99,48 @@ void one_sided_take_limits(struct expr_graph *g, node_id *roots, size_t count, n
 
 /* ---- continuity ---- */
 
-/* Replaces each power 0^p in the pair by 0, and appends p to the exponents. */
-static void assume_positive_exponents(struct expr_graph *g, node_id pair[2], struct buf *exponents)
+/* Replaces each power 0^p in the pair by 0. */
+static void assume_positive_exponents(struct expr_graph *g, node_id pair[2])
 {
     const node_id zero = node_constant(g, 0);
-    bool *is_used = node_reachable(g, pair, 2);
     node_id *image = mem_alloc(g->count, sizeof *image);
     for (size_t n = 0; n < g->count; n++) {
         const struct expr_node *x = &g->node[n];
-        const bool vanishes =
-            is_used[n] && x->op == NODE_POW && x->a == zero && !node_varies(g, x->b);
+        const bool vanishes = x->op == NODE_POW && x->a == zero && !node_varies(g, x->b);
         image[n] = vanishes ? zero : NODE_NONE;
-        if (vanishes)
-            buf_add(exponents, &x->b, sizeof x->b);
     }
     node_transfer(g, g, pair, 2, image, pair);
     mem_free(image);
-    mem_free(is_used);
 }
 
 /* Whether two nodes are equal where `zero` vanishes. A product vanishes with either factor. */
-static bool agree_at_zero(struct expr_graph *g, const node_id side[2], node_id zero, int depth,
-                          struct buf *exponents)
+static bool agree_at_zero(struct expr_graph *g, const node_id side[2], node_id zero, int depth)
 {
     node_id limit[2];
     restrict_roots(g, side, 2, zero, limit);
     if (limit[0] != NODE_NONE && limit[1] != NODE_NONE) {
         if (limit[0] != limit[1])
-            assume_positive_exponents(g, limit, exponents);
-        if (limit[0] == limit[1])
+            assume_positive_exponents(g, limit);
+        if (limit[0] == limit[1] || (node_is(g, limit[0], 0) && node_is(g, limit[1], 0)))
             return true;
     }
     const struct expr_node core = find_core(g, zero);
     return core.op == NODE_MUL && depth < FACTOR_DEPTH_MAX &&
-           agree_at_zero(g, side, core.a, depth + 1, exponents) &&
-           agree_at_zero(g, side, core.b, depth + 1, exponents);
+           agree_at_zero(g, side, core.a, depth + 1) && agree_at_zero(g, side, core.b, depth + 1);
 }
 
 bool one_sided_limits_agree(struct expr_graph *g, const node_id *roots, size_t count,
-                            node_id condition, struct buf *exponents)
+                            node_id condition)
 {
     node_id *below = mem_alloc(2 * count, sizeof *below), *above = below + count;
-    struct buf assumed = {0};
     bool agree = true;
     memcpy(below, roots, count * sizeof *roots);
     memcpy(above, roots, count * sizeof *roots);
     take_side(g, below, count, condition, -1);
     take_side(g, above, count, condition, 1);
     for (size_t i = 0; agree && i < count; i++)
-        agree = below[i] == above[i] ||
-                agree_at_zero(g, (node_id[]){below[i], above[i]}, condition, 0, &assumed);
-    if (agree && assumed.len > 0)
-        buf_add(exponents, assumed.data, assumed.len);
-    buf_fini(&assumed);
+        agree =
+            below[i] == above[i] || agree_at_zero(g, (node_id[]){below[i], above[i]}, condition, 0);
     mem_free(below);
     return agree;
 }

@@ -1,7 +1,6 @@
 #ifndef COMMON_MODEL_ONE_SIDED_H
 #define COMMON_MODEL_ONE_SIDED_H
 
-#include "common/base/buf.h"
 #include "common/expr/graph.h"
 
 /* One-sided limits of expressions at a switching surface, on which a *condition* is zero and its
@@ -15,9 +14,9 @@ int one_sided_compare_signs(const struct expr_graph *g, node_id a, node_id b);
 void one_sided_take_limits(struct expr_graph *g, node_id *roots, size_t count, node_id condition,
                            int side);
 
-/* Whether both limits of each root are equal, as those of sign(x) abs(x)^p are. If that needs
- * positive exponents, they are appended to `exponents` as node_id. */
+/* Whether both limits of each root are equal, as those of sign(x) abs(x)^p are. Special values
+ * of the parameters, such as p = 0, are disregarded. */
 bool one_sided_limits_agree(struct expr_graph *g, const node_id *roots, size_t count,
-                            node_id condition, struct buf *exponents);
+                            node_id condition);
 
 #endif

@@ -132,12 +132,21 @@ static bool is_arithmetic(enum node_op op)
     return op == NODE_ADD || op == NODE_SUB || op == NODE_MUL || op == NODE_DIV;
 }
 
+static bool is_exponential(const struct expr_graph *g, const struct expr_node *x)
+{
+    return x->op == NODE_POW && g->node[x->a].op == NODE_CONSTANT && g->node[x->a].value > 0;
+}
+
 static struct form expand_node(struct expansion *e, struct expr_node x)
 {
     if (x.op == NODE_NEG)
         return negate(find_form(e, x.a));
     if (x.op == NODE_POWI)
         return raise_form(e, find_form(e, x.a), e->graph->node[x.b].value);
+    if (is_exponential(e->graph, &x)) {
+        const struct form rate = find_form(e, node_apply(e->graph, NODE_LOG, x.a, NODE_NONE));
+        return apply_function(e, NODE_EXP, combine(e, NODE_MUL, rate, find_form(e, x.b)));
+    }
     if (is_arithmetic(x.op))
         return combine(e, x.op, find_form(e, x.a), find_form(e, x.b));
     return apply_function(e, x.op, find_form(e, x.a));
@@ -268,8 +277,9 @@ void removable_rewrite(struct expr_graph *g, node_id *roots, size_t count, struc
     e.place = mem_alloc(e.end, sizeof *e.place);
     memset(replacement, 0xff, e.end * sizeof *replacement);
     for (size_t n = 0; n < e.end; n++) {
-        e.variable = g->node[n].a;
-        if (is_used[n] && has_series(g->node[n].op) && node_varies(g, e.variable))
+        const struct expr_node x = g->node[n];
+        e.variable = has_series(x.op) ? x.a : is_exponential(g, &x) ? x.b : NODE_NONE;
+        if (is_used[n] && e.variable != NODE_NONE && node_varies(g, e.variable))
             find_replacements(&e, is_used, replacement, seams);
     }
     for (node_id n = (node_id)e.end; n-- > 0;) /* outer ones first, so that inner ones remain */

@@ -53,6 +53,8 @@ node_id sensitivity_add_state(struct variational *v, node_id parameter, size_t o
                    m->parameter[m->graph.node[parameter].index]);
     node_id node = model_add_state(m, buf_text(&name));
     m->state[added.state].is_auxiliary = true;
+    if (parameter != NODE_NONE)
+        m->state[origin].has_sensitivity = true;
     buf_fini(&name);
     buf_add(&v->added, &added, sizeof added);
     return node;
@@ -179,7 +181,7 @@ static void list_jumps(struct variational *v, const node_id *roots, size_t count
         if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n))
             continue;
         if ((x.op != NODE_STEP && x.op != NODE_SIGN) ||
-            !one_sided_limits_agree(g, roots, count, x.a, &v->exponents))
+            !one_sided_limits_agree(g, roots, count, x.a))
             buf_add(jumps, &n, sizeof n);
     }
     mem_free(reached);
@@ -261,7 +263,7 @@ static void add_jump_events(struct variational *v, node_id jump)
             return;
     sensitivity_check_crossing(v, x.a, NULL);
     const node_id rate = sensitivity_rate(v, x.a);
-    if (!one_sided_limits_agree(&m->graph, &rate, 1, x.a, &v->exponents))
+    if (!one_sided_limits_agree(&m->graph, &rate, 1, x.a))
         sensitivity_refuse(
             v, "the solution may stick to a discontinuity, as in dry friction",
             "smooth the discontinuity, for example by replacing sign(x') with tanh(x'/0.001)");

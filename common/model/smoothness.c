@@ -156,17 +156,6 @@ static bool *find_system_nodes(const struct model *m)
     return reached;
 }
 
-/* A function such as sign(x) abs(x)^p has a jump or a pole unless p is positive. */
-static node_id guard_exponents(struct variational *v)
-{
-    struct expr_graph *g = &v->model->graph;
-    const node_id *exponent = (const void *)v->exponents.data, zero = node_constant(g, 0);
-    node_id guard = zero;
-    for (size_t i = 0; i < v->exponents.len / sizeof *exponent; i++)
-        guard = node_where(g, node_apply(g, NODE_MAX, exponent[i], zero), guard, make_unknown(g));
-    return guard;
-}
-
 node_id smoothness_guard_output(struct variational *v, node_id output,
                                 node_id (*vary)(struct variational *v, node_id output))
 {
@@ -190,5 +179,5 @@ node_id smoothness_guard_output(struct variational *v, node_id output,
     }
     mem_free(in_system);
     mem_free(in_output);
-    return node_add(g, sum, guard_exponents(v));
+    return sum;
 }

@@ -18,9 +18,8 @@ node_id smoothness_guard_sample(struct variational *v, node_id time, bool is_mov
 /* For a count that is undecided. */
 node_id smoothness_guard_count(struct variational *v, node_id count);
 
-/* For the jumps and corners in an output and in the model's constants, for an initial state on the
- * surface of an event, and for v->exponents. `vary` differentiates an expression of parameters and
- * observables. */
+/* For the jumps and corners in an output and in the model's constants, and for an initial state on
+ * the surface of an event. `vary` differentiates an expression of parameters and observables. */
 node_id smoothness_guard_output(struct variational *v, node_id output,
                                 node_id (*vary)(struct variational *v, node_id output));
 

@@ -312,7 +312,6 @@ void variational_fini(struct variational *v)
 {
     buf_fini(&v->added);
     buf_fini(&v->seams);
-    buf_fini(&v->exponents);
 }
 
 int variational_differentiate(struct variational *v, node_id output, node_id parameter,

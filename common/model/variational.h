@@ -18,7 +18,6 @@
 struct variational {
     struct model *model;
     struct buf added;           /* of struct added_state (sensitivity.h) */
-    struct buf exponents;       /* of node_id: the derivatives hold only if these are positive */
     struct buf seams;           /* of node_id: steps that are no jumps (removable.h) */
     node_id parameter;          /* of the current derivative */
     const char *fault, *remedy; /* the first reason to refuse it */

@@ -13,6 +13,7 @@ PHASES = (np.arange(4000, dtype=np.longdouble) + 0.5) * np.arctan(np.longdouble(
 FUNCTIONS = [
     "x/(1 - exp(-x))",
     "expm1(x/8)/x",
+    "(x - 2)/(1 - e^(2 - x))",
     "(0.1*x + 0.05)/(exp(-(x + 0.5)/10) - 1)",
     "(1.5 - x)*cos(x)/(1 - exp(0.3*(x - 1.5)))",
     "c*x/(1 - exp(-c*x))",
@@ -99,6 +100,12 @@ class Removable(unittest.TestCase):
 
         assert_array_equal(chart.status, 1)
         assert_allclose(chart["v"] ** 2 / 2 + potential(chart["x"]), potential(1.0), rtol=1e-9)
+
+    def test_the_condition_of_an_event(self):
+        p = np.linspace(0.01, 1.9, 1000)
+        events = {"saturated": {"when": "1/tanh(x) - 1/x > 1/tanh(1) - 1", "stop": True}}
+        chart = solve("x' = 1", start={"x": "-p"}, t=4, p=p, events=events, output="end")
+        self.assert_covers(chart, "end", p + 1, 1e-15)
 
     def test_poles_remain(self):
         for function in "(x + 1e-9)/(1 - exp(-x))", "sin(x)/x^2", "1/tanh(x) - 1.000001/x":

@@ -28,8 +28,8 @@ class Switches(unittest.TestCase):
         forces = [
             "-sign(x)*abs(x)^p",
             "-x/abs(x)*abs(x)^p",
-            "-x/abs(3*p*x)",
-            "abs(-x/p)/(-3*x)",
+            "-x/abs(1.1*p*x)",
+            "abs(-x/p)/(-1.1*x)",
             "-x*abs(x)^-1*(p + 0.1)",
             "1 - max(x, 0)^p",
             "1 - where(x > 0, x^p, 0)",
@@ -57,7 +57,7 @@ class Switches(unittest.TestCase):
                 self.assert_vanishes(solve(f"x'' = -x - c*{drag}", p=p, **job))
 
     def test_a_sublinear_force_gives_few_digits(self):
-        job = {"start": {"x": -1, "x'": 0}, "t": 2, "k": K, "p": [0.33, 0.5, 0.9]}
+        job = {"start": {"x": -1, "x'": 0}, "t": 2, "k": K, "p": [0.4, 0.5, 0.9]}
         output = {"F": "diff(x(2), k) - x'(2)/k"}
         for force in "-sign(x)*abs(x)^p", "1 - 3*max(x, 0)^p", "p - 3*sqrt(max(x, 0))":
             with self.subTest(force=force):
@@ -90,10 +90,39 @@ class Switches(unittest.TestCase):
         assert_array_equal(chart.status, 1)
         assert_allclose(chart["F"], true, atol=1e-8)
 
-    def test_an_exponent_of_zero_is_a_jump(self):
-        job = {"start": {"x": 1, "x'": 0}, "t": 10, "c": 0.1, "p": [0, 1]}
-        chart = solve("x'' = -x - c*sign(x')*abs(x')^p", output={"F": "diff(x(10), c)"}, **job)
-        assert_array_equal(np.isfinite(chart.error["F"]), [False, True])
+    def test_a_kink_that_is_a_jump_has_an_infinite_error(self):
+        job = {"start": {"x": "-k", "y": 0}, "t": 4, "k": K, "output": "diff(y(4), k)"}
+        cases = {
+            "sign(x)*abs(x)^p": [0, 1e-9, 0.01],
+            "x*abs(x)^(p - 1)": [0],
+            "where(x > 0, x/(x + p), 0)": [0],
+            "sin(x)/(abs(x) + p)": [0],
+        }
+        for rate, p in cases.items():
+            error = solve(["x' = 1", f"y' = {rate}"], p=[*p, 1], **job).error["F"]
+            with self.subTest(rate=rate):
+                assert_array_equal(np.isfinite(error).any(axis=1), [False] * len(p) + [True])
+
+    def test_a_rotor_whose_speed_jumps_at_a_root_is_neutral(self):
+        job = {"start": {"x": 0.3}, "t": 300, "k": K, "output": "lyapunov"}
+        chart = solve("x' = where(sin(x) > 0, k + sqrt(sin(x)), 1)", **job)
+        assert_array_less(abs(chart["lyapunov"]), 0.01)
+
+    def test_a_switch_within_a_branch_that_has_no_value(self):
+        job = {"start": {"x": -0.5, "x'": "k"}, "t": 9, "k": K / 2}
+        job["output"] = {"F": "x(9)", "growth": "lyapunov"}
+        first, second = (
+            solve(f"x'' = -x - where(x > 0, max(5*{base}^1.5 + 0.9*x', 0), 0)", **job)
+            for base in ("x", "max(x, 0)")
+        )
+        assert_array_equal(first.status, 1)
+        assert_allclose(first["growth"], second["growth"], atol=1e-5)
+
+    def test_an_integral_that_starts_from_zero(self):
+        p = np.linspace(1.1, 4, 30)
+        job = {"start": {"x": -0.75, "y": 0}, "t": 2, "p": p}
+        output = {"F": "y(2) - 1.25^(p + 1)/(p + 1)"}
+        self.assert_vanishes(solve(["x' = 1", "y' = max(x, 0)^p"], output=output, **job))
 
     def test_friction_that_may_stick_is_refused(self):
         job = {"start": {"x": 1, "x'": 0}, "t": 10, "c": [0.1], "output": "diff(x(10), c)"}
@@ -112,6 +141,17 @@ class Switches(unittest.TestCase):
             for spring in ("where(x > 0, k*x, x)", "x - (k - 1)*max(x, 0)")
         )
         assert_allclose(first["F"], second["F"], atol=1e-9)
+
+    def test_hysteresis_from_rest(self):
+        laws = [
+            "x'*(1 - abs(z)^p*(sign(x'*z) + 1)/2)",
+            "x' - (abs(x')*abs(z)^(p - 1)*z + x'*abs(z)^p)/2",
+        ]
+        job = {"start": {"x": 0, "x'": 0, "z": 0}, "t": 10, "k": K, "p": EXPONENTS[1:]}
+        job["output"] = "diff(x(10), p)"
+        first, second = (solve(["x'' = cos(t) - k*x - z", f"z' = {x}"], **job) for x in laws)
+        assert_array_less(abs(first["F"] - second["F"]), first.error["F"] + second.error["F"])
+        assert_array_less(first.error["F"] + second.error["F"], 1e-7)
 
     def test_a_response_that_stays_on_a_kink(self):
         job = {"start": {"x": 0, "x'": 0}, "t": 20, "b": [0, 0.1]}

@@ -107,6 +107,9 @@ int graph_expr(struct graph *g, const struct expr *e, const int *in);
 /* The node of one operation of an expression, by its name; b is a where there is one operand. */
 int graph_apply(struct graph *g, const char *name, int a, int b);
 
+/* Whether a GRAPH_SIGN switches at the zeros of x. */
+bool graph_switches_with(struct graph *g, int sign, int x);
+
 /* function(a), whose derivative by a its maker writes into `slope` when that is GRAPH_NONE. */
 int graph_function(struct graph *g, void (*function)(size_t n, const double *x, double *f), int a);
 

@@ -54,11 +54,16 @@ static int find_argument(struct graph *g, int x, int *is_turned)
     return x;
 }
 
+bool graph_switches_with(struct graph *g, int sign, int x)
+{
+    int is_turned, argument = find_argument(g, x, &is_turned);
+    return argument == g->node[sign].a;
+}
+
 static int is_on_surface(struct graph *g, int x)
 {
-    int is_turned;
     return g->surface != GRAPH_NONE && g->node[g->surface].op == GRAPH_SIGN &&
-           find_argument(g, x, &is_turned) == g->node[g->surface].a;
+           graph_switches_with(g, g->surface, x);
 }
 
 static int add_sign(struct graph *g, int x)

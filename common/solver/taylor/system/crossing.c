@@ -200,8 +200,9 @@ static void settle_on_level(struct system_work *w, size_t index, struct search *
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
-    uint32_t lanes = w->live & ~(w->bridging | w->standing);
+    uint32_t lanes = w->live & ~(w->bridging | w->standing), undefined = 0;
     FOR_LANES (k, lanes) {
+        undefined |= isnan(m->argument.series[k]) ? lane_bit(k) : 0;
         if (m->event != NO_INDEX && m->side[k] > 0)
             rearm_event(w, m, k);
         double side = m->side != NULL ? m->side[k] : 0;
@@ -215,6 +216,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         else if (m->side != NULL && !m->is_weight && !is_held(m, k))
             settle_on_level(w, index, s, k);
     }
+    w->undefined[index] = (w->undefined[index] & ~lanes) | undefined;
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];

@@ -19,7 +19,8 @@
 #define CHATTER_GAP       0x1p-16
 #define CHATTER_ROUNDINGS 0x1p14
 
-#define GRAZING_MAX 0.2 /* relative change of the rate of a condition within its time's error */
+#define KINK_JUMP_MAX 1e-4 /* of a state's peak, in a usual step */
+#define GRAZING_MAX   0.2  /* relative change of the rate of a condition within its time's error */
 
 bool jump_fires_event(const struct system_work *w, size_t k)
 {
@@ -78,12 +79,51 @@ void jump_measure(struct system_work *w, size_t k)
         w->grazed |= lane_bit(k);
 }
 
+/* A state that is still zero has no size, so its second term stands in for that. */
+static double estimate_size(const struct system_work *w, size_t state, size_t k, double duration)
+{
+    const double peak = row_of(w, w->peak, state)[k], step = duration / w->program.unit[k];
+    if (peak > 0)
+        return peak;
+    tape_run_second(w->program.tape);
+    return fabs(w->program.state[state][2 * w->lanes + k]) * step * step;
+}
+
+/* A kink may be a jump after all, as that of sin(x) / abs(x) is, or that of sign(x) abs(x)^p for a
+ * small p. The sensitivities then lack its effect. */
+static bool is_unexpected(const struct system_work *w, size_t k)
+{
+    const struct lane *l = &w->lane[k];
+    if (l->crossing.monitor == NO_INDEX || !w->program.monitor[l->crossing.monitor].is_kink)
+        return false;
+    const double elapsed = fabs(w->program.time[k] - l->initial_time);
+    const double usual = elapsed / (w->steps[k] + 1);
+    if (elapsed < BRIEF_SHARE * w->span[k])
+        return false; /* states that start from rest have no digits yet */
+    for (size_t i = 0; i < w->state_count; i++) {
+        const double change = fabs(rate_of(w, i, k) - row_of(w, w->rate_before, i)[k]) * usual;
+        if (w->system->model->state[i].has_sensitivity && change > 0 &&
+            change > KINK_JUMP_MAX * estimate_size(w, i, k, usual))
+            return true;
+    }
+    return false;
+}
+
+void jump_complete(struct system_work *w, uint32_t lanes)
+{
+    FOR_LANES (k, lanes & (w->crosses | w->mid_jump) & ~w->fresh)
+        w->unreliable |= is_unexpected(w, k) ? lane_bit(k) : 0;
+    w->crossing_kernel->complete_jump(w, lanes);
+}
+
 void jump_resume(struct system_work *w, uint32_t accepted)
 {
     w->mid_jump &= w->bridging | w->standing | ~accepted;
     FOR_LANES (k, w->mid_jump & w->bridging & accepted) {
-        jump_measure(w, k); /* the tangents have been recombined since the crossing */
-        w->crossing_kernel->complete_jump(w, lane_bit(k));
+        jump_measure(w, k); /* the tangents have been recombined since then */
+        for (size_t i = 0; i < w->program.monitor_count; i++)
+            row_of(w, w->old_argument, i)[k] = w->program.monitor[i].argument.series[k];
+        w->jumped |= lane_bit(k);
     }
 }
 

@@ -58,6 +58,18 @@ static void perturb_lane(struct system_work *w, size_t k)
     }
 }
 
+/* Whether the error of a state cannot affect the linearisation: it is auxiliary, and so solves a
+ * linear equation, or it is an integral that no other state depends on. */
+static bool is_passive(const struct system_work *w, size_t state)
+{
+    const struct model_state *s = w->system->model->state;
+    for (size_t i = 0; !s[state].is_auxiliary && i < w->state_count && !s[i].is_auxiliary; i++)
+        for (size_t j = 0; j < w->program.rhs[i].partial_count; j++)
+            if (w->program.rhs[i].partial[j].state == state)
+                return false;
+    return true;
+}
+
 static bool is_large_change(const struct system_work *w, size_t i, size_t k, double *change)
 {
     double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
@@ -67,20 +79,21 @@ static bool is_large_change(const struct system_work *w, size_t i, size_t k, dou
 
 static bool has_large_change(const struct system_work *w, size_t k, double *change)
 {
-    for (size_t i = 0; i < w->state_count && !w->system->model->state[i].is_auxiliary; i++)
-        if (is_large_change(w, i, k, change))
+    for (size_t i = 0; i < w->state_count; i++)
+        if (is_large_change(w, i, k, change) && !is_passive(w, i))
             return true;
     return false;
 }
 
-/* The auxiliary states solve linear equations, so their own errors may have any size. They are
- * often as large as a sensitivity that has just begun to grow from zero. A remainder is one more
- * error. */
-static void add_auxiliary_remainders(struct system_work *w, size_t k, double *remainder)
+/* A passive state that has just begun to grow from zero often has no correct digits. Its remainder
+ * is one more error. */
+static void add_passive_remainders(struct system_work *w, size_t k, double *remainder)
 {
     const double scale = w->error_weight[k] * sqrt(w->steps[k] + 1);
     for (size_t i = 0; i < w->state_count; i++)
-        if (w->system->model->state[i].is_auxiliary && is_large_change(w, i, k, remainder)) {
+        if (is_large_change(w, i, k, remainder) && is_passive(w, i) &&
+            isfinite(
+                row_of(w, remainder, i)[k])) { /* the slope of a root is infinite at its zero */
             double *v = &tangent_of(w, i % w->error_tangents, i)[k];
             *v += copysign(REMAINDER_SAFETY * row_of(w, remainder, i)[k] / scale, *v);
         }
@@ -106,7 +119,7 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     tape_run_start(w->program.tape);
     FOR_LANES (k, lanes) {
         w->unreliable |= has_large_remainder(w, k) ? lane_bit(k) : 0;
-        add_auxiliary_remainders(w, k, w->slope);
+        add_passive_remainders(w, k, w->slope);
     }
     for (size_t i = 0; i < w->state_count; i++)
         FOR_LANES (k, lanes)

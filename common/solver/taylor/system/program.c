@@ -294,7 +294,29 @@ static void locate_rows(const struct builder *b)
         p->rhs[f] = locate_function(b, &b->function[f]);
 }
 
-static void locate_monitors(const struct builder *b)
+/* Whether an auxiliary event has the surface of a switch. */
+static bool has_auxiliary_event(struct builder *b, int switch_node)
+{
+    const struct model *m = b->system->model;
+    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+        if (e->is_auxiliary &&
+            graph_switches_with(b->graph, switch_node, translate(&b->translation, e->condition)))
+            return true;
+    return false;
+}
+
+static bool is_kink(struct builder *b, size_t monitor)
+{
+    const struct monitor *m = &b->program->monitor[monitor];
+    if (m->kind != GRAPH_SIGN || m->event != NO_INDEX)
+        return false;
+    for (size_t j = 0; j < m->argument.partial_count; j++)
+        if (b->system->model->state[m->argument.partial[j].state].has_sensitivity)
+            return !has_auxiliary_event(b, b->switch_node[monitor]);
+    return false;
+}
+
+static void locate_monitors(struct builder *b)
 {
     struct program *p = b->program;
     p->is_smooth = b->system->table_node_count == 0;
@@ -308,6 +330,7 @@ static void locate_monitors(const struct builder *b)
             m->side = find_row(b, b->switch_node[i]);
         if (m->is_weight)
             m->held = m[-1].held = find_row(b, b->surface[surface++].held);
+        m->is_kink = is_kink(b, i);
         p->is_smooth &= m->side == NULL;
         p->has_state_crossings |= m->argument.partial_count > 0;
     }

@@ -73,6 +73,7 @@ struct monitor {
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;
     bool is_weight;
+    bool is_kink; /* the sensitivities move this switch, and assume that no rate jumps at it */
 };
 
 static inline bool is_held(const struct monitor *m, size_t k)

@@ -40,7 +40,7 @@ void round_prepare(struct system_work *w)
 {
     round_evaluate(w);
     sides_update(w);
-    w->crossing_kernel->complete_jump(w, w->jumped | w->fresh);
+    jump_complete(w, w->jumped | w->fresh);
     limit_undefined_conditions(w);
     w->jumped = w->fresh = 0;
 }

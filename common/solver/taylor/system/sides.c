@@ -68,15 +68,17 @@ static bool update_switch(const struct system_work *w, const struct monitor *m, 
 }
 
 /* An argument that has not jumped keeps its side, although it may be beyond its level by a rounding
- * error. Returns the other lanes. */
+ * error. One that had no value has no reliable side. Returns the other lanes. */
 static uint32_t take_jumped(struct system_work *w, size_t index)
 {
     const struct monitor *m = &w->program.monitor[index];
     double *old = row_of(w, w->old_argument, index);
-    uint32_t lanes = w->fresh;
+    uint32_t lanes = w->fresh | (w->jumped & w->undefined[index]);
     FOR_LANES (k, w->fresh | w->jumped) {
         lanes |= bits_of(m->argument.series[k]) != bits_of(old[k]) ? lane_bit(k) : 0;
         old[k] = m->argument.series[k];
+        w->undefined[index] &= ~lane_bit(k);
+        w->undefined[index] |= isnan(old[k]) ? lane_bit(k) : 0;
     }
     return lanes;
 }
@@ -116,6 +118,8 @@ void sides_catch_up(struct system_work *w, size_t k)
         if (m->side == NULL || x == 0 || isnan(x) || sides_find(w, m, k) == m->side[k] ||
             (is_held(m, k) && !m->is_weight))
             continue;
+        if ((w->jumped & w->undefined[i] & lane_bit(k)) != 0)
+            continue; /* sides_update follows */
         /* One that was crossed a moment ago may not have reached its level yet. */
         if (i != l->crossing.monitor || !is_after_crossing) {
             w->due[i] |= lane_bit(k);
@@ -124,15 +128,27 @@ void sides_catch_up(struct system_work *w, size_t k)
     }
 }
 
+/* Beyond the zero of a root the states have no rates, so they keep those of the bridging step. */
+static double find_bridged_rate(struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct program *p = &w->program;
+    if (!isfinite(m->argument.series[w->lanes + k])) {
+        for (size_t i = 0; i < w->state_count; i++)
+            p->state[i][w->lanes + k] = row_of(w, w->rate_before, i)[k] * p->unit[k];
+        tape_run_second(p->tape);
+    }
+    return m->argument.series[w->lanes + k] / p->unit[k];
+}
+
 /* An argument that a bridging step has moved across its level has a rate, so that the errors of the
  * states move the time of the crossing. One that has jumped across has none. */
-static struct crossing describe_due(const struct system_work *w, size_t index, size_t k)
+static struct crossing describe_due(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     struct crossing c = {.monitor = index,
                          .side = m->event != NO_INDEX ? -m->side[k] : sides_find(w, m, k)};
     if ((w->bridged[index] & lane_bit(k)) != 0 && m->argument.terms > 1) {
-        const double rate = m->argument.series[w->lanes + k] / w->program.unit[k];
+        const double rate = find_bridged_rate(w, m, k);
         c.rate = isfinite(rate) ? rate : 0;
         c.level = m->kind == GRAPH_FLOOR ? find_greater(c.side, m->side[k]) : 0;
     }

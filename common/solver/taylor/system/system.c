@@ -154,13 +154,20 @@ static bool is_homogeneous(struct system *s)
 static void remove_singularities(struct system *s)
 {
     struct model *m = s->model;
-    const size_t signals = s->observers.signal_count, count = signals + m->state_count;
-    node_id *function = s->signal = mem_alloc(count + 1, sizeof *s->signal);
-    for (size_t i = 0; i < count; i++)
-        function[i] = i < signals ? s->observers.signal[i] : m->state[i - signals].rhs;
-    removable_rewrite(&m->graph, function, count, NULL);
-    for (size_t i = 0; i < m->state_count; i++)
-        m->state[i].rhs = function[signals + i];
+    const size_t signals = s->observers.signal_count, n = m->state_count;
+    s->signal = mem_alloc(signals + n + m->event_count + 1, sizeof *s->signal);
+    node_id *rhs = s->signal + signals, *condition = rhs + n;
+    for (size_t i = 0; i < signals; i++)
+        s->signal[i] = s->observers.signal[i];
+    for (size_t i = 0; i < n; i++)
+        rhs[i] = m->state[i].rhs;
+    for (size_t e = 0; e < m->event_count; e++)
+        condition[e] = m->event[e].condition;
+    removable_rewrite(&m->graph, s->signal, signals + n + m->event_count, NULL);
+    for (size_t i = 0; i < n; i++)
+        m->state[i].rhs = rhs[i];
+    for (size_t e = 0; e < m->event_count; e++)
+        m->event[e].condition = condition[e];
 }
 
 struct system *system_create(const struct model *model)

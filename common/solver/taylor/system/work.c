@@ -107,8 +107,9 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(2 * w->program.monitor_count + 1, sizeof *w->due);
+    w->due = mem_alloc(3 * w->program.monitor_count + 1, sizeof *w->due);
     w->bridged = w->due + w->program.monitor_count;
+    w->undefined = w->bridged + w->program.monitor_count;
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
         w->floor[i] = s->model->state[i].atol / s->model->tolerance;

@@ -153,8 +153,9 @@ struct system_work {
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
-    uint32_t *due;     /* [monitor] lanes on which it changes its side before the next step */
-    uint32_t *bridged; /* [monitor] those on which a bridging step has caused that */
+    uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
+    uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
+    uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
 
     /* ---- sets of lanes ---- */
     uint32_t live;
@@ -410,7 +411,9 @@ bool jump_fires_event(const struct system_work *w, size_t k);
 bool jump_fires_also(const struct system_work *w, size_t k, size_t event);
 /* Finds the error of the time of the crossing at the end of a lane's step. */
 void jump_measure(struct system_work *w, size_t k);
-/* Completes the crossings of the lanes in mid_jump that have now taken a bridging step. */
+/* Completes discontinuities, once the right-hand side after them has been evaluated. */
+void jump_complete(struct system_work *w, uint32_t lanes);
+/* Lets round_prepare complete the lanes in mid_jump that have now taken a bridging step. */
 void jump_resume(struct system_work *w, uint32_t accepted);
 /* Applies the crossing at the end of a lane's step. This may finish the point. */
 void jump_cross(struct system_work *w, size_t k);
