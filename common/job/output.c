@@ -211,7 +211,7 @@ static int check_output_times(struct job_reader *r, const struct json *v, const 
         expr_solution(e, i, &solution, &t);
         if (expr_reduction(e, i))
             rc = check_reduction(r, v, expr_reduction(e, i));
-        else if (t != EXPR_EACH_TIME || solution != QUANTITIES_SOLUTIONS) /* that is t itself */
+        else if (t != EXPR_EACH_TIME || solution < QUANTITIES_SOLUTIONS) /* not t or w */
             rc = check_solution(r, v, names[solution], &quantities_of_time[solution], t);
     }
     return rc;

@@ -235,6 +235,7 @@ class EitherWay(unittest.TestCase):
             "max(atan(dz/z))": np.pi / 2,
             "mean(tanh(dz/z))": 0,
             "mean(log(abs(z)))": -np.log(2),
+            "count(z^3 < 0)": np.arange(1, 9),
             "count(sqrt(z^2) < 1e-9)": 2 * np.arange(1, 9),
         }
         for output, true in cases.items():
@@ -243,6 +244,18 @@ class EitherWay(unittest.TestCase):
                 assert_array_equal(chart.status, 1)
                 assert_array_equal(abs(chart["F"] - true) <= chart.error["F"], True)
                 self.assertLess(chart.error["F"].max(), 1e-6)
+
+    def test_a_series_of_a_nonlinear_equation_may_use_the_drive(self):
+        t = np.linspace(0, 3, 7)
+        job = {"w": "cos(2*t)", "ddz": "-(a + q*w)*sin(z)", "start": [1, 0], "q": 1, "a": 2}
+        chart = hs.solve(t=t, output={"x": "z", "F": "w*z"}, **job)
+        assert_allclose(chart["F"], np.cos(2 * t) * chart["x"], atol=1e-14)
+
+    def test_a_root_of_the_position_has_finite_errors(self):
+        job = {"w": "cos(2*t)", "start": [0.5, 0.2], "t": 10, "output": "z(10)"}
+        job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
+        chart = hs.solve(ddz="-0.1*dz - a*z + q*w - 0.3*sqrt(abs(z))", **job)
+        assert_array_equal(chart.status, 1)
 
     def test_conditions_at_rest_keep_their_errors(self):
         job = {

@@ -163,6 +163,27 @@ class Conditions(unittest.TestCase):
         at_limit = "x'' + x + sign(x') = 0.05*p*max(t - 1, 0)"
         self.assert_close(solve(at_limit, {"x": 1, "x'": 0}, 7, {"X": "x(7)"}, 1e-9), "X", 1)
 
+    def test_a_kink_that_rests_on_its_level_while_friction_holds(self):
+        job = {"start": {"x": 0.5, "x'": 0.2}, "t": 10, "tolerance": 1e-6}
+        job |= {"q": np.linspace(0, 1, 21), "a": np.linspace(0.5, 5, 46)}
+        equation = "x'' = -a*x - 0.3*sign(x') + q*1.5*cos(2*t)"
+        first, second = (
+            hs.solve(equation, output=f"mean({x})", **job) for x in ("abs(x*x')", "abs(x)*abs(x')")
+        )
+        error = first.error["F"] + second.error["F"]
+        assert_array_equal(abs(first["F"] - second["F"]) <= error, True)
+        self.assertLess(error.max(), 1e-6)
+
+    def test_a_force_that_only_touches_its_jump(self):
+        job = {"start": {"x": 0, "x'": 0}, "t": 10, "tolerance": 1e-6, "output": "mean(x)"}
+        job |= {"q": np.linspace(0, 1, 12), "a": np.linspace(0.5, 5, 16)}
+        first, second = (
+            hs.solve(f"x'' + 0.1*x' + (a + q*cos(2*t))*x = {force}", **job)
+            for force in ("mod(sin(2*t), 1)", "sin(2*t) + (sin(2*t) < 0)")
+        )
+        assert_array_equal(abs(first["F"] - second["F"]) <= first.error["F"], True)
+        self.assertLess(first.error["F"].max(), 1e-3)
+
     def test_events_with_roots(self):
         offsets = {
             "max(x - p, 0)^1.5 > 0.001": 0.01,

@@ -93,6 +93,16 @@ class Coverage(unittest.TestCase):
 
 
 class Work(unittest.TestCase):
+    def test_an_oscillating_function_of_a_growing_solution(self) -> None:
+        """Following each of its oscillations would take minutes."""
+        signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
+        self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
+        job = {"w": "-2*cos(2*t)", "damping": "0.1", "t": 40, "output": "mean(cos(z)^2)"}
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            chart = hs.solve(q=np.linspace(0, 1, 6), a=np.linspace(0.5, 5, 6), **job)
+        assert_array_equal(chart.status[0], 1)
+
     def test_a_zero_of_high_order(self) -> None:
         """Bisection with one bound for a whole piece would take minutes."""
         signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)

@@ -139,6 +139,8 @@ static node_id invert_layer(struct expr_graph *g, enum node_op op, struct layer 
         return sign_of_constant(g, level) > 0 ? node_apply(g, NODE_LOG, level, NODE_NONE)
                                               : NODE_NONE;
     case NODE_SIGN:
+    case NODE_POWI:
+    case NODE_CBRT:
         return node_is(g, level, 0) ? level : NODE_NONE;
     default:
         return NODE_NONE;

@@ -283,18 +283,45 @@ static bool may_stick_at_threshold(const struct model *m)
 }
 
 /* A period that must be found numerically is found once per slice, but otherwise once per point. */
-static bool is_singular_reduction(const struct model *m, const struct observable *o)
+/* Returns the function that a reduction follows through time, or NODE_NONE. */
+static node_id find_signal(const struct observable *o)
 {
-    const bool has_signal =
-        o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN || o->kind == OBSERVE_MEAN;
-    const node_id signal = has_signal ? o->node : o->trigger.node;
-    return node_may_be_singular(&m->graph, &signal, 1);
+    const bool is_own = o->kind == OBSERVE_MAX || o->kind == OBSERVE_MIN || o->kind == OBSERVE_MEAN;
+    return is_own ? o->node : o->trigger.node;
+}
+
+static bool uses_response(const struct expr_graph *g, node_id root)
+{
+    bool *is_used = node_reachable(g, &root, 1), is_found = false;
+    for (size_t n = 0; n < g->count; n++)
+        is_found |= is_used[n] && g->node[n].op == NODE_STATE && g->node[n].index < 2;
+    mem_free(is_used);
+    return is_found;
+}
+
+/* Whether a reduction has a periodic or a staircase function of z or z', which are the first two
+ * states in the norm of Hill's form. They may grow exponentially. The model plan would then follow
+ * every oscillation of that function, whereas slices give up with a large error. */
+static bool may_oscillate(const struct model *m, const struct observable *o)
+{
+    const node_id signal = m->has_unit_norm || m->state_count == 2 ? find_signal(o) : NODE_NONE;
+    bool *is_used = node_reachable(&m->graph, &signal, 1), is_found = false;
+    for (node_id n = 0; n <= signal && !is_found; n++) {
+        const enum node_op op = m->graph.node[n].op;
+        is_found = is_used[n] &&
+                   (op == NODE_SIN || op == NODE_COS || op == NODE_TAN || op == NODE_MOD ||
+                    op == NODE_FLOOR || op == NODE_CEIL || op == NODE_ROUND) &&
+                   uses_response(&m->graph, n);
+    }
+    mem_free(is_used);
+    return is_found;
 }
 
 struct route *route_create(const struct model *m, const struct slicing *s)
 {
     for (size_t i = 0; i < m->observable_count; i++)
-        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
+        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU ||
+            (!s->is_general && may_oscillate(m, &m->observable[i])))
             return NULL;
     if (s->is_general && may_stick_at_threshold(m))
         return NULL;
@@ -304,7 +331,8 @@ struct route *route_create(const struct model *m, const struct slicing *s)
     for (size_t i = 0; i < m->observable_count; i++) {
         r->has_trajectory |= observable_needs_trajectory(&m->observable[i]);
         r->has_floquet |= !observable_needs_trajectory(&m->observable[i]);
-        r->has_singular_reductions |= is_singular_reduction(m, &m->observable[i]);
+        r->has_singular_reductions |=
+            node_may_be_singular(&m->graph, (node_id[]){find_signal(&m->observable[i])}, 1);
     }
     for (size_t i = 0; i < m->table_count; i++)
         r->pieces += (double)m->table[i].pieces;

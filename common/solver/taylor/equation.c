@@ -300,6 +300,19 @@ static int moves_with_state(const struct graph *g, int node, int count)
     return !is_mark && depends_on_state(g, g->node[node].a, count);
 }
 
+static bool has_root_of_switch(const struct graph *g)
+{
+    bool *is_switched = mem_alloc((size_t)g->count, sizeof *is_switched), is_found = false;
+    for (int n = 0; n < g->count; n++) {
+        const struct graph_node *x = &g->node[n];
+        is_switched[n] = x->op == GRAPH_SIGN || (x->a >= 0 && is_switched[x->a]) ||
+                         (x->b >= 0 && is_switched[x->b]);
+        is_found |= is_switched[n] && (x->op == GRAPH_ROOT || x->op == GRAPH_POWER);
+    }
+    mem_free(is_switched);
+    return is_found;
+}
+
 static void add_inputs(struct graph *g, int w_terms)
 {
     graph_init(g);
@@ -345,6 +358,7 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa
     e->switches = mem_alloc(e->switch_count + 1, sizeof *e->switches);
     struct switch_nodes *nodes = mem_alloc(e->switch_count + 1, sizeof *nodes);
     want_switches(&wants, e, nodes);
+    e->has_root = has_root_of_switch(&e->graph);
     e->is_linear = 1;
     for (size_t i = 0; i < e->switch_count; i++)
         e->is_linear &= !moves_with_state(&e->graph, nodes[i].node, e->count);

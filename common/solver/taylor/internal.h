@@ -97,6 +97,7 @@ struct equation {
     const double *w; /* for reductions: series, of so many terms; NULL: zero */
     int w_terms;
     int is_linear; /* errors have no influence on how they grow */
+    bool has_root; /* of a function with a switch, so that the Jacobian may be infinite there */
     struct switch_rows *switches;
     size_t switch_count;
 };

@@ -70,6 +70,14 @@ double margin_slope(const struct margin *m, double s)
     return sum;
 }
 
+double margin_curvature(const struct margin *m, double s)
+{
+    double sum = 0;
+    for (int i = m->terms - 1; i > 1; i--)
+        sum = sum * s + i * (i - 1) * m->c[i];
+    return sum;
+}
+
 struct margin margin_create(const double *argument, size_t stride, int terms, struct bound bound,
                             double h)
 {
@@ -144,6 +152,8 @@ double margin_next_exit(struct margin *m, double h)
         from = margin_exit(&outside, 0, h);
         if (from < 0)
             return margin_value(m, h) < -m->noise ? 0 : -1;
+        if (margin_value(m, 0.5 * from) < 2 * m->c[0] - m->noise)
+            return 0; /* it falls first, as after a rest on its level */
         from += 0x1p-50 * h;
     }
     return from < h ? margin_exit(m, from, h) : -1;
@@ -181,10 +191,7 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
  * slope is at most twice the value times the second derivative. */
 static bool nears_simple_zero(const struct margin *m, double s)
 {
-    double bend = 0;
-    for (int i = m->terms - 1; i > 1; i--)
-        bend = bend * s + i * (i - 1) * m->c[i];
-    const double slope = margin_slope(m, s);
+    const double slope = margin_slope(m, s), bend = margin_curvature(m, s);
     return slope < 0 && -slope >= SIMPLE_RATIO * bend * (margin_value(m, s) / -slope);
 }
 

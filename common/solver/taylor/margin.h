@@ -38,6 +38,7 @@ struct margin margin_create(const double *argument, size_t stride, int terms, st
 
 double margin_value(const struct margin *m, double s);
 double margin_slope(const struct margin *m, double s);
+double margin_curvature(const struct margin *m, double s);
 
 /* Returns the first time in [from, to] at which the margin turns negative, or -1. A margin that
  * stays at 0 within its rounding error does not turn negative. */

@@ -445,7 +445,7 @@ static int judge_point(struct ode_work *w, size_t k)
             .axis = {w->batch->a[l->point], w->batch->q[l->point]},
             .is_limited = l->is_limited};
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
-    w->batch->is_referred[l->point] = drift_explains_loss(w, k);
+    w->batch->is_referred[l->point] = drift_explains_loss(w, k) || (l->is_lost && w->equation.has_root);
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
     bool has_result = !l->is_lost;

@@ -113,9 +113,9 @@ static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
     return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
 }
 
-/* `slope` and `bend` are derivatives of the margin by time units. */
+/* `slope`, `bend` and `curvature` are derivatives of the margin by time units. */
 static void note_exit(struct system_work *w, size_t index, struct search *s, size_t k, double at,
-                      double slope, double bend)
+                      double slope, double bend, double curvature)
 {
     const struct monitor *m = &w->program.monitor[index];
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
@@ -124,7 +124,7 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
     note_crossing(w, s, k, at,
                   (struct crossing){index, side, s->monitor.level[k], sign * slope / unit,
-                                    bend / unit / unit});
+                                    bend / unit / unit, fabs(curvature) / unit / unit});
 }
 
 static void search_lane(struct system_work *w, size_t index, struct search *s, size_t k)
@@ -136,7 +136,8 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
     if (safe * fabs(w->program.unit[k]) >= round_min_step(w, k))
         note_end(s, k, safe, true);
     else if (at >= 0)
-        note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend);
+        note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend,
+                  margin_curvature(&margin, at));
     else if (grazes(margin, s->monitor.clearance[k], w->step[k]))
         w->grazed |= lane_bit(k);
 }
@@ -221,7 +222,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];
         note_exit(w, index, s, k, s->monitor.root[k] * step, s->monitor.slope[k] / step,
-                  s->monitor.bend[k] / step / step);
+                  s->monitor.bend[k] / step / step, 0);
     }
     FOR_LANES (k, s->monitor.undecided)
         search_lane(w, index, s, k);

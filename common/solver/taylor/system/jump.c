@@ -72,11 +72,17 @@ void jump_measure(struct system_work *w, size_t k)
         row_of(w, w->time_shift, m)[k] = shift;
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
-    w->time_error[k] = residual / fabs(c->rate) + UNIT_ROUNDOFF * fabs(w->program.time[k]);
+    double delay = residual / fabs(c->rate);
+    if (c->curvature > 0) /* an argument that only touches its level soon leaves it again */
+        delay = find_lesser(4 * sqrt(residual / c->curvature), delay);
+    w->time_error[k] = delay + UNIT_ROUNDOFF * fabs(w->program.time[k]);
     w->end_error[k] = w->error_weight[k] * sqrt(w->steps[k]) * sum + w->time_error[k];
     if (jump_fires_event(w, k) && w->end_error[k] * c->bend > GRAZING_MAX * fabs(c->rate) &&
         w->step[k] > 0)
         w->grazed |= lane_bit(k);
+    /* An argument that rests on its level may cross it by rounding, with almost no rate. */
+    w->time_error[k] = find_lesser(w->time_error[k], w->span[k]);
+    w->end_error[k] = find_lesser(w->end_error[k], w->span[k]);
 }
 
 /* A state that is still zero has no size, so its second term stands in for that. */

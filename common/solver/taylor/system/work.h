@@ -65,6 +65,7 @@ struct crossing {
     double side;       /* the new one */
     double level;      /* of the monitor's argument */
     double rate, bend; /* its derivative in time there, and a bound on the second one; 0: unknown */
+    double curvature;  /* the magnitude of that second derivative; 0: unknown */
 };
 
 struct lane {
