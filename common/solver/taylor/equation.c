@@ -267,6 +267,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
         s->terms = find_fewer(e->graph.node[n->a].degree + 1, e->order);
         s->side = tape_row_of(e->tape, nodes[i].node);
         s->kind = n->op;
+        s->range = graph_find_range(&e->graph, n->a);
         s->is_divisor = graph_marks_zero(n->op) && is_divisor(&e->graph, n->a);
         for (size_t j = 0; j < i && (n->op == GRAPH_LIFT || n->op == GRAPH_DROP); j++)
             if (nodes[j].node == n->b)

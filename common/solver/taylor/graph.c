@@ -338,6 +338,38 @@ struct graph_affine graph_split_affine(struct graph *g, int node)
     return split_affine(g, node, 0);
 }
 
+struct graph_range graph_find_range(const struct graph *g, int node)
+{
+    const struct graph_range infinite = {-INFINITY, INFINITY};
+    if (node == GRAPH_NONE)
+        return infinite;
+    double offset = 0, factor = 1;
+    while (g->node[node].op != GRAPH_SINE && g->node[node].op != GRAPH_COSINE) {
+        const struct graph_node *x = &g->node[node];
+        if (x->op == GRAPH_NEGATE) {
+            factor = -factor;
+            node = x->a;
+            continue;
+        }
+        if (x->op != GRAPH_ADD && x->op != GRAPH_SUBTRACT && x->op != GRAPH_MULTIPLY &&
+            x->op != GRAPH_DIVIDE)
+            return infinite;
+        const bool is_left = x->op != GRAPH_DIVIDE && g->node[x->a].op == GRAPH_CONSTANT;
+        const struct graph_node *constant = &g->node[is_left ? x->a : x->b];
+        if (constant->op != GRAPH_CONSTANT)
+            return infinite;
+        if (x->op == GRAPH_MULTIPLY)
+            factor *= constant->value;
+        else if (x->op == GRAPH_DIVIDE)
+            factor /= constant->value;
+        else
+            offset += (x->op == GRAPH_SUBTRACT && !is_left ? -factor : factor) * constant->value;
+        factor = x->op == GRAPH_SUBTRACT && is_left ? -factor : factor;
+        node = is_left ? x->b : x->a;
+    }
+    return (struct graph_range){offset - fabs(factor), offset + fabs(factor)};
+}
+
 /* ---- derivatives ---- */
 
 /* A factor times the slope of node n. That of a root is infinite at its zero, so the factor goes

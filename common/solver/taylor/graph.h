@@ -126,6 +126,14 @@ struct graph_affine {
  * result may round differently. */
 struct graph_affine graph_split_affine(struct graph *g, int node);
 
+struct graph_range {
+    double low, high;
+};
+
+/* The range of a sine or cosine with a constant offset and amplitude; for other nodes it is
+ * infinite. Such a node only touches its bounds. */
+struct graph_range graph_find_range(const struct graph *g, int node);
+
 /* Returns a first-order bound on the rounding error of the node where the step begins, in units of
  * 2^-53, or GRAPH_NONE for zero. It omits the rounding of the last operation (graph_noise.c). */
 int graph_noise(struct graph *g, int node);

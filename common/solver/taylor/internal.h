@@ -79,6 +79,7 @@ struct switch_rows {
     const double *by_w;
     const double *noise; /* the rounding error of the argument in units of 2^-53; NULL: none */
     enum graph_op kind;
+    struct graph_range range; /* of the argument */
     bool is_divisor; /* the argument of a GRAPH_FALL, ... */
     tape_row peak;   /* ... and its largest value since it last changed its sign */
     /* Of LIFT and DROP, which comes right after it: */

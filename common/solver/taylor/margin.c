@@ -31,12 +31,18 @@
 
 #define POLE_MIN 0x1p-49 /* a weaker pole may be the rounding error of a removable singularity */
 
-struct bound margin_bound(enum graph_op kind, double argument, double side, int upper)
+/* A level that the argument only touches is no bound, although rounding errors may cross it. */
+struct bound margin_floor_bound(struct graph_range range, double side, bool upper)
+{
+    if (upper)
+        return (struct bound){side + 1 >= range.high ? 0 : -1, side + 1};
+    return (struct bound){side <= range.low ? 0 : 1, side};
+}
+
+struct bound margin_bound(enum graph_op kind, double argument, double side)
 {
     double x = argument, sign = x < 0 ? -1 : 1;
     switch (kind) {
-    case GRAPH_FLOOR:
-        return (struct bound){upper ? -1 : 1, side + upper};
     case GRAPH_RISE:
     case GRAPH_EXPONENT:
         if (kind == GRAPH_EXPONENT && x > RISE_TO)

@@ -20,8 +20,11 @@ struct bound {
 };
 
 /* The bound of a switch that is on the given side, or of a mark. `argument` is its value at the
- * start of the step. GRAPH_FLOOR has two bounds, which `upper` selects. */
-struct bound margin_bound(enum graph_op kind, double argument, double side, int upper);
+ * start of the step. */
+struct bound margin_bound(enum graph_op kind, double argument, double side);
+
+/* The same for GRAPH_FLOOR, which has a lower and an upper bound. */
+struct bound margin_floor_bound(struct graph_range range, double side, bool upper);
 
 struct margin {
     double c[TAPE_ORDER_MOST + 1];

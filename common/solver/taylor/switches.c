@@ -224,7 +224,8 @@ struct limits {
 static void find_limits(const struct switch_rows *s, int upper, struct limits *l)
 {
     for (size_t k = 0; k < LANES; k++) {
-        struct bound b = margin_bound(s->kind, s->argument[k], s->side[k], upper);
+        struct bound b = s->kind == GRAPH_FLOOR ? margin_floor_bound(s->range, s->side[k], upper)
+                                                : margin_bound(s->kind, s->argument[k], s->side[k]);
         if (s->held != NULL)
             b.sign = (s->kind == GRAPH_LIFT ? -1 : 1) * copysign(s->held[k], s->slope[k]);
         l->sign[k] = b.sign;

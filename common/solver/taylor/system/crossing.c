@@ -207,9 +207,10 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         if (m->event != NO_INDEX && m->side[k] > 0)
             rearm_event(w, m, k);
         double side = m->side != NULL ? m->side[k] : 0;
-        struct bound bound = m->kind == GRAPH_SIGN
-                                 ? (struct bound){side, 0}
-                                 : margin_bound(m->kind, m->argument.series[k], side, upper);
+        struct bound bound = m->kind == GRAPH_SIGN ? (struct bound){side, 0}
+                             : m->kind == GRAPH_FLOOR
+                                 ? margin_floor_bound(m->range, side, upper)
+                                 : margin_bound(m->kind, m->argument.series[k], side);
         s->monitor.sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
         s->monitor.level[k] = bound.level;
         if (m->kind == GRAPH_SIGN && side == 0 && !is_held(m, k))

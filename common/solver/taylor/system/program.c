@@ -64,6 +64,7 @@ static void add_monitor(struct builder *b, struct monitor monitor, int argument,
     p->monitor = mem_resize(p->monitor, i + 1, sizeof *p->monitor);
     b->switch_node = mem_resize(b->switch_node, i + 1, sizeof *b->switch_node);
     p->monitor[i] = monitor;
+    p->monitor[i].range = graph_find_range(b->graph, argument);
     b->switch_node[i] = switch_node;
     add_function(b, argument, TAPE_ALL);
 }

@@ -66,9 +66,10 @@ struct function {
  * condition of an event. */
 struct monitor {
     struct function argument;
-    enum graph_op kind; /* GRAPH_SIGN for an event */
-    size_t event;       /* or NO_INDEX */
-    double *side;       /* row; NULL for a mark */
+    enum graph_op kind;       /* GRAPH_SIGN for an event */
+    struct graph_range range; /* of the argument */
+    size_t event;             /* or NO_INDEX */
+    double *side;             /* row; NULL for a mark */
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;
