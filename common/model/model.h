@@ -126,6 +126,7 @@ struct model {
     struct model_times times;
     node_id period; /* a point node, or NODE_NONE */
     double tolerance;
+    size_t steps_max; /* a point that needs more steps fails; 0: the method's own limit */
     /* The norm of the y/w/z form: the tolerance applies to the first two states, z and z', and is
      * relative to 1 plus the amplitude of z. */
     bool has_unit_norm;

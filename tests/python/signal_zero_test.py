@@ -200,6 +200,13 @@ class Conditions(unittest.TestCase):
                 assert_array_equal(abs(first["F"] - second["F"]) <= error, True)
                 self.assertLess(error.max(), 1e-6)
 
+    def test_a_cosine_that_rests_at_its_maximum(self):
+        v = np.linspace(0.05, 1, 100)
+        job = {"start": {"x": 0, "x'": "v"}, "t": 3, "output": "mean(floor(cos(x')))"}
+        chart = hs.solve("x'' = -sign(x')", v=v, **job)
+        assert_array_equal(abs(chart["F"] - (1 - v / 3)) <= chart.error["F"], True)
+        self.assertLess(chart.error["F"].max(), 1e-9)
+
     def test_events_with_roots(self):
         offsets = {
             "max(x - p, 0)^1.5 > 0.001": 0.01,

@@ -103,6 +103,14 @@ class Work(unittest.TestCase):
             chart = hs.solve(q=np.linspace(0, 1, 6), a=np.linspace(0.5, 5, 6), **job)
         assert_array_equal(chart.status[0], 1)
 
+    def test_a_staircase_function_of_a_bounded_solution_has_finite_errors(self) -> None:
+        a = np.linspace(0.13, 3, 100)
+        chart = hs.solve(
+            "x'' + a^2*x = 0", start={"x": 1, "x'": 0}, t=20, a=a, output="first(floor(x) < -0.5)"
+        )
+        self.assertTrue((abs(chart["F"] - np.pi / 2 / a) <= chart.error["F"] + 1e-14).all())
+        self.assertLess(chart.error["F"].max(), 1e-9)
+
     def test_a_zero_of_high_order(self) -> None:
         """Bisection with one bound for a whole piece would take minutes."""
         signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)

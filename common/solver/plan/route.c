@@ -47,6 +47,10 @@
 #define CYCLE_FOLDS   25
 #define CYCLE_PERIODS 16
 
+/* With an oscillating reduction, the model plan may take this many steps ... */
+#define OSCILLATING_STEPS 30000
+#define OSCILLATING_RATIO 200 /* ... more than this multiple of those that the solution needs */
+
 #define PEAK_RATIO_MAX 100 /* of frequencies; beyond, the model plan has the smaller errors */
 
 #define GENERAL_SETUP_NS    1e6 /* with its trial points */
@@ -282,7 +286,6 @@ static bool may_stick_at_threshold(const struct model *m)
     return has_condition && has_jump;
 }
 
-/* A period that must be found numerically is found once per slice, but otherwise once per point. */
 /* Returns the function that a reduction follows through time, or NODE_NONE. */
 static node_id find_signal(const struct observable *o)
 {
@@ -300,7 +303,7 @@ static bool uses_response(const struct expr_graph *g, node_id root)
 }
 
 /* Whether a reduction has a periodic or a staircase function of z or z', which are the first two
- * states in the norm of Hill's form. They may grow exponentially. The model plan would then follow
+ * states in the norm of Hill's form. They may grow exponentially. The model plan then follows
  * every oscillation of that function, whereas slices give up with a large error. */
 static bool may_oscillate(const struct model *m, const struct observable *o)
 {
@@ -317,11 +320,11 @@ static bool may_oscillate(const struct model *m, const struct observable *o)
     return is_found;
 }
 
+/* A period that must be found numerically is found once per slice, but otherwise once per point. */
 struct route *route_create(const struct model *m, const struct slicing *s)
 {
     for (size_t i = 0; i < m->observable_count; i++)
-        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU ||
-            (!s->is_general && may_oscillate(m, &m->observable[i])))
+        if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
             return NULL;
     if (s->is_general && may_stick_at_threshold(m))
         return NULL;
@@ -637,6 +640,25 @@ bool route_is_affordable(const struct route *r, const struct model_axis *axis)
     }
     router_destroy(router);
     return is_affordable;
+}
+
+size_t route_limit_model_steps(const struct route *r, const struct model_axis *axis)
+{
+    bool is_limited = false;
+    for (size_t i = 0; r != NULL && !r->slicing.is_general && i < r->model->observable_count; i++)
+        is_limited |= may_oscillate(r->model, &r->model->observable[i]);
+    if (!is_limited)
+        return 0;
+    struct router *router = router_create(r);
+    struct work w = describe_job(r, 1, 1);
+    double steps = 0;
+    for (size_t i = 0; i < GRID_SAMPLES; i++) {
+        sample_grid(router, axis, i, w.scale);
+        steps = fmax(steps, count_taylor_steps(r, &w, STIFF_STEPS));
+    }
+    router_destroy(router);
+    steps = OSCILLATING_STEPS + OSCILLATING_RATIO * steps;
+    return steps < MODEL_STEPS_MAX ? (size_t)steps : 0;
 }
 
 bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total)

@@ -46,6 +46,9 @@ struct route; /* immutable */
 struct route *route_create(const struct model *m, const struct slicing *s);
 void route_destroy(struct route *r);
 
+/* The number of steps after which the model plan should leave a point to slices; 0: no limit. */
+size_t route_limit_model_steps(const struct route *r, const struct model_axis *axis);
+
 /* Returns PLAN_MODEL if the model plan solves the grid, axis[parameter], clearly sooner. Otherwise
  * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis);

@@ -183,14 +183,16 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
 }
 
 /* An argument may become flat exactly on its level, as max(x, 0) does. It neither crosses the level
- * nor jumps, but its side changes. One with a gradient is at rest because the states are. */
+ * nor jumps, but its side changes. One with a gradient is at rest because the states are, which
+ * changes the side only at the top of its range: that level is never crossed. */
 static void settle_on_level(struct system_work *w, size_t index, struct search *s, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     for (size_t order = 1; order < (size_t)m->argument.terms; order++)
         if (m->argument.series[order * w->lanes + k] != 0)
             return;
-    for (size_t j = 0; j < m->argument.partial_count; j++)
+    const bool is_at_top = m->kind == GRAPH_FLOOR && m->argument.series[k] == m->range.high;
+    for (size_t j = 0; j < m->argument.partial_count && !is_at_top; j++)
         if (m->argument.partial[j].value[k] != 0)
             return;
     const double side = sides_find(w, m, k);

@@ -284,12 +284,18 @@ static bool drop_auxiliary_states(struct system_work *w, size_t k)
     return true;
 }
 
+static int find_steps_max(const struct system_work *w)
+{
+    const size_t own = w->system->model->steps_max;
+    return own != 0 ? (int)own : SYSTEM_STEPS_MAX;
+}
+
 /* Extrapolates the progress of the last PROJECTION_STEPS steps. */
 static bool needs_too_many_steps(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     if (w->steps[k] < l->checked_steps + PROJECTION_STEPS)
-        return w->steps[k] >= SYSTEM_STEPS_MAX;
+        return w->steps[k] >= find_steps_max(w);
     double time = w->program.time[k], progress = fabs(time - l->checked_time);
     l->checked_steps = w->steps[k];
     l->checked_time = time;
@@ -383,13 +389,13 @@ void round_run(struct system_work *w)
         end_step(w, k, complete, overflowed);
     FOR_LANES (k, w->scales_states ? accepted & w->live & ~(w->fresh | w->jumped) : 0)
         changed |= rescale_states(w, k);
-    if (++w->rounds >= PROJECTION_STEPS) {
+    if (++w->rounds >= PROJECTION_STEPS || w->system->model->steps_max != 0) {
         FOR_LANES (k, w->live)
             if (needs_too_many_steps(w, k))
                 point_fail(w, k,
                            "the integration needs more than %d steps, and stopped at t = %.9g; "
                            "shorten the time span, or check for a singularity",
-                           SYSTEM_STEPS_MAX, w->program.time[k]);
+                           find_steps_max(w), w->program.time[k]);
     }
     if (w->live != 0 && (changed | w->fresh | w->jumped) != 0)
         round_prepare(w);
