@@ -6,7 +6,7 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from numpy.testing import assert_array_equal, assert_array_less
+from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
 
 P = np.linspace(0.5, 3, 40)
 DUFFING = "x'' + 0.3*x' - x + x^3 = p*cos(1.2*t)"
@@ -199,6 +199,38 @@ class Conditions(unittest.TestCase):
                 error = first.error["F"] + second.error["F"]
                 assert_array_equal(abs(first["F"] - second["F"]) <= error, True)
                 self.assertLess(error.max(), 1e-6)
+
+    def test_nonlinear_functions_of_the_friction_at_rest(self):
+        c = np.linspace(0.8, 3, 12)
+        braking = c - 0.3
+        moving = 1 / braking / 4  # the fraction of the time
+        cases = {
+            "x''^2": moving * braking**2,
+            "abs(x'')": moving * braking,
+            "max(x'', 0)": 0,
+            "x'' > 0.1": 0,
+            "x'' == 0": 1 - moving,
+            "x' == 0": 1 - moving,
+        }
+        forces = {
+            "-c*sign(x')": {"abs(c*sign(x'))": moving * c + (1 - moving) * 0.3},
+            "where(x' > 0, -c, 2)": {},
+        }
+        for force, own_cases in forces.items():
+            for signal, true in (cases | own_cases).items():
+                with self.subTest(force=force, signal=signal):
+                    job = {"start": {"x": 0, "x'": 1}, "t": 4, "output": f"mean({signal})"}
+                    chart = hs.solve(f"x'' = 0.3 + {force}", c=c, **job)
+                    assert_array_equal(abs(chart["F"] - true) <= chart.error["F"] + 1e-15, True)
+                    self.assertLess(chart.error["F"].max(), 1e-9)
+
+    def test_the_acceleration_of_a_mass_that_sticks_to_a_belt(self):
+        equation = "x'' = -a*x + 0.5*cos(2*t) - 0.3*sign(x' - 0.2)"
+        job = {"start": {"x": 0.5, "x'": 0.2}, "a": np.linspace(0.5, 5, 12)}
+        t = np.linspace(0, 20, 100001)
+        slope = np.diff(hs.solve(equation, t=t, output="x'", **job)["F"]) / t[1]
+        chart = hs.solve(equation, t=20, output="mean(x''^2)", **job)
+        assert_allclose(chart["F"], np.mean(slope**2, axis=-1), rtol=2e-4)
 
     def test_a_cosine_that_rests_at_its_maximum(self):
         v = np.linspace(0.05, 1, 100)

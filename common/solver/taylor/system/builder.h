@@ -3,7 +3,7 @@
 
 #include "common/solver/taylor/system/program.h"
 
-/* The series graph of a model: between translate.c, sliding.c and program.c. */
+/* The series graph of a model: between translate.c, sliding*.c and program.c. */
 
 /* The inputs of the graph, and the image of each node of the model. */
 struct translation {
@@ -23,11 +23,9 @@ void translation_fini(struct translation *t);
 
 int translate(struct translation *t, node_id n);
 
-/* Writes the right-hand sides, and after them the signals. */
-void translate_functions(struct translation *t, int *function);
-
-/* The same in the limit from one side onto the surface of a switch. */
-void translate_on_surface(struct translation *t, int surface, bool is_above, int *function);
+/* Translates nodes in the limit from one side onto the surface of a switch. */
+void translate_on_surface(struct translation *t, int surface, bool is_above, const node_id *node,
+                          size_t count, int *image);
 
 /* A surface along which the solution may slide. */
 struct surface {
@@ -38,8 +36,13 @@ struct surface {
 
 #define SURFACES_MAX 16
 
-/* Adds the sliding motions to the results of translate_functions. A signal that jumps at a surface
- * gets the same weights as the right-hand side. Returns the number of surfaces. */
-size_t sliding_add(struct translation *t, int *function, struct surface surface[SURFACES_MAX]);
+/* Adds the sliding motions to `function`, the translations of `node`: the right-hand sides, and
+ * after them the signals. Returns the number of surfaces. */
+size_t sliding_add(struct translation *t, const node_id *node, int *function,
+                   struct surface surface[SURFACES_MAX]);
+
+/* Replaces the signals that contain a sign, a step or a condition of a surface. */
+void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
+                               int *signal);
 
 #endif

@@ -43,8 +43,13 @@ static void add_model_functions(struct builder *b)
     const struct model *m = b->system->model;
     size_t count = m->state_count + b->system->observers.signal_count;
     int *function = allocate_nodes(count);
-    translate_functions(&b->translation, function);
-    b->surface_count = sliding_add(&b->translation, function, b->surface);
+    node_id *node = mem_alloc(count + 1, sizeof *node);
+    for (size_t i = 0; i < count; i++) {
+        node[i] = i < m->state_count ? m->state[i].rhs : b->system->signal[i - m->state_count];
+        function[i] = translate(&b->translation, node[i]);
+    }
+    b->surface_count = sliding_add(&b->translation, node, function, b->surface);
+    mem_free(node);
     for (size_t i = 0; i < count; i++)
         add_function(b, function[i], i < m->state_count ? TAPE_UNUSED : TAPE_ALL);
     mem_free(function);

@@ -22,6 +22,7 @@ struct sliding {
     struct translation *translation;
     struct graph *graph;
     size_t state_count, function_count, count;
+    const node_id *node; /* of each function, in the model */
     struct surface *surface;
     struct surface_nodes nodes[SURFACES_MAX];
     int matrix[SURFACES_MAX][SURFACES_MAX + 1]; /* with the right-hand side as the last column */
@@ -60,8 +61,8 @@ static void examine_switch(struct sliding *s, int sign)
     size_t n = s->function_count;
     int *room = allocate_nodes(3 * n);
     const struct surface_nodes nodes = {room, room + n, room + 2 * n};
-    translate_on_surface(s->translation, sign, false, nodes.lower);
-    translate_on_surface(s->translation, sign, true, nodes.jump);
+    translate_on_surface(s->translation, sign, false, s->node, n, nodes.lower);
+    translate_on_surface(s->translation, sign, true, s->node, n, nodes.jump);
     for (size_t i = 0; i < n; i++)
         nodes.jump[i] = subtract(s->graph, nodes.jump[i], nodes.lower[i]);
     for (size_t i = 0; i < s->state_count; i++)
@@ -123,12 +124,13 @@ static void start_from_lower_sides(const struct sliding *s, int *function)
     }
 }
 
-size_t sliding_add(struct translation *t, int *function, struct surface surface[SURFACES_MAX])
+size_t sliding_add(struct translation *t, const node_id *node, int *function,
+                   struct surface surface[SURFACES_MAX])
 {
     struct graph *g = t->graph;
     size_t states = t->system->model->state_count;
-    struct sliding s = {t, g, states, states + t->system->observers.signal_count,
-                        .surface = surface};
+    struct sliding s = {
+        t, g, states, states + t->system->observers.signal_count, .node = node, .surface = surface};
     for (int n = 0, end = g->count, left = CANDIDATES_MAX;
          n < end && left > 0 && s.count < SURFACES_MAX; n++)
         if (is_candidate(&s, n)) {
@@ -148,5 +150,7 @@ size_t sliding_add(struct translation *t, int *function, struct surface surface[
         surface[j].weight = while_held(&s, j, weight, 0.5);
         mem_free(s.nodes[j].gradient);
     }
+    if (s.count > 0)
+        sliding_translate_signals(t, surface, s.count, function + states);
     return s.count;
 }

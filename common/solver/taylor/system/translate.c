@@ -90,16 +90,8 @@ int translate(struct translation *t, node_id n)
     return t->image[n];
 }
 
-void translate_functions(struct translation *t, int *function)
-{
-    const struct model *m = t->system->model;
-    for (size_t i = 0; i < m->state_count; i++)
-        function[i] = translate(t, m->state[i].rhs);
-    for (size_t i = 0; i < t->system->observers.signal_count; i++)
-        function[m->state_count + i] = translate(t, t->system->signal[i]);
-}
-
-void translate_on_surface(struct translation *t, int surface, bool is_above, int *function)
+void translate_on_surface(struct translation *t, int surface, bool is_above, const node_id *node,
+                          size_t count, int *image)
 {
     const struct model *m = t->system->model;
     struct translation limit = *t;
@@ -109,7 +101,8 @@ void translate_on_surface(struct translation *t, int surface, bool is_above, int
             limit.image[n] = t->image[n];
     t->graph->surface = surface;
     t->graph->is_above = is_above;
-    translate_functions(&limit, function);
+    for (size_t i = 0; i < count; i++)
+        image[i] = translate(&limit, node[i]);
     t->graph->surface = GRAPH_NONE;
     mem_free(limit.image);
 }

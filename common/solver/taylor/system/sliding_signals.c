@@ -1,0 +1,119 @@
+/* While the solution slides (sliding.c), each discontinuous term of a signal has the weighted mean
+ * of its two sides, and the rest of the signal is a function of those terms. The mean of the whole
+ * signal would be wrong if that function is nonlinear: x''^2 is positive on both sides of dry
+ * friction, but 0 at rest. */
+#include "common/solver/taylor/system/builder.h"
+
+#include "common/base/buf.h"
+
+enum dependence {
+    DEPENDS_NOT,    /* on any term */
+    DEPENDS_SIMPLY, /* by sums and products only, as the truth value of a condition does */
+    DEPENDS_OTHERWISE,
+};
+
+struct terms {
+    struct translation *translation;
+    const struct surface *surface;
+    size_t surface_count;
+    enum dependence *dependence; /* [model node] */
+};
+
+static bool is_switch_of_surface(const struct terms *s, const struct expr_node *x)
+{
+    struct translation *t = s->translation;
+    bool is_found = false;
+    for (size_t j = 0; j < s->surface_count && (x->op == NODE_SIGN || x->op == NODE_STEP); j++)
+        is_found |= graph_switches_with(t->graph, s->surface[j].sign, translate(t, x->a));
+    return is_found;
+}
+
+/* An equality is a product of two steps. It holds on the surface, but on neither side. */
+static bool is_term(const struct terms *s, const struct expr_node *node, node_id n)
+{
+    const struct expr_node *x = &node[n];
+    if (x->op == NODE_MUL)
+        return node[x->a].op == NODE_STEP && is_switch_of_surface(s, &node[x->a]) &&
+               node[x->b].op == NODE_STEP && is_switch_of_surface(s, &node[x->b]);
+    return x->op == NODE_WHERE ? s->dependence[x->a] == DEPENDS_SIMPLY : is_switch_of_surface(s, x);
+}
+
+static enum dependence find_dependence(const struct terms *s, const struct expr_node *x)
+{
+    const node_id operand[] = {x->a, x->b, x->c};
+    enum dependence most = DEPENDS_NOT;
+    for (size_t i = 0; i < 3; i++)
+        if (operand[i] != NODE_NONE && s->dependence[operand[i]] > most)
+            most = s->dependence[operand[i]];
+    const bool is_simple =
+        x->op == NODE_NEG || x->op == NODE_ADD || x->op == NODE_SUB || x->op == NODE_MUL;
+    return most == DEPENDS_NOT || is_simple ? most : DEPENDS_OTHERWISE;
+}
+
+static int translate_term(const struct terms *s, node_id n)
+{
+    struct translation *t = s->translation;
+    struct graph *g = t->graph;
+    const int unheld = translate(t, n);
+    int value = unheld;
+    for (const struct surface *f = s->surface; f < s->surface + s->surface_count; f++) {
+        int lower, upper;
+        translate_on_surface(t, f->sign, false, &n, 1, &lower);
+        translate_on_surface(t, f->sign, true, &n, 1, &upper);
+        if (lower == upper)
+            continue;
+        const int share = graph_multiply(g, f->weight, graph_subtract(g, upper, lower));
+        const int change = graph_add(g, graph_subtract(g, lower, unheld), share);
+        value = graph_add(g, value, graph_hold(g, f->held, graph_constant(g, 0), change));
+    }
+    return value;
+}
+
+/* Whether the surface is a level of this state alone, as x' = 0 is. */
+static bool holds_state(const struct translation *t, const struct surface *f, size_t state)
+{
+    const int argument = t->graph->node[f->sign].a;
+    bool is_alone = !graph_depends(t->graph, argument, GRAPH_T);
+    for (size_t i = 0; i < t->system->model->state_count; i++)
+        is_alone &= (graph_depends(t->graph, argument, t->state[i]) != 0) == (i == state);
+    return is_alone;
+}
+
+/* Makes the rate of a held state exactly 0. Its rounding error would switch abs(x'') at random. */
+static void zero_held_rate(const struct terms *s, struct translation *held, node_id n)
+{
+    const struct model *m = held->system->model;
+    for (size_t i = 0; i < m->state_count; i++)
+        for (size_t j = 0; j < s->surface_count && m->state[i].rhs == n; j++)
+            if (holds_state(held, &s->surface[j], i))
+                held->image[n] = graph_hold(held->graph, s->surface[j].held, translate(held, n),
+                                            graph_constant(held->graph, 0));
+}
+
+void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
+                               int *signal)
+{
+    const struct expr_graph *g = &t->system->model->graph;
+    const size_t signal_count = t->system->observers.signal_count;
+    bool *is_used = node_reachable(g, t->system->signal, signal_count);
+    const struct terms s = {t, surface, count, mem_alloc(g->count, sizeof *s.dependence)};
+    struct translation held = *t;
+    held.image = allocate_nodes(g->count);
+    for (node_id n = 0; n < (node_id)g->count; n++) {
+        const bool is_own_term =
+            is_used[n] && (g->node[n].uses & USES_STATE) != 0 && is_term(&s, g->node, n);
+        s.dependence[n] = is_own_term ? DEPENDS_SIMPLY : find_dependence(&s, &g->node[n]);
+        if (is_own_term)
+            held.image[n] = translate_term(&s, n);
+        else if (s.dependence[n] == DEPENDS_NOT)
+            held.image[n] = t->image[n];
+        if (is_used[n] && s.dependence[n] != DEPENDS_NOT)
+            zero_held_rate(&s, &held, n);
+    }
+    for (size_t i = 0; i < signal_count; i++)
+        if (s.dependence[t->system->signal[i]] != DEPENDS_NOT)
+            signal[i] = translate(&held, t->system->signal[i]);
+    mem_free(held.image);
+    mem_free(s.dependence);
+    mem_free(is_used);
+}
