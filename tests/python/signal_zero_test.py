@@ -229,8 +229,39 @@ class Conditions(unittest.TestCase):
         job = {"start": {"x": 0.5, "x'": 0.2}, "a": np.linspace(0.5, 5, 12)}
         t = np.linspace(0, 20, 100001)
         slope = np.diff(hs.solve(equation, t=t, output="x'", **job)["F"]) / t[1]
-        chart = hs.solve(equation, t=20, output="mean(x''^2)", **job)
-        assert_allclose(chart["F"], np.mean(slope**2, axis=-1), rtol=2e-4)
+        for signal, sampled in {
+            "x''^2": slope**2,
+            "x'' == 0": abs(slope) < 1e-8,
+            "x'' > 0": slope > 1e-8,
+        }.items():
+            with self.subTest(signal):
+                chart = hs.solve(equation, t=20, output=f"mean({signal})", **job)
+                assert_allclose(chart["F"], np.mean(sampled, axis=-1), rtol=2e-4, atol=2e-4)
+
+    def test_the_power_of_a_mass_that_starts_to_slip(self):
+        """x'' x' leaves 0 with the third power of the time."""
+        job = {"start": {"x": 0.5, "x'": 0.2}, "t": 20, "output": "mean(abs(x''*x'))"}
+        job |= {"q": np.linspace(0, 1, 32), "a": np.linspace(0.5, 5, 32)}
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            chart = hs.solve("x'' = -a*x + q*cos(2*t) - 0.3*sign(x')", **job)
+        assert_array_equal(np.isfinite(chart["F"]), True)
+        self.assertLess(np.quantile(chart.error["F"], 0.99), 1e-6)
+
+    def test_a_root_of_a_held_velocity_with_a_mass_matrix(self):
+        equations = [
+            "2*x'' + cos(x - y)*y'' + x + a*sign(x') = cos(t)",
+            "cos(x - y)*x'' + y'' + sin(y) + 0.2*sign(y') = 0",
+        ]
+        job = {"start": {"x": 0.1, "x'": 1, "y": 0.3, "y'": -0.5}}
+        job["a"] = np.linspace(0.13, 1.37, 100)[55:70]
+        t = np.linspace(0, 10, 50001)
+        v = hs.solve(equations, t=t, output="x'", **job)["F"]
+        sampled = np.hypot(v[:, 1:], np.diff(v) / t[1]).mean(axis=-1)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            chart = hs.solve(equations, t=10, output="mean(hypot(x', x''))", **job)
+        assert_allclose(chart["F"], sampled, atol=2e-4)
 
     def test_a_cosine_that_rests_at_its_maximum(self):
         v = np.linspace(0.05, 1, 100)

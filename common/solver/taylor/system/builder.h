@@ -29,9 +29,10 @@ void translate_on_surface(struct translation *t, int surface, bool is_above, con
 
 /* A surface along which the solution may slide. */
 struct surface {
-    int sign;   /* the switch */
-    int held;   /* an input: 1 while the solution slides, else 0 */
-    int weight; /* of the upper side's right-hand side: within [0, 1] as long as it slides */
+    int sign;     /* the switch */
+    int held;     /* an input: 1 while the solution slides, else 0 */
+    int weight;   /* of the upper side's right-hand side: within [0, 1] as long as it slides */
+    size_t state; /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
 };
 
 #define SURFACES_MAX 16

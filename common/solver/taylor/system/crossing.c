@@ -57,11 +57,14 @@ static bool is_just_released(const struct system_work *w, size_t index, size_t k
 }
 
 /* A margin may dip below zero for less than the resolution of time, because the rounding error of
- * another crossing has given it a slope. Returns a time after that dip, or 0 if there is none. */
+ * another crossing has given it a slope or a curvature. Returns a time after that dip, or 0 if
+ * there is none. */
 static double skip_dip(const struct system_work *w, const struct margin *m, size_t k)
 {
     const double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
-    const bool may_dip = m->terms > 2 && m->c[1] < 0 && -m->c[1] < soon * m->c[2];
+    bool may_dip = false;
+    for (int i = 1; i <= 2 && i + 1 < m->terms; i++)
+        may_dip |= m->c[i] < 0 && -m->c[i] < soon * m->c[i + 1];
     return may_dip && soon < w->step[k] && margin_value(m, soon) > 0 ? soon : 0;
 }
 

@@ -54,6 +54,17 @@ static bool is_candidate(const struct sliding *s, int n)
     return true;
 }
 
+static size_t find_held_state(const struct sliding *s, int argument)
+{
+    size_t state = NO_INDEX, count = 0;
+    for (size_t i = 0; i < s->state_count; i++)
+        if (graph_depends(s->graph, argument, s->translation->state[i])) {
+            state = i;
+            count++;
+        }
+    return count == 1 && !graph_depends(s->graph, argument, GRAPH_T) ? state : NO_INDEX;
+}
+
 /* Adds the surface of a switch if the right-hand side has a jump across it, in the direction of its
  * normal. */
 static void examine_switch(struct sliding *s, int sign)
@@ -71,7 +82,8 @@ static void examine_switch(struct sliding *s, int sign)
         mem_free(room);
         return;
     }
-    s->surface[s->count] = (struct surface){sign, graph_input(s->graph, 0, false), GRAPH_NONE};
+    s->surface[s->count] = (struct surface){sign, graph_input(s->graph, 0, false), GRAPH_NONE,
+                                            find_held_state(s, s->graph->node[sign].a)};
     s->nodes[s->count++] = nodes;
 }
 
@@ -150,6 +162,10 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
         surface[j].weight = while_held(&s, j, weight, 0.5);
         mem_free(s.nodes[j].gradient);
     }
+    /* Rounding errors in the rate of a held state would switch abs(x') at random. */
+    for (const struct surface *f = surface; f < surface + s.count; f++)
+        if (f->state != NO_INDEX)
+            function[f->state] = graph_hold(g, f->held, function[f->state], graph_constant(g, 0));
     if (s.count > 0)
         sliding_translate_signals(t, surface, s.count, function + states);
     return s.count;

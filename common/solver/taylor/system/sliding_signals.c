@@ -5,6 +5,7 @@
 #include "common/solver/taylor/system/builder.h"
 
 #include "common/base/buf.h"
+#include "common/model/one_sided.h"
 
 enum dependence {
     DEPENDS_NOT,    /* on any term */
@@ -69,25 +70,15 @@ static int translate_term(const struct terms *s, node_id n)
     return value;
 }
 
-/* Whether the surface is a level of this state alone, as x' = 0 is. */
-static bool holds_state(const struct translation *t, const struct surface *f, size_t state)
-{
-    const int argument = t->graph->node[f->sign].a;
-    bool is_alone = !graph_depends(t->graph, argument, GRAPH_T);
-    for (size_t i = 0; i < t->system->model->state_count; i++)
-        is_alone &= (graph_depends(t->graph, argument, t->state[i]) != 0) == (i == state);
-    return is_alone;
-}
-
-/* Makes the rate of a held state exactly 0. Its rounding error would switch abs(x'') at random. */
+/* Makes a multiple of the rate of a held state exactly 0, as that rate is. */
 static void zero_held_rate(const struct terms *s, struct translation *held, node_id n)
 {
     const struct model *m = held->system->model;
-    for (size_t i = 0; i < m->state_count; i++)
-        for (size_t j = 0; j < s->surface_count && m->state[i].rhs == n; j++)
-            if (holds_state(held, &s->surface[j], i))
-                held->image[n] = graph_hold(held->graph, s->surface[j].held, translate(held, n),
-                                            graph_constant(held->graph, 0));
+    for (const struct surface *f = s->surface; f < s->surface + s->surface_count; f++)
+        if (f->state != NO_INDEX &&
+            one_sided_compare_signs(&m->graph, n, m->state[f->state].rhs) != 0)
+            held->image[n] = graph_hold(held->graph, f->held, translate(held, n),
+                                        graph_constant(held->graph, 0));
 }
 
 void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
