@@ -111,6 +111,28 @@ class Zeros(unittest.TestCase):
         chart = solve(equations, {"x": 0, "x'": 0}, 2, {"M": "mean(x'^2)"}, 1e-6, p)
         self.assert_covers(chart, "M", 81 / 70 * p**7, 1e-3 * p**7)
 
+    def test_nested_switches(self):
+        """The same output can be written with switches that do not contain each other."""
+        p = np.linspace(0.5, 5, 200)
+        for damping in "0.2*x'", "0.3*sign(x')":
+            with self.subTest(damping=damping):
+                nested, flat = (
+                    solve(
+                        f"x'' + {damping} + p*x = cos(2*t)", {"x": 0.5, "x'": 0.2}, 10, x, 1e-9, p
+                    )
+                    for x in (
+                        {"M": "min(max(abs(x), abs(x')))"},
+                        {"M": "min(abs(x + x') + abs(x - x'))/2"},
+                    )
+                )
+                self.assert_covers(nested, "M", flat["M"], 1e-7, flat.error["M"])
+                assert_array_less(flat.error["M"], 1e-7)
+
+    def test_a_condition_that_holds_just_after_a_singular_start(self):
+        output = {"T": "first(sqrt(t)*x > 0)"}
+        chart = solve(["x' = y - x", "y' = -p*x*y"], {"x": 1, "y": 1}, 3, output, 1e-9)
+        self.assert_covers(chart, "T", 0, 1e-20)
+
 
 class Conditions(unittest.TestCase):
     """x = sin(t) exceeds each level once per period."""

@@ -217,13 +217,15 @@ static bool leaves_initial_zero(const struct observer *ob, size_t lane)
 static void change_side(struct observer *ob, const struct probe *p, int side)
 {
     const struct arcs *arcs = p->arcs;
-    struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[arcs->lane];
+    struct trigger_follower *w = ob->workspace;
+    struct trigger_lane *l = &w->lane[arcs->lane];
     struct transition t = {.step = arcs->step, .lane = arcs->lane};
     const int before = l->computed;
     l->computed = side;
     if (before == 0 && !(is_condition(ob) && side > 0))
         return;
-    const bool holds = before == 0 || (is_condition(ob) && leaves_initial_zero(ob, arcs->lane));
+    const bool is_leaving = is_condition(ob) && leaves_initial_zero(ob, arcs->lane);
+    const bool holds = before == 0 || is_leaving;
     t.kind = holds                          ? TRANSITION_HOLDS
              : is_condition(ob) && side < 0 ? TRANSITION_CEASES
                                             : TRANSITION_FIRES;
@@ -240,6 +242,8 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
         t.level = p->level.value;
         t.error = arcs->error + p->level.error + 0x1p-52 * fabs(t.level);
     }
+    if (is_leaving) /* bridging steps may have hidden that until now */
+        t.time.error += fabs(t.time.value - w->scanner.window[arcs->lane].begin.value);
     report(ob, &t);
 }
 

@@ -75,13 +75,18 @@ static int is_same(const struct graph_node *x, const struct graph_node *y)
            memcmp(&x->value, &y->value, sizeof x->value) == 0 && x->rounding == y->rounding;
 }
 
-static int find_node(struct graph *g, struct graph_node n)
+static int *find_bucket(struct graph *g, const struct graph_node *n)
 {
     uint64_t hash;
-    memcpy(&hash, &n.value, sizeof hash);
-    hash = (hash ^ (uint64_t)n.op << 56 ^ (uint64_t)(n.a + 1) << 28 ^ (uint64_t)(n.b + 1)) *
+    memcpy(&hash, &n->value, sizeof hash);
+    hash = (hash ^ (uint64_t)n->op << 56 ^ (uint64_t)(n->a + 1) << 28 ^ (uint64_t)(n->b + 1)) *
            0x9e3779b97f4a7c15;
-    int *bucket = &g->bucket[hash >> 54];
+    return &g->bucket[hash >> 54];
+}
+
+static int find_node(struct graph *g, struct graph_node n)
+{
+    int *bucket = find_bucket(g, &n);
     for (int i = *bucket; i >= 0; i = g->node[i].next)
         if (is_same(&g->node[i], &n))
             return i;
@@ -116,6 +121,14 @@ void graph_init(struct graph *g)
     for (int i = 0; i < GRAPH_BUCKETS; i++)
         g->bucket[i] = GRAPH_NONE;
     graph_input(g, 1, false);
+}
+
+void graph_truncate(struct graph *g, int count)
+{
+    while (g->count > count) {
+        const struct graph_node *n = &g->node[--g->count];
+        *find_bucket(g, n) = n->next;
+    }
 }
 
 void graph_fini(struct graph *g)

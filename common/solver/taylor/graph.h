@@ -82,6 +82,8 @@ struct graph {
 
 void graph_init(struct graph *g);
 void graph_fini(struct graph *g);
+/* Removes the nodes that were added since the graph had `count` nodes. */
+void graph_truncate(struct graph *g, int count);
 
 /* Adds an input, which is a polynomial of this degree in time over a step. */
 int graph_input(struct graph *g, int degree, bool may_slide);

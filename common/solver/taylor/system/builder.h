@@ -46,4 +46,9 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
 void sliding_translate_signals(struct translation *t, const struct surface *surface, size_t count,
                                int *signal);
 
+/* Returns the argument by which a switch or a mark is monitored. On a surface g = 0, |g| is
+ * constant over a step. An argument with such a term is valid only while the solution slides there,
+ * and is replaced by a constant at other times. */
+int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "common/solver/taylor/margin.h"
 #include <math.h>
+#include <string.h>
 
 #define REARM_STEPS       16 /* minimum steps within which an event is armed again without a step */
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
@@ -203,27 +204,41 @@ static void settle_on_level(struct system_work *w, size_t index, struct search *
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
 }
 
+static void set_levels(const struct system_work *w, const struct monitor *m, uint32_t lanes,
+                       int upper, struct level_search *search)
+{
+    if (m->kind == GRAPH_SIGN) {
+        memcpy(search->sign, m->side, w->lanes * sizeof *m->side);
+        memset(search->level, 0, w->lanes * sizeof *search->level);
+        return;
+    }
+    FOR_LANES (k, lanes) {
+        double side = m->side != NULL ? m->side[k] : 0;
+        struct bound bound = m->kind == GRAPH_FLOOR
+                                 ? margin_floor_bound(m->range, side, upper)
+                                 : margin_bound(m->kind, m->argument.series[k], side);
+        search->sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
+        search->level[k] = bound.level;
+    }
+}
+
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
-    uint32_t lanes = w->live & ~(w->bridging | w->standing), undefined = 0;
-    FOR_LANES (k, lanes) {
-        undefined |= isnan(m->argument.series[k]) ? lane_bit(k) : 0;
-        if (m->event != NO_INDEX && m->side[k] > 0)
-            rearm_event(w, m, k);
-        double side = m->side != NULL ? m->side[k] : 0;
-        struct bound bound = m->kind == GRAPH_SIGN ? (struct bound){side, 0}
-                             : m->kind == GRAPH_FLOOR
-                                 ? margin_floor_bound(m->range, side, upper)
-                                 : margin_bound(m->kind, m->argument.series[k], side);
-        s->monitor.sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
-        s->monitor.level[k] = bound.level;
-        if (m->kind == GRAPH_SIGN && side == 0 && !is_held(m, k))
+    const uint32_t lanes = w->live & ~(w->bridging | w->standing);
+    const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
+    FOR_LANES (k, m->event != NO_INDEX ? lanes & is.above : 0)
+        rearm_event(w, m, k);
+    set_levels(w, m, lanes, upper, &s->monitor);
+    FOR_LANES (k, m->side != NULL && !m->is_weight ? lanes & (is.on_level | is.flat) : 0) {
+        if (is_held(m, k))
+            continue;
+        if (m->kind == GRAPH_SIGN && m->side[k] == 0)
             leave_zero(w, index, s, k);
-        else if (m->side != NULL && !m->is_weight && !is_held(m, k))
+        else
             settle_on_level(w, index, s, k);
     }
-    w->undefined[index] = (w->undefined[index] & ~lanes) | undefined;
+    w->undefined[index] = (w->undefined[index] & ~lanes) | (is.undefined & lanes);
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];

@@ -102,6 +102,19 @@ static vector find_clearance(const struct system_work *w, const struct function 
     return keep((error < INFINITY) & ~lane_mask(w->unreliable, at), 3 * error);
 }
 
+static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)
+{
+    struct monitor_lanes lanes = {0};
+    FOR_VECTORS (at, w, w->live) {
+        const vector side = load_or_zero(m->side, at);
+        lanes.undefined |= find_lanes(~(absolute(load(m->argument.series, at)) <= INFINITY)) << at;
+        lanes.flat |= find_lanes(load(m->argument.series, row_length(w) + at) == 0) << at;
+        lanes.above |= find_lanes(side > 0) << at;
+        lanes.on_level |= find_lanes(side == 0) << at;
+    }
+    return lanes;
+}
+
 static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                          struct level_search *search)
 {
@@ -200,7 +213,8 @@ static void complete_jump(struct system_work *w, uint32_t lanes)
         }
 }
 
-ISA_DEFINE(crossing_kernel) = {.search = search_level,
+ISA_DEFINE(crossing_kernel) = {.classify = classify_lanes,
+                               .search = search_level,
                                .begin_jump = begin_jump,
                                .fix_time = fix_time,
                                .complete_jump = complete_jump};

@@ -82,9 +82,10 @@ static void add_monitors(struct builder *b)
         add_monitor(b, (struct monitor){.kind = GRAPH_SIGN, .event = e},
                     translate(&b->translation, m->event[e].condition), GRAPH_NONE);
     for (int n = 0; n < b->graph->count; n++) {
-        const struct graph_node *x = &b->graph->node[n];
-        if (x->op >= GRAPH_SIGN && x->op <= GRAPH_EDGE)
-            add_monitor(b, (struct monitor){.kind = x->op, .event = NO_INDEX}, x->a, n);
+        const struct graph_node x = b->graph->node[n];
+        if (x.op >= GRAPH_SIGN && x.op <= GRAPH_EDGE)
+            add_monitor(b, (struct monitor){.kind = x.op, .event = NO_INDEX},
+                        sliding_confine(b->graph, b->surface, b->surface_count, x.a), n);
         for (size_t j = 0; j < b->surface_count; j++)
             if (b->surface[j].sign == n)
                 add_monitor(

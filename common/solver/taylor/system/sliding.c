@@ -66,9 +66,10 @@ static size_t find_held_state(const struct sliding *s, int argument)
 }
 
 /* Adds the surface of a switch if the right-hand side has a jump across it, in the direction of its
- * normal. */
+ * normal. Otherwise the graph stays as it was, because every switch in it ends steps. */
 static void examine_switch(struct sliding *s, int sign)
 {
+    const int node_count = s->graph->count;
     size_t n = s->function_count;
     int *room = allocate_nodes(3 * n);
     const struct surface_nodes nodes = {room, room + n, room + 2 * n};
@@ -79,6 +80,7 @@ static void examine_switch(struct sliding *s, int sign)
     for (size_t i = 0; i < s->state_count; i++)
         nodes.gradient[i] = graph_slope(s->graph, s->graph->node[sign].a, s->translation->state[i]);
     if (graph_is(s->graph, dot(s, nodes.gradient, nodes.jump), 0)) {
+        graph_truncate(s->graph, node_count);
         mem_free(room);
         return;
     }
@@ -169,4 +171,17 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
     if (s.count > 0)
         sliding_translate_signals(t, surface, s.count, function + states);
     return s.count;
+}
+
+int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument)
+{
+    if (count == 0)
+        return argument;
+    int *uses = graph_count_uses(g, &argument, 1), confined = argument;
+    for (int n = 0; n < argument; n++)
+        for (size_t j = 0; uses[n] > 0 && g->node[n].op == GRAPH_MAGNITUDE && j < count; j++)
+            if (graph_switches_with(g, surface[j].sign, g->node[n].a))
+                confined = graph_hold(g, surface[j].held, graph_constant(g, 0.5), confined);
+    mem_free(uses);
+    return confined;
 }

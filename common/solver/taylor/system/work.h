@@ -298,7 +298,14 @@ struct level_search {
     uint32_t located, undecided; /* all other lanes have no zero */
 };
 
+/* The lanes on which a monitor needs more than the search for a zero. */
+struct monitor_lanes {
+    uint32_t undefined, flat; /* its argument has no value; no slope */
+    uint32_t above, on_level; /* its side is positive; 0 */
+};
+
 struct crossing_kernel {
+    struct monitor_lanes (*classify)(const struct system_work *w, const struct monitor *m);
     void (*search)(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                    struct level_search *search);
     /* Starts a discontinuity: keeps the derivatives and the monitors' arguments before it. */
