@@ -98,7 +98,8 @@ static void write_period(struct writer *w)
 {
     const struct model *m = w->model;
     struct job *job = w->job;
-    job->period_in_z = m->period != NODE_NONE && m->graph.node[m->period].op != NODE_OBSERVABLE;
+    job->period_in_z = m->period != NODE_NONE && m->graph.node[m->period].op != NODE_OBSERVABLE &&
+                       !m->has_free_background;
     if (job->period_in_z)
         job->period = write_number(w, "z.period", m->period);
     for (size_t i = 0; i < m->observable_count; i++)

@@ -124,7 +124,8 @@ struct model {
     struct model_output *output;
     size_t state_count, parameter_count, table_count, event_count, observable_count, output_count;
     struct model_times times;
-    node_id period; /* a point node, or NODE_NONE */
+    node_id period;           /* a point node, or NODE_NONE */
+    bool has_free_background; /* only its equations have that period, and not its solution */
     double tolerance;
     size_t steps_max; /* a point that needs more steps fails; 0: the method's own limit */
     /* The norm of the y/w/z form: the tolerance applies to the first two states, z and z', and is

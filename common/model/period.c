@@ -298,10 +298,28 @@ int period_resolve_terms(struct model *m, const struct period_terms *t, bool *is
                                   : derive_undeclared(m, t, err);
 }
 
-int period_resolve(struct model *m, bool with_forcing, node_id *period, struct err *err)
+/* Makes the terms those of a nonlinear system, if the model has a background that depends on time.
+ */
+static bool take_driven_equations(struct period_terms *t, struct model *m)
+{
+    struct structure s;
+    bool is_driven = false;
+    structure_init(&s, m);
+    for (size_t i = 0; s.count > 0 && i < m->state_count; i++)
+        is_driven |= s.is_background[i] && (m->graph.node[m->state[i].rhs].uses & USES_TIME) != 0;
+    structure_fini(&s);
+    *t = (struct period_terms){.uses_time = true};
+    for (size_t i = 0; is_driven && i < m->state_count; i++)
+        add_roots(t, &m->state[i].rhs, 1);
+    return is_driven;
+}
+
+int period_resolve(struct model *m, struct period_use use, node_id *period, struct err *err)
 {
     struct period_terms t;
-    period_terms_init(&t, m, with_forcing);
+    m->has_free_background = !use.needs_background && take_driven_equations(&t, m);
+    if (!m->has_free_background)
+        period_terms_init(&t, m, use.with_forcing);
     bool is_unverified;
     const int status = period_resolve_terms(m, &t, &is_unverified, err);
     const bool is_per_point = t.has_background || is_unverified;

@@ -38,6 +38,12 @@ double period_verify(const struct model *m, const node_id *roots, size_t count, 
  * rounding, as w and 3*w are. The doubles 0.1 and 0.3 are not, so their phases drift apart. */
 bool period_is_exact(struct model *m, const node_id *roots, size_t count);
 
+struct period_use {
+    bool with_forcing; /* for a periodic steady state or a stroboscopic section */
+    /* Otherwise the period only measures time, and a driven background need not have it. */
+    bool needs_background;
+};
+
 /* Settles the period of a model whose equations are complete. On entry m->period is the declared
  * period or NODE_NONE. *period becomes the point node that stands for the period in expressions:
  *
@@ -46,9 +52,8 @@ bool period_is_exact(struct model *m, const node_id *roots, size_t count);
  * - An OBSERVE_PERIOD, if each point must find the period of a background or verify m->period.
  * - NODE_NONE, if none is declared and nothing depends on time. `mu` and `stable` need none then.
  *
- * Refuses a false period, and terms without one, with ERR_JOB_REFUSED and no path. `with_forcing`
- * is for a periodic steady state or a stroboscopic section. */
-int period_resolve(struct model *m, bool with_forcing, node_id *period, struct err *err);
+ * Refuses a false period, and terms without one, with ERR_JOB_REFUSED and no path. */
+int period_resolve(struct model *m, struct period_use use, node_id *period, struct err *err);
 
 /* The part of period_resolve that settles m->period. *is_unverified is set if a declared period may
  * hold for some values of the parameters only. */

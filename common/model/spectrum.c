@@ -5,6 +5,17 @@
 #include "common/model/structure.h"
 #include <math.h>
 
+static const struct {
+    const char *name;
+    enum observable_kind kind;
+} floquet_outputs[] = {{"mu", OBSERVE_MU},
+                       {"nu", OBSERVE_NU},
+                       {"stable", OBSERVE_STABLE},
+                       {"trace", OBSERVE_TRACE},
+                       {"multiplier", OBSERVE_MULTIPLIER_RE},
+                       {"quasienergy", OBSERVE_QUASIENERGY}};
+enum { FLOQUET_OUTPUTS = sizeof floquet_outputs / sizeof *floquet_outputs };
+
 /* Returns the number of all states, which the caller must restore. */
 static size_t hide_auxiliary_states(struct builder *b)
 {
@@ -15,24 +26,39 @@ static size_t hide_auxiliary_states(struct builder *b)
 
 /* ---- the period ---- */
 
-static bool has_stroboscope(struct model_texts texts)
+/* Whether an output may use a built-in name. A user's name, such as a parameter mu, hides it. */
+static bool mentions(struct builder *b, const char *name)
 {
-    for (size_t i = 0; i < texts.count; i++)
-        if (expr_mentions(texts.list[i].text, "section"))
-            return true;
+    const struct model_texts texts[] = {b->d->outputs, b->d->let};
+    const struct expr_word w = expr_word_at(name);
+    if (symbols_find(b, w) != NULL || symbols_find_variable(b, w) != NULL)
+        return false;
+    for (size_t k = 0; k < sizeof texts / sizeof *texts; k++)
+        for (size_t i = 0; i < texts[k].count; i++)
+            if (expr_mentions(texts[k].list[i].text, name))
+                return true;
     return false;
+}
+
+/* A job without times can only ask for the period of its background. In the y/w/z form, the period
+ * is always that of w. */
+static struct period_use find_period_use(struct builder *b)
+{
+    const struct model_description *d = b->d;
+    struct period_use use = {d->starts_periodic || mentions(b, "section"),
+                             d->starts_periodic || d->times.count == 0 || d->response != NULL};
+    for (size_t i = 0; i < FLOQUET_OUTPUTS; i++)
+        use.needs_background |= mentions(b, floquet_outputs[i].name);
+    return use;
 }
 
 int spectrum_resolve_period(struct builder *b)
 {
-    const struct model_description *d = b->d;
-    bool with_forcing =
-        d->starts_periodic || has_stroboscope(d->outputs) || has_stroboscope(d->let);
     if (b->has_period)
         return 0;
     b->has_period = true;
     const size_t all = hide_auxiliary_states(b);
-    const int status = period_resolve(b->m, with_forcing, &b->period, b->parser.err);
+    const int status = period_resolve(b->m, find_period_use(b), &b->period, b->parser.err);
     b->m->state_count = all;
     return status;
 }
@@ -168,21 +194,12 @@ static int parse_fundamental(struct builder *b, struct expr_word w, int number,
 int spectrum_parse(struct builder *b, struct expr_word w, bool *is_found, struct expr_value *out)
 {
     static const char *const fundamentals[] = {"z1", "dz1", "z2", "dz2"};
-    static const struct {
-        const char *name;
-        enum observable_kind kind;
-    } outputs[] = {{"mu", OBSERVE_MU},
-                   {"nu", OBSERVE_NU},
-                   {"stable", OBSERVE_STABLE},
-                   {"trace", OBSERVE_TRACE},
-                   {"multiplier", OBSERVE_MULTIPLIER_RE},
-                   {"quasienergy", OBSERVE_QUASIENERGY}};
     *is_found = true;
     if (expr_word_is(w, "period") && (b->stage > STAGE_EQUATIONS || b->m->period != NODE_NONE))
         return parse_period(b, w, out);
-    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < sizeof outputs / sizeof *outputs; i++)
-        if (expr_word_is(w, outputs[i].name))
-            return parse_floquet(b, w, outputs[i].kind, out);
+    for (size_t i = 0; b->stage == STAGE_OUTPUTS && i < FLOQUET_OUTPUTS; i++)
+        if (expr_word_is(w, floquet_outputs[i].name))
+            return parse_floquet(b, w, floquet_outputs[i].kind, out);
     for (int i = 0; b->stage == STAGE_OUTPUTS && b->d->response != NULL && i < 4; i++)
         if (expr_word_is(w, fundamentals[i]))
             return parse_fundamental(b, w, i, out);

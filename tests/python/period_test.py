@@ -47,6 +47,39 @@ class Periods(unittest.TestCase):
                 value, _ = solve("period", z={"ddz": f"-(1 + {term})*z"})
                 self.assertAlmostEqual(float(value) / period, 1, delta=1e-14)
 
+    def test_the_first_return_of_an_eccentric_orbit(self):
+        """Most of its motion happens within a thousandth of the period, or less."""
+        orbit = {"equations": ["r'' = (1 - p^2)/r^3 - 1/r^2", "z'' = -2*z/r^3"]}
+        orbit |= {"start": {"r": "1 - p", "r'": 0}, "grid": {"p": np.linspace(0.98, 0.999, 20)}}
+        value, error = solve("period", **orbit)
+        np.testing.assert_array_less(abs(value - 2 * math.pi), np.minimum(error, 1e-6))
+
+    def test_a_driven_background_with_a_transient(self):
+        """The variables that follow x neither change it nor its period."""
+        drive = "x'' + mu*x' + x = cos(w*t)"
+        job = {"t": "40*period", "grid": {"w": [1, 2]}, "let": {"mu": 0.2}}
+        start = {"x": 0, "x'": 0}
+        for output in "section(x, period, 3)", "mean(mu*x^2, t > 10*period)", "x(7*period)":
+            true, doubt = solve(output, equations=drive, start=start, **job)
+            for added, more in ("Q' = mu*x'^2", {"Q": 0}), ("z'' = -(2 + x)*z", {"z": 1, "z'": 0}):
+                for stated in {}, {"period": "2*pi/w"}:
+                    with self.subTest(output=output, added=added, stated=stated):
+                        value, error = solve(
+                            output, equations=[drive, added], start=start | more, **job, **stated
+                        )
+                        self.assert_covers((value, error + doubt), true, 1e-7)
+
+    def test_the_period_of_a_drive_does_not_repeat_a_transient(self):
+        job = {"equations": ["x'' + 0.2*x' + x = cos(2*t)", "z'' = -(a + q*x)*z"], "t": 300}
+        job |= {"start": {"x": 0, "x'": 0, "z": 1, "z'": 0}}
+        job |= {"grid": {"q": np.linspace(0, 0.5, 60), "a": np.linspace(2, 3, 60)}}
+        true, doubt = solve("z(90*pi)", **job)
+        for stated in {}, {"period": "pi"}:
+            value, error = solve("z(90*period)", **job, **stated)
+            self.assert_covers((value, error + doubt), true, 1e-7)
+        curve = hs.plan(job, period="pi", output="z").curve(t=[0, 90 * math.pi], q=0.5, a=3)
+        self.assertAlmostEqual(curve["z"][1], true[-1, -1], places=8)
+
     def test_terms_of_zero_amplitude_count(self):
         ddz = "-1.5*(1 + 4/3*M*sin(t))*dz - (1 + 1.5*(4/3*M*cos(t) + M^2*sin(2*t)))*z"
         job = {"z": {"ddz": ddz}, "grid": {"M": [0, 2.5]}}

@@ -21,6 +21,7 @@
 #define INTERVALS     8    /* in a segment, on average */
 #define TEMPLATE      8    /* intervals that are compared */
 #define LIKELY        0.1  /* of what two that have nothing in common differ by */
+#define DIVISORS      13   /* of a period that are always tried */
 #define PLACES        32   /* at which a period is tried */
 #define GOLDEN        0.61803398874989485
 #define BACK          1e-10 /* of its range: so near a variable comes to itself */
@@ -300,7 +301,7 @@ static double refine_period(struct search *s, double period, double reach)
         if (fabs(by) <= 2 * DBL_EPSILON * period)
             break;
     }
-    if (off > BACK && off <= NEARLY_BACK && s->near_return == 0)
+    if (off > BACK && off <= NEARLY_BACK && (s->near_return == 0 || period < s->near_return))
         s->near_return = period;
     return off <= BACK ? period : 0;
 }
@@ -351,17 +352,32 @@ static bool may_return(const struct search *s, double period)
     return true;
 }
 
+/* Returns the period near `part`, a fraction of the period `whole`, or 0 if there is none. Unless
+ * the formulas fix it, it is refined: near a fast motion, the rounding errors of many cycles spoil
+ * the fraction itself. */
+static double try_fraction(struct search *s, double part, double whole)
+{
+    double unused;
+    if (!may_return(s, part))
+        return 0;
+    if (s->formulas.kind == FORMULA_PERIODIC)
+        return judge_period(s, part, whole, &unused) <= STILL ? part : 0;
+    return refine_period(s, part, NEARLY_BACK * part);
+}
+
 /* The search may pass over the first return, and formulas may give a multiple of their period. */
 static double divide_period(struct search *s, double period)
 {
-    static const double primes[] = {2, 3, 5, 7, 11, 13};
-    double shortest = period, unused, limit = s->formulas.kind == FORMULA_PERIODIC ? STILL : BACK;
+    const struct curve *c = &s->x.curves[0];
+    const size_t segments = curve_find(c, s->from + period, 0) - curve_find(c, s->from, 0);
+    double shortest = period;
     if (s->formulas.has_zero_amplitude && s->formulas.kind == FORMULA_PERIODIC)
         return period;
-    for (size_t i = 0; i < sizeof primes / sizeof *primes; i++)
-        while (shortest * SEGMENTS_MOST > period && may_return(s, shortest / primes[i]) &&
-               judge_period(s, shortest / primes[i], period, &unused) <= limit)
-            shortest /= primes[i];
+    for (size_t n = 2; (n <= DIVISORS || n <= segments / 4) && shortest * SEGMENTS_MOST > period;) {
+        const double part = try_fraction(s, shortest / (double)n, period);
+        shortest = part > 0 ? part : shortest;
+        n += part == 0;
+    }
     return shortest * SEGMENTS_MOST > period ? shortest : period;
 }
 
@@ -374,6 +390,7 @@ static double confirm_with_errors(struct search *s)
     s->has_errors = true;
     if (integrate_background(s, (2 + 4 * NEARLY_BACK) * guess, 0, NULL) == 0)
         period = refine_period(s, guess, NEARLY_BACK * guess);
+    period = period > 0 ? divide_period(s, period) : 0;
     s->to = searched_to;
     return period;
 }

@@ -23,6 +23,7 @@ enum {
 
 #define MISMATCH_MAX 1e-6 /* of a declared period */
 #define ERROR_MAX    1e-5 /* of a state, relative to the size of the orbit */
+#define DELAY_MAX    1e-7 /* of a return, relative to its time */
 #define ERROR_FACTOR 4    /* a state has returned if it is within this many errors */
 #define SAME_STATE   1e-2 /* of the closest approach: two minima within it have the same state */
 
@@ -162,15 +163,18 @@ static struct norms measure_sample(struct return_time *w, size_t sample)
     return sum;
 }
 
-/* Whether all states of a sample have returned, at a time that is uncertain by time_error. */
+/* Whether all states of a sample have returned, at a time that is uncertain by time_error. During a
+ * fast motion, a negligible error of that time explains large errors of the states. */
 static bool has_returned(const struct return_time *w, size_t sample, double time_error)
 {
+    const double time = w->orbit.table.parameter[w->parameter_count][sample];
+    const double delay = fmin(time_error, DELAY_MAX * time);
     double error = 0, size = w->size;
     for (size_t i = 0; i < w->background->count; i++) {
         const struct component c = get_component(w, sample, i);
         if (!(fabs(c.distance) <= ERROR_FACTOR * (c.error + fabs(c.velocity) * time_error)))
             return false;
-        error += c.error;
+        error += fmax(c.error - fabs(c.velocity) * delay, 0);
         size += fabs(w->start.value[1 + i][0]);
     }
     return error <= ERROR_MAX * size;
