@@ -119,6 +119,37 @@ static void stand_at_switches(struct ode_work *w)
     }
 }
 
+/* The rate at which z and z' change the argument of a switch. */
+static double find_rate(const struct ode_work *w, const struct switch_rows *s, size_t k)
+{
+    double rate = 0;
+    for (int c = 0; c < w->equation.count; c++) {
+        const double *dz = w->equation.component[c].dz;
+        rate += slope_of(s->by_z[c], k) * dz[k] + slope_of(s->by_dz[c], k) * dz[LANES + k];
+    }
+    return rate;
+}
+
+/* A point that starts exactly on a jump is put on its upper side. If both sides repel it, the
+ * right-hand side with sign(0) = 0 decides instead. */
+static void leave_repelling_start(struct ode_work *w, const struct switch_rows *s)
+{
+    uint32_t lanes = 0;
+    for (size_t k = 0; k < LANES; k++)
+        if (w->ending[k] == ENDING_NEW && w->lane[k].point != NONE && s->argument[k] == 0 &&
+            find_rate(w, s, k) > 0) {
+            lanes |= (uint32_t)1 << k;
+            s->side[k] = 0;
+        }
+    if (lanes == 0)
+        return;
+    tape_run_start(w->equation.tape);
+    for (size_t k = 0; k < LANES; k++)
+        if (lanes >> k & 1)
+            s->side[k] = find_rate(w, s, k) < 0 ? -1 : 1;
+    tape_run_start(w->equation.tape);
+}
+
 void switches_set(struct ode_work *w)
 {
     int changed = 0;
@@ -132,6 +163,9 @@ void switches_set(struct ode_work *w)
             if (w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE)
                 changed |= set_sides(w, k);
     }
+    for (size_t i = 0; i < w->equation.switch_count; i++)
+        if (w->equation.switches[i].kind == GRAPH_SIGN)
+            leave_repelling_start(w, &w->equation.switches[i]);
     slides_find(w);
 }
 

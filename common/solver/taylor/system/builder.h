@@ -32,6 +32,7 @@ struct surface {
     int sign;     /* the switch */
     int held;     /* an input: 1 while the solution slides, else 0 */
     int weight;   /* of the upper side's right-hand side: within [0, 1] as long as it slides */
+    int push;     /* the jump of the surface's rate: negative if the surface attracts */
     size_t state; /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
 };
 

@@ -19,6 +19,9 @@
 #define CHATTER_GAP       0x1p-16
 #define CHATTER_ROUNDINGS 0x1p14
 
+#define CHATTER_STEPS   32  /* instant ones in a row, beyond two for each monitor */
+#define NOISE_STEPS_MAX 1e5 /* that an oscillation of rounding errors may take */
+
 #define KINK_JUMP_MAX 1e-4 /* of a state's peak, in a usual step */
 #define GRAZING_MAX   0.2  /* relative change of the rate of a condition within its time's error */
 
@@ -235,14 +238,25 @@ static void change_side(struct system_work *w, size_t k)
     }
 }
 
+/* Counts the crossings that follow each other within the resolution of time, or within their own
+ * errors. The latter are an oscillation that rounding sustains after the exact solution has come to
+ * rest, as under time-optimal control; it is followed only if the run is nearly over. */
+static void count_instant_steps(struct system_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    const double time = w->program.time[k], gap = fabs(time - l->last_crossing);
+    const bool is_noise = gap <= w->end_error[k] && (w->unreliable & lane_bit(k)) == 0 &&
+                          gap * NOISE_STEPS_MAX < fabs(l->final_time - time);
+    const bool is_instant = is_noise || gap <= INSTANT_STEPS * round_min_step(w, k);
+    l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
+    l->last_crossing = time;
+}
+
 void jump_cross(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     const struct monitor *m = &w->program.monitor[l->crossing.monitor];
-    bool is_instant =
-        fabs(w->program.time[k] - l->last_crossing) <= INSTANT_STEPS * round_min_step(w, k);
-    l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
-    l->last_crossing = w->program.time[k];
+    count_instant_steps(w, k);
     /* First, because the side may be the argument of another switch. An event may precede a switch
      * on the same surface, which then needs the rates of this step. */
     if (m->event == NO_INDEX || !round_has_finite_rates(w, k))
@@ -252,7 +266,9 @@ void jump_cross(struct system_work *w, size_t k)
         return;
     }
     change_side(w, k);
-    if ((size_t)l->instant_steps > 2 * w->program.monitor_count + 8)
-        point_fail(w, k, "the right-hand side switches infinitely often (chattering) near t = %.9g",
+    if ((size_t)l->instant_steps > 2 * w->program.monitor_count + CHATTER_STEPS)
+        point_fail(w, k,
+                   "the right-hand side switches infinitely often (chattering) near t = %.9g; "
+                   "replace sign(x) by tanh(x/0.001), or add a stop event",
                    w->program.time[k]);
 }

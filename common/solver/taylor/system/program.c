@@ -4,6 +4,9 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 
+/* A monitored weight is scaled, so that it does not exceed 1 by rounding errors alone. */
+#define WEIGHT_SCALE (1 - 0x1p-50)
+
 /* The graph nodes of a function. */
 struct function_nodes {
     int value, noise, by_time;
@@ -90,7 +93,9 @@ static void add_monitors(struct builder *b)
             if (b->surface[j].sign == n)
                 add_monitor(
                     b, (struct monitor){.kind = GRAPH_FLOOR, .event = NO_INDEX, .is_weight = true},
-                    b->surface[j].weight, GRAPH_NONE);
+                    graph_multiply(b->graph, graph_constant(b->graph, WEIGHT_SCALE),
+                                   b->surface[j].weight),
+                    GRAPH_NONE);
     }
 }
 
@@ -221,6 +226,8 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
+    for (size_t j = 0; j < b->surface_count; j++)
+        want_node(b, b->surface[j].push, TAPE_START);
     const struct tape_spec spec = {.kernel = kernel,
                                    .order = p->order,
                                    .short_order = p->order - 3,
@@ -335,8 +342,10 @@ static void locate_monitors(struct builder *b)
             m->side = p->sides + i * p->lanes;
         else if (!is_mark(m->kind))
             m->side = find_row(b, b->switch_node[i]);
-        if (m->is_weight)
-            m->held = m[-1].held = find_row(b, b->surface[surface++].held);
+        if (m->is_weight) {
+            m->held = m[-1].held = find_row(b, b->surface[surface].held);
+            m->push = find_row(b, b->surface[surface++].push);
+        }
         m->is_kink = is_kink(b, i);
         p->is_smooth &= m->side == NULL;
         p->has_state_crossings |= m->argument.partial_count > 0;

@@ -73,6 +73,7 @@ struct monitor {
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;
+    const double *push; /* of a weight: see struct surface */
     bool is_weight;
     bool is_kink; /* the sensitivities move this switch, and assume that no rate jumps at it */
 };

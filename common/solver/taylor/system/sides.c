@@ -9,7 +9,9 @@
 #include "common/simd/bits.h"
 #include <math.h>
 
-#define UPDATES_MAX 16 /* for switches within the arguments of others */
+#define UPDATES_MAX     16      /* for switches within the arguments of others */
+#define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
+#define WEIGHT_ROUNDING 0x1p-40 /* ... or for rounding errors */
 
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k)
 {
@@ -41,16 +43,45 @@ void sides_release(struct system_work *w, size_t weight, size_t k, double side)
     w->lane[k].release_time = w->program.time[k];
 }
 
-/* A sliding motion is tried at every crossing, and ends at once unless its weight is within (0, 1).
- * Returns whether it has ended. */
+/* Moves the state that has approached a surface fastest exactly onto it. Returns whether that has
+ * changed it. */
+static bool project_on_surface(struct system_work *w, const struct function *g, size_t k)
+{
+    const struct partial *fastest = NULL;
+    double speed = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double own = fabs(d->value[k] * row_of(w, w->rate_before, d->state)[k]);
+        fastest = own > speed ? d : fastest;
+        speed = find_greater(own, speed);
+    }
+    if (fastest == NULL || !(fabs(g->series[k]) <= speed * w->time_error[k]))
+        return false;
+    double *state = &w->program.state[fastest->state][k];
+    const double before = *state;
+    *state -= g->series[k] / fastest->value[k];
+    row_of(w, w->local, fastest->state)[k] += fabs(*state - before);
+    return *state != before;
+}
+
+/* A sliding motion is tried at every crossing, and ends at once unless the surface attracts and the
+ * weight is within [0, 1]. Within rounding of those bounds, the series of the weight decides.
+ * Returns whether the right-hand side has changed.
+ *
+ * The weight is 0 or 1 if the surface is invariant from one side, as x = 0 is for a reservoir that
+ * is drained while x > 0. The residual of the crossing must not decide that case. */
 static bool update_weight(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     const struct crossing *c = &w->lane[k].crossing;
-    double weight = m->argument.series[k];
-    if (!is_held(m, k) || (weight > 0 && weight < 1))
+    const double weight = m->argument.series[k];
+    const bool is_trial = (w->crosses & lane_bit(k)) != 0 && c->monitor == index - 1;
+    if (!is_held(m, k))
         return false;
-    bool is_trial = (w->crosses & lane_bit(k)) != 0 && c->monitor == index - 1;
+    if (is_trial && find_lesser(fabs(weight), fabs(weight - 1)) < WEIGHT_MARGIN &&
+        project_on_surface(w, &m[-1].argument, k))
+        return true;
+    if (m->push[k] < 0 && weight > -WEIGHT_ROUNDING && weight < 1 + WEIGHT_ROUNDING)
+        return false;
     sides_release(w, index, k, is_trial ? c->side : weight >= 1 ? 1 : -1);
     return true;
 }
@@ -89,7 +120,10 @@ static bool update_switches(struct system_work *w)
     bool has_changed = false;
     for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        FOR_LANES (k, m->side != NULL ? take_jumped(w, i) : 0)
+        const uint32_t lanes = m->is_weight      ? w->fresh | w->jumped
+                               : m->side != NULL ? take_jumped(w, i)
+                                                 : 0;
+        FOR_LANES (k, lanes)
             has_changed |= m->is_weight ? update_weight(w, i, k) : update_switch(w, m, k);
     }
     return has_changed;

@@ -79,12 +79,13 @@ static void examine_switch(struct sliding *s, int sign)
         nodes.jump[i] = subtract(s->graph, nodes.jump[i], nodes.lower[i]);
     for (size_t i = 0; i < s->state_count; i++)
         nodes.gradient[i] = graph_slope(s->graph, s->graph->node[sign].a, s->translation->state[i]);
-    if (graph_is(s->graph, dot(s, nodes.gradient, nodes.jump), 0)) {
+    const int push = dot(s, nodes.gradient, nodes.jump);
+    if (graph_is(s->graph, push, 0)) {
         graph_truncate(s->graph, node_count);
         mem_free(room);
         return;
     }
-    s->surface[s->count] = (struct surface){sign, graph_input(s->graph, 0, false), GRAPH_NONE,
+    s->surface[s->count] = (struct surface){sign, graph_input(s->graph, 0, false), GRAPH_NONE, push,
                                             find_held_state(s, s->graph->node[sign].a)};
     s->nodes[s->count++] = nodes;
 }

@@ -1,0 +1,79 @@
+"""Discontinuities that hold the solution only just, repel it, or make it chatter."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
+
+P = np.linspace(0.3, 3, 60)
+
+
+def solve(equation, start, end, p=P):
+    """The second equation keeps the job away from the methods for one second-order equation."""
+    job = {"start": start | {"y": 1}, "t": end, "p": p, "output": {"x": "x(end)"}}
+    return hs.solve([equation, "y' = -y"], threads=1, **job)
+
+
+class Reservoirs(unittest.TestCase):
+    def test_an_empty_reservoir_stays_exactly_empty(self):
+        for equation in (
+            "x' = -where(x > 0, p, 0)",
+            "x' = -0.1*x*(1 + sin(t)) - p*step(x)",
+            "x' = 0.2*x*(1 - x/5) - p*(x > 0)",
+        ):
+            with self.subTest(equation):
+                chart = solve(equation, {"x": 4}, 100)
+                assert_array_equal(chart["x"], 0)
+                assert_array_less(chart.error["x"], 1e-8)
+
+    def test_a_full_reservoir_stays_exactly_full(self):
+        chart = solve("x' = 0.01*x*(x - 7.3) + p*(x < 7.3)", {"x": 0}, 100)
+        assert_array_equal(chart["x"], 7.3)
+        assert_array_equal(chart.status, 1)
+
+    def test_a_varying_inflow(self):
+        """The content is the net inflow since that was least (Skorokhod's reflection)."""
+        t = np.linspace(0, 40, 200_001)
+        middle = (t[1:] + t[:-1]) / 2
+        for inflow, values in (
+            ("2*max(sin(t), 0)", 2 * np.maximum(np.sin(middle), 0)),
+            ("(t > 20)*(t - 20)/5", np.maximum(middle - 20, 0) / 5),
+            ("3*exp(-(t - 30)^2)", 3 * np.exp(-((middle - 30) ** 2))),
+        ):
+            total = 3 + np.append(0, np.cumsum(values)) * t[1]
+            true = np.array([(total - p * t)[-1] - min((total - p * t).min(), 0) for p in P])
+            for equation, first, last in (
+                (f"x' = {inflow} - p*(x > 0)", 3, true),
+                (f"x' = p*(x < 5) - {inflow}", 2, 5 - true),
+                (f"x' = where(x > 0, {inflow} - p, max({inflow} - p, 0))", 3, true),
+            ):
+                with self.subTest(equation):
+                    chart = solve(equation, {"x": first}, 40)
+                    assert_allclose(chart["x"], last, rtol=0, atol=1e-7)
+                    assert_array_less(chart.error["x"], 1e-8)
+
+
+class Relays(unittest.TestCase):
+    def test_an_escapement_does_not_hold_a_mass_at_rest(self):
+        """The spring starts the motion, because sign(0) is 0."""
+        for first in 0.1, -0.1:
+            true = np.sign(first) * ((P + 0.1) * np.cos(3) - P)
+            system = solve("x'' = -x + p*sign(x')", {"x": first, "x'": 0}, 3)
+            job = {"ddz": "-z + p*sign(dz)", "start": [first, 0], "t": 3, "output": {"x": "z(3)"}}
+            for chart in system, hs.solve(p=P, **job):
+                assert_allclose(chart["x"], true, rtol=1e-10)
+
+    def test_time_optimal_control(self):
+        equation, start = "x'' = -p*sign(x + x'*abs(x')/(2*p))", {"x": 1, "x'": 0}
+        arrival = 2 / np.sqrt(P)
+        assert_allclose(solve(equation, start, "1.8/sqrt(p)")["x"], P * (0.1 * arrival) ** 2 / 2)
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            assert_array_equal(solve(equation, start, 30).status, 2)
+        self.assertIn("chattering", str(caught[0].message))
+
+
+if __name__ == "__main__":
+    unittest.main()
