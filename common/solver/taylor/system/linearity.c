@@ -40,17 +40,21 @@ static bool has_uncertain_crossings(const struct system_work *w, size_t k)
 }
 
 /* Moves the state by one of the tangents, at the size of the stated error. `start` keeps the state,
- * and `slope` the linear prediction of the right-hand side. */
+ * `slope` the linear prediction of the right-hand side, and `variation` the size of the error over
+ * a time unit. The error of a single state may vanish at an instant, above all that of a phase. */
 static void perturb_lane(struct system_work *w, size_t k)
 {
     size_t m = (size_t)w->steps[k] % w->error_tangents;
     double scale = w->error_weight[k] * sqrt(w->steps[k] + 1);
+    const double unit = (w->implicit & lane_bit(k)) != 0 ? 0 : w->program.unit[k];
     for (size_t i = 0; i < w->state_count; i++) {
         const struct function *f = &w->program.rhs[i];
         double change = 0;
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
             change += d->value[k] * tangent_of(w, m, d->state)[k];
         row_of(w, w->slope, i)[k] = rate_of(w, i, k) + scale * change;
+        row_of(w, w->variation, i)[k] =
+            find_greater(fabs(scale * change * unit), row_of(w, w->error, i)[k]);
     }
     for (size_t i = 0; i < w->state_count; i++) {
         row_of(w, w->start, i)[k] = w->program.state[i][k];
@@ -73,7 +77,7 @@ static bool is_passive(const struct system_work *w, size_t state)
 static bool is_large_change(const struct system_work *w, size_t i, size_t k, double *change)
 {
     double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
-    return size > REMAINDER_MAX * row_of(w, w->error, i)[k] && size > REMAINDER_FLOOR * peak &&
+    return size > REMAINDER_MAX * row_of(w, w->variation, i)[k] && size > REMAINDER_FLOOR * peak &&
            peak > 0;
 }
 
