@@ -338,7 +338,7 @@ static void plan_without_zero_axes(const struct plan_request *r)
     struct plan *plan = r->result;
     struct plan_report report;
     struct err refusal;
-    struct plan_request reduced = {.options.report = &report};
+    struct plan_request reduced = {.options.report = r->options.report != NULL ? &report : NULL};
     if (has_hill_grid(plan) || plan->reduced != NULL || plan->reference != NULL ||
         has_period(r->job))
         return;
