@@ -51,7 +51,8 @@
 #define OSCILLATING_STEPS 30000
 #define OSCILLATING_RATIO 200 /* ... more than this multiple of those that the solution needs */
 
-#define PEAK_RATIO_MAX 100 /* of frequencies; beyond, the model plan has the smaller errors */
+#define PEAK_RATIO_MAX 100  /* of frequencies; beyond, the model plan has the smaller errors */
+#define PEAK_NS        20e6 /* what a job with "equations" may then spend on them */
 
 #define GENERAL_SETUP_NS    1e6 /* with its trial points */
 #define GENERAL_STEP_NS     75
@@ -510,9 +511,19 @@ static double estimate_hill_ns(const struct route *r, const struct work *w)
     return w->slices * setup + w->points * point;
 }
 
+/* The Hill methods measure all errors by the highest frequency, which is no use if the typical one
+ * is far lower. */
+static bool has_peak(const struct work *w)
+{
+    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
+    return w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
+}
+
 static double estimate_slices_ns(const struct route *r, const struct work *w)
 {
-    return r->slicing.is_general ? estimate_general_ns(r, w) : estimate_hill_ns(r, w);
+    if (r->slicing.is_general)
+        return estimate_general_ns(r, w);
+    return estimate_hill_ns(r, w) + (has_peak(w) && !r->model->has_unit_norm ? PEAK_NS : 0);
 }
 
 static struct work describe_job(const struct route *r, double slices, double points)
@@ -531,13 +542,10 @@ static struct work describe_job(const struct route *r, double slices, double poi
 enum { GRID_SAMPLES = 8 };
 
 /* The Hill methods have smaller rounding errors, so they keep a job whose tolerance the model plan
- * cannot reach. But they measure all errors by the highest frequency, which is no use if the
- * typical one is far lower. */
+ * cannot reach. */
 static bool needs_hill_accuracy(const struct route *r, const struct work *w)
 {
-    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
-    const bool has_peak = w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
-    return !reaches_tolerance(r, w) && !has_peak;
+    return !reaches_tolerance(r, w) && !has_peak(w);
 }
 
 /* Damping may keep the errors of the model plan below their estimate, so it is worth a try beside
