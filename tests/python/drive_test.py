@@ -4,6 +4,7 @@ same drive as a formula or a table.
 DRIVE_SEEDS=2000 compares more random drives, DRIVE_FIRST=17 begins at another seed.
 """
 
+import itertools
 import math
 import os
 import unittest
@@ -11,7 +12,7 @@ import warnings
 
 import hillsweep as hs
 import numpy as np
-from scipy import integrate, interpolate, signal
+from scipy import integrate, interpolate, optimize, signal
 
 GRID = {"q": [0.2, 1], "a": [1, 9.5], "threads": 1}
 NUMPY_NAMES = vars(np) | {
@@ -136,6 +137,16 @@ class Agreement(unittest.TestCase):
             exact = solve("cos(t)", 10, tolerance=1e-12, **equation)
             self.assertLessEqual(distance(chart, exact), 1)
             self.assertGreater(chart.error["x"].min(), 1e-6)
+
+    def test_the_noise_of_an_iteration_is_not_resolved(self):
+        calls = itertools.count()
+
+        def root(t):
+            next(calls)
+            return optimize.brentq(lambda x: x**3 - (1 + t), 0, 7)
+
+        self.assertLessEqual(distance(solve(root, 5), solve("(1 + t)^(1/3)", 5)), 1)
+        self.assertLess(next(calls), 200_000)
 
     def test_random_drives(self):
         first, distances = int(os.environ.get("DRIVE_FIRST", 0)), []

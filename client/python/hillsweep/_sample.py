@@ -25,6 +25,7 @@ _PROBES_MAX = 1 << 21
 _PIECES_MAX = 60_000
 _NUMBERS_MAX = 500_000  # in the table; a job holds 640,000, including its times and axes
 _FINEST = 2e-14  # relative accuracy of the first attempt: a little above the rounding noise
+_NOISY_PIECES = 16  # that fail in one generation, before noise is suspected
 _SLIVER = 1024  # in units of the time resolution: shorter intervals are not split
 _POLE = 1e-3  # share of the integral of |w| that one such interval has only at a pole
 
@@ -85,7 +86,7 @@ class Pieces:
 class _Sampler:
     """The approximation of one function on [first, last]."""
 
-    def __init__(self, function: Function, first: float, last: float) -> None:
+    def __init__(self, function: Function, first: float, last: float, negligible: float) -> None:
         self.function = function
         self.first = first
         self.last = last
@@ -94,6 +95,7 @@ class _Sampler:
         self.probe_t, self.probe_w = self.draw_probes(_PROBES)
         self.mean = float(np.abs(self.probe_w).mean())
         self.accuracy = _FINEST
+        self.negligible = negligible  # a relative error that may be taken for noise
 
     def draw_probes(self, count: int) -> tuple[Floats, Floats]:
         """Irregular times, one in the middle half of each of `count` cells, and the values."""
@@ -173,10 +175,23 @@ class _Sampler:
         cut = np.clip(cut, left + 8 * self.resolution, right - 8 * self.resolution)
         return np.column_stack([left, cut]).ravel(), np.column_stack([cut, right]).ravel()
 
+    def check_for_noise(self, failed: Pieces, history: list[float]) -> None:
+        """Gives up this accuracy if many small errors do not fall as their intervals shrink.
+
+        `history` collects the median excess of the error in each generation.
+        """
+        if len(failed) < _NOISY_PIECES:
+            return
+        history.append(float(np.median(failed.error / failed.allowed)))
+        is_stagnant = len(history) > 2 and history[-1] > history[-3] / 2
+        if is_stagnant and history[-1] * self.accuracy < self.negligible:
+            raise UnresolvedError
+
     def refine(self, left: Floats, right: Floats, done: list[Pieces]) -> Pieces:
         """Split the intervals until all parts pass; returns them joined with those of `done`."""
         # Every second cut is central, so that intervals shrink geometrically.
         centrally = False
+        history: list[float] = []
         while left.size:
             if left.size + sum(map(len, done)) > _PIECES_MAX:
                 raise UnresolvedError
@@ -187,7 +202,9 @@ class _Sampler:
             pieces.error[is_candidate] = candidates.error
             passed = self.passes(pieces)
             done.append(pieces.select(passed))
-            left, right = self.split(pieces.select(~passed), centrally)
+            failed = pieces.select(~passed)
+            self.check_for_noise(failed, history)
+            left, right = self.split(failed, centrally)
             centrally = not centrally
         return Pieces.join(done)
 
@@ -273,7 +290,7 @@ def sample(
     or one with too many kinks, is approximated less closely, down to 20 times the tolerance
     relative to its size. Beyond that, UnresolvedError is raised.
     """
-    sampler = _Sampler(function, first, last)
+    sampler = _Sampler(function, first, last, min(tolerance, 1e-9) / 10)
     clearance = 8 * sampler.resolution
     breaks = breaks[(np.diff(breaks, prepend=first) >= clearance) & (breaks >= first + clearance)]
     ends = np.concatenate([[first], breaks[breaks <= last - clearance], [last]])
