@@ -3,6 +3,7 @@
 import cmath
 import collections
 import dataclasses
+import datetime
 import functools
 import math
 from math import cos, exp
@@ -271,6 +272,7 @@ SAMPLED = {
     "bessel": lambda t: scipy.special.j0(3 * t),
     "indexed": lambda t: VALUES[int(t / 0.4)] if t < 2 else 0,
     "searched": lambda t: VALUES[np.searchsorted(KNOTS, t)],
+    "calendar": lambda t: (datetime.date(2020, 1, 30) + datetime.timedelta(days=t)).day,
 }
 
 

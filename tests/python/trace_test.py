@@ -3,6 +3,7 @@
 import collections
 import ctypes
 import ctypes.util
+import datetime
 import itertools
 import math
 import random
@@ -123,6 +124,7 @@ class Refusals(unittest.TestCase):
             lambda y, t: -y + generator.normal(scale=y),
             lambda y, t: -y + rarely(t),
             lambda y, t: -y + 1e-30 * time.time(),
+            lambda y, t: -y + 1e-30 * datetime.datetime.now().year,
         ):
             self.assert_refused(function, "different value at every call")
 

@@ -48,6 +48,7 @@ class Recorder:
         self.time = self.graph.variable("t", TIME)
         self.failure: TraceError | None = None
         self.is_hopeless = False  # sampling or constant parameters would not avoid the failure
+        self.has_too_many_paths = False
         self._prescribed: list[bool] = []
         self._decisions: dict[Node, bool] = {}
         self._bounds: dict[Node, tuple[float, float]] = {}
@@ -64,6 +65,10 @@ class Recorder:
         if len(self.graph) > _NODES_MAX:
             text = f"the function performs more than {_NODES_MAX:,} operations"
             self.fail(text, "simplify it, or use SciPy's solver")
+
+    def count_decisions(self) -> int:
+        """The number of conditions so far on this path."""
+        return len(self._decisions)
 
     def get_bounds(self, node: Node) -> tuple[float, float]:
         """The interval to which the decisions on this path confine a node."""
@@ -115,6 +120,7 @@ class Recorder:
             "statements"
         )
         hint = "replace some of the if statements with np.where, min, max, abs or %"
+        self.has_too_many_paths = True
         self.failure = trace_error(text, hint, self._place)
         raise self.failure
 

@@ -17,7 +17,8 @@ from hillsweep._trace.symbol import elementwise, has_symbols, to_numbers
 
 Function = Callable[..., Any]
 
-_UNPREDICTABLE = ("random", "_random", "numpy.random", "secrets", "time", "datetime", "uuid")
+_UNPREDICTABLE = ("random", "_random", "numpy.random", "secrets", "time", "uuid")
+_UNPREDICTABLE_NAMES = ("rvs", "urandom", "now", "utcnow", "today")
 _PURE = {"numpy", "scipy", "math", "cmath", "operator", "_operator", "functools", "_functools"}
 _PURE |= {"itertools", "copy", "numba"}
 _KEEP_PROXIES = (functools.partial, functools.reduce)  # they call their arguments with symbols
@@ -57,7 +58,7 @@ def _is_unpredictable(function: Any) -> bool:
     modules = getattr(function, "__module__", None), type(owner).__module__
     names = [f"{module}." for module in modules]
     is_listed = any(name.startswith(f"{x}.") for x in _UNPREDICTABLE for name in names)
-    return is_listed or getattr(function, "__name__", "") in ("rvs", "urandom")
+    return is_listed or getattr(function, "__name__", "") in _UNPREDICTABLE_NAMES
 
 
 def _describe(function: Any) -> str:
@@ -120,9 +121,17 @@ class Library:
         """Calls the replacement. If it fails for arguments of time alone, samples `function`."""
         recorder = self._recorder
         has_gaps = False  # sampling still succeeds if the gaps lie outside the time span
+        code, decisions = getattr(function, "__code__", None), recorder.count_decisions()
+        if code in recorder.opaque and depends_on_time_alone((arguments, options)):
+            replacement = None
+            self._guards.is_complete = False
         if replacement is not None:
             try:
-                return replacement(*arguments, **options)
+                result = replacement(*arguments, **options)
+                has_branched = code is not None and recorder.count_decisions() > decisions
+                if has_branched and depends_on_time_alone((arguments, options)):
+                    recorder.branching.add(code)
+                return result
             except Exception as error:
                 has_gaps = isinstance(error, tables.NotFiniteError)
                 if has_gaps and not depends_on_time_alone((arguments, options)):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Collection, Hashable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
@@ -110,10 +110,16 @@ class Sampled:
 
 
 class SamplingRecorder(Recorder):
-    """A recorder that can sample. `span` is None if the times depend on free parameters."""
+    """A recorder that can sample. `span` is None if the times depend on free parameters.
 
-    def __init__(self, span: Span | None) -> None:
+    `branching` collects the code of the user's functions of time alone that have branches. Those
+    whose code is in `opaque` are sampled instead of traced.
+    """
+
+    def __init__(self, span: Span | None, opaque: Collection[Any]) -> None:
         super().__init__()
+        self.opaque = opaque
+        self.branching: set[Any] = set()
         self._span = span
         self._sampled: dict[Hashable, Any] = {}
 

@@ -103,9 +103,9 @@ class Trace:
 
 
 class _Tracer:
-    def __init__(self, system: System) -> None:
+    def __init__(self, system: System, opaque: Collection[Any] = ()) -> None:
         self.system = system
-        self.recorder = SamplingRecorder(system.span)
+        self.recorder = SamplingRecorder(system.span, opaque)
         self.sandbox = Sandbox(self.recorder)
         root = Read((system.functions, system.constants), 0)
         self.functions, self.constants = (
@@ -204,4 +204,10 @@ def trace(system: System) -> Trace:
         message = f"the system has {count} real variables, but the limit is {STATES_MAX}"
         raise trace_error(message, "use SciPy's solver", find_definition(system.functions[0]))
     with np.errstate(all="ignore"):
-        return _Tracer(system).trace()
+        tracer = _Tracer(system)
+        try:
+            return tracer.trace()
+        except TraceError:
+            if not (tracer.recorder.has_too_many_paths and tracer.recorder.branching):
+                raise
+        return _Tracer(system, tracer.recorder.branching).trace()
