@@ -28,6 +28,10 @@ def falling(t, y, g=10.0):
     return [y[1], -g]
 
 
+def decaying(t, y, tau=1.0):
+    return -y / tau
+
+
 def lorenz(y, t):
     return [10 * (y[1] - y[0]), y[0] * (28 - y[2]) - y[1], y[0] * y[1] - 8 / 3 * y[2]]
 
@@ -393,6 +397,73 @@ class SolveIvp(unittest.TestCase):
             lambda t, y: oscillator(y, t), (0, np.inf), [1, 0], events=third, **TIGHT
         )
         assert_allclose(result.t_events[0], np.pi * np.array([0.5, 1.5, 2.5]))
+
+    def test_any_scale_of_time(self):
+        half = event(lambda t, y, tau: y[0] - 0.5, terminal=True)
+        for tau in 1e-17, 1.0, 2e17:
+            with self.subTest(tau):
+                result = hs.solve_ivp(decaying, (tau, 3 * tau), [1], args=(tau,), **TIGHT)
+                assert_allclose([result.t[-1], result.y[0, -1]], [3 * tau, math.exp(-2)])
+                result = hs.solve_ivp(decaying, (0, np.inf), [1], args=(tau,), events=half)
+                assert_allclose(result.t_events[0], [tau * math.log(2)])
+
+    def test_an_infinite_span_needs_a_terminal_event(self):
+        with self.assertRaisesRegex(hs.JobError, "needs a terminal event"):
+            hs.solve_ivp(decaying, (0, np.inf), [1])
+        never = event(lambda t, y: y[0] + 1, terminal=True)
+        with self.assertWarnsRegex(hs.JobWarning, "no terminal event occurred") as caught:
+            hs.solve_ivp(decaying, (0, np.inf), [1], events=never)
+        self.assertEqual(caught.filename, __file__)
+
+    def test_a_decay_below_atol_is_no_event(self):
+        zero = event(lambda t, y: y[0], terminal=True)
+        result = hs.solve_ivp(lambda t, y: [y[1], -y[0] - 3 * y[1]], (0, 1000), [1, 0], events=zero)
+        self.assertEqual((result.status, result.t_events[0].size), (0, 0))
+        self.assertEqual(hs.solve_ivp(decaying, (0, 550), [1], events=zero).status, 0)
+
+    def test_a_level_that_is_only_approached(self):
+        full = event(lambda t, y: y[0] - 1, terminal=True)
+        with self.assertWarnsRegex(hs.PointsWarning, "may be spurious"):
+            hs.solve_ivp(lambda t, y: 1 - y, (0, 50), [0], events=full)
+
+    def test_a_failure_names_no_internal_parameters(self):
+        message = hs.solve_ivp(lambda t, y: y**2, (0, 2), [1]).message
+        self.assertRegex(message, r"^the solution cannot be continued beyond t = [\d.]+; it may")
+
+    def test_a_fast_initial_transient_takes_few_passes(self):
+        original = problem.Problem.solve_series
+        with mock.patch.object(
+            problem.Problem, "solve_series", autospec=True, side_effect=original
+        ) as solve:
+            result = hs.solve_ivp(decaying, (0, 1e12), [1], dense_output=True, rtol=1e-6)
+        assert_allclose(result.sol(T)[0], np.exp(-T), atol=1e-5)
+        self.assertLess(solve.call_count, 12)
+
+    def test_a_start_next_to_a_pole(self):
+        def hydrogen(r, y):
+            return [y[1], (1 - 2 / r) * y[0]]
+
+        result = hs.solve_ivp(hydrogen, (1e-15, 8), [1e-15, 1], t_eval=[1, 8], **TIGHT)
+        self.assertTrue((abs(result.y[0] - result.t * np.exp(-result.t)) <= result.error[0]).all())
+        self.assertLess(result.error.max(), 1e-8)
+
+    def test_a_function_of_time_with_many_branches(self):
+        def infusion(t):
+            return sum(1 for k in range(150) if k <= t < k + 0.25)
+
+        assert_allclose(hs.solve_ivp(lambda t, y: infusion(t), (0, 48), [0]).y[0, -1], 12)
+
+    def test_a_loop_over_intervals_prepares_one_plan(self):
+        original = problem.Problem._create_plan
+        for times in T, T[::-1]:
+            with mock.patch.object(
+                problem.Problem, "_create_plan", autospec=True, side_effect=original
+            ) as create:
+                y = [math.cos(times[0]), -math.sin(times[0])]
+                for k in range(times.size - 1):
+                    y = hs.odeint(oscillator, y, times[k : k + 2], **TIGHT)[-1]
+            assert_allclose(y, [math.cos(times[-1]), -math.sin(times[-1])], atol=1e-9)
+            self.assertLessEqual(create.call_count, 1)
 
     def test_events_with_axes(self):
         ground = event(lambda t, y, g: y[0], terminal=True, direction=-1)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import warnings
+from types import FrameType
 
 from hillsweep._core import JobError
 
@@ -41,9 +42,13 @@ def memory_error(count: int) -> JobError:
     return job_error("", text, hint, JobMemoryError)
 
 
+def _is_own(frame: FrameType) -> bool:
+    return str(frame.f_globals.get("__package__")).partition(".")[0] == __package__
+
+
 def warn(text: str, category: type[Warning] = JobWarning) -> None:
     """Issue a warning that points at the first caller outside this package."""
     frame, level = inspect.currentframe(), 1
-    while frame is not None and frame.f_globals.get("__package__") == __package__:
+    while frame is not None and _is_own(frame):
         frame, level = frame.f_back, level + 1
     warnings.warn(text, category, stacklevel=level)

@@ -19,6 +19,8 @@ _TO_SERIES = np.linalg.inv(chebyshev.chebvander(_NODES, _DEGREE))
 _INTERVALS_MAX = (JOB_TIMES_MAX - 1) // _DEGREE
 _FIRST_INTERVALS = 7
 _SHORTEST = 1e-9  # of an interval, relative to the times; reached at a jump or a singularity
+_TRANSIENT = 1e-3  # of the time span
+_GRADING = 3.0 ** np.arange(-10, 0)
 
 
 class DenseSolution:
@@ -74,6 +76,17 @@ def _count_parts(problem: Problem, results: Results, ends: Floats) -> NDArray[np
     return np.where(is_open, np.where((tail > 0.01 * size + allowed).any(axis=0), 5, 2), 1)
 
 
+def _split(ends: Floats, parts: NDArray[np.intp]) -> Floats:
+    """Splits the intervals into equal parts. A very short first one is also graded toward its
+    start, because a transient may be shorter than the time span by many orders of magnitude."""
+    split = np.interp(np.arange(parts.sum() + 1), np.append(0, np.cumsum(parts)), ends)
+    first, length = split[0], split[1] - split[0]
+    if parts[0] == 1 or abs(length) > _TRANSIENT * abs(ends[-1] - first):
+        return split
+    graded = first + length * _GRADING
+    return np.insert(split, 1, graded[abs(graded - first) > _SHORTEST * abs(first)])
+
+
 def resolve(problem: Problem, first: float, last: float, max_step: float) -> tuple[Floats, Results]:
     """The solution at times that resolve it to the tolerance, at most `max_step` apart."""
     widest_gap = np.diff(_NODES).max() / 2
@@ -97,7 +110,7 @@ def resolve(problem: Problem, first: float, last: float, max_step: float) -> tup
             )
         if not len(parts) < parts.sum() <= _INTERVALS_MAX:
             return times, results
-        ends = np.interp(np.arange(parts.sum() + 1), np.append(0, np.cumsum(parts)), ends)
+        ends = _split(ends, parts)
 
 
 def make_solution(times: Floats, results: Results) -> DenseSolution:

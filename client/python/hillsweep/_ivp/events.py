@@ -12,11 +12,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep._convert import to_integer, to_number
-from hillsweep._ivp.problem import Floats, Problem, Results
+from hillsweep._ivp.problem import FAILED, Floats, Problem, Results
 
 # SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
-# is beyond 0 at all times but the first.
-NEAR_ZERO = "1e-200*(t - t[0])^2"
+# is beyond 0 at all times but the first, and below the smallest number that a variable can hold.
+NEAR_ZERO = "1e-275*((t - t[0])/(t[-1] - t[0]))^2"
 
 
 class Event(NamedTuple):
@@ -32,6 +32,16 @@ def describe(function: Any) -> Event:
         terminal = int(to_number("events.terminal", terminal or 0))
     direction = to_number("events.direction", getattr(function, "direction", 0))
     return Event(direction, to_integer("events.terminal", terminal, 0, 2**31))
+
+
+class Survey(NamedTuple):
+    """What a first solution shows of the events at each point."""
+
+    end: Floats
+    is_stopped: NDArray[np.bool_]
+    has_failed: NDArray[np.bool_]
+    is_undecided: bool  # somewhere, an event function comes within its error of zero
+    most: dict[str, int]  # crossings of each of the job's events
 
 
 class EventSolver:
@@ -72,13 +82,29 @@ class EventSolver:
         """The variables at the times; NaN after a terminal event."""
         return self._stack_states(self._solve(times, self._problem.list_states()))
 
-    def find_end(self, span: Floats) -> tuple[Results, NDArray[np.bool_], dict[str, int]]:
-        """The time at which each point ends, whether an event ends it, and the most crossings."""
+    def _survey_once(self, span: Floats) -> Survey:
         names = [name for crossings in self._crossings for name in crossings]
         outputs = ["end", " + ".join(self._stops) or "0", *(f"count({name})" for name in names)]
         end, stops, *counts = self._solve(span, outputs)
-        most = [int(np.nan_to_num(x.values).max()) for x in counts]
-        return end, stops.values[0, ..., 0] > 0, dict(zip(names, most, strict=True))
+        return Survey(
+            end.values[0, ..., 0],
+            stops.values[0, ..., 0] > 0,
+            np.isin(end.status, FAILED),
+            any((x.errors > 0).any() for x in counts),
+            {x: int(np.nan_to_num(n.values).max()) for x, n in zip(names, counts, strict=True)},
+        )
+
+    def survey(self, span: Floats) -> Survey:
+        """A variable below atol has no reliable sign, so undecided events are tried without it."""
+        survey = self._survey_once(span)
+        if not survey.is_undecided or "atol" in self._changes or not any(self._problem.form.atol):
+            return survey
+        self._changes["atol"] = (0.0,)
+        relative = self._survey_once(span)
+        if not (relative.has_failed & ~survey.has_failed).any():
+            return relative
+        del self._changes["atol"]
+        return survey
 
     def find_crossings(self, span: Floats, most: dict[str, int]) -> tuple[list[Any], list[Any]]:
         """SciPy's t_events and y_events. With axes, they are padded with NaN at the end."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import math
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -14,16 +15,21 @@ from hillsweep._convert import is_array, to_finite_floats, to_floats, to_number
 from hillsweep._errors import job_error, type_error, warn
 from hillsweep._ivp import dense
 from hillsweep._ivp.arguments import to_args, to_start
-from hillsweep._ivp.events import EventSolver, describe
+from hillsweep._ivp.events import EventSolver, Survey, describe
 from hillsweep._ivp.problem import FAILED, Floats, Form, Problem, Results, solve_in_parts
-from hillsweep._plan import to_threads, warn_of_points
+from hillsweep._plan import PointsWarning, to_threads, warn_of_points
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
 _TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
 _SAMPLING_GAP = 1 / 20_000  # of the time span; see _sample.py
 _STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband")  # have no effect
 _TIMES_MAX = 10_000_000
-_FOREVER = 1e15  # replaces an infinite end of t_span
+_HORIZONS = (1e-6, 1e6, 1e18, 1e24)  # time spans that are tried in place of an infinite one
+_POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the caller never gave
+_UNDECIDED = (
+    "an event function came within its numerical error of zero, so an event may be spurious or "
+    "missing; if the solution only approaches that level, move the level, as in y[0] - 1e-6"
+)
 
 
 # ---- arguments ----
@@ -275,7 +281,14 @@ def _to_span(t_span: Any) -> tuple[float, float]:
             "t_span", "the time span must be two numbers, the initial and the final time"
         )
     first, last = span.ravel().tolist()
-    return first, max(min(last, _FOREVER), -_FOREVER)
+    return first, last
+
+
+def _list_ends(first: float, last: float) -> list[float]:
+    """The final time, or ever later ones if it is infinite."""
+    if math.isfinite(last):
+        return [last]
+    return [first + math.copysign(max(x, 1e-3 * abs(first)), last) for x in _HORIZONS]
 
 
 def _to_functions(events: Any) -> tuple[Any, ...]:
@@ -293,14 +306,21 @@ def _check_options(options: dict[str, Any]) -> None:
 
 
 def _find_events(
-    problem: Problem, solver: EventSolver, span: Floats, result: OdeResult
-) -> tuple[Any, Any]:
-    """Fills in the events. Returns when each point ends, and whether an event ends it."""
-    end, is_stopped, most = solver.find_end(span)
-    result.t_events, result.y_events = solver.find_crossings(span, most)
+    problem: Problem, solver: EventSolver, first: float, ends: list[float], result: OdeResult
+) -> Survey:
+    """Fills in the events. The survey has the final time of a point that no event stops."""
+    for last in ends:
+        span = np.array([first, last])
+        survey = solver.survey(span)
+        if (survey.is_stopped | survey.has_failed).all():
+            break
+    else:
+        if len(ends) > 1:
+            warn(f"no terminal event occurred, so the integration ended at t = {last:g}")
+    result.t_events, result.y_events = solver.find_crossings(span, survey.most)
     if not problem.shape:  # SciPy's shape for an event that never occurs
         result.y_events = [y if y.size else np.empty(0) for y in result.y_events]
-    return np.where(is_stopped, end.values[0, ..., 0], span[1]), is_stopped
+    return survey._replace(end=np.where(survey.is_stopped, survey.end, last))
 
 
 def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any) -> None:
@@ -310,6 +330,7 @@ def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any
     if status.ndim > 0:
         warn_of_points(results.reason, [results.errors], results.status)
     elif has_failed:
+        results = results._replace(reason=_POINT_NAMES.sub("", results.reason or ""))
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
@@ -390,6 +411,11 @@ def solve_ivp(
     first, last = _to_span(t_span)
     step = _to_step("max_step", max_step)
     functions = _to_functions(events)
+    if math.isinf(last) and not any(describe(function).terminal for function in functions):
+        text = "an infinite time span needs a terminal event"
+        raise job_error("t_span", text, "pass a finite final time")
+    ends = _list_ends(first, last)
+    last = ends[-1]
     calling = "fun", True, _to_flag("vectorized", vectorized)
     breaks = _find_breaks(first, last, step)
     problem = _make_problem((fun, *functions), y0, args, (first, last), calling, rtol, atol, breaks)
@@ -403,10 +429,11 @@ def solve_ivp(
         raise job_error("t_eval", "the times must be within t_span")
     result = OdeResult(sol=None, t_events=None, y_events=None, nfev=0, njev=0, nlu=0)
     solve: Callable[[Floats], Results] = problem.solve_series
-    is_stopped = False
+    is_stopped: Any = False
+    is_undecided = False
     if functions and first != last:
         solver = EventSolver(problem, [describe(function) for function in functions])
-        end, is_stopped = _find_events(problem, solver, np.array([first, last]), result)
+        end, is_stopped, _, is_undecided, _ = _find_events(problem, solver, first, ends, result)
         if problem.shape:
             solve = functools.partial(solve_in_parts, solver.solve_series)
         else:
@@ -422,4 +449,6 @@ def solve_ivp(
         times = np.array([first, last]) if t_eval is None else times
         results = _solve_at("t_eval", solve, times, first)
     _fill_in(result, times, results, is_stopped)
+    if is_undecided and result.success and not np.isinf(results.errors).any():
+        warn(_UNDECIDED, PointsWarning)
     return result

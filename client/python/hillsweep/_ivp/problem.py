@@ -268,19 +268,16 @@ class Problem:
         job = {
             "equations": model.equations + changes.get("equations", []),
             "start": dict(zip(self.names, start, strict=True)) | changes.get("start", {}),
-            "t": to_values("t", times),
+            "t": changes.get("t") or to_values("t", times),
             "let": let,
-            "grid": grid,
+            "grid": grid | changes.get("grid", {}),
             "output": {f"out{k}": text for k, text in enumerate(outputs)},
             "tolerance": form.tolerance,
         }
         if "events" in changes:
             job["events"] = changes["events"]
-        if any(form.atol):
-            is_scalar = len(form.atol) == 1
-            job["atol"] = (
-                form.atol[0] if is_scalar else dict(zip(self.names, form.atol, strict=True))
-            )
+        if any(atol := changes.get("atol", form.atol)):
+            job["atol"] = atol[0] if len(atol) == 1 else dict(zip(self.names, atol, strict=True))
         text = format_job(job)
         if model.data is not None:
             text = f'{text[:-1]}, "data": {{{model.data.format(times[0], times[-1])}}}}}'
@@ -315,6 +312,8 @@ class Problem:
         if times.size > JOB_TIMES_MAX:
             curve = self._solve_curve(times) if is_point else None
             return curve or solve_in_parts(lambda x: self.solve_series(x, has_errors), times)
+        if is_point and times.size == 2 and self._may_vary_span():
+            return self._solve_point(self._get_span_plan(times), 2, *times.tolist())
         if is_point:
             return self._solve_point(self._get_plan(times), times.size)
         values, errors = _allocate((len(self._start), *self.shape, times.size), has_errors)
@@ -327,10 +326,10 @@ class Problem:
         plan = None if self.shape else self._model.plans.get(times.tobytes())
         return None if plan is None else self._solve_point(plan, times.size)
 
-    def _solve_point(self, plan: _core.Plan, count: int) -> Results:
+    def _solve_point(self, plan: _core.Plan, count: int, *span: float) -> Results:
         shape = len(self._start), count
         values, errors = np.empty(shape), np.empty(shape, np.float32)
-        status, reason = plan.point_series(self._coordinates, values, errors)
+        status, reason = plan.point_series(self._coordinates + span, values, errors)
         return self.join_states(Results(values, errors, status, reason))
 
     def _solve_curve(self, times: Floats) -> Results | None:
@@ -346,6 +345,20 @@ class Problem:
         sizes = np.array([abs(x).max() for x in results.values])
         excess = results.errors.max(axis=1) - self.form.tolerance * sizes
         return results if np.isfinite(sizes).all() and (excess <= self.form.atol).all() else None
+
+    def _may_vary_span(self) -> bool:
+        return self._model.data is None and len(self._coordinates) + 2 <= _PARAMETERS_MAX
+
+    def _get_span_plan(self, span: Floats) -> _core.Plan:
+        """A plan whose two times are parameters, for loops that advance by one interval a call."""
+        plans, (first, last) = self._model.plans, span.tolist()
+        key = b"forward" if first < last else b"backward"
+        plan = plans.get(key)
+        if plan is None:
+            changes = {"t": ["t0", "t1"], "grid": {"t0": [first], "t1": [last]}}
+            free = list(self._find_coordinates())
+            plan = plans[key] = self._create_plan(span, self.list_states(), changes, free)
+        return plan
 
     def _get_plan(self, times: Floats) -> _core.Plan:
         plans, key = self._model.plans, times.tobytes()
