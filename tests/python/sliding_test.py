@@ -33,6 +33,13 @@ class Reservoirs(unittest.TestCase):
         assert_array_equal(chart["x"], 7.3)
         assert_array_equal(chart.status, 1)
 
+    def test_torricellis_tank_needs_a_guard_to_run_empty(self):
+        chart = solve("x' = -p*sqrt(max(x, 0))", {"x": 1}, 2)
+        assert_array_less(abs(chart["x"] - np.maximum(1 - P, 0) ** 2), chart.error["x"])
+        assert_array_less(chart.error["x"], 1e-8)
+        with self.assertWarnsRegex(hs.PointsWarning, "leave the domain"):
+            assert_array_equal(np.isnan(solve("x' = -p*sqrt(x)", {"x": 1}, 2)["x"]), P > 1)
+
     def test_a_varying_inflow(self):
         """The content is the net inflow since that was least (Skorokhod's reflection)."""
         t = np.linspace(0, 40, 200_001)

@@ -227,7 +227,9 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    "further from the singularity, or shorten the time span",
                    t, round_min_step(w, k));
     else
-        point_fail(w, k, "the solution cannot be continued beyond t = %.9g; it may diverge there",
+        point_fail(w, k,
+                   "the solution cannot be continued beyond t = %.9g; it may diverge there, or "
+                   "leave the domain of a function such as sqrt",
                    t);
 }
 
