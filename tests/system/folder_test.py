@@ -11,6 +11,7 @@ import numpy
 from house import HANGS_S, SLOW, House, driven, program, said_by, until
 
 SMALL = {"grid__q__count": 3, "grid__a__count": 3}
+COLUMNS = 128
 
 
 class Folder(House):
@@ -61,12 +62,12 @@ class Folder(House):
         self.assertEqual(p.returncode, 11)
         self.assertIn("the path of the database is too long", p.stderr)
 
-    def half_way(self, count=300):
-        """A run that has begun, and takes a while."""
+    def half_way(self, rows=300):
+        """A run that has stored its first results. Each row is a tile and costs the same, so most work remains."""
         t = 3000 / SLOW
-        job = {"w": {"is": "cos(2*t + 1e-6*t^2)", "t": [0, t]}, "z": {"start": [1, 0], "t": [0, t]}, "solver": "point",
-               "grid": {"q": {"from": 0, "to": 4, "count": count}, "a": [5, 6, 7]}, "output": {"F": f"z({t})"},
-               "tiles": [1, 3]}
+        job = {"z": {"ddz": "-0.2*dz - sin(z) + q*cos(a*t)", "start": [0.1, 0], "t": t},
+               "grid": {"q": {"from": 0.05, "to": 0.3, "count": rows}, "a": {"from": 1.2, "to": 2, "count": COLUMNS}},
+               "output": {"F": f"z({t})"}, "tiles": [rows, 1]}
         p = self.start(program("hillsweep"), "run", self.write_job(job), "-o", "out", "-j", "1", "--full")
 
         def begun():
@@ -94,12 +95,12 @@ class Folder(House):
     def test_a_socket_that_is_removed_during_verify(self):
         self.env["XDG_RUNTIME_DIR"] = runtime = self.path("runtime")
         os.mkdir(runtime, 0o700)
-        self.assertEqual(self.half_way(9).wait(HANGS_S), 0)
+        self.assertEqual(self.half_way(3).wait(HANGS_S), 0)
         with open(self.path("out/F.npy"), "rb") as f:
             stored = f.read()
         with open(self.path("out/F.npy"), "r+b") as f:
-            f.seek(-9 * 3 * 8, os.SEEK_END)
-            f.write(bytes(9 * 3 * 8))
+            f.seek(-3 * COLUMNS * 8, os.SEEK_END)
+            f.write(bytes(3 * COLUMNS * 8))
         p = self.start(program("hillsweep"), "verify", "out")
         until(lambda: "recomputed" in said_by(p), "tiles are computed again")
         shutil.rmtree(runtime)
@@ -119,7 +120,7 @@ class Folder(House):
         done = numpy.count_nonzero(numpy.load(self.path("moved/status.npy")))
         self.assertGreater(done, 0)
         self.client("run", "job.json", "-o", "moved", broker=False)
-        self.assertEqual(numpy.load(self.path("moved/F.npy")).shape, (300, 3))
+        self.assertEqual(numpy.load(self.path("moved/F.npy")).shape, (300, COLUMNS))
 
 
 if __name__ == "__main__":
