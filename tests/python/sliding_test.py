@@ -61,8 +61,35 @@ class Reservoirs(unittest.TestCase):
                     assert_allclose(chart["x"], last, rtol=0, atol=1e-7)
                     assert_array_less(chart.error["x"], 1e-8)
 
+    def test_an_inflow_that_touches_a_limit(self):
+        for inflow in "sin(t/2)^4", "0.1*(1 + sin(t))", "p*sin(t)^2":
+            for valve in "(x > 0)", "(x >= 0)":
+                with self.subTest(inflow=inflow, valve=valve):
+                    chart = solve(f"x' = {inflow} - p*{valve}", {"x": 1}, 30, P + 1)
+                    assert_array_less(abs(chart["x"]), 1e-13)
+                    assert_array_less(chart.error["x"], 1e-10)
+
 
 class Relays(unittest.TestCase):
+    def test_friction_backward_in_time(self):
+        for equation, end in ("x'' = -x - p*sign(x')", 30), ("x'' = -x + p*sign(x')", -30):
+            chart = solve(equation, {"x": 1, "x'": 0}, [0, end], [0.3, 0.6, 2])
+            assert_allclose(chart["x"], [-0.2, 0.2, 1], rtol=1e-12)
+
+    def test_a_force_that_just_reaches_the_friction_limit(self):
+        chart = solve("x'' = -x - 0.5*sign(x') + 0.5*sin(p*t)", {"x": 0, "x'": 0}, 30)
+        assert_array_less(abs(chart["x"]) + chart.error["x"], 1e-13)
+
+    def test_a_saturation_on_the_sliding_surface(self):
+        """A PI controller stops integrating at the value where its output saturates."""
+        job = {"let": {"r": "p*sin(t/3)", "u": "x + 2*(r - y)"}, "start": {"x": 0, "y": 0}, "t": 30}
+        job |= {"output": {"mean": "mean(x)", "max": "max(x)"}, "p": np.linspace(1, 2, 60)}
+        equations = ["y' = -y + min(max(u, -1), 1)", "x' = (r - y)*(abs(u) < 1)"]
+        chart, tight = (hs.solve(equations, tolerance=x, **job) for x in (1e-6, 1e-12))
+        for name in job["output"]:
+            assert_array_less(chart.error[name], 1e-6)
+            assert_array_less(abs(chart[name] - tight[name]), chart.error[name] + tight.error[name])
+
     def test_an_escapement_does_not_hold_a_mass_at_rest(self):
         """The spring starts the motion, because sign(0) is 0."""
         for first in 0.1, -0.1:

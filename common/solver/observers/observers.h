@@ -33,6 +33,7 @@ struct dense_step {
     const double *error;       /* [signal] rows: over the whole step; may be infinite */
     /* A row, or NULL for zeros: the error of `end` where it is an event or a discontinuity. */
     const double *end_error;
+    uint32_t ends_at_kink; /* lanes on which no signal and no rate of a state jumps at that time */
     /* Rows, or NULL if the plan does not need them. */
     const double *log_growth; /* ln of the growth of a tangent vector since the initial time */
     const double *exponent;   /* signals and errors are to be multiplied by 2^exponent */

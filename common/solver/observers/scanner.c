@@ -38,10 +38,11 @@ double scanner_crossing_error(const double *c, int degree, double s, double erro
     return discriminant > 0 ? 2 * linear / (1 + sqrt(discriminant)) : INFINITY;
 }
 
-static void add_knot(struct arcs *arcs, double s, double value, double time_error)
+/* The signal's own error holds on both sides of a kink, wherever exactly that lies. */
+static void add_knot(struct arcs *arcs, double s, double value, double time_error, bool is_kink)
 {
     double error = arcs->error;
-    if (time_error > 0 && arcs->slope > 0) {
+    if (time_error > 0 && arcs->slope > 0 && !is_kink) {
         const double length = arcs->step->end[arcs->lane] - arcs->step->start[arcs->lane];
         error += length != 0 ? time_error * arcs->slope / fabs(length) : 0;
     }
@@ -56,22 +57,24 @@ static void find_arcs(const struct scanner *s, const struct observer *ob, struct
     const double from_error = part.is_first ? s->window[lane].begin.error : s->start_error[lane];
     const double to_error =
         part.is_last ? s->window[lane].end.error : step_end(arcs->step, lane).error;
+    const bool from_kink = !part.is_first && (s->starts_at_kink >> lane & 1);
+    const bool to_kink = !part.is_last && (arcs->step->ends_at_kink >> lane & 1);
     if (part.from == 0 && part.to == 1 && ((summary->monotonic | summary->turning) >> lane & 1)) {
-        add_knot(arcs, 0, step_rows(ob->owner, arcs->step, s->signal)[lane], from_error);
+        add_knot(arcs, 0, step_rows(ob->owner, arcs->step, s->signal)[lane], from_error, from_kink);
         if (summary->turning >> lane & 1)
-            add_knot(arcs, summary->turn[lane], summary->turn_value[lane], 0);
-        add_knot(arcs, 1, summary->end_value[lane], to_error);
+            add_knot(arcs, summary->turn[lane], summary->turn_value[lane], 0, false);
+        add_knot(arcs, 1, summary->end_value[lane], to_error, to_kink);
         return;
     }
     double c[DENSE_ORDER_MAX + 1] = {0}, derivative[DENSE_ORDER_MAX], turn[DENSE_ORDER_MAX];
     const int degree = scanner_polynomial(s, ob, arcs, c);
     polynomial_differentiate(c, degree, derivative);
     const int turns = degree > 1 ? polynomial_roots(derivative, degree - 1, turn) : 0;
-    add_knot(arcs, part.from, polynomial_value(c, degree, part.from), from_error);
+    add_knot(arcs, part.from, polynomial_value(c, degree, part.from), from_error, from_kink);
     for (int i = 0; i < turns; i++)
         if (turn[i] > part.from && turn[i] < part.to)
-            add_knot(arcs, turn[i], polynomial_value(c, degree, turn[i]), 0);
-    add_knot(arcs, part.to, polynomial_value(c, degree, part.to), to_error);
+            add_knot(arcs, turn[i], polynomial_value(c, degree, turn[i]), 0, false);
+    add_knot(arcs, part.to, polynomial_value(c, degree, part.to), to_error, to_kink);
 }
 
 static uint32_t find_quiet_lanes(const struct scanner *s, const struct observers *o,
@@ -107,4 +110,5 @@ void scanner_step(struct scanner *s, struct observer *ob, const struct dense_ste
     for (size_t lane = 0; lane < o->lanes; lane++)
         if (lanes >> lane & 1)
             s->start_error[lane] = step->end_error != NULL ? step->end_error[lane] : 0;
+    s->starts_at_kink = (s->starts_at_kink & ~lanes) | (step->ends_at_kink & lanes);
 }

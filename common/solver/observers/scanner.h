@@ -31,6 +31,7 @@ struct scanner {
     struct step_summary summary;
     double last_due[OBSERVER_LANES_MAX];    /* the window's end times the direction */
     double start_error[OBSERVER_LANES_MAX]; /* of the time at which the next step starts */
+    uint32_t starts_at_kink;                /* see struct dense_step */
     struct window window[OBSERVER_LANES_MAX];
     size_t signal;
 };

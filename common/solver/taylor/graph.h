@@ -65,6 +65,7 @@ struct graph_node {
     int next;       /* with the same hash */
     /* It is exp, expm1, sinh or cosh of a varying argument, or a sum or product with one. */
     bool is_exponential;
+    bool is_continuous; /* a switch at which no rate and no signal jumps, as that of abs(x) */
     double value, rounding;
     void (*function)(size_t n, const double *x, double *f);
     double units; /* of 2^-53 that evaluating it is off by */

@@ -9,6 +9,8 @@
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
+#define WEIGHT_DIP 0x1p-46 /* by which rounding errors may take a sliding weight out of [0, 1] */
+
 /* The search of one monitor, and the first crossing of all monitors so far. */
 struct search {
     struct level_search monitor;
@@ -117,6 +119,14 @@ static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
     return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
 }
 
+/* A sliding motion continues if its weight only touches a bound, as when a force just reaches the
+ * limit of static friction. */
+static bool only_touches(struct margin weight, double step)
+{
+    weight.c[0] += WEIGHT_DIP;
+    return weight.c[0] > 0 && margin_exit(&weight, 0, step) < 0;
+}
+
 /* `slope`, `bend` and `curvature` are derivatives of the margin by time units. */
 static void note_exit(struct system_work *w, size_t index, struct search *s, size_t k, double at,
                       double slope, double bend, double curvature)
@@ -124,6 +134,8 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
     const struct monitor *m = &w->program.monitor[index];
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
     if (graph_marks_zero(m->kind) && may_reach_zero(w, m, s, k, at))
+        return;
+    if (m->is_weight && only_touches(make_margin(w, m, s, k), w->step[k]))
         return;
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
     note_crossing(w, s, k, at,

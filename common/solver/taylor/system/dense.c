@@ -82,12 +82,16 @@ uint32_t dense_hand_over(struct system_work *w)
     memset(end_error, 0, w->lanes * sizeof *end_error);
     FOR_LANES (k, (w->crosses | w->repeats_signal) & w->observed)
         end_error[k] = (w->unreliable & lane_bit(k)) != 0 ? INFINITY : w->end_error[k];
+    uint32_t kinks = 0;
+    FOR_LANES (k, w->crosses & ~w->repeats_signal & ~w->unreliable & w->observed)
+        kinks |= w->program.monitor[w->lane[k].crossing.monitor].is_continuous ? lane_bit(k) : 0;
     const struct dense_step step = {.active = w->observed,
                                     .unreliable = w->unreliable & w->observed,
                                     .order = w->program.order,
                                     .start = w->start_time,
                                     .end = w->end_time,
                                     .end_error = end_error,
+                                    .ends_at_kink = kinks,
                                     .coefficient = w->dense,
                                     .error = w->dense_error,
                                     .log_growth = needs_growth ? w->log_growth : NULL,

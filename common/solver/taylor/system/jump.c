@@ -70,9 +70,12 @@ void jump_measure(struct system_work *w, size_t k)
         w->crossing_kernel->fix_time(w, lane_bit(k));
         return;
     }
+    /* An argument that rests on its level may cross it by rounding, with almost no rate. That time
+     * is no differentiable function of the state. */
+    const bool rests = fabs(c->rate) * w->span[k] <= residual;
     for (size_t m = 0; m < w->tangent_count; m++) {
         double shift = -differentiate(w, g, tangent_of(w, m, 0), k) / c->rate;
-        row_of(w, w->time_shift, m)[k] = shift;
+        row_of(w, w->time_shift, m)[k] = rests ? 0 : shift;
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
     double delay = residual / fabs(c->rate);
@@ -83,8 +86,7 @@ void jump_measure(struct system_work *w, size_t k)
     if (jump_fires_event(w, k) && w->end_error[k] * c->bend > GRAZING_MAX * fabs(c->rate) &&
         w->step[k] > 0)
         w->grazed |= lane_bit(k);
-    /* An argument that rests on its level may cross it by rounding, with almost no rate. */
-    w->time_error[k] = find_lesser(w->time_error[k], w->span[k]);
+    w->time_error[k] = find_lesser(rests ? w->end_error[k] : w->time_error[k], w->span[k]);
     w->end_error[k] = find_lesser(w->end_error[k], w->span[k]);
 }
 

@@ -346,6 +346,8 @@ static void locate_monitors(struct builder *b)
             m->held = m[-1].held = find_row(b, b->surface[surface].held);
             m->push = find_row(b, b->surface[surface++].push);
         }
+        m->is_continuous =
+            b->switch_node[i] != GRAPH_NONE && b->graph->node[b->switch_node[i]].is_continuous;
         m->is_kink = is_kink(b, i);
         p->is_smooth &= m->side == NULL;
         p->has_state_crossings |= m->argument.partial_count > 0;

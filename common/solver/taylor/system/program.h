@@ -75,6 +75,7 @@ struct monitor {
     double *held;
     const double *push; /* of a weight: see struct surface */
     bool is_weight;
+    bool is_continuous; /* see struct graph_node */
     bool is_kink; /* the sensitivities move this switch, and assume that no rate jumps at it */
 };
 

@@ -75,12 +75,13 @@ static bool update_weight(struct system_work *w, size_t index, size_t k)
     const struct crossing *c = &w->lane[k].crossing;
     const double weight = m->argument.series[k];
     const bool is_trial = (w->crosses & lane_bit(k)) != 0 && c->monitor == index - 1;
+    const bool attracts = m->push[k] * w->program.unit[k] < 0;
     if (!is_held(m, k))
         return false;
     if (is_trial && find_lesser(fabs(weight), fabs(weight - 1)) < WEIGHT_MARGIN &&
         project_on_surface(w, &m[-1].argument, k))
         return true;
-    if (m->push[k] < 0 && weight > -WEIGHT_ROUNDING && weight < 1 + WEIGHT_ROUNDING)
+    if (attracts && weight > -WEIGHT_ROUNDING && weight < 1 + WEIGHT_ROUNDING)
         return false;
     sides_release(w, index, k, is_trial ? c->side : weight >= 1 ? 1 : -1);
     return true;

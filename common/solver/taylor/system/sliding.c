@@ -75,8 +75,12 @@ static void examine_switch(struct sliding *s, int sign)
     const struct surface_nodes nodes = {room, room + n, room + 2 * n};
     translate_on_surface(s->translation, sign, false, s->node, n, nodes.lower);
     translate_on_surface(s->translation, sign, true, s->node, n, nodes.jump);
-    for (size_t i = 0; i < n; i++)
+    bool is_continuous = true;
+    for (size_t i = 0; i < n; i++) {
+        is_continuous &= nodes.jump[i] == nodes.lower[i];
         nodes.jump[i] = subtract(s->graph, nodes.jump[i], nodes.lower[i]);
+    }
+    s->graph->node[sign].is_continuous = is_continuous;
     for (size_t i = 0; i < s->state_count; i++)
         nodes.gradient[i] = graph_slope(s->graph, s->graph->node[sign].a, s->translation->state[i]);
     const int push = dot(s, nodes.gradient, nodes.jump);
