@@ -407,6 +407,16 @@ class SolveIvp(unittest.TestCase):
                 result = hs.solve_ivp(decaying, (0, np.inf), [1], args=(tau,), events=half)
                 assert_allclose(result.t_events[0], [tau * math.log(2)])
 
+    def test_a_damped_oscillation_in_a_huge_span(self):
+        for end in 1e20, 1e24:
+            result = hs.solve_ivp(lambda t, y: [y[1], 1 - y[0] - y[1]], (0, end), [0, 0])
+            assert_allclose([result.t[-1], result.y[0, -1]], [end, 1])
+
+    def test_an_overflow_has_a_message(self):
+        result = hs.solve_ivp(lambda t, y: y, (0, 1000), [1])
+        self.assertEqual(result.status, -1)
+        self.assertIn("too large", result.message)
+
     def test_an_infinite_span_needs_a_terminal_event(self):
         with self.assertRaisesRegex(hs.JobError, "needs a terminal event"):
             hs.solve_ivp(decaying, (0, np.inf), [1])

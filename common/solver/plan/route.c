@@ -60,6 +60,7 @@
 #define GENERAL_VALUE_NS    200
 #define GENERAL_STIFF_STEPS 12000 /* as STIFF_STEPS; it solves one point at a time */
 #define GENERAL_STEPS_MAX   250e3
+#define GENERAL_SPAN_MAX    1e16 /* steps; its series overflow in a much longer span */
 #define GENERAL_SHORT_STEPS 1000 /* in longer runs it is hardly faster than the model plan */
 #define GENERAL_MARGIN      1.1
 #define REDUCER_POINTS_MIN  64 /* of a slice, for the fast reducer */
@@ -560,6 +561,13 @@ static double estimate_alternative_ns(const struct route *r, const struct work *
     return is_short_grid_series(w) && steps > MODEL_SHORT_STEPS ? MODEL_LONG_SERIES * ns : ns;
 }
 
+/* Only the model plan, which rescales time, can follow such a motion until it has died out. */
+static bool outlasts_slices(const struct route *r, const struct work *w)
+{
+    return (r->has_trajectory || w->times > 0) && w->scale[SCALE_DECAY] > 0 &&
+           count_smooth_steps(w, find_span(w)) > GENERAL_SPAN_MAX;
+}
+
 /* The first and the last point, and others on a lattice with irrational steps. */
 static void sample_grid(struct router *r, const struct model_axis *axis, size_t i, double *scale)
 {
@@ -576,15 +584,18 @@ static bool is_model_faster(const struct route *r, const struct model_axis *axis
     struct router *router = router_create(r);
     struct work w = describe_job(r, r->slicing.slices, r->slicing.points);
     double model_ns = 0, slices_ns = 0;
+    bool needs_model = true;
     w.rows = sqrt(w.points / w.slices);
     w.is_tentative = is_tentative;
     for (size_t i = 0; i < GRID_SAMPLES; i++) {
         sample_grid(router, axis, i, w.scale);
+        needs_model &= outlasts_slices(r, &w);
         model_ns += estimate_alternative_ns(r, &w) / GRID_SAMPLES;
         slices_ns += estimate_slices_ns(r, &w) / GRID_SAMPLES;
     }
     router_destroy(router);
-    return MARGIN * model_ns + (is_tentative ? TENTATIVE_MIN_NS : SAVING_MIN_NS) < slices_ns;
+    return needs_model ||
+           MARGIN * model_ns + (is_tentative ? TENTATIVE_MIN_NS : SAVING_MIN_NS) < slices_ns;
 }
 
 bool route_has_costly_steps(const struct route *r)
@@ -673,6 +684,8 @@ bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, s
 {
     struct work w = describe_job(r->route, 1, (double)total);
     read_scales(r, i, w.scale);
+    if (outlasts_slices(r->route, &w))
+        return true;
     w.is_tentative = r->route->has_swept_background && !shares_slice;
     double model_ns = estimate_alternative_ns(r->route, &w);
     double slices_ns = estimate_slices_ns(r->route, &w);
@@ -706,5 +719,6 @@ bool router_prefers_model_curve(struct router *r, const double *point, size_t co
     w.scale[SCALE_END] = end;
     if (r->route->slicing.background_period > 0) /* it was found for the job's own span */
         w.scale[SCALE_PERIOD] = 0;
-    return estimate_alternative_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
+    return outlasts_slices(r->route, &w) ||
+           estimate_alternative_ns(r->route, &w) < estimate_slices_ns(r->route, &w);
 }

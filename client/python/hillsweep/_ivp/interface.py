@@ -26,6 +26,7 @@ _STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband") 
 _TIMES_MAX = 10_000_000
 _HORIZONS = (1e-6, 1e6, 1e18, 1e24)  # time spans that are tried in place of an infinite one
 _POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the caller never gave
+_OVERFLOW = "the solution is too large for double precision"
 _UNDECIDED = (
     "an event function came within its numerical error of zero, so an event may be spurious or "
     "missing; if the solution only approaches that level, move the level, as in y[0] - 1e-6"
@@ -330,7 +331,7 @@ def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any
     if status.ndim > 0:
         warn_of_points(results.reason, [results.errors], results.status)
     elif has_failed:
-        results = results._replace(reason=_POINT_NAMES.sub("", results.reason or ""))
+        results = results._replace(reason=_POINT_NAMES.sub("", results.reason or _OVERFLOW))
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
