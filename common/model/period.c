@@ -299,13 +299,15 @@ int period_resolve_terms(struct model *m, const struct period_terms *t, bool *is
 }
 
 /* Makes the terms those of a nonlinear system, if the model has a background that depends on time.
- */
+ * The period of a background in the matrix A counts unless another one is stated. */
 static bool take_driven_equations(struct period_terms *t, struct model *m)
 {
     struct structure s;
     bool is_driven = false;
     structure_init(&s, m);
-    for (size_t i = 0; s.count > 0 && i < m->state_count; i++)
+    const bool is_in_matrix = (find_uses(&m->graph, s.matrix, s.count * s.count) & USES_STATE) != 0;
+    const bool may_be_free = s.count > 0 && (!is_in_matrix || m->period != NODE_NONE);
+    for (size_t i = 0; may_be_free && i < m->state_count; i++)
         is_driven |= s.is_background[i] && (m->graph.node[m->state[i].rhs].uses & USES_TIME) != 0;
     structure_fini(&s);
     *t = (struct period_terms){.uses_time = true};

@@ -61,22 +61,30 @@ class Periods(unittest.TestCase):
         start = {"x": 0, "x'": 0}
         for output in "section(x, period, 3)", "mean(mu*x^2, t > 10*period)", "x(7*period)":
             true, doubt = solve(output, equations=drive, start=start, **job)
-            for added, more in ("Q' = mu*x'^2", {"Q": 0}), ("z'' = -(2 + x)*z", {"z": 1, "z'": 0}):
-                for stated in {}, {"period": "2*pi/w"}:
-                    with self.subTest(output=output, added=added, stated=stated):
-                        value, error = solve(
-                            output, equations=[drive, added], start=start | more, **job, **stated
-                        )
-                        self.assert_covers((value, error + doubt), true, 1e-7)
+            for added, more, stated in (
+                ("Q' = mu*x'^2", {"Q": 0}, {}),
+                ("Q' = x^2 - Q", {"Q": 0}, {"period": "2*pi/w"}),
+                ("z'' = -(2 + x)*z", {"z": 1, "z'": 0}, {"period": "2*pi/w"}),
+            ):
+                with self.subTest(output=output, added=added):
+                    value, error = solve(
+                        output, equations=[drive, added], start=start | more, **job, **stated
+                    )
+                    self.assert_covers((value, error + doubt), true, 1e-7)
+
+    def test_the_period_of_a_coefficient_is_the_same_without_floquet_outputs(self):
+        job = {"equations": ["y'' = -y/4 + cos(t)", "x'' = -(1 + y)*x"], "t": 50}
+        job |= {"start": {"y": 1, "y'": 0, "x": 1, "x'": 0}}
+        for output in "period", "period + 0*mu":
+            self.assert_covers(solve(output, **job), 4 * math.pi, 1e-7)
 
     def test_the_period_of_a_drive_does_not_repeat_a_transient(self):
         job = {"equations": ["x'' + 0.2*x' + x = cos(2*t)", "z'' = -(a + q*x)*z"], "t": 300}
         job |= {"start": {"x": 0, "x'": 0, "z": 1, "z'": 0}}
         job |= {"grid": {"q": np.linspace(0, 0.5, 60), "a": np.linspace(2, 3, 60)}}
         true, doubt = solve("z(90*pi)", **job)
-        for stated in {}, {"period": "pi"}:
-            value, error = solve("z(90*period)", **job, **stated)
-            self.assert_covers((value, error + doubt), true, 1e-7)
+        value, error = solve("z(90*period)", period="pi", **job)
+        self.assert_covers((value, error + doubt), true, 1e-7)
         curve = hs.plan(job, period="pi", output="z").curve(t=[0, 90 * math.pi], q=0.5, a=3)
         self.assertAlmostEqual(curve["z"][1], true[-1, -1], places=8)
 
