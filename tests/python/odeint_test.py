@@ -425,6 +425,17 @@ class SolveIvp(unittest.TestCase):
             hs.solve_ivp(decaying, (0, np.inf), [1], events=never)
         self.assertEqual(caught.filename, __file__)
 
+    def test_a_fast_motion_in_an_infinite_span(self):
+        def settling(t, y, w):
+            return [y[1], w * w * (1 - y[0]) - w * y[1]]
+
+        never = event(lambda t, y, w: y[0] - 5, terminal=True)
+        for w in 1e3, 1e6, 1e9, 1e15:
+            with self.subTest(w), self.assertWarnsRegex(hs.JobWarning, "no terminal event"):
+                result = hs.solve_ivp(settling, (0, np.inf), [0, 0], args=(w,), events=never)
+                self.assertEqual(result.status, 0)
+                assert_allclose(result.y[0, -1], 1, rtol=1e-3)
+
     def test_a_decay_below_atol_is_no_event(self):
         zero = event(lambda t, y: y[0], terminal=True)
         result = hs.solve_ivp(lambda t, y: [y[1], -y[0] - 3 * y[1]], (0, 1000), [1, 0], events=zero)

@@ -86,7 +86,7 @@ static inline vector reciprocal_unit(vector unit)
 /* See round_min_step. */
 static inline vector min_step(const struct system_work *w, size_t at)
 {
-    return 0x1p-51 * larger(absolute(load(w->program.time, at)), 0x1p-48 * load(w->span, at));
+    return 0x1p-51 * larger(absolute(load(w->program.time, at)), load(w->time_floor, at));
 }
 
 /* Rounds a step so that its end time is a double, and stores both. */

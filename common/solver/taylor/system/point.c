@@ -97,6 +97,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .released = NO_INDEX,
                                .stiffness_delay = STIFFNESS_INTERVAL};
     w->span[k] = fabs(end - start);
+    w->time_floor[k] = 0x1p-48 * w->span[k];
     frexp(w->span[k], &exponent);
     w->program.time[k] = start;
     w->program.unit[k] = w->program.time[w->lanes + k] = ldexp(end < start ? -1 : 1, exponent - 5);

@@ -7,14 +7,15 @@
 #include "common/solver/taylor/system/method.h"
 #include <math.h>
 
-#define REJECTIONS_MAX   3      /* in a row; then the step is accepted with its large error */
-#define STATE_HUGE       1e150  /* a failure beyond it counts as overflow */
-#define PROJECTION_STEPS 131072 /* after so many steps the total is extrapolated, ... */
-#define PROJECTION_MAX   50     /* ... and may be this multiple of SYSTEM_STEPS_MAX */
+#define REJECTIONS_MAX   3       /* in a row; then the step is accepted with its large error */
+#define REGULAR_STEP_MIN 0x1p-60 /* time units; a shorter step means that there is no series */
+#define STATE_HUGE       1e150   /* a failure beyond it counts as overflow */
+#define PROJECTION_STEPS 131072  /* after so many steps the total is extrapolated, ... */
+#define PROJECTION_MAX   50      /* ... and may be this multiple of SYSTEM_STEPS_MAX */
 
 double round_min_step(const struct system_work *w, size_t k)
 {
-    return 0x1p-51 * find_greater(fabs(w->program.time[k]), 0x1p-48 * w->span[k]);
+    return 0x1p-51 * find_greater(fabs(w->program.time[k]), w->time_floor[k]);
 }
 
 void round_evaluate(struct system_work *w)
@@ -86,6 +87,9 @@ static void decide_step(struct system_work *w, size_t k)
 {
     double unit = fabs(w->program.unit[k]), step = w->natural_step[k];
     double rest = fabs(w->stop[k] - w->program.time[k]);
+    /* A regular start is resolved, even if the span is very much longer than its time scale. */
+    if (w->program.time[k] == w->lane[k].initial_time && step > REGULAR_STEP_MIN)
+        w->time_floor[k] = find_lesser(step * unit / RESCALE_STEP, w->time_floor[k]);
     double shortest = bridge_find_shortest_step(w, k);
     if (rest == 0)
         round_stand_still(w, k, 1);

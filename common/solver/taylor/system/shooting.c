@@ -82,6 +82,7 @@ static void spread_point(struct system_work *to, const struct system_work *w)
         spread_row(to, p->monitor[i].held, from->monitor[i].held);
     }
     spread_row(to, to->span, w->span);
+    spread_row(to, to->time_floor, w->time_floor);
 }
 
 static void save_node(struct shooting_node *node, const struct program *p)

@@ -103,6 +103,7 @@ struct system_work {
     tape_row start_time, start_unit, end_time;
     tape_row end_error;       /* of the time of the last discontinuity, ... */
     tape_row time_error;      /* ... and that without the effect of the tangents */
+    tape_row time_floor;      /* times closer to 0 have the resolution of this one */
     tape_row stop;            /* the next breakpoint or stroboscopic sample, or the final time */
     tape_row span, steps;     /* the length of the integration, and the steps so far */
     tape_row log_steps;       /* log2 of the expected number of all steps */

@@ -214,6 +214,7 @@ static void test_chain_of_32_states(void **state)
 static void test_singular_series(void **state)
 {
     (void)state;
+    expect("x' = 1e-18/sqrt(x); start x: 1e-25; out: x(1e17)", cbrt(0.15 * 0.15), 1e-10);
     expect("x' = sqrt(t); start x: 0; out: x(9)", 18, 1e-7);
     expect("x' = -x + sqrt(y); y' = 0; start x: 1; start y: 0; out: x(1)", exp(-1), 1e-9);
     expect("x'' = -max(x, 0)^1.5; start x: -1; start x': 1; out: x'(10)", -1, 1e-7);
@@ -385,7 +386,7 @@ static void test_failures_name_their_cause(void **state)
     expect_failure("x' = x^2; start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = 1/(1 - t); start x: 1; out: x(2)", "cannot be continued beyond t = 1");
     expect_failure("x' = log(x); start x: -a; out: x(2)", "not a finite number at t = 0");
-    expect_failure("x' = 1e-18/sqrt(x); start x: 1e-25; out: x(1e17)", "too fast at t = 0");
+    expect_failure("x' = 1e-18/sqrt(x); start x: 1e-45; out: x(1e17)", "too fast at t = 0");
     expect_failure("x' = 1; start x: log(-a); out: x(2)", "initial condition of x");
     expect_failure(OSCILLATOR "out: x(1e12)", "steps");
 }
