@@ -80,6 +80,33 @@ class Relays(unittest.TestCase):
         chart = solve("x'' = -x - 0.5*sign(x') + 0.5*sin(p*t)", {"x": 0, "x'": 0}, 30)
         assert_array_less(abs(chart["x"]) + chart.error["x"], 1e-13)
 
+    def test_a_force_that_barely_exceeds_the_friction_limit(self):
+        p = 1 + np.array([1e-14, 1e-13, 1e-11])
+        chart = solve("x'' = p - sign(x')", {"x": 0, "x'": 0}, 1000, p)
+        assert_allclose(chart["x"], (p - 1) * 1000**2 / 2)
+
+    def test_a_stiff_pawl_hides_no_slip(self):
+        """Each of five short slips advances x by 4.5 (p - 1)^2, whatever the holding force."""
+        p = 1 + np.geomspace(1e-9, 1e-3, 20)
+        true = 22.5 * (p - 1) ** 2
+        for force in 3, 1e6, 1e9, 1e12:
+            with self.subTest(force), warnings.catch_warnings():
+                warnings.simplefilter("ignore")
+                chart = solve(f"x'' = p*sin(t) - 1 + {force}*(x' < 0)", {"x": 0, "x'": 0}, 30, p)
+                assert_array_less(abs(chart["x"] - true), chart.error["x"] + 2e-3 * true)
+
+    def test_the_time_of_breakaway(self):
+        job = {"start": {"x": 0, "x'": 0}, "t": 3, "output": {"s": "first(x' > 0)"}}
+        chart = hs.solve("x'' = -x + p*sin(t) - 0.25*sign(x')", p=P, **job)
+        assert_array_less(abs(chart["s"] - np.arcsin(0.25 / P)), chart.error["s"])
+        assert_array_less(chart.error["s"], 1e-12)
+
+    def test_a_mass_that_grazes_the_speed_of_a_belt(self):
+        job = {"start": {"x": 0, "x'": 0.5}, "t": 60, "output": {"x": "x(60)", "v": "max(x')"}}
+        chart = hs.solve("x'' = -x - p*sign(x' - 0.5)", p=P, tolerance=1e-11, **job)
+        assert_allclose(chart["x"], P + np.sin(60 - 2 * P) / 2, rtol=0, atol=1e-10)
+        assert_array_less(chart.error["v"], 1e-4)
+
     def test_a_saturation_on_the_sliding_surface(self):
         """A PI controller stops integrating at the value where its output saturates."""
         job = {"let": {"r": "p*sin(t/3)", "u": "x + 2*(r - y)"}, "start": {"x": 0, "y": 0}, "t": 30}

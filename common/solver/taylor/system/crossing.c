@@ -1,6 +1,7 @@
 /* Ends each step at the first level crossing of a monitor (program.h). */
 #include "common/solver/taylor/system/work.h"
 
+#include "common/base/extremes.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
-#define WEIGHT_DIP 0x1p-46 /* by which rounding errors may take a sliding weight out of [0, 1] */
+#define WEIGHT_DIP 0x1p-46 /* the error of a sliding weight, relative to its change in a step */
 
 /* The search of one monitor, and the first crossing of all monitors so far. */
 struct search {
@@ -119,12 +120,36 @@ static bool may_reach_zero(const struct system_work *w, const struct monitor *m,
     return zero.kind == ZERO_CUT_OFF || (zero.kind == ZERO_PASSABLE && !may_be_pole(w, zero.at, k));
 }
 
-/* A sliding motion continues if its weight only touches a bound, as when a force just reaches the
- * limit of static friction. */
-static bool only_touches(struct margin weight, double step)
+/* Returns when the margin first passes a level after `from`, downward for the sign 1, or -1. */
+static double find_passage(struct margin margin, struct bound bound, double from, double step)
 {
-    weight.c[0] += WEIGHT_DIP;
-    return weight.c[0] > 0 && margin_exit(&weight, 0, step) < 0;
+    margin.c[0] -= bound.level;
+    for (int i = 0; i < margin.terms; i++)
+        margin.c[i] *= bound.sign;
+    return margin_exit(&margin, from, step);
+}
+
+/* A sliding motion ends only once its weight is beyond a bound by more than its error. It thus
+ * continues if a force just reaches the limit of static friction. The slip that this may hide is a
+ * local error. Returns the end, or -1, for a weight that reaches the bound at `at`. */
+static double find_release(struct system_work *w, const struct monitor *m, struct margin margin,
+                           size_t k, double at)
+{
+    const double step = w->step[k], noise = m->argument.noise != NULL ? m->argument.noise[k] : 0;
+    const double rounding = 4 * UNIT_ROUNDOFF * (noise + 2 * fabs(m->argument.series[k]));
+    double error = 0;
+    for (int i = margin.terms - 1; i > 0; i--)
+        error = (error + WEIGHT_DIP * fabs(margin.c[i])) * step;
+    error += rounding;
+    if (!(margin.c[0] > -error))
+        return at;
+    const bool leaves = find_passage(margin, (struct bound){1, -error}, at, step) >= 0;
+    const struct bound end_of_slip = {leaves ? 1 : -1, leaves ? -rounding : error};
+    const double end = find_passage(margin, end_of_slip, at, step);
+    const double duration = ((end >= 0 ? end : step) - at) * fabs(w->program.unit[k]);
+    w->slip[k] = find_greater(w->slip[k], 4 * error * fabs(m->push[k]) * duration);
+    w->touching |= leaves ? 0 : lane_bit(k);
+    return leaves ? find_greater(end, at) : -1;
 }
 
 /* `slope`, `bend` and `curvature` are derivatives of the margin by time units. */
@@ -135,8 +160,11 @@ static void note_exit(struct system_work *w, size_t index, struct search *s, siz
     double unit = w->program.unit[k], sign = s->monitor.sign[k];
     if (graph_marks_zero(m->kind) && may_reach_zero(w, m, s, k, at))
         return;
-    if (m->is_weight && only_touches(make_margin(w, m, s, k), w->step[k]))
-        return;
+    if (m->is_weight) {
+        at = find_release(w, m, make_margin(w, m, s, k), k, at);
+        if (at < 0)
+            return;
+    }
     double side = m->kind == GRAPH_FLOOR ? m->side[k] - sign : -sign;
     note_crossing(w, s, k, at,
                   (struct crossing){index, side, s->monitor.level[k], sign * slope / unit,
@@ -263,10 +291,11 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
 
 void crossings_find(struct system_work *w)
 {
-    w->grazed = 0;
+    w->grazed = w->touching = 0;
     if (w->program.monitor_count == 0)
         return;
     struct search s = {0};
+    memset(w->slip, 0, w->lanes * sizeof *w->slip);
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         for (int upper = 0; upper <= (m->kind == GRAPH_FLOOR) && m->argument.terms > 1; upper++)

@@ -58,6 +58,14 @@ static double find_local_error(const struct system_work *w, const struct functio
     return sum;
 }
 
+/* How far an error of the argument moves a crossing. An argument that only touches its level soon
+ * leaves it again. */
+static double find_delay(const struct crossing *c, double error)
+{
+    const double delay = error / fabs(c->rate);
+    return c->curvature > 0 ? find_lesser(4 * sqrt(error / c->curvature), delay) : delay;
+}
+
 /* A crossing without a rate was caused by the discontinuity before it, and has its time error.
  * The distance from the level counts twice, because the rate is only that of a polynomial. */
 void jump_measure(struct system_work *w, size_t k)
@@ -78,11 +86,10 @@ void jump_measure(struct system_work *w, size_t k)
         row_of(w, w->time_shift, m)[k] = rests ? 0 : shift;
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
-    double delay = residual / fabs(c->rate);
-    if (c->curvature > 0) /* an argument that only touches its level soon leaves it again */
-        delay = find_lesser(4 * sqrt(residual / c->curvature), delay);
-    w->time_error[k] = delay + UNIT_ROUNDOFF * fabs(w->program.time[k]);
-    w->end_error[k] = w->error_weight[k] * sqrt(w->steps[k]) * sum + w->time_error[k];
+    const double inherited = w->error_weight[k] * sqrt(w->steps[k]) * sum * fabs(c->rate);
+    const double rounding = UNIT_ROUNDOFF * fabs(w->program.time[k]);
+    w->time_error[k] = find_delay(c, residual) + rounding;
+    w->end_error[k] = find_delay(c, residual + inherited) + rounding;
     if (jump_fires_event(w, k) && w->end_error[k] * c->bend > GRAZING_MAX * fabs(c->rate) &&
         w->step[k] > 0)
         w->grazed |= lane_bit(k);
@@ -231,6 +238,7 @@ static void change_side(struct system_work *w, size_t k)
     const struct crossing *c = &w->lane[k].crossing;
     const struct monitor *m = &w->program.monitor[c->monitor];
     if (m->is_weight) {
+        sides_add_slip(w, k); /* after the dense output, which shows a held state as exact */
         sides_release(w, c->monitor, k, c->side > 0 ? 1 : -1);
     } else if (m->held != NULL) {
         m->side[k] = 0;

@@ -4,8 +4,8 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 
-/* A monitored weight is scaled, so that it does not exceed 1 by rounding errors alone. */
-#define WEIGHT_SCALE (1 - 0x1p-50)
+/* A monitored weight is scaled, so that it touches its upper bound if it has been rounded to 1. */
+#define WEIGHT_SCALE (1 + 0x1p-51)
 
 /* The graph nodes of a function. */
 struct function_nodes {

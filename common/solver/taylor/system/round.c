@@ -374,6 +374,8 @@ void round_run(struct system_work *w)
     uint32_t overflowed = w->defect_kernel->accept(w, accepted);
     FOR_LANES (k, w->standing & accepted)
         w->step_limit[k] /= 4; /* only a step that has moved may relax it */
+    FOR_LANES (k, w->touching & accepted)
+        sides_add_slip(w, k);
     accept_tangents(w, accepted);
     jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)

@@ -63,9 +63,15 @@ static bool project_on_surface(struct system_work *w, const struct function *g, 
     return *state != before;
 }
 
+/* Close to a bound the series of a weight decides (crossing.c), unless the weight is constant. */
+static bool is_admissible(const struct function *weight, size_t k)
+{
+    const double margin = weight->terms > 1 ? WEIGHT_ROUNDING : 0x1p-50;
+    return weight->series[k] > -margin && weight->series[k] < 1 + margin;
+}
+
 /* A sliding motion is tried at every crossing, and ends at once unless the surface attracts and the
- * weight is within [0, 1]. Within rounding of those bounds, the series of the weight decides.
- * Returns whether the right-hand side has changed.
+ * weight is within [0, 1]. Returns whether the right-hand side has changed.
  *
  * The weight is 0 or 1 if the surface is invariant from one side, as x = 0 is for a reservoir that
  * is drained while x > 0. The residual of the crossing must not decide that case. */
@@ -81,9 +87,10 @@ static bool update_weight(struct system_work *w, size_t index, size_t k)
     if (is_trial && find_lesser(fabs(weight), fabs(weight - 1)) < WEIGHT_MARGIN &&
         project_on_surface(w, &m[-1].argument, k))
         return true;
-    if (attracts && weight > -WEIGHT_ROUNDING && weight < 1 + WEIGHT_ROUNDING)
+    if (attracts && is_admissible(&m->argument, k))
         return false;
-    sides_release(w, index, k, is_trial ? c->side : weight >= 1 ? 1 : -1);
+    const bool keeps_direction = is_trial && !(attracts && isfinite(weight));
+    sides_release(w, index, k, keeps_direction ? c->side : weight >= 1 ? 1 : -1);
     return true;
 }
 
@@ -151,7 +158,7 @@ void sides_catch_up(struct system_work *w, size_t k)
         const struct monitor *m = &w->program.monitor[i];
         double x = m->argument.series[k];
         if (m->side == NULL || x == 0 || isnan(x) || sides_find(w, m, k) == m->side[k] ||
-            (is_held(m, k) && !m->is_weight))
+            (is_held(m, k) && (!m->is_weight || is_admissible(&m->argument, k))))
             continue;
         if ((w->jumped & w->undefined[i] & lane_bit(k)) != 0)
             continue; /* sides_update follows */
@@ -214,6 +221,19 @@ uint32_t sides_take_due(struct system_work *w)
     }
     w->crosses |= taken;
     return taken;
+}
+
+void sides_add_slip(struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        double square = 0;
+        for (const struct partial *d = first; is_held(m, k) && !m->is_weight && d < end; d++)
+            square += d->value[k] * d->value[k];
+        for (const struct partial *d = first; square > 0 && d < end; d++)
+            row_of(w, w->local, d->state)[k] += w->slip[k] * fabs(d->value[k]) / square;
+    }
 }
 
 void sides_confine_growth(struct system_work *w, uint32_t lanes)

@@ -104,6 +104,7 @@ struct system_work {
     tape_row end_error;       /* of the time of the last discontinuity, ... */
     tape_row time_error;      /* ... and that without the effect of the tangents */
     tape_row time_floor;      /* times closer to 0 have the resolution of this one */
+    tape_row slip;            /* off a surface of sliding, that this step may have missed */
     tape_row stop;            /* the next breakpoint or stroboscopic sample, or the final time */
     tape_row span, steps;     /* the length of the integration, and the steps so far */
     tape_row log_steps;       /* log2 of the expected number of all steps */
@@ -173,6 +174,7 @@ struct system_work {
     uint32_t keeps_tangents; /* it is too short to change them, and their series are unusable */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
+    uint32_t touching;               /* a sliding weight comes within its error of a bound */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
@@ -408,6 +410,8 @@ void sides_release(struct system_work *w, size_t weight, size_t k, double side);
 void sides_catch_up(struct system_work *w, size_t k);
 /* Returns the lanes that must take a step of length 0 to a monitor that is due. */
 uint32_t sides_take_due(struct system_work *w);
+/* Adds a lane's slip to its local errors, across the surfaces along which it slides. */
+void sides_add_slip(struct system_work *w, size_t k);
 /* Projects the growth tangent onto the surfaces along which the lanes slide. Its normal component
  * is a rounding error, but one that would never decay. */
 void sides_confine_growth(struct system_work *w, uint32_t lanes);

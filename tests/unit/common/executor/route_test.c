@@ -268,7 +268,7 @@ static void test_slices_finish_what_a_tentative_model_plan_leaves_limited(void *
     struct err err;
     struct progress progress = {0};
     (void)state;
-    rig_init_members(&r, "`tolerance`: 4e-13, " DDZ("-0.2*sign(dz - 0.1) - k*z", "2000"));
+    rig_init_members(&r, "`tolerance`: 5e-13, " DDZ("-k*abs(z)*z", "2000"));
     assert_int_equal(r.plan->grid, PLAN_MODEL);
     const double *k = r.job->axis[0].values.values;
     struct one_way s = {
