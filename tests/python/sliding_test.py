@@ -17,6 +17,21 @@ def solve(equation, start, end, p=P):
 
 
 class Reservoirs(unittest.TestCase):
+    def test_a_tank_with_a_leak_by_the_root_of_its_level(self):
+        """The references are from SciPy's DOP853 at rtol 1e-13, restarted at each switch."""
+        equation = "x' = p*max(sin(t), 0) - (x > 0)*(0.5 + sqrt(abs(x)))"
+        true = {
+            "empty": [0.96391170184681, 0.95668873407493, 0.65264347138156, 0.54560171754736],
+            "level": [0.01422351685972, 0.01510839999952, 0.03142615366355, 0.09523463374676],
+        }
+        job = {"start": {"x": 1}, "t": 30, "output": {"empty": "mean(x == 0)", "level": "mean(x)"}}
+        for tolerance in 1e-3, 1e-6, 1e-9:
+            chart = hs.solve(equation, p=[0.3, 0.45, 0.8, 1.2], tolerance=tolerance, **job)
+            for name in true:
+                with self.subTest(name, tolerance=tolerance):
+                    assert_array_less(abs(chart[name] - true[name]), chart.error[name] + 1e-13)
+                    assert_array_less(chart.error[name], 1e-8)
+
     def test_an_empty_reservoir_stays_exactly_empty(self):
         for equation in (
             "x' = -where(x > 0, p, 0)",
@@ -116,6 +131,11 @@ class Relays(unittest.TestCase):
         for name in job["output"]:
             assert_array_less(chart.error[name], 1e-6)
             assert_array_less(abs(chart[name] - tight[name]), chart.error[name] + tight.error[name])
+
+    def test_a_stopped_mass_does_not_creep(self):
+        chart = solve("x'' = -7*p*sign(x')", {"x": 0, "x'": 1}, 1e12)
+        assert_allclose(chart["x"], 1 / (14 * P), rtol=1e-13)
+        assert_array_less(chart.error["x"], 1e-12)
 
     def test_an_escapement_does_not_hold_a_mass_at_rest(self):
         """The spring starts the motion, because sign(0) is 0."""

@@ -141,7 +141,7 @@ static double find_release(struct system_work *w, const struct monitor *m, struc
     for (int i = margin.terms - 1; i > 0; i--)
         error = (error + WEIGHT_DIP * fabs(margin.c[i])) * step;
     error += rounding;
-    if (!(margin.c[0] > -error))
+    if (!(margin_value(&margin, at) > -error))
         return at;
     const bool leaves = find_passage(margin, (struct bound){1, -error}, at, step) >= 0;
     const struct bound end_of_slip = {leaves ? 1 : -1, leaves ? -rounding : error};

@@ -42,6 +42,7 @@ void round_prepare(struct system_work *w)
     round_evaluate(w);
     sides_update(w);
     jump_complete(w, w->jumped | w->fresh);
+    sides_clear_held_errors(w, w->jumped);
     limit_undefined_conditions(w);
     w->jumped = w->fresh = 0;
 }

@@ -84,7 +84,7 @@ static bool update_weight(struct system_work *w, size_t index, size_t k)
     const bool attracts = m->push[k] * w->program.unit[k] < 0;
     if (!is_held(m, k))
         return false;
-    if (is_trial && find_lesser(fabs(weight), fabs(weight - 1)) < WEIGHT_MARGIN &&
+    if (is_trial && weight > -WEIGHT_MARGIN && weight < 1 + WEIGHT_MARGIN &&
         project_on_surface(w, &m[-1].argument, k))
         return true;
     if (attracts && is_admissible(&m->argument, k))
@@ -221,6 +221,22 @@ uint32_t sides_take_due(struct system_work *w)
     }
     w->crosses |= taken;
     return taken;
+}
+
+void sides_clear_held_errors(struct system_work *w, uint32_t lanes)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const bool fixes_state = m->held != NULL && !m->is_weight && m->argument.partial_count == 1;
+        FOR_LANES (k, fixes_state ? lanes : 0) {
+            const size_t state = m->argument.partial->state;
+            if (!is_held(m, k) || m->argument.series[k] != 0)
+                continue;
+            row_of(w, w->local, state)[k] = UNIT_ROUNDOFF * fabs(w->program.state[state][k]);
+            for (size_t j = 0; j < w->error_tangents; j++)
+                tangent_of(w, j, state)[k] = 0;
+        }
+    }
 }
 
 void sides_add_slip(struct system_work *w, size_t k)

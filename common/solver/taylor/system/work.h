@@ -408,6 +408,9 @@ void sides_update(struct system_work *w);
 void sides_release(struct system_work *w, size_t weight, size_t k, double side);
 /* Makes the monitors due that a bridging step has passed. */
 void sides_catch_up(struct system_work *w, size_t k);
+/* A state that a surface holds on its level loses its earlier errors. The saltation matrix removes
+ * them only up to rounding, and a long rest would integrate the remainder. */
+void sides_clear_held_errors(struct system_work *w, uint32_t lanes);
 /* Returns the lanes that must take a step of length 0 to a monitor that is due. */
 uint32_t sides_take_due(struct system_work *w);
 /* Adds a lane's slip to its local errors, across the surfaces along which it slides. */
