@@ -63,5 +63,30 @@ class StrongDamping(unittest.TestCase):
                 self.assert_covered(chart, "dz", z * rate * np.cos(FREQUENCY * t))
 
 
+class NearlySingularStart(unittest.TestCase):
+    """The Lane-Emden equation of index 1, whose solution is sin(k t) / (k t)."""
+
+    def solve(self, start: float, count: int, tolerance: float) -> Reals:
+        """Checks that the stated errors cover the true ones, and returns them."""
+        k = np.linspace(0.5, 3, count)
+        initial = {"x": f"1 - (k*{start})^2/6", "x'": f"-k^2*{start}/3"}
+        job = {"start": initial, "t": [start, 5], "output": {"x": "x(5)"}, "tolerance": tolerance}
+        chart = hs.solve("x'' + 2*x'/t + k^2*x = 0", k=k, **job)
+        true = np.sin(5 * k) / (5 * k)
+        np.testing.assert_array_less(abs(chart["x"] - true), chart.error["x"] + 1e-15)
+        return chart.error["x"]
+
+    def test_the_errors_of_a_large_sweep_are_covered(self) -> None:
+        for start in 1e-6, 1e-8, 1e-10:
+            for tolerance in 1e-3, 1e-6:
+                with self.subTest(start=start, tolerance=tolerance):
+                    np.testing.assert_array_less(self.solve(start, 3000, tolerance), tolerance)
+
+    def test_a_small_sweep_has_small_errors(self) -> None:
+        for start in 1e-8, 1e-14, 1e-20:
+            with self.subTest(start):
+                np.testing.assert_array_less(self.solve(start, 20, 1e-9), 1e-9)
+
+
 if __name__ == "__main__":
     unittest.main()

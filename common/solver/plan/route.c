@@ -51,7 +51,7 @@
 #define OSCILLATING_STEPS 30000
 #define OSCILLATING_RATIO 200 /* ... more than this multiple of those that the solution needs */
 
-#define PEAK_RATIO_MAX 100  /* of frequencies; beyond, the model plan has the smaller errors */
+#define PEAK_RATIO_MAX 100  /* of rates; beyond, the model plan has the smaller errors */
 #define PEAK_NS        20e6 /* what a job with "equations" may then spend on them */
 
 #define GENERAL_SETUP_NS    1e6 /* with its trial points */
@@ -89,7 +89,8 @@ enum scale {
     SCALE_FREQUENCY, /* of z */
     SCALE_DECAY,
     SCALE_DRIVE, /* the frequency of the coefficients */
-    SCALE_PEAK,  /* the frequency of z where a peak is likely: at the ends, and in the middle */
+    SCALE_PEAK, /* the frequency or decay rate where a peak is likely: at the ends and in the middle
+                 */
     SCALES
 };
 
@@ -218,8 +219,8 @@ static void sample_rates(struct route *r, const node_id *rate)
             to[i] = node_add(g, to[i], node_constant(g, samples[k].offset));
         }
         node_substitute(g, rate, SCALES, from, to, n + 1, value);
-        if (samples[k].is_peak)
-            r->scale[SCALE_PEAK] = larger_size(g, r->scale[SCALE_PEAK], value[SCALE_FREQUENCY]);
+        for (size_t i = SCALE_FREQUENCY; samples[k].is_peak && i <= SCALE_DECAY; i++)
+            r->scale[SCALE_PEAK] = larger_size(g, r->scale[SCALE_PEAK], value[i]);
         for (size_t i = SCALE_FREQUENCY; !samples[k].is_peak && i < SCALE_PEAK; i++)
             r->scale[i] = larger_size(g, r->scale[i], value[i]);
     }
@@ -512,11 +513,12 @@ static double estimate_hill_ns(const struct route *r, const struct work *w)
     return w->slices * setup + w->points * point;
 }
 
-/* The Hill methods measure all errors by the highest frequency, which is no use if the typical one
- * is far lower. */
+/* The Hill methods measure all errors by the highest rate, which is no use if the typical one is
+ * far lower. */
 static bool has_peak(const struct work *w)
 {
-    const double typical = fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DRIVE]);
+    const double typical =
+        fmax(fmax(w->scale[SCALE_FREQUENCY], w->scale[SCALE_DECAY]), w->scale[SCALE_DRIVE]);
     return w->scale[SCALE_PEAK] > PEAK_RATIO_MAX * fmax(typical, 1 / find_span(w));
 }
 

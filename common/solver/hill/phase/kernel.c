@@ -265,7 +265,8 @@ static inline void put_errors(const struct phase_block *s, const struct work *w,
     vector drive = share * (OF(drive[0]) + size * OF(drive[1])) / scale + OF(damping_error);
     /* A constant damping is rounded alike in all stretches, so these roundings do not cancel. */
     drive += DRAG_ROUNDINGS * UNIT * OF(drag_noise);
-    put(out, PHASE_METHOD, at, mask, 4 * w->method); /* 2 for the matrix, and it is an estimate */
+    /* 2 for the matrix, and it is an estimate */
+    put(out, PHASE_METHOD, at, mask, gain * 4 * w->method);
     put(out, PHASE_ROUNDING, at, mask, gain * UNIT * (roundings + OF(drag_noise) + noise));
     put(out, PHASE_DRIVE, at, mask, gain * drive);
 }
