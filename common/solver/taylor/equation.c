@@ -103,8 +103,8 @@ static int add_slide(struct graph *g, const struct ode *o, int component, int su
     if (graph_is(g, graph_slope(g, s, z + 1), 0))
         return f[component];
     g->surface = surface;
-    for (g->is_above = 0; g->is_above < 2; g->is_above++)
-        side[g->is_above] = scaled_side(g, o, component);
+    for (g->side = -1; g->side <= 1; g->side += 2)
+        side[g->side > 0] = scaled_side(g, o, component);
     g->surface = GRAPH_NONE;
     if (side[0] == side[1]) /* a kink */
         return f[component];

@@ -77,8 +77,8 @@ struct graph {
     struct graph_node *node;
     int count, cap;
     int bucket[GRAPH_BUCKETS];
-    int surface, is_above; /* expressions are taken on this side of that switch, at its very place;
-                              GRAPH_NONE: everywhere */
+    int surface, side; /* expressions are taken where that switch jumps, with this value of it: -1,
+                          0 or 1; GRAPH_NONE: everywhere */
 };
 
 void graph_init(struct graph *g);

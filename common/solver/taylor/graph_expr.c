@@ -70,14 +70,14 @@ static int add_sign(struct graph *g, int x)
 {
     int is_turned, sign = graph_make(g, GRAPH_SIGN, find_argument(g, x, &is_turned), GRAPH_NONE);
     if (sign == g->surface)
-        sign = graph_constant(g, g->is_above ? 1 : -1);
+        sign = graph_constant(g, g->side);
     return is_turned ? graph_negate(g, sign) : sign;
 }
 
 static int add_floor(struct graph *g, int x)
 {
     int whole = graph_make(g, GRAPH_FLOOR, x, GRAPH_NONE);
-    int is_below = whole == g->surface && !g->is_above;
+    int is_below = whole == g->surface && g->side < 0;
     return is_below ? graph_subtract(g, whole, graph_constant(g, 1)) : whole;
 }
 
@@ -520,7 +520,7 @@ static int make_step(struct graph *g, int x, int y)
 {
     (void)y;
     int sign = add_sign(g, x);
-    return is_on_surface(g, x) ? graph_constant(g, g->node[sign].value > 0)
+    return is_on_surface(g, x) ? graph_constant(g, g->node[sign].value >= 0)
                                : graph_make(g, GRAPH_STEP, sign, GRAPH_NONE);
 }
 

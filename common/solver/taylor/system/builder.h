@@ -23,20 +23,20 @@ void translation_fini(struct translation *t);
 
 int translate(struct translation *t, node_id n);
 
-/* Translates nodes in the limit from one side onto the surface of a switch. */
-void translate_on_surface(struct translation *t, int surface, bool is_above, const node_id *node,
+/* Translates nodes in the limit from one side, -1 or 1, onto the surface of a switch; 0: on it. */
+void translate_on_surface(struct translation *t, int surface, int side, const node_id *node,
                           size_t count, int *image);
 
 /* A surface along which the solution may slide. */
 struct surface {
-    int sign;     /* the switch */
-    int held;     /* an input: 1 while the solution slides, else 0 */
-    int weight;   /* of the upper side's right-hand side: within [0, 1] as long as it slides */
-    int push;     /* the jump of the surface's rate: negative if the surface attracts */
-    size_t state; /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
+    int sign;      /* the switch */
+    int held;      /* an input: 1 while the solution slides, else 0 */
+    int weight;    /* of the upper side's right-hand side: within [0, 1] as long as it slides */
+    int push;      /* the jump of the surface's rate: negative if the surface attracts */
+    size_t state;  /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
+    int redundant; /* an input: 1 while others keep it on its level (redundancy.c); or GRAPH_NONE */
+    bool is_plane; /* it is fixed and flat, as that of the relative velocity of two bodies is */
 };
-
-#define SURFACES_MAX 16
 
 /* Adds the sliding motions to `function`, the translations of `node`: the right-hand sides, and
  * after them the signals. Returns the number of surfaces. */

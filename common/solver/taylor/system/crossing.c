@@ -55,11 +55,6 @@ static void note_crossing(struct system_work *w, struct search *s, size_t k, dou
         w->lane[k].crossing = crossing;
 }
 
-static bool is_just_released(const struct system_work *w, size_t index, size_t k)
-{
-    return w->lane[k].released == index && w->lane[k].release_time == w->program.time[k];
-}
-
 /* A margin may dip below zero for less than the resolution of time, because the rounding error of
  * another crossing has given it a slope or a curvature. Returns a time after that dip, or 0 if
  * there is none. */
@@ -75,7 +70,7 @@ static double skip_dip(const struct system_work *w, const struct margin *m, size
 /* Returns where the lane leaves the monitor's side, or -1. */
 static double find_exit(const struct system_work *w, size_t index, struct margin *margin, size_t k)
 {
-    if (is_just_released(w, index, k)) {
+    if (surfaces_is_just_released(w, index, k)) {
         margin->c[0] = 0; /* it leaves slowly, from 0 but for errors */
         return margin_exit(margin, MARGIN_SOON * w->step[k], w->step[k]);
     }
@@ -222,7 +217,8 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
         }
     }
     const bool needs_growth = w->tangent_count > w->error_tangents;
-    if (needs_growth && w->program.monitor[index].held != NULL && w->lane[k].released == NO_INDEX)
+    if (needs_growth && w->program.monitor[index].held != NULL &&
+        isnan(row_of(w, w->release_time, index)[k]))
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
 }
 
@@ -240,8 +236,22 @@ static void settle_on_level(struct system_work *w, size_t index, struct search *
         if (m->argument.partial[j].value[k] != 0)
             return;
     const double side = sides_find(w, m, k);
-    if (side != m->side[k] && !isnan(m->argument.series[k]) && !is_just_released(w, index, k))
+    if (side != m->side[k] && !isnan(m->argument.series[k]) &&
+        !surfaces_is_just_released(w, index, k))
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
+}
+
+/* A surface that was redundant until another one released the solution is tried at once if the
+ * solution would cross it. Its residual must not delay that. */
+static void take_over_load(struct system_work *w, size_t index, struct search *s, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    if (!surfaces_is_just_released(w, index, k) || is_held(m, k))
+        return;
+    struct margin margin = make_margin(w, m, s, k);
+    margin.c[0] = 0;
+    if (margin_value(&margin, MARGIN_SOON * w->step[k]) < 0)
+        note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = -m->side[k]});
 }
 
 static void set_levels(const struct system_work *w, const struct monitor *m, uint32_t lanes,
@@ -265,7 +275,7 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
-    const uint32_t lanes = w->live & ~(w->bridging | w->standing);
+    const uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     FOR_LANES (k, m->event != NO_INDEX ? lanes & is.above : 0)
         rearm_event(w, m, k);
@@ -278,6 +288,8 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
         else
             settle_on_level(w, index, s, k);
     }
+    FOR_LANES (k, lanes & w->was_redundant[index])
+        take_over_load(w, index, s, k);
     w->undefined[index] = (w->undefined[index] & ~lanes) | (is.undefined & lanes);
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {

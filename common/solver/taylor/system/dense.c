@@ -6,6 +6,8 @@
 #include <math.h>
 #include <string.h>
 
+#define COINCIDENCE_STEPS 64 /* minimum steps: closer crossings differ by rounding alone */
+
 /* The Lyapunov exponent is that of the system without its auxiliary states. */
 static void clear_auxiliary_growth(struct system_work *w)
 {
@@ -60,6 +62,13 @@ static bool pass_undefined_signal(struct system_work *w, size_t s, size_t k)
            is_below_resolution(w, &w->program.signal[s], k);
 }
 
+static void make_signal_constant(struct system_work *w, size_t s, size_t k)
+{
+    const size_t terms = (size_t)w->program.order + 1;
+    for (size_t order = 1; order < terms; order++)
+        row_of(w, w->dense, s * terms + order)[k] = 0;
+}
+
 uint32_t dense_check_signals(struct system_work *w)
 {
     size_t terms = (size_t)w->program.order + 1;
@@ -68,11 +77,74 @@ uint32_t dense_check_signals(struct system_work *w)
         double *rows = row_of(w, w->dense, s * terms);
         FOR_LANES (k, w->program.signal[s].state == NO_INDEX ? find_not_finite(w, rows) : 0) {
             too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
-            for (size_t order = 1; order < terms; order++)
-                row_of(w, rows, order)[k] = 0;
+            make_signal_constant(w, s, k);
         }
     }
     return too_long;
+}
+
+/* Whether the step leads from one crossing to that of another switch, within their errors. */
+static bool joins_crossings(const struct system_work *w, size_t k)
+{
+    const struct lane *l = &w->lane[k];
+    const double error = 2 * (l->last_crossing_error + w->end_error[k]);
+    return w->start_time[k] == l->last_crossing && l->last_observed_monitor != NO_INDEX &&
+           l->last_observed_monitor != l->crossing.monitor && !jump_fires_event(w, k) &&
+           fabs(w->end_time[k] - w->start_time[k]) <= find_lesser(error, BRIEF_SHARE * w->span[k]);
+}
+
+/* A gap that depends on the states may be a narrow band rather than their error. */
+static bool is_gap_doubtful(const struct system_work *w, size_t k)
+{
+    const struct monitor *m = w->program.monitor;
+    const struct lane *l = &w->lane[k];
+    const double gap =
+        w->end_time[k] - w->start_time[k] + l->last_overshoot - jump_find_overshoot(w, k);
+    return (m[l->last_observed_monitor].argument.partial_count > 0 ||
+            m[l->crossing.monitor].argument.partial_count > 0) &&
+           fabs(gap) > COINCIDENCE_STEPS * round_min_step(w, k);
+}
+
+static bool joins_kink(const struct system_work *w, size_t k)
+{
+    const struct monitor *m = w->program.monitor;
+    const struct lane *l = &w->lane[k];
+    return m[l->last_observed_monitor].is_continuous || m[l->crossing.monitor].is_continuous;
+}
+
+/* Simultaneous switches are crossed one by one. The values of the signals between them would be
+ * false peaks, so the observers see the earlier values until the last switch. In a doubtful gap the
+ * signals have no value, which adds their jumps to their errors. */
+static void merge_crossings(struct system_work *w)
+{
+    const size_t terms = (size_t)w->program.order + 1;
+    w->coincides = 0;
+    FOR_LANES (k, w->crosses & w->observed) {
+        if (!joins_crossings(w, k))
+            continue;
+        const bool is_doubtful = is_gap_doubtful(w, k);
+        if (is_doubtful && joins_kink(w, k))
+            continue;
+        *(is_doubtful ? &w->repeats_signal : &w->coincides) |= lane_bit(k);
+        for (size_t s = 0; s < w->system->observers.signal_count; s++) {
+            if (w->program.signal[s].state != NO_INDEX)
+                continue;
+            make_signal_constant(w, s, k);
+            if (is_doubtful)
+                row_of(w, w->dense, s * terms)[k] = NAN;
+        }
+    }
+}
+
+/* Until the surfaces at the initial time have been tried, a mass at rest has no friction. Returns
+ * the lanes whose step, of length 0, precedes such a trial. */
+static uint32_t find_initial_trials(const struct system_work *w)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->program.surface_count > 0 ? w->crosses : 0)
+        if (w->end_time[k] == w->lane[k].initial_time && !jump_fires_event(w, k))
+            lanes |= lane_bit(k);
+    return lanes;
 }
 
 uint32_t dense_hand_over(struct system_work *w)
@@ -109,12 +181,13 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     bool needs_growth = w->tangent_count > w->error_tangents;
     if (needs_growth) {
         clear_auxiliary_growth(w);
-        sides_confine_growth(w, accepted & ~(w->bridging | w->standing));
+        surfaces_confine_growth(w, accepted & ~(w->bridging | w->standing));
     }
     w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
-    w->observed &= accepted;
+    w->observed &= accepted & ~find_initial_trials(w);
     if (w->observed == 0)
         return 0;
+    merge_crossings(w);
     if (w->error_tangents + w->system->observers.signal_count > 0)
         w->step_kernel->write_dense_errors(w);
     if (needs_growth)

@@ -66,6 +66,13 @@ static double find_delay(const struct crossing *c, double error)
     return c->curvature > 0 ? find_lesser(4 * sqrt(error / c->curvature), delay) : delay;
 }
 
+double jump_find_overshoot(const struct system_work *w, size_t k)
+{
+    const struct crossing *c = &w->lane[k].crossing;
+    const double residual = w->program.monitor[c->monitor].argument.series[k] - c->level;
+    return c->rate != 0 ? residual / c->rate : 0;
+}
+
 /* A crossing without a rate was caused by the discontinuity before it, and has its time error.
  * The distance from the level counts twice, because the rate is only that of a polynomial. */
 void jump_measure(struct system_work *w, size_t k)
@@ -238,8 +245,8 @@ static void change_side(struct system_work *w, size_t k)
     const struct crossing *c = &w->lane[k].crossing;
     const struct monitor *m = &w->program.monitor[c->monitor];
     if (m->is_weight) {
-        sides_add_slip(w, k); /* after the dense output, which shows a held state as exact */
-        sides_release(w, c->monitor, k, c->side > 0 ? 1 : -1);
+        surfaces_add_slip(w, k); /* after the dense output, which shows a held state as exact */
+        surfaces_release(w, c->monitor, k, c->side > 0 ? 1 : -1);
     } else if (m->held != NULL) {
         m->side[k] = 0;
         m->held[k] = 1;
@@ -259,7 +266,6 @@ static void count_instant_steps(struct system_work *w, size_t k)
                           gap * NOISE_STEPS_MAX < fabs(l->final_time - time);
     const bool is_instant = is_noise || gap <= INSTANT_STEPS * round_min_step(w, k);
     l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
-    l->last_crossing = time;
 }
 
 void jump_cross(struct system_work *w, size_t k)
@@ -267,6 +273,10 @@ void jump_cross(struct system_work *w, size_t k)
     struct lane *l = &w->lane[k];
     const struct monitor *m = &w->program.monitor[l->crossing.monitor];
     count_instant_steps(w, k);
+    l->last_crossing = w->program.time[k];
+    l->last_overshoot = jump_find_overshoot(w, k);
+    l->last_crossing_error = w->end_error[k];
+    l->last_observed_monitor = (w->observed & lane_bit(k)) != 0 ? l->crossing.monitor : NO_INDEX;
     /* First, because the side may be the argument of another switch. An event may precede a switch
      * on the same surface, which then needs the rates of this step. */
     if (m->event == NO_INDEX || !round_has_finite_rates(w, k))

@@ -55,6 +55,10 @@ static void load_state(struct system_work *w, size_t k)
     clear_rows(w, w->signal_peak, w->system->observers.signal_count, k);
     for (size_t s = 0; s < w->system->observers.signal_count; s++)
         row_of(w, w->signal_end, s)[k] = NAN;
+    for (size_t i = 0; i < p->monitor_count; i++) {
+        row_of(w, w->release_time, i)[k] = NAN;
+        w->redundant[i] &= ~lane_bit(k);
+    }
     for (size_t i = 0; i < n; i++) {
         p->state[i][k] = row_of(w, w->point_value, POINT_STATE + i)[k];
         row_of(w, w->local, i)[k] = row_of(w, w->point_error, POINT_STATE + i)[k];
@@ -74,6 +78,8 @@ static void load_state(struct system_work *w, size_t k)
             p->monitor[i].side[k] = 0;
         if (p->monitor[i].held != NULL)
             p->monitor[i].held[k] = 0;
+        if (p->monitor[i].redundant != NULL)
+            p->monitor[i].redundant[k] = 0;
     }
     for (size_t e = 0; e < w->system->model->event_count; e++)
         row_of(w, w->last_firing, e)[k] = INFINITY;
@@ -91,10 +97,10 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .final_time = end,
                                .checked_time = start,
                                .last_crossing = INFINITY,
+                               .last_observed_monitor = NO_INDEX,
                                .rescue_time = INFINITY,
                                .attempts = attempts,
                                .crossing.monitor = NO_INDEX,
-                               .released = NO_INDEX,
                                .stiffness_delay = STIFFNESS_INTERVAL};
     w->span[k] = fabs(end - start);
     w->time_floor[k] = 0x1p-48 * w->span[k];
@@ -189,7 +195,9 @@ static double find_excess(const struct system_work *w, size_t k, size_t judged)
     for (size_t i = 0; w->error_tangents > 0 && i < judged; i++) {
         double error = row_of(w, w->observed_error, i)[k] * (w->error_factor / w->error_weight[k]);
         double allowed = m->tolerance * widening * find_amplitude(w, i, k) + m->state[i].atol;
-        if (!(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
+        /* A body that sticks throughout has no scale for the slip that rounding might hide. */
+        const bool rests = allowed == 0 && w->program.surface_count > 0;
+        if (!rests && !(error <= allowed) && !(error < 0x1p60 * STATE_NEGLIGIBLE))
             excess = find_greater(excess, error / allowed);
     }
     return excess;

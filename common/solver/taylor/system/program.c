@@ -226,8 +226,10 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
-    for (size_t j = 0; j < b->surface_count; j++)
+    for (size_t j = 0; j < b->surface_count; j++) {
         want_node(b, b->surface[j].push, TAPE_START);
+        want_node(b, b->surface[j].redundant, TAPE_START);
+    }
     const struct tape_spec spec = {.kernel = kernel,
                                    .order = p->order,
                                    .short_order = p->order - 3,
@@ -335,6 +337,7 @@ static void locate_monitors(struct builder *b)
     struct program *p = b->program;
     p->is_smooth = b->system->table_node_count == 0;
     p->sides = lanes_array((p->monitor_count + 1) * p->lanes);
+    p->surface_count = b->surface_count;
     for (size_t i = 0, surface = 0; i < p->monitor_count; i++) {
         struct monitor *m = &p->monitor[i];
         m->argument = locate_function(b, &b->function[p->function_count + i]);
@@ -344,6 +347,7 @@ static void locate_monitors(struct builder *b)
             m->side = find_row(b, b->switch_node[i]);
         if (m->is_weight) {
             m->held = m[-1].held = find_row(b, b->surface[surface].held);
+            m[-1].redundant = find_row(b, b->surface[surface].redundant);
             m->push = find_row(b, b->surface[surface++].push);
         }
         m->is_continuous =

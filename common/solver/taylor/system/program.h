@@ -62,6 +62,8 @@ struct function {
     size_t state; /* the state that it is, or NO_INDEX */
 };
 
+#define SURFACES_MAX 16 /* along which the solution may slide */
+
 /* A function whose level crossings end a step: the argument of a switch or a mark (graph.h), or the
  * condition of an event. */
 struct monitor {
@@ -73,6 +75,7 @@ struct monitor {
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;
+    double *redundant;  /* of a switch: see struct surface; NULL unless the surface is a plane */
     const double *push; /* of a weight: see struct surface */
     bool is_weight;
     bool is_continuous; /* see struct graph_node */
@@ -106,7 +109,7 @@ struct state_pair {
 struct program {
     struct graph graph;
     struct tape *tape;
-    size_t lanes, state_count, pair_count, monitor_count;
+    size_t lanes, state_count, pair_count, monitor_count, surface_count;
     int order;
     double *time, *unit;
     double **state;            /* [state_count] series */

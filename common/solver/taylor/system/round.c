@@ -42,7 +42,7 @@ void round_prepare(struct system_work *w)
     round_evaluate(w);
     sides_update(w);
     jump_complete(w, w->jumped | w->fresh);
-    sides_clear_held_errors(w, w->jumped);
+    surfaces_clear_held_errors(w, w->jumped);
     limit_undefined_conditions(w);
     w->jumped = w->fresh = 0;
 }
@@ -376,7 +376,7 @@ void round_run(struct system_work *w)
     FOR_LANES (k, w->standing & accepted)
         w->step_limit[k] /= 4; /* only a step that has moved may relax it */
     FOR_LANES (k, w->touching & accepted)
-        sides_add_slip(w, k);
+        surfaces_add_slip(w, k);
     accept_tangents(w, accepted);
     jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)

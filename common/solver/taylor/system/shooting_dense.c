@@ -87,7 +87,7 @@ void shooting_show(struct shooting *s, struct system_work *w, size_t count)
     shooting_finish(s);
     wide->step_kernel->write_dense_errors(wide);
     w->observed = w->live;
-    w->crosses = w->repeats_signal = 0;
+    w->crosses = w->repeats_signal = w->coincides = 0;
     FOR_LANES (k, wide->observed)
         if (reaches_observers(s, w, k))
             show_step(s, w, k);

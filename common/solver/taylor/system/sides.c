@@ -9,9 +9,7 @@
 #include "common/simd/bits.h"
 #include <math.h>
 
-#define UPDATES_MAX     16      /* for switches within the arguments of others */
-#define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
-#define WEIGHT_ROUNDING 0x1p-40 /* ... or for rounding errors */
+#define UPDATES_MAX 128 /* for switches within the arguments of others, and for surfaces */
 
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k)
 {
@@ -32,66 +30,6 @@ static void update_event(struct system_work *w, size_t index, size_t k)
     m->side[k] = is_due ? -1 : side;
     w->due[index] = (w->due[index] & ~lane_bit(k)) | (is_due ? lane_bit(k) : 0);
     w->bridged[index] &= ~lane_bit(k);
-}
-
-void sides_release(struct system_work *w, size_t weight, size_t k, double side)
-{
-    const struct monitor *m = &w->program.monitor[weight - 1];
-    m->held[k] = 0;
-    m->side[k] = side;
-    w->lane[k].released = weight - 1;
-    w->lane[k].release_time = w->program.time[k];
-}
-
-/* Moves the state that has approached a surface fastest exactly onto it. Returns whether that has
- * changed it. */
-static bool project_on_surface(struct system_work *w, const struct function *g, size_t k)
-{
-    const struct partial *fastest = NULL;
-    double speed = 0;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
-        const double own = fabs(d->value[k] * row_of(w, w->rate_before, d->state)[k]);
-        fastest = own > speed ? d : fastest;
-        speed = find_greater(own, speed);
-    }
-    if (fastest == NULL || !(fabs(g->series[k]) <= speed * w->time_error[k]))
-        return false;
-    double *state = &w->program.state[fastest->state][k];
-    const double before = *state;
-    *state -= g->series[k] / fastest->value[k];
-    row_of(w, w->local, fastest->state)[k] += fabs(*state - before);
-    return *state != before;
-}
-
-/* Close to a bound the series of a weight decides (crossing.c), unless the weight is constant. */
-static bool is_admissible(const struct function *weight, size_t k)
-{
-    const double margin = weight->terms > 1 ? WEIGHT_ROUNDING : 0x1p-50;
-    return weight->series[k] > -margin && weight->series[k] < 1 + margin;
-}
-
-/* A sliding motion is tried at every crossing, and ends at once unless the surface attracts and the
- * weight is within [0, 1]. Returns whether the right-hand side has changed.
- *
- * The weight is 0 or 1 if the surface is invariant from one side, as x = 0 is for a reservoir that
- * is drained while x > 0. The residual of the crossing must not decide that case. */
-static bool update_weight(struct system_work *w, size_t index, size_t k)
-{
-    const struct monitor *m = &w->program.monitor[index];
-    const struct crossing *c = &w->lane[k].crossing;
-    const double weight = m->argument.series[k];
-    const bool is_trial = (w->crosses & lane_bit(k)) != 0 && c->monitor == index - 1;
-    const bool attracts = m->push[k] * w->program.unit[k] < 0;
-    if (!is_held(m, k))
-        return false;
-    if (is_trial && weight > -WEIGHT_MARGIN && weight < 1 + WEIGHT_MARGIN &&
-        project_on_surface(w, &m[-1].argument, k))
-        return true;
-    if (attracts && is_admissible(&m->argument, k))
-        return false;
-    const bool keeps_direction = is_trial && !(attracts && isfinite(weight));
-    sides_release(w, index, k, keeps_direction ? c->side : weight >= 1 ? 1 : -1);
-    return true;
 }
 
 /* Returns whether the right-hand side has changed. */
@@ -122,26 +60,33 @@ static uint32_t take_jumped(struct system_work *w, size_t index)
     return lanes;
 }
 
-/* Returns whether the right-hand side may have changed. */
-static bool update_switches(struct system_work *w)
+/* A projection is no jump across a surface. Returns the lanes whose right-hand side has changed. */
+static uint32_t update_switches(struct system_work *w, uint32_t projected)
 {
-    bool has_changed = false;
+    uint32_t changed = 0;
     for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        const uint32_t lanes = m->is_weight      ? w->fresh | w->jumped
-                               : m->side != NULL ? take_jumped(w, i)
-                                                 : 0;
-        FOR_LANES (k, lanes)
-            has_changed |= m->is_weight ? update_weight(w, i, k) : update_switch(w, m, k);
+        const uint32_t lanes = m->side != NULL && !m->is_weight ? take_jumped(w, i) : 0;
+        FOR_LANES (k, m->held != NULL ? lanes & ~projected : lanes)
+            changed |= update_switch(w, m, k) ? lane_bit(k) : 0;
     }
-    return has_changed;
+    return changed;
 }
 
 /* Events come last, because a condition with an outdated switch may be false for a moment. */
 void sides_update(struct system_work *w)
 {
-    for (int i = 0; i < UPDATES_MAX && update_switches(w); i++)
+    uint32_t projected = 0, has_projected = 0;
+    for (int i = 0; i < UPDATES_MAX; i++) {
+        const uint32_t switched = update_switches(w, projected);
+        const uint32_t settled =
+            w->program.surface_count > 0 ? (w->fresh | w->jumped) & ~switched : 0;
+        projected = surfaces_project(w, settled & ~has_projected);
+        has_projected |= projected;
+        if ((switched | projected | surfaces_pivot(w, settled & ~projected)) == 0)
+            break;
         tape_run_start(w->program.tape);
+    }
     for (size_t i = 0; i < w->system->model->event_count; i++)
         FOR_LANES (k, take_jumped(w, i))
             update_event(w, i, k);
@@ -158,7 +103,7 @@ void sides_catch_up(struct system_work *w, size_t k)
         const struct monitor *m = &w->program.monitor[i];
         double x = m->argument.series[k];
         if (m->side == NULL || x == 0 || isnan(x) || sides_find(w, m, k) == m->side[k] ||
-            (is_held(m, k) && (!m->is_weight || is_admissible(&m->argument, k))))
+            surfaces_keep_side(w, i, k))
             continue;
         if ((w->jumped & w->undefined[i] & lane_bit(k)) != 0)
             continue; /* sides_update follows */
@@ -221,51 +166,4 @@ uint32_t sides_take_due(struct system_work *w)
     }
     w->crosses |= taken;
     return taken;
-}
-
-void sides_clear_held_errors(struct system_work *w, uint32_t lanes)
-{
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        const bool fixes_state = m->held != NULL && !m->is_weight && m->argument.partial_count == 1;
-        FOR_LANES (k, fixes_state ? lanes : 0) {
-            const size_t state = m->argument.partial->state;
-            if (!is_held(m, k) || m->argument.series[k] != 0)
-                continue;
-            row_of(w, w->local, state)[k] = UNIT_ROUNDOFF * fabs(w->program.state[state][k]);
-            for (size_t j = 0; j < w->error_tangents; j++)
-                tangent_of(w, j, state)[k] = 0;
-        }
-    }
-}
-
-void sides_add_slip(struct system_work *w, size_t k)
-{
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
-        double square = 0;
-        for (const struct partial *d = first; is_held(m, k) && !m->is_weight && d < end; d++)
-            square += d->value[k] * d->value[k];
-        for (const struct partial *d = first; square > 0 && d < end; d++)
-            row_of(w, w->local, d->state)[k] += w->slip[k] * fabs(d->value[k]) / square;
-    }
-}
-
-void sides_confine_growth(struct system_work *w, uint32_t lanes)
-{
-    double *growth = tangent_of(w, w->error_tangents, 0);
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
-        FOR_LANES (k, m->held != NULL && !m->is_weight ? lanes : 0) {
-            double along = 0, square = 0;
-            for (const struct partial *d = first; is_held(m, k) && d < end; d++) {
-                along += d->value[k] * row_of(w, growth, d->state)[k];
-                square += d->value[k] * d->value[k];
-            }
-            for (const struct partial *d = first; square > 0 && d < end; d++)
-                row_of(w, growth, d->state)[k] -= d->value[k] * (along / square);
-        }
-    }
 }

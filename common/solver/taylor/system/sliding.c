@@ -65,6 +65,14 @@ static size_t find_held_state(const struct sliding *s, int argument)
     return count == 1 && !graph_depends(s->graph, argument, GRAPH_T) ? state : NO_INDEX;
 }
 
+static bool is_plane(const struct sliding *s, int argument, const int *gradient)
+{
+    for (size_t i = 0; i < s->state_count; i++)
+        if (s->graph->node[gradient[i]].degree != 0)
+            return false;
+    return !graph_depends(s->graph, argument, GRAPH_T);
+}
+
 /* Adds the surface of a switch if the right-hand side has a jump across it, in the direction of its
  * normal. Otherwise the graph stays as it was, because every switch in it ends steps. */
 static void examine_switch(struct sliding *s, int sign)
@@ -73,8 +81,8 @@ static void examine_switch(struct sliding *s, int sign)
     size_t n = s->function_count;
     int *room = allocate_nodes(3 * n);
     const struct surface_nodes nodes = {room, room + n, room + 2 * n};
-    translate_on_surface(s->translation, sign, false, s->node, n, nodes.lower);
-    translate_on_surface(s->translation, sign, true, s->node, n, nodes.jump);
+    translate_on_surface(s->translation, sign, -1, s->node, n, nodes.lower);
+    translate_on_surface(s->translation, sign, 1, s->node, n, nodes.jump);
     bool is_continuous = true;
     for (size_t i = 0; i < n; i++) {
         is_continuous &= nodes.jump[i] == nodes.lower[i];
@@ -89,8 +97,13 @@ static void examine_switch(struct sliding *s, int sign)
         mem_free(room);
         return;
     }
-    s->surface[s->count] = (struct surface){sign, graph_input(s->graph, 0, false), GRAPH_NONE, push,
-                                            find_held_state(s, s->graph->node[sign].a)};
+    s->surface[s->count] = (struct surface){sign,
+                                            graph_input(s->graph, 0, false),
+                                            GRAPH_NONE,
+                                            push,
+                                            find_held_state(s, s->graph->node[sign].a),
+                                            GRAPH_NONE,
+                                            is_plane(s, s->graph->node[sign].a, nodes.gradient)};
     s->nodes[s->count++] = nodes;
 }
 
@@ -143,6 +156,71 @@ static void start_from_lower_sides(const struct sliding *s, int *function)
     }
 }
 
+/* A coefficient of a plane might be 0 at some points. */
+static bool has_constant_gradient(const struct sliding *s, size_t j)
+{
+    for (size_t i = 0; i < s->state_count; i++)
+        if (s->graph->node[s->nodes[j].gradient[i]].op != GRAPH_CONSTANT)
+            return false;
+    return s->surface[j].is_plane;
+}
+
+/* Returns the last state of a plane whose rate is not final, and counts those states. */
+static size_t find_open_state(const struct sliding *s, size_t j, const bool *is_final,
+                              size_t *count)
+{
+    size_t state = NO_INDEX;
+    *count = 0;
+    for (size_t i = 0; i < s->state_count; i++)
+        if (!is_final[i] && !graph_is(s->graph, s->nodes[j].gradient[i], 0)) {
+            state = i;
+            ++*count;
+        }
+    return state;
+}
+
+/* While the solution slides on a plane, the rates of its other states determine that of `state`. */
+static void tie_rate(const struct sliding *s, size_t j, size_t state, bool *is_final, int *rate)
+{
+    struct graph *g = s->graph;
+    const int *gradient = s->nodes[j].gradient;
+    int tied = graph_constant(g, 0);
+    for (size_t i = 0; i < s->state_count; i++) {
+        const double factor = -g->node[gradient[i]].value / g->node[gradient[state]].value;
+        is_final[i] |= factor != 0;
+        if (i != state && factor != 0)
+            tied = graph_add(g, tied, graph_multiply(g, graph_constant(g, factor), rate[i]));
+    }
+    rate[state] = graph_hold(g, s->surface[j].held, rate[state], tied);
+}
+
+/* Rounding errors in the rate of a held state would switch abs(x') at random. That rate is made
+ * exactly 0. So is that of a body which sticks to a held one, and so on along a chain. */
+static void tie_held_rates(const struct sliding *s, int *rate)
+{
+    bool *is_final = mem_alloc(s->state_count, sizeof *is_final);
+    for (const struct surface *f = s->surface; f < s->surface + s->count; f++)
+        if (f->state != NO_INDEX) {
+            const int holds =
+                f->redundant != GRAPH_NONE ? graph_add(s->graph, f->held, f->redundant) : f->held;
+            rate[f->state] =
+                graph_hold(s->graph, holds, rate[f->state], graph_constant(s->graph, 0));
+            is_final[f->state] = true;
+        }
+    for (size_t round = 0; round < s->count; round++) {
+        size_t next = NO_INDEX, fewest = SIZE_MAX, count;
+        for (size_t j = 0; j < s->count; j++)
+            if (has_constant_gradient(s, j) &&
+                find_open_state(s, j, is_final, &count) != NO_INDEX && count < fewest) {
+                next = j;
+                fewest = count;
+            }
+        if (next != NO_INDEX)
+            tie_rate(s, next, find_open_state(s, next, is_final, &count), is_final, rate);
+    }
+    mem_free(is_final);
+}
+
 size_t sliding_add(struct translation *t, const node_id *node, int *function,
                    struct surface surface[SURFACES_MAX])
 {
@@ -157,6 +235,8 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
             left--;
             cancel_poll();
         }
+    for (size_t j = 0; s.count > 1 && j < s.count; j++)
+        surface[j].redundant = surface[j].is_plane ? graph_input(g, 0, false) : GRAPH_NONE;
     start_from_lower_sides(&s, function);
     fill_matrix(&s, function);
     solve_matrix(&s);
@@ -167,12 +247,10 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
                 graph_add(g, function[i],
                           while_held(&s, j, graph_multiply(g, weight, s.nodes[j].jump[i]), 0));
         surface[j].weight = while_held(&s, j, weight, 0.5);
-        mem_free(s.nodes[j].gradient);
     }
-    /* Rounding errors in the rate of a held state would switch abs(x') at random. */
-    for (const struct surface *f = surface; f < surface + s.count; f++)
-        if (f->state != NO_INDEX)
-            function[f->state] = graph_hold(g, f->held, function[f->state], graph_constant(g, 0));
+    tie_held_rates(&s, function);
+    for (size_t j = 0; j < s.count; j++)
+        mem_free(s.nodes[j].gradient);
     if (s.count > 0)
         sliding_translate_signals(t, surface, s.count, function + states);
     return s.count;

@@ -59,8 +59,14 @@ static int translate_term(const struct terms *s, node_id n)
     int value = unheld;
     for (const struct surface *f = s->surface; f < s->surface + s->surface_count; f++) {
         int lower, upper;
-        translate_on_surface(t, f->sign, false, &n, 1, &lower);
-        translate_on_surface(t, f->sign, true, &n, 1, &upper);
+        translate_on_surface(t, f->sign, -1, &n, 1, &lower);
+        translate_on_surface(t, f->sign, 1, &n, 1, &upper);
+        if (lower == upper && lower != unheld && f->redundant != GRAPH_NONE) { /* an equality */
+            int on_level;
+            translate_on_surface(t, f->sign, 0, &n, 1, &on_level);
+            const int change = graph_subtract(g, on_level, unheld);
+            value = graph_add(g, value, graph_hold(g, f->redundant, graph_constant(g, 0), change));
+        }
         if (lower == upper)
             continue;
         const int share = graph_multiply(g, f->weight, graph_subtract(g, upper, lower));

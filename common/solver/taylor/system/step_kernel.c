@@ -351,7 +351,7 @@ static vector complete_signal(struct system_work *w, size_t s, size_t at)
            load(w->dense_error, place) + find_signal_error(w, f, at, false);
 }
 
-/* Keeps the end of a signal, or repeats that where the step has no value (dense_check_signals).
+/* Keeps the end of a signal, or repeats that where the step has no value or no duration (dense.c).
  * Returns the signal's error. */
 static vector continue_signal(struct system_work *w, size_t s, size_t at, vector error)
 {
@@ -360,9 +360,12 @@ static vector continue_signal(struct system_work *w, size_t s, size_t at, vector
     const vector start = load(c, 0), last = load(w->signal_end, place);
     const vector change = absolute(load(w->program.signal[s].series, at) - last);
     const bits repeats = lane_mask(w->repeats_signal, at) & ~(absolute(start) <= INFINITY);
-    const bits is_new = lane_mask(w->observed, at) & ~repeats;
+    const bits is_kept = repeats | lane_mask(w->coincides, at);
+    const bits is_new = lane_mask(w->observed, at) & ~is_kept;
     error = choose(is_new, error, load(w->signal_end_error, place));
-    store(c, 0, choose(repeats, last, start));
+    const vector variation = load(w->signal_variation, place);
+    error += keep(lane_mask(w->coincides, at) & is_finite(variation), variation);
+    store(c, 0, choose(is_kept, last, start));
     store(w->signal_end, place, choose(is_new, start + load(w->signal_change, place), last));
     store(w->signal_end_error, place, error);
     return error + keep(repeats & is_finite(change), 2 * change);

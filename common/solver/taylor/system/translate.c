@@ -90,7 +90,7 @@ int translate(struct translation *t, node_id n)
     return t->image[n];
 }
 
-void translate_on_surface(struct translation *t, int surface, bool is_above, const node_id *node,
+void translate_on_surface(struct translation *t, int surface, int side, const node_id *node,
                           size_t count, int *image)
 {
     const struct model *m = t->system->model;
@@ -100,7 +100,7 @@ void translate_on_surface(struct translation *t, int surface, bool is_above, con
         if ((m->graph.node[n].uses & USES_STATE) == 0)
             limit.image[n] = t->image[n];
     t->graph->surface = surface;
-    t->graph->is_above = is_above;
+    t->graph->side = side;
     for (size_t i = 0; i < count; i++)
         image[i] = translate(&limit, node[i]);
     t->graph->surface = GRAPH_NONE;

@@ -71,6 +71,7 @@ static void allocate_rows(struct system_work *w)
         {&w->point_value, s->point_node_count},
         {&w->point_error, s->point_node_count},
         {&w->old_argument, w->program.monitor_count},
+        {&w->release_time, w->program.monitor_count},
         {&w->last_firing, s->model->event_count},
         {&w->firing_residual, s->model->event_count},
         {&w->dense, signals * ((size_t)s->order + 1)},
@@ -107,7 +108,9 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(3 * w->program.monitor_count + 1, sizeof *w->due);
+    w->due = mem_alloc(5 * w->program.monitor_count + 1, sizeof *w->due);
+    w->redundant = w->due + 3 * w->program.monitor_count;
+    w->was_redundant = w->due + 4 * w->program.monitor_count;
     w->bridged = w->due + w->program.monitor_count;
     w->undefined = w->bridged + w->program.monitor_count;
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);

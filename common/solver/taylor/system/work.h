@@ -70,7 +70,9 @@ struct crossing {
 
 struct lane {
     size_t point;
-    double initial_time, final_time, last_crossing;
+    double initial_time, final_time;
+    double last_crossing, last_crossing_error, last_overshoot; /* see jump_find_overshoot */
+    size_t last_observed_monitor; /* of that crossing; NO_INDEX if its step was not observed */
     int attempts;
     int rejections, bridges, instant_steps; /* in a row */
     bool has_unresolved_step;               /* one was accepted with a large defect */
@@ -80,8 +82,6 @@ struct lane {
     double rescue_time;                 /* of the last implicit_rescue */
     double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
-    size_t released;     /* the switch whose surface it has left last, or NO_INDEX, ... */
-    double release_time; /* ... and when */
 };
 
 /* The polynomial of a table node on the lanes' current pieces. */
@@ -146,16 +146,19 @@ struct system_work {
     /* ---- other arrays of rows ---- */
     double *tangent, *next_tangent; /* [tangent][state], at the start and at the end of the step */
     double *time_shift;             /* [tangent] of a crossing */
-    double *point_value, *point_error;     /* [point node] */
-    double *old_argument;                  /* [monitor] before a discontinuity */
-    double *last_firing;                   /* [event] its time */
-    double *firing_residual;               /* [event] the magnitude of its condition then */
-    double *dense, *dense_error;           /* see struct dense_step */
-    double *signal_peak;                   /* [signal] */
+    double *point_value, *point_error; /* [point node] */
+    double *old_argument;              /* [monitor] before a discontinuity */
+    double *release_time;        /* [monitor] when the solution last left its surface; NaN: never */
+    double *last_firing;         /* [event] its time */
+    double *firing_residual;     /* [event] the magnitude of its condition then */
+    double *dense, *dense_error; /* see struct dense_step */
+    double *signal_peak;         /* [signal] */
     double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
+    uint32_t *redundant;      /* [monitor] lanes that other surfaces keep on its surface, ... */
+    uint32_t *was_redundant;  /* ... or did so until its release_time */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
@@ -179,11 +182,12 @@ struct system_work {
     uint32_t stops;                  /* it ends at `stop` */
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
-    uint32_t repeats_signal;         /* a signal without a value repeats its last one */
-    uint32_t jumped;                 /* the right-hand side has changed at its end */
-    uint32_t mid_jump;               /* and has no value until a bridging step has been taken */
-    uint32_t in_trial;               /* of a limit cycle; see cycle.h */
-    uint32_t fresh, starting;        /* a new point, until round_prepare; until its first step */
+    uint32_t coincides; /* the step lies between two simultaneous switches: all signals repeat */
+    uint32_t repeats_signal;  /* a signal without a value repeats its last one */
+    uint32_t jumped;          /* the right-hand side has changed at its end */
+    uint32_t mid_jump;        /* and has no value until a bridging step has been taken */
+    uint32_t in_trial;        /* of a limit cycle; see cycle.h */
+    uint32_t fresh, starting; /* a new point, until round_prepare; until its first step */
 
     struct lane lane[LANES];
     const struct system *system;
@@ -404,23 +408,42 @@ double sides_find(const struct system_work *w, const struct monitor *m, size_t k
 /* Sets the sides on fresh lanes, and those whose arguments have jumped, and evaluates the tape
  * with them. */
 void sides_update(struct system_work *w);
-/* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
-void sides_release(struct system_work *w, size_t weight, size_t k, double side);
 /* Makes the monitors due that a bridging step has passed. */
 void sides_catch_up(struct system_work *w, size_t k);
-/* A state that a surface holds on its level loses its earlier errors. The saltation matrix removes
- * them only up to rounding, and a long rest would integrate the remainder. */
-void sides_clear_held_errors(struct system_work *w, uint32_t lanes);
 /* Returns the lanes that must take a step of length 0 to a monitor that is due. */
 uint32_t sides_take_due(struct system_work *w);
+
+/* ---- surfaces.c ---- */
+
+/* Puts the lanes exactly on a surface that may have caught them. Returns those that have moved. */
+uint32_t surfaces_project(struct system_work *w, uint32_t lanes);
+/* Holds or releases at most one surface of each lane. Returns the lanes that it has changed. */
+uint32_t surfaces_pivot(struct system_work *w, uint32_t lanes);
+/* Ends the sliding motion with the given weight (a monitor), toward a side of its switch. */
+void surfaces_release(struct system_work *w, size_t weight, size_t k, double side);
+/* Whether the solution has left the surface of a switch at the present time. */
+bool surfaces_is_just_released(const struct system_work *w, size_t index, size_t k);
+/* Whether a sliding motion keeps a monitor on its side, whatever the sign of its residual. */
+bool surfaces_keep_side(const struct system_work *w, size_t index, size_t k);
+/* A state that a surface holds on its level loses its earlier errors. The saltation matrix removes
+ * them only up to rounding, and a long rest would integrate the remainder. */
+void surfaces_clear_held_errors(struct system_work *w, uint32_t lanes);
 /* Adds a lane's slip to its local errors, across the surfaces along which it slides. */
-void sides_add_slip(struct system_work *w, size_t k);
+void surfaces_add_slip(struct system_work *w, size_t k);
 /* Projects the growth tangent onto the surfaces along which the lanes slide. Its normal component
  * is a rounding error, but one that would never decay. */
-void sides_confine_growth(struct system_work *w, uint32_t lanes);
+void surfaces_confine_growth(struct system_work *w, uint32_t lanes);
+
+/* ---- redundancy.c ---- */
+
+/* Sets `redundant` from the surfaces that hold the lanes. One that loses it counts as released.
+ * Returns the lanes on which it has changed. */
+uint32_t redundancy_update(struct system_work *w, uint32_t lanes);
 
 /* ---- jump.c ---- */
 
+/* The time by which the lane's step has passed its crossing, to first order. */
+double jump_find_overshoot(const struct system_work *w, size_t k);
 /* Whether the lane's crossing is the firing of an event. */
 bool jump_fires_event(const struct system_work *w, size_t k);
 /* Whether an event fires at such a crossing: all armed events with its condition do. */

@@ -1,0 +1,219 @@
+/* Decides along which surfaces (sliding.c) the lanes slide, and keeps them and their errors there.
+ */
+#include "common/solver/taylor/system/work.h"
+
+#include "common/base/extremes.h"
+#include <math.h>
+
+#define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
+#define WEIGHT_ROUNDING 0x1p-40 /* ... or for rounding errors */
+
+void surfaces_release(struct system_work *w, size_t weight, size_t k, double side)
+{
+    const struct monitor *m = &w->program.monitor[weight - 1];
+    m->held[k] = 0;
+    m->side[k] = side;
+    row_of(w, w->release_time, weight - 1)[k] = w->program.time[k];
+    w->was_redundant[weight - 1] &= ~lane_bit(k);
+}
+
+bool surfaces_is_just_released(const struct system_work *w, size_t index, size_t k)
+{
+    return row_of(w, w->release_time, index)[k] == w->program.time[k];
+}
+
+static void move_state(struct system_work *w, size_t state, size_t k, double change)
+{
+    double *value = &w->program.state[state][k];
+    const double before = *value;
+    *value += change;
+    row_of(w, w->local, state)[k] += fabs(*value - before);
+}
+
+/* Whether a surface that holds the lane depends on a state. */
+static bool is_constrained(const struct system_work *w, size_t state, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        for (size_t j = 0; is_held(m, k) && !m->is_weight && j < m->argument.partial_count; j++)
+            if (m->argument.partial[j].state == state)
+                return true;
+    }
+    return false;
+}
+
+/* Moves the state that has approached a surface fastest exactly onto it. The states that other
+ * surfaces tie to it move along. Returns whether the lane has moved. */
+static bool project_on_surface(struct system_work *w, const struct function *g, size_t k)
+{
+    const struct partial *first = g->partial, *end = first + g->partial_count, *fastest = NULL;
+    const double residual = g->series[k];
+    double speed = 0;
+    for (const struct partial *d = first; d < end; d++) {
+        const double own = fabs(d->value[k] * row_of(w, w->rate_before, d->state)[k]);
+        fastest = own > speed ? d : fastest;
+        speed = find_greater(own, speed);
+    }
+    if (fastest == NULL || residual == 0 || !(fabs(residual) <= speed * w->time_error[k]))
+        return false;
+    const double change = -residual / fastest->value[k];
+    const double rate = row_of(w, w->rate_before, fastest->state)[k];
+    for (size_t i = 0; i < w->state_count; i++) {
+        bool is_own = false;
+        for (const struct partial *d = first; d < end; d++)
+            is_own |= d->state == i;
+        if (i == fastest->state || (!is_own && is_constrained(w, i, k)))
+            move_state(w, i, k, change * (row_of(w, w->rate_before, i)[k] / rate));
+    }
+    return true;
+}
+
+/* Close to a bound the series of a weight decides (crossing.c), unless the weight is constant. */
+static bool is_admissible(const struct function *weight, size_t k)
+{
+    const double margin = weight->terms > 1 ? WEIGHT_ROUNDING : 0x1p-50;
+    return weight->series[k] > -margin && weight->series[k] < 1 + margin;
+}
+
+bool surfaces_keep_side(const struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    return (w->redundant[index] & lane_bit(k)) != 0 ||
+           (is_held(m, k) && (!m->is_weight || is_admissible(&m->argument, k)));
+}
+
+static bool attracts(const struct system_work *w, const struct monitor *weight, size_t k)
+{
+    return weight->push[k] * w->program.unit[k] < 0;
+}
+
+static bool is_on_trial(const struct system_work *w, size_t weight, size_t k)
+{
+    return (w->crosses & lane_bit(k)) != 0 && w->lane[k].crossing.monitor == weight - 1;
+}
+
+static bool is_nearly_admissible(const struct monitor *weight, size_t k)
+{
+    return fabs(weight->argument.series[k] - 0.5) < 0.5 + WEIGHT_MARGIN;
+}
+
+/* The weight of a surface that has been redundant starts from a bound, but for the residual of the
+ * release that has ended that. */
+static bool takes_over_load(const struct system_work *w, size_t weight, size_t k)
+{
+    return is_on_trial(w, weight, k) && (w->was_redundant[weight - 1] & lane_bit(k)) != 0 &&
+           w->lane[k].crossing.rate == 0 && is_nearly_admissible(&w->program.monitor[weight], k);
+}
+
+/* A sliding motion is tried at every crossing, and ends at once unless the surface attracts and the
+ * weight is within [0, 1]. Returns whether it has ended. */
+static bool release_if_unstable(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index];
+    const double weight = m->argument.series[k];
+    if (attracts(w, m, k) && (is_admissible(&m->argument, k) || takes_over_load(w, index, k)))
+        return false;
+    const bool keeps_direction =
+        is_on_trial(w, index, k) && !(attracts(w, m, k) && isfinite(weight));
+    surfaces_release(w, index, k,
+                     keeps_direction ? w->lane[k].crossing.side
+                     : weight >= 1   ? 1
+                                     : -1);
+    return true;
+}
+
+/* The release of another surface may turn the solution back onto one that it has just left. Returns
+ * whether that holds it again. */
+static bool hold_if_returning(struct system_work *w, size_t index, size_t k)
+{
+    const struct monitor *m = &w->program.monitor[index], *surface = m - 1;
+    if (!surfaces_is_just_released(w, index - 1, k) || !attracts(w, m, k) ||
+        (w->redundant[index - 1] & lane_bit(k)) != 0)
+        return false;
+    const double departure = surface->side[k] * surface->argument.series[w->lanes + k];
+    if (!(departure < WEIGHT_MARGIN * m->push[k] * w->program.unit[k]))
+        return false;
+    surface->side[k] = 0;
+    surface->held[k] = 1;
+    return true;
+}
+
+/* The weight is 0 or 1 if the surface is invariant from one side, as x = 0 is for a reservoir that
+ * is drained while x > 0. The residual of the crossing must not decide that case. */
+uint32_t surfaces_project(struct system_work *w, uint32_t lanes)
+{
+    uint32_t moved = 0;
+    FOR_LANES (k, lanes & w->crosses & ~w->fresh) {
+        const struct monitor *m = &w->program.monitor[w->lane[k].crossing.monitor];
+        if (is_held(m, k) && !m->is_weight && is_nearly_admissible(m + 1, k))
+            moved |= project_on_surface(w, &m->argument, k) ? lane_bit(k) : 0;
+    }
+    return moved;
+}
+
+/* Which surfaces hold the solution is a linear complementarity problem. Each call changes the first
+ * surface of a lane that violates its condition (K. G. Murty, Opsearch 11 (1974) 123). */
+uint32_t surfaces_pivot(struct system_work *w, uint32_t lanes)
+{
+    const bool has_several = w->program.surface_count > 1 && lanes != 0;
+    uint32_t changed = 0;
+    if (has_several) {
+        changed = redundancy_update(w, lanes);
+        tape_run_second(w->program.tape);
+    }
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        FOR_LANES (k, m->is_weight ? lanes & ~changed : 0)
+            if (is_held(m, k) ? release_if_unstable(w, i, k)
+                              : has_several && hold_if_returning(w, i, k))
+                changed |= lane_bit(k);
+    }
+    return changed;
+}
+
+void surfaces_clear_held_errors(struct system_work *w, uint32_t lanes)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const bool fixes_state = m->held != NULL && !m->is_weight && m->argument.partial_count == 1;
+        FOR_LANES (k, fixes_state ? lanes : 0) {
+            const size_t state = m->argument.partial->state;
+            if (!is_held(m, k) || m->argument.series[k] != 0)
+                continue;
+            row_of(w, w->local, state)[k] = UNIT_ROUNDOFF * fabs(w->program.state[state][k]);
+            for (size_t j = 0; j < w->error_tangents; j++)
+                tangent_of(w, j, state)[k] = 0;
+        }
+    }
+}
+
+void surfaces_add_slip(struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        double square = 0;
+        for (const struct partial *d = first; is_held(m, k) && !m->is_weight && d < end; d++)
+            square += d->value[k] * d->value[k];
+        for (const struct partial *d = first; square > 0 && d < end; d++)
+            row_of(w, w->local, d->state)[k] += w->slip[k] * fabs(d->value[k]) / square;
+    }
+}
+
+void surfaces_confine_growth(struct system_work *w, uint32_t lanes)
+{
+    double *growth = tangent_of(w, w->error_tangents, 0);
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
+        FOR_LANES (k, m->held != NULL && !m->is_weight ? lanes : 0) {
+            double along = 0, square = 0;
+            for (const struct partial *d = first; is_held(m, k) && d < end; d++) {
+                along += d->value[k] * row_of(w, growth, d->state)[k];
+                square += d->value[k] * d->value[k];
+            }
+            for (const struct partial *d = first; square > 0 && d < end; d++)
+                row_of(w, growth, d->state)[k] -= d->value[k] * (along / square);
+        }
+    }
+}

@@ -1,0 +1,76 @@
+"""Several discontinuities that act at the same time."""
+
+import unittest
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose, assert_array_equal, assert_array_less
+
+P = np.linspace(0.2, 3, 30)
+REST = {"x": 0, "x'": 0}
+OUTPUT = {"x": "x(end)", "peak": "max(abs(x''))", "rest": "mean(x' == 0)", "on": "count(x'' > 0.1)"}
+
+
+class Contacts(unittest.TestCase):
+    def test_bodies_that_stick_together_move_as_one(self):
+        job = {"t": 20, "p": P, "output": OUTPUT}
+        whole = hs.solve("2*x'' = p*sin(t) - x - 0.5*sign(x')", start=REST, **job)
+        for on_x, on_y in (0.5, 0), (0, 0.5), (0.3, 0.2), (0.1, 0.4):
+            equations = [
+                f"x'' = p*sin(t) - x - {on_x}*sign(x') - 9*sign(x' - y')",
+                f"y'' = 9*sign(x' - y') - {on_y}*sign(y')",
+            ]
+            output = OUTPUT | ({} if on_x else {"rest": "mean(y' == 0)"})
+            parts = hs.solve(equations, start=REST | {"y": 0, "y'": 0}, **job | {"output": output})
+            for name in output:
+                with self.subTest(name, on_x=on_x):
+                    assert_array_less(parts.error[name], 1e-7)
+                    bound = parts.error[name] + whole.error[name] + 1e-15
+                    assert_array_less(abs(parts[name] - whole[name]), bound)
+
+    def test_three_contacts_of_two_bodies(self):
+        """The references are from Moreau's time stepping with 400,000 steps."""
+        equations = [
+            "0.5*x'' = p*sin(t) - 0.2*x + 0.2*y - 0.88*sign(x') - 0.87*sign(x' - y')",
+            "0.5*y'' = 0.2*x - 0.46*y + 0.87*sign(x' - y') - 0.83*sign(y')",
+        ]
+        job = {"start": REST | {"y": 0, "y'": 0}, "t": 20, "output": {"x": "x(20)", "y": "y(20)"}}
+        chart = hs.solve(equations, p=25.5 / 11, **job)
+        assert_allclose([chart["x"], chart["y"]], [-0.820607, -0.032708], atol=1e-4)
+        assert_array_less([chart.error["x"], chart.error["y"]], 1e-9)
+
+    def test_a_mass_that_is_held_from_the_start_never_accelerates(self):
+        output = {"peak": "max(abs(x''))"}
+        chart = hs.solve("x'' = p - 4*sign(x')", start=REST, t=1, p=P, output=output)
+        assert_array_equal(chart["peak"], 0)
+
+
+class Switches(unittest.TestCase):
+    def test_complementary_square_waves_have_a_constant_sum(self):
+        output = {"max": "max(x')", "min": "min(x')", "peaks": "count(x' > 1.5*p)"}
+        for waves in "(mod(t, 2) < 1) + (sin(pi*t) < 0)", "(t < p) + (2*t >= 2*p)":
+            with self.subTest(waves):
+                chart = hs.solve(f"x' = p*({waves})", start={"x": 0}, t=19.5, p=P, output=output)
+                assert_allclose([chart["max"], chart["min"]], [P, P], rtol=1e-14)
+                assert_array_less([chart.error["max"], chart.error["min"]], 1e-13)
+                assert_array_equal(chart["peaks"], 0)
+
+    def test_a_mass_that_stops_when_its_force_reverses(self):
+        """Every half period adds 2 (p - 1) to the amplitude, which starts from p - 1."""
+        p = np.linspace(1.05, 2, 20)
+        output = {"peak": "max(abs(x''))"}
+        chart = hs.solve(
+            "x'' = p*sign(sin(t)) - sign(x') - x", start=REST, t=20, p=p, output=output
+        )
+        assert_allclose(chart["peak"], 13 * (p - 1), rtol=1e-9)
+
+    def test_a_narrow_band_is_seen_or_within_the_error(self):
+        for width in 1e-6, 1e-9, 1e-12:
+            output = {"band": f"max((x > 3)*(x < 3 + {width}))"}
+            job = {"start": {"x": 0}, "t": 5, "p": P / 3, "output": output, "tolerance": 1e-3}
+            chart = hs.solve("x' = p*sin(x) + 2", **job)
+            assert_array_less(abs(chart["band"] - 1), chart.error["band"] + 1e-15)
+
+
+if __name__ == "__main__":
+    unittest.main()
