@@ -132,6 +132,14 @@ class Relays(unittest.TestCase):
             assert_array_less(chart.error[name], 1e-6)
             assert_array_less(abs(chart[name] - tight[name]), chart.error[name] + tight.error[name])
 
+    def test_a_narrow_peak_of_static_friction(self):
+        """The result converges as the peak narrows."""
+        equation = "x'' = p*sin(t) - (0.5 + 0.5*exp(-abs(x')/{}))*sign(x')"
+        p, start = np.linspace(1.01, 1.5, 50), {"x": 0, "x'": 0}
+        wide, narrow = (solve(equation.format(width), start, 30, p) for width in (1e-6, 1e-7))
+        assert_array_less([wide.error["x"], narrow.error["x"]], 1e-6)
+        assert_allclose(wide["x"], narrow["x"], atol=0.05)
+
     def test_a_stopped_mass_does_not_creep(self):
         chart = solve("x'' = -7*p*sign(x')", {"x": 0, "x'": 1}, 1e12)
         assert_allclose(chart["x"], 1 / (14 * P), rtol=1e-13)

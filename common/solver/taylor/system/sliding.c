@@ -97,13 +97,14 @@ static void examine_switch(struct sliding *s, int sign)
         mem_free(room);
         return;
     }
-    s->surface[s->count] = (struct surface){sign,
-                                            graph_input(s->graph, 0, false),
-                                            GRAPH_NONE,
-                                            push,
-                                            find_held_state(s, s->graph->node[sign].a),
-                                            GRAPH_NONE,
-                                            is_plane(s, s->graph->node[sign].a, nodes.gradient)};
+    const int argument = s->graph->node[sign].a;
+    s->surface[s->count] = (struct surface){.sign = sign,
+                                            .held = graph_input(s->graph, 0, false),
+                                            .weight = GRAPH_NONE,
+                                            .push = push,
+                                            .state = find_held_state(s, argument),
+                                            .redundant = GRAPH_NONE,
+                                            .is_plane = is_plane(s, argument, nodes.gradient)};
     s->nodes[s->count++] = nodes;
 }
 

@@ -1,5 +1,4 @@
-/* Decides along which surfaces (sliding.c) the lanes slide, and keeps them and their errors there.
- */
+/* Decides along which surfaces (sliding.c) the lanes slide, and keeps them on those surfaces. */
 #include "common/solver/taylor/system/work.h"
 
 #include "common/base/extremes.h"
@@ -115,10 +114,8 @@ static bool release_if_unstable(struct system_work *w, size_t index, size_t k)
         return false;
     const bool keeps_direction =
         is_on_trial(w, index, k) && !(attracts(w, m, k) && isfinite(weight));
-    surfaces_release(w, index, k,
-                     keeps_direction ? w->lane[k].crossing.side
-                     : weight >= 1   ? 1
-                                     : -1);
+    const double side = weight >= 1 ? 1 : -1;
+    surfaces_release(w, index, k, keeps_direction ? w->lane[k].crossing.side : side);
     return true;
 }
 
