@@ -17,6 +17,10 @@ def solve(equation, start, end, p=P):
 
 
 class Reservoirs(unittest.TestCase):
+    def test_the_largest_outflow_of_an_empty_tank_is_its_inflow(self):
+        job = {"start": {"x": 0}, "t": 20, "p": P + 2, "output": {"peak": "max(p*(x > 0))"}}
+        assert_allclose(hs.solve("x' = 1 + sin(t) - p*(x > 0)", **job)["peak"], 2, rtol=1e-9)
+
     def test_a_tank_with_a_leak_by_the_root_of_its_level(self):
         """The references are from SciPy's DOP853 at rtol 1e-13, restarted at each switch."""
         equation = "x' = p*max(sin(t), 0) - (x > 0)*(0.5 + sqrt(abs(x)))"

@@ -42,7 +42,7 @@ static void plan_extremum(struct observer_plan *plan, const struct observable *w
     struct expr_graph *g = &plan->shared->view.graph;
     struct extremum_setup *setup = own;
     node_id sign;
-    setup->f = peel_monotonic(g, extremum->node, &sign);
+    setup->f = peel_monotonic(&plan->shared->view, extremum->node, &sign);
     setup->sign = observer_plan_point_node(plan, sign);
     setup->f.sign *= extremum->kind == OBSERVE_MAX ? 1 : -1;
     setup->signal = observer_plan_signal(plan, setup->f.core);

@@ -1,6 +1,8 @@
 /* See peel.h. */
 #include "common/solver/observers/peel.h"
 
+#include "common/base/buf.h"
+#include "common/model/one_sided.h"
 #include <math.h>
 
 enum { FACTOR_DEPTH_MAX = 6 };
@@ -102,12 +104,33 @@ static struct layer find_signed_layer(struct expr_graph *g, node_id node, node_i
     return layer;
 }
 
-struct peeled peel_monotonic(struct expr_graph *g, node_id node, node_id *sign)
+static bool is_jump_of_state(const struct expr_node *n)
 {
+    return (n->op == NODE_SIGN || n->op == NODE_STEP) && (n->uses & USES_STATE) != 0;
+}
+
+/* Whether a node is a jump at the same place as one in the equations. */
+static bool may_slide(const struct model *m, node_id node)
+{
+    const struct expr_graph *g = &m->graph;
+    bool is_found = false;
+    for (size_t i = 0; is_jump_of_state(&g->node[node]) && i < m->state_count && !is_found; i++) {
+        bool *is_used = node_reachable(g, &m->state[i].rhs, 1);
+        for (size_t n = 0; n < g->count; n++)
+            is_found |= is_used[n] && is_jump_of_state(&g->node[n]) &&
+                        one_sided_compare_signs(g, g->node[n].a, g->node[node].a) != 0;
+        mem_free(is_used);
+    }
+    return is_found;
+}
+
+struct peeled peel_monotonic(struct model *m, node_id node, node_id *sign)
+{
+    struct expr_graph *g = &m->graph;
     struct peeled f = {node, 1, false};
     *sign = NODE_NONE;
     struct layer layer = find_signed_layer(g, node, sign);
-    for (; layer.slope != 0; layer = find_signed_layer(g, f.core, sign)) {
+    for (; layer.slope != 0 && !may_slide(m, f.core); layer = find_signed_layer(g, f.core, sign)) {
         f.core = layer.inner;
         f.sign *= layer.slope;
     }
