@@ -28,6 +28,45 @@ class Contacts(unittest.TestCase):
                     bound = parts.error[name] + whole.error[name] + 1e-15
                     assert_array_less(abs(parts[name] - whole[name]), bound)
 
+    def test_bodies_that_stick_together_on_a_moving_base(self):
+        job = {"t": 20, "p": P, "output": {"x": "x(end)", "peak": "max(abs(x''))"}}
+        for base in "0.2*p", "0.1*p*t", "p*cos(t)":
+            whole = hs.solve(f"2*x'' = -x - 0.5*sign(x' - {base})", start=REST, **job)
+            equations = [
+                f"x'' = -x - 0.3*sign(x' - {base}) - 99*sign(x' - y')",
+                f"y'' = 99*sign(x' - y') - 0.2*sign(y' - {base})",
+            ]
+            parts = hs.solve(equations, start=REST | {"y": 0, "y'": 0}, **job)
+            for name in job["output"]:
+                with self.subTest(name, base=base):
+                    assert_array_less(parts.error[name], 1e-7)
+                    bound = parts.error[name] + whole.error[name] + 1e-15
+                    assert_array_less(abs(parts[name] - whole[name]), bound)
+
+    def test_a_gear_that_cannot_stick_to_a_moving_base(self):
+        """All three contacts are at rest together only where the base is."""
+        equations = [
+            "x'' = 0.5*cos(2*t) - x - p/4*sign(x' - 2*y') - 0.25*sign(x' - p*sin(t))",
+            "y'' = -y + p/2*sign(x' - 2*y') - 0.5*sign(y' - p*sin(t))",
+        ]
+        job = {"start": REST | {"y": 0, "y'": 0}, "t": 12, "p": P, "output": {"x": "x(end)"}}
+        loose, tight = (hs.solve(equations, tolerance=x, **job) for x in (1e-5, 1e-11))
+        assert_array_less(tight.error["x"], 1e-9)
+        assert_array_less(abs(loose["x"] - tight["x"]), loose.error["x"] + tight.error["x"])
+
+    def test_a_contact_without_friction(self):
+        first = "x'' = -k*x - 0.4*sign(x' - 0.1) - 0.4*sign(x' - y')"
+        second = "y'' = -k*y + 0.4*sign(x' - y')"
+        job = {"start": REST | {"y": 0, "y'": 0}, "t": 20, "k": P, "output": {"x": "x(end)"}}
+        swept = hs.solve([first, second + " - p*sign(y' - 0.1)"], p=[0, 0.2], **job)
+        assert_allclose(swept["x"][0], hs.solve([first, second], **job)["x"], atol=1e-9)
+
+    def test_the_lyapunov_exponent_on_two_surfaces(self):
+        equations = ["x' = -2*sign(x - sin(t))", "y' = -3*sign(y - x)", "z' = -(p + y^2)*z"]
+        job = {"start": {"x": 1, "y": 0, "z": 1}, "t": "40*pi", "p": P}
+        chart = hs.solve(equations, output={"exponent": "lyapunov(t > 2*pi)"}, **job)
+        assert_allclose(chart["exponent"], -(P + 0.5), atol=0.01)
+
     def test_three_contacts_of_two_bodies(self):
         """The references are from Moreau's time stepping with 400,000 steps."""
         equations = [

@@ -35,7 +35,8 @@ struct surface {
     int push;      /* the jump of the surface's rate: negative if the surface attracts */
     size_t state;  /* the one that it keeps constant, as x' = 0 does; or NO_INDEX */
     int redundant; /* an input: 1 while others keep it on its level (redundancy.c); or GRAPH_NONE */
-    bool is_plane; /* it is fixed and flat, as that of the relative velocity of two bodies is */
+    bool is_plane; /* it is flat, as that of the relative velocity of two bodies is */
+    struct graph_affine motion; /* with `redundant`: the time derivative of its function */
 };
 
 /* Adds the sliding motions to `function`, the translations of `node`: the right-hand sides, and

@@ -78,8 +78,8 @@ static void load_state(struct system_work *w, size_t k)
             p->monitor[i].side[k] = 0;
         if (p->monitor[i].held != NULL)
             p->monitor[i].held[k] = 0;
-        if (p->monitor[i].redundant != NULL)
-            p->monitor[i].redundant[k] = 0;
+        if (p->monitor[i].plane.redundant != NULL)
+            p->monitor[i].plane.redundant[k] = 0;
     }
     for (size_t e = 0; e < w->system->model->event_count; e++)
         row_of(w, w->last_firing, e)[k] = INFINITY;

@@ -174,6 +174,16 @@ static void want_node(struct builder *b, int node, enum tape_need need)
     b->want[b->want_count++] = (struct tape_want){node, need};
 }
 
+static void want_surface(struct builder *b, const struct surface *s)
+{
+    want_node(b, s->push, TAPE_START);
+    if (s->redundant == GRAPH_NONE)
+        return;
+    want_node(b, s->redundant, TAPE_START);
+    want_node(b, s->motion.offset, TAPE_START);
+    want_node(b, s->motion.factor, TAPE_START);
+}
+
 /* If the derivative of a state is another state, the series of both are computed together. */
 static void find_pairs(const struct builder *b)
 {
@@ -226,10 +236,8 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
-    for (size_t j = 0; j < b->surface_count; j++) {
-        want_node(b, b->surface[j].push, TAPE_START);
-        want_node(b, b->surface[j].redundant, TAPE_START);
-    }
+    for (size_t j = 0; j < b->surface_count; j++)
+        want_surface(b, &b->surface[j]);
     const struct tape_spec spec = {.kernel = kernel,
                                    .order = p->order,
                                    .short_order = p->order - 3,
@@ -332,6 +340,14 @@ static bool is_kink(struct builder *b, size_t monitor)
     return false;
 }
 
+static struct plane locate_plane(const struct builder *b, const struct surface *s)
+{
+    if (s->redundant == GRAPH_NONE)
+        return (struct plane){0};
+    return (struct plane){find_row(b, s->redundant), find_row(b, s->motion.offset),
+                          find_row(b, s->motion.factor), s->motion.series};
+}
+
 static void locate_monitors(struct builder *b)
 {
     struct program *p = b->program;
@@ -347,7 +363,7 @@ static void locate_monitors(struct builder *b)
             m->side = find_row(b, b->switch_node[i]);
         if (m->is_weight) {
             m->held = m[-1].held = find_row(b, b->surface[surface].held);
-            m[-1].redundant = find_row(b, b->surface[surface].redundant);
+            m[-1].plane = locate_plane(b, &b->surface[surface]);
             m->push = find_row(b, b->surface[surface++].push);
         }
         m->is_continuous =

@@ -64,6 +64,13 @@ struct function {
 
 #define SURFACES_MAX 16 /* along which the solution may slide */
 
+/* A flat surface. The time derivative of its function is speed + amplitude * function. */
+struct plane {
+    double *redundant; /* row; see struct surface */
+    const double *speed, *amplitude;
+    int function; /* a node of the graph, or GRAPH_NONE */
+};
+
 /* A function whose level crossings end a step: the argument of a switch or a mark (graph.h), or the
  * condition of an event. */
 struct monitor {
@@ -75,7 +82,7 @@ struct monitor {
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;
-    double *redundant;  /* of a switch: see struct surface; NULL unless the surface is a plane */
+    struct plane plane; /* of such a switch; all NULL unless it is one of several, and flat */
     const double *push; /* of a weight: see struct surface */
     bool is_weight;
     bool is_continuous; /* see struct graph_node */

@@ -3,77 +3,73 @@
  * solve a singular system, so only independent surfaces hold the solution. A redundant one keeps
  * its side, and its argument is not searched for crossings, because it consists of rounding errors.
  */
+#include "common/solver/taylor/system/normals.h"
 #include "common/solver/taylor/system/work.h"
 
 #include <math.h>
 
-#define ANGLE_SQUARED_MIN 0x1p-44 /* between an independent gradient and the span of the others */
-#define LEVEL_ROUNDING    0x1p-40 /* of an argument on its level, relative to its largest terms */
+#define CANCELLATION 0x1p-40 /* a sum that is so much smaller than its terms is 0 */
 
-/* The gradients of the planes that hold a lane, and the Cholesky factor of their Gram matrix. */
-struct basis {
+/* A linear combination of surfaces with a zero gradient. */
+struct combination {
     size_t count;
-    const struct function *plane[SURFACES_MAX];
-    double factor[SURFACES_MAX + 1][SURFACES_MAX];
+    const struct monitor *surface[SURFACES_MAX + 1];
+    double coefficient[SURFACES_MAX + 1];
 };
 
-static double multiply_gradients(const struct function *f, const struct function *g, size_t k)
+static bool is_zero_now(const struct system_work *w, const struct combination *c, size_t k)
 {
-    double sum = 0;
-    for (const struct partial *a = f->partial; a < f->partial + f->partial_count; a++)
-        for (const struct partial *b = g->partial; b < g->partial + g->partial_count; b++)
-            sum += a->state == b->state ? a->value[k] * b->value[k] : 0;
-    return sum;
-}
-
-/* Fills the next row of the factor, and returns the square of its diagonal entry. That is 0 if the
- * gradient lies in the span of the basis. */
-static double orthogonalise(struct basis *b, const struct function *g, size_t k)
-{
-    const double square = multiply_gradients(g, g, k);
-    double *row = b->factor[b->count], rest = square;
-    for (size_t i = 0; i < b->count; i++) {
-        row[i] = multiply_gradients(g, b->plane[i], k);
-        for (size_t j = 0; j < i; j++)
-            row[i] -= row[j] * b->factor[i][j];
-        row[i] /= b->factor[i][i];
-        rest -= row[i] * row[i];
+    double sum = 0, size = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct function *g = &c->surface[i]->argument;
+        sum += c->coefficient[i] * g->series[k];
+        for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+            size += fabs(c->coefficient[i] * d->value[k]) * row_of(w, w->peak, d->state)[k];
     }
-    return rest > ANGLE_SQUARED_MIN * square ? rest : 0;
+    return fabs(sum) <= CANCELLATION * size;
 }
 
-static void find_basis(const struct system_work *w, size_t k, struct basis *b)
+/* Whether the motions of the planes cancel in the multiples of one function of time, or in their
+ * constant parts for GRAPH_NONE. */
+static bool motions_cancel(const struct combination *c, int function, size_t k)
 {
-    b->count = 0;
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        const double rest =
-            m->redundant != NULL && is_held(m, k) ? orthogonalise(b, &m->argument, k) : 0;
-        if (rest > 0) {
-            b->factor[b->count][b->count] = sqrt(rest);
-            b->plane[b->count++] = &m->argument;
-        }
+    double sum = 0, size = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct plane *p = &c->surface[i]->plane;
+        const double speed = function == GRAPH_NONE    ? p->speed[k]
+                             : p->function == function ? p->amplitude[k]
+                                                       : 0;
+        sum += c->coefficient[i] * speed;
+        size += fabs(speed);
     }
+    return fabs(sum) <= CANCELLATION * size;
 }
 
-static bool is_on_level(const struct system_work *w, const struct function *g, size_t k)
+static bool is_implied(const struct system_work *w, const struct normals *n,
+                       const struct monitor *m)
 {
-    double size = 0;
-    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
-        size += fabs(d->value[k]) * row_of(w, w->peak, d->state)[k];
-    return fabs(g->series[k]) <= LEVEL_ROUNDING * size;
+    struct combination c = {.count = n->count + 1};
+    if (n->count == 0 || !normals_express(n, &m->argument, c.coefficient))
+        return false;
+    for (size_t i = 0; i < n->count; i++)
+        c.surface[i] = n->surface[i];
+    c.surface[n->count] = m;
+    c.coefficient[n->count] = -1;
+    bool is_zero = is_zero_now(w, &c, n->lane) && motions_cancel(&c, GRAPH_NONE, n->lane);
+    for (size_t i = 0; i < c.count && is_zero; i++)
+        is_zero = motions_cancel(&c, c.surface[i]->plane.function, n->lane);
+    return is_zero;
 }
 
 /* Returns whether that has changed. */
-static bool update_surface(struct system_work *w, size_t index, size_t k, struct basis *basis)
+static bool update_surface(struct system_work *w, size_t index, const struct normals *n)
 {
+    const size_t k = n->lane;
     const struct monitor *m = &w->program.monitor[index];
-    const bool is_redundant = basis->count > 0 && !is_held(m, k) &&
-                              is_on_level(w, &m->argument, k) &&
-                              orthogonalise(basis, &m->argument, k) == 0;
-    if (is_redundant == (m->redundant[k] != 0))
+    const bool is_redundant = !is_held(m, k) && is_implied(w, n, m);
+    if (is_redundant == (m->plane.redundant[k] != 0))
         return false;
-    m->redundant[k] = is_redundant;
+    m->plane.redundant[k] = is_redundant;
     w->redundant[index] ^= lane_bit(k);
     if (!is_redundant) {
         w->was_redundant[index] |= lane_bit(k);
@@ -86,10 +82,10 @@ uint32_t redundancy_update(struct system_work *w, uint32_t lanes)
 {
     uint32_t changed = 0;
     FOR_LANES (k, lanes) {
-        struct basis basis;
-        find_basis(w, k, &basis);
+        struct normals normals;
+        normals_find(&normals, &w->program, k, true);
         for (size_t i = 0; i < w->program.monitor_count; i++)
-            if (w->program.monitor[i].redundant != NULL && update_surface(w, i, k, &basis))
+            if (w->program.monitor[i].plane.redundant != NULL && update_surface(w, i, &normals))
                 changed |= lane_bit(k);
     }
     return changed;

@@ -65,12 +65,12 @@ static size_t find_held_state(const struct sliding *s, int argument)
     return count == 1 && !graph_depends(s->graph, argument, GRAPH_T) ? state : NO_INDEX;
 }
 
-static bool is_plane(const struct sliding *s, int argument, const int *gradient)
+static bool is_plane(const struct sliding *s, const int *gradient)
 {
     for (size_t i = 0; i < s->state_count; i++)
         if (s->graph->node[gradient[i]].degree != 0)
             return false;
-    return !graph_depends(s->graph, argument, GRAPH_T);
+    return true;
 }
 
 /* Adds the surface of a switch if the right-hand side has a jump across it, in the direction of its
@@ -104,7 +104,7 @@ static void examine_switch(struct sliding *s, int sign)
                                             .push = push,
                                             .state = find_held_state(s, argument),
                                             .redundant = GRAPH_NONE,
-                                            .is_plane = is_plane(s, argument, nodes.gradient)};
+                                            .is_plane = is_plane(s, nodes.gradient)};
     s->nodes[s->count++] = nodes;
 }
 
@@ -157,13 +157,13 @@ static void start_from_lower_sides(const struct sliding *s, int *function)
     }
 }
 
-/* A coefficient of a plane might be 0 at some points. */
-static bool has_constant_gradient(const struct sliding *s, size_t j)
+/* Its coefficients must be numbers, because a parameter might be 0 at some points. */
+static bool is_fixed_plane(const struct sliding *s, size_t j)
 {
     for (size_t i = 0; i < s->state_count; i++)
         if (s->graph->node[s->nodes[j].gradient[i]].op != GRAPH_CONSTANT)
             return false;
-    return s->surface[j].is_plane;
+    return !graph_depends(s->graph, s->graph->node[s->surface[j].sign].a, GRAPH_T);
 }
 
 /* Returns the last state of a plane whose rate is not final, and counts those states. */
@@ -211,8 +211,8 @@ static void tie_held_rates(const struct sliding *s, int *rate)
     for (size_t round = 0; round < s->count; round++) {
         size_t next = NO_INDEX, fewest = SIZE_MAX, count;
         for (size_t j = 0; j < s->count; j++)
-            if (has_constant_gradient(s, j) &&
-                find_open_state(s, j, is_final, &count) != NO_INDEX && count < fewest) {
+            if (is_fixed_plane(s, j) && find_open_state(s, j, is_final, &count) != NO_INDEX &&
+                count < fewest) {
                 next = j;
                 fewest = count;
             }
@@ -237,7 +237,11 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
             cancel_poll();
         }
     for (size_t j = 0; s.count > 1 && j < s.count; j++)
-        surface[j].redundant = surface[j].is_plane ? graph_input(g, 0, false) : GRAPH_NONE;
+        if (surface[j].is_plane) {
+            surface[j].redundant = graph_input(g, 0, false);
+            surface[j].motion =
+                graph_split_affine(g, graph_slope(g, g->node[surface[j].sign].a, GRAPH_T));
+        }
     start_from_lower_sides(&s, function);
     fill_matrix(&s, function);
     solve_matrix(&s);

@@ -2,6 +2,7 @@
 #include "common/solver/taylor/system/work.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/taylor/system/normals.h"
 #include <math.h>
 
 #define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
@@ -112,15 +113,25 @@ static bool release_if_unstable(struct system_work *w, size_t index, size_t k)
     const double weight = m->argument.series[k];
     if (attracts(w, m, k) && (is_admissible(&m->argument, k) || takes_over_load(w, index, k)))
         return false;
-    const bool keeps_direction =
-        is_on_trial(w, index, k) && !(attracts(w, m, k) && isfinite(weight));
-    const double side = weight >= 1 ? 1 : -1;
-    surfaces_release(w, index, k, keeps_direction ? w->lane[k].crossing.side : side);
+    surfaces_release(w, index, k, weight >= 1 ? 1 : -1);
     return true;
 }
 
+/* Whether the gradients of the surfaces that hold a lane are linearly dependent. */
+static bool is_overdetermined(const struct system_work *w, size_t k)
+{
+    struct normals n;
+    size_t held = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++)
+        held += w->program.monitor[i].is_weight && is_held(&w->program.monitor[i], k);
+    if (held < 2)
+        return false;
+    normals_find(&n, &w->program, k, false);
+    return n.count < held;
+}
+
 /* The release of another surface may turn the solution back onto one that it has just left. Returns
- * whether that holds it again. */
+ * whether it has. */
 static bool hold_if_returning(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index], *surface = m - 1;
@@ -130,8 +141,11 @@ static bool hold_if_returning(struct system_work *w, size_t index, size_t k)
     const double departure = surface->side[k] * surface->argument.series[w->lanes + k];
     if (!(departure < WEIGHT_MARGIN * m->push[k] * w->program.unit[k]))
         return false;
+    const double side = surface->side[k];
     surface->side[k] = 0;
     surface->held[k] = 1;
+    if (is_overdetermined(w, k)) /* the others carry the solution across it */
+        surfaces_release(w, index, k, -side);
     return true;
 }
 
@@ -148,14 +162,33 @@ uint32_t surfaces_project(struct system_work *w, uint32_t lanes)
     return moved;
 }
 
+/* A trial leaves all weights undefined if its surface has no jump, as at a friction coefficient of
+ * 0, or if the other surfaces already determine the motion across it. The solution then passes it,
+ * before any weight is judged. Returns those lanes. */
+static uint32_t end_singular_trials(struct system_work *w, uint32_t lanes)
+{
+    uint32_t ended = 0;
+    FOR_LANES (k, lanes & w->crosses & ~w->fresh) {
+        const struct crossing *c = &w->lane[k].crossing;
+        const struct monitor *m = &w->program.monitor[c->monitor];
+        if (!is_held(m, k) || m->is_weight ||
+            (attracts(w, m + 1, k) && isfinite(m[1].argument.series[k]) &&
+             !is_overdetermined(w, k)))
+            continue;
+        surfaces_release(w, c->monitor + 1, k, c->side);
+        ended |= lane_bit(k);
+    }
+    return ended;
+}
+
 /* Which surfaces hold the solution is a linear complementarity problem. Each call changes the first
  * surface of a lane that violates its condition (K. G. Murty, Opsearch 11 (1974) 123). */
 uint32_t surfaces_pivot(struct system_work *w, uint32_t lanes)
 {
     const bool has_several = w->program.surface_count > 1 && lanes != 0;
-    uint32_t changed = 0;
+    uint32_t changed = end_singular_trials(w, lanes);
     if (has_several) {
-        changed = redundancy_update(w, lanes);
+        changed |= redundancy_update(w, lanes & ~changed);
         tape_run_second(w->program.tape);
     }
     for (size_t i = 0; i < w->program.monitor_count; i++) {
@@ -200,17 +233,20 @@ void surfaces_add_slip(struct system_work *w, size_t k)
 void surfaces_confine_growth(struct system_work *w, uint32_t lanes)
 {
     double *growth = tangent_of(w, w->error_tangents, 0);
-    for (size_t i = 0; i < w->program.monitor_count; i++) {
-        const struct monitor *m = &w->program.monitor[i];
-        const struct partial *first = m->argument.partial, *end = first + m->argument.partial_count;
-        FOR_LANES (k, m->held != NULL && !m->is_weight ? lanes : 0) {
-            double along = 0, square = 0;
-            for (const struct partial *d = first; is_held(m, k) && d < end; d++) {
-                along += d->value[k] * row_of(w, growth, d->state)[k];
-                square += d->value[k] * d->value[k];
-            }
-            for (const struct partial *d = first; square > 0 && d < end; d++)
-                row_of(w, growth, d->state)[k] -= d->value[k] * (along / square);
+    FOR_LANES (k, w->program.surface_count > 0 ? lanes : 0) {
+        struct normals n;
+        double normal[SURFACES_MAX] = {0};
+        normals_find(&n, &w->program, k, false);
+        for (size_t i = 0; i < n.count; i++) {
+            const struct function *g = &n.surface[i]->argument;
+            for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+                normal[i] += d->value[k] * row_of(w, growth, d->state)[k];
+        }
+        normals_solve(&n, normal);
+        for (size_t i = 0; i < n.count; i++) {
+            const struct function *g = &n.surface[i]->argument;
+            for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+                row_of(w, growth, d->state)[k] -= d->value[k] * normal[i];
         }
     }
 }
