@@ -54,6 +54,25 @@ class Contacts(unittest.TestCase):
         assert_array_less(tight.error["x"], 1e-9)
         assert_array_less(abs(loose["x"] - tight["x"]), loose.error["x"] + tight.error["x"])
 
+    def test_nearly_parallel_surfaces_leave_other_variables_alone(self):
+        equations = ["x' = sin(t) - p*sign(x) - 0.6*sign(x - 1e-7*y)", "y' = cos(t)"]
+        job = {"start": {"x": 0, "y": 0}, "t": 10, "p": [1, 1.5], "output": {"y": "y(10)"}}
+        assert_allclose(hs.solve(equations, **job)["y"], np.sin(10), rtol=1e-8)
+
+    def test_a_kick_ends_redundant_contacts(self):
+        """A kick after a long rest gives the motion that starts from the kicked state."""
+        equations = [
+            "x'' = p*sin(t)/10 - 0.1*sign(x') - 0.4*sign(x' - y')",
+            "y'' = 0.4*sign(x' - y') - 0.3*sign(y')",
+        ]
+        job = {"p": P, "output": {"x": "x(end)", "y": "y(end)"}}
+        start = REST | {"y": 0, "y'": 0}
+        kick = {"kick": {"when": "t > 2", "set": {"x'": "x' + 0.5"}}}
+        kicked = hs.solve(equations, start=start, t=6, events=kick, **job)
+        started = hs.solve(equations, start=start | {"x'": 0.5}, t=[2, 6], **job)
+        for name in job["output"]:
+            assert_allclose(kicked[name], started[name], atol=1e-9)
+
     def test_a_contact_without_friction(self):
         first = "x'' = -k*x - 0.4*sign(x' - 0.1) - 0.4*sign(x' - y')"
         second = "y'' = -k*y + 0.4*sign(x' - y')"

@@ -10,7 +10,8 @@
 #define LEAP_STEPS        64 /* minimum steps: an implicit step of that length may pass a zero */
 #define REBOUND_CURVATURE 0x1p20 /* times the residual: a weaker force may be due to it alone */
 
-#define WEIGHT_DIP 0x1p-46 /* the error of a sliding weight, relative to its change in a step */
+#define WEIGHT_DIP       0x1p-46 /* the error of a sliding weight, relative to its change in a step */
+#define WEIGHT_NOISE_MAX 0x1p-6 /* a noisier weight comes from a singular system */
 
 /* The search of one monitor, and the first crossing of all monitors so far. */
 struct search {
@@ -144,6 +145,7 @@ static double find_release(struct system_work *w, const struct monitor *m, struc
     const double duration = ((end >= 0 ? end : step) - at) * fabs(w->program.unit[k]);
     w->slip[k] = find_greater(w->slip[k], 4 * error * fabs(m->push[k]) * duration);
     w->touching |= leaves ? 0 : lane_bit(k);
+    w->grazed |= !leaves && rounding > WEIGHT_NOISE_MAX ? lane_bit(k) : 0;
     return leaves ? find_greater(end, at) : -1;
 }
 

@@ -29,6 +29,20 @@ static bool is_zero_now(const struct system_work *w, const struct combination *c
     return fabs(sum) <= CANCELLATION * size;
 }
 
+/* The angle between gradients depends on the units of the states, but this test does not. */
+static bool slopes_cancel(const struct combination *c, size_t state, size_t k)
+{
+    double sum = 0, size = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct function *g = &c->surface[i]->argument;
+        for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+            sum += d->state == state ? c->coefficient[i] * d->value[k] : 0;
+            size += d->state == state ? fabs(d->value[k]) : 0;
+        }
+    }
+    return fabs(sum) <= CANCELLATION * size;
+}
+
 /* Whether the motions of the planes cancel in the multiples of one function of time, or in their
  * constant parts for GRAPH_NONE. */
 static bool motions_cancel(const struct combination *c, int function, size_t k)
@@ -58,6 +72,8 @@ static bool is_implied(const struct system_work *w, const struct normals *n,
     bool is_zero = is_zero_now(w, &c, n->lane) && motions_cancel(&c, GRAPH_NONE, n->lane);
     for (size_t i = 0; i < c.count && is_zero; i++)
         is_zero = motions_cancel(&c, c.surface[i]->plane.function, n->lane);
+    for (size_t state = 0; state < w->state_count && is_zero; state++)
+        is_zero = slopes_cancel(&c, state, n->lane);
     return is_zero;
 }
 

@@ -67,8 +67,10 @@ static uint32_t update_switches(struct system_work *w, uint32_t projected)
     for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         const uint32_t lanes = m->side != NULL && !m->is_weight ? take_jumped(w, i) : 0;
-        FOR_LANES (k, m->held != NULL ? lanes & ~projected : lanes)
+        FOR_LANES (k, m->held != NULL ? lanes & ~projected : lanes) {
             changed |= update_switch(w, m, k) ? lane_bit(k) : 0;
+            changed |= m->held != NULL && surfaces_forget(w, i, k) ? lane_bit(k) : 0;
+        }
     }
     return changed;
 }

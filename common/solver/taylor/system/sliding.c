@@ -166,14 +166,15 @@ static bool is_fixed_plane(const struct sliding *s, size_t j)
     return !graph_depends(s->graph, s->graph->node[s->surface[j].sign].a, GRAPH_T);
 }
 
-/* Returns the last state of a plane whose rate is not final, and counts those states. */
+/* Returns the last state of a plane whose rate jumps there and is not final, and counts those. */
 static size_t find_open_state(const struct sliding *s, size_t j, const bool *is_final,
                               size_t *count)
 {
     size_t state = NO_INDEX;
     *count = 0;
     for (size_t i = 0; i < s->state_count; i++)
-        if (!is_final[i] && !graph_is(s->graph, s->nodes[j].gradient[i], 0)) {
+        if (!is_final[i] && !graph_is(s->graph, s->nodes[j].gradient[i], 0) &&
+            !graph_is(s->graph, s->nodes[j].jump[i], 0)) {
             state = i;
             ++*count;
         }

@@ -22,6 +22,16 @@ bool surfaces_is_just_released(const struct system_work *w, size_t index, size_t
     return row_of(w, w->release_time, index)[k] == w->program.time[k];
 }
 
+bool surfaces_forget(struct system_work *w, size_t index, size_t k)
+{
+    row_of(w, w->release_time, index)[k] = NAN;
+    if ((w->redundant[index] & lane_bit(k)) == 0)
+        return false;
+    w->redundant[index] &= ~lane_bit(k);
+    w->program.monitor[index].plane.redundant[k] = 0;
+    return true;
+}
+
 static void move_state(struct system_work *w, size_t state, size_t k, double change)
 {
     double *value = &w->program.state[state][k];

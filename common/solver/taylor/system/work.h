@@ -423,6 +423,8 @@ uint32_t surfaces_pivot(struct system_work *w, uint32_t lanes);
 void surfaces_release(struct system_work *w, size_t weight, size_t k, double side);
 /* Whether the solution has left the surface of a switch at the present time. */
 bool surfaces_is_just_released(const struct system_work *w, size_t index, size_t k);
+/* The argument of a switch has jumped off its level. Returns whether its surface was redundant. */
+bool surfaces_forget(struct system_work *w, size_t index, size_t k);
 /* Whether a sliding motion keeps a monitor on its side, whatever the sign of its residual. */
 bool surfaces_keep_side(const struct system_work *w, size_t index, size_t k);
 /* A state that a surface holds on its level loses its earlier errors. The saltation matrix removes
