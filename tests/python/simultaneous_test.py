@@ -56,7 +56,8 @@ class Contacts(unittest.TestCase):
 
     def test_nearly_parallel_surfaces_leave_other_variables_alone(self):
         equations = ["x' = sin(t) - p*sign(x) - 0.6*sign(x - 1e-7*y)", "y' = cos(t)"]
-        job = {"start": {"x": 0, "y": 0}, "t": 10, "p": [1, 1.5], "output": {"y": "y(10)"}}
+        p = np.linspace(0.05, 1.55, 8)[1:3]
+        job = {"start": {"x": 1, "y": 0}, "t": 10, "p": p, "output": {"y": "y(10)"}}
         assert_allclose(hs.solve(equations, **job)["y"], np.sin(10), rtol=1e-8)
 
     def test_a_kick_ends_redundant_contacts(self):
