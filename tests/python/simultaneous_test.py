@@ -98,6 +98,23 @@ class Contacts(unittest.TestCase):
         assert_allclose([chart["x"], chart["y"]], [-0.820607, -0.032708], atol=1e-4)
         assert_array_less([chart.error["x"], chart.error["y"]], 1e-9)
 
+    def test_blocks_that_break_away_together(self):
+        """By symmetry, opposite blocks of the ring move oppositely, so half of it suffices."""
+
+        def solve_ring(x, count):
+            equations = [
+                f"x{i}'' = p*sin(t + {i}*pi/4) + {x[i - 1]} + {x[(i + 1) % 8]} - 2*x{i}"
+                f" - 0.1*sign(x{i}')"
+                for i in range(count)
+            ]
+            start = {name + prime: 0 for name in x[:count] for prime in ("", "'")}
+            return hs.solve(equations, start=start, t=10, p=P, output={"x": "x0(end)"})
+
+        x = [f"x{i}" for i in range(8)]
+        whole, half = solve_ring(x, 8), solve_ring(x[:4] + [f"(-{name})" for name in x[:4]], 4)
+        assert_array_less([whole.error["x"], half.error["x"]], 1e-8)
+        assert_array_less(abs(whole["x"] - half["x"]), whole.error["x"] + half.error["x"])
+
     def test_a_mass_that_is_held_from_the_start_never_accelerates(self):
         output = {"peak": "max(abs(x''))"}
         chart = hs.solve("x'' = p - 4*sign(x')", start=REST, t=1, p=P, output=output)

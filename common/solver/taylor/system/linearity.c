@@ -11,6 +11,7 @@
 #define REMAINDER_SAFETY 8.0  /* a step may be two time units, and only one tangent is tried */
 #define SWITCHING_MAX    0.05 /* relative error of a state that decides a switch or an event */
 #define SETTLING_STEPS   64   /* before that, a state that starts from rest may have no digits */
+#define REST_ROUNDINGS   64   /* of its rate, over a time unit: a smaller state is at rest */
 #define TRACKED_MAX      1e4 /* a larger relative error is followed only if a repetition can help */
 
 /* Returns NaN if an error is not a number. */
@@ -26,13 +27,36 @@ static double find_relative_error(const struct system_work *w, size_t k)
     return largest;
 }
 
+/* The rate of a state that has never left a surface of sliding is a difference of equal forces. The
+ * peak of such a state consists of rounding errors, and is no scale for its error. */
+static bool has_scale(const struct system_work *w, size_t state, size_t k)
+{
+    const double peak = row_of(w, w->peak, state)[k], *noise = w->program.rhs[state].noise;
+    if (w->program.surface_count == 0 || noise == NULL || !isfinite(noise[k]))
+        return peak > 0;
+    return peak > REST_ROUNDINGS * UNIT_ROUNDOFF * noise[k] * fabs(w->program.unit[k]);
+}
+
+/* Bodies that break away together are released one by one. In between, their displacements have no
+ * correct digits. */
+static bool is_between_releases(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; w->program.surface_count > 1 && i < w->program.monitor_count; i++) {
+        const double gap = fabs(w->program.time[k] - row_of(w, w->release_time, i)[k]);
+        if (gap > 0 && gap <= INSTANT_STEPS * round_min_step(w, k))
+            return true;
+    }
+    return false;
+}
+
 static bool has_uncertain_crossings(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; w->steps[k] > SETTLING_STEPS && i < w->program.monitor_count; i++) {
         const struct function *g = &w->program.monitor[i].argument;
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
             double peak = row_of(w, w->peak, d->state)[k];
-            if (peak > 0 && row_of(w, w->error, d->state)[k] > SWITCHING_MAX * peak)
+            if (has_scale(w, d->state, k) &&
+                row_of(w, w->error, d->state)[k] > SWITCHING_MAX * peak)
                 return true;
         }
     }
@@ -78,7 +102,7 @@ static bool is_large_change(const struct system_work *w, size_t i, size_t k, dou
 {
     double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
     return size > REMAINDER_MAX * row_of(w, w->variation, i)[k] && size > REMAINDER_FLOOR * peak &&
-           peak > 0;
+           has_scale(w, i, k);
 }
 
 static bool has_large_change(const struct system_work *w, size_t k, double *change)
@@ -144,7 +168,7 @@ void linearity_check(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes) {
         double error = find_relative_error(w, k);
-        if (isnan(error) || has_uncertain_crossings(w, k))
+        if (isnan(error) || (has_uncertain_crossings(w, k) && !is_between_releases(w, k)))
             w->unreliable |= lane_bit(k);
         if ((w->unreliable & lane_bit(k)) == 0)
             continue;
