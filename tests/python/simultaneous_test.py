@@ -121,6 +121,37 @@ class Contacts(unittest.TestCase):
         assert_array_equal(chart["peak"], 0)
 
 
+class DiodeBridge(unittest.TestCase):
+    """The currents of all phases are variables, although their sum is 0."""
+
+    def solve_bridge(self, phases, resistance, drop, **job):
+        star = " + ".join(f"sign({x})" for x in phases)
+        equations = [
+            f"{x}' = cos(t - 2*pi*{i}/{len(phases)}) - {resistance}*{x}"
+            f" - V*(sign({x}) - ({star})/{len(phases)})"
+            for i, x in enumerate(phases)
+        ]
+        start = dict.fromkeys(phases, 0)
+        return hs.solve(equations, start=start, t=20, V=drop, output={"peak": "max(x)"}, **job)
+
+    def test_separate_pulses(self):
+        """Two phases conduct at a time, with x' = a cos(t - t0) - V."""
+        a, drop = np.sqrt(3) / 2, np.linspace(0.83, 0.9, 200)
+        angle = np.arccos(np.minimum(drop / a, 1))
+        peak = 2 * (a * np.sin(angle) - drop * angle)
+        for tolerance in 1e-4, 1e-10:
+            chart = self.solve_bridge("xyz", 0, drop, tolerance=tolerance)
+            assert_array_less(chart.error["peak"], 10 * tolerance)
+            assert_array_less(abs(chart["peak"] - peak), chart.error["peak"] + 1e-15)
+
+    def test_four_phases_act_as_two_pairs(self):
+        drop = np.linspace(0.9, 0.99, 200)
+        chart = self.solve_bridge("xyzu", 2, drop)
+        job = {"start": {"x": 0}, "t": 20, "V": drop, "output": {"peak": "max(x)"}}
+        pair = hs.solve("x' = cos(t) - 2*x - V*sign(x)", **job)
+        assert_allclose(chart["peak"], pair["peak"], atol=1e-9)
+
+
 class Switches(unittest.TestCase):
     def test_complementary_square_waves_have_a_constant_sum(self):
         output = {"max": "max(x')", "min": "min(x')", "peaks": "count(x' > 1.5*p)"}

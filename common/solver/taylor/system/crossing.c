@@ -68,11 +68,27 @@ static double skip_dip(const struct system_work *w, const struct margin *m, size
     return may_dip && soon < w->step[k] && margin_value(m, soon) > 0 ? soon : 0;
 }
 
+/* Other surfaces may keep the solution on one that it has just left, as two blocked phases of a
+ * bridge block the third. A slope that consists of rounding errors must not lead back at once. */
+static double find_departure(const struct system_work *w, const struct function *g, double slope,
+                             size_t k)
+{
+    if (w->program.surface_count < 2 || !(slope < 0))
+        return slope;
+    double noise = 0;
+    for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
+        const double *own = w->program.rhs[d->state].noise;
+        noise += own != NULL ? fabs(d->value[k]) * own[k] : 0;
+    }
+    return -slope <= UNIT_ROUNDOFF * noise * fabs(w->program.unit[k]) ? -slope : slope;
+}
+
 /* Returns where the lane leaves the monitor's side, or -1. */
 static double find_exit(const struct system_work *w, size_t index, struct margin *margin, size_t k)
 {
     if (surfaces_is_just_released(w, index, k)) {
         margin->c[0] = 0; /* it leaves slowly, from 0 but for errors */
+        margin->c[1] = find_departure(w, &w->program.monitor[index].argument, margin->c[1], k);
         return margin_exit(margin, MARGIN_SOON * w->step[k], w->step[k]);
     }
     bool is_double_root = margin->terms > 2 && margin->c[0] == 0 && margin->c[1] == 0;

@@ -7,6 +7,7 @@
 
 #define WEIGHT_MARGIN   0x1p-20 /* within which a weight may be 0 or 1 but for a residual, ... */
 #define WEIGHT_ROUNDING 0x1p-40 /* ... or for rounding errors */
+#define SINGULAR_NOISE  0.25    /* a relative rounding error that leaves a weight no digits */
 
 void surfaces_release(struct system_work *w, size_t weight, size_t k, double side)
 {
@@ -140,6 +141,14 @@ static bool is_overdetermined(const struct system_work *w, size_t k)
     return n.count < held;
 }
 
+/* A weight has no correct digits if a pivot of its linear system vanishes. That also happens
+ * with independent gradients, if the jumps are linearly dependent. */
+static bool has_digits(const struct function *weight, size_t k)
+{
+    const double noise = weight->noise != NULL ? UNIT_ROUNDOFF * weight->noise[k] : 0;
+    return isfinite(weight->series[k]) && !(noise > SINGULAR_NOISE * (1 + fabs(weight->series[k])));
+}
+
 /* The release of another surface may turn the solution back onto one that it has just left. Returns
  * whether it has. */
 static bool hold_if_returning(struct system_work *w, size_t index, size_t k)
@@ -182,8 +191,7 @@ static uint32_t end_singular_trials(struct system_work *w, uint32_t lanes)
         const struct crossing *c = &w->lane[k].crossing;
         const struct monitor *m = &w->program.monitor[c->monitor];
         if (!is_held(m, k) || m->is_weight ||
-            (attracts(w, m + 1, k) && isfinite(m[1].argument.series[k]) &&
-             !is_overdetermined(w, k)))
+            (attracts(w, m + 1, k) && has_digits(&m[1].argument, k) && !is_overdetermined(w, k)))
             continue;
         surfaces_release(w, c->monitor + 1, k, c->side);
         ended |= lane_bit(k);
