@@ -1,6 +1,7 @@
 """Several discontinuities that act at the same time."""
 
 import unittest
+import warnings
 
 import hillsweep as hs
 import numpy as np
@@ -150,6 +151,34 @@ class DiodeBridge(unittest.TestCase):
         job = {"start": {"x": 0}, "t": 20, "V": drop, "output": {"peak": "max(x)"}}
         pair = hs.solve("x' = cos(t) - 2*x - V*sign(x)", **job)
         assert_allclose(chart["peak"], pair["peak"], atol=1e-9)
+
+
+class EventsOnSurfaces(unittest.TestCase):
+    """The references have thresholds, which give the same truth values at rest."""
+
+    def solve_with(self, event, output, tolerance):
+        job = {"start": {"x": 0, "x'": 1.5}, "t": 30, "p": P, "output": {"F": output}}
+        equation = "x'' = p*sin(1.7*t) - x - 0.8*sign(x')"
+        return hs.solve(equation, events={"turn": event}, tolerance=tolerance, **job)
+
+    def test_a_count_is_right_or_undecided(self):
+        for relation, level in ("<", -1e-9), ("<=", 1e-9), (">", 1e-9), (">=", -1e-9):
+            event = {"when": f"x' {relation} 0", "set": {"x": "x"}}
+            shifted = event | {"when": f"x' {relation} {level}"}
+            exact = self.solve_with(shifted, "count(turn)", 1e-13)["F"]
+            for tolerance in 1e-4, 1e-7, 1e-10:
+                with self.subTest(relation, tolerance=tolerance), warnings.catch_warnings():
+                    warnings.simplefilter("ignore", hs.PointsWarning)
+                    chart = self.solve_with(event, "count(turn)", tolerance)
+                    assert_array_less(abs(chart["F"] - exact), chart.error["F"] + 0.5)
+                    self.assertGreater(np.isfinite(chart.error["F"]).sum(), len(P) / 2)
+
+    def test_a_stop_at_rest(self):
+        exact = self.solve_with({"when": "x' < 1e-10", "stop": True}, "end", 1e-13)["F"]
+        for tolerance in 1e-4, 1e-7, 1e-10, 1e-13:
+            chart = self.solve_with({"when": "x' <= 0", "stop": True}, "end", tolerance)
+            assert_array_less(chart.error["F"], 1e-3)
+            assert_array_less(abs(chart["F"] - exact), chart.error["F"] + 1e-8)
 
 
 class Switches(unittest.TestCase):

@@ -92,6 +92,7 @@ void sides_update(struct system_work *w)
     for (size_t i = 0; i < w->system->model->event_count; i++)
         FOR_LANES (k, take_jumped(w, i))
             update_event(w, i, k);
+    sliding_events_check_jumps(w, w->jumped);
 }
 
 void sides_catch_up(struct system_work *w, size_t k)

@@ -442,6 +442,14 @@ void surfaces_confine_growth(struct system_work *w, uint32_t lanes);
  * Returns the lanes on which it has changed. */
 uint32_t redundancy_update(struct system_work *w, uint32_t lanes);
 
+/* ---- sliding_events.c ---- */
+
+/* After a discontinuity: handles the events along whose boundaries the lanes now slide. Each is
+ * unchanged, due, or undecided, which makes its lane unreliable. */
+void sliding_events_check_jumps(struct system_work *w, uint32_t lanes);
+/* Sets `grazed` if the lane crosses the boundary of an event while it slides along it. */
+void sliding_events_check_crossing(struct system_work *w, size_t k);
+
 /* ---- jump.c ---- */
 
 /* The time by which the lane's step has passed its crossing, to first order. */
