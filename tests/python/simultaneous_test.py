@@ -180,6 +180,13 @@ class EventsOnSurfaces(unittest.TestCase):
             assert_array_less(chart.error["F"], 1e-3)
             assert_array_less(abs(chart["F"] - exact), chart.error["F"] + 1e-8)
 
+    def test_a_stop_at_breakaway(self):
+        job = {"start": REST, "t": 9, "p": P, "output": {"F": "end"}}
+        events = {"slip": {"when": "x' > 0", "stop": True}}
+        chart = hs.solve("x'' = p*t - sign(x')", events=events, **job)
+        assert_allclose(chart["F"], 1 / P, rtol=1e-7)
+        assert_array_less(chart.error["F"], 1e-5)
+
 
 class Switches(unittest.TestCase):
     def test_complementary_square_waves_have_a_constant_sum(self):

@@ -220,19 +220,27 @@ static void rearm_event(const struct system_work *w, const struct monitor *m, si
         m->side[k] = -1;
 }
 
+/* Returns the sign of the first nonzero term of a series, or 0. */
+static double find_leading_sign(const struct system_work *w, const struct function *f, size_t k)
+{
+    for (size_t order = 0; order < (size_t)f->terms; order++) {
+        const double c = f->series[order * w->lanes + k];
+        if (c > 0 || c < 0)
+            return c > 0 ? 1 : -1;
+    }
+    return 0;
+}
+
 /* An argument that starts from exactly 0 takes the side of its first nonzero term. Without one, a
  * Lyapunov exponent needs a trial of the sliding motion, which decides what happens to a
  * perturbation. */
 static void leave_zero(struct system_work *w, size_t index, struct search *s, size_t k)
 {
-    const struct function *f = &w->program.monitor[index].argument;
-    for (size_t order = 0; order < (size_t)f->terms; order++) {
-        double c = f->series[order * w->lanes + k];
-        if (c > 0 || c < 0) {
-            w->end_error[k] = 0;
-            note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = c > 0 ? 1 : -1});
-            return;
-        }
+    const double side = find_leading_sign(w, &w->program.monitor[index].argument, k);
+    if (side != 0) {
+        w->end_error[k] = 0;
+        note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
+        return;
     }
     const bool needs_growth = w->tangent_count > w->error_tangents;
     if (needs_growth && w->program.monitor[index].held != NULL &&
@@ -290,10 +298,28 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
     }
 }
 
+/* Until its surface has been tried, a mass that starts from rest has no friction, and events must
+ * not see that motion. Returns the lanes on which leave_zero is about to start such a trial. */
+static uint32_t find_untried(const struct system_work *w)
+{
+    uint32_t lanes = 0;
+    for (size_t i = 0; w->program.surface_count > 0 && i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const bool is_surface = m->held != NULL && !m->is_weight && m->argument.terms > 1;
+        FOR_LANES (k, is_surface ? w->live & ~w->redundant[i] : 0)
+            if (w->program.time[k] == w->lane[k].initial_time && m->side[k] == 0 &&
+                !is_held(m, k) && find_leading_sign(w, &m->argument, k) != 0)
+                lanes |= lane_bit(k);
+    }
+    return lanes;
+}
+
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
-    const uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
+    uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
+    if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
+        lanes &= ~find_untried(w);
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     FOR_LANES (k, m->event != NO_INDEX ? lanes & is.above : 0)
         rearm_event(w, m, k);
