@@ -134,6 +134,16 @@ class Zeros(unittest.TestCase):
         self.assert_covers(chart, "T", 0, 1e-20)
 
 
+class Levels(unittest.TestCase):
+    def test_rounding_may_put_a_maximum_on_the_level_of_a_floor(self) -> None:
+        job = {"start": {"x": 1, "x'": 0}, "t": 6, "p": np.linspace(0.6, 4, 50)}
+        for peak in "abs(cos(x))", "exp(-x^2)", "1/(1 + x^2)":
+            with self.subTest(peak):
+                chart = hs.solve("x'' = -p*sin(x)", output={"F": f"mean(floor({peak}))"}, **job)
+                self.assertTrue((abs(chart["F"]) <= chart.error["F"]).all())
+                self.assertLess(chart.error["F"].max(), 1e-5)
+
+
 class Conditions(unittest.TestCase):
     """x = sin(t) exceeds each level once per period."""
 

@@ -80,6 +80,7 @@ void jump_measure(struct system_work *w, size_t k)
     const struct crossing *c = &w->lane[k].crossing;
     const struct function *g = &w->program.monitor[c->monitor].argument;
     double residual = 2 * fabs(g->series[k] - c->level) + find_local_error(w, g, k), sum = 0;
+    residual += 2 * UNIT_ROUNDOFF * fabs(c->level); /* the noise omits the last operation */
     sliding_events_check_crossing(w, k);
     if (c->rate == 0 || !isfinite(residual / c->rate)) {
         w->time_error[k] = w->end_error[k];
