@@ -145,6 +145,15 @@ class Levels(unittest.TestCase):
 
 
 class Conditions(unittest.TestCase):
+    def test_a_signed_power_has_the_zeros_of_its_base(self) -> None:
+        p = np.linspace(0.6, 4, 50)
+        job = {"start": {"x": 1, "x'": 0}, "t": 6, "p": p}
+        for condition in "x*abs(x) < 0", "abs(x)^3*x < 0", "-3*x*abs(x)^1.5 > 0":
+            with self.subTest(condition):
+                chart = hs.solve("x'' = -p^2*x", output={"F": f"count({condition})"}, **job)
+                np.testing.assert_array_equal(chart["F"], np.floor(3 * p / np.pi + 0.75))
+                self.assertLess(chart.error["F"].max(), 1e-9)
+
     """x = sin(t) exceeds each level once per period."""
 
     LEVEL = np.linspace(0.05, 0.95, 46)

@@ -170,11 +170,29 @@ static node_id invert_layer(struct expr_graph *g, enum node_op op, struct layer 
     }
 }
 
+/* Returns u for u abs(u)^c with c > 0, and otherwise the node itself. Both have the same sign, but
+ * rounding leaves the multiple zeros of the product undecided. */
+static node_id strip_magnitude(const struct expr_graph *g, node_id node)
+{
+    const struct expr_node *n = &g->node[node];
+    for (int i = 0; i < 2 && n->op == NODE_MUL; i++) {
+        const node_id rest = i == 0 ? n->a : n->b;
+        const struct expr_node *x = &g->node[i == 0 ? n->b : n->a];
+        if ((x->op == NODE_POW || x->op == NODE_POWI) && sign_of_constant(g, x->b) > 0)
+            x = &g->node[x->a];
+        if (x->op == NODE_ABS && one_sided_compare_signs(g, x->a, rest) != 0)
+            return rest;
+    }
+    return node;
+}
+
 struct peeled peel_condition(struct expr_graph *g, node_id node, node_id *level)
 {
     struct peeled f = {node, 1, false};
     *level = node_constant(g, 0);
     for (;;) {
+        if (node_is(g, *level, 0))
+            f.core = strip_magnitude(g, f.core);
         const struct layer layer = find_layer(g, f.core);
         const enum node_op op = g->node[f.core].op;
         if (layer.inner != NODE_NONE && op == NODE_ABS)
