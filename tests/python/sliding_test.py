@@ -89,6 +89,18 @@ class Reservoirs(unittest.TestCase):
                     assert_array_less(chart.error["x"], 1e-10)
 
 
+class Staircases(unittest.TestCase):
+    def test_a_held_velocity_is_exactly_on_the_level_of_a_floor(self):
+        """The mass moves until t = p, rests, and breaks away at t = 8."""
+        for side, staircase in (1, "ceil(x'/4)"), (-1, "-floor(x'/4)"), (1, "ceil(tanh(x'))"):
+            with self.subTest(staircase):
+                job = {"start": {"x": 0, "x'": "s*p"}, "t": 10, "p": P, "s": side}
+                equation = "x'' = s*max(t - 7, 0) - sign(x')"
+                chart = hs.solve(equation, output={"F": f"mean({staircase})"}, **job)
+                assert_array_less(abs(chart["F"] - (P + 2) / 10), chart.error["F"] + 1e-16)
+                assert_array_less(chart.error["F"], 1e-6)
+
+
 class Relays(unittest.TestCase):
     def test_friction_backward_in_time(self):
         for equation, end in ("x'' = -x - p*sign(x')", 30), ("x'' = -x + p*sign(x')", -30):

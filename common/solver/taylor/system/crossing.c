@@ -250,7 +250,8 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
 
 /* An argument may become flat exactly on its level, as max(x, 0) does. It neither crosses the level
  * nor jumps, but its side changes. One with a gradient is at rest because the states are, which
- * changes the side only at the top of its range: that level is never crossed. */
+ * may be due to rounding. Its side then changes in two cases: at the top of its range, which is
+ * never crossed, and in a signal, if a sliding motion holds those states. */
 static void settle_on_level(struct system_work *w, size_t index, struct search *s, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
@@ -258,9 +259,11 @@ static void settle_on_level(struct system_work *w, size_t index, struct search *
         if (m->argument.series[order * w->lanes + k] != 0)
             return;
     const bool is_at_top = m->kind == GRAPH_FLOOR && m->argument.series[k] == m->range.high;
-    for (size_t j = 0; j < m->argument.partial_count && !is_at_top; j++)
-        if (m->argument.partial[j].value[k] != 0)
+    for (size_t j = 0; j < m->argument.partial_count && !is_at_top; j++) {
+        const struct partial *d = &m->argument.partial[j];
+        if (d->value[k] != 0 && !(m->is_in_signal && surfaces_constrain(w, d->state, k)))
             return;
+    }
     const double side = sides_find(w, m, k);
     if (side != m->side[k] && !isnan(m->argument.series[k]) &&
         !surfaces_is_just_released(w, index, k))

@@ -21,6 +21,7 @@ struct builder {
     struct translation translation;
     struct surface surface[SURFACES_MAX];
     size_t surface_count;
+    int rhs_end, signal_end;         /* the nodes between them occur in signals only */
     int *switch_node;                /* [monitor]; GRAPH_NONE for events and weights */
     struct function_nodes *function; /* right-hand sides, signals, resets, monitors */
     size_t function_count;
@@ -50,7 +51,9 @@ static void add_model_functions(struct builder *b)
     for (size_t i = 0; i < count; i++) {
         node[i] = i < m->state_count ? m->state[i].rhs : b->system->signal[i - m->state_count];
         function[i] = translate(&b->translation, node[i]);
+        b->rhs_end = i < m->state_count ? b->graph->count : b->rhs_end;
     }
+    b->signal_end = b->graph->count;
     b->surface_count = sliding_add(&b->translation, node, function, b->surface);
     mem_free(node);
     for (size_t i = 0; i < count; i++)
@@ -73,6 +76,7 @@ static void add_monitor(struct builder *b, struct monitor monitor, int argument,
     b->switch_node = mem_resize(b->switch_node, i + 1, sizeof *b->switch_node);
     p->monitor[i] = monitor;
     p->monitor[i].range = graph_find_range(b->graph, argument);
+    p->monitor[i].is_in_signal = switch_node >= b->rhs_end && switch_node < b->signal_end;
     b->switch_node[i] = switch_node;
     add_function(b, argument, TAPE_ALL);
 }

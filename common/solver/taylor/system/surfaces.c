@@ -41,8 +41,7 @@ static void move_state(struct system_work *w, size_t state, size_t k, double cha
     row_of(w, w->local, state)[k] += fabs(*value - before);
 }
 
-/* Whether a surface that holds the lane depends on a state. */
-static bool is_constrained(const struct system_work *w, size_t state, size_t k)
+bool surfaces_constrain(const struct system_work *w, size_t state, size_t k)
 {
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
@@ -73,7 +72,7 @@ static bool project_on_surface(struct system_work *w, const struct function *g, 
         bool is_own = false;
         for (const struct partial *d = first; d < end; d++)
             is_own |= d->state == i;
-        if (i == fastest->state || (!is_own && is_constrained(w, i, k)))
+        if (i == fastest->state || (!is_own && surfaces_constrain(w, i, k)))
             move_state(w, i, k, change * (row_of(w, w->rate_before, i)[k] / rate));
     }
     return true;

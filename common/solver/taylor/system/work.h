@@ -415,6 +415,8 @@ uint32_t sides_take_due(struct system_work *w);
 
 /* ---- surfaces.c ---- */
 
+/* Whether a surface that holds the lane depends on a state. */
+bool surfaces_constrain(const struct system_work *w, size_t state, size_t k);
 /* Puts the lanes exactly on a surface that may have caught them. Returns those that have moved. */
 uint32_t surfaces_project(struct system_work *w, uint32_t lanes);
 /* Holds or releases at most one surface of each lane. Returns the lanes that it has changed. */
