@@ -10,6 +10,7 @@ import hillsweep as hs
 import numpy as np
 from numpy.testing import assert_array_equal
 from numpy.typing import ArrayLike, NDArray
+from scipy.integrate import quad
 
 Array = NDArray[np.float64]
 
@@ -90,6 +91,37 @@ class Coverage(unittest.TestCase):
     def test_a_root_at_zero_has_a_finite_error(self) -> None:
         _, error = solve("mean(sqrt(abs(x - 0.3)))", np.linspace(0.6, 4, 400), 1e-12)
         self.assertLess(error.max(), 1e-8)
+
+
+class SingularStarts(unittest.TestCase):
+    def assert_covers(self, output: str, z: dict[str, object], true: ArrayLike) -> None:
+        for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
+            with self.subTest(output=output, tolerance=tolerance):
+                job = {"z": z, "output": {"F": output}, "solver": "tile"}
+                chart = hs.solve(job, a=LONG, tolerance=tolerance)
+                self.assertTrue((abs(chart["F"] - true) <= chart.error["F"]).all())
+                self.assertLess(chart.error["F"].max(), useful)
+
+    def test_a_logarithm_from_rest(self) -> None:
+        def average_log_sine(angles: Array) -> Array:
+            smooth = [quad(lambda x: math.log(math.sin(x) / x), 0, x)[0] for x in angles]
+            return np.array(smooth) / angles + np.log(angles) - 1
+
+        angle = 1.5 * np.sqrt(LONG)
+        fall = math.log(2) + 2 * average_log_sine(angle / 2)
+        z = {"ddz": "-a*z", "start": [1, 0], "t": [0, 1.5]}
+        self.assert_covers("mean(log(abs(dz)))", z, np.log(LONG) / 2 + average_log_sine(angle))
+        self.assert_covers("mean(log(1 - z))", z, fall)
+        forced = z | {"ddz": "1 - a*z", "start": [0, 0]}
+        self.assert_covers("mean(log(z))", forced, fall - np.log(LONG))
+
+    def test_a_removable_singularity(self) -> None:
+        z, lowest = {"ddz": "-a*z", "start": [0, 1], "t": [0, 20]}, -(LONG**-0.5)
+        self.assert_covers("max(z/(exp(z) - 1))", z, lowest / np.expm1(lowest))
+
+    def test_a_cusp_is_no_pole(self) -> None:
+        z = {"ddz": "-a*z", "start": [1, 0], "t": [0, 3]}
+        self.assert_covers("max(sqrt(abs(dz)))", z, LONG**0.25)
 
 
 class Work(unittest.TestCase):

@@ -39,6 +39,8 @@ struct range {
     double low, high, area; /* area: under the largest size */
 };
 
+static const struct range unknown_range = {-INFINITY, INFINITY, INFINITY};
+
 struct course {
     const struct outputs *outputs;
     double tolerance;
@@ -46,6 +48,7 @@ struct course {
     struct breaks *breaks; /* of each reduction */
     struct tally *tally;   /* [reduction][LANES] */
     double a[LANES], q[LANES];
+    bool is_initial[LANES]; /* no stretch has been followed yet */
     size_t pieces; /* fitted so far */
     /* the stretch at hand */
     struct samples samples;
@@ -276,6 +279,8 @@ static void walk_pieces(struct course *c, const struct function *f, double from,
     is_incomplete |= hidden.truncation > TAIL * allowed[0];
     if (halvings > 0 && is_incomplete && --c->pieces_left > 0) {
         walk_pieces(c, f, from, middle, halvings - 1, visit, arg);
+        if (c->samples.is_initial && from == 0 && halvings > POLE_LOOK)
+            c->outer = unknown_range; /* the errors at the start are far smaller than later ones */
         walk_pieces(c, f, middle, to, halvings - 1, visit, arg);
         return;
     }
@@ -315,6 +320,7 @@ struct cutter {
     const struct samples *samples;
     const struct expr_switch *at;
     struct cuts *cuts;
+    bool may_start_singular; /* the stretch is the initial one, and the function has singularities */
 };
 
 /* Returns where the argument itself has the level. A steep function of it would magnify the error
@@ -328,6 +334,22 @@ static double find_crossing(const struct cutter *c, const struct piece *p, const
     return miss != 0 && fabs(miss) <= p->error ? piece_cross(p, &arc[0], &arc[1], level - miss) : x;
 }
 
+/* An argument that starts exactly on a level is cut exactly there. Its series may cross a moment
+ * later, and the samples before that would lie within rounding of a singularity. Gives the knots of
+ * the first piece the argument's own values, and returns the initial one; else returns NaN. */
+static double correct_initial_knots(const struct cutter *c, const struct piece *p, struct knot *knot,
+                                    int count)
+{
+    if (!c->may_start_singular || p->from != 0)
+        return NAN;
+    for (int i = 0; i + 1 < count; i++) {
+        const double time = 0.5 * p->to * (1 + knot[i].x);
+        const double value = samples_evaluate_at(c->samples, c->at->argument, time);
+        knot[i].value = fabs(value - knot[i].value) <= p->error ? value : knot[i].value;
+    }
+    return knot[0].value;
+}
+
 /* Where the argument of a switch passes a level at which the function is not smooth. */
 static void cut_piece(void *arg, const struct piece *p)
 {
@@ -336,7 +358,9 @@ static void cut_piece(void *arg, const struct piece *p)
     const struct expr_switch *at = cutter->at;
     struct knot knot[TERMS + 1];
     int count = piece_turns(p, knot);
+    double initial = correct_initial_knots(cutter, p, knot, count);
     for (int i = 0; i + 1 < count; i++) {
+        initial = knot[i].value == initial ? initial : NAN;
         double low = fmin(knot[i].value, knot[i + 1].value);
         double high = fmax(knot[i].value, knot[i + 1].value);
         double k = at->every > 0 ? ceil((low - at->at) / at->every) : 0;
@@ -346,7 +370,11 @@ static void cut_piece(void *arg, const struct piece *p)
                 break;
             double x = find_crossing(cutter, p, &knot[i], level);
             double half = 0.5 * (p->to - p->from);
-            add_cut(cuts, 0.5 * (p->from + p->to) + half * x, half * piece_crossing_error(p, x));
+            double error = half * piece_crossing_error(p, x);
+            if (level != initial)
+                add_cut(cuts, 0.5 * (p->from + p->to) + half * x, error);
+            else /* from rest, it leaves the level quadratically */
+                add_cut(cuts, 0, fmin(error, p->to * sqrt(p->error / fabs(p->c[0] - level))));
             if (!(at->every > 0))
                 break;
         }
@@ -362,6 +390,7 @@ struct looker {
     struct tally *tally;
     const struct cuts *cuts;
     double last_value; /* at the end of the previous piece */
+    double exact_time; /* the initial one, at which no jump is uncertain; -1 in later stretches */
 };
 
 /* The error of an integral from the uncertain times of its jumps. Rounding may put a jump anywhere
@@ -373,7 +402,7 @@ static double find_jump_error(struct looker *l, const struct piece *p)
     double sum = 0;
     for (size_t k = 0; k < l->cuts->count; k++) {
         const double error = l->cuts->error[k];
-        if (error > 0 && fabs(p->from - l->cuts->s[k]) <= error) {
+        if (error > 0 && l->cuts->s[k] > l->exact_time && fabs(p->from - l->cuts->s[k]) <= error) {
             sum += isfinite(jump) ? jump * error : 0;
             sum += isfinite(rise) && p->to - p->from <= error ? rise * error : 0;
         }
@@ -401,8 +430,10 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     const struct breaks *b = &c->breaks[i];
     double from = fmax(r->from / s->unit - s->from, 0);
     double to = fmin(r->to / s->unit - s->from, s->length);
+    const bool may_start_singular = c->samples.is_initial && b->singularity_count > 0;
     struct cuts cuts = {.count = 0};
-    struct looker looker = {s, r->what, &c->tally[i * LANES + lane], &cuts, NAN};
+    struct looker looker = {s, r->what, &c->tally[i * LANES + lane], &cuts, NAN,
+                            may_start_singular ? 0 : -1};
     if (!(from < to) || looker.tally->is_lost)
         return;
     c->pieces_left = PIECES;
@@ -410,12 +441,12 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     c->negligible = NOTHING;
     for (size_t k = 0; k < b->count; k++) {
         const struct function argument = {b->list[k].argument, b->singularities, b->earlier[k], NULL};
-        struct cutter cutter = {&c->samples, &b->list[k], &cuts};
+        struct cutter cutter = {&c->samples, &b->list[k], &cuts, may_start_singular};
         walk_pieces(c, &argument, from, to, HALVINGS, cut_piece, &cutter);
     }
     const struct function f = {r->what->of, b->singularities, b->singularity_count, &cuts};
     cuts.s[cuts.count++] = to;
-    c->outer = (struct range){-INFINITY, INFINITY, INFINITY};
+    c->outer = unknown_range;
     c->rounding_share = r->what->kind <= EXPR_MEAN ? UNIT : 0; /* conditions need every sign */
     for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
         if (cuts.s[k] > from)
@@ -446,6 +477,7 @@ void course_start(struct course *c, size_t k, double a, double q, double t, doub
 {
     c->a[k] = a;
     c->q[k] = q;
+    c->is_initial[k] = true;
     for (size_t i = 0; i < c->outputs->reduction_count; i++) {
         const struct reduction *r = &c->outputs->reduction[i];
         enum tally_start start = r->what->kind < EXPR_FIRST || r->from > t
@@ -458,6 +490,8 @@ void course_start(struct course *c, size_t k, double a, double q, double t, doub
 void course_follow(struct course *c, size_t k, const struct stretch *s)
 {
     c->samples.stretch = s;
+    c->samples.is_initial = c->is_initial[k];
+    c->is_initial[k] = false;
     c->samples.a = c->a[k];
     c->samples.q = c->q[k];
     c->samples.from = c->samples.to = NAN;

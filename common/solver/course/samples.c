@@ -8,6 +8,7 @@
 #include <string.h>
 
 #define UNIT_ROUNDOFF 0x1p-53
+#define ERROR_RISE    0x1p-4 /* of a stretch: no error grows from 0 to its bound in less time */
 
 static void evaluate_series(const struct course_series *series, const double *time, double *value)
 {
@@ -47,6 +48,16 @@ static double find_noise(const struct course_series *series, double length)
     return UNIT_ROUNDOFF * (fabs(series->c[0]) + fabs(series->c[1]) * length);
 }
 
+/* Returns the fraction of its error bound that z or z' can have at sample i. An initial value of 0
+ * is exact, so the error grows linearly from there, and that of z quadratically from rest. */
+static double find_error_share(const struct samples *s, const struct course_series *series, int i)
+{
+    if (!s->is_initial || series->c[0] != 0)
+        return 1;
+    const double share = find_lesser(s->time[i] / (ERROR_RISE * s->stretch->length), 1);
+    return series == &s->stretch->z && series->c[1] == 0 ? share * share : share;
+}
+
 void samples_evaluate(const struct samples *s, const struct expr *e, struct sampled *f)
 {
     const struct stretch *of = s->stretch;
@@ -60,7 +71,8 @@ void samples_evaluate(const struct samples *s, const struct expr *e, struct samp
     }
     expr_eval_grad(e, TERMS, in, f->value, grad, rounding);
     for (int i = 0; i < TERMS; i++) {
-        const double by_z = f->grad[FUNCTION_Z][i], by_dz = f->grad[FUNCTION_DZ][i];
+        const double by_z = f->grad[FUNCTION_Z][i] * find_error_share(s, &of->z, i);
+        const double by_dz = f->grad[FUNCTION_DZ][i] * find_error_share(s, &of->dz, i);
         const double time_error = 2 * UNIT_ROUNDOFF * fabs(s->value[FUNCTION_T][i]);
         f->noise[i] = rounding[i] + inherit(f->grad[FUNCTION_T][i], time_error) +
                       inherit(by_z, z_noise) + inherit(by_dz, dz_noise);
@@ -88,8 +100,8 @@ double samples_evaluate_at(const struct samples *s, const struct expr *e, double
 
 static double find_input_error(const struct samples *s, int input, int i)
 {
-    return input == FUNCTION_Z    ? s->stretch->z.error
-           : input == FUNCTION_DZ ? s->stretch->dz.error
+    return input == FUNCTION_Z    ? s->stretch->z.error * find_error_share(s, &s->stretch->z, i)
+           : input == FUNCTION_DZ ? s->stretch->dz.error * find_error_share(s, &s->stretch->dz, i)
            : input == FUNCTION_W  ? s->stretch->w.error
            : input == FUNCTION_T  ? 2 * UNIT_ROUNDOFF * fabs(s->value[FUNCTION_T][i])
                                   : 0;

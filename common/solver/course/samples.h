@@ -10,6 +10,7 @@
 struct samples {
     const struct stretch *stretch;
     const struct chebyshev *chebyshev;
+    bool is_initial; /* the stretch begins with the initial conditions */
     double a, q;
     double from, to, time[TERMS];
     double value[FUNCTION_COUNT][TERMS];
