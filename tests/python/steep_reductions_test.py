@@ -76,6 +76,12 @@ class Coverage(unittest.TestCase):
         peaks = np.floor((END * LONG - math.acos(1 / 105 - 1.0001)) / math.tau) + 1
         self.assert_covers("count(1/(1.0001 + x) > 105)", LONG, peaks)
 
+    def test_a_condition_that_changes_by_a_jump(self) -> None:
+        for output in "first(x/abs(x) < 0.5)", "first(floor(x/2) + x < -0.5)", "first(1/x^3 < 0)":
+            self.assert_covers(output, LONG, math.pi / 2 / LONG, useful=1e-2)
+        p = np.linspace(0.3, 0.7, 20)
+        self.assert_covers("last(sign(x) + x > 0.5)", p, math.pi / 2 / p, useful=1e-2)
+
     def test_the_tip_of_a_cusp(self) -> None:
         self.assert_covers("min(1 + 1e-4*abs(x - 0.3)^0.2)", LONG, 1, useful=1e-3)
         self.assert_covers("max(exp(-300*abs(x - 0.3)))", LONG, 1, useful=1)

@@ -423,6 +423,25 @@ static void look_at_piece(void *arg, const struct piece *p)
     tally_add(l->tally, l->what, &in_time);
 }
 
+/* A condition that changes by a jump has the error of the nearest cut. Beside a pole its sign is
+ * known only at some distance, where the tally sees a jump with a mere rounding error. */
+static void add_cut_error(const struct looker *l, double time, double *error)
+{
+    const struct stretch *s = l->stretch;
+    double distance = INFINITY, cut_error = 0;
+    for (size_t k = 0; k + 1 < l->cuts->count; k++) {
+        const double own = fabs(time - (s->from + l->cuts->s[k]) * s->unit);
+        if (l->cuts->s[k] > 0 && own < distance) {
+            distance = own;
+            cut_error = l->cuts->error[k] * s->unit;
+        }
+    }
+    const bool is_jump = *error <= 2 * ROUNDINGS * UNIT * fabs(time) && time > s->from * s->unit;
+    const double reach = CUT_WIDTH * s->length * s->unit + (is_jump ? LINEAR_RANGE * cut_error : 0);
+    if (*error > 0 && distance <= reach)
+        *error = fmax(*error, distance + cut_error);
+}
+
 static void follow_expression(struct course *c, size_t lane, size_t i)
 {
     const struct reduction *r = &c->outputs->reduction[i];
@@ -451,6 +470,8 @@ static void follow_expression(struct course *c, size_t lane, size_t i)
     for (size_t k = 0; k < cuts.count; from = fmax(from, cuts.s[k]), k++)
         if (cuts.s[k] > from)
             walk_pieces(c, &f, from, cuts.s[k], HALVINGS, look_at_piece, &looker);
+    add_cut_error(&looker, looker.tally->first, &looker.tally->first_error);
+    add_cut_error(&looker, looker.tally->last, &looker.tally->last_error);
     looker.tally->is_lost = c->pieces_left <= 0;
 }
 

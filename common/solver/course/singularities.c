@@ -8,8 +8,6 @@
 
 #define NOISE_MARGIN 16      /* a smaller multiple of an argument's noise counts as 0 */
 #define SHORTEST     0x1p-44 /* of the stretch: the times of closer samples are mostly rounding */
-#define CUT_WIDTH    0x1p-32 /* of the piece: a jump this near its cut counts as lying on it */
-#define LINEAR_RANGE 16      /* first order suffices this many errors away from a singularity */
 #define UNDERFLOW    750     /* exp(-x) is 0 beyond it */
 
 /* An argument at the samples, and its signed distance from the nearest level. */

@@ -9,7 +9,9 @@
  * beyond the piece. Otherwise a peak or a cusp may lie between two samples, or between the last one
  * and the end. The argument of the singular operation is smooth, so its samples show where. */
 
-#define CUTS 64
+#define CUTS         64
+#define CUT_WIDTH    0x1p-32 /* of an interval: a jump this near its cut counts as lying on it */
+#define LINEAR_RANGE 16      /* first order suffices this many errors away from a singularity */
 
 /* The times at which a function is cut, in order, and their errors. */
 struct cuts {
