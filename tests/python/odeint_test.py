@@ -168,6 +168,12 @@ class Loops(unittest.TestCase):
             allowed = own["error"] + start * info["error"][i, j]
             self.assertTrue((abs(one - start * y[i, j]) <= allowed).all())
 
+    def test_adjacent_samples_at_zero_are_a_jump(self):
+        x, speed = [-5, 0, np.nextafter(0, 1), 9], [1, 1, 2, 2]
+        for n, start, end in (4, -1, 4), (3, -1, 4), (4, 0, 6):
+            y = hs.odeint(lambda y, t, n=n: np.interp(y, x[:n], speed[:n]), start, [0, 3])
+            assert_allclose(y[-1], end)
+
     def test_changes_between_calls_are_noticed(self):
         self.addCleanup(globals().update, STIFFNESS=STIFFNESS)
         values = np.ones(T.size)

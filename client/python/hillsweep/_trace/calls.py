@@ -182,7 +182,8 @@ class Library:
             self._recorder.fail(text, "interpolate constant data, and scale the result")
         xp, fp = (np.asarray(values) for values in self._unwrap((xp, fp)))
         table = tables.from_points(xp, fp, "constant")
-        if left is not None or right is not None or xp[0] == xp[1] or xp[-1] == xp[-2]:
+        jumps_at_end = min(xp[1] - xp[0], xp[-1] - xp[-2]) < tables.WIDTH_MIN
+        if left is not None or right is not None or jumps_at_end:
             table = table.fill(fp[0] if left is None else left, fp[-1] if right is None else right)
         return self._share(table).apply(x)
 

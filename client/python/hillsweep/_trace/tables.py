@@ -13,6 +13,7 @@ from hillsweep._trace.symbol import Symbol, apply, elementwise, to_traced, where
 
 Floats = NDArray[np.float64]
 
+WIDTH_MIN = 1e-290  # a narrower piece counts as a jump, because its slope may overflow
 _TERMS_MAX = 16  # the job format's limit
 _EXPANDED_MAX = 64  # pieces of a table whose argument is not affine in t
 _DENSE_DEGREES = {"Rk": 4, "Dop853": 7, "Radau": 3, "Bdf": 5, "Lsoda": 12}
@@ -139,7 +140,8 @@ def from_points(x: Any, y: Any, outside: str) -> Table:
     """Linear interpolation along the first dimension of y. A repeated x is a jump."""
     x, y = np.asarray(x, dtype=float), np.asarray(y) + 0.0
     pieces = np.flatnonzero(np.diff(x))
-    slopes = ((y[pieces + 1] - y[pieces]).T / np.diff(x)[pieces]).T
+    widths = np.diff(x)[pieces]
+    slopes = ((y[pieces + 1] - y[pieces]).T / np.where(abs(widths) < WIDTH_MIN, np.inf, widths)).T
     return Table(np.append(x[pieces], x[-1]), np.stack([y[pieces], slopes], axis=1), outside)
 
 
