@@ -396,6 +396,13 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa
     mem_free(nodes);
 }
 
+void equation_select_lanes(struct equation *e, uint32_t lanes)
+{
+    tape_select_lanes(e->tape, lanes);
+    for (int c = 0; c < e->count; c++)
+        e->component[c].live = lanes;
+}
+
 void equation_fini(struct equation *e)
 {
     tape_destroy(e->tape);

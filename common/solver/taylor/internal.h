@@ -105,6 +105,8 @@ struct equation {
 
 /* with_z: 0 is y alone. */
 void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa isa);
+/* Sets the lanes that have a point. At first there are none. */
+void equation_select_lanes(struct equation *e, uint32_t lanes);
 void equation_fini(struct equation *e);
 
 /* ---- lanes (ode_work.c) ---- */
@@ -198,7 +200,8 @@ struct ode_work {
     tape_row blur[2], slowest;   /* of lanes without phases: what these do to z and z', and more */
     struct stretches *stretches; /* NULL: there are no reductions */
     struct stiff *stiff;         /* NULL: not needed so far */
-    size_t next_point, live;
+    size_t next_point;
+    uint32_t live; /* the lanes that have a point */
     struct first_try first[FIRSTS];
     size_t first_count;
     double rounds, lane_steps, ended; /* steps and points so far, for estimates of cost */

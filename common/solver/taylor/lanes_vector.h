@@ -10,7 +10,11 @@
 #define ROW LANES
 #endif
 
-#define VECTORS (ROW / WIDTH)               /* in a row */
+#ifndef SPAN
+#define SPAN ROW /* the lanes of a row that one call computes */
+#endif
+
+#define VECTORS (SPAN / WIDTH)
 #define FLIGHT  (VECTORS < 4 ? VECTORS : 4) /* vectors that are worked on at a time, ... */
 #define FEW     (WIDTH < 8 && FLIGHT > 2 ? 2 : FLIGHT) /* ... and where each needs many registers */
 
@@ -31,6 +35,12 @@
 
 #define EACH   FOR_EACH (g, FLIGHT)
 #define GROUPS for (int at = 0; at < VECTORS; at += FLIGHT)
+
+/* Whether any of `count` vectors, from vector g on, has a lane of the set. */
+static inline bool has_lanes(uint32_t set, int g, int count)
+{
+    return (set >> g * WIDTH & UINT32_MAX >> (LANES - count * WIDTH)) != 0;
+}
 
 static inline vector get(const double *row, int g)
 {

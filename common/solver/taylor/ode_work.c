@@ -413,7 +413,7 @@ static void round_of(struct ode_work *w)
         if (w->lane[first_lane(left)].point != NONE)
             points_arrive(w, first_lane(left));
     w->rounds++;
-    w->lane_steps += (double)w->live;
+    w->lane_steps += __builtin_popcount(w->live);
 }
 
 int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yield, void *arg,
@@ -430,12 +430,12 @@ int ode_work_solve(struct ode_work *w, struct ode_batch *batch, ode_yield_fn *yi
     }
     for (size_t k = 0; k < LANES; k++)
         points_next(w, k);
-    for (long rounds = 1; w->live > 0; rounds++) {
+    for (long rounds = 1; w->live != 0; rounds++) {
         round_of(w);
         if (rounds % POLL_ROUNDS == 0)
             cancel_poll();
         if (rounds % SLICE_ROUNDS == 0 && yield != NULL &&
-            yield(arg, done + w->next_point - w->live) != 0)
+            yield(arg, done + w->next_point - (size_t)__builtin_popcount(w->live)) != 0)
             return -1;
     }
     return 0;

@@ -132,11 +132,14 @@ void points_next(struct ode_work *w, size_t k)
         l->share = shares_find(w->o, axis);
         l->tries = 0;
         take_off(w, k);
-        w->live++;
+        w->live |= 1U << k;
+        equation_select_lanes(&w->equation, w->live);
         return;
     }
     /* Idle: its numbers are those of the last point, and it stands still. */
     *l = (struct lane){.point = NONE};
+    w->live &= ~(1U << k);
+    equation_select_lanes(&w->equation, w->live);
     w->ending[k] = ENDING_NEW;
     w->next[k] = INFINITY;
     w->h[k] = w->h_max[k] = w->least[k] = 0;
@@ -502,7 +505,6 @@ void points_arrive(struct ode_work *w, size_t k)
         return;
     }
     if (l->has_ended || !judge_point(w, k)) {
-        w->live--;
         w->ended++;
         points_next(w, k);
     }

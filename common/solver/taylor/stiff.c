@@ -441,11 +441,13 @@ void stiff_advance(struct ode_work *w, uint32_t lanes)
 {
     if (w->stiff == NULL)
         w->stiff = create_stiff(w->phase_count);
+    tape_select_lanes(w->equation.tape, UINT32_MAX); /* the nodes of a step use idle lanes too */
     for (size_t k = 0; k < LANES; k++)
         if (lanes >> k & 1 && w->ending[k] == ENDING_SMOOTH) { /* phases.c may have changed it */
             cancel_poll();
             advance_point(w, k);
         }
+    tape_select_lanes(w->equation.tape, w->live);
 }
 
 void stiff_destroy(struct stiff *s)

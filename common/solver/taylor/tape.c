@@ -506,9 +506,23 @@ size_t tape_phases(const struct tape *t, struct tape_phase **phases)
     return t->phase_count;
 }
 
+void tape_select_lanes(struct tape *t, uint32_t lanes)
+{
+    int count = 0;
+    for (int lane = 0; lane < LANES; lane += TAPE_BLOCK_LANES)
+        if ((lanes >> lane & ((1U << TAPE_BLOCK_LANES) - 1)) != 0)
+            t->block[count++] = lane;
+    t->block_count = count <= t->kernel->blocks_max ? count : 0;
+}
+
 static void run_code(const struct tape *t, struct position from, struct position to, int last)
 {
-    t->kernel->run(t->code + from.code, t->code + to.code, t->term + from.term, last);
+    const struct tape_code *first = t->code + from.code, *end = t->code + to.code;
+    if (t->block_count == 0)
+        t->kernel->run(first, end, t->term + from.term, last, 0);
+    else
+        for (int i = 0; i < t->block_count; i++)
+            t->kernel->block->run(first, end, t->term + from.term, last, t->block[i]);
 }
 
 void tape_run(const struct tape *t)

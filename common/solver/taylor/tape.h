@@ -73,6 +73,9 @@ struct tape_drive *tape_drive(struct tape *t);
 /* Those whose argument changes; their number. */
 size_t tape_phases(const struct tape *t, struct tape_phase **phases);
 
+/* Later runs need to compute only this set of lanes; the others may keep their old coefficients. */
+void tape_select_lanes(struct tape *t, uint32_t lanes);
+
 /* All coefficients: of the states up to `order`, of everything else up to order - 1. */
 void tape_run(const struct tape *t);
 /* The same in three stages: order 0 with row 1 of the states; the remaining orders of the full

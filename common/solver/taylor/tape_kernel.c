@@ -102,18 +102,19 @@ static inline void put_damped(const struct tape_code *c, int at, vector s[][2])
             put(to2 + r * ROW, at + g, s[g][r] * scale[g][r + 1]);
 }
 
-/* Returns the end of its terms. */
+/* Returns the end of its terms. The span starts at vector `offset` of their rows. */
 static inline const struct tape_term *
-sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool is_integral)
+sum_rows(const struct tape_code *c, const struct tape_term *term, int offset, int rows,
+         bool is_integral)
 {
     const struct tape_term *t = term;
     const int count = rows == 1 ? MANY : FLIGHT;
     double *to = c->to;
     for (int at = 0; at < VECTORS; at += count) {
         vector s[MANY][2];
-        load_term(t = term, at, count, rows, s);
+        load_term(t = term, offset + at, count, rows, s);
         while (!t++->is_last)
-            add_term(t, at, count, rows, s);
+            add_term(t, offset + at, count, rows, s);
         if (is_integral && rows == 2 && c->b != NULL)
             put_damped(c, at, s);
         else if (is_integral)
@@ -126,20 +127,22 @@ sum_rows(const struct tape_code *c, const struct tape_term *term, int rows, bool
 }
 
 static inline const struct tape_term *run_sum(const struct tape_code *c,
-                                              const struct tape_term *term, bool is_integral)
+                                              const struct tape_term *term, int offset,
+                                              bool is_integral)
 {
-    return c->has_two_orders ? sum_rows(c, term, 2, is_integral)
-                             : sum_rows(c, term, 1, is_integral);
+    return c->has_two_orders ? sum_rows(c, term, offset, 2, is_integral)
+                             : sum_rows(c, term, offset, 1, is_integral);
 }
 
-static const struct tape_term *add_sizes(const struct tape_code *c, const struct tape_term *term)
+static const struct tape_term *add_sizes(const struct tape_code *c, const struct tape_term *term,
+                                         int offset)
 {
     GROUPS
     {
         vector s[FLIGHT];
-        EACH s[g] = absolute(get(term->row, at + g) * get(term->by, at + g));
+        EACH s[g] = absolute(get(term->row, offset + at + g) * get(term->by, offset + at + g));
         for (const struct tape_term *t = term + 1; t < term + c->n; t++)
-            EACH s[g] += absolute(get(t->row, at + g) * get(t->by, at + g));
+            EACH s[g] += absolute(get(t->row, offset + at + g) * get(t->by, offset + at + g));
         EACH put(c->to, at + g, s[g]);
     }
     return term + c->n;
@@ -159,15 +162,15 @@ static inline int count_swept(const struct tape_code *c, int last)
 }
 
 static const struct tape_term *sweep_sum(const struct tape_code *c, const struct tape_term *term,
-                                         int last)
+                                         int offset, int last)
 {
     double *first = c->to, *end = first + count_swept(c, last) * ROW;
     for (const struct tape_term *t = term; t < term + c->n; t++)
         GROUPS
         {
-            const double *from = t->row;
+            const double *from = t->row + offset * WIDTH;
             vector by[FLIGHT];
-            EACH by[g] = get(t->by, at + g);
+            EACH by[g] = get(t->by, offset + at + g);
             for (double *to = first; to < end; to += ROW, from += ROW)
                 EACH
                 {
@@ -396,7 +399,7 @@ static void root_0(const struct tape_code *c)
 
 static void run_seed(const struct tape_code *c)
 {
-    c->function(ROW, c->a, c->to);
+    c->function(SPAN, c->a, c->to);
 }
 
 static void run_hidden(const struct tape_code *c)
@@ -424,7 +427,7 @@ static void run_held(const struct tape_code *c)
 
 static void turn_0(const struct tape_code *c)
 {
-    elementary_sin_cos(ROW, c->a, c->to, c->to2);
+    elementary_sin_cos(SPAN, c->a, c->to, c->to2);
 }
 
 static void run_phase(const struct tape_code *c)
@@ -600,11 +603,27 @@ static void run_drive(const struct tape_code *c)
 
 static void run_power(const struct tape_code *c)
 {
-    elementary_power(ROW, c->a, c->b, c->to);
+    elementary_power(SPAN, c->a, c->b, c->to);
 }
 
-static __attribute__((noinline)) void run_rare(const struct tape_code *c)
+/* Returns the instruction for the span that starts at a vector. That of a block is made in *copy. */
+static inline const struct tape_code *select_span(const struct tape_code *c, int offset,
+                                                  struct tape_code *copy)
 {
+    if (SPAN == ROW)
+        return c;
+    *copy = *c;
+    copy->a = c->a != NULL ? c->a + offset * WIDTH : NULL;
+    copy->b = c->b != NULL ? c->b + offset * WIDTH : NULL;
+    copy->to = c->to + offset * WIDTH;
+    copy->to2 = c->to2 != NULL ? c->to2 + offset * WIDTH : NULL;
+    return copy;
+}
+
+static __attribute__((noinline)) void run_rare(const struct tape_code *code, int offset)
+{
+    struct tape_code copy;
+    const struct tape_code *c = select_span(code, offset, &copy);
     switch (c->op) {
     case TAPE_QUOTIENT_0:
         start_quotient(c);
@@ -648,16 +667,19 @@ static __attribute__((noinline)) void run_rare(const struct tape_code *c)
 }
 
 /* Returns the end of the instruction's terms. */
-static inline const struct tape_term *run_frequent(const struct tape_code *c,
-                                                   const struct tape_term *term, int last)
+static inline const struct tape_term *run_frequent(const struct tape_code *code,
+                                                   const struct tape_term *term, int offset,
+                                                   int last)
 {
+    struct tape_code copy;
+    const struct tape_code *c = select_span(code, offset, &copy);
     switch (c->op) {
     case TAPE_SUM:
-        return run_sum(c, term, false);
+        return run_sum(c, term, offset, false);
     case TAPE_SIZES:
-        return add_sizes(c, term);
+        return add_sizes(c, term, offset);
     case TAPE_SUM_SWEEP:
-        return sweep_sum(c, term, last);
+        return sweep_sum(c, term, offset, last);
     case TAPE_PRODUCT_PAIR:
         product_pair(c);
         break;
@@ -701,17 +723,29 @@ static inline const struct tape_term *run_frequent(const struct tape_code *c,
         run_rate(c);
         break;
     default:
-        run_rare(c);
+        run_rare(code, offset);
     }
     return term;
 }
 
 static __attribute__((flatten)) void run_code(const struct tape_code *c,
                                               const struct tape_code *end,
-                                              const struct tape_term *term, int last)
+                                              const struct tape_term *term, int last, int lane)
 {
-    for (; c < end; c++)
-        term = c->op == TAPE_INTEGRAL ? run_sum(c, term, true) : run_frequent(c, term, last);
+    const int offset = SPAN < ROW ? lane / WIDTH : 0;
+    for (struct tape_code copy; c < end; c++)
+        term = c->op == TAPE_INTEGRAL ? run_sum(select_span(c, offset, &copy), term, offset, true)
+                                      : run_frequent(c, term, offset, last);
 }
 
-const struct tape_kernel ISA_TABLE(KERNEL_NAME) = {.lanes = ROW, .run = run_code};
+extern const struct tape_kernel ISA_TABLE(block_tape_kernel);
+
+/* A block of few vectors hides less of the latency of its sums. */
+const struct tape_kernel ISA_TABLE(KERNEL_NAME) = {
+    .lanes = ROW,
+    .run = run_code,
+#if TAPE_HAS_BLOCKS && SPAN == LANES
+    .block = &ISA_TABLE(block_tape_kernel),
+    .blocks_max = WIDTH == 2 ? 3 : WIDTH == 4 ? 2 : 1,
+#endif
+};

@@ -8,7 +8,15 @@
  * coefficient of a series is one row further on. */
 
 #define TAPE_NARROW_LANES 4
+#define TAPE_BLOCK_LANES  8
 #define TAPE_SWEEP_FIRST  2
+
+/* The browser page solves whole charts, and has no room for another copy of the interpreter. */
+#ifdef __wasm__
+#define TAPE_HAS_BLOCKS 0
+#else
+#define TAPE_HAS_BLOCKS 1
+#endif
 
 enum tape_op {
     /* to = a (the sum of n > 0 terms) / m, and to2 = a to / (m + 1); a and to2 may be NULL.
@@ -72,9 +80,12 @@ struct tape_code {
 struct tape_kernel {
     size_t lanes; /* of a row */
     /* Runs the instructions before `end`. Their sums take their terms in order from `term`, and
-     * their sweeps end at order `last`. */
+     * their sweeps end at order `last`. A block starts at `lane`, which is 0 for whole rows. */
     void (*run)(const struct tape_code *code, const struct tape_code *end,
-                const struct tape_term *term, int last);
+                const struct tape_term *term, int last, int lane);
+    /* Computes TAPE_BLOCK_LANES of the same rows. That is faster for up to blocks_max blocks. */
+    const struct tape_kernel *block;
+    int blocks_max;
 };
 
 ISA_DECLARE(tape_kernel)

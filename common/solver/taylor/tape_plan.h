@@ -45,6 +45,7 @@ struct tape {
     struct position start_end, second_end; /* of the instructions of order 0, and of order 1 */
     struct position short_end[TAPE_ORDER_MOST + 1]; /* [0] of full series, [k] of short ones */
     size_t operations;
+    int block_count, block[LANES / TAPE_BLOCK_LANES]; /* their first lanes; none: whole rows */
 };
 
 struct part {

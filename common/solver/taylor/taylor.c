@@ -24,6 +24,11 @@
 #define AREA_MIN        0x1p-500 /* keeps products of determinants from becoming subnormal */
 #define CORRECTION_MAX  10.0 /* times a propagator's error: a larger mismatch has another cause */
 
+/* Loops over the vectors that have a live lane. */
+#define FOR_LIVE(g, c)                                                                             \
+    for (int g = 0; g < VECTORS; g++)                                                              \
+        if (has_lanes((c)->live, g, 1))
+
 /* ---- the step ---- */
 
 /* Neither moves nor is pushed: then a later term tells how fast it gets. */
@@ -90,7 +95,7 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
     const double *last = c->dz + order * LANES;
     vector longest[VECTORS];
     limit_by_jacobian(c, tolerance, longest);
-    for (int g = 0; g < VECTORS; g++) {
+    FOR_LIVE (g, c) {
         vector force = absolute(get(c->dz + LANES, g)), share = get(tolerance, g);
         vector speed = share + raw_log2(get(e->speed, g));
         vector f = share + raw_log2(force), least = all(1000); /* the speed may be that of f h */
@@ -113,7 +118,7 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
                                                get(tolerance, g)));
         longest[g] = smaller(least, longest[g]);
     }
-    FOR_EACH (g, VECTORS) { /* apart, so that the exponentials overlap */
+    FOR_LIVE (g, c) { /* apart, so that the exponentials overlap */
         vector force = absolute(get(c->dz + LANES, g));
         vector step = smaller(rough_exp2(longest[g]), get(h, g));
         bits has_series = force + absolute(get(last, g)) < INFINITY;
@@ -313,16 +318,16 @@ static uint32_t settle_errors(const struct taylor_rows *c, struct taylor_errors 
 {
     uint32_t large = 0;
     struct doubt doubt[VECTORS];
-    for (int g = 0; g < VECTORS; g++)
+    FOR_LIVE (g, c)
         doubt[g] = find_local(c, e, order, get(h, g), get(trusted, g), g);
-    for (int g = 0; g < VECTORS; g++)
+    FOR_LIVE (g, c)
         add_errors(c, e, get(h, g), &doubt[g], g);
     for (int g = 0; source != NULL && g < VECTORS; g++) {
         vector sum = 0.5 * get(h, g) * (get(source, g) + get(e->source, g));
         store_ellipse(e->drive, g, add_square(load_ellipse(e->drive, g), all(0), sum));
         put(e->source, g, get(source, g));
     }
-    for (int g = 0; g < VECTORS; g++)
+    FOR_LIVE (g, c)
         large |= find_large_errors(e, g) << (g * WIDTH);
     return large;
 }
@@ -625,30 +630,47 @@ static inline void record_propagator(struct taylor_errors *e, int g, const struc
     put(e->largest_expansion, g, larger(get(e->largest_expansion, g), expansion));
 }
 
+/* Moves n vectors, from vector `at` on. */
+static inline __attribute__((always_inline)) void move_vectors(const struct taylor_rows *c,
+                                                               struct taylor_errors *e, int order,
+                                                               const double *h, const double *steps,
+                                                               int at, int n)
+{
+    struct arrival a[FLIGHT];
+    vector step[FLIGHT];
+    struct matrix p[FLIGHT];
+    FOR_EACH (g, n)
+        step[g] = get(h, at + g);
+    for (int g = 0; g < n; g += FEW)
+        arrive(c, order, step + g, at + g, n < FEW ? n : FEW, a + g);
+    make_propagators(c, step, at, n, p);
+    FOR_EACH (g, n)
+        record_propagator(e, at + g, &p[g]);
+    if (c->is_autonomous)
+        FOR_EACH (g, n)
+            align_with_flow(c, &a[g], step[g], get(steps, at + g), at + g, &p[g]);
+    FOR_EACH (g, n) {
+        int i = at + g;
+        bring_errors(c, e, i, step[g], p[g], &a[g].z, &a[g].dz, e);
+        put(e->f, i, a[g].f);
+        put(e->df, i, a[g].df);
+        put(c->z, i, a[g].z);
+        put(c->dz, i, a[g].dz);
+    }
+}
+
+/* With wide vectors, a small batch fills only half of a group. */
 static void move_errors(const struct taylor_rows *c, struct taylor_errors *e, int order,
                         const double *h, const double *steps)
 {
+    const int half = FLIGHT / 2;
     GROUPS
     {
-        struct arrival a[FLIGHT];
-        vector step[FLIGHT];
-        struct matrix p[FLIGHT];
-        EACH step[g] = get(h, at + g);
-        for (int g = 0; g < FLIGHT; g += FEW)
-            arrive(c, order, step + g, at + g, FEW, a + g);
-        make_propagators(c, step, at, FLIGHT, p);
-        EACH record_propagator(e, at + g, &p[g]);
-        if (c->is_autonomous)
-            EACH align_with_flow(c, &a[g], step[g], get(steps, at + g), at + g, &p[g]);
-        EACH
-        {
-            int i = at + g;
-            bring_errors(c, e, i, step[g], p[g], &a[g].z, &a[g].dz, e);
-            put(e->f, i, a[g].f);
-            put(e->df, i, a[g].df);
-            put(c->z, i, a[g].z);
-            put(c->dz, i, a[g].dz);
-        }
+        const bool low = has_lanes(c->live, at, half), high = has_lanes(c->live, at + half, half);
+        if (WIDTH > 2 && low != high)
+            move_vectors(c, e, order, h, steps, low ? at : at + half, half);
+        else if (low || high)
+            move_vectors(c, e, order, h, steps, at, FLIGHT);
     }
 }
 

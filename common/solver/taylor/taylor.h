@@ -28,6 +28,7 @@ struct taylor_rows {
     const double *noise;         /* see graph_noise */
     int is_driven;               /* there are errors of f itself */
     bool is_autonomous;          /* f depends on nothing but this component's z and z' */
+    uint32_t live;               /* the lanes that have a point; others may be skipped */
 };
 
 /* A component's errors where the lanes stand. */

@@ -87,6 +87,7 @@ int y_start_find(struct ode *o, const struct ode_spec *spec, struct err *err)
     f->errors = (void *)lanes_array(sizeof *f->errors / sizeof(double));
     f->taylor = taylor_for(ISA_PORTABLE);
     equation_init(&f->equation, o, 0, ISA_PORTABLE);
+    equation_select_lanes(&f->equation, 1);
     int result = bring_y(f, o, spec, err);
     equation_fini(&f->equation);
     mem_free(f->errors);

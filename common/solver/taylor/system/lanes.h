@@ -30,7 +30,7 @@
 
 static inline size_t group_size(const struct system_work *w)
 {
-    return row_length(w) >= (size_t)GROUP_MAX * WIDTH ? GROUP_MAX : 1;
+    return row_length(w) >= (size_t)GROUP_MAX * WIDTH && !w->is_sparse ? GROUP_MAX : 1;
 }
 
 /* Loops over the groups that have a lane of the set. */

@@ -119,7 +119,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     set_lane(&w->untracked, k, w->error_tangents == 0);
-    w->live |= lane_bit(k);
+    system_work_select_lanes(w, w->live | lane_bit(k));
     w->fresh |= lane_bit(k);
     w->starting |= lane_bit(k);
     load_state(w, k);
@@ -154,9 +154,10 @@ static void check_initial_state(struct system_work *w, size_t k, size_t point)
 
 static void free_lane(struct system_work *w, size_t k)
 {
-    uint32_t *const sets[] = {&w->live, &w->fresh, &w->starting, &w->jumped};
+    uint32_t *const sets[] = {&w->fresh, &w->starting, &w->jumped};
     for (size_t i = 0; i < sizeof sets / sizeof *sets; i++)
         set_lane(sets[i], k, false);
+    system_work_select_lanes(w, w->live & ~lane_bit(k));
     for (size_t i = 0; i < w->program.monitor_count; i++)
         set_lane(&w->due[i], k, false);
 }

@@ -160,7 +160,8 @@ static size_t predict(struct shooting *s, double end)
 void shooting_expand(struct shooting *s, size_t count)
 {
     struct system_work *wide = s->wide;
-    wide->live = wide->correctable = UINT32_MAX >> (LANES - count);
+    wide->correctable = UINT32_MAX >> (LANES - count);
+    system_work_select_lanes(wide, wide->correctable);
     for (size_t k = 0; k < count; k++) {
         load_node(&s->node[k], &wide->program, k);
         wide->step[k] = wide->natural_step[k] = s->node[k].step;

@@ -154,6 +154,13 @@ void system_work_destroy(struct system_work *w)
     mem_free(w);
 }
 
+void system_work_select_lanes(struct system_work *w, uint32_t live)
+{
+    w->live = live;
+    w->is_sparse = __builtin_popcount(live) <= TAPE_BLOCK_LANES;
+    tape_select_lanes(w->program.tape, live);
+}
+
 int system_work_solve(struct system_work *w, struct point_table *points,
                       const struct progress *progress)
 {

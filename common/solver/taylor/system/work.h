@@ -165,6 +165,7 @@ struct system_work {
 
     /* ---- sets of lanes ---- */
     uint32_t live;
+    bool is_sparse;      /* so few are live that the kernels take one vector at a time */
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
@@ -337,6 +338,8 @@ extern const struct variational_kernel single_variational_kernel_portable,
 /* Borrows the system; returns owned. */
 struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow);
 void system_work_destroy(struct system_work *w);
+/* Sets the lanes that have a point. */
+void system_work_select_lanes(struct system_work *w, uint32_t live);
 /* As `solve` of struct model_method. */
 int system_work_solve(struct system_work *w, struct point_table *points,
                       const struct progress *progress);

@@ -1,0 +1,41 @@
+"""Batches that leave lanes idle have the bits of full ones."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal
+
+K = np.geomspace(1, 30, 72)
+
+
+class SmallBatches(unittest.TestCase):
+    def setUp(self):
+        warnings.simplefilter("ignore")
+
+    def expect_same_bits(self, counts, **job):
+        whole = hs.solve(k=K, threads=1, **job)
+        self.assertTrue(np.isfinite(whole.error["F"]).all())
+        for count in counts:
+            part = hs.solve(k=K[:count], threads=1, **job)
+            with self.subTest(count=count):
+                assert_array_equal(part["F"], whole["F"][:count])
+                assert_array_equal(part.error["F"], whole.error["F"][:count])
+
+    def test_a_system_with_every_kind_of_operation(self):
+        equations = [
+            "x'' = -k*sin(x)/sqrt(1 + y^2) - 0.3*x' + where(x > 0, 0.1, 0.2*x)*cos(2*t)",
+            "y' = tanh(x) - y*(1 + x^2)^0.3 + t^2/(k + t^3)",
+        ]
+        start = {"x": 1, "x'": 0, "y": 0}
+        job = {"equations": equations, "start": start, "t": 20, "output": {"F": "mean(x*y)"}}
+        self.expect_same_bits((3, 5, 8, 9, 16, 17, 25, 33, 41), **job)
+
+    def test_a_second_order_equation(self):
+        job = {"start": [1, 0], "t": 300, "output": {"F": "z(300)"}}
+        self.expect_same_bits((33, 41, 49), ddz="-k*sin(z)", **job)
+
+
+if __name__ == "__main__":
+    unittest.main()
