@@ -143,11 +143,6 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
 
 /* ---- discontinuities ---- */
 
-static inline void store_lanes(double *row, size_t at, bits lanes, vector x)
-{
-    store(row, at, choose(lanes, x, load(row, at)));
-}
-
 static inline vector find_rate(const struct system_work *w, size_t state, size_t at)
 {
     const struct program *p = &w->program;

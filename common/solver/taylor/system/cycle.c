@@ -44,10 +44,11 @@ static double count_periods(const struct cycle_lane *c, double from, double to)
 static void await_sample(struct system_work *w, size_t k, double index)
 {
     struct cycle_lane *c = &w->cycle[k];
-    const double time = cycle_find_time(c, index), final = w->lane[k].final_time;
+    const double time = cycle_find_time(c, index), final = w->final_time[k];
     c->index = index;
     c->steps = w->steps[k];
     w->stop[k] = count_periods(c, time, final) > c->stride ? time : final;
+    w->has_last_stop = (w->has_last_stop & ~lane_bit(k)) | (w->stop[k] == final ? lane_bit(k) : 0);
 }
 
 void cycles_start(struct system_work *w, size_t k)
@@ -55,7 +56,7 @@ void cycles_start(struct system_work *w, size_t k)
     struct cycle_lane *c = &w->cycle[k];
     const struct lane *l = &w->lane[k];
     const struct uncertain period = cycle_read_period(w, k, PERIODICITY_TIME);
-    const double reach = find_greater(fabs(l->initial_time), fabs(l->final_time));
+    const double reach = find_greater(fabs(l->initial_time), fabs(w->final_time[k]));
     if (!(w->span[k] >= PERIODS_MIN * period.value && reach < PERIODS_MAX * period.value))
         return;
     c->period = (struct uncertain){copysign(period.value, w->program.unit[k]), period.error};

@@ -265,7 +265,7 @@ static void count_instant_steps(struct system_work *w, size_t k)
     struct lane *l = &w->lane[k];
     const double time = w->program.time[k], gap = fabs(time - l->last_crossing);
     const bool is_noise = gap <= w->end_error[k] && (w->unreliable & lane_bit(k)) == 0 &&
-                          gap * NOISE_STEPS_MAX < fabs(l->final_time - time);
+                          gap * NOISE_STEPS_MAX < fabs(w->final_time[k] - time);
     const bool is_instant = is_noise || gap <= INSTANT_STEPS * round_min_step(w, k);
     l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
 }

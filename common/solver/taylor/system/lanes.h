@@ -43,6 +43,11 @@ static inline vector keep(bits mask, vector x)
     return (vector)((bits)x & mask);
 }
 
+static inline void store_lanes(double *row, size_t at, bits lanes, vector x)
+{
+    store(row, at, choose(lanes, x, load(row, at)));
+}
+
 static inline bits is_finite(vector x)
 {
     return absolute(x) < INFINITY;

@@ -94,7 +94,6 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
         return false;
     w->lane[k] = (struct lane){.point = point,
                                .initial_time = start,
-                               .final_time = end,
                                .checked_time = start,
                                .last_crossing = INFINITY,
                                .last_observed_monitor = NO_INDEX,
@@ -102,6 +101,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .attempts = attempts,
                                .crossing.monitor = NO_INDEX,
                                .stiffness_delay = STIFFNESS_INTERVAL};
+    w->final_time[k] = end;
     w->span[k] = fabs(end - start);
     w->time_floor[k] = 0x1p-48 * w->span[k];
     frexp(w->span[k], &exponent);

@@ -20,7 +20,7 @@ double round_min_step(const struct system_work *w, size_t k)
 
 void round_evaluate(struct system_work *w)
 {
-    w->step_kernel->expand_tables(w);
+    w->table_kernel->expand(w);
     tape_run_start(w->program.tape);
 }
 
@@ -105,10 +105,7 @@ static void decide_step(struct system_work *w, size_t k)
 /* Returns the lanes whose step ends at their final time. */
 static uint32_t find_final(const struct system_work *w)
 {
-    uint32_t lanes = 0;
-    FOR_LANES (k, w->stops)
-        lanes |= w->stop[k] == w->lane[k].final_time ? lane_bit(k) : 0;
-    return lanes;
+    return w->stops & w->has_last_stop;
 }
 
 static uint32_t find_observed(const struct system_work *w)
@@ -306,7 +303,7 @@ static bool needs_too_many_steps(struct system_work *w, size_t k)
     double time = w->program.time[k], progress = fabs(time - l->checked_time);
     l->checked_steps = w->steps[k];
     l->checked_time = time;
-    return !w->system->may_end_early && fabs(l->final_time - time) * PROJECTION_STEPS >
+    return !w->system->may_end_early && fabs(w->final_time[k] - time) * PROJECTION_STEPS >
                                             progress * PROJECTION_MAX * SYSTEM_STEPS_MAX;
 }
 

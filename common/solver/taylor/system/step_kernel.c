@@ -1,5 +1,5 @@
-/* Sums the series of a Taylor step, expands the tables, and writes dense output, on vectors.
- * Compiled once per instruction set. */
+/* Sums the series of a Taylor step, and writes dense output, on vectors. Compiled once per
+ * instruction set. */
 #include "common/solver/taylor/system/lanes.h"
 
 /* A signal has a pole if a bridging step finds it this large and changes it by this much, relative
@@ -124,66 +124,6 @@ static void advance(struct system_work *w)
         store(w->start_ripple_gain, at, load(w->ripple_gain, at));
         begin_next_step(w, at);
     }
-}
-
-/* ---- tables ---- */
-
-/* Returns the constant error that has the same lasting effect as that of the table. An error that
- * oscillates much faster than the solution acts only through its integral, the ripple: by partial
- * integration, a few times per step. Integrating by parts again leaves the second integral, times
- * the square of the radians in a step, and the ripple at both ends of the integration. That at the
- * initial time needs the first bound; that at the current time is in find_ripple_error.
- *
- * An implicit step is long beside the decay time of the solution, which may then follow the error
- * itself. */
-static vector find_table_error(const struct system_work *w, const struct table_rows *rows,
-                               size_t at, vector slope)
-{
-    vector step = smaller(absolute(slope * load(w->program.unit, at)), load(rows->length, at));
-    vector error = load(rows->error, at), inverse = 1 / step;
-    vector once = smaller(4 * load(rows->ripple[0], at) * inverse, error);
-    vector twice = smaller(32 * load(rows->ripple[1], at) * inverse * inverse, once);
-    vector elapsed = absolute(load(w->program.time, at) - load(rows->entry, at));
-    bits has_just_started = elapsed <= 2 * absolute(load(w->program.unit, at));
-    return choose(lane_mask(w->implicit, at), error, choose(has_just_started, once, twice));
-}
-
-/* Shifts the polynomial of each piece to the lane's time, by Horner's rule. */
-static void expand_table(struct system_work *w, size_t index, size_t at)
-{
-    const struct input *input = &w->program.table[index];
-    const struct table_rows *rows = &w->table[index];
-    size_t lanes = row_length(w), first = point_table_slope(w->system, index) * lanes + at;
-    vector slope = load(w->point_value, first), offset = load(w->point_value, first + lanes);
-    vector time = load(w->program.time, at), x = slope * time + offset - load(rows->origin, at);
-    vector c[MODEL_TABLE_TERMS + 1], size = all(0), power = all(1);
-    c[1] = all(0);
-    for (int k = input->terms - 1; k >= 0; k--) {
-        c[k] = load(rows->coefficient[k], at);
-        size = size * absolute(x) + absolute(c[k]);
-    }
-    for (int k = 0; k < input->terms; k++) {
-        for (int j = input->terms - 2; j >= k; j--)
-            c[j] += x * c[j + 1];
-        store(input->series, (size_t)k * lanes + at, c[k] * power);
-        power *= slope * load(w->program.unit, at);
-    }
-    vector x_error = load(w->point_error, first) * absolute(time) +
-                     load(w->point_error, first + lanes) +
-                     UNIT_ROUNDOFF * (2 * absolute(slope * time) + absolute(offset));
-    vector error = find_table_error(w, rows, at, slope) + absolute(c[1]) * x_error;
-    vector noise = 2 * size + error * (1 / UNIT_ROUNDOFF);
-    vector gain = load(rows->ripple[0], at) / (absolute(slope) * noise);
-    store(input->noise, at, noise);
-    store(w->ripple_gain, at,
-          larger(keep(gain < INFINITY, gain), index > 0 ? load(w->ripple_gain, at) : all(0)));
-}
-
-static void expand_tables(struct system_work *w)
-{
-    for (size_t i = 0; i < w->system->table_node_count; i++)
-        FOR_VECTORS (at, w, w->live)
-            expand_table(w, i, at);
 }
 
 /* ---- dense output ---- */
@@ -425,7 +365,5 @@ static void write_dense_errors(struct system_work *w)
     }
 }
 
-ISA_DEFINE(step_kernel) = {.advance = advance,
-                           .expand_tables = expand_tables,
-                           .write_dense = write_dense,
-                           .write_dense_errors = write_dense_errors};
+ISA_DEFINE(step_kernel) = {
+    .advance = advance, .write_dense = write_dense, .write_dense_errors = write_dense_errors};

@@ -282,6 +282,15 @@ static inline void choose_tangent_order(struct system_work *w, size_t at, vector
     store(w->tangent_order, at, smaller(order, all(p->order - 2)));
 }
 
+/* Ends the steps of some lanes at their stops, as round_end_step_at would. With a dense table that
+ * is the usual case. */
+static inline void end_at_stop(struct system_work *w, size_t at, bits lanes, vector rest)
+{
+    store_lanes(w->step, at, lanes, rest);
+    store_lanes(w->end_time, at, lanes, load(w->stop, at));
+    w->stops |= find_lanes(lanes) << at & w->live;
+}
+
 /* Turns the logarithm into a step. Returns the lanes that need a scalar decision. */
 static uint32_t limit_step(struct system_work *w, size_t at)
 {
@@ -295,6 +304,13 @@ static uint32_t limit_step(struct system_work *w, size_t at)
         (step < rest) & (natural >= RESCALE_STEP) & (step >= min_step(w, at) * per_time);
     store(w->natural_step, at, step);
     set_step(w, at, ~(bits){0}, step);
+    if (w->system->table_node_count > 0) {
+        const bits has_started =
+            load(w->program.time, at) != load(row_of(w, w->point_value, POINT_TIME), at);
+        const bits stops = (step >= rest) & (rest > 0) & (step >= RESCALE_STEP) & has_started;
+        end_at_stop(w, at, stops, rest);
+        is_ordinary |= stops;
+    }
     w->fit_single &= ~(find_lanes(smaller(step, rest) > SINGLE_STEP_MAX) << at);
     w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
     return find_lanes(~is_ordinary) << at;

@@ -122,6 +122,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->step_kernel = step_kernel_for(isa);
     w->defect_kernel = defect_kernel_for(isa);
     w->crossing_kernel = crossing_kernel_for(isa);
+    w->table_kernel = table_kernel_for(isa);
     w->tangent_kernel = tangent_kernel_for(isa);
     w->single_kernel = ISA_SELECT(single_variational_kernel, isa);
     w->double_kernel = variational_kernel_for(isa);

@@ -9,7 +9,7 @@
  *   work.c              the workspace
  *   round.c             one step of every lane
  *   step_size_kernel.c  the step size, and the order of the tangents
- *   step_kernel.c       summation of the series, tables, dense output
+ *   step_kernel.c       summation of the series, dense output
  *   defect_kernel.c     local errors and their correction
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
@@ -18,7 +18,7 @@
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
  *   sides.c             follows those that a step has not located
  *   jump.c              applies them, with their saltation matrices
- *   table.c             the current piece of each tabulated function
+ *   table.c             the current piece of each tabulated function, with table_kernel.c
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
  *   shooting*.c         consecutive steps of a single trajectory on the lanes
@@ -70,7 +70,7 @@ struct crossing {
 
 struct lane {
     size_t point;
-    double initial_time, final_time;
+    double initial_time;
     double last_crossing, last_crossing_error, last_overshoot; /* see jump_find_overshoot */
     size_t last_observed_monitor; /* of that crossing; NO_INDEX if its step was not observed */
     int attempts;
@@ -88,11 +88,20 @@ struct lane {
 struct table_rows {
     _Alignas(64) tape_row coefficient[MODEL_TABLE_TERMS]; /* powers of x - origin */
     tape_row origin, error;
-    tape_row ripple[2];     /* the first two integrals of the error; infinite: unknown */
-    tape_row length;        /* of the piece */
-    tape_row entry;         /* the initial time if the piece contains it, else infinite */
-    tape_row end;           /* the time at which the piece ends */
-    ptrdiff_t piece[LANES]; /* -1 and `pieces` are outside the table */
+    tape_row ripple[2]; /* the first two integrals of the error; infinite: unknown */
+    tape_row length;    /* of the piece */
+    tape_row entry;     /* the initial time if the piece contains it, else infinite */
+    tape_row end;       /* the time at which the piece ends */
+    tape_row piece;     /* its index; -1 and `pieces` are outside the table */
+    bool has_ripple;    /* if not, `ripple`, `length` and `entry` are unused */
+};
+
+/* What those rows receive for a piece. */
+struct table_piece {
+    double index;
+    double coefficient[MODEL_TABLE_TERMS];
+    double origin, length, error, ripple[2];
+    double boundary[2]; /* the lower and the upper one; NaN: there is none */
 };
 
 struct system_work {
@@ -100,7 +109,7 @@ struct system_work {
     _Alignas(64) tape_row step; /* in units of time_unit; not negative */
     tape_row natural_step;      /* that accuracy allows, in the same units */
     tape_row step_limit;        /* on its length in time, after rejections */
-    tape_row start_time, start_unit, end_time;
+    tape_row start_time, start_unit, end_time, final_time;
     tape_row end_error;       /* of the time of the last discontinuity, ... */
     tape_row time_error;      /* ... and that without the effect of the tangents */
     tape_row time_floor;      /* times closer to 0 have the resolution of this one */
@@ -181,6 +190,7 @@ struct system_work {
     uint32_t touching;               /* a sliding weight comes within its error of a bound */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
+    uint32_t has_last_stop;          /* `stop` is the final time */
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
     uint32_t coincides; /* the step lies between two simultaneous switches: all signals repeat */
@@ -204,6 +214,7 @@ struct system_work {
     const struct step_size_kernel *step_size_kernel;
     const struct step_kernel *step_kernel;
     const struct defect_kernel *defect_kernel;
+    const struct table_kernel *table_kernel;
     const struct tangent_kernel *tangent_kernel;
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
@@ -250,7 +261,8 @@ static inline double rate_of(const struct system_work *w, size_t state, size_t k
 struct step_size_kernel {
     /* Sets natural_step, step, end_time, local_tolerance, the orders of the tangents and
      * `unchecked`, and restricts fit_single. Returns the lanes that need a scalar decision: the
-     * series is unusable, or the step comes near `stop`. */
+     * series is unusable, or the step comes near `stop`. With tables, most of the latter are added
+     * to `stops` instead. */
     uint32_t (*choose)(struct system_work *w);
     /* Returns the lanes whose step reaches the given times. */
     uint32_t (*find_reaching)(const struct system_work *w, const double *time);
@@ -270,11 +282,19 @@ struct defect_kernel {
 struct step_kernel {
     /* Moves the states and the time to the end of the step, and chooses the next time unit. */
     void (*advance)(struct system_work *w);
-    /* Expands the tables about the lanes' times. */
-    void (*expand_tables)(struct system_work *w);
     /* Writes the polynomials of the signals, before advance; and their errors, after accept. */
     void (*write_dense)(struct system_work *w);
     void (*write_dense_errors)(struct system_work *w);
+};
+
+struct table_kernel {
+    /* Puts a lane on a piece of a table node. */
+    void (*enter)(struct system_work *w, size_t node, const struct table_piece *piece, size_t k);
+    /* Skips the pieces that end at or before the lanes' times, and sets their stops. An aligned row
+     * receives the errors of those ends. */
+    void (*find_stops)(struct system_work *w, uint32_t lanes, double *error);
+    /* Expands the tables about the lanes' times. */
+    void (*expand)(struct system_work *w);
 };
 
 struct tangent_kernel {
@@ -328,6 +348,7 @@ ISA_DECLARE(crossing_kernel)
 ISA_DECLARE(defect_kernel)
 ISA_DECLARE(step_kernel)
 ISA_DECLARE(step_size_kernel)
+ISA_DECLARE(table_kernel)
 ISA_DECLARE(tangent_kernel)
 ISA_DECLARE(variational_kernel)
 extern const struct variational_kernel single_variational_kernel_portable,
@@ -474,6 +495,8 @@ void jump_cross(struct system_work *w, size_t k);
 
 /* ---- table.c ---- */
 
+void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t index,
+                           struct table_piece *p);
 /* Finds the pieces at a lane's initial time, and its first stop. */
 void tables_start(struct system_work *w, size_t k);
 /* Moves to the next piece of the tables whose piece ends at a lane's time. */
