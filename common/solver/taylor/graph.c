@@ -84,12 +84,19 @@ static int *find_bucket(struct graph *g, const struct graph_node *n)
     return &g->bucket[hash >> 54];
 }
 
+static int look_up(struct graph *g, const struct graph_node *n)
+{
+    int i = *find_bucket(g, n);
+    while (i != GRAPH_NONE && !is_same(&g->node[i], n))
+        i = g->node[i].next;
+    return i;
+}
+
 static int find_node(struct graph *g, struct graph_node n)
 {
-    int *bucket = find_bucket(g, &n);
-    for (int i = *bucket; i >= 0; i = g->node[i].next)
-        if (is_same(&g->node[i], &n))
-            return i;
+    int *bucket = find_bucket(g, &n), known = look_up(g, &n);
+    if (known != GRAPH_NONE)
+        return known;
     if (g->count == g->cap) {
         g->cap = g->cap != 0 ? 2 * g->cap : 256;
         g->node = mem_resize(g->node, (size_t)g->cap, sizeof *g->node);
@@ -218,6 +225,15 @@ int graph_subtract(struct graph *g, int a, int b)
         return graph_negate(g, graph_add(g, g->node[a].a, b));
     return a == b && g->node[a].op == GRAPH_INPUT ? graph_constant(g, 0)
                                                   : graph_make(g, GRAPH_SUBTRACT, a, b);
+}
+
+int graph_orient(struct graph *g, int node)
+{
+    const struct graph_node x = g->node[node];
+    if (x.op != GRAPH_SUBTRACT)
+        return node;
+    int opposite = look_up(g, &(struct graph_node){.op = GRAPH_SUBTRACT, .a = x.b, .b = x.a});
+    return opposite != GRAPH_NONE && opposite < node ? graph_negate(g, opposite) : node;
 }
 
 int graph_add(struct graph *g, int a, int b)
@@ -407,6 +423,8 @@ static int slope_of(struct graph *g, int n, const int *by)
     case GRAPH_NEGATE:
         return graph_negate(g, a);
     case GRAPH_MULTIPLY:
+        if (g->node[x.b].op == GRAPH_ROOT && g->node[x.b].a == x.a) /* a power of 1.5 */
+            return graph_multiply(g, x.b, graph_multiply(g, graph_constant(g, 1.5), a));
         a = scale_slope(g, x.b, x.a, by);
         return graph_add(g, a, scale_slope(g, x.a, x.b, by));
     case GRAPH_DIVIDE:

@@ -99,6 +99,10 @@ int graph_divide(struct graph *g, int a, int b);
 int graph_make(struct graph *g, enum graph_op op, int a, int b);
 int graph_is(const struct graph *g, int node, double value);
 
+/* Returns -(b - a) for the node a - b if the graph had b - a first, and otherwise the node. The
+ * mutual forces of two bodies can then share their series. */
+int graph_orient(struct graph *g, int node);
+
 /* b where the condition, which is constant over a step, is not 0; else a. */
 int graph_hold(struct graph *g, int condition, int a, int b);
 

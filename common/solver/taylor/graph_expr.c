@@ -97,6 +97,8 @@ static int cancel_factor(struct graph *g, int a, int b)
     int rest = GRAPH_NONE;
     if (a == b)
         return graph_constant(g, 1);
+    if (y.op == GRAPH_NEGATE && (rest = cancel_factor(g, a, y.a)) != GRAPH_NONE)
+        return graph_negate(g, rest);
     if (y.op == GRAPH_MAGNITUDE && (rest = cancel_factor(g, a, y.a)) != GRAPH_NONE)
         return graph_multiply(g, rest, add_sign(g, y.a));
     if (y.op == GRAPH_MULTIPLY && g->node[y.a].degree == 0 &&
@@ -211,7 +213,8 @@ static int make_log1p(struct graph *g, int x, int y)
 
 static int make_sin(struct graph *g, int x, int y)
 {
-    (void)y;
+    if (g->node[x].op == GRAPH_NEGATE)
+        return graph_negate(g, make_sin(g, g->node[x].a, y));
     int s = graph_make(g, GRAPH_SINE, x, GRAPH_NONE), c = graph_make(g, GRAPH_COSINE, x, s);
     int slope = graph_negate(g, s);
     g->node[s].slope = c;
@@ -222,6 +225,8 @@ static int make_sin(struct graph *g, int x, int y)
 
 static int make_cos(struct graph *g, int x, int y)
 {
+    if (g->node[x].op == GRAPH_NEGATE)
+        return make_cos(g, g->node[x].a, y);
     int sine = make_sin(g, x, y); /* may move g->node */
     return g->node[sine].slope;
 }
@@ -252,7 +257,8 @@ static int make_cosh(struct graph *g, int x, int y)
 
 static int make_tanh(struct graph *g, int x, int y)
 {
-    (void)y;
+    if (g->node[x].op == GRAPH_NEGATE)
+        return graph_negate(g, make_tanh(g, g->node[x].a, y));
     int n = graph_function(g, elementary_tanh, x);
     if (g->node[x].degree > 0)
         add_mark(g, GRAPH_EDGE, x);
@@ -302,6 +308,9 @@ static int make_abs(struct graph *g, int x, int y)
 static int find_triangle(struct graph *g, int x)
 {
     struct graph_node n = g->node[x];
+    int opposite = n.op == GRAPH_NEGATE ? find_triangle(g, n.a) : GRAPH_NONE;
+    if (opposite != GRAPH_NONE)
+        return graph_subtract(g, add_constant(g, M_PI), opposite);
     if (n.op != GRAPH_SINE && n.op != GRAPH_COSINE)
         return GRAPH_NONE;
     int shift = n.op == GRAPH_SINE ? add_constant(g, M_PI_2) : graph_constant(g, 0);
@@ -316,7 +325,8 @@ static int inverse_slope(struct graph *g, int x)
 
 static int make_asin(struct graph *g, int x, int y)
 {
-    (void)y;
+    if (g->node[x].op == GRAPH_NEGATE)
+        return graph_negate(g, make_asin(g, g->node[x].a, y));
     int wave = find_triangle(g, x);
     if (wave != GRAPH_NONE)
         return graph_subtract(g, add_constant(g, M_PI_2), wave);
@@ -392,6 +402,11 @@ static int make_neg(struct graph *g, int x, int y)
     return graph_negate(g, x);
 }
 
+static int make_sub(struct graph *g, int x, int y)
+{
+    return graph_orient(g, graph_subtract(g, x, y));
+}
+
 static int make_root(struct graph *g, int x, int y)
 {
     (void)y;
@@ -404,6 +419,8 @@ static int whole_power(struct graph *g, int x, int power)
 {
     if (power == 0)
         return add_constant(g, 1);
+    if (g->node[x].op == GRAPH_ROOT && power % 2 != 0)
+        return graph_multiply(g, whole_power(g, g->node[x].a, power / 2), x);
     int half = whole_power(g, x, power / 2), whole = add_square(g, half);
     return power % 2 != 0 ? graph_multiply(g, whole, x) : whole;
 }
@@ -601,7 +618,7 @@ static const struct maker {
     const char *name;
     int (*make)(struct graph *g, int x, int y);
 } makers[] = {
-    {"neg", make_neg},     {"add", graph_add},    {"sub", graph_subtract}, {"mul", graph_multiply},
+    {"neg", make_neg},     {"add", graph_add},    {"sub", make_sub},       {"mul", graph_multiply},
     {"div", add_quotient}, {"powi", make_powi},   {"sqrt", make_root},     {"pow", make_pow},
     {"abs", make_abs},     {"sign", make_sign},   {"step", make_step},     {"floor", make_floor},
     {"ceil", make_ceil},   {"round", make_round}, {"min", make_min},       {"max", make_max},

@@ -198,18 +198,23 @@ static void run_product(const struct tape_code *c)
     }
 }
 
+/* s = the sum of a[j] a[n - 1 - j] for j < n, whose terms are equal in pairs. */
+static inline void sum_symmetric(const double *a, int n, int at, vector *s)
+{
+    const double *middle = a + n / 2 * ROW;
+    EACH s[g] = all(0);
+    add_products(a, a + (n - 1) * ROW, n / 2, at, s);
+    EACH s[g] += s[g];
+    if (n % 2 != 0)
+        EACH s[g] += get(middle, at + g) * get(middle, at + g);
+}
+
 static void run_square(const struct tape_code *c)
 {
-    int half = c->n / 2;
-    const double *middle = c->a + half * ROW;
     GROUPS
     {
         vector s[FLIGHT];
-        EACH s[g] = all(0);
-        add_products(c->a, c->a + (c->n - 1) * ROW, half, at, s);
-        EACH s[g] += s[g];
-        if (c->n % 2 != 0)
-            EACH s[g] += get(middle, at + g) * get(middle, at + g);
+        sum_symmetric(c->a, c->n, at, s);
         EACH put(c->to, at + g, s[g]);
     }
 }
@@ -381,8 +386,7 @@ static void root_term(const struct tape_code *c)
     GROUPS
     {
         vector s[FLIGHT];
-        EACH s[g] = all(0);
-        add_products(first + ROW, c->to - ROW, c->n - 1, at, s);
+        sum_symmetric(first + ROW, c->n - 1, at, s);
         EACH
         {
             vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];

@@ -67,6 +67,10 @@ static const char *const texts[] = {
     "atan(tan(9*t))",
     "acos(sin(9*t))",
     "sqrt(t^2)*t",
+    "sqrt(1 + t^2)^5 - sqrt(2 - t)^-3",
+    "sin(t - 1) + 2*sin(1 - t) + cos(1 - t)*tanh(1 - t)",
+    "(t - 2)^3 + 3*(2 - t)^3 + (2 - t)^1.5/(2 - t)",
+    "asin(sin(-9*t)) + 2*acos(-cos(9*t))",
 };
 
 static void set_switches(struct graph *g, const struct tape *t)

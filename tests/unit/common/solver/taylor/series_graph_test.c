@@ -1,4 +1,4 @@
-/* The array of nodes moves when it grows. A stale pointer to it fails here under ASan. */
+/* The nodes of the series graph. */
 #include "common/solver/taylor/graph.h"
 
 #include <setjmp.h>
@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+/* The array of nodes moves when it grows. A stale pointer to it fails here under ASan. */
 static void functions_are_built_while_the_nodes_move(void **state)
 {
     static const char *const name[] = {"sin",  "cos",  "tan", "sinh", "cosh", "tanh", "asin",
@@ -24,8 +25,34 @@ static void functions_are_built_while_the_nodes_move(void **state)
         }
 }
 
+static void opposite_differences_share_their_functions(void **state)
+{
+    static const struct {
+        const char *name;
+        double second;
+        bool is_odd;
+    } cases[] = {{"sin", 0, true},
+                 {"cos", 0, false},
+                 {"tanh", 0, true},
+                 {"powi", 2, false},
+                 {"powi", 3, true}};
+    (void)state;
+    struct graph g;
+    graph_init(&g);
+    const int x = graph_input(&g, GRAPH_ENDLESS, true), y = graph_input(&g, GRAPH_ENDLESS, true);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const int second = graph_constant(&g, cases[i].second);
+        const int action = graph_apply(&g, cases[i].name, graph_apply(&g, "sub", x, y), second);
+        const int reaction = graph_apply(&g, cases[i].name, graph_apply(&g, "sub", y, x), second);
+        assert_int_equal(reaction, cases[i].is_odd ? graph_negate(&g, action) : action);
+    }
+    graph_fini(&g);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(functions_are_built_while_the_nodes_move)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(functions_are_built_while_the_nodes_move),
+        cmocka_unit_test(opposite_differences_share_their_functions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
