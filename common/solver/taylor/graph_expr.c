@@ -428,6 +428,8 @@ static int whole_power(struct graph *g, int x, int power)
 #define POWER_SEEN 6    /* so high a power shows in a series that begins where it is 0 */
 #define POWER_HUGE 2000 /* so high a power is visible only where |x| is near 1 */
 #define POWER_LESS 40.0 /* what is smaller than e^-40 does not matter */
+#define POWER_MILD 16   /* up to this, a power of the states has no narrow pulses */
+#define POWER_RISE 7.5  /* e-folds by which mark_rise lets a power grow in a step */
 
 /* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
  * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
@@ -444,12 +446,25 @@ static void mark_rise(struct graph *g, int x, int d, int twice_n)
     add_mark(g, GRAPH_RISE, graph_multiply(g, twice_n, graph_hold(g, is_huge, log, quadratic)));
 }
 
+/* The same limit as a level for x^2. The series of the logarithm costs more, and shortens the steps
+ * near every zero of x. */
+static void mark_ceiling(struct graph *g, int x, int d, double n)
+{
+    int square = add_square(g, x);
+    int start = graph_add(g, graph_make(g, GRAPH_MAGNITUDE, square, GRAPH_NONE), d);
+    int end = graph_multiply(g, add_constant(g, exp(2 * POWER_RISE / n)), start);
+    graph_make(g, GRAPH_CEILING, square, graph_subtract(g, end, d));
+}
+
 static void mark_power(struct graph *g, int x, double n)
 {
     if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
-    mark_rise(g, x, d, add_constant(g, 2 * n));
+    if (n <= POWER_MILD && g->node[x].may_slide && !g->node[x].is_exponential)
+        mark_ceiling(g, x, d, n);
+    else
+        mark_rise(g, x, d, add_constant(g, 2 * n));
 }
 
 /* The same for an exponent that differs between points. The mark is 0 where that is low. */

@@ -49,6 +49,8 @@ struct bound margin_bound(enum graph_op kind, double argument, double side)
             return (struct bound){0, 0};
         return (struct bound){-1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x
                                                            : fmax(x + RISE_MAX, RISE_FROM)};
+    case GRAPH_CEILING:
+        return (struct bound){-1, side};
     case GRAPH_FALL:
     case GRAPH_REMOVABLE:
         return (struct bound){sign, FALL_MAX * x};

@@ -20,7 +20,7 @@ struct bound {
 };
 
 /* The bound of a switch that is on the given side, or of a mark. `argument` is its value at the
- * start of the step. */
+ * start of the step. For GRAPH_CEILING, `side` is its level. */
 struct bound margin_bound(enum graph_op kind, double argument, double side);
 
 /* The same for GRAPH_FLOOR, which has a lower and an upper bound. */

@@ -292,7 +292,7 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
         return;
     }
     FOR_LANES (k, lanes) {
-        double side = m->side != NULL ? m->side[k] : 0;
+        double side = m->side != NULL ? m->side[k] : m->ceiling != NULL ? m->ceiling[k] : 0;
         struct bound bound = m->kind == GRAPH_FLOOR
                                  ? margin_floor_bound(m->range, side, upper)
                                  : margin_bound(m->kind, m->argument.series[k], side);

@@ -200,6 +200,28 @@ static void test_features_that_a_series_hides(void **state)
 }
 
 /* A chain of first-order decays from x0 = 1 has x_k = t^k exp(-t) / k!. */
+/* The mean of sin(t)^n is the product of (j - 1) / j over the even j up to n. */
+static void test_pulses_of_high_powers(void **state)
+{
+    static const int exponents[] = {8, 16, 40, 600, 1998, 2002};
+    (void)state;
+    for (size_t i = 0; i < sizeof exponents / sizeof *exponents; i++) {
+        const int n = exponents[i];
+        long double mean = 1;
+        char system[120];
+        for (int j = 2; j <= n; j += 2)
+            mean *= (j - 1.0L) / j;
+        snprintf(system, sizeof system, "x' = sin(pi*t)^%d; start x: 1; out: x(7)", n);
+        expect(system, (double)(1 + 7 * mean), 1e-8);
+        snprintf(system, sizeof system, "x' = abs(sin(pi*t))^(%d*a); start x: 1; out: x(7)", n / 2);
+        expect(system, (double)(1 + 7 * mean), 1e-8);
+        snprintf(system, sizeof system,
+                 "x' = sin(pi*y)^%d; y' = 1; start x: 1; start y: 0; out: x(7)", n);
+        expect(system, (double)(1 + 7 * mean), 1e-8);
+    }
+    expect("x' = 1e50*(0.1*cos(pi*t))^50; start x: 0; out: x(100)", 11.227517265921705, 1e-7);
+}
+
 static void test_chain_of_32_states(void **state)
 {
     struct buf text = {0};
@@ -510,6 +532,7 @@ int main(void)
         cmocka_unit_test(test_polynomial_rates),
         cmocka_unit_test(test_each_variable_has_its_own_scale),
         cmocka_unit_test(test_features_that_a_series_hides),
+        cmocka_unit_test(test_pulses_of_high_powers),
         cmocka_unit_test(test_chain_of_32_states),
         cmocka_unit_test(test_singular_series),
         cmocka_unit_test(test_switches),
