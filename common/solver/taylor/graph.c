@@ -305,6 +305,16 @@ int graph_multiply(struct graph *g, int a, int b)
     return graph_make(g, GRAPH_MULTIPLY, a, b);
 }
 
+/* Whether a node is a number, or a product of numbers, that may be taken out of a numerator. The
+ * rest is then shared by more quotients. A factor that may be 0 could hide a pole. */
+static bool is_moderate(const struct graph *g, int n)
+{
+    const struct graph_node *x = &g->node[n];
+    if (x->op == GRAPH_MULTIPLY && g->node[x->a].op == GRAPH_CONSTANT)
+        return is_moderate(g, x->a) && is_moderate(g, x->b);
+    return x->op == GRAPH_CONSTANT && fabs(x->value) > 0x1p-128 && fabs(x->value) < 0x1p128;
+}
+
 int graph_divide(struct graph *g, int a, int b)
 {
     int exponent;
@@ -314,6 +324,11 @@ int graph_divide(struct graph *g, int a, int b)
         return graph_multiply(g, graph_constant(g, 1 / g->node[b].value), a);
     if (is_negative(g, a))
         return graph_negate(g, graph_divide(g, g->node[a].a, b));
+    if (is_negative(g, b))
+        return graph_negate(g, graph_divide(g, a, g->node[b].a));
+    const struct graph_node x = g->node[a];
+    if (is_scaled(g, a) && is_moderate(g, x.a) && g->node[b].degree > 0)
+        return graph_multiply(g, x.a, graph_divide(g, x.b, b));
     return graph_make(g, GRAPH_DIVIDE, a, b);
 }
 
@@ -412,6 +427,21 @@ static int scale_slope(struct graph *g, int factor, int n, const int *by)
     return graph_make(g, GRAPH_OVER, graph_multiply(g, factor, slope.a), slope.b);
 }
 
+/* The slope of node n = u / v, from those of u and v. Signs and constant factors stay outside the
+ * new quotient, so that the slopes by the coordinates of two bodies share it. */
+static int slope_of_quotient(struct graph *g, int n, int du, int dv)
+{
+    const int v = g->node[n].b;
+    if (is_constant(g, du) && g->node[du].value < 0 && !graph_is(g, dv, 0)) {
+        du = graph_negate(g, du);
+        return graph_negate(g, slope_of_quotient(g, n, du, graph_negate(g, dv)));
+    }
+    const int above = graph_subtract(g, du, graph_multiply(g, n, dv));
+    if (g->node[v].degree == 0 && g->node[above].degree > 0)
+        return graph_multiply(g, graph_divide(g, graph_constant(g, 1), v), above);
+    return graph_divide(g, above, v);
+}
+
 static int slope_of(struct graph *g, int n, const int *by)
 {
     struct graph_node x = g->node[n];
@@ -429,7 +459,7 @@ static int slope_of(struct graph *g, int n, const int *by)
         a = scale_slope(g, x.b, x.a, by);
         return graph_add(g, a, scale_slope(g, x.a, x.b, by));
     case GRAPH_DIVIDE:
-        return graph_divide(g, graph_subtract(g, a, graph_multiply(g, n, b)), x.b);
+        return slope_of_quotient(g, n, a, b);
     case GRAPH_OVER:
         a = graph_subtract(g, a, graph_multiply(g, n, b));
         return graph_is(g, a, 0) ? a : graph_make(g, GRAPH_OVER, a, x.b);

@@ -109,12 +109,13 @@ static void emit_product(struct tape *t, int n, int k)
                                     .scale = 1});
 }
 
-/* The reciprocal of a divisor is kept in the last row of its first quotient that is a series.
+/* The reciprocal of a divisor is kept in the last row of its first GRAPH_DIVIDE that is a series.
  * Returns that row, or NULL for other quotients. */
 static double *keep_reciprocal(struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
-    if (t->plan[x->b].reciprocal != NULL || x->degree == 0 || t->plan[n].read == TAPE_START)
+    if (t->plan[x->b].reciprocal != NULL || x->degree == 0 || t->plan[n].read == TAPE_START ||
+        x->op != GRAPH_DIVIDE)
         return NULL;
     return t->plan[x->b].reciprocal = row_at(t, n, (int)tape_row_count(t, n) - 1);
 }
@@ -124,18 +125,18 @@ static void emit_quotient(struct tape *t, int n, int k)
     const struct graph_node *x = node_of(t, n);
     /* A Jacobian needs no correctly rounded quotient. */
     bool multiplies = t->plan[n].need == TAPE_SOME && t->plan[x->b].reciprocal != NULL;
-    enum tape_op op = x->op == GRAPH_OVER                             ? TAPE_OVER
-                      : k == 0 && !multiplies                         ? TAPE_QUOTIENT_0
+    enum tape_op op = k == 0 && !multiplies                           ? TAPE_QUOTIENT_0
                       : !has_partner(t, n, x->b, k, last_order(t, n)) ? TAPE_QUOTIENT
                       : k % 2 == 0                                    ? TAPE_QUOTIENT_PAIR
                                                                       : TAPE_QUOTIENT_REST;
     emit_code(t, (struct tape_code){.op = op,
+                                    .keeps_zero = x->op == GRAPH_OVER,
                                     .a = k <= node_of(t, x->a)->degree ? row_at(t, x->a, k) : NULL,
                                     .b = row_at(t, x->b, 0),
-                                    .to = row_at(t, n, op == TAPE_OVER ? k : 0),
+                                    .to = row_at(t, n, 0),
                                     .to2 = op == TAPE_QUOTIENT_0 ? keep_reciprocal(t, n)
                                                                  : t->plan[x->b].reciprocal,
-                                    .n = op == TAPE_OVER ? 0 : k,
+                                    .n = k,
                                     .m = find_lesser(k, node_of(t, x->b)->degree)});
 }
 

@@ -307,7 +307,8 @@ static inline vector zero_or(vector value, vector above)
 static void start_quotient(const struct tape_code *c)
 {
     for (int g = 0; g < VECTORS; g++) {
-        put(c->to, g, get(c->a, g) / get(c->b, g));
+        const vector above = get(c->a, g), quotient = above / get(c->b, g);
+        put(c->to, g, c->keeps_zero ? zero_or(quotient, above) : quotient);
         if (c->to2 != NULL)
             put(c->to2, g, 1 / get(c->b, g));
     }
@@ -316,8 +317,8 @@ static void start_quotient(const struct tape_code *c)
 /* Stores order n + r of a quotient, given the sum of the products of its lower orders. */
 static inline vector put_quotient(const struct tape_code *c, int r, int g, vector sum)
 {
-    vector above = c->a != NULL ? get(c->a + r * ROW, g) : all(0);
-    vector quotient = (above - sum) * get(c->to2, g);
+    vector above = (c->a != NULL ? get(c->a + r * ROW, g) : all(0)) - sum;
+    vector quotient = c->keeps_zero ? zero_or(above / get(c->b, g), above) : above * get(c->to2, g);
     put(c->to + (c->n + r) * ROW, g, quotient);
     return quotient;
 }
@@ -363,21 +364,6 @@ static void quotient_rest(const struct tape_code *code)
     const double *sum = c->to + c->n * ROW;
     for (int g = 0; g < VECTORS; g++)
         put_quotient(c, 0, g, complete_quotient(c, c->n, g, get(sum, g), get(sum - ROW, g)));
-}
-
-static void run_over(const struct tape_code *c)
-{
-    GROUPS
-    {
-        vector s[FLIGHT];
-        EACH s[g] = all(0);
-        add_products(c->b + ROW, c->to - ROW, c->m, at, s);
-        EACH
-        {
-            vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];
-            put(c->to, at + g, zero_or(above / get(c->b, at + g), above));
-        }
-    }
 }
 
 static void root_term(const struct tape_code *c)
@@ -631,9 +617,6 @@ static __attribute__((noinline)) void run_rare(const struct tape_code *code, int
     switch (c->op) {
     case TAPE_QUOTIENT_0:
         start_quotient(c);
-        break;
-    case TAPE_OVER:
-        run_over(c);
         break;
     case TAPE_ROOT:
         root_term(c);

@@ -44,7 +44,6 @@ enum tape_op {
     TAPE_QUOTIENT_REST, /* completes such an order n */
     TAPE_QUOTIENT,      /* b has m + 1 terms */
     TAPE_QUOTIENT_0,    /* sets to2, unless that is NULL */
-    TAPE_OVER,   /* to = (a - sum_{1 <= j <= m} to[-j] b[j]) / b[0], where 0 / 0 is 0; a NULL: 0 */
     TAPE_ROOT,   /* to = (a - sum_{1 <= j < n} to[j - n] to[-j]) / (2 to[-n]) */
     TAPE_ROOT_0, /* to = sqrt(a) */
     TAPE_SEED,   /* to = function(a) */
@@ -71,6 +70,8 @@ struct tape_code {
     /* Order n + 1 of the operands is known too. A pair then completes that order, and a sum also
      * computes the following rows from those of its terms. */
     bool has_two_orders;
+    /* In this quotient 0 / 0 is 0. It does not use 1 / b[0], which may overflow. */
+    bool keeps_zero;
     const double *a, *b;
     double *to, *to2;
     double scale;

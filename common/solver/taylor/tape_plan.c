@@ -7,11 +7,21 @@
 
 /* ---- what is needed, and when ---- */
 
+/* Beyond order 0, such a quotient is a product with the reciprocal of its divisor. */
+static bool has_constant_divisor(const struct graph *g, const struct graph_node *x)
+{
+    return x->op == GRAPH_DIVIDE && x->degree > 0 && g->node[x->b].degree == 0;
+}
+
 /* Terms of sums are products with what is constant over a step: -1 or 1 at least. Returns what that
  * is with the other sign for the product n; GRAPH_NONE where it is none. */
 static int other_factor(struct graph *g, int n)
 {
     const struct graph_node *x = &g->node[n];
+    if (has_constant_divisor(g, x)) {
+        const int divisor = x->b; /* a new node may move x */
+        return graph_negate(g, graph_divide(g, graph_constant(g, 1), divisor));
+    }
     int is_term = x->op == GRAPH_MULTIPLY && g->node[x->a].degree == 0;
     return is_term ? graph_negate(g, x->a) : GRAPH_NONE;
 }
@@ -145,6 +155,10 @@ static void take_apart(const struct tape *t, int n, int by, bool is_top, int pen
         take_apart(t, x.b, x.op == GRAPH_ADD ? by : graph_negate(g, by), false, pending, parts);
     } else if (is_plain && is_scaled(t, &x)) {
         take_apart(t, x.b, graph_is(g, by, 1) ? x.a : graph_negate(g, x.a), false, pending, parts);
+    } else if (is_plain && parts->may_distribute && has_constant_divisor(g, &x)) {
+        const int minus = other_factor(g, n);
+        take_apart(t, x.a, graph_is(g, by, 1) ? graph_negate(g, minus) : minus, false, pending,
+                   parts);
     } else {
         parts->part[parts->count++] =
             (struct part){remove_size(t, n, parts), remove_size(t, by, parts)};

@@ -67,6 +67,8 @@ static const char *const texts[] = {
     "atan(tan(9*t))",
     "acos(sin(9*t))",
     "sqrt(t^2)*t",
+    "sin(t)/3 - (cos(t) - exp(t)/7)/0.3 + t*(sin(t)/3)",
+    "3*sin(t)/(t - 2) + 0.7*sin(t)/(2 - t) + t/sqrt(2 - t)",
     "sqrt(1 + t^2)^5 - sqrt(2 - t)^-3",
     "sin(t - 1) + 2*sin(1 - t) + cos(1 - t)*tanh(1 - t)",
     "(t - 2)^3 + 3*(2 - t)^3 + (2 - t)^1.5/(2 - t)",
