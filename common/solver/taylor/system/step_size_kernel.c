@@ -23,6 +23,8 @@
 #define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
+#define LOG_SUDDEN_STEP 3.0 /* time units; a longer step is checked for gaps in its series */
+
 #define LOG_RELAXATION        3.0 /* the most that find_relaxation adds to log2 of the tolerance */
 #define LOG_SIGNAL_RELAXATION 2.0 /* more for a signal, whose errors are not propagated */
 #define LOG_RELAXATION_FOLDS  0.5 /* of the most e-folds in a relaxed step */
@@ -154,6 +156,41 @@ static void limit_near_double_zero(struct system_work *w, const double *series)
     }
 }
 
+/* Whether the later half of a series outweighs the earlier half in a step. */
+static inline bits diverges(const double *series, size_t lanes, size_t half, vector step)
+{
+    vector earlier = all(0), later = all(0), power = all(1);
+    for (size_t k = half; k-- > 0; power *= step) {
+        earlier = earlier * step + absolute(load(series, k * lanes));
+        later = later * step + absolute(load(series, (half + k) * lanes));
+    }
+    return later * power > earlier;
+}
+
+/* At a point of symmetry a series has gaps: t - t^5/5 + ... solves x' = 1 - x^4. Its last terms may
+ * then allow a step far beyond the radius of convergence. This keeps each term of the later half
+ * below the largest earlier one, which is close enough for the defect to judge the step. */
+static void limit_across_gaps(struct system_work *w, size_t at)
+{
+    const vector log_step = smaller(load(w->natural_step, at), load(w->log_step_max, at));
+    const bits is_new = (load(w->steps, at) == 0) | lane_mask(w->repeating, at);
+    const bits is_doubtful = (is_new | (log_step > LOG_SUDDEN_STEP)) & lane_mask(w->live, at);
+    if (!any(is_doubtful))
+        return;
+    const int half = w->program.order / 2;
+    const vector step = smaller(rough_exp2(log_step), all(STEP_MAX));
+    const vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
+    for (size_t i = 0; i < w->state_count; i++) {
+        const double *series = w->program.state[i] + at;
+        const bits lanes = is_doubtful & diverges(series, row_length(w), (size_t)half, step);
+        for (int k = half; k < 2 * half && any(lanes); k++) {
+            vector limit = compare_terms(series, row_length(w), 0, half, k, all(0));
+            limit = larger(limit, rough_log2(shortest) + 1);
+            store_lanes(w->log_step_max, at, lanes, smaller(limit, load(w->log_step_max, at)));
+        }
+    }
+}
+
 /* Stores log2 of the step for the tolerance of a short run in natural_step. */
 static void find_log_steps(struct system_work *w)
 {
@@ -179,6 +216,8 @@ static void find_log_steps(struct system_work *w)
         if (m->kind == GRAPH_FALL && m->argument.terms > 2)
             limit_near_double_zero(w, m->argument.series);
     }
+    FOR_VECTORS (at, w, w->live)
+        limit_across_gaps(w, at);
 }
 
 /* Returns log2 of the steps that the run would take with a step of that logarithm. */

@@ -222,6 +222,20 @@ static void test_pulses_of_high_powers(void **state)
     expect("x' = 1e50*(0.1*cos(pi*t))^50; start x: 0; out: x(100)", 11.227517265921705, 1e-7);
 }
 
+static void test_series_with_gaps(void **state)
+{
+    static const char *const start[] = {"0", "1e-9", "1e-100"};
+    (void)state;
+    for (size_t i = 0; i < sizeof start / sizeof *start; i++)
+        for (int n = 3; n <= 20; n++) {
+            char system[80];
+            snprintf(system, sizeof system, "x' = 1 - x^%d; start x: %s; out: x(1000)", n,
+                     start[i]);
+            expect(system, 1, 1e-8);
+        }
+    expect("x'' = -x^13; start x: 0; start x': 1; to: 100; out: max(x)", pow(7, 1.0 / 14), 1e-8);
+}
+
 static void test_chain_of_32_states(void **state)
 {
     struct buf text = {0};
@@ -534,6 +548,7 @@ int main(void)
         cmocka_unit_test(test_each_variable_has_its_own_scale),
         cmocka_unit_test(test_features_that_a_series_hides),
         cmocka_unit_test(test_pulses_of_high_powers),
+        cmocka_unit_test(test_series_with_gaps),
         cmocka_unit_test(test_chain_of_32_states),
         cmocka_unit_test(test_singular_series),
         cmocka_unit_test(test_switches),
