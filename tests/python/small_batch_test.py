@@ -30,7 +30,7 @@ class SmallBatches(unittest.TestCase):
         ]
         start = {"x": 1, "x'": 0, "y": 0}
         job = {"equations": equations, "start": start, "t": 20, "output": {"F": "mean(x*y)"}}
-        self.expect_same_bits((3, 5, 8, 9, 16, 17, 25, 33, 41), **job)
+        self.expect_same_bits((3, 7, 8, 9, 16, 17, 25, 33, 41), **job)
 
     def test_a_second_order_equation(self):
         job = {"start": [1, 0], "t": 300, "output": {"F": "z(300)"}}

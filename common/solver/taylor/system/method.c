@@ -4,7 +4,7 @@
 #include "common/solver/taylor/system/work.h"
 #include <math.h>
 
-#define NARROW_POINTS_MAX 4 /* larger batches are faster on all lanes */
+#define NARROW_POINTS_MAX 6 /* larger batches are faster on all lanes */
 #define TRIAL_POINTS      32
 #define TRIAL_YIELDS      16 /* of about a millisecond each */
 
