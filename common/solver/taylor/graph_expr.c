@@ -15,11 +15,6 @@ static int add_constant(struct graph *g, double value)
     return graph_rounded(g, value, exact ? 0 : fabs(value) * 0x1p-53);
 }
 
-static int add_square(struct graph *g, int x)
-{
-    return graph_multiply(g, x, x);
-}
-
 /* ---- switches ---- */
 
 /* On the surface of one switch (graph.h) there is no other, nor a mark. */
@@ -27,6 +22,24 @@ static void add_mark(struct graph *g, enum graph_op op, int x)
 {
     if (g->surface == GRAPH_NONE)
         graph_make(g, op, x, GRAPH_NONE);
+}
+
+/* The later terms of the square of a root cancel to rounding errors, at times exactly, and then
+ * allow any step. A mark keeps the step within the radius of convergence of the root itself. */
+static int make_mul(struct graph *g, int x, int y)
+{
+    int product = graph_multiply(g, x, y);
+    struct graph_node n = g->node[product];
+    while (n.op == GRAPH_NEGATE || (n.op == GRAPH_MULTIPLY && g->node[n.a].degree == 0))
+        n = g->node[n.op == GRAPH_NEGATE ? n.a : n.b];
+    if (n.op == GRAPH_MULTIPLY && n.a == n.b && g->node[n.a].op == GRAPH_ROOT)
+        add_mark(g, GRAPH_REMOVABLE, n.a);
+    return product;
+}
+
+static int add_square(struct graph *g, int x)
+{
+    return make_mul(g, x, x);
 }
 
 /* What has the same zeros in fewer words. All that jumps where z' has some value is one switch
@@ -633,7 +646,7 @@ static const struct maker {
     const char *name;
     int (*make)(struct graph *g, int x, int y);
 } makers[] = {
-    {"neg", make_neg},     {"add", graph_add},    {"sub", make_sub},       {"mul", graph_multiply},
+    {"neg", make_neg},     {"add", graph_add},    {"sub", make_sub},       {"mul", make_mul},
     {"div", add_quotient}, {"powi", make_powi},   {"sqrt", make_root},     {"pow", make_pow},
     {"abs", make_abs},     {"sign", make_sign},   {"step", make_step},     {"floor", make_floor},
     {"ceil", make_ceil},   {"round", make_round}, {"min", make_min},       {"max", make_max},

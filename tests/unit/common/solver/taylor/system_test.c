@@ -251,6 +251,12 @@ static void test_singular_series(void **state)
 {
     (void)state;
     expect("x' = -x; start x: 1; to: 400; out: mean((x^2)^0.3)", 1.0 / 240, 1e-9);
+    for (int n = 1; n <= 20; n++) {
+        char system[120];
+        snprintf(system, sizeof system,
+                 "x'' = -x; start x: 0; start x': %d; to: 5; out: mean(sqrt(max(x, 0))^2)", n);
+        expect(system, 0.4 * n, 1e-7);
+    }
     expect("x' = 1e-18/sqrt(x); start x: 1e-25; out: x(1e17)", cbrt(0.15 * 0.15), 1e-10);
     expect("x' = sqrt(t); start x: 0; out: x(9)", 18, 1e-7);
     expect("x' = -x + sqrt(y); y' = 0; start x: 1; start y: 0; out: x(1)", exp(-1), 1e-9);
