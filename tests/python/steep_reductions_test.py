@@ -165,5 +165,15 @@ class Work(unittest.TestCase):
         assert_array_equal(squared["F"], plain["F"])
 
 
+class TriangularWaves(unittest.TestCase):
+    def test_the_peaks_keep_their_digits(self):
+        output = {"top": "max(asin(sin(3*x)))", "bottom": "min(acos(cos(9*x + 1)))"}
+        job = {"start": {"x": 0, "x'": 1}, "t": 5, "output": output}
+        chart = hs.solve("x'' = -a*sin(x)", a=np.linspace(0.5, 2, 100), **job)
+        for name, exact in ("top", np.pi / 2), ("bottom", 0):
+            self.assertLess(chart.error[name].max(), 1e-7)
+            self.assertTrue((abs(chart[name] - exact) <= chart.error[name]).all())
+
+
 if __name__ == "__main__":
     unittest.main()

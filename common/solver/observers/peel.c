@@ -36,8 +36,12 @@ static int find_slope(const struct expr_graph *g, const struct expr_node *n, boo
     case NODE_POWI:
         return g->node[n->b].value > 0 && fmod(g->node[n->b].value, 2) != 0;
     case NODE_NEG:
-    case NODE_ACOS:
         return -1;
+    case NODE_ASIN:
+    case NODE_ACOS: /* the error of a sine would take its peak beyond their domain */
+        if (g->node[n->a].op == NODE_SIN || g->node[n->a].op == NODE_COS)
+            return 0;
+        return n->op == NODE_ASIN ? 1 : -1;
     case NODE_ATAN:
     case NODE_TANH:
     case NODE_ERF:
@@ -60,7 +64,6 @@ static int find_slope(const struct expr_graph *g, const struct expr_node *n, boo
     case NODE_LOG2:
     case NODE_LOG10:
     case NODE_LOG1P:
-    case NODE_ASIN:
     case NODE_SINH:
     case NODE_ASINH:
         return 1;
