@@ -2,7 +2,7 @@
 
     tests/bench/run workloads [NAME ...]
 
-A NAME is a row, or one of the further tables "spellings" and "predictions".
+A NAME is a row, or one of the further tables "variations", "spellings" and "predictions".
 
 Each row is measured at its full size and at a tenth of it, in turns. hillsweep has its default tolerance and
 states errors. heyoka is precompiled, with fast_math and a tolerance of 1e-12, which gives true errors
@@ -76,7 +76,7 @@ def taylor(rates: Mapping[str, str], names: Sequence[str], batch: int = 0, **opt
     """An integrator of {variable: derivative} with the named parameters."""
     scope = {name: hy.expression(name) for name in rates}
     scope |= {name: hy.par[i] for i, name in enumerate(names)}
-    scope |= {"t": hy.time, "sin": hy.sin, "cos": hy.cos}
+    scope |= {"t": hy.time, "sin": hy.sin, "cos": hy.cos, "exp": hy.exp}
     system = []
     for name, text in rates.items():
         product = re.sub(r"(\w+)\^3", r"\1^2*\1", text)  # its pow fails at 0
@@ -176,6 +176,15 @@ def background(ddy: str, ddz: str, end: float, amplitudes: Values) -> Pair:
     own = solve(ddz, end, f"z({end})", y={"ddy": ddy, "start": ["y0", 0]}, y0=amplitudes)
     rates = second_order(ddz) | {"y": "dy", "dy": ddy}
     return Pair(own, batches(rates, [1, 0, "y0", 0], {"y0": amplitudes}, until(end)))
+
+
+def system(rates: Mapping[str, str], start: Sequence[float | str], end: float, k: Values) -> Pair:
+    """The first variable of a first-order system, over the axis k."""
+    equations = [f"{name}' = {rate}" for name, rate in rates.items()]
+    output = {"last": f"{next(iter(rates))}({end})"}
+    job: Job = {"start": dict(zip(rates, start, strict=True)), "t": end, "output": output, "k": k}
+    peer = batches(rates, start, {"k": k}, until(end))
+    return Pair(lambda: hs.solve(equations, threads=1, **job)["last"], peer)
 
 
 def scattered(ddz: str, end: float, points: Axes) -> Pair:
@@ -352,6 +361,27 @@ CASES: dict[str, Callable[[int], Pair]] = {  # n is 10 for the full size
     "stiff_tanh": lambda n: stiff(f"-{1000 * n}*dz - k*tanh(z)", 100, linspace(1, 2, 8)),
 }
 
+KEPLER = {"x": "u", "u": "-x/(x^2 + y^2)^1.5", "y": "v", "v": "-y/(x^2 + y^2)^1.5"}
+REPRESSILATOR = {"x": "5/(1 + z^k) - x", "y": "5/(1 + x^k) - y", "z": "5/(1 + y^k) - z"}
+KURAMOTO = {
+    f"x{i}": f"{1 + i / 8}" + "".join(f" + k*sin(x{j} - x{i})" for j in range(3) if j != i)
+    for i in range(3)
+}
+
+VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other functions
+    "pendulum8": lambda n: grid("-k*sin(z)", 200 * n, spread(k=8)),
+    "pendulum16": lambda n: grid("-k*sin(z)", 200 * n, spread(k=16)),
+    "duffing16": lambda n: scattered(DUFFING, 10 * n, draw(16, " ".join(RANGES))),
+    "morse": lambda n: grid("k*(exp(-2*z) - exp(-z))", 50, spread(k=100 * n)),
+    "lennard_jones": lambda n: system(
+        second_order("k*(1/z^13 - 1/z^7)"), [1.2, 0], 10, linspace(1, 2, 100 * n)
+    ),
+    "kepler": lambda n: system(KEPLER, [1, 0, 0, "k"], 30, linspace(0.7, 1.2, 100 * n)),
+    "kuramoto": lambda n: system(KURAMOTO, range(3), 50, linspace(0.02, 0.2, 50 * n)),
+    "repressilator": lambda n: system(REPRESSILATOR, [1, 2, 3], 30, linspace(2, 3, 50 * n)),
+}
+ROWS = CASES | VARIATIONS
+
 
 # ---- the same problem, written in different ways ----
 
@@ -491,7 +521,7 @@ def time_pair(pair: Pair, tenth: Pair) -> Timing:
 def send_timing(name: str, pipe: Connection) -> None:
     warnings.simplefilter("ignore")
     hy.set_nthreads(1)
-    pipe.send(time_pair(CASES[name](10), CASES[name](1)))
+    pipe.send(time_pair(ROWS[name](10), ROWS[name](1)))
 
 
 def measure(name: str) -> Timing | None:
@@ -584,12 +614,15 @@ def print_rows(names: Sequence[str]) -> int:
 
 def main(names: Sequence[str]) -> int:
     tables = {"spellings": print_spellings, "predictions": print_predictions}
-    known = [*CASES, *tables]
+    known = [*ROWS, "variations", *tables]
     unknown = [name for name in names if name not in known]
     if unknown:
         sys.exit(f"unknown workload {unknown[0]}; available: {' '.join(known)}")
-    rows = [name for name in names or CASES if name in CASES]
+    rows = [name for name in names or CASES if name in ROWS]
     failures = print_rows(rows) if rows else 0
+    if not names or "variations" in names:
+        print()
+        failures += print_rows(list(VARIATIONS))
     for name in names or tables:
         if name in tables:
             tables[name]()
