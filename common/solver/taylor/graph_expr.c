@@ -131,6 +131,8 @@ static int cancel_factor(struct graph *g, int a, int b)
 
 static int divide_with_mark(struct graph *g, int a, int b)
 {
+    if (g->node[b].op == GRAPH_NEGATE) /* the mark must be on the divisor of the final node */
+        return graph_negate(g, divide_with_mark(g, a, g->node[b].a));
     if (g->node[b].degree > 1)
         add_mark(g, g->node[a].degree > 0 ? GRAPH_REMOVABLE : GRAPH_FALL, b);
     return graph_divide(g, a, b);

@@ -596,7 +596,7 @@ static void run_power(const struct tape_code *c)
     elementary_power(SPAN, c->a, c->b, c->to);
 }
 
-/* Returns the instruction for the span that starts at a vector. That of a block is made in *copy. */
+/* Returns the instruction for the span that starts at a vector. A block uses *copy for it. */
 static inline const struct tape_code *select_span(const struct tape_code *c, int offset,
                                                   struct tape_code *copy)
 {
