@@ -7,6 +7,7 @@
 #include "common/solver/taylor/tape_kernel.h"
 #include "common/simd/elementary.h"
 
+#include "common/simd/exact.h"
 #include "common/solver/taylor/lanes_vector.h"
 #include "common/solver/taylor/step_size.h"
 
@@ -20,12 +21,14 @@ static inline bool is_times_row(const struct tape_term *t)
     return ROW == TAPE_NARROW_LANES || t->kind == TERM_TIMES_ROW;
 }
 
-/* A sum works on `count` vectors of each of one or two rows at a time. */
+/* A sum works on `count` vectors of each of one or two rows at a time. They stay in registers only
+ * if both counts are constants, so its functions must be inlined. Clang's `flatten` does not ensure
+ * that, because it is not recursive. */
 #define FOR_SUM(g, r, count, rows)                                                                 \
     FOR_EACH (g, count)                                                                            \
         FOR_EACH (r, rows)
 
-static inline void load_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
+ALWAYS_INLINE void load_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
     FOR_SUM (g, r, count, rows)
         s[g][r] = get(t->row + r * ROW, at + g);
@@ -37,7 +40,7 @@ static inline void load_term(const struct tape_term *t, int at, int count, int r
             s[g][r] *= *t->by;
 }
 
-static inline void add_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
+ALWAYS_INLINE void add_term(const struct tape_term *t, int at, int count, int rows, vector s[][2])
 {
     if (is_times_row(t))
         FOR_SUM (g, r, count, rows)
@@ -54,7 +57,7 @@ static inline void add_term(const struct tape_term *t, int at, int count, int ro
 }
 
 /* Divides the sums by the orders from m on. */
-static inline void put_integrals(const struct tape_code *c, int at, int count, int rows,
+ALWAYS_INLINE void put_integrals(const struct tape_code *c, int at, int count, int rows,
                                  vector s[][2])
 {
     const double *a = c->a, *inverse = reciprocal + c->m;
@@ -81,7 +84,7 @@ static inline void put_integrals(const struct tape_code *c, int at, int count, i
 }
 
 /* The same for two orders of a state with a damping term. */
-static inline void put_damped(const struct tape_code *c, int at, vector s[][2])
+ALWAYS_INLINE void put_damped(const struct tape_code *c, int at, vector s[][2])
 {
     const double *a = c->a, *b = c->b, *inverse = reciprocal + c->m;
     double *to = c->to, *to2 = c->to2;
@@ -103,7 +106,7 @@ static inline void put_damped(const struct tape_code *c, int at, vector s[][2])
 }
 
 /* Returns the end of its terms. The span starts at vector `offset` of their rows. */
-static inline const struct tape_term *
+ALWAYS_INLINE const struct tape_term *
 sum_rows(const struct tape_code *c, const struct tape_term *term, int offset, int rows,
          bool is_integral)
 {
@@ -126,7 +129,7 @@ sum_rows(const struct tape_code *c, const struct tape_term *term, int offset, in
     return t;
 }
 
-static inline const struct tape_term *run_sum(const struct tape_code *c,
+ALWAYS_INLINE const struct tape_term *run_sum(const struct tape_code *c,
                                               const struct tape_term *term, int offset,
                                               bool is_integral)
 {
@@ -221,7 +224,7 @@ static void run_square(const struct tape_code *c)
 
 /* Adds to x the products a[j] b[-j] for 0 <= j <= n, and to y those of the next order,
  * a[j] b[1 - j] for 1 <= j <= n. Each row is loaded once for both. */
-static inline __attribute__((always_inline)) void
+ALWAYS_INLINE void
 sum_two_orders(const double *a, const double *b, ptrdiff_t n, int at, vector *x, vector *y)
 {
     vector last[FLIGHT];
