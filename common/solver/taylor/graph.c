@@ -167,7 +167,7 @@ int graph_constant(struct graph *g, double value)
 
 int graph_hold(struct graph *g, int condition, int a, int b)
 {
-    if (a == b)
+    if (a == b || (graph_is(g, a, 0) && graph_is(g, b, 0))) /* one of them may be -0 */
         return a;
     return find_node(
         g, (struct graph_node){

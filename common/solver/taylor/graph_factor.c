@@ -11,11 +11,17 @@ struct comparison {
     int gap; /* the smaller exponent minus the larger one */
 };
 
+/* Returns -x where the condition holds, else x. Unlike a selection, a factor needs no series. */
+static int negate_if(struct graph *g, int condition, int x)
+{
+    const int one = graph_constant(g, 1);
+    return graph_multiply(g, graph_hold(g, condition, one, graph_negate(g, one)), x);
+}
+
 static struct comparison compare_with(struct graph *g, int is_first, int first, int second)
 {
-    int difference = graph_subtract(g, first, second);
-    return (struct comparison){is_first, graph_hold(g, is_first, second, first),
-                               graph_hold(g, is_first, difference, graph_negate(g, difference))};
+    const int gap = negate_if(g, is_first, graph_subtract(g, first, second));
+    return (struct comparison){is_first, graph_hold(g, is_first, second, first), gap};
 }
 
 static struct comparison compare_exponents(struct graph *g, int first, int second)
