@@ -20,6 +20,10 @@
 #define NATIVE_LANES(mask) __builtin_ia32_movmskpd256((vector)(mask))
 #define NATIVE_MAX         __builtin_ia32_maxpd256
 #define NATIVE_MIN         __builtin_ia32_minpd256
+#elif defined(__SSE2__) && VECTOR_BYTES == 16
+#define NATIVE_LANES(mask) __builtin_ia32_movmskpd((vector)(mask))
+#define NATIVE_MAX         __builtin_ia32_maxpd
+#define NATIVE_MIN         __builtin_ia32_minpd
 #endif
 
 typedef double vector __attribute__((vector_size(VECTOR_BYTES)));
