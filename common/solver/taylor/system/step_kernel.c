@@ -181,19 +181,22 @@ SPECIALISED void write_signal(struct system_work *w, size_t s, size_t at, int co
     }
     for (size_t k = 1; k < end; k++)
         for (int g = 0; g < count; g++) {
-            vector term = keep(step[g] != 0, get(from + k * lanes, g) * power[g]);
+            vector term = get(from + k * lanes, g) * power[g];
             put(to + k * lanes, g, term);
             power[g] *= step[g];
             sums[g].change += term;
             sums[g].slope += integer[k] * term;
             sums[g].variation += absolute(term);
         }
+    FOR_EACH (g, count) /* an unused series need not be finite */
+        for (size_t k = any(step[g] == 0) ? 1 : end; k < end; k++)
+            put(to + k * lanes, g, keep(step[g] != 0, get(to + k * lanes, g)));
     if (!needs_sums)
         return;
     FOR_EACH (g, count) {
-        put(w->signal_change + place, g, sums[g].change);
-        put(w->signal_slope + place, g, sums[g].slope);
-        put(w->signal_variation + place, g, sums[g].variation);
+        put(w->signal_change + place, g, keep(step[g] != 0, sums[g].change));
+        put(w->signal_slope + place, g, keep(step[g] != 0, sums[g].slope));
+        put(w->signal_variation + place, g, keep(step[g] != 0, sums[g].variation));
     }
 }
 
@@ -201,7 +204,8 @@ SPECIALISED void write_signals(struct system_work *w, size_t at, int count)
 {
     for (size_t s = 0; s < w->system->observers.signal_count; s++)
         if (w->program.signal[s].state == NO_INDEX)
-            write_signal(w, s, at, count, true);
+            for (int g = 0; g < count; g += FEW)
+                write_signal(w, s, at + (size_t)g * WIDTH, count < FEW ? count : FEW, true);
         else
             write_signal(w, s, at, count, false);
 }
