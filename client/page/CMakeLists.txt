@@ -55,7 +55,7 @@ endif()
 # once for each slice, or seldom within a step, mainly for size. CMake allows nine groups in a pattern.
 set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|switch|word)")
 string(APPEND setup "|executor/(plan|job_model|retry)|outputs/outputs|plan/(model_plan|planner|route|step_cost)|observers/plan")
-string(APPEND setup "|taylor/(graph|equation|tape(_plan)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
+string(APPEND setup "|taylor/(graph|equation|tape(_plan|_branches)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
 string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
 string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
 set(once "solver/(hill/stability|hill/methods|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")

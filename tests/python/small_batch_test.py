@@ -32,6 +32,11 @@ class SmallBatches(unittest.TestCase):
         job = {"equations": equations, "start": start, "t": 20, "output": {"F": "mean(x*y)"}}
         self.expect_same_bits((3, 7, 8, 9, 16, 17, 25, 33, 41), **job)
 
+    def test_branches_that_only_some_points_take(self):
+        equations = "x'' = -x - where(k > 2, x*sin(3*t), x^3) + 1/(1 + (1.2 + 0.3*sin(x))^k)"
+        job = {"equations": equations, "start": {"x": 1, "x'": 0}, "t": 10}
+        self.expect_same_bits((3, 9, 20, 40, 60), output={"F": "x(10)"}, **job)
+
     def test_a_second_order_equation(self):
         job = {"start": [1, 0], "t": 300, "output": {"F": "z(300)"}}
         self.expect_same_bits((33, 41, 49), ddz="-k*sin(z)", **job)

@@ -10,11 +10,8 @@
 /* Usual searches end sooner. With subnormal coefficients a full one takes milliseconds. */
 #define LOOKS_PER_POLL 64
 
-/* A term that is smaller than e^-30 is invisible in a series, so the argument of exp may rise by no
- * more in one step, unless exp underflows. */
-#define RISE_MAX  30.0
-#define RISE_FROM (-700.0)
-#define RISE_TO   710.0 /* an exp that has overflowed is unused, or ends the integration */
+#define RISE_FROM (-700.0) /* up to here exp underflows, and its argument may rise freely */
+#define RISE_TO   710.0    /* an exp that has overflowed is unused, or ends the integration */
 /* A divisor or the argument of a root may fall to this fraction in one step. */
 #define FALL_MAX 1e-3
 /* tanh is 1 beyond EDGE, and 1 - tanh has few correct digits beyond EDGE_END. There its argument
@@ -39,26 +36,30 @@ struct bound margin_floor_bound(struct graph_range range, double side, bool uppe
     return (struct bound){side <= range.low ? 0 : 1, side};
 }
 
-struct bound margin_bound(enum graph_op kind, double argument, double side)
+static inline struct bound bound_rise(double x, double x_max)
 {
-    double x = argument, sign = x < 0 ? -1 : 1;
-    switch (kind) {
-    case GRAPH_RISE:
-    case GRAPH_EXPONENT:
-        if (kind == GRAPH_EXPONENT && x > RISE_TO)
-            return (struct bound){0, 0};
-        return (struct bound){-1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x
-                                                           : fmax(x + RISE_MAX, RISE_FROM)};
-    case GRAPH_CEILING:
-        return (struct bound){-1, side};
-    case GRAPH_FALL:
-    case GRAPH_REMOVABLE:
+    const double level = find_greater(x + GRAPH_RISE_MAX, RISE_FROM);
+    return (struct bound){x > x_max ? 0 : -1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x : level};
+}
+
+static inline struct bound bound_mark(enum graph_op kind, double x)
+{
+    double sign = x < 0 ? -1.0 : 1.0;
+    if (graph_marks_zero(kind))
         return (struct bound){sign, FALL_MAX * x};
-    case GRAPH_EDGE:
-        sign = fabs(x) > EDGE_END ? sign : 0;
-        return (struct bound){sign, sign * fmin(fabs(x) - EDGE_MAX, EDGE)};
-    default:
-        return (struct bound){side, 0};
+    if (kind != GRAPH_EDGE)
+        return bound_rise(x, kind == GRAPH_EXPONENT ? RISE_TO : INFINITY);
+    sign = fabs(x) > EDGE_END ? sign : 0;
+    return (struct bound){sign, sign * find_lesser(fabs(x) - EDGE_MAX, EDGE)};
+}
+
+void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
+                        double *restrict sign, double *restrict level)
+{
+    for (size_t k = 0; k < lanes; k++) {
+        const struct bound b = bound_mark(kind, argument[k]);
+        sign[k] = b.sign;
+        level[k] = b.level;
     }
 }
 

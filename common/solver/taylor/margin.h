@@ -19,11 +19,11 @@ struct bound {
     double sign, level;
 };
 
-/* The bound of a switch that is on the given side, or of a mark. `argument` is its value at the
- * start of the step. For GRAPH_CEILING, `side` is its level. */
-struct bound margin_bound(enum graph_op kind, double argument, double side);
+/* The bounds of a mark on a row of lanes, from its argument at the start of the step. */
+void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
+                        double *restrict sign, double *restrict level);
 
-/* The same for GRAPH_FLOOR, which has a lower and an upper bound. */
+/* The lower or the upper bound of a GRAPH_FLOOR on the given side. */
 struct bound margin_floor_bound(struct graph_range range, double side, bool upper);
 
 struct margin {

@@ -257,10 +257,13 @@ struct limits {
 /* Of a whole number: upper is 1 for that above. */
 static void find_limits(const struct switch_rows *s, int upper, struct limits *l)
 {
-    const double *side = s->ceiling != NULL ? s->ceiling : s->side;
+    if (is_mark(s)) {
+        margin_bound_marks(s->kind, LANES, s->argument, l->sign, l->level);
+        return;
+    }
     for (size_t k = 0; k < LANES; k++) {
         struct bound b = s->kind == GRAPH_FLOOR ? margin_floor_bound(s->range, s->side[k], upper)
-                                                : margin_bound(s->kind, s->argument[k], side[k]);
+                                                : (struct bound){s->side[k], 0};
         if (s->held != NULL)
             b.sign = (s->kind == GRAPH_LIFT ? -1 : 1) * copysign(s->held[k], s->slope[k]);
         l->sign[k] = b.sign;

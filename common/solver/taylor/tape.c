@@ -114,8 +114,8 @@ static void emit_product(struct tape *t, int n, int k)
 static double *keep_reciprocal(struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
-    if (t->plan[x->b].reciprocal != NULL || x->degree == 0 || t->plan[n].read == TAPE_START ||
-        x->op != GRAPH_DIVIDE)
+    if (t->plan[x->b].reciprocal != NULL || node_of(t, x->b)->degree == 0 ||
+        t->plan[n].read == TAPE_START || x->op != GRAPH_DIVIDE)
         return NULL;
     return t->plan[x->b].reciprocal = row_at(t, n, (int)tape_row_count(t, n) - 1);
 }
@@ -176,18 +176,26 @@ static void emit_function(struct tape *t, int n, int k)
                                         .to = row_at(t, n, k),
                                         .n = rate_terms(t, n, k),
                                         .scale = 1.0 / k});
-    if (x->op == GRAPH_POWER && k <= node_of(t, x->a)->degree)
-        emit_code(t,
-                  (struct tape_code){
-                      .op = TAPE_HIDDEN, .a = row_at(t, x->a, k), .to = row_at(t, n, k), .n = k});
+}
+
+static void emit_power(struct tape *t, int n, int k)
+{
+    const struct graph_node *x = node_of(t, n);
+    const int degree = node_of(t, x->a)->degree;
+    emit_code(t, (struct tape_code){.op = k == 0 ? TAPE_POWER_0 : TAPE_POWER,
+                                    .a = k <= degree ? row_at(t, x->a, k) : NULL,
+                                    .b = row_at(t, x->b, 0),
+                                    .to = row_at(t, n, 0),
+                                    .to2 = row_at(t, n, (int)tape_row_count(t, n) / 2),
+                                    .n = k,
+                                    .m = find_lesser(k, degree)});
 }
 
 /* Where a function's series begins; also all there is of what is constant over a step. */
 static void emit_start(struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
-    enum tape_op op = x->op == GRAPH_POWER  ? TAPE_POWER
-                      : x->op == GRAPH_ROOT ? TAPE_ROOT_0
+    enum tape_op op = x->op == GRAPH_ROOT   ? TAPE_ROOT_0
                       : x->op == GRAPH_STEP ? TAPE_STEP
                                             : TAPE_SEED;
     emit_code(t, (struct tape_code){.op = op,
@@ -234,7 +242,10 @@ static void emit_order(struct tape *t, int n, int k)
         break;
     case GRAPH_DIVIDE:
     case GRAPH_OVER:
-        emit_quotient(t, n, k);
+        if (k > 0 && is_linear(t, x))
+            emit_sum(t, n, k, row_at(t, n, k));
+        else
+            emit_quotient(t, n, k);
         break;
     case GRAPH_HELD:
         emit_code(t,
@@ -255,8 +266,10 @@ static void emit_order(struct tape *t, int n, int k)
         emit_turn(t, n, k);
         break;
     case GRAPH_FUNCTION:
-    case GRAPH_POWER:
         emit_function(t, n, k);
+        break;
+    case GRAPH_POWER:
+        emit_power(t, n, k);
         break;
     default: /* what has no series, and the cosine, which comes with its sine */
         break;
@@ -266,7 +279,7 @@ static void emit_order(struct tape *t, int n, int k)
 static int starts_by_itself(const struct graph_node *x)
 {
     int is_switch = x->op >= GRAPH_SIGN && x->op <= GRAPH_EDGE; /* the caller sets it */
-    return x->op >= GRAPH_ROOT && x->op != GRAPH_RATE && !is_switch;
+    return x->op >= GRAPH_ROOT && x->op != GRAPH_RATE && x->op != GRAPH_POWER && !is_switch;
 }
 
 static void emit_sweep(struct tape *t, int n)
@@ -415,9 +428,26 @@ static int count_orders(bool is_ahead, int k)
     return k == 1 || !is_ahead ? 1 : k % 2 == 0 ? 2 : 0;
 }
 
+/* Lets a run skip the instructions from `start` on. They may join the previous ones of the same
+ * level, which begins at instruction `level`. */
+static void make_optional(struct tape *t, struct position start, size_t level, uint64_t branches)
+{
+    if (branches == 0 || start.code == t->code_count)
+        return;
+    struct optional_code *list = (void *)t->optional.data, own = {start, find_end(t), branches};
+    const size_t count = t->optional.len / sizeof own;
+    t->optional_branches |= branches;
+    if (count > 0 && start.code > level && list[count - 1].to.code == start.code &&
+        list[count - 1].branches == branches)
+        list[count - 1].to = own.to;
+    else
+        buf_add(&t->optional, &own, sizeof own);
+}
+
 /* Order k > 0 of the nodes of which the given level is read. */
 static void emit_level(struct tape *t, int k, enum tape_need level)
 {
+    const size_t first = t->code_count;
     for (int i = 0; i < t->sequence_count; i++) {
         struct position start = find_end(t);
         int n = t->sequence[i],
@@ -426,6 +456,7 @@ static void emit_level(struct tape *t, int k, enum tape_need level)
             emit_node(t, n, k + j);
         if (count == 2)
             merge_orders(t, start);
+        make_optional(t, start, first, t->plan[n].branches);
     }
     for (size_t i = 0; level == TAPE_ALL && i < t->spec.state_count; i++) {
         struct position start = find_end(t);
@@ -469,6 +500,7 @@ struct tape *tape_build(struct graph *g, const struct tape_spec *spec)
     struct tape *t = mem_alloc(1, sizeof *t);
     *t = (struct tape){.kernel = spec->kernel, .graph = g, .spec = *spec, .order = spec->order};
     t->drive = (struct tape_drive *)(void *)lanes_array(sizeof *t->drive / sizeof(double));
+    tape_select_lanes(t, UINT32_MAX);
     tape_plan(t);
     if (spec->has_phases)
         t->phases = (struct tape_phase *)(void *)lanes_array((size_t)g->count * sizeof *t->phases /
@@ -481,6 +513,7 @@ void tape_destroy(struct tape *t)
 {
     if (t == NULL)
         return;
+    buf_fini(&t->optional);
     mem_free(t->term);
     mem_free(t->code);
     mem_free(t->plan);
@@ -510,6 +543,7 @@ size_t tape_phases(const struct tape *t, struct tape_phase **phases)
 void tape_select_lanes(struct tape *t, uint32_t lanes)
 {
     int count = 0;
+    t->lanes = lanes & UINT32_MAX >> (LANES - t->kernel->lanes);
     for (int lane = 0; lane < LANES; lane += TAPE_BLOCK_LANES)
         if ((lanes >> lane & ((1U << TAPE_BLOCK_LANES) - 1)) != 0)
             t->block[count++] = lane;
@@ -526,9 +560,27 @@ static void run_code(const struct tape *t, struct position from, struct position
             t->kernel->block->run(first, end, t->term + from.term, last, t->block[i]);
 }
 
+/* The same beyond order 0, without the branches that no lane takes. */
+static void run_series(const struct tape *t, struct position from, struct position to, int last)
+{
+    const uint64_t wanted = t->optional_branches;
+    const uint64_t untaken = wanted != 0 ? wanted & ~tape_find_branches(t, wanted) : 0;
+    const struct optional_code *list = (const void *)t->optional.data;
+    const size_t count = untaken != 0 ? t->optional.len / sizeof *list : 0;
+    for (size_t i = 0; i < count && list[i].from.code < to.code; i++) {
+        if (list[i].from.code < from.code || (list[i].branches & untaken) == 0)
+            continue;
+        if (from.code < list[i].from.code)
+            run_code(t, from, list[i].from, last);
+        from = list[i].to;
+    }
+    run_code(t, from, to, last);
+}
+
 void tape_run(const struct tape *t)
 {
-    run_code(t, (struct position){0}, find_end(t), t->order);
+    tape_run_start(t);
+    tape_run_rest(t);
 }
 
 void tape_run_start(const struct tape *t)
@@ -543,23 +595,23 @@ void tape_update_start(const struct tape *t)
 
 void tape_run_second(const struct tape *t)
 {
-    run_code(t, t->start_end, t->second_end, 0);
+    run_series(t, t->start_end, t->second_end, 0);
     tape_run_short(t, 1);
 }
 
 void tape_run_rest(const struct tape *t)
 {
-    run_code(t, t->start_end, find_end(t), t->order);
+    run_series(t, t->start_end, find_end(t), t->order);
 }
 
 void tape_run_full(const struct tape *t)
 {
-    run_code(t, t->start_end, t->short_end[0], t->order);
+    run_series(t, t->start_end, t->short_end[0], t->order);
 }
 
 void tape_run_short(const struct tape *t, int order)
 {
-    run_code(t, t->short_end[0], t->short_end[order], order);
+    run_series(t, t->short_end[0], t->short_end[order], order);
 }
 
 size_t tape_operations(const struct tape *t)

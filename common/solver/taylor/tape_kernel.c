@@ -395,15 +395,6 @@ static void run_seed(const struct tape_code *c)
     c->function(SPAN, c->a, c->to);
 }
 
-static void run_hidden(const struct tape_code *c)
-{
-    const double *first = c->a - c->n * ROW;
-    for (int g = 0; g < VECTORS; g++) {
-        bits none = (get(first, g) == 0) & (get(c->a, g) != 0);
-        put(c->to, g, choose(none, all(INFINITY), get(c->to, g)));
-    }
-}
-
 static void run_step(const struct tape_code *c)
 {
     for (int g = 0; g < VECTORS; g++)
@@ -412,10 +403,12 @@ static void run_step(const struct tape_code *c)
 
 static void run_held(const struct tape_code *c)
 {
-    for (int g = 0; g < VECTORS; g++) {
-        vector a = c->a != NULL ? get(c->a, g) : all(0), b = c->b != NULL ? get(c->b, g) : all(0);
-        put(c->to, g, choose(get(c->to2, g) == 0, a, b));
-    }
+    static const vector zeros[VECTORS];
+    const double *zero = (const double *)zeros, *condition = c->to2;
+    const double *a = c->a != NULL ? c->a : zero, *b = c->b != NULL ? c->b : zero;
+    double *to = c->to;
+    for (int g = 0; g < VECTORS; g++)
+        put(to, g, choose(get(condition, g) == 0, get(a, g), get(b, g)));
 }
 
 static void turn_0(const struct tape_code *c)
@@ -594,9 +587,44 @@ static void run_drive(const struct tape_code *c)
     }
 }
 
-static void run_power(const struct tape_code *c)
+static void start_power(const struct tape_code *c)
 {
+    for (int g = 0; g < VECTORS; g++)
+        put(c->to2, g, get(c->a, g));
     elementary_power(SPAN, c->a, c->b, c->to);
+}
+
+/* For p = a^b, n p[n] is the sum of (b j - (n - j)) p[n - j] a[j] / a[0] over j > 0 (D. E. Knuth,
+ * The Art of Computer Programming, 4.7). The sum of the partial sums supplies the weights n - j. A
+ * power that has underflowed stays 0, and one whose base leaves 0 has no series. */
+static void run_power(const struct tape_code *code)
+{
+    const struct tape_code copy = *code, *c = &copy;
+    double *to = c->to + c->n * ROW;
+    for (int g = 0; c->a != NULL && g < VECTORS; g++) {
+        const vector term = get(c->a, g), base = get(c->to2, g);
+        const bits vanishes = (term == 0) | ((get(c->to, g) == 0) & (base != 0));
+        put(c->to2 + c->n * ROW, g, choose(vanishes, all(0), term / base));
+    }
+    GROUPS
+    {
+        vector sum[FLIGHT], weighted[FLIGHT];
+        const double *ratio = c->to2 + ROW, *power = to - ROW;
+        EACH sum[g] = get(ratio, at + g) * get(power, at + g);
+        EACH weighted[g] = all(0);
+        for (const double *end = c->to2 + c->m * ROW; ratio != end;) {
+            ratio += ROW;
+            power -= ROW;
+            for (int g = 0; g < FLIGHT; g++) {
+                weighted[g] += sum[g];
+                sum[g] += get(ratio, at + g) * get(power, at + g);
+            }
+        }
+        if (c->m < c->n)
+            EACH weighted[g] += integer[c->n - c->m] * sum[g];
+        EACH weighted[g] *= reciprocal[c->n];
+        EACH put(to, at + g, get(c->b, at + g) * (sum[g] - weighted[g]) - weighted[g]);
+    }
 }
 
 /* Returns the instruction for the span that starts at a vector. A block uses *copy for it. */
@@ -633,8 +661,8 @@ static __attribute__((noinline)) void run_rare(const struct tape_code *code, int
     case TAPE_POWER:
         run_power(c);
         break;
-    case TAPE_HIDDEN:
-        run_hidden(c);
+    case TAPE_POWER_0:
+        start_power(c);
         break;
     case TAPE_STEP:
         run_step(c);

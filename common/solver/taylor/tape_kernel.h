@@ -47,8 +47,10 @@ enum tape_op {
     TAPE_ROOT,   /* to = (a - sum_{1 <= j < n} to[j - n] to[-j]) / (2 to[-n]) */
     TAPE_ROOT_0, /* to = sqrt(a) */
     TAPE_SEED,   /* to = function(a) */
-    TAPE_POWER,  /* to = a^b */
-    TAPE_HIDDEN, /* to = infinite where a power of a[-n] = 0 has no series: a is not 0 */
+    TAPE_POWER_0, /* to2 = a, and then to = a^b */
+    /* Order n of the power `to`, which points to its order 0, with the exponent b. `a` is that
+     * order of the base, which has m + 1 terms. Beyond order 0, to2 keeps them over its value. */
+    TAPE_POWER,
     TAPE_RATE,   /* to = scale a */
     TAPE_STEP,   /* to = 1 where a >= 0, else 0 */
     TAPE_HELD,   /* to = a where to2 is 0, else b; NULL: 0 */

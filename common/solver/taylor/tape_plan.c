@@ -7,21 +7,11 @@
 
 /* ---- what is needed, and when ---- */
 
-/* Beyond order 0, such a quotient is a product with the reciprocal of its divisor. */
-static bool has_constant_divisor(const struct graph *g, const struct graph_node *x)
-{
-    return x->op == GRAPH_DIVIDE && x->degree > 0 && g->node[x->b].degree == 0;
-}
-
 /* Terms of sums are products with what is constant over a step: -1 or 1 at least. Returns what that
  * is with the other sign for the product n; GRAPH_NONE where it is none. */
 static int other_factor(struct graph *g, int n)
 {
     const struct graph_node *x = &g->node[n];
-    if (has_constant_divisor(g, x)) {
-        const int divisor = x->b; /* a new node may move x */
-        return graph_negate(g, graph_divide(g, graph_constant(g, 1), divisor));
-    }
     int is_term = x->op == GRAPH_MULTIPLY && g->node[x->a].degree == 0;
     return is_term ? graph_negate(g, x->a) : GRAPH_NONE;
 }
@@ -87,7 +77,7 @@ static void find_rates(struct tape *t)
         t->plan[i].rate = GRAPH_NONE;
     for (int i = 0; i < count; i++) {
         struct graph_node x = g->node[i];
-        int is_function = x.op == GRAPH_FUNCTION || x.op == GRAPH_POWER || x.op == GRAPH_SINE;
+        int is_function = x.op == GRAPH_FUNCTION || x.op == GRAPH_SINE;
         if (is_function && x.degree != 0)
             t->plan[i].rate = find_rate(t, &x);
     }
@@ -137,28 +127,42 @@ static int remove_size(const struct tape *t, int n, struct parts *parts)
     return node_of(t, n)->op == GRAPH_SIZE ? node_of(t, n)->a : n;
 }
 
+/* Whether a node has only one part that varies. */
+static bool is_affine(const struct tape *t, int n)
+{
+    for (const struct graph_node *x = node_of(t, n); is_linear(t, x);) {
+        const bool b_varies = x->b != GRAPH_NONE && node_of(t, x->b)->degree > 0;
+        if (b_varies == (node_of(t, x->a)->degree > 0))
+            return false;
+        x = node_of(t, b_varies ? x->b : x->a);
+    }
+    return true;
+}
+
 /* Adds the parts of node n times `by`, which is constant over a step. Sums that nothing else uses
- * are taken apart, and so is one product by such a constant. `pending` operands of enclosing sums
- * still need room. */
+ * are taken apart, and so is one product by such a constant. A series also combines nested factors,
+ * and has no constant parts. `pending` operands of enclosing sums still need room. */
 static void take_apart(const struct tape *t, int n, int by, bool is_top, int pending,
                        struct parts *parts)
 {
     struct graph *g = t->graph;
     const struct graph_node x = g->node[n];
+    if (parts->may_distribute && x.degree == 0)
+        return;
     bool is_plain = graph_is(g, by, 1) || graph_is(g, by, -1);
-    bool splits = (is_top || t->plan[n].uses == 1) && is_sum(&x) && parts->count + 2 < PARTS_MOST &&
+    bool is_free = is_top || t->plan[n].uses == 1 || (parts->may_distribute && is_affine(t, n));
+    bool splits = is_free && is_sum(&x) && parts->count + 2 < PARTS_MOST &&
                   (is_plain || parts->may_distribute);
+    bool scales = is_plain || (is_free && parts->may_distribute);
     if (splits && x.op == GRAPH_NEGATE) {
         take_apart(t, x.a, graph_negate(g, by), false, pending, parts);
     } else if (splits && parts->count + pending <= PARTS_MOST) {
         take_apart(t, x.a, by, false, pending + 1, parts);
         take_apart(t, x.b, x.op == GRAPH_ADD ? by : graph_negate(g, by), false, pending, parts);
-    } else if (is_plain && is_scaled(t, &x)) {
-        take_apart(t, x.b, graph_is(g, by, 1) ? x.a : graph_negate(g, x.a), false, pending, parts);
-    } else if (is_plain && parts->may_distribute && has_constant_divisor(g, &x)) {
-        const int minus = other_factor(g, n);
-        take_apart(t, x.a, graph_is(g, by, 1) ? graph_negate(g, minus) : minus, false, pending,
-                   parts);
+    } else if (scales && is_scaled(t, &x)) {
+        take_apart(t, x.b, graph_multiply(g, by, x.a), false, pending, parts);
+    } else if (scales && parts->may_distribute && has_constant_divisor(g, &x)) {
+        take_apart(t, x.a, graph_divide(g, by, x.b), false, pending, parts);
     } else {
         parts->part[parts->count++] =
             (struct part){remove_size(t, n, parts), remove_size(t, by, parts)};
@@ -187,6 +191,37 @@ static void count_uses(struct tape *t)
     }
 }
 
+/* Makes room for the nodes that the graph has gained since it had `count`. */
+static void extend_plan(struct tape *t, int count)
+{
+    t->plan = mem_resize(t->plan, (size_t)t->graph->count, sizeof *t->plan);
+    t->sequence = mem_resize(t->sequence, (size_t)t->graph->count, sizeof *t->sequence);
+    for (int n = count; n < t->graph->count; n++)
+        t->plan[n] = (struct plan){.rate = GRAPH_NONE};
+}
+
+/* The combined factors of a series are new nodes. No value needs them, so they come last. */
+static void add_series_factors(struct tape *t)
+{
+    const int count = t->graph->count;
+    struct buf factors = {0};
+    for (int n = 0; n < count; n++) {
+        if (t->plan[n].need <= TAPE_START || !is_linear(t, node_of(t, n)))
+            continue;
+        const struct parts parts = tape_find_parts(t, n, false);
+        for (int i = 0; i < parts.count; i++)
+            buf_add(&factors, &parts.part[i].by, sizeof(int));
+    }
+    add_factors(t->graph);
+    extend_plan(t, count);
+    const int *factor = (const int *)(const void *)factors.data;
+    for (size_t i = 0; i < factors.len / sizeof *factor; i++) {
+        need_node(t, factor[i], TAPE_START);
+        place_node(t, factor[i]);
+    }
+    buf_fini(&factors);
+}
+
 /* Rows for what is read, and for all that is read to compute it. */
 static void read_node(struct tape *t, int n, enum tape_need level);
 
@@ -207,6 +242,10 @@ static void read_operands(struct tape *t, int n, enum tape_need level)
     if (t->plan[n].read >= level)
         return;
     t->plan[n].read = level;
+    if (has_constant_divisor(t->graph, x)) {
+        read_node(t, x->a, TAPE_START);
+        read_node(t, x->b, TAPE_START);
+    }
     if (is_linear(t, x)) {
         read_parts(t, n, level);
         return;
@@ -298,7 +337,7 @@ static bool may_be_ahead(const struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
     const struct plan *p = &t->plan[n];
-    if (p->read <= TAPE_START || x->op == GRAPH_FUNCTION || x->op == GRAPH_POWER)
+    if (p->read <= TAPE_START || x->op == GRAPH_FUNCTION)
         return false;
     if (x->op == GRAPH_SINE)
         return node_of(t, p->rate)->op == GRAPH_INPUT || is_ahead(t, p->rate, p->read);
@@ -343,9 +382,8 @@ static void store_operands(struct tape *t, int n)
         return;
     }
     bool is_product = x->op == GRAPH_MULTIPLY;
-    const int stored[] = {is_product ? GRAPH_NONE : n,
-                          is_product || x->op == GRAPH_POWER ? x->a : GRAPH_NONE, x->b, x->slope,
-                          t->plan[n].rate};
+    const int stored[] = {is_product ? GRAPH_NONE : n, is_product ? x->a : GRAPH_NONE, x->b,
+                          x->slope, t->plan[n].rate};
     for (size_t i = 0; i < sizeof stored / sizeof *stored; i++)
         if (stored[i] >= 0)
             t->plan[stored[i]].is_stored = true;
@@ -377,7 +415,8 @@ size_t tape_row_count(const struct tape *t, int n)
         return 1;
     if (!t->plan[n].is_stored)
         return 3;
-    return t->plan[n].read == TAPE_SOME ? (size_t)t->spec.short_order + 2 : (size_t)t->order + 2;
+    const int rows = (t->plan[n].read == TAPE_SOME ? t->spec.short_order : t->order) + 2;
+    return (size_t)(x->op == GRAPH_POWER ? 2 * rows : rows); /* see TAPE_POWER */
 }
 
 static bool has_rows(const struct tape *t, int n)
@@ -425,8 +464,9 @@ void tape_plan(struct tape *t)
     find_needs(t);
     for (int n = 0; n < g->count; n++)
         place_node(t, n);
-    find_state_users(t);
     count_uses(t);
+    add_series_factors(t);
+    find_state_users(t);
     for (size_t i = 0; i < spec->state_count; i++)
         read_parts(t, spec->state[i].rhs, TAPE_ALL);
     for (size_t i = 0; i < spec->want_count; i++)
@@ -437,4 +477,5 @@ void tape_plan(struct tape *t)
     find_nodes_ahead(t);
     find_stored_series(t);
     make_rows(t);
+    tape_plan_branches(t);
 }

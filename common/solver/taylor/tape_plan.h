@@ -1,12 +1,17 @@
 #ifndef COMMON_SOLVER_TAYLOR_TAPE_PLAN_H
 #define COMMON_SOLVER_TAYLOR_TAPE_PLAN_H
 
+#include "common/base/buf.h"
 #include "common/solver/taylor/tape_kernel.h"
 
 /* The inside of a tape. tape_plan.c decides which orders of which nodes are computed, and where
  * their rows are. tape.c turns that plan into instructions. */
 
 #define PARTS_MOST 16 /* of a sum that is one instruction */
+
+/* A branch is one side of a condition. In a set of them, bit 2 i + 1 means that condition i holds,
+ * and bit 2 i that it does not. No set is full. */
+#define TAPE_CONDITIONS_MAX 31
 
 struct plan {
     enum tape_need need; /* its series, */
@@ -18,12 +23,19 @@ struct plan {
     bool is_ahead;   /* order k + 1 can be computed together with an even order k */
     bool has_reader; /* of its series, other than the partner of a sine or cosine */
     bool uses_state;
-    int rate; /* node of da/dt, where the node is a function of a */
+    int rate;          /* node of da/dt, where the node is a function of a */
+    uint64_t branches; /* a lane needs the series only if it takes all of them */
     double *row, *reciprocal;
 };
 
 struct position {
     size_t code, term;
+};
+
+/* Consecutive instructions of one order and stage, whose nodes have the same branches. */
+struct optional_code {
+    struct position from, to;
+    uint64_t branches;
 };
 
 struct tape {
@@ -45,6 +57,10 @@ struct tape {
     struct position start_end, second_end; /* of the instructions of order 0, and of order 1 */
     struct position short_end[TAPE_ORDER_MOST + 1]; /* [0] of full series, [k] of short ones */
     size_t operations;
+    int condition_count, condition[TAPE_CONDITIONS_MAX]; /* their nodes */
+    struct buf optional;        /* of struct optional_code, in the order of the instructions */
+    uint64_t optional_branches; /* the union of theirs */
+    uint32_t lanes;             /* that a run must compute */
     int block_count, block[LANES / TAPE_BLOCK_LANES]; /* their first lanes; none: whole rows */
 };
 
@@ -80,9 +96,15 @@ static inline bool is_scaled(const struct tape *t, const struct graph_node *x)
     return x->op == GRAPH_MULTIPLY && node_of(t, x->a)->degree == 0;
 }
 
+/* Beyond order 0, such a quotient is a product with the reciprocal of its divisor. */
+static inline bool has_constant_divisor(const struct graph *g, const struct graph_node *x)
+{
+    return x->op == GRAPH_DIVIDE && x->degree > 0 && g->node[x->b].degree == 0;
+}
+
 static inline bool is_linear(const struct tape *t, const struct graph_node *x)
 {
-    return is_sum(x) || is_scaled(t, x);
+    return is_sum(x) || is_scaled(t, x) || has_constant_divisor(t->graph, x);
 }
 
 /* Sets the plan, the sequence and the rows, from the graph and the spec. */
@@ -94,5 +116,12 @@ struct parts tape_find_parts(const struct tape *t, int n, bool is_value);
 /* Whether all parts of a state's derivative, other than that state, are known one order ahead. */
 bool tape_is_force_ahead(const struct tape *t, const struct tape_state *s);
 size_t tape_row_count(const struct tape *t, int n);
+
+/* ---- tape_branches.c ---- */
+
+/* Sets the conditions, and the branches of each series. */
+void tape_plan_branches(struct tape *t);
+/* Returns a set that has each wanted branch if any lane takes it. */
+uint64_t tape_find_branches(const struct tape *t, uint64_t wanted);
 
 #endif

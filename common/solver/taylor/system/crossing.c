@@ -291,11 +291,12 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
         memset(search->level, 0, w->lanes * sizeof *search->level);
         return;
     }
+    if (m->kind != GRAPH_FLOOR) {
+        margin_bound_marks(m->kind, w->lanes, m->argument.series, search->sign, search->level);
+        return;
+    }
     FOR_LANES (k, lanes) {
-        double side = m->side != NULL ? m->side[k] : m->ceiling != NULL ? m->ceiling[k] : 0;
-        struct bound bound = m->kind == GRAPH_FLOOR
-                                 ? margin_floor_bound(m->range, side, upper)
-                                 : margin_bound(m->kind, m->argument.series[k], side);
+        struct bound bound = margin_floor_bound(m->range, m->side[k], upper);
         search->sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
         search->level[k] = bound.level;
     }

@@ -115,11 +115,41 @@ static struct monitor_lanes classify_lanes(const struct system_work *w, const st
     return lanes;
 }
 
+/* Returns the lanes of `count` vectors on which the magnitudes of a mark's terms add up to less
+ * than its margin. That is the usual case. The last two terms also stand for the truncation error.
+ */
+SPECIALISED uint32_t find_distant(const struct system_work *w, const struct function *f,
+                                  const struct level_search *search, size_t at, int count)
+{
+    const size_t lanes = row_length(w);
+    const double *first = f->series + at, *row = first + (size_t)(f->terms - 2) * lanes;
+    vector step[GROUP_MAX], sum[GROUP_MAX];
+    uint32_t distant = 0;
+    FOR_EACH (g, count) {
+        step[g] = get(w->step + at, g);
+        sum[g] = 3 * (absolute(get(row + lanes, g)) * step[g] + absolute(get(row, g)));
+    }
+    while ((row -= lanes) > first)
+        for (int g = 0; g < count; g++)
+            sum[g] = sum[g] * step[g] + absolute(get(row, g));
+    FOR_EACH (g, count) {
+        const vector margin =
+            get(search->sign + at, g) * (get(first, g) - get(search->level + at, g));
+        distant |= find_lanes(sum[g] * step[g] < margin) << (at + (size_t)g * WIDTH);
+    }
+    return distant;
+}
+
 static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                          struct level_search *search)
 {
     const struct function *f = &m->argument;
     search->located = search->undecided = 0;
+    FOR_VECTORS (at, w, lanes)
+        lanes &= ~(find_lanes(load(search->sign, at) == 0) << at);
+    FOR_GROUPS (at, w, m->side == NULL && f->terms > 2 ? lanes : 0)
+        lanes &= group_size(w) == GROUP_MAX ? ~find_distant(w, f, search, at, GROUP_MAX)
+                                            : ~find_distant(w, f, search, at, 1);
     FOR_VECTORS (at, w, lanes) {
         vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
         vector least = c[0] = power * (load(f->series, at) - load(search->level, at));
@@ -132,8 +162,7 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
         store(search->clearance, at, clearance);
         if (f->terms >= w->program.order) /* see margin_find_safe_step */
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
-        uint32_t near = find_lanes((least <= clearance) & (load(search->sign, at) != 0));
-        near &= lanes >> at;
+        uint32_t near = find_lanes(least <= clearance) & lanes >> at;
         if (near == 0)
             continue;
         search->undecided |= (near & locate_roots(c, f->terms - 1, clearance, at, search)) << at;

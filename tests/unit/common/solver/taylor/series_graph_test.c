@@ -49,10 +49,23 @@ static void opposite_differences_share_their_functions(void **state)
     graph_fini(&g);
 }
 
+static void a_selection_has_no_derivative_by_another_state(void **state)
+{
+    (void)state;
+    struct graph g;
+    graph_init(&g);
+    const int x = graph_input(&g, GRAPH_ENDLESS, true), y = graph_input(&g, GRAPH_ENDLESS, true);
+    const int condition = graph_input(&g, 0, false);
+    const int selection = graph_hold(&g, condition, x, graph_negate(&g, x));
+    assert_true(graph_is(&g, graph_slope(&g, selection, y), 0));
+    graph_fini(&g);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(functions_are_built_while_the_nodes_move),
+        cmocka_unit_test(a_selection_has_no_derivative_by_another_state),
         cmocka_unit_test(opposite_differences_share_their_functions)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
