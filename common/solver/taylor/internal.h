@@ -75,7 +75,6 @@ struct switch_rows {
     const double *argument; /* series, of so many terms */
     int terms;
     double *side; /* its sign, or the whole number below it */
-    const double *ceiling; /* of a GRAPH_CEILING; else NULL */
     const double *by_z[GRAPH_COMPONENTS], *by_dz[GRAPH_COMPONENTS]; /* of the argument */
     const double *by_w;
     const double *noise; /* the rounding error of the argument in units of 2^-53; NULL: none */
@@ -128,8 +127,8 @@ struct passage {
 };
 
 /* The errors after these numbers of steps are extrapolated to the end of a long run. */
-#define FORECAST_EARLY 128
-#define FORECAST_LATE  512
+#define FORECAST_EARLY 96
+#define FORECAST_LATE  (4 * FORECAST_EARLY)
 
 struct lane {
     size_t point;    /* NONE: idle */
@@ -152,7 +151,7 @@ struct lane {
     double switched;                        /* when the last one was */
     double worst; /* stated error of the method over what is allowed, so far */
     double share; /* of the tolerance, for a step's error */
-    double early_error; /* of the method in z, after FORECAST_EARLY steps */
+    double early_error; /* of the method, after FORECAST_EARLY steps */
     double drift, drift_steps; /* see drift.c; the steps that it covers, or infinite */
     double damping;            /* the mean contraction of areas per step, as a logarithm */
     double expansion;          /* the largest one of areas in those steps */
@@ -160,6 +159,7 @@ struct lane {
     bool nears_pole; /* the last step ended just before a possible pole */
     bool is_lost;    /* the linearisation has failed */
     bool has_result; /* the last attempt gave finite errors */
+    bool is_judged;  /* an attempt has reached the final time */
 };
 
 /* A point that was solved for the first time: its error over what is allowed. */

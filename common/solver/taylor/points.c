@@ -18,6 +18,8 @@
 #define ERROR_LEAST  1e-145  /* ... and this error covers them */
 #define CAREFUL      1.5     /* times what the last terms tell of a rest */
 
+#define FORECAST_GOAL 0.25 /* as ERROR_GOAL, for an extrapolated error */
+
 /* ---- departures ---- */
 
 static void clear_errors(struct taylor_errors *e, size_t k)
@@ -413,6 +415,16 @@ static bool repeat_point(struct ode_work *w, size_t k, double factor)
     return true;
 }
 
+/* The error of z alone nearly vanishes at some phases of an oscillation, so that of z' counts too,
+ * over one radian or two steps. */
+static double measure_method_error(const struct ode_work *w, const struct taylor_errors *e,
+                                   size_t k)
+{
+    const double step = (w->equation.t[k] - w->o->from) / w->steps[k];
+    const double time = find_lesser(1 / omega_of(w, e, k), 2 * step);
+    return sqrt(e->method[0][k] + e->method[2][k] * time * time);
+}
+
 /* Starts a long run again at once if its error is going to exceed the tolerance. The error is taken
  * to be constant, linear or quadratic in time, as it has been so far. Returns whether it did. */
 static bool repeat_early(struct ode_work *w, size_t k)
@@ -420,20 +432,29 @@ static bool repeat_early(struct ode_work *w, size_t k)
     const struct ode *o = w->o;
     const struct taylor_errors *e = &w->errors[o->count - 1];
     struct lane *l = &w->lane[k];
-    double error = sqrt(e->method[0][k]);
     if (w->steps[k] == FORECAST_EARLY)
-        l->early_error = error;
+        l->early_error = measure_method_error(w, e, k);
     double ahead = (o->last - o->from) / (w->equation.t[k] - o->from);
-    if (w->steps[k] != FORECAST_LATE || l->tries > 0 || !(l->early_error > 0) || !(ahead > 3) ||
+    if (w->steps[k] != FORECAST_LATE || l->tries > 0 || !(l->early_error > 0) || !(ahead > 1.2) ||
         ahead * FORECAST_LATE * TIGHT_STEPS > ODE_STEPS || !(e->largest[k] < INFINITY))
         return false;
-    double growth = error / l->early_error;
+    double error = measure_method_error(w, e, k), growth = error / l->early_error;
     double excess = error / (o->tolerance * e->size[k]) *
-                    (growth > 8     ? ahead * ahead
+                    (growth > 6     ? ahead * ahead
                      : growth > 2.5 ? ahead
                                     : 1);
     bool is_exponential = growth > 1e3; /* no local tolerance makes up for that */
-    return excess > 1 && !is_exponential && repeat_point(w, k, ERROR_GOAL / excess);
+    return excess > 1.5 && !is_exponential && repeat_point(w, k, FORECAST_GOAL / excess);
+}
+
+/* After repeat_early, the error is scaled back to the local tolerance of the first attempt. */
+static void record_first_try(struct ode_work *w, const struct lane *l)
+{
+    struct first_try *f = &w->first[w->first_count++];
+    *f = (struct first_try){.axis = {w->batch->a[l->point], w->batch->q[l->point]},
+                            .is_limited = l->is_limited};
+    f->share = shares_find(w->o, f->axis);
+    f->worst = l->worst * (f->share / l->share);
 }
 
 /* All records are there. Again, with smaller steps, if the error is too large and can be made
@@ -441,12 +462,8 @@ static bool repeat_early(struct ode_work *w, size_t k)
 static int judge_point(struct ode_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
-    if (l->tries == 0 && w->first_count < FIRSTS)
-        w->first[w->first_count++] = (struct first_try){
-            .worst = l->worst,
-            .share = l->share,
-            .axis = {w->batch->a[l->point], w->batch->q[l->point]},
-            .is_limited = l->is_limited};
+    if (!l->is_judged && w->first_count < FIRSTS)
+        record_first_try(w, l);
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
     w->batch->is_referred[l->point] = drift_explains_loss(w, k) || (l->is_lost && w->equation.has_root);
     if (w->stretches != NULL)
@@ -457,6 +474,7 @@ static int judge_point(struct ode_work *w, size_t k)
         !repeat_point(w, k, fmax(ERROR_GOAL / l->worst, FACTOR_LEAST)))
         return 0;
     l->has_result = has_result;
+    l->is_judged = true;
     return 1;
 }
 
