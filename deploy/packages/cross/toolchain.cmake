@@ -25,6 +25,13 @@ wrap_tool(CMAKE_AR ar)
 wrap_tool(CMAKE_RANLIB ranlib)
 wrap_tool(CMAKE_DLLTOOL dlltool)
 
+# zig replaces -O3 by -O2 unless it is passed on to clang. It also keeps frame pointers, which cost the
+# kernels one of x86's few registers.
+set(CMAKE_C_FLAGS_RELEASE "-O3 -Xclang -O3")
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+    string(APPEND CMAKE_C_FLAGS_RELEASE " -fomit-frame-pointer")
+endif()
+
 # zig's linker strips, and writes no dependency files.
 set(CMAKE_MODULE_LINKER_FLAGS_INIT -s)
 set(CMAKE_SHARED_LINKER_FLAGS_INIT -s)
