@@ -277,11 +277,10 @@ static bool is_accurate(double value, double error)
 static void finish_errors(size_t n, struct enclosure a, struct enclosure b, const double *f,
                           double *restrict error)
 {
-    int64_t is_unusual = 0;
+    int64_t is_unusual = 0; /* clang does not vectorise the loop if this flag is 0 or -1 */
     for (size_t i = 0; i < n; i++) {
         error[i] *= INFLATION;
-        is_unusual |=
-            ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? 0 : -1;
+        is_unusual |= ((fabs(f[i]) >= DBL_MIN) & (fabs(f[i]) <= DBL_MAX) & (error[i] >= 0)) ? 0 : 1;
     }
     for (size_t i = 0; i < n && is_unusual != 0; i++) {
         if (isnan(f[i]))

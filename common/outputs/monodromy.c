@@ -5,6 +5,7 @@
 #include <float.h>
 #include <math.h>
 
+#include "common/simd/loop.h"
 #include "common/simd/vector.h"
 
 #define GROUPS   (LANES / WIDTH)
@@ -43,8 +44,7 @@ static int moderate(const double *x, const double *y)
     int64_t any = 0;
     for (int k = 0; k < LANES; k++) {
         double size = larger_of(fabs(x[k]), fabs(y[k]));
-        any |= size < MONODROMY_MODEST ? 0 : -1;
-        any |= size > 1 / MONODROMY_MODEST ? 0 : -1;
+        any |= ((size < MONODROMY_MODEST) & (size > 1 / MONODROMY_MODEST)) ? 0 : 1;
     }
     return any == 0;
 }
@@ -325,12 +325,15 @@ static void carry(const struct monodromy *m, const struct roots *r, const struct
     int64_t bound = 0;
     for (int k = 0; k < lanes; k++)
         bound |= r->slack[k] >= 0 ? 0 : -1;
-    if (bound == 0)
+    if (bound == 0) {
+        INDEPENDENT_ITERATIONS
         for (int k = 0; k < lanes; k++)
             carry_lane(m, r, d, l, k, 1);
-    else
+    } else {
+        INDEPENDENT_ITERATIONS
         for (int k = 0; k < lanes; k++)
             carry_lane(m, r, d, l, k, 0);
+    }
 }
 
 ISA_DEFINE(monodromy_kernel) = {large, moderate, whole,  half, find_roots,

@@ -2,11 +2,13 @@
 #include "common/simd/exponential.h"
 
 #include "common/simd/elementary_kernel.h"
+#include "common/simd/loop.h"
 #include "common/simd/scalar.h"
 
 #define LOOP(name)                                                                                 \
     static void run_##name(size_t n, const double *x, double *f)                                   \
     {                                                                                              \
+        INDEPENDENT_ITERATIONS                                                                     \
         for (size_t i = 0; i < n; i++)                                                             \
             f[i] = find_##name(x[i]);                                                              \
     }
