@@ -19,6 +19,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+CURRENT = ROOT / "build" / "release"
 RATIO_MAX = 1.05
 SAMPLE_SECONDS = 0.02  # a faster job is repeated within one sample
 # Memory layout biases all times of a process, and earlier jobs change when malloc returns pages.
@@ -37,12 +38,15 @@ for line in sys.stdin:
 """
 
 
+def make_environment(build: Path) -> dict[str, str]:
+    return {**os.environ, "PYTHONPATH": str(build / "python"), "OPENBLAS_NUM_THREADS": "1"}
+
+
 class Library:
     """Times `hillsweep.solve` in an interpreter that stays alive."""
 
     def __init__(self, build: Path, job: Path) -> None:
-        env = {**os.environ, "PYTHONPATH": str(build / "python"), "OPENBLAS_NUM_THREADS": "1"}
-        self.server = subprocess.Popen([sys.executable, "-c", SERVER, job], env=env, text=True,
+        self.server = subprocess.Popen([sys.executable, "-c", SERVER, job], env=make_environment(build), text=True,
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def start(self) -> None:
@@ -95,12 +99,12 @@ def find_interval(ratios: list[float]) -> tuple[float, float]:
     return sorted(ratios)[k], sorted(ratios)[-1 - k]
 
 
-def compare(kind: type[Library | Command], release: Path, job: Path, budget: float) -> float:
+def compare(kind: type[Library | Command], old: Path, new: Path, job: Path, budget: float) -> float:
     """Prints one row and returns its ratio."""
     pairs: list[tuple[float, float]] = []
     for _ in range(PROCESSES):
         if sum(map(sum, pairs)) < 2 * budget:
-            pairs += measure(kind(release, job), kind(ROOT / "build" / "release", job), budget / PROCESSES)
+            pairs += measure(kind(old, job), kind(new, job), budget / PROCESSES)
     ratios = [now / then for then, now in pairs]
     ratio, (low, high) = statistics.median(ratios), find_interval(ratios)
     then, now = (1e3 * statistics.median(column) for column in zip(*pairs, strict=True))
@@ -122,7 +126,7 @@ def main() -> int:
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
     kind = Command if args.run else Library
     print("example      release, ms today, ms  pairs  ratio   interval")
-    slower = [job.stem for job in jobs if compare(kind, args.build.resolve(), job, args.seconds) > RATIO_MAX]
+    slower = [job.stem for job in jobs if compare(kind, args.build.resolve(), CURRENT, job, args.seconds) > RATIO_MAX]
     print("more than 5 % slower:", ", ".join(slower) or "none")
     return 1 if slower else 0
 
