@@ -94,6 +94,12 @@ class WeakSingularities(unittest.TestCase):
         job = {"ddz": "-dz/(K + dz)", "start": [0, 1], "t": 3, "output": {"F": "z(3)"}}
         self.check(0.5 + widths.astype(WIDE), K=widths, **job)
 
+    def test_real_pole_of_a_negated_divisor(self):
+        widths = np.geomspace(1e-13, 1e-4, 90)
+        for ddz in "dz/(-K - dz)", "-K/(-(K + dz)) - 1":
+            job = {"ddz": ddz, "start": [0, 1], "t": 3, "output": {"F": "z(3)"}}
+            self.check(0.5 + widths.astype(WIDE), K=widths, **job)
+
 
 if __name__ == "__main__":
     unittest.main()
