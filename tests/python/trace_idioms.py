@@ -284,3 +284,13 @@ for name, force in (INTERPOLANTS | SAMPLED).items():
     idiom(1, 0)(drive(force), name)
 
 idiom(1, 0)(lambda y, t: [y[1], -np.interp(y[0], [-2, 0, 0.5, 2], [-3, 0, 1, 2])], "state_table")
+
+
+def look_up(table):
+    """The first state rests at a jump of the table."""
+    return lambda y, t: [0, table(y[0]) - y[1]]
+
+
+for kind, jump in {"nearest": 1, "nearest-up": 1, "next": 2, "previous": 2, "linear": 4}.items():
+    table = interpolate.interp1d([0, 2, 4], [1, 2, 3], kind, bounds_error=False, fill_value=0)
+    idiom(jump, 0)(look_up(table), f"state_at_a_jump_of_{kind}")

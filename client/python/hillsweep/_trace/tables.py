@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 import numpy as np
@@ -27,13 +27,17 @@ class Table:
     """A piecewise polynomial: coefficients[i, k] multiplies (x - breakpoints[i])^k.
 
     Further dimensions of the coefficients are those of the value. `outside` is "error", "constant",
-    "extrapolate" or "periodic".
+    "extrapolate" or "periodic". A breakpoint belongs to the piece on its right, unless it is in
+    `closed_ends`. That matters for a state, which may rest there; the job's "data" ignore it.
     """
 
-    def __init__(self, breakpoints: Any, coefficients: Any, outside: str) -> None:
+    def __init__(
+        self, breakpoints: Any, coefficients: Any, outside: str, closed_ends: Iterable[float] = ()
+    ) -> None:
         self.breakpoints = np.array(breakpoints, dtype=float)
         self.coefficients = np.asarray(coefficients) + 0.0
         self.outside = outside
+        self.closed_ends = frozenset(closed_ends)
         self._parts: dict[Any, Table] = {}
 
     def is_finite(self) -> bool:
@@ -51,14 +55,15 @@ class Table:
     def fill(self, below: Any, above: Any) -> Table:
         """The table with constant values outside its range; an error if they are NaN."""
         if np.isnan(below).all() and np.isnan(above).all():
-            return Table(self.breakpoints, self.coefficients, "error")
+            return Table(self.breakpoints, self.coefficients, "error", self.closed_ends)
         first, last = self.breakpoints[[0, -1]]
         ends = np.zeros((2, *self.coefficients.shape[1:]), self.coefficients.dtype)
         ends[0, 0], ends[1, 0] = below, above
         breakpoints = np.concatenate([[2 * first - last], self.breakpoints, [2 * last - first]])
-        return Table(
-            breakpoints, np.concatenate([ends[:1], self.coefficients, ends[1:]]), "constant"
-        )
+        coefficients = np.concatenate([ends[:1], self.coefficients, ends[1:]])
+        # The last piece of a staircase need not reach the last sample.
+        closed_ends = self.closed_ends | {last} if coefficients.shape[1] > 1 else self.closed_ends
+        return Table(breakpoints, coefficients, "constant", closed_ends)
 
     def __call__(self, x: Any) -> Any:
         """The value of a table of real numbers."""
@@ -102,7 +107,9 @@ class Table:
         if (index, part) not in self._parts:
             coefficients = part(self.coefficients[:, :, *index])
             outside = "extrapolate" if self.outside == "periodic" else self.outside
-            self._parts[index, part] = Table(self.breakpoints, coefficients, outside)
+            self._parts[index, part] = Table(
+                self.breakpoints, coefficients, outside, self.closed_ends
+            )
         return self._parts[index, part]
 
     def _apply_real(self, x: Any) -> Any:
@@ -129,7 +136,8 @@ class Table:
         if end - first > 1:
             middle = (first + end) // 2
             below, above = self._expand(x, first, middle), self._expand(x, middle, end)
-            return where(x < self.breakpoints[middle], below, above)
+            level = self.breakpoints[middle]
+            return where(x <= level if level in self.closed_ends else x < level, below, above)
         value = 0.0
         for coefficient in self.coefficients[first, ::-1].tolist():
             value = value * (x - self.breakpoints[first]) + coefficient
@@ -185,7 +193,8 @@ def _from_interp1d(f: Any) -> Table:
     else:
         middles = (f.x[1:] + f.x[:-1]) / 2 if f._kind.startswith("nearest") else f.x
         x = np.unique(np.concatenate([f.x[[0, -1]], middles]))
-        table = Table(x, np.moveaxis(f((x[1:] + x[:-1]) / 2), f.axis, 0)[:, None], "constant")
+        values = np.moveaxis(f((x[1:] + x[:-1]) / 2), f.axis, 0)[:, None]
+        table = Table(x, values, "constant", x[1:] if f._kind in ("nearest", "next") else ())
     if isinstance(f.fill_value, str):
         if table.coefficients.shape[1] > 1:
             return table
