@@ -37,6 +37,18 @@ class Zeros(unittest.TestCase):
         )
         assert_array_less(chart.error[name], useful)
 
+    def test_a_pole_at_the_initial_time_has_the_sign_of_its_side(self):
+        for end, signal, highest in (
+            (-0.25, "x/t", -4 * np.exp(P / 4)),
+            (0.25, "x/(t^2 - t)", -16 / 3 * np.exp(-P / 4)),
+            (0.25, "log(t) + 100 - x", math.log(0.25) + 100 - np.exp(-P / 4)),
+        ):
+            with self.subTest(signal):
+                output = {"low": f"min({signal})", "high": f"max({signal})"}
+                chart = solve("x' = -p*x", {"x": 1}, end, output, 1e-9)
+                assert_array_equal(chart["low"], -np.inf)
+                self.assert_covers(chart, "high", highest, 1e-6, 1e-13)
+
     def test_roots_of_the_positive_part(self):
         means = {
             "mean(sqrt(max(x, 0)))": mean_power(0.5) / 2,

@@ -69,6 +69,17 @@ static void make_signal_constant(struct system_work *w, size_t s, size_t k)
         row_of(w, w->dense, s * terms + order)[k] = 0;
 }
 
+/* At a pole, the sign of the infinity is that of a zero divisor, which says nothing about the side
+ * on which the step lies. The slope at the end of the step does. */
+static void orient_pole(struct system_work *w, const struct function *f, double *start, size_t k)
+{
+    if (!isinf(*start) || f->terms < 2 || !isfinite(f->series[k]))
+        return;
+    tape_run_second(w->program.tape);
+    if (f->series[w->lanes + k] * *start > 0)
+        *start = -*start;
+}
+
 uint32_t dense_check_signals(struct system_work *w)
 {
     size_t terms = (size_t)w->program.order + 1;
@@ -78,6 +89,7 @@ uint32_t dense_check_signals(struct system_work *w)
         FOR_LANES (k, w->program.signal[s].state == NO_INDEX ? find_not_finite(w, rows) : 0) {
             too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
             make_signal_constant(w, s, k);
+            orient_pole(w, &w->program.signal[s], &rows[k], k);
         }
     }
     return too_long;
