@@ -56,12 +56,29 @@ static void note_crossing(struct system_work *w, struct search *s, size_t k, dou
         w->lane[k].crossing = crossing;
 }
 
-/* A margin may dip below zero for less than the resolution of time, because the rounding error of
- * another crossing has given it a slope or a curvature. Returns a time after that dip, or 0 if
- * there is none. */
-static double skip_dip(const struct system_work *w, const struct margin *m, size_t k)
+/* Whether the solution has just left a surface that constrained a state of the function. */
+static bool follows_release(const struct system_work *w, const struct function *f, size_t k)
 {
-    const double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
+    for (size_t i = 0; w->program.surface_count > 0 && i < w->program.monitor_count; i++) {
+        const struct function *g = &w->program.monitor[i].argument;
+        for (size_t a = 0; surfaces_is_just_released(w, i, k) && a < g->partial_count; a++)
+            for (size_t b = 0; b < f->partial_count; b++)
+                if (g->partial[a].state == f->partial[b].state)
+                    return true;
+    }
+    return false;
+}
+
+/* A margin may dip below zero for less than the resolution of time, because the rounding error of
+ * another crossing has given it a slope or a curvature. After a sliding motion on its level, it may
+ * dip for as long as the margin of that surface. Returns a time after the dip, or 0 if there is
+ * none. */
+static double skip_dip(const struct system_work *w, const struct function *g,
+                       const struct margin *m, size_t k)
+{
+    double soon = REARM_STEPS * round_min_step(w, k) / fabs(w->program.unit[k]);
+    if (m->c[0] == 0 && follows_release(w, g, k))
+        soon = find_greater(MARGIN_SOON * w->step[k], soon);
     bool may_dip = false;
     for (int i = 1; i <= 2 && i + 1 < m->terms; i++)
         may_dip |= m->c[i] < 0 && -m->c[i] < soon * m->c[i + 1];
@@ -96,7 +113,8 @@ static double find_exit(const struct system_work *w, size_t index, struct margin
     bool is_sharp = m->event != NO_INDEX || (m->kind == GRAPH_FLOOR && !m->is_weight);
     if (is_sharp && is_double_root && margin->c[2] < 0)
         return 0; /* bisection would find it only where the margin exceeds its rounding error */
-    const double after_dip = m->event == NO_INDEX && m->held == NULL ? skip_dip(w, margin, k) : 0;
+    const double after_dip =
+        m->event == NO_INDEX && m->held == NULL ? skip_dip(w, &m->argument, margin, k) : 0;
     if (after_dip > 0)
         return margin_exit(margin, after_dip, w->step[k]);
     double at = margin_next_exit(margin, w->step[k]);
@@ -231,20 +249,26 @@ static double find_leading_sign(const struct system_work *w, const struct functi
     return 0;
 }
 
-/* An argument that starts from exactly 0 takes the side of its first nonzero term. Without one, a
- * Lyapunov exponent needs a trial of the sliding motion, which decides what happens to a
- * perturbation. */
+/* An argument that starts from exactly 0 takes the side of its first nonzero term, unless that is a
+ * residual of a release. Without such a term, a Lyapunov exponent needs a trial of the sliding
+ * motion, which decides what happens to a perturbation. */
 static void leave_zero(struct system_work *w, size_t index, struct search *s, size_t k)
 {
-    const double side = find_leading_sign(w, &w->program.monitor[index].argument, k);
+    const struct monitor *m = &w->program.monitor[index];
+    double side = find_leading_sign(w, &m->argument, k);
+    if (side != 0 && m->held == NULL && follows_release(w, &m->argument, k)) {
+        const struct margin other =
+            margin_create(m->argument.series + k, w->lanes, m->argument.terms,
+                          (struct bound){-side, 0}, w->step[k]);
+        side = skip_dip(w, &m->argument, &other, k) > 0 ? -side : side;
+    }
     if (side != 0) {
         w->end_error[k] = 0;
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
         return;
     }
     const bool needs_growth = w->tangent_count > w->error_tangents;
-    if (needs_growth && w->program.monitor[index].held != NULL &&
-        isnan(row_of(w, w->release_time, index)[k]))
+    if (needs_growth && m->held != NULL && isnan(row_of(w, w->release_time, index)[k]))
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
 }
 
