@@ -271,6 +271,7 @@ static void finish_extremum(struct observer *ob, size_t lane, enum trajectory_en
 const struct observer_kind extremum_observer = {.setup_bytes = sizeof(struct extremum_setup),
                                                 .workspace_bytes =
                                                     sizeof(struct extremum_workspace),
+                                                .ignores_shifts = true,
                                                 .plan = plan_extremum,
                                                 .create = create_extremum,
                                                 .destroy = destroy_extremum,

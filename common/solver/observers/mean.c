@@ -153,6 +153,7 @@ static void finish_mean(struct observer *ob, size_t lane, enum trajectory_end en
 
 const struct observer_kind mean_observer = {.setup_bytes = sizeof(struct mean_setup),
                                             .workspace_bytes = sizeof(struct mean_workspace),
+                                            .ignores_shifts = true,
                                             .plan = plan_mean,
                                             .start = start_mean,
                                             .step = step_mean,

@@ -16,6 +16,7 @@ struct observer;
 
 struct observer_kind {
     size_t setup_bytes, workspace_bytes; /* both begin as zeros */
+    bool ignores_shifts; /* in time, of a part of the trajectory within its window */
 
     /* Requests signals and point nodes, and fills in the setup, which owns no memory. */
     void (*plan)(struct observer_plan *plan, const struct observable *what, void *setup);

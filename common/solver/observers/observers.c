@@ -185,6 +185,25 @@ void observers_event(struct observers *o, const struct dense_step *step, size_t 
     update_lane(o, lane);
 }
 
+static bool is_near(const struct observers *o, size_t slot, size_t lane, struct uncertain time)
+{
+    return slot != NO_SLOT &&
+           fabs(observer_point_value(o, slot, lane).value - time.value) <= time.error;
+}
+
+bool observers_allow_shift(const struct observers *o, size_t lane, struct uncertain time)
+{
+    for (size_t i = 0; i < o->plan->shared->setup_count; i++) {
+        const struct observer *ob = &o->observer[i];
+        if (ob->due[lane] > o->direction[lane] * time.value + time.error)
+            continue;
+        if (!ob->setup->kind->ignores_shifts || ob->what->kind == OBSERVE_VALUE_AT ||
+            is_near(o, ob->setup->from, lane, time) || is_near(o, ob->setup->to, lane, time))
+            return false;
+    }
+    return fabs(o->lane[lane].final.value - time.value) > time.error;
+}
+
 double observers_begin_cycle(struct observers *o, size_t lane, const struct limit_cycle *cycle)
 {
     double limit = o->lane[lane].horizon;

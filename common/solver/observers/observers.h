@@ -76,6 +76,10 @@ uint32_t observers_step(struct observers *o, const struct dense_step *step);
 /* Reports an event at the end of a step, right after observers_step has seen that step. */
 void observers_event(struct observers *o, const struct dense_step *step, size_t lane, size_t event);
 
+/* Whether the observables keep valid errors if the trajectory is shifted in time, around the given
+ * time, by more than the errors of its steps describe. */
+bool observers_allow_shift(const struct observers *o, size_t lane, struct uncertain time);
+
 /* An interval after which the trajectory may repeat itself, apart from turns of its angles. */
 struct limit_cycle {
     double start;

@@ -29,9 +29,16 @@ static struct margin make_margin(const struct system_work *w, const struct monit
 }
 
 /* Whether a margin comes within its error of zero and turns back, so that the exact solution may or
- * may not cross. */
-static bool grazes(struct margin margin, double clearance, double step)
+ * may not cross. In a passage, the shift in time is no part of that error. */
+static bool grazes(const struct system_work *w, const struct function *g, struct margin margin,
+                   double clearance, size_t k)
 {
+    const double step = w->step[k];
+    if ((w->in_passage & lane_bit(k)) != 0 && clearance > 0)
+        clearance = passage_bound_error(w, g, k);
+    /* The step may start within the error. After sliding, its slope may consist of rounding. */
+    if (margin.c[0] > 0 && margin.c[0] <= clearance && w->program.surface_count == 0)
+        return margin.c[1] < 0 && margin_slope(&margin, step) > 0;
     margin.c[0] -= clearance;
     margin.looks = 0;
     return clearance > 0 && margin.c[0] > 0 && margin_slope(&margin, step) > 0 &&
@@ -213,7 +220,7 @@ static void search_lane(struct system_work *w, size_t index, struct search *s, s
     else if (at >= 0)
         note_exit(w, index, s, k, at, margin_slope(&margin, at), margin.bend,
                   margin_curvature(&margin, at));
-    else if (grazes(margin, s->monitor.clearance[k], w->step[k]))
+    else if (grazes(w, &w->program.monitor[index].argument, margin, s->monitor.clearance[k], k))
         w->grazed |= lane_bit(k);
 }
 

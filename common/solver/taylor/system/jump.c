@@ -99,8 +99,12 @@ void jump_measure(struct system_work *w, size_t k)
     const double rounding = UNIT_ROUNDOFF * fabs(w->program.time[k]);
     w->time_error[k] = find_delay(c, residual) + rounding;
     w->end_error[k] = find_delay(c, residual + inherited) + rounding;
-    if (jump_fires_event(w, k) && w->end_error[k] * c->bend > GRAZING_MAX * fabs(c->rate) &&
-        w->step[k] > 0)
+    double delay = w->end_error[k]; /* of the crossing along the path */
+    if ((w->in_passage & lane_bit(k)) != 0) {
+        delay = find_delay(c, residual + passage_bound_error(w, g, k));
+        w->end_error[k] = w->time_error[k] + inherited / fabs(c->rate);
+    }
+    if (jump_fires_event(w, k) && delay * c->bend > GRAZING_MAX * fabs(c->rate) && w->step[k] > 0)
         w->grazed |= lane_bit(k);
     w->time_error[k] = find_lesser(rests ? w->end_error[k] : w->time_error[k], w->span[k]);
     w->end_error[k] = find_lesser(w->end_error[k], w->span[k]);

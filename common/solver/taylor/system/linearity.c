@@ -166,6 +166,8 @@ static void stop_tracking(struct system_work *w, size_t k)
 
 void linearity_check(struct system_work *w, uint32_t lanes)
 {
+    w->in_passage = lanes != 0 ? passage_find(w, lanes & ~w->unreliable) : 0;
+    lanes &= ~w->in_passage;
     FOR_LANES (k, lanes) {
         double error = find_relative_error(w, k);
         if (isnan(error) || (has_uncertain_crossings(w, k) && !is_between_releases(w, k)))

@@ -235,7 +235,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
     if (l->has_unresolved_step && l->attempts == 1)
         return 1;
     if (l->has_used_shooting &&
-        (is_unreliable ? largest < SHOOTING_ERROR_MAX : excess <= SHOOTING_EXCESS))
+        (is_unreliable ? largest < SHOOTING_ERROR_MAX || l->passage.has_occurred
+                       : excess <= SHOOTING_EXCESS))
         return 1; /* further attempts take ordinary steps */
     bool is_relaxed = was_relaxed(w, k);
     if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
@@ -243,8 +244,9 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (is_unreliable)
         return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
-    if (!(excess < (is_relaxed ? RELAXED_GAIN : 1) * gain))
-        return 0;
+    if (!(excess <
+          (is_relaxed ? RELAXED_GAIN : 1) * gain)) /* errors in a passage may leave no digits */
+        return l->passage.has_occurred ? 16 * gain : 0;
     return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
 }
 

@@ -21,6 +21,7 @@
  *   table.c             the current piece of each tabulated function, with table_kernel.c
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
+ *   passage.c           exempts errors that are only a shift in time
  *   shooting*.c         consecutive steps of a single trajectory on the lanes
  *   cycle*.c            skips the repetitions of a limit cycle
  *   point.c             puts points on lanes, and judges, repeats or finishes them
@@ -68,6 +69,13 @@ struct crossing {
     double curvature;  /* the magnitude of that second derivative; 0: unknown */
 };
 
+/* See passage.c. */
+struct passage {
+    double shift;            /* in time, when it was last small; 0 if it has changed since then */
+    double transverse_error; /* relative to the peaks of the states */
+    bool has_occurred;       /* in this attempt */
+};
+
 struct lane {
     size_t point;
     double initial_time;
@@ -82,6 +90,7 @@ struct lane {
     double rescue_time;                 /* of the last implicit_rescue */
     double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
+    struct passage passage;
 };
 
 /* The polynomial of a table node on the lanes' current pieces. */
@@ -177,6 +186,7 @@ struct system_work {
     bool is_sparse;      /* so few are live that the kernels take one vector at a time */
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
+    uint32_t in_passage; /* the errors of this step are large, but only a shift in time */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
     uint32_t relaxed;    /* a step of this attempt has had a relaxed local tolerance */
     uint32_t fit_single; /* the tangents may be propagated in single precision */
@@ -518,6 +528,13 @@ uint32_t dense_hand_over(struct system_work *w);
 /* ---- linearity.c ---- */
 
 void linearity_check(struct system_work *w, uint32_t lanes);
+
+/* ---- passage.c ---- */
+
+/* Returns those of the lanes whose errors are large only because of a harmless shift in time. */
+uint32_t passage_find(struct system_work *w, uint32_t lanes);
+/* The error of a function on such a lane during its step, apart from that shift. */
+double passage_bound_error(const struct system_work *w, const struct function *f, size_t k);
 
 /* ---- point.c ---- */
 
