@@ -16,20 +16,24 @@ typedef double pair __attribute__((vector_size(2 * sizeof(double)), aligned(8)))
 
 /* ---- one step ---- */
 
+/* GCC keeps a vector in memory if it is wider than a register. */
+#define PART_POINTS (VECTOR_BYTES < 32 ? 2 : 4)
+typedef double part __attribute__((vector_size(PART_POINTS * sizeof(double)), aligned(8)));
+
 /* The step's answer to the load r[0..points): z at the points. Returns z(1) and z'(1). */
 INLINE pair apply_step(const struct step *s, int points, const double *r, double *z)
 {
-    quad sum[GAUSS_MAX / 4];
+    part sum[GAUSS_MAX / PART_POINTS];
     pair end = {0};
-    for (int k = 0; k < points / 4; k++)
-        sum[k] = (quad){0};
+    for (int k = 0; k < points / PART_POINTS; k++)
+        sum[k] = (part){0};
     for (int l = 0; l < points; l++) {
-        for (int k = 0; k < points / 4; k++)
-            sum[k] += READ_QUAD(&s->m[l + 2][4 * k]) * r[l];
+        for (int k = 0; k < points / PART_POINTS; k++)
+            sum[k] += *(const part *)(const void *)&s->m[l + 2][PART_POINTS * k] * r[l];
         end += READ_PAIR(&s->m[l + 2][points]) * r[l];
     }
-    for (int k = 0; k < points / 4; k++)
-        QUAD(&z[4 * k]) = sum[k];
+    for (int k = 0; k < points / PART_POINTS; k++)
+        *(part *)(void *)&z[PART_POINTS * k] = sum[k];
     return end;
 }
 
