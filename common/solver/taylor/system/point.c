@@ -244,8 +244,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
         return 0;
     if (is_unreliable)
         return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
-    if (!(excess <
-          (is_relaxed ? RELAXED_GAIN : 1) * gain)) /* errors in a passage may leave no digits */
+    /* Even if the tolerance is out of reach, the errors in a passage may be worth reducing. */
+    if (!(excess < (is_relaxed ? RELAXED_GAIN : 1) * gain))
         return l->passage.has_occurred ? 16 * gain : 0;
     return (l->attempts + 1 < ATTEMPTS_MAX ? 8 : LAST_REDUCTION) * excess;
 }
