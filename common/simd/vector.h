@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Compilers do not find the instructions of x86 for masks, maxima and minima by themselves. */
+/* Compilers do not find the instructions for masks, maxima and minima by themselves. */
 #if defined(__AVX512DQ__) && VECTOR_BYTES == 64
 #include <immintrin.h>
 #define NATIVE_LANES(mask) _mm512_movepi64_mask((__m512i)(mask))
@@ -24,6 +24,11 @@
 #define NATIVE_LANES(mask) __builtin_ia32_movmskpd((vector)(mask))
 #define NATIVE_MAX         __builtin_ia32_maxpd
 #define NATIVE_MIN         __builtin_ia32_minpd
+#elif defined(__wasm_simd128__)
+#include <wasm_simd128.h>
+#define NATIVE_LANES(mask) wasm_i64x2_bitmask((v128_t)(mask))
+#define NATIVE_MAX(x, y)   (vector) wasm_f64x2_pmax((v128_t)(y), (v128_t)(x))
+#define NATIVE_MIN(x, y)   (vector) wasm_f64x2_pmin((v128_t)(y), (v128_t)(x))
 #endif
 
 typedef double vector __attribute__((vector_size(VECTOR_BYTES)));
@@ -84,6 +89,9 @@ static inline bits lane_mask(uint32_t set, size_t at)
 {
 #ifdef NATIVE_MASK
     return (bits)NATIVE_MASK(set >> at);
+#elif WIDTH == 2
+    static const bits masks[] = {{0, 0}, {-1, 0}, {0, -1}, {-1, -1}};
+    return masks[set >> at & 3];
 #else
     bits bit;
     for (int i = 0; i < WIDTH; i++)
@@ -99,7 +107,11 @@ static inline int any(bits mask)
 
 static inline vector absolute(vector x)
 {
+#ifdef __wasm_simd128__ /* browsers take several instructions to load a constant */
+    return (vector)wasm_f64x2_abs((v128_t)x);
+#else
     return (vector)((bits)x & INT64_MAX);
+#endif
 }
 
 /* `yes` where the mask is set, else `no`. */
@@ -129,9 +141,13 @@ static inline vector smaller(vector x, vector y)
 
 static inline vector root(vector v)
 {
+#ifdef __wasm_simd128__
+    return (vector)wasm_f64x2_sqrt((v128_t)v);
+#else
     for (int i = 0; i < WIDTH; i++)
         v[i] = sqrt(v[i]);
     return v;
+#endif
 }
 
 #endif

@@ -36,11 +36,21 @@ typedef float half_pack __attribute__((vector_size(VECTOR_BYTES / PARTS)));
 #define WIDEN(half)            __builtin_convertvector(half, vector)
 #endif
 
+#ifdef __wasm_simd128__
+#define NATIVE_PACK_MAX(x, y) (pack) wasm_f32x4_pmax((v128_t)(y), (v128_t)(x))
+#define NATIVE_PACK_MIN(x, y) (pack) wasm_f32x4_pmin((v128_t)(y), (v128_t)(x))
+#endif
+
 static inline pack pack_from(const vector part[PARTS])
 {
+#ifdef __wasm_simd128__ /* clang would convert the lanes one by one */
+    return (pack)wasm_i64x2_shuffle(wasm_f32x4_demote_f64x2_zero((v128_t)part[0]),
+                                    wasm_f32x4_demote_f64x2_zero((v128_t)part[1]), 0, 2);
+#else
     half_pack low = __builtin_convertvector(part[0], half_pack);
     half_pack high = __builtin_convertvector(part[1], half_pack);
     return JOIN_HALVES(low, high);
+#endif
 }
 
 static inline void unpack(pack x, vector part[PARTS])

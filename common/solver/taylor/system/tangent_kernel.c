@@ -92,7 +92,7 @@ SPECIALISED void eliminate_row(struct error_matrix *a, size_t n, size_t i, doubl
 /* Replaces the matrix L of the tangents by a triangular one with the product L L^T + D^2, where D
  * holds the local errors: the LQ factorisation of [L D], by modified Gram-Schmidt. Cholesky's
  * method would lose the short axes of a long and thin ellipsoid. The vectors of a group take turns,
- * which hides the latency of the roots. */
+ * which hides the latency of the roots. There are at most 4 states. */
 SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
 {
     struct error_matrix a[GROUP_MAX];
@@ -100,8 +100,10 @@ SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t
     double *tangent = w->tangent + at;
     for (size_t u = 0; u < count; u++)
         load_matrix(tangent + u * WIDTH, w->local + at + u * WIDTH, lanes, n, &a[u]);
-    FOR_EACH (i, n)
-        for (size_t u = 0; u < count; u++)
+    /* Clang unrolls so large a loop only on request, and its count must be a constant by then. */
+#pragma GCC unroll 4
+    for (size_t i = 0; i < 4; i++)
+        for (size_t u = 0; i < n && u < count; u++)
             eliminate_row(&a[u], n, i, tangent + i * n * lanes + u * WIDTH, lanes);
 }
 
