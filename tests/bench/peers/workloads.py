@@ -368,6 +368,12 @@ KURAMOTO = {
     for i in range(3)
 }
 
+HODGKIN_HUXLEY = {
+    "V": "k - 120*m^3*h*(V - 50) - 36*(n^2)^2*(V + 77) - 0.3*(V + 54.4)",
+    "m": "0.1*(V + 40)/(1 - exp(-(V + 40)/10))*(1 - m) - 4*exp(-(V + 65)/18)*m",
+    "h": "0.07*exp(-(V + 65)/20)*(1 - h) - h/(1 + exp(-(V + 35)/10))",
+    "n": "0.01*(V + 55)/(1 - exp(-(V + 55)/10))*(1 - n) - 0.125*exp(-(V + 65)/80)*n",
+}
 VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other functions
     "pendulum8": lambda n: grid("-k*sin(z)", 200 * n, spread(k=8)),
     "pendulum16": lambda n: grid("-k*sin(z)", 200 * n, spread(k=16)),
@@ -379,6 +385,10 @@ VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other fun
     "kepler": lambda n: system(KEPLER, [1, 0, 0, "k"], 30, linspace(0.7, 1.2, 100 * n)),
     "kuramoto": lambda n: system(KURAMOTO, range(3), 50, linspace(0.02, 0.2, 50 * n)),
     "repressilator": lambda n: system(REPRESSILATOR, [1, 2, 3], 30, linspace(2, 3, 50 * n)),
+    "hodgkin_huxley": lambda n: system(
+        HODGKIN_HUXLEY, [-65, 0.05, 0.6, 0.32], 30, linspace(7, 20, 20 * n)
+    ),
+    "long_quartic": lambda n: grid("-k*z - z^3", 200 * n, spread(k=64)),
 }
 ROWS = CASES | VARIATIONS
 
