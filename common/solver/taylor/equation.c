@@ -266,6 +266,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
         s->argument = tape_row_of(e->tape, n->a);
         s->terms = find_fewer(e->graph.node[n->a].degree + 1, e->order);
         s->side = tape_row_of(e->tape, nodes[i].node);
+        s->ceiling = n->op == GRAPH_CEILING ? tape_row_of(e->tape, n->b) : NULL;
         s->kind = n->op;
         s->range = graph_find_range(&e->graph, n->a);
         s->is_divisor = graph_marks_zero(n->op) && is_divisor(&e->graph, n->a);

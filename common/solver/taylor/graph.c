@@ -38,6 +38,7 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     case GRAPH_DROP:
     case GRAPH_RISE:
     case GRAPH_EXPONENT:
+    case GRAPH_CEILING:
     case GRAPH_FALL:
     case GRAPH_REMOVABLE:
     case GRAPH_EDGE:

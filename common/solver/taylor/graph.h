@@ -39,6 +39,7 @@ enum graph_op {
     GRAPH_DROP,      /* ... or this one's a < 0: what z'' has more on its upper and lower side */
     GRAPH_RISE,      /* marks, which nothing uses: a may not rise by much in a step, ... */
     GRAPH_EXPONENT,  /* ... unless it is the argument of an e^a that has overflowed, ... */
+    GRAPH_CEILING,   /* ... nor pass b, which is constant over a step, ... */
     GRAPH_FALL,      /* ... nor |a| fall to a fraction, for 1 / a or a root, ... */
     GRAPH_REMOVABLE, /* ... or for a quotient whose numerator may vanish with a, ... */
     GRAPH_EDGE,      /* ... nor |a| come down from where tanh a is 1 */
@@ -50,10 +51,6 @@ enum graph_op {
 #define GRAPH_T       0    /* time, the first input of every graph */
 #define GRAPH_ENDLESS 1000 /* degree of what is no polynomial in t */
 #define GRAPH_NONE    (-1) /* no node: zero */
-
-/* A term that is smaller than e^-30 is invisible in a series, so the argument of exp may rise by no
- * more in one step. */
-#define GRAPH_RISE_MAX 30.0
 
 static inline bool graph_marks_zero(enum graph_op op)
 {

@@ -444,14 +444,7 @@ static int whole_power(struct graph *g, int x, int power)
 #define POWER_HUGE 2000 /* so high a power is visible only where |x| is near 1 */
 #define POWER_LESS 40.0 /* what is smaller than e^-40 does not matter */
 #define POWER_MILD 16   /* up to this, a power of the states has no narrow pulses */
-#define POWER_RISE (GRAPH_RISE_MAX / 4) /* e-folds by which a power may grow in a step */
-
-/* 1 if a node that is constant over a step is at least the level, else 0. */
-static int reaches(struct graph *g, int node, double level)
-{
-    int excess = graph_subtract(g, node, graph_constant(g, level));
-    return graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
-}
+#define POWER_RISE 7.5  /* e-folds by which bound_rise lets a power grow in a step */
 
 /* A high power that is next to 0 may be a pulse to come. (x^2 + d)^(n/2) is no less, and 1 / e^40
  * where x is 0; its fourth power is marked, as the series of x^n is blind there, not that of e^x.
@@ -462,25 +455,22 @@ static int bound_rise(struct graph *g, int x, int d, int twice_n)
     const struct graph_factors sum = graph_factor(g, graph_add(g, add_square(g, x), d));
     int slope = graph_divide(g, graph_constant(g, 1), sum.mantissa);
     int log = graph_add(g, add_function(g, elementary_log, sum.mantissa, slope), sum.exponent);
-    int is_huge = reaches(g, twice_n, 2 * POWER_HUGE);
+    int excess = graph_subtract(g, twice_n, graph_constant(g, 2 * POWER_HUGE));
+    int is_huge = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
     int quadratic = graph_multiply(g, graph_constant(g, 0.25),
                                    graph_subtract(g, add_square(g, x), graph_constant(g, 1)));
     return graph_multiply(g, twice_n, graph_hold(g, is_huge, log, quadratic));
 }
 
-/* The same limit from a multiple of x^2, where x^2 + d may grow by `growth` times its value. The
- * series of the logarithm costs more, and shortens the steps near every zero of x. */
-static int bound_mild_rise(struct graph *g, int x, int d, int growth)
+/* The same limit as a level for x^2. The series of the logarithm costs more, and shortens the steps
+ * near every zero of x. The level must not be a part of the argument, which an implicit step
+ * evaluates again at each stage. */
+static void mark_ceiling(struct graph *g, int x, int d, double n)
 {
     int square = add_square(g, x);
     int start = graph_add(g, graph_make(g, GRAPH_MAGNITUDE, square, GRAPH_NONE), d);
-    int room = graph_multiply(g, growth, start);
-    return graph_multiply(g, graph_divide(g, graph_constant(g, GRAPH_RISE_MAX), room), square);
-}
-
-static bool may_rise_mildly(const struct graph *g, int x)
-{
-    return g->node[x].may_slide && !g->node[x].is_exponential;
+    int end = graph_multiply(g, add_constant(g, exp(2 * POWER_RISE / n)), start);
+    graph_make(g, GRAPH_CEILING, square, graph_subtract(g, end, d));
 }
 
 static void mark_power(struct graph *g, int x, double n)
@@ -488,10 +478,10 @@ static void mark_power(struct graph *g, int x, double n)
     if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
-    add_mark(g, GRAPH_RISE,
-             n <= POWER_MILD && may_rise_mildly(g, x)
-                 ? bound_mild_rise(g, x, d, add_constant(g, expm1(2 * POWER_RISE / n)))
-                 : bound_rise(g, x, d, add_constant(g, 2 * n)));
+    if (n <= POWER_MILD && g->node[x].may_slide && !g->node[x].is_exponential)
+        mark_ceiling(g, x, d, n);
+    else
+        add_mark(g, GRAPH_RISE, bound_rise(g, x, d, add_constant(g, 2 * n)));
 }
 
 /* The same for an exponent that differs between points. The mark is constant where that is low. */
@@ -499,15 +489,11 @@ static void mark_variable_power(struct graph *g, int x, int n)
 {
     if (g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
-    int is_high = reaches(g, n, POWER_SEEN);
-    n = graph_hold(g, is_high, graph_constant(g, POWER_SEEN), n);
-    int d = make_exp(g, graph_divide(g, graph_constant(g, -2 * POWER_LESS), n), GRAPH_NONE);
+    int lowest = graph_constant(g, POWER_SEEN), excess = graph_subtract(g, n, lowest);
+    int is_high = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
+    int limited = graph_add(g, lowest, graph_multiply(g, is_high, excess));
+    int d = make_exp(g, graph_divide(g, graph_constant(g, -2 * POWER_LESS), limited), GRAPH_NONE);
     int rise = bound_rise(g, x, d, graph_add(g, n, n));
-    if (may_rise_mildly(g, x)) {
-        int folds = graph_divide(g, graph_constant(g, 2 * POWER_RISE), n);
-        int mild = bound_mild_rise(g, x, d, make_expm1(g, folds, GRAPH_NONE));
-        rise = graph_hold(g, reaches(g, n, POWER_MILD), mild, rise);
-    }
     add_mark(g, GRAPH_RISE, graph_hold(g, is_high, graph_constant(g, 1), rise));
 }
 

@@ -75,6 +75,7 @@ struct switch_rows {
     const double *argument; /* series, of so many terms */
     int terms;
     double *side; /* its sign, or the whole number below it */
+    const double *ceiling; /* of a GRAPH_CEILING; else NULL */
     const double *by_z[GRAPH_COMPONENTS], *by_dz[GRAPH_COMPONENTS]; /* of the argument */
     const double *by_w;
     const double *noise; /* the rounding error of the argument in units of 2^-53; NULL: none */

@@ -10,8 +10,11 @@
 /* Usual searches end sooner. With subnormal coefficients a full one takes milliseconds. */
 #define LOOKS_PER_POLL 64
 
-#define RISE_FROM (-700.0) /* up to here exp underflows, and its argument may rise freely */
-#define RISE_TO   710.0    /* an exp that has overflowed is unused, or ends the integration */
+/* A term that is smaller than e^-30 is invisible in a series, so the argument of exp may rise by no
+ * more in one step, unless exp underflows. */
+#define RISE_MAX  30.0
+#define RISE_FROM (-700.0)
+#define RISE_TO   710.0 /* an exp that has overflowed is unused, or ends the integration */
 /* A divisor or the argument of a root may fall to this fraction in one step. */
 #define FALL_MAX 1e-3
 /* tanh is 1 beyond EDGE, and 1 - tanh has few correct digits beyond EDGE_END. There its argument
@@ -38,7 +41,7 @@ struct bound margin_floor_bound(struct graph_range range, double side, bool uppe
 
 static inline struct bound bound_rise(double x, double x_max)
 {
-    const double level = find_greater(x + GRAPH_RISE_MAX, RISE_FROM);
+    const double level = find_greater(x + RISE_MAX, RISE_FROM);
     return (struct bound){x > x_max ? 0 : -1, x < RISE_FROM / FALL_MAX ? FALL_MAX * x : level};
 }
 
@@ -54,10 +57,11 @@ static inline struct bound bound_mark(enum graph_op kind, double x)
 }
 
 void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
-                        double *restrict sign, double *restrict level)
+                        const double *ceiling, double *restrict sign, double *restrict level)
 {
     for (size_t k = 0; k < lanes; k++) {
-        const struct bound b = bound_mark(kind, argument[k]);
+        const struct bound b =
+            ceiling != NULL ? (struct bound){-1, ceiling[k]} : bound_mark(kind, argument[k]);
         sign[k] = b.sign;
         level[k] = b.level;
     }

@@ -19,9 +19,10 @@ struct bound {
     double sign, level;
 };
 
-/* The bounds of a mark on a row of lanes, from its argument at the start of the step. */
+/* The bounds of a mark on a row of lanes, from its argument at the start of the step. Only a
+ * GRAPH_CEILING has the row `ceiling`. */
 void margin_bound_marks(enum graph_op kind, size_t lanes, const double *argument,
-                        double *restrict sign, double *restrict level);
+                        const double *ceiling, double *restrict sign, double *restrict level);
 
 /* The lower or the upper bound of a GRAPH_FLOOR on the given side. */
 struct bound margin_floor_bound(struct graph_range range, double side, bool upper);

@@ -258,7 +258,7 @@ struct limits {
 static void find_limits(const struct switch_rows *s, int upper, struct limits *l)
 {
     if (is_mark(s)) {
-        margin_bound_marks(s->kind, LANES, s->argument, l->sign, l->level);
+        margin_bound_marks(s->kind, LANES, s->argument, s->ceiling, l->sign, l->level);
         return;
     }
     for (size_t k = 0; k < LANES; k++) {

@@ -4,6 +4,8 @@
 #include "common/solver/taylor/tape_plan.h"
 
 #include "common/base/buf.h"
+#include <math.h>
+#include <string.h>
 
 /* ---- what is needed, and when ---- */
 
@@ -139,6 +141,24 @@ static bool is_affine(const struct tape *t, int n)
     return true;
 }
 
+/* Whether a factor is made of a few numbers of moderate size. Two other factors are not combined,
+ * because their product may overflow or underflow. */
+static bool is_number(const struct graph *g, int n, int depth)
+{
+    const struct graph_node *x = &g->node[n];
+    if (x->op == GRAPH_CONSTANT)
+        return fabs(x->value) > 0x1p-32 && fabs(x->value) < 0x1p32;
+    if (x->op == GRAPH_NEGATE)
+        return is_number(g, x->a, depth);
+    return (x->op == GRAPH_MULTIPLY || x->op == GRAPH_DIVIDE || x->op == GRAPH_HELD) && depth > 0 &&
+           is_number(g, x->a, depth - 1) && is_number(g, x->b, depth - 1);
+}
+
+static bool may_combine(const struct graph *g, int first, int second)
+{
+    return is_number(g, first, 3) || is_number(g, second, 3);
+}
+
 /* Adds the parts of node n times `by`, which is constant over a step. Sums that nothing else uses
  * are taken apart, and so is one product by such a constant. A series also combines nested factors,
  * and has no constant parts. `pending` operands of enclosing sums still need room. */
@@ -153,7 +173,8 @@ static void take_apart(const struct tape *t, int n, int by, bool is_top, int pen
     bool is_free = is_top || t->plan[n].uses == 1 || (parts->may_distribute && is_affine(t, n));
     bool splits = is_free && is_sum(&x) && parts->count + 2 < PARTS_MOST &&
                   (is_plain || parts->may_distribute);
-    bool scales = is_plain || (is_free && parts->may_distribute);
+    bool scales = is_plain || (is_free && parts->may_distribute && is_linear(t, &x) &&
+                               may_combine(g, by, x.op == GRAPH_DIVIDE ? x.b : x.a));
     if (splits && x.op == GRAPH_NEGATE) {
         take_apart(t, x.a, graph_negate(g, by), false, pending, parts);
     } else if (splits && parts->count + pending <= PARTS_MOST) {
@@ -162,10 +183,35 @@ static void take_apart(const struct tape *t, int n, int by, bool is_top, int pen
     } else if (scales && is_scaled(t, &x)) {
         take_apart(t, x.b, graph_multiply(g, by, x.a), false, pending, parts);
     } else if (scales && parts->may_distribute && has_constant_divisor(g, &x)) {
-        take_apart(t, x.a, graph_divide(g, by, x.b), false, pending, parts);
+        const int reciprocal = graph_divide(g, graph_constant(g, 1), x.b);
+        take_apart(t, x.a, graph_multiply(g, by, reciprocal), false, pending, parts);
     } else {
         parts->part[parts->count++] =
             (struct part){remove_size(t, n, parts), remove_size(t, by, parts)};
+    }
+}
+
+static bool are_opposite(const struct graph *g, int a, int b)
+{
+    const struct graph_node *x = &g->node[a], *y = &g->node[b];
+    if (x->op == GRAPH_CONSTANT && y->op == GRAPH_CONSTANT)
+        return x->value == -y->value && fabs(x->value) != 1;
+    return (x->op == GRAPH_NEGATE && x->a == b) || (y->op == GRAPH_NEGATE && y->a == a);
+}
+
+/* Moves the parts of each c (a - b) to the front of the sum. They then cancel exactly if a = b, so
+ * that coupled states which are equal remain so. */
+static void advance_differences(const struct graph *g, struct parts *parts)
+{
+    struct part *front = parts->part;
+    for (struct part *p = front; p + 1 < parts->part + parts->count; p++) {
+        if (!are_opposite(g, p[0].by, p[1].by))
+            continue;
+        const struct part pair[] = {p[0], p[1]};
+        memmove(front + 2, front, (size_t)(p - front) * sizeof *p);
+        memcpy(front, pair, sizeof pair);
+        front += 2;
+        p++;
     }
 }
 
@@ -173,6 +219,8 @@ struct parts tape_find_parts(const struct tape *t, int n, bool is_value)
 {
     struct parts parts = {.may_distribute = !is_value};
     take_apart(t, n, graph_constant(t->graph, 1), true, 0, &parts);
+    if (!is_value)
+        advance_differences(t->graph, &parts);
     return parts;
 }
 

@@ -323,7 +323,8 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
         return;
     }
     if (m->kind != GRAPH_FLOOR) {
-        margin_bound_marks(m->kind, w->lanes, m->argument.series, search->sign, search->level);
+        margin_bound_marks(m->kind, w->lanes, m->argument.series, m->ceiling, search->sign,
+                           search->level);
         return;
     }
     FOR_LANES (k, lanes) {

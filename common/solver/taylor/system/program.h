@@ -79,6 +79,7 @@ struct monitor {
     struct graph_range range; /* of the argument */
     size_t event;             /* or NO_INDEX */
     double *side;             /* row; NULL for a mark */
+    const double *ceiling;    /* row of a GRAPH_CEILING; else NULL */
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;

@@ -1,0 +1,46 @@
+"""Powers whose base vanishes, products of pulses, and sums that must cancel exactly."""
+
+import math
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal, assert_array_less
+
+
+class Series(unittest.TestCase):
+    def setUp(self):
+        warnings.simplefilter("ignore")
+
+    def expect_integral(self, rate, end, exact, **axes):
+        forms = [
+            {"equations": f"x' = {rate}", "start": {"x": 1}, "output": {"F": f"x({end})"}},
+            {"ddz": f"{rate} + 1e-30*sin(z)", "start": [0, 1], "output": {"F": f"dz({end})"}},
+        ]
+        for form in forms:
+            with self.subTest(**form):
+                chart = hs.solve(t=end, **form, **axes)
+                assert_array_less(chart.error["F"], 1e-6)
+                assert_array_less(abs(chart["F"] - 1 - exact), chart.error["F"] + 1e-14)
+
+    def test_a_base_that_touches_zero(self):
+        a = np.linspace(0.55, 1, 16)
+        squared = 30 + 2 * np.sin(20 * a) / a + np.sin(40 * a) / (4 * a)
+        exact = np.array([20 + np.sin(20 * a) / a, squared])
+        self.expect_integral("(1 + cos(a*t))^p", 20, exact, p=[1, 2], a=a)
+
+    def test_equal_states_remain_equal_under_an_unstable_coupling(self):
+        for force in ("a*({})", "({})/a/3", "0.3*(a*({}))"):
+            equations = [f"{x}' = {force.format(f'{x} - {y}')} + sin(t)" for x, y in ("xy", "yx")]
+            job = {"start": {"x": 0.3, "y": 0.3}, "t": 30, "output": {"F": "x(30) - y(30)"}}
+            assert_array_equal(hs.solve(equations, a=np.linspace(0.3, 2, 8), **job)["F"], 0)
+
+    def test_factors_whose_product_would_overflow(self):
+        output = {"F": "x(1)", "slope": "diff(x(1), p)"}
+        chart = hs.solve("x' = -(p*x)/p", start={"x": 1}, t=1, output=output, p=[1e-200, 1])
+        assert_array_less(abs(chart["F"] - math.exp(-1)), 1e-12)
+
+
+if __name__ == "__main__":
+    unittest.main()
