@@ -30,6 +30,13 @@ class Series(unittest.TestCase):
         exact = np.array([20 + np.sin(20 * a) / a, squared])
         self.expect_integral("(1 + cos(a*t))^p", 20, exact, p=[1, 2], a=a)
 
+    def test_a_product_of_pulses_is_not_missed(self):
+        a, pulse = np.linspace(1, 3, 8), "exp(-(a*t - c)^2)"
+        distinct = "*".join(f"exp(-{k}*(a*t - c)^2)" for k in (0.75, 0.875, 1, 1.125, 1.25))
+        cases = [(f"{pulse}^4", 4), (f"{pulse}^6", 6), (f"({pulse}^2)^5", 10), (distinct, 5)]
+        for rate, n in cases:
+            self.expect_integral(rate, 50, math.sqrt(math.pi / n) / a, c=[5, 6, 8, 12, 30], a=a)
+
     def test_equal_states_remain_equal_under_an_unstable_coupling(self):
         for force in ("a*({})", "({})/a/3", "0.3*(a*({}))"):
             equations = [f"{x}' = {force.format(f'{x} - {y}')} + sin(t)" for x, y in ("xy", "yx")]

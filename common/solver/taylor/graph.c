@@ -51,22 +51,24 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     }
 }
 
-static bool is_exponential(const struct graph *g, const struct graph_node *n)
+static int count_exponentials(const struct graph *g, const struct graph_node *n)
 {
+    const int x = n->a >= 0 ? g->node[n->a].exponentials : 0;
+    const int y = n->b >= 0 ? g->node[n->b].exponentials : 0;
     switch (n->op) {
     case GRAPH_FUNCTION:
         return n->degree > 0 && (n->function == elementary_exp || n->function == elementary_expm1 ||
                                  n->function == elementary_sinh || n->function == elementary_cosh);
     case GRAPH_ADD:
     case GRAPH_SUBTRACT:
-    case GRAPH_MULTIPLY:
-        return g->node[n->a].is_exponential || g->node[n->b].is_exponential;
     case GRAPH_NEGATE:
-        return g->node[n->a].is_exponential;
+        return find_largest(x, y);
+    case GRAPH_MULTIPLY:
+        return x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
     case GRAPH_DIVIDE:
-        return g->node[n->a].is_exponential && g->node[n->b].degree == 0;
+        return g->node[n->b].degree == 0 ? x : 0;
     default:
-        return false;
+        return 0;
     }
 }
 
@@ -104,7 +106,7 @@ static int find_node(struct graph *g, struct graph_node n)
     }
     n.degree = degree_of(g, n.op, n.a, n.b);
     n.may_slide = (n.a >= 0 && g->node[n.a].may_slide) || (n.b >= 0 && g->node[n.b].may_slide);
-    n.is_exponential = is_exponential(g, &n);
+    n.exponentials = count_exponentials(g, &n);
     n.next = *bucket;
     g->node[g->count] = n;
     return *bucket = g->count++;

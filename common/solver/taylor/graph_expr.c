@@ -2,6 +2,7 @@
  * derivative, which is another node; what has kinks or jumps is made of switches. */
 #include "common/solver/taylor/graph.h"
 
+#include "common/base/buf.h"
 #include "common/simd/elementary.h"
 #include "common/solver/taylor/graph_factor.h"
 #include <assert.h>
@@ -24,6 +25,21 @@ static void add_mark(struct graph *g, enum graph_op op, int x)
         graph_make(g, op, x, GRAPH_NONE);
 }
 
+/* A product of several pulses rises faster than the marks of its factors allow for. Their arguments
+ * are marked again, times about the number of factors. */
+static void mark_exponentials(struct graph *g, int product)
+{
+    const int count = g->node[product].exponentials;
+    if (count <= 2)
+        return;
+    const int factor = graph_constant(g, count <= 6 ? 4 : 16);
+    int *uses = graph_count_uses(g, &product, 1);
+    for (int n = 0; n < product; n++)
+        if (uses[n] > 0 && g->node[n].function == elementary_exp && g->node[n].degree > 0)
+            add_mark(g, GRAPH_EXPONENT, graph_multiply(g, factor, g->node[n].a));
+    mem_free(uses);
+}
+
 /* The later terms of the square of a root cancel to rounding errors, at times exactly, and then
  * allow any step. A mark keeps the step within the radius of convergence of the root itself. */
 static int make_mul(struct graph *g, int x, int y)
@@ -34,6 +50,7 @@ static int make_mul(struct graph *g, int x, int y)
         n = g->node[n.op == GRAPH_NEGATE ? n.a : n.b];
     if (n.op == GRAPH_MULTIPLY && n.a == n.b && g->node[n.a].op == GRAPH_ROOT)
         add_mark(g, GRAPH_REMOVABLE, n.a);
+    mark_exponentials(g, product);
     return product;
 }
 
@@ -144,7 +161,7 @@ static int add_quotient(struct graph *g, int a, int b)
     int rest = g->node[b].may_slide ? cancel_factor(g, a, b) : GRAPH_NONE;
     if (rest != GRAPH_NONE)
         return rest;
-    if (!g->node[b].is_exponential)
+    if (g->node[b].exponentials == 0)
         return divide_with_mark(g, a, b);
     const struct graph_factors above = graph_factor(g, a), below = graph_factor(g, b);
     int ratio = graph_factor_ratio(g, above.exponent, below.exponent);
@@ -218,7 +235,7 @@ static int make_log1p(struct graph *g, int x, int y)
     (void)y;
     const struct graph_node n = g->node[x];
     int one = add_constant(g, 1), exponent = graph_constant(g, 0);
-    if (n.is_exponential && n.function == elementary_exp) { /* max(a, 0) + log1p(exp(-|a|)) */
+    if (n.exponentials > 0 && n.function == elementary_exp) { /* max(a, 0) + log1p(exp(-|a|)) */
         exponent = graph_factor(g, graph_add(g, one, x)).exponent;
         x = make_exp(g, graph_subtract(g, n.a, graph_add(g, exponent, exponent)), GRAPH_NONE);
     }
@@ -437,7 +454,7 @@ static int whole_power(struct graph *g, int x, int power)
     if (g->node[x].op == GRAPH_ROOT && power % 2 != 0)
         return graph_multiply(g, whole_power(g, g->node[x].a, power / 2), x);
     int half = whole_power(g, x, power / 2), whole = add_square(g, half);
-    return power % 2 != 0 ? graph_multiply(g, whole, x) : whole;
+    return power % 2 != 0 ? make_mul(g, whole, x) : whole;
 }
 
 #define POWER_SEEN 6    /* so high a power shows in a series that begins where it is 0 */
@@ -478,7 +495,7 @@ static void mark_power(struct graph *g, int x, double n)
     if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
-    if (n <= POWER_MILD && g->node[x].may_slide && !g->node[x].is_exponential)
+    if (n <= POWER_MILD && g->node[x].may_slide && g->node[x].exponentials == 0)
         mark_ceiling(g, x, d, n);
     else
         add_mark(g, GRAPH_RISE, bound_rise(g, x, d, add_constant(g, 2 * n)));
@@ -527,7 +544,7 @@ static int make_pow(struct graph *g, int x, int y)
         mark_variable_power(g, x, y);
     bool is_half_integer =
         n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice);
-    if (is_half_integer && !g->node[x].is_exponential) {
+    if (is_half_integer && g->node[x].exponentials == 0) {
         int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
         if (power != fabs(n.value))
             result = graph_multiply(g, result, add_root(g, x));
@@ -535,7 +552,7 @@ static int make_pow(struct graph *g, int x, int y)
     }
     if (n.degree != 0)
         return make_exp(g, graph_multiply(g, y, make_log(g, x, GRAPH_NONE)), GRAPH_NONE);
-    if (!g->node[x].is_exponential)
+    if (g->node[x].exponentials == 0)
         return add_power(g, x, y);
     const struct graph_factors f = graph_factor(g, x);
     int power = add_power(g, f.mantissa, y);
