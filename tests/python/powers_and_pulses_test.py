@@ -37,6 +37,20 @@ class Series(unittest.TestCase):
         for rate, n in cases:
             self.expect_integral(rate, 50, math.sqrt(math.pi / n) / a, c=[5, 6, 8, 12, 30], a=a)
 
+    def test_the_pulses_of_a_small_wave_are_not_missed(self):
+        periods = np.arange(1.0, 17)
+        for p in (15.9, 22):
+            mean = math.gamma((p + 1) / 2) / math.gamma(p / 2 + 1) / math.sqrt(math.pi)
+            self.expect_integral(f"abs(1e-6*cos(pi*a*t))^{p}/1e-6^{p}", 1, mean, a=periods)
+
+    def test_a_step_that_ends_on_the_zero_of_a_power(self):
+        a = np.linspace(1, 0.55, 16)
+        job = {"start": [0, 0.5], "t": 20, "output": {"F": "dz(20)"}, "tolerance": 1e-4}
+        chart = hs.solve(ddz="abs(a*t/10 - 1)^5.9 + 1e-30*sin(z)", a=a, **job)
+        exact = 0.5 + (1 + (2 * a - 1) ** 6.9) * 10 / (6.9 * a)
+        assert_array_less(abs(chart["F"] - exact), chart.error["F"])
+        assert_array_less(chart.error["F"], 1e-3)
+
     def test_equal_states_remain_equal_under_an_unstable_coupling(self):
         for force in ("a*({})", "({})/a/3", "0.3*(a*({}))"):
             equations = [f"{x}' = {force.format(f'{x} - {y}')} + sin(t)" for x, y in ("xy", "yx")]

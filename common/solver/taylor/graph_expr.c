@@ -490,10 +490,21 @@ static void mark_ceiling(struct graph *g, int x, int d, double n)
     graph_make(g, GRAPH_CEILING, square, graph_subtract(g, end, d));
 }
 
+/* Returns the wave of which x is a multiple, or GRAPH_NONE. The pulses of its power are marked too,
+ * because a large factor outside the power may make up for a small amplitude. */
+static int find_scaled_wave(const struct graph *g, int x)
+{
+    const struct graph_node *n = &g->node[g->node[x].op == GRAPH_NEGATE ? g->node[x].a : x];
+    if (n->op != GRAPH_MULTIPLY || g->node[n->a].degree > 0 || g->node[n->a].op == GRAPH_SIGN)
+        return GRAPH_NONE;
+    return isfinite(graph_find_range(g, n->b).high) ? n->b : GRAPH_NONE;
+}
+
 static void mark_power(struct graph *g, int x, double n)
 {
-    if (!(n > POWER_SEEN) || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+    if (!(n > POWER_SEEN) || x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
+    mark_power(g, find_scaled_wave(g, x), n);
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
     if (n <= POWER_MILD && g->node[x].may_slide && g->node[x].exponentials == 0)
         mark_ceiling(g, x, d, n);
@@ -504,8 +515,9 @@ static void mark_power(struct graph *g, int x, double n)
 /* The same for an exponent that differs between points. The mark is constant where that is low. */
 static void mark_variable_power(struct graph *g, int x, int n)
 {
-    if (g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+    if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
         return;
+    mark_variable_power(g, find_scaled_wave(g, x), n);
     int lowest = graph_constant(g, POWER_SEEN), excess = graph_subtract(g, n, lowest);
     int is_high = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
     int limited = graph_add(g, lowest, graph_multiply(g, is_high, excess));

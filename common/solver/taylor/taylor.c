@@ -246,8 +246,9 @@ static inline struct doubt find_local(const struct taylor_rows *c, struct taylor
     vector d = choose(known, f - get(e->f, g) - by_z * pz - by_dz * pd, all(0));
     vector d1 = df - get(e->df, g) -
                 (dby_z * pz + by_z * pd + dby_dz * pd + by_dz * (by_z * pz + by_dz * pd + d));
-    /* At the zero of a power, d1 is not a number. It must not reach the state. */
-    vector b = choose(known, smaller(h * d1 - order * d, all(INFINITY)), all(0));
+    vector b = choose(known, h * d1 - order * d, all(0));
+    /* At the zero of a power, d1 is not finite. This value puts the whole correction in doubt. */
+    b = choose(absolute(b) < INFINITY, b, order * d);
     /* An error that is damped, or turns, does so while it is made: a power series, whose rest goes
      * on like a geometric one. */
     vector damping = by_dz * h, turning = by_z * h * h, slowing = dby_dz * h * h;
