@@ -109,6 +109,9 @@ static inline __attribute__((always_inline)) void choose_steps(const struct tayl
                 vector reach = (share + raw_log2(later) - term) * reciprocal[order - i - j];
                 slow = choose(later > NOTHING, larger(slow, reach), slow);
             }
+            /* The first terms may have underflowed. A last one that is as small does not matter. */
+            const vector negligible = (raw_log2(all(NOTHING)) - term) * reciprocal[order - i];
+            slow = choose(slow > UNKNOWN, larger(slow, negligible), slow);
             if (some_rest) /* a series of nothing but last terms tells nothing */
                 own = choose(find_resting(c, e, g),
                              choose((size <= NOTHING) | (slow <= UNKNOWN), all(1000), slow), own);
