@@ -21,14 +21,20 @@ struct failures {
     size_t axis_count, count, capacity;
 };
 
+static bool takes_taylor_steps(const struct slicing *s)
+{
+    return s->is_general || s->has_reductions ||
+           (s->is_forced && s->points < PLANNER_FORCED_POINTS_MIN * s->slices);
+}
+
 /* The outputs of a Hill method fail only where they are not numbers, which no method changes. */
 static bool may_help(struct executor *e, enum plan_way failed)
 {
     const struct plan *plan = e->plan;
     if (failed == PLAN_MODEL)
         return plan->has_slices;
-    if ((plan->sliced.hill == NULL || plan->has_leaves) && !plan->slicing.is_general &&
-        !plan->slicing.has_reductions && !e->cache->has_refused_slice)
+    if ((plan->sliced.hill == NULL || plan->has_leaves) && !takes_taylor_steps(&plan->slicing) &&
+        !e->cache->has_refused_slice)
         return false;
     return executor_find_model_plan(e) != NULL;
 }

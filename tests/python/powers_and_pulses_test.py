@@ -51,6 +51,14 @@ class Series(unittest.TestCase):
         assert_array_less(abs(chart["F"] - exact), chart.error["F"])
         assert_array_less(chart.error["F"], 1e-3)
 
+    def test_a_small_forced_grid_falls_back_on_the_model_plan(self):
+        force = "-a*z - ((1 + cos(t))/2)^0.7"
+        job = {"t": 20, "output": {"F": "z(20)"}, "a": np.linspace(0.5, 2, 20)}
+        chart = hs.solve(ddz=force, start=[0, 1], **job)
+        other = hs.solve("z'' = " + force, start={"z": 0, "z'": 1}, **job)
+        assert_array_less(abs(chart["F"] - other["F"]), chart.error["F"] + other.error["F"])
+        assert_array_less(chart.error["F"], 1e-7)
+
     def test_equal_states_remain_equal_under_an_unstable_coupling(self):
         for force in ("a*({})", "({})/a/3", "0.3*(a*({}))"):
             equations = [f"{x}' = {force.format(f'{x} - {y}')} + sin(t)" for x, y in ("xy", "yx")]

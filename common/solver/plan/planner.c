@@ -38,10 +38,6 @@ static const struct {
 enum { METHODS = sizeof methods / sizeof *methods };
 static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for every method");
 
-/* Below this many points, the propagator of a forced equation takes longer to set up than the
- * Taylor method takes for the whole grid. */
-#define FORCED_POINTS_MIN 500
-
 /* From this number of periods on, the Taylor method comes near its limit on steps. */
 #define TAYLOR_PERIODS_MAX 20000
 
@@ -426,7 +422,7 @@ static const char *why_general_first(const struct sweep_spec *spec)
 {
     if (!spec_is_forced(spec))
         return NULL;
-    if ((double)spec->q_count * (double)spec->a_count < FORCED_POINTS_MIN)
+    if ((double)spec->q_count * (double)spec->a_count < PLANNER_FORCED_POINTS_MIN)
         return "the equation has a forcing term, and on such a small grid the setup would take "
                "more time than it saves";
     if (survey_outputs(spec).has_reductions)

@@ -64,6 +64,10 @@ size_t planner_limit_segments(const struct sweep_spec *spec);
  * tens of megabytes, and each time costs more. */
 enum { PLANNER_SHORT_SERIES = 16384 };
 
+/* Below this many points, the propagator of a forced equation takes longer to set up than the
+ * Taylor method takes for the whole grid. */
+enum { PLANNER_FORCED_POINTS_MIN = 500 };
+
 /* What decides how many periods are enough for a slice. */
 struct period_demand {
     double points, times, tolerance;
