@@ -43,6 +43,14 @@ class Series(unittest.TestCase):
             mean = math.gamma((p + 1) / 2) / math.gamma(p / 2 + 1) / math.sqrt(math.pi)
             self.expect_integral(f"abs(1e-6*cos(pi*a*t))^{p}/1e-6^{p}", 1, mean, a=periods)
 
+    def test_the_pulse_of_a_negative_power_is_not_missed(self):
+        axes = {"c": [5, 8, 12, 20], "a": np.linspace(1, 3, 12)}
+        p = np.array([12.3, 20, 300.3])
+        areas = [math.sqrt(math.pi) * math.exp(math.lgamma(x - 0.5) - math.lgamma(x)) for x in p]
+        exact = np.reshape(areas, (3, 1, 1)) / (5 * axes["a"])
+        self.expect_integral("(1 + 25*(a*t - c)^2)^-p", 50, exact, p=p, **axes)
+        self.expect_integral("(1 + 25*(a*t - c)^2)^-12.3", 50, exact[0], **axes)
+
     def test_a_step_that_ends_on_the_zero_of_a_power(self):
         a = np.linspace(1, 0.55, 16)
         job = {"start": [0, 0.5], "t": 20, "output": {"F": "dz(20)"}, "tolerance": 1e-4}

@@ -497,12 +497,18 @@ static int find_scaled_wave(const struct graph *g, int x)
     const struct graph_node *n = &g->node[g->node[x].op == GRAPH_NEGATE ? g->node[x].a : x];
     if (n->op != GRAPH_MULTIPLY || g->node[n->a].degree > 0 || g->node[n->a].op == GRAPH_SIGN)
         return GRAPH_NONE;
-    return isfinite(graph_find_range(g, n->b).high) ? n->b : GRAPH_NONE;
+    const struct graph_range own = graph_find_range(g, x);
+    const bool is_large = isfinite(own.high) && (own.high >= 1 || own.low <= -1);
+    return !is_large && isfinite(graph_find_range(g, n->b).high) ? n->b : GRAPH_NONE;
 }
 
 static void mark_power(struct graph *g, int x, double n)
 {
-    if (!(n > POWER_SEEN) || x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+    if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
+        return;
+    if (n < -POWER_SEEN) /* it has a pulse where |x| is smallest */
+        add_mark(g, GRAPH_RISE, bound_rise(g, x, graph_constant(g, 0), add_constant(g, n / 2)));
+    if (!(n > POWER_SEEN))
         return;
     mark_power(g, find_scaled_wave(g, x), n);
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
@@ -512,7 +518,7 @@ static void mark_power(struct graph *g, int x, double n)
         add_mark(g, GRAPH_RISE, bound_rise(g, x, d, add_constant(g, 2 * n)));
 }
 
-/* The same for an exponent that differs between points. The mark is constant where that is low. */
+/* The same for an exponent that differs between points. The mark is constant where that is small. */
 static void mark_variable_power(struct graph *g, int x, int n)
 {
     if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
@@ -522,14 +528,17 @@ static void mark_variable_power(struct graph *g, int x, int n)
     int is_high = graph_make(g, GRAPH_STEP, excess, GRAPH_NONE);
     int limited = graph_add(g, lowest, graph_multiply(g, is_high, excess));
     int d = make_exp(g, graph_divide(g, graph_constant(g, -2 * POWER_LESS), limited), GRAPH_NONE);
-    int rise = bound_rise(g, x, d, graph_add(g, n, n));
-    add_mark(g, GRAPH_RISE, graph_hold(g, is_high, graph_constant(g, 1), rise));
+    int deficit = graph_negate(g, graph_add(g, n, lowest));
+    int is_steep = graph_add(g, is_high, graph_make(g, GRAPH_STEP, deficit, GRAPH_NONE));
+    int share = graph_hold(g, is_high, graph_constant(g, 0.5), graph_constant(g, 2));
+    int rise = bound_rise(g, x, graph_multiply(g, is_high, d), graph_multiply(g, share, n));
+    add_mark(g, GRAPH_RISE, graph_hold(g, is_steep, graph_constant(g, 1), rise));
 }
 
 static int make_powi(struct graph *g, int x, int y)
 {
     int power = (int)g->node[y].value;
-    mark_power(g, x, power);
+    mark_power(g, x, power > 0 ? power : 0); /* a divisor has its own mark */
     return power >= 0 ? whole_power(g, x, power)
                       : add_quotient(g, add_constant(g, 1), whole_power(g, x, -power));
 }
