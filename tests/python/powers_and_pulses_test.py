@@ -34,6 +34,7 @@ class Series(unittest.TestCase):
         a, pulse = np.linspace(1, 3, 8), "exp(-(a*t - c)^2)"
         distinct = "*".join(f"exp(-{k}*(a*t - c)^2)" for k in (0.75, 0.875, 1, 1.125, 1.25))
         cases = [(f"{pulse}^4", 4), (f"{pulse}^6", 6), (f"({pulse}^2)^5", 10), (distinct, 5)]
+        cases.append((f"where(t < 99, {pulse}, 0)^6", 6))
         for rate, n in cases:
             self.expect_integral(rate, 50, math.sqrt(math.pi / n) / a, c=[5, 6, 8, 12, 30], a=a)
 

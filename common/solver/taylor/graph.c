@@ -51,25 +51,33 @@ static int degree_of(const struct graph *g, enum graph_op op, int a, int b)
     }
 }
 
-static int count_exponentials(const struct graph *g, const struct graph_node *n)
+static bool is_exponential(const struct graph *g, const struct graph_node *n)
 {
-    const int x = n->a >= 0 ? g->node[n->a].exponentials : 0;
-    const int y = n->b >= 0 ? g->node[n->b].exponentials : 0;
     switch (n->op) {
     case GRAPH_FUNCTION:
         return n->degree > 0 && (n->function == elementary_exp || n->function == elementary_expm1 ||
                                  n->function == elementary_sinh || n->function == elementary_cosh);
     case GRAPH_ADD:
     case GRAPH_SUBTRACT:
-    case GRAPH_NEGATE:
-        return find_largest(x, y);
     case GRAPH_MULTIPLY:
-        return x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
+        return g->node[n->a].is_exponential || g->node[n->b].is_exponential;
+    case GRAPH_NEGATE:
+        return g->node[n->a].is_exponential;
     case GRAPH_DIVIDE:
-        return g->node[n->b].degree == 0 ? x : 0;
+        return g->node[n->a].is_exponential && g->node[n->b].degree == 0;
     default:
-        return 0;
+        return false;
     }
+}
+
+static int count_pulses(const struct graph *g, const struct graph_node *n)
+{
+    const int x = n->a >= 0 ? g->node[n->a].pulses : 0, y = n->b >= 0 ? g->node[n->b].pulses : 0;
+    if (n->degree == 0 || n->function == elementary_exp)
+        return n->degree > 0;
+    if (n->op == GRAPH_MULTIPLY)
+        return x + y < GRAPH_ENDLESS ? x + y : GRAPH_ENDLESS;
+    return n->op == GRAPH_DIVIDE ? x : find_largest(x, y);
 }
 
 static int is_same(const struct graph_node *x, const struct graph_node *y)
@@ -106,7 +114,8 @@ static int find_node(struct graph *g, struct graph_node n)
     }
     n.degree = degree_of(g, n.op, n.a, n.b);
     n.may_slide = (n.a >= 0 && g->node[n.a].may_slide) || (n.b >= 0 && g->node[n.b].may_slide);
-    n.exponentials = count_exponentials(g, &n);
+    n.is_exponential = is_exponential(g, &n);
+    n.pulses = count_pulses(g, &n);
     n.next = *bucket;
     g->node[g->count] = n;
     return *bucket = g->count++;

@@ -64,9 +64,9 @@ struct graph_node {
     int slope;      /* of an input: the node of its error in units of 2^-53, or GRAPH_NONE */
     bool may_slide; /* it depends on an input whose derivative can jump */
     int next;       /* with the same hash */
-    /* Its degree as a polynomial in exp, expm1, sinh and cosh of varying arguments, up to
-     * GRAPH_ENDLESS. */
-    int exponentials;
+    int pulses;     /* the most exponentials that multiply each other in it */
+    /* It is exp, expm1, sinh or cosh of a varying argument, or a sum or product with one. */
+    bool is_exponential;
     bool is_continuous; /* a switch at which no rate and no signal jumps, as that of abs(x) */
     double value, rounding;
     void (*function)(size_t n, const double *x, double *f);

@@ -29,7 +29,7 @@ static void add_mark(struct graph *g, enum graph_op op, int x)
  * are marked again, times about the number of factors. */
 static void mark_exponentials(struct graph *g, int product)
 {
-    const int count = g->node[product].exponentials;
+    const int count = g->node[product].pulses;
     if (count <= 2)
         return;
     const int factor = graph_constant(g, count <= 6 ? 4 : 16);
@@ -161,7 +161,7 @@ static int add_quotient(struct graph *g, int a, int b)
     int rest = g->node[b].may_slide ? cancel_factor(g, a, b) : GRAPH_NONE;
     if (rest != GRAPH_NONE)
         return rest;
-    if (g->node[b].exponentials == 0)
+    if (!g->node[b].is_exponential)
         return divide_with_mark(g, a, b);
     const struct graph_factors above = graph_factor(g, a), below = graph_factor(g, b);
     int ratio = graph_factor_ratio(g, above.exponent, below.exponent);
@@ -235,7 +235,7 @@ static int make_log1p(struct graph *g, int x, int y)
     (void)y;
     const struct graph_node n = g->node[x];
     int one = add_constant(g, 1), exponent = graph_constant(g, 0);
-    if (n.exponentials > 0 && n.function == elementary_exp) { /* max(a, 0) + log1p(exp(-|a|)) */
+    if (n.is_exponential && n.function == elementary_exp) { /* max(a, 0) + log1p(exp(-|a|)) */
         exponent = graph_factor(g, graph_add(g, one, x)).exponent;
         x = make_exp(g, graph_subtract(g, n.a, graph_add(g, exponent, exponent)), GRAPH_NONE);
     }
@@ -512,13 +512,13 @@ static void mark_power(struct graph *g, int x, double n)
         return;
     mark_power(g, find_scaled_wave(g, x), n);
     int d = add_constant(g, exp(-2 * POWER_LESS / n));
-    if (n <= POWER_MILD && g->node[x].may_slide && g->node[x].exponentials == 0)
+    if (n <= POWER_MILD && g->node[x].may_slide && !g->node[x].is_exponential)
         mark_ceiling(g, x, d, n);
     else
         add_mark(g, GRAPH_RISE, bound_rise(g, x, d, add_constant(g, 2 * n)));
 }
 
-/* The same for an exponent that differs between points. The mark is constant where that is small. */
+/* The same for an exponent that differs between points. The mark is 1 where that is small. */
 static void mark_variable_power(struct graph *g, int x, int n)
 {
     if (x == GRAPH_NONE || g->node[x].degree == 0 || g->surface != GRAPH_NONE)
@@ -565,7 +565,7 @@ static int make_pow(struct graph *g, int x, int y)
         mark_variable_power(g, x, y);
     bool is_half_integer =
         n.op == GRAPH_CONSTANT && n.rounding == 0 && fabs(twice) < 64 && twice == floor(twice);
-    if (is_half_integer && g->node[x].exponentials == 0) {
+    if (is_half_integer && !g->node[x].is_exponential) {
         int power = (int)floor(fabs(n.value)), result = whole_power(g, x, power);
         if (power != fabs(n.value))
             result = graph_multiply(g, result, add_root(g, x));
@@ -573,7 +573,7 @@ static int make_pow(struct graph *g, int x, int y)
     }
     if (n.degree != 0)
         return make_exp(g, graph_multiply(g, y, make_log(g, x, GRAPH_NONE)), GRAPH_NONE);
-    if (g->node[x].exponentials == 0)
+    if (!g->node[x].is_exponential)
         return add_power(g, x, y);
     const struct graph_factors f = graph_factor(g, x);
     int power = add_power(g, f.mantissa, y);

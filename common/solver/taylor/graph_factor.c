@@ -96,7 +96,7 @@ static struct graph_factors factor_operation(struct graph *g, struct graph_node 
 static struct graph_factors factor_node(struct graph *g, int node, struct graph_factors *known)
 {
     const struct graph_node n = g->node[node];
-    if (n.exponentials == 0)
+    if (!n.is_exponential)
         return (struct graph_factors){node, graph_constant(g, 0)};
     if (known[node].mantissa == 0 && known[node].exponent == 0)
         known[node] = n.op == GRAPH_FUNCTION ? factor_function(g, n.function, n.a)
@@ -106,7 +106,7 @@ static struct graph_factors factor_node(struct graph *g, int node, struct graph_
 
 struct graph_factors graph_factor(struct graph *g, int node)
 {
-    if (g->node[node].exponentials == 0)
+    if (!g->node[node].is_exponential)
         return (struct graph_factors){node, graph_constant(g, 0)};
     struct graph_factors *known = mem_alloc((size_t)node + 1, sizeof *known);
     const struct graph_factors factors = factor_node(g, node, known);
