@@ -306,6 +306,9 @@ class EquationsWriter(Writer):
         conversion = tables.find_conversion(value)
         table = conversion[0](value) if conversion else None
         if table is not None and table.is_storable():
+            if table.is_one_sided():
+                span = self._find_argument_span(name)[0]
+                table = table.restrict(span.first, span.last)
             return table.to_json()
         if isinstance(value, str):
             hint = (

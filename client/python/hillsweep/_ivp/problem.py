@@ -95,7 +95,7 @@ class _Model:
         self.form = form
         self.level = level
         self.guards = trace.guards
-        self.span = span if trace.is_sampled else None
+        self.span = span if trace.depends_on_span else None
         self.names = trace.names
         keys, self.events = trace.write(())
         self.equations = keys.pop("equations")

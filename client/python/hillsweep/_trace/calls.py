@@ -155,7 +155,13 @@ class Library:
         if not table.is_valid():
             raise ValueError("the interpolant is not a piecewise polynomial of degree 15 or less")
         key = summarise_array(table.breakpoints), summarise_array(table.coefficients), table.outside
-        return self._tables.setdefault(key, table)
+        return self._tables.setdefault((*key, table.closed_ends), table)
+
+    def _apply_table(self, table: tables.Table, x: Any) -> Any:
+        """Avoids the condition of a one-sided table if possible: it rules out the Hill methods."""
+        if table.is_one_sided() and (ends := self._recorder.find_range(x)) and table.covers(*ends):
+            table = table.restrict(*ends)
+        return self._share(table).apply(x)
 
     def _find_interpolation(self, function: Any) -> Function | None:
         if function is np.interp:
@@ -167,7 +173,7 @@ class Library:
             return None
 
         def evaluate(x: Any, nu: int = 0) -> Any:
-            return self._share(conversion[0](function.derivative(nu) if nu else function)).apply(x)
+            return self._apply_table(conversion[0](function.derivative(nu) if nu else function), x)
 
         return evaluate
 
@@ -185,7 +191,7 @@ class Library:
         jumps_at_end = min(xp[1] - xp[0], xp[-1] - xp[-2]) < tables.WIDTH_MIN
         if left is not None or right is not None or jumps_at_end:
             table = table.fill(fp[0] if left is None else left, fp[-1] if right is None else right)
-        return self._share(table).apply(x)
+        return self._apply_table(table, x)
 
     def _evaluate_tck(self, x: Any, tck: Any, der: int = 0) -> Any:
         from scipy.interpolate import BSpline

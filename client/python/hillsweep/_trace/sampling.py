@@ -120,8 +120,19 @@ class SamplingRecorder(Recorder):
         super().__init__()
         self.opaque = opaque
         self.branching: set[Any] = set()
+        self.has_used_range = False
         self._span = span
         self._sampled: dict[Hashable, Any] = {}
+
+    def find_range(self, x: Any) -> tuple[float, float] | None:
+        """The extremes over the time span, if x is an affine function of time alone."""
+        is_affine = isinstance(x, Symbol) and x.node.is_affine_in_time()
+        if self._span is None or not is_affine or not depends_on_time_alone(x):
+            return None
+        times = np.array([self._span.first, self._span.last])
+        ends = graph.evaluate(graph.sort([x.node]), {"t": times})[x.node]
+        self.has_used_range = True
+        return float(ends.min()), float(ends.max())
 
     def _find_span(self, name: str) -> Span:
         if self._span is None:

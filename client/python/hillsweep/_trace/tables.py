@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Callable, Iterable
 from typing import Any
@@ -27,8 +28,11 @@ class Table:
     """A piecewise polynomial: coefficients[i, k] multiplies (x - breakpoints[i])^k.
 
     Further dimensions of the coefficients are those of the value. `outside` is "error", "constant",
-    "extrapolate" or "periodic". A breakpoint belongs to the piece on its right, unless it is in
-    `closed_ends`. That matters for a state, which may rest there; the job's "data" ignore it.
+    "extrapolate" or "periodic". In a one-sided table it is "error below" or "error above", and the
+    outermost piece on the other side is a constant that continues without end.
+
+    A breakpoint belongs to the piece on its right, unless it is in `closed_ends`. That matters for
+    a state, which may rest there; the job's "data" ignore it.
     """
 
     def __init__(
@@ -47,15 +51,18 @@ class Table:
         has_pieces = len(self.coefficients) > 0 and (np.diff(self.breakpoints) > 0).all()
         return bool(self.is_finite() and has_pieces and self.coefficients.shape[1] <= _TERMS_MAX)
 
+    def is_one_sided(self) -> bool:
+        return self.outside in ("error below", "error above")
+
     def is_storable(self) -> bool:
-        """Whether `to_json` applies."""
+        """Whether `to_json` applies. A one-sided table needs `restrict` first."""
         is_real_number = self.coefficients.ndim == 2 and not np.iscomplexobj(self.coefficients)
         return is_real_number and self.outside != "periodic" and self.is_valid()
 
     def fill(self, below: Any, above: Any) -> Table:
-        """The table with constant values outside its range; an error if they are NaN."""
+        """The table with constant values outside its range; an error where they are NaN."""
         if np.isnan(below).all() and np.isnan(above).all():
-            return Table(self.breakpoints, self.coefficients, "error", self.closed_ends)
+            return self._with_outside("error")
         first, last = self.breakpoints[[0, -1]]
         ends = np.zeros((2, *self.coefficients.shape[1:]), self.coefficients.dtype)
         ends[0, 0], ends[1, 0] = below, above
@@ -63,7 +70,31 @@ class Table:
         coefficients = np.concatenate([ends[:1], self.coefficients, ends[1:]])
         # The last piece of a staircase need not reach the last sample.
         closed_ends = self.closed_ends | {last} if coefficients.shape[1] > 1 else self.closed_ends
+        if np.isnan(below).all():
+            return Table(breakpoints[1:], coefficients[1:], "error below", closed_ends)
+        if np.isnan(above).all():
+            return Table(breakpoints[:-1], coefficients[:-1], "error above", closed_ends)
         return Table(breakpoints, coefficients, "constant", closed_ends)
+
+    def _with_outside(self, outside: str) -> Table:
+        return Table(self.breakpoints, self.coefficients, outside, self.closed_ends)
+
+    def covers(self, low: float, high: float) -> bool:
+        """Whether this one-sided table has values for all arguments from low to high."""
+        first, last = self.breakpoints[[0, -1]]
+        return bool(first <= low if self.outside == "error below" else high <= last)
+
+    def restrict(self, low: float, high: float) -> Table:
+        """An ordinary table that equals this one-sided table for arguments from low to high."""
+        first, last = self.breakpoints[[0, -1]]
+        if self.covers(low, high):
+            return self._with_outside("constant")
+        table = self._with_outside("error")
+        if self.outside == "error below":
+            table.breakpoints[-1] = max(last, high)
+        else:
+            table.breakpoints[0] = min(first, low)
+        return table
 
     def __call__(self, x: Any) -> Any:
         """The value of a table of real numbers."""
@@ -112,7 +143,21 @@ class Table:
             )
         return self._parts[index, part]
 
+    @functools.cached_property
+    def _bounded(self) -> Table:
+        return self._with_outside("error")
+
+    def _apply_one_sided(self, x: Any) -> Any:
+        """A job's "data" treat both sides alike, so a condition continues the constant piece."""
+        if self.outside == "error below":
+            is_beyond, constant = x > self.breakpoints[-2:].mean(), self.coefficients[-1, 0]
+        else:
+            is_beyond, constant = x < self.breakpoints[:2].mean(), self.coefficients[0, 0]
+        return where(is_beyond, float(constant), self._bounded._apply_real(x))
+
     def _apply_real(self, x: Any) -> Any:
+        if self.is_one_sided():
+            return self._apply_one_sided(x)
         if not isinstance(x, Symbol):
             return float(self(x))
         if x.node.is_affine_in_time():
@@ -194,7 +239,7 @@ def _from_interp1d(f: Any) -> Table:
         middles = (f.x[1:] + f.x[:-1]) / 2 if f._kind.startswith("nearest") else f.x
         x = np.unique(np.concatenate([f.x[[0, -1]], middles]))
         values = np.moveaxis(f((x[1:] + x[:-1]) / 2), f.axis, 0)[:, None]
-        table = Table(x, values, "constant", x[1:] if f._kind in ("nearest", "next") else ())
+        table = Table(x, values, "constant", {"nearest": x[1:], "next": x}.get(f._kind, ()))
     if isinstance(f.fill_value, str):
         if table.coefficients.shape[1] > 1:
             return table

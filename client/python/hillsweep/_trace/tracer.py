@@ -85,10 +85,15 @@ class Trace:
     names: Sequence[str]
     results: list[Node]
     guards: Guards
+    has_used_range: bool
+
+    @property
+    def depends_on_span(self) -> bool:
+        """Whether the trace is valid only for its time span."""
+        return self.has_used_range or self.is_sampled
 
     @property
     def is_sampled(self) -> bool:
-        """Whether the trace is valid only for its time span."""
         return any(isinstance(node.value, Sampled) for node in graph.sort(self.results))
 
     def write(self, taken: Collection[str]) -> tuple[dict[str, Any], list[str]]:
@@ -194,7 +199,7 @@ class _Tracer:
                 f"{USE_OPERATORS}"
             )
             raise self.refuse(mismatch, hint)
-        return Trace(system.names, results, self.sandbox.guards)
+        return Trace(system.names, results, self.sandbox.guards, self.recorder.has_used_range)
 
 
 def trace(system: System) -> Trace:
