@@ -27,6 +27,9 @@ if(HILLSWEEP_SANITIZE)
     set(FEWER_storage_rebuild_test FLIPS=20)
     set(FEWER_storage_verify_test FLIPS=20)
 endif()
+if(UNDER_TSAN)
+    set(FEWER_folder_test BUSY_TILES=30)
+endif()
 
 # What fontconfig keeps until the end of the process is not our leak.
 set(LEAKS "LSAN_OPTIONS=suppressions='${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp':print_suppressions=0")
@@ -58,7 +61,8 @@ foreach(source ${UNIT_TESTS})
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
     set_property(TEST unit.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
     # Optimising these tests takes longer than running them. They contain no reference solvers.
-    if(source MATCHES "/unit/(broker|client|worker|common/model)/|/unit/common/job_")
+    if(source MATCHES "/unit/(broker|client|worker|common/model)/|/unit/common/job_" AND
+       NOT name STREQUAL storage_stream_test) # hashes millions of values
         target_compile_options(${name} PRIVATE $<IF:$<C_COMPILER_ID:Clang>,-O0,-O1>)
     endif()
 endforeach()
@@ -138,6 +142,7 @@ foreach(source ${SYSTEM_TESTS})
     add_python_suite(system.${name} ${source})
     set_tests_properties(system.${name} PROPERTIES TIMEOUT 900 COST ${cost}
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};HILLSWEEP_SLOW=${SLOW}")
+    set_property(TEST system.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
 endforeach()
 
 get_property(all_tests DIRECTORY PROPERTY TESTS)

@@ -40,6 +40,8 @@ class Crosscheck(House):
                 job = json.loads(path.read_text())
                 for values in job["grid"].values():
                     values["count"] = 7
+                if SLOW > 1 and path.name == "answer.json":  # GSL follows each turn of the pendulum
+                    job["grid"]["a"]["from"] = -1
                 if "file" in job.get("w", ""):
                     job["w"]["file"] = str(EXAMPLES / job["w"]["file"])
                 self.solve(job)

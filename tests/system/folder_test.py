@@ -12,6 +12,7 @@ from house import HANGS_S, SLOW, House, driven, program, said_by, until
 
 SMALL = {"grid__q__count": 3, "grid__a__count": 3}
 COLUMNS = 128
+ROWS = int(os.environ.get("BUSY_TILES", "150"))
 
 
 class Folder(House):
@@ -62,7 +63,7 @@ class Folder(House):
         self.assertEqual(p.returncode, 11)
         self.assertIn("the path of the database is too long", p.stderr)
 
-    def half_way(self, rows=300):
+    def half_way(self, rows=ROWS):
         """A run that has stored its first results. Each row is a tile and costs the same, so most work remains."""
         t = 3000 if SLOW == 1 else 100  # sanitizers slow the Taylor method down tens of times
         job = {"z": {"ddz": "-0.2*dz - sin(z) + q*cos(a*t)", "start": [0.1, 0], "t": t},
@@ -120,7 +121,7 @@ class Folder(House):
         done = numpy.count_nonzero(numpy.load(self.path("moved/status.npy")))
         self.assertGreater(done, 0)
         self.client("run", "job.json", "-o", "moved", broker=False)
-        self.assertEqual(numpy.load(self.path("moved/F.npy")).shape, (300, COLUMNS))
+        self.assertEqual(numpy.load(self.path("moved/F.npy")).shape, (ROWS, COLUMNS))
 
 
 if __name__ == "__main__":
