@@ -63,7 +63,8 @@ static inline double root_refine(struct root_tangent (*f)(const void *arg, doubl
             b.low = x;
         /* Bisection takes over if Newton's method leaves the bracket or converges slowly. */
         const double newton = x - p.value / p.slope, ratio = fabs(newton - x) / last_move;
-        const bool is_newton = newton >= b.low && newton <= b.high && ratio <= 0.5;
+        const bool is_newton =
+            newton >= b.low && newton <= b.high && ratio <= 0.5 && !isinf(p.slope);
         const double next = is_newton ? newton : root_middle(b);
         last_move = fabs(next - x);
         x = next;
