@@ -80,12 +80,19 @@ ALWAYS_INLINE double find_tan(struct quadrant p)
     return q + (turn(p.k, s.low, c.low) - q * turn(p.k + 1, s.low, c.low)) / divisor;
 }
 
+/* Clang would unroll the loop before it vectorises it. */
+#ifdef __clang__
+#define INTERLEAVE
+#else
+#define INTERLEAVE _Pragma("GCC unroll 2")
+#endif
+
 /* Defines a function that runs `statement` for every i, with p as the reduction of x[i]. */
 #define OVER_QUADRANTS(declaration, statement)                                                     \
     declaration                                                                                    \
     {                                                                                              \
         uint64_t is_hard, any_hard = 0;                                                            \
-        for (size_t i = 0; i < n; i++) {                                                           \
+        INTERLEAVE for (size_t i = 0; i < n; i++) {                                                \
             struct quadrant p = reduce(x[i], -0.0, &is_hard);                                      \
             any_hard |= is_hard;                                                                   \
             statement;                                                                             \

@@ -92,6 +92,15 @@ static inline bits lane_mask(uint32_t set, size_t at)
 #elif WIDTH == 2
     static const bits masks[] = {{0, 0}, {-1, 0}, {0, -1}, {-1, -1}};
     return masks[set >> at & 3];
+#elif WIDTH == 4
+#define MASKS(c, d)                                                                                \
+    {0, 0, c, d}, {-1, 0, c, d}, {0, -1, c, d},                                                    \
+    {                                                                                              \
+        -1, -1, c, d                                                                               \
+    }
+    static const bits masks[] = {MASKS(0, 0), MASKS(-1, 0), MASKS(0, -1), MASKS(-1, -1)};
+#undef MASKS
+    return masks[set >> at & 15];
 #else
     bits bit;
     for (int i = 0; i < WIDTH; i++)
