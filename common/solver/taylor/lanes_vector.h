@@ -42,10 +42,22 @@ static inline bool has_lanes(uint32_t set, int g, int count)
     return (set >> g * WIDTH & UINT32_MAX >> (LANES - count * WIDTH)) != 0;
 }
 
+/* Indexing an array gives constant offsets from one address. With pointer arithmetic, GCC would
+ * compute the address of each vector separately, and spill them. */
+typedef vector vector_row[];
+
 static inline vector get(const double *row, int g)
 {
-    return *(const vector *)(const void *)(row + g * WIDTH);
+    return (*(const vector_row *)(const void *)row)[g];
 }
+
+/* A row from vector g on. Its vectors are then addressed by constant offsets (KEEP_ADDRESS). */
+#define FROM(row, g)                                                                               \
+    __extension__({                                                                                \
+        __typeof__((row) + 0) from_ = (row) + (ptrdiff_t)(g) * WIDTH;                              \
+        KEEP_ADDRESS(from_);                                                                       \
+        from_;                                                                                     \
+    })
 
 /* For a vector that is used more than once. */
 static inline vector get_once(const double *row, int g)
@@ -57,7 +69,7 @@ static inline vector get_once(const double *row, int g)
 
 static inline void put(double *row, int g, vector v)
 {
-    *(vector *)(void *)(row + g * WIDTH) = v;
+    (*(vector_row *)(void *)row)[g] = v;
 }
 
 #endif

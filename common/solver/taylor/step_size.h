@@ -9,11 +9,11 @@
 
 typedef uint64_t words __attribute__((vector_size(VECTOR_BYTES)));
 
-/* The bits of |x| as a number: about log2 |x| + LOG_BIAS. Differences are exact. */
-#define LOG_BIAS (0x1p12 + 1023)
+/* The bits of -|x| as a number: about log2 |x| + LOG_BIAS. Differences are exact. */
+#define LOG_BIAS (0x1p12 + 0x1p11 + 1023)
 static inline vector raw_log2(vector x)
 {
-    return (vector)(((words)x >> 12 & 0x0007ffffffffffff) | 0x40b0000000000000);
+    return (vector)((words)x >> 12 | 0x40b8000000000000);
 }
 
 /* log2 |x| within 0.09. It is -1023 for 0, and at least 1024 unless x is finite. */
@@ -25,7 +25,7 @@ static inline vector rough_log2(vector x)
 /* The inverse of rough_log2, for -1000 < x < 1000: 2^x, or up to 6.2 % more. */
 static inline vector invert_rough_log2(vector x)
 {
-    return (vector)((words)(x + LOG_BIAS) << 12);
+    return (vector)((words)(x + (0x1p12 + 1023)) << 12);
 }
 
 /* 1 / k, for the orders of a series. */
@@ -68,14 +68,12 @@ static inline vector limit_by_radius(const double *series, size_t lanes, size_t 
                   log_step - (53 + log_tolerance) * reciprocal[last]);
 }
 
-/* 2^x within 1e-4, with x limited to [-1000, 1000]. */
+/* 2^x within 0.3 %, and exact for integers, with x limited to [-1000, 1000]. */
 static inline vector rough_exp2(vector x)
 {
-    const double shift = 0x1.8p52;
-    x = larger(smaller(x, all(1000)), all(-1000));
-    vector shifted = x + shift, r = x - (shifted - shift);
-    vector scale = (vector)(((words)shifted + 1023) << 52);
-    return (1 + r * (0.69314718 + r * (0.24022651 + r * (0.0555041 + r * 0.0096181)))) * scale;
+    const words y = (words)invert_rough_log2(larger(smaller(x, all(1000)), all(-1000)));
+    const vector m = (vector)((y & 0x000fffffffffffff) | 0x3ff0000000000000);
+    return (vector)y - (vector)(y & 0x7ff0000000000000) * 0.34 * ((m - 1) * (2 - m));
 }
 
 #endif

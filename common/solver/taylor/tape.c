@@ -92,6 +92,29 @@ static void emit_pair(struct tape *t, int a, int b, int k, int n, int at, double
                                     .scale = scale});
 }
 
+/* An order k > 0 without a partner takes two instructions. */
+static void emit_affine_product(struct tape *t, int n, int k)
+{
+    const struct affine_product *p = &t->plan[n].product;
+    const bool is_paired = has_partner(t, p->part.node, p->other, k, last_order(t, n));
+    if (!is_paired)
+        emit_code(t, (struct tape_code){.op = TAPE_CONVOLVE,
+                                        .a = row_at(t, p->part.node, 1),
+                                        .b = row_at(t, p->other, k - 1),
+                                        .to = row_at(t, n, k),
+                                        .n = k - 1,
+                                        .scale = 1});
+    emit_code(t, (struct tape_code){.op = is_paired && k % 2 == 0 ? TAPE_PRODUCT_PAIR
+                                                                  : TAPE_PRODUCT_REST,
+                                    .a = row_at(t, p->part.node, 0),
+                                    .b = row_at(t, p->other, 0),
+                                    .factor = row_at(t, p->part.by, 0),
+                                    .to = row_at(t, n, k),
+                                    .to2 = row_at(t, p->operand, 0),
+                                    .n = k,
+                                    .scale = 1});
+}
+
 static void emit_product(struct tape *t, int n, int k)
 {
     const struct graph_node *x = node_of(t, n);
@@ -237,6 +260,8 @@ static void emit_order(struct tape *t, int n, int k)
     case GRAPH_MULTIPLY:
         if (is_linear(t, x))
             emit_sum(t, n, k, row_at(t, n, k));
+        else if (k > 0 && t->plan[n].is_affine_product)
+            emit_affine_product(t, n, k);
         else
             emit_product(t, n, k);
         break;
@@ -542,12 +567,15 @@ size_t tape_phases(const struct tape *t, struct tape_phase **phases)
 
 void tape_select_lanes(struct tape *t, uint32_t lanes)
 {
+    const struct tape_kernel *block = t->kernel->block;
     int count = 0;
     t->lanes = lanes & UINT32_MAX >> (LANES - t->kernel->lanes);
-    for (int lane = 0; lane < LANES; lane += TAPE_BLOCK_LANES)
-        if ((lanes >> lane & ((1U << TAPE_BLOCK_LANES) - 1)) != 0)
+    for (int lane = 0; block != NULL && lane < t->kernel->span; lane += block->span)
+        if ((lanes >> lane & ((1U << block->span) - 1)) != 0)
             t->block[count++] = lane;
-    t->block_count = count <= t->kernel->blocks_max ? count : 0;
+    const bool fits =
+        count > 0 && count <= t->kernel->blocks_max && (size_t)t->block[count - 1] < block->lanes;
+    t->block_count = fits ? count : 0;
 }
 
 static void run_code(const struct tape *t, struct position from, struct position to, int last)

@@ -27,7 +27,9 @@ enum tape_op {
     /* A sweep computes orders TAPE_SWEEP_FIRST to m, but none beyond the last one of the run. */
     TAPE_SUM_SWEEP, /* of a sum of n terms; `to` and the terms point to the first of these orders */
     TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term; without to2, `to` is either one */
-    /* to = scale sum_{j <= n} a[j] b[n - j], and the terms of order n + 1 that are known by then */
+    /* to = scale sum_{j <= n} a[j] b[n - j], and the terms of order n + 1 that are known by then.
+     * If `factor` is set, the first operand is affine: its value is to2, and its other terms are
+     * `factor` times those of a. The scale must then be 1. */
     TAPE_PRODUCT_PAIR,
     TAPE_SQUARE_PAIR,
     TAPE_PRODUCT_REST, /* completes such an order n */
@@ -74,19 +76,25 @@ struct tape_code {
     bool has_two_orders;
     /* In this quotient 0 / 0 is 0. It does not use 1 / b[0], which may overflow. */
     bool keeps_zero;
-    const double *a, *b;
+    const double *a, *b, *factor;
     double *to, *to2;
     double scale;
     void (*function)(size_t n, const double *x, double *f);
 };
 
+static inline int count_swept(const struct tape_code *c, int last)
+{
+    return (c->m < last ? c->m : last) - TAPE_SWEEP_FIRST + 1;
+}
+
 struct tape_kernel {
-    size_t lanes; /* of a row */
+    size_t lanes; /* of a row, or the first ones, to which a block is confined */
+    int span; /* the lanes that one run computes */
     /* Runs the instructions before `end`. Their sums take their terms in order from `term`, and
      * their sweeps end at order `last`. A block starts at `lane`, which is 0 for whole rows. */
     void (*run)(const struct tape_code *code, const struct tape_code *end,
                 const struct tape_term *term, int last, int lane);
-    /* Computes TAPE_BLOCK_LANES of the same rows. That is faster for up to blocks_max blocks. */
+    /* Computes a shorter span of the same rows. That is faster for up to blocks_max blocks. */
     const struct tape_kernel *block;
     int blocks_max;
 };

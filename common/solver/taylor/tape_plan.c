@@ -270,6 +270,44 @@ static void add_series_factors(struct tape *t)
     buf_fini(&factors);
 }
 
+/* The factor is applied last, so the part must have a moderate size beside the operand or by
+ * itself. Their product could otherwise overflow or underflow. */
+static void try_affine_operand(struct tape *t, struct plan *p, int operand, int other)
+{
+    if (p->is_affine_product || !is_linear(t, node_of(t, operand)))
+        return;
+    const struct parts parts = tape_find_parts(t, operand, false);
+    if (parts.count != 1)
+        return;
+    const enum graph_op op = node_of(t, parts.part[0].node)->op;
+    p->is_affine_product =
+        op == GRAPH_SINE || op == GRAPH_COSINE || is_number(t->graph, parts.part[0].by, 3);
+    p->product = (struct affine_product){operand, other, parts.part[0]};
+}
+
+static void find_affine_products(struct tape *t)
+{
+    for (int n = 0; n < t->graph->count; n++) {
+        const struct graph_node x = *node_of(t, n);
+        if (t->plan[n].need <= TAPE_START || x.op != GRAPH_MULTIPLY || x.a == x.b ||
+            node_of(t, x.a)->degree < GRAPH_ENDLESS || node_of(t, x.b)->degree < GRAPH_ENDLESS)
+            continue;
+        try_affine_operand(t, &t->plan[n], x.a, x.b);
+        try_affine_operand(t, &t->plan[n], x.b, x.a);
+    }
+}
+
+/* Returns node n with the operands whose series its instructions read. */
+static struct graph_node substitute_operands(const struct tape *t, int n)
+{
+    struct graph_node x = *node_of(t, n);
+    if (t->plan[n].is_affine_product) {
+        x.a = t->plan[n].product.part.node;
+        x.b = t->plan[n].product.other;
+    }
+    return x;
+}
+
 /* Rows for what is read, and for all that is read to compute it. */
 static void read_node(struct tape *t, int n, enum tape_need level);
 
@@ -286,10 +324,14 @@ static void read_parts(struct tape *t, int n, enum tape_need level)
 
 static void read_operands(struct tape *t, int n, enum tape_need level)
 {
-    const struct graph_node *x = node_of(t, n);
+    const struct graph_node node = substitute_operands(t, n), *x = &node;
     if (t->plan[n].read >= level)
         return;
     t->plan[n].read = level;
+    if (t->plan[n].is_affine_product) {
+        read_node(t, t->plan[n].product.operand, TAPE_START);
+        read_node(t, t->plan[n].product.part.by, TAPE_START);
+    }
     if (has_constant_divisor(t->graph, x)) {
         read_node(t, x->a, TAPE_START);
         read_node(t, x->b, TAPE_START);
@@ -383,7 +425,7 @@ bool tape_is_force_ahead(const struct tape *t, const struct tape_state *s)
 /* A general function has to wait for its slope. A sine needs one order less of its rate. */
 static bool may_be_ahead(const struct tape *t, int n)
 {
-    const struct graph_node *x = node_of(t, n);
+    const struct graph_node node = substitute_operands(t, n), *x = &node;
     const struct plan *p = &t->plan[n];
     if (p->read <= TAPE_START || x->op == GRAPH_FUNCTION)
         return false;
@@ -422,7 +464,7 @@ static void store_for_later_stage(struct tape *t, int reader, int n)
 /* Marks the series whose lower orders the instructions of node n read. */
 static void store_operands(struct tape *t, int n)
 {
-    const struct graph_node *x = node_of(t, n);
+    const struct graph_node node = substitute_operands(t, n), *x = &node;
     if (is_linear(t, x)) {
         const struct parts parts = tape_find_parts(t, n, false);
         for (int i = 0; i < parts.count; i++)
@@ -514,6 +556,7 @@ void tape_plan(struct tape *t)
         place_node(t, n);
     count_uses(t);
     add_series_factors(t);
+    find_affine_products(t);
     find_state_users(t);
     for (size_t i = 0; i < spec->state_count; i++)
         read_parts(t, spec->state[i].rhs, TAPE_ALL);

@@ -13,6 +13,17 @@
  * and bit 2 i that it does not. No set is full. */
 #define TAPE_CONDITIONS_MAX 31
 
+struct part {
+    int node, by;
+};
+
+/* A product of two series, one of which is a constant plus one part, as 1 - x is in (1 - x) y. That
+ * operand needs only its value, because the product reads the series of the part. */
+struct affine_product {
+    int operand, other;
+    struct part part;
+};
+
 struct plan {
     enum tape_need need; /* its series, */
     enum tape_need read; /* and its rows: what is part of sums alone has none */
@@ -23,6 +34,8 @@ struct plan {
     bool is_ahead;   /* order k + 1 can be computed together with an even order k */
     bool has_reader; /* of its series, other than the partner of a sine or cosine */
     bool uses_state;
+    bool is_affine_product;
+    struct affine_product product;
     int rate;          /* node of da/dt, where the node is a function of a */
     uint64_t branches; /* a lane needs the series only if it takes all of them */
     double *row, *reciprocal;
@@ -62,10 +75,6 @@ struct tape {
     uint64_t optional_branches; /* the union of theirs */
     uint32_t lanes;             /* that a run must compute */
     int block_count, block[LANES / TAPE_BLOCK_LANES]; /* their first lanes; none: whole rows */
-};
-
-struct part {
-    int node, by;
 };
 
 /* The terms of one instruction. */

@@ -113,6 +113,28 @@ static void nested_factors_and_divisors_are_combined(void **state)
     release_fixture(&f);
 }
 
+/* (p - 3 x) x^2 = p exp(2 t) - 3 exp(3 t), also where the value of the first factor is 0. */
+static void a_product_reads_an_affine_factor_through_its_part(void **state)
+{
+    struct fixture f;
+    struct graph *g = begin_graph(&f);
+    const int factor = graph_subtract(g, f.parameter, graph_multiply(g, graph_constant(g, 3), f.x));
+    const int product = graph_multiply(g, factor, graph_multiply(g, f.x, f.x));
+    (void)state;
+    build_tape(&f, product);
+    for (int p = 0; p <= 3; p++) {
+        double slow = p, fast = 3;
+        run_tape(&f, 1, p);
+        for (size_t k = 0; k < ORDER; k++) {
+            assert_true(fabs(tape_row_of(f.tape, product)[k * LANES] - (slow - fast)) <
+                        1e-14 * fast);
+            slow *= 2 / (double)(k + 1);
+            fast *= 3 / (double)(k + 1);
+        }
+    }
+    release_fixture(&f);
+}
+
 static void a_branch_is_computed_only_if_a_lane_takes_it(void **state)
 {
     struct fixture f;
@@ -160,6 +182,7 @@ int main(void)
         cmocka_unit_test(powers_have_their_series_at_any_scale),
         cmocka_unit_test(a_power_of_a_polynomial_has_the_binomial_series),
         cmocka_unit_test(nested_factors_and_divisors_are_combined),
+        cmocka_unit_test(a_product_reads_an_affine_factor_through_its_part),
         cmocka_unit_test(a_branch_is_computed_only_if_a_lane_takes_it),
         cmocka_unit_test(any_number_of_selections_may_be_nested)};
     return cmocka_run_group_tests(tests, NULL, NULL);
