@@ -14,7 +14,7 @@ set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kerne
 
 set(SYSTEM_KERNELS taylor/system/collocation_kernel.c taylor/system/crossing_kernel.c taylor/system/defect_kernel.c
     taylor/system/shooting_kernel.c taylor/system/step_kernel.c taylor/system/step_size_kernel.c taylor/system/table_kernel.c
-    taylor/system/tangent_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
+    taylor/system/tangent_kernel.c taylor/system/transition_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
 set_source_files_properties(${SYSTEM_KERNELS} taylor/system/collocation.c taylor/system/implicit.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)
 # GCC would otherwise move each operation to its use, which undoes the interleaving of independent vectors.

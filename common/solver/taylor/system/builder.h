@@ -3,7 +3,7 @@
 
 #include "common/solver/taylor/system/program.h"
 
-/* The series graph of a model: between translate.c, sliding*.c and program.c. */
+/* The series graph of a model: between translate.c, sliding*.c, jacobian.c and program.c. */
 
 /* The inputs of the graph, and the image of each node of the model. */
 struct translation {
@@ -52,5 +52,8 @@ void sliding_translate_signals(struct translation *t, const struct surface *surf
  * constant over a step. An argument with such a term is valid only while the solution slides there,
  * and is replaced by a constant at other times. */
 int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument);
+
+/* Sets `jacobian` and what belongs to it, once the functions and the monitors have their rows. */
+void jacobian_list_terms(struct program *p, const struct system *s);
 
 #endif

@@ -105,7 +105,7 @@ static vector find_clearance(const struct system_work *w, const struct function 
 static struct monitor_lanes classify_lanes(const struct system_work *w, const struct monitor *m)
 {
     struct monitor_lanes lanes = {0};
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         const vector side = load_or_zero(m->side, at);
         lanes.undefined |= find_lanes(~(absolute(load(m->argument.series, at)) <= INFINITY)) << at;
         lanes.flat |= find_lanes(load(m->argument.series, row_length(w) + at) == 0) << at;
@@ -145,12 +145,12 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
 {
     const struct function *f = &m->argument;
     search->located = search->undecided = 0;
-    FOR_VECTORS (at, w, lanes)
+    FOR_VECTORS (at, lanes)
         lanes &= ~(find_lanes(load(search->sign, at) == 0) << at);
     FOR_GROUPS (at, w, m->side == NULL && f->terms > 2 ? lanes : 0)
         lanes &= group_size(w) == GROUP_MAX ? ~find_distant(w, f, search, at, GROUP_MAX)
                                             : ~find_distant(w, f, search, at, 1);
-    FOR_VECTORS (at, w, lanes) {
+    FOR_VECTORS (at, lanes) {
         vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
         vector least = c[0] = power * (load(f->series, at) - load(search->level, at));
         for (int k = 1; k < f->terms; k++) {
@@ -193,7 +193,7 @@ static inline vector find_rate_before(const struct system_work *w, size_t state,
 
 static void begin_jump(struct system_work *w, uint32_t lanes)
 {
-    FOR_VECTORS (at, w, lanes) {
+    FOR_VECTORS (at, lanes) {
         bits mask = lane_mask(lanes, at);
         for (size_t i = 0; i < w->state_count; i++)
             store_lanes(row_of(w, w->rate_before, i), at, mask, find_rate_before(w, i, at));
@@ -206,7 +206,7 @@ static void begin_jump(struct system_work *w, uint32_t lanes)
 
 static void fix_time(struct system_work *w, uint32_t lanes)
 {
-    FOR_VECTORS (at, w, lanes) {
+    FOR_VECTORS (at, lanes) {
         bits mask = lane_mask(lanes, at);
         for (size_t m = 0; m < w->tangent_count; m++)
             store_lanes(row_of(w, w->time_shift, m), at, mask, all(0));
@@ -219,7 +219,7 @@ static void complete_jump(struct system_work *w, uint32_t lanes)
 {
     const uint32_t crossing = (w->crosses | w->mid_jump) & ~w->fresh;
     w->mid_jump &= ~lanes;
-    FOR_VECTORS (at, w, lanes)
+    FOR_VECTORS (at, lanes)
         for (size_t i = 0; i < w->state_count; i++) {
             double *before = row_of(w, w->rate_before, i);
             const vector rate = find_rate(w, i, at), jump = load(before, at) - rate;

@@ -31,13 +31,15 @@ static void read_tangents(const struct system_work *w, size_t k, cycle_vector *c
             column[m][i] = tangent_of(w, m, i)[k];
 }
 
-/* Replaces x by L^-1 x, for the columns of a lower triangular matrix L. */
-static void solve_triangular(const cycle_vector *column, size_t n, double *x)
+/* Replaces x by L^-1 x, for the columns of a matrix L that is lower triangular by rank. */
+static void solve_triangular(const struct program *p, const cycle_vector *column, double *x)
 {
-    for (size_t m = 0; m < n; m++) {
-        x[m] /= column[m][m];
-        for (size_t i = m + 1; i < n; i++)
-            x[i] -= column[m][i] * x[m];
+    cycle_vector rest;
+    memcpy(rest, x, p->state_count * sizeof *x);
+    for (size_t m = 0; m < p->state_count; m++) {
+        x[m] = rest[p->by_rank[m]] / column[m][p->by_rank[m]];
+        for (size_t i = 0; i < p->state_count; i++)
+            rest[i] -= column[m][i] * x[m];
     }
 }
 
@@ -54,7 +56,7 @@ void cycle_attach_image(struct system_work *w, uint32_t lanes)
             read_tangents(w, k, e->image);
         }
         for (size_t i = 0; i < w->state_count; i++) {
-            solve_triangular(tangent, w->state_count, e->image[i]);
+            solve_triangular(&w->program, tangent, e->image[i]);
             e->largest[i] = find_greater(row_of(w, w->error, i)[k], e->largest[i]);
         }
     }
@@ -74,10 +76,10 @@ void cycle_detach_image(struct system_work *w, uint32_t lanes)
 
 /* Returns the norm of x in which the ellipsoid at the start of the trial is a ball. Overwrites x.
  */
-static double measure(const struct cycle_errors *e, size_t n, double *x)
+static double measure(const struct program *p, const struct cycle_errors *e, double *x)
 {
-    solve_triangular(e->start, n, x);
-    return sqrt(dot(x, x, n));
+    solve_triangular(p, e->start, x);
+    return sqrt(dot(x, x, p->state_count));
 }
 
 static double measure_gap(const struct system_work *w, size_t k, const struct cycle_gap *gap)
@@ -89,20 +91,21 @@ static double measure_gap(const struct system_work *w, size_t k, const struct cy
     for (size_t i = 0; i < n; i++) {
         cycle_vector error = {0};
         error[i] = gap->error[i];
-        sum += measure(e, n, error);
+        sum += measure(&w->program, e, error);
         value[i] = gap->value[i];
         drift[i] = rate_of(w, i, k) * gap->time_error;
     }
-    return sum + measure(e, n, value) + measure(e, n, drift);
+    return sum + measure(&w->program, e, value) + measure(&w->program, e, drift);
 }
 
 /* Subtracts weight y y^T from a symmetric matrix, where y is x in the coordinates of that ball. */
-static void subtract_square(const struct cycle_errors *e, size_t n, const double *x, double weight,
-                            cycle_vector *matrix)
+static void subtract_square(const struct program *p, const struct cycle_errors *e, const double *x,
+                            double weight, cycle_vector *matrix)
 {
+    const size_t n = p->state_count;
     cycle_vector y;
     memcpy(y, x, n * sizeof *y);
-    solve_triangular(e->start, n, y);
+    solve_triangular(p, e->start, y);
     for (size_t i = 0; i < n; i++)
         for (size_t j = 0; j < n; j++)
             matrix[i][j] -= weight * y[i] * y[j];
@@ -137,9 +140,9 @@ bool cycle_encloses_errors(const struct system_work *w, size_t k, const struct c
         cycle_vector local = {0};
         local[m] = row_of(w, w->local, m)[k];
         rest[m][m] += room * room;
-        subtract_square(e, n, local, 1, rest);
-        subtract_square(e, n, end[m], 1, rest);
-        subtract_square(e, n, e->image[m], factor * factor - 1, rest);
+        subtract_square(&w->program, e, local, 1, rest);
+        subtract_square(&w->program, e, end[m], 1, rest);
+        subtract_square(&w->program, e, e->image[m], factor * factor - 1, rest);
     }
     return room > 0 && is_positive_definite(rest, n);
 }

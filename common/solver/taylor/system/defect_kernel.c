@@ -35,15 +35,12 @@
 struct step_end {
     vector h, step; /* in time, and in the new time unit */
     bits is_corrected;
-    vector truncation; /* the largest one, relative to its state */
+    vector truncation, rounding; /* the largest ones, relative to their states */
 };
 
-/* What the first pass finds in the states of one vector. */
+/* The lanes on which the first pass finds something in any state. */
 struct findings {
-    vector rounding; /* the largest one, relative to its state */
-    vector diagonal; /* the largest such entry of J */
-    vector states;   /* the sum of their magnitudes */
-    bits is_large, is_defined, is_worth_correcting;
+    uint32_t large_defect, large_diagonal, undefined_rate, undefined_state, worth_correcting;
 };
 
 static inline vector keep_finite(vector x)
@@ -51,8 +48,28 @@ static inline vector keep_finite(vector x)
     return keep(is_finite(x), x);
 }
 
-static inline void measure_defect(struct system_work *w, size_t i, size_t at,
-                                  const struct step_end *e, bits is_bridging, struct findings *f)
+/* A state that has been set to zero may grow again. */
+static inline vector bound_underflow(const struct system_work *w, size_t place, vector variation)
+{
+    return keep(load(w->peak, place) + variation > 0, all(STATE_NEGLIGIBLE));
+}
+
+/* The integral of a state has its defect already. Its rounding error follows from the terms of that
+ * state, before measure_defect replaces their variation. */
+static inline void measure_integral(struct system_work *w, struct state_pair s, size_t at, vector h,
+                                    struct findings *f)
+{
+    const size_t place = s.integral * row_length(w) + at, rate = s.state * row_length(w) + at;
+    const vector end = absolute(load(w->program.state[s.integral], at));
+    const vector terms =
+        absolute(h) * (3 * absolute(load(w->start, rate)) + 1.25 * load(w->variation, rate));
+    store(w->local, place,
+          UNIT_ROUNDOFF * (keep(terms > 0, end) + terms) + bound_underflow(w, place, terms));
+    f->undefined_state |= find_lanes(~(end < INFINITY)) << at;
+}
+
+static inline void measure_defect(struct system_work *w, size_t i, size_t at, struct step_end *e,
+                                  struct findings *f)
 {
     const struct program *p = &w->program;
     const size_t place = i * row_length(w) + at;
@@ -61,54 +78,60 @@ static inline void measure_defect(struct system_work *w, size_t i, size_t at,
     vector variation = load(w->variation, place), last = load(w->last_terms, place);
     vector signed_defect = load(series, row_length(w)) * e->step - load(w->slope, place);
     vector bend = load(series, 2 * row_length(w)) * (e->step * e->step) - load(w->curvature, place);
-    bits is_defined = absolute(signed_defect) < INFINITY;
-    vector defect = choose(is_defined, absolute(signed_defect), 8.0 * p->order * last);
+    vector defect = absolute(signed_defect);
+    store(w->curvature, place, bend + bend - (double)p->order * signed_defect);
     vector noise = larger(load(w->start_noise, place), finite_magnitude(p->rhs[i].noise, at));
     vector rounding =
         UNIT_ROUNDOFF * (keep(variation > 0, end) + 2 * variation + absolute(e->h) * noise);
     vector size = absolute(load(w->start, place)) + variation + w->floor[i];
-    vector allowed = load(w->local_tolerance, at) * size + STATE_NEGLIGIBLE;
-    vector truncation = defect * (2 * reciprocal[p->order + 1]), per_size = rough_reciprocal(size);
-    bits is_large = truncation > 8 * (allowed + rounding);
-    f->is_large |= is_large;
-    f->is_defined &= is_defined;
-    f->states += end;
-    if (p->rhs[i].diagonal != NULL)
-        f->diagonal = larger(f->diagonal, finite_magnitude(p->rhs[i].diagonal, at));
-    truncation += 0.06 * last; /* the defect may vanish by chance */
-    f->is_worth_correcting |= truncation > rounding;
-    f->rounding = larger(f->rounding, rounding * per_size);
-    /* A state that has been set to zero may grow again. */
-    vector negligible = keep(load(w->peak, place) + variation > 0, all(STATE_NEGLIGIBLE));
-    store(w->local, place, rounding + negligible + keep(is_large | is_bridging, defect));
+    vector allowed = 8 * (load(w->local_tolerance, at) * size + STATE_NEGLIGIBLE + rounding);
+    vector local = rounding + bound_underflow(w, place, variation);
+    const double share = 2 * reciprocal[p->order + 1];
+    const bits is_ordinary = (share * defect < allowed) & (end < INFINITY);
+    if (__builtin_expect(find_lanes(is_ordinary) != VECTOR_LANES || w->bridging != 0, 0)) {
+        const bits is_defined = defect < INFINITY;
+        defect = choose(is_defined, defect, 8.0 * p->order * last);
+        signed_defect = keep(is_defined, signed_defect);
+        const bits is_large = share * defect > allowed;
+        local += keep(is_large | lane_mask(w->bridging, at), defect);
+        f->large_defect |= find_lanes(is_large) << at;
+        f->undefined_rate |= find_lanes(~is_defined) << at;
+        f->undefined_state |= find_lanes(~(end < INFINITY)) << at;
+    }
+    vector truncation = share * defect + 0.06 * last; /* the defect may vanish by chance */
+    vector per_size = rough_reciprocal(size);
+    f->worth_correcting |= find_lanes(truncation > rounding) << at;
+    e->rounding = larger(e->rounding, rounding * per_size);
+    store(w->local, place, local);
     store(w->scratch, place, truncation);
     store(w->variation, place, per_size);
-    store(w->defect, place, keep(is_defined, signed_defect));
-    store(w->curvature, place, bend + bend - (double)p->order * signed_defect);
+    store(w->defect, place, signed_defect);
 }
 
-/* Returns the lanes whose defect is too large. The right-hand side may be undefined just beyond a
- * crossing, as the root of max(x, 0) is. */
-static inline uint32_t measure_defects(struct system_work *w, size_t at, struct step_end *e,
-                                       uint32_t *undefined)
+static __attribute__((noinline)) struct findings measure_defects(struct system_work *w,
+                                                                 uint32_t lanes, struct step_end *e)
 {
-    const vector zero = all(0), h = load(w->step, at) * load(w->start_unit, at);
-    const struct step_end own = {h, h * reciprocal_unit(load(w->program.unit, at)), {0}, zero};
-    const bits is_bridging = lane_mask(w->bridging, at);
-    struct findings f = {zero, zero, zero, {0}, ~(bits){0}, {0}};
-    for (size_t i = 0; i < w->state_count; i++)
-        measure_defect(w, i, at, &own, is_bridging, &f);
-    uint32_t large = find_lanes(f.is_large) << at;
-    large |= find_lanes(absolute(h) * f.diagonal > DIAGONAL_MAX) << at & ~w->crosses;
-    *undefined |= find_lanes(~f.is_defined) << at & ~(w->crosses | w->stops);
-    *undefined |= find_lanes(~(f.states < INFINITY)) << at;
-    w->corrected |=
-        find_lanes(f.is_worth_correcting & f.is_defined) << at & w->correctable & ~large;
-    *e = own;
-    e->is_corrected = lane_mask(w->corrected, at);
-    store(w->rounding, at,
-          load(w->rounding, at) + keep(~lane_mask(w->stepping_implicitly, at), f.rounding));
-    return large;
+    const struct program *p = &w->program;
+    struct findings f = {0};
+    FOR_VECTORS (at, lanes) {
+        const vector h = load(w->step, at) * load(w->start_unit, at);
+        e[at / WIDTH].h = h;
+        e[at / WIDTH].step = h * reciprocal_unit(load(p->unit, at));
+        e[at / WIDTH].truncation = e[at / WIDTH].rounding = all(0);
+    }
+    FOR_PAIRS (s, p) {
+        const double *diagonal = p->rhs[s->state].diagonal;
+        FOR_VECTORS (at, s->integral != NO_INDEX ? lanes : 0)
+            measure_integral(w, *s, at, e[at / WIDTH].h, &f);
+        FOR_VECTORS (at, lanes)
+            measure_defect(w, s->state, at, &e[at / WIDTH], &f);
+        FOR_VECTORS (at, diagonal != NULL ? lanes : 0)
+            f.large_diagonal |=
+                find_lanes(absolute(e[at / WIDTH].h) * finite_magnitude(diagonal, at) >
+                           DIAGONAL_MAX)
+                << at;
+    }
+    return f;
 }
 
 static inline void set_truncation(struct system_work *w, size_t place, vector truncation,
@@ -140,21 +163,60 @@ static inline void begin_correction(struct system_work *w, size_t place, vector 
     store(w->variation, place, (coupled - g) * (inverse[2] * inverse[3]));
 }
 
+/* For the integral of a state, g is constant and J is 1. Its error and its correction follow at
+ * once from what the other passes have found for that state. */
+SPECIALISED void complete_integral(struct system_work *w, struct state_pair s, size_t at,
+                                   const struct step_end *e, bool corrects)
+{
+    const double *inverse = reciprocal + w->program.order;
+    const size_t place = s.integral * row_length(w) + at, rate = s.state * row_length(w) + at;
+    const vector defect = load(w->defect, place);
+    const vector own =
+        load(w->local, place) + keep(~e->is_corrected, absolute(defect) * (2 * inverse[1]));
+    vector local = own + 0.25 * absolute(e->h) * load(w->scratch, rate), correction = all(0);
+    if (corrects) {
+        const vector coupled = e->h * load(w->defect, rate);
+        const vector third = keep(e->is_corrected, e->h * inverse[1] * load(w->variation, rate));
+        correction = keep(e->is_corrected, (defect + coupled * inverse[2]) * inverse[1] + third);
+        local += 0.5 * absolute(third);
+        store(w->curvature, place, defect + coupled * inverse[1]);
+        store(w->variation, place, coupled * (inverse[2] * inverse[3]));
+    }
+    store(w->scratch, place, own);
+    store(w->local, place, local);
+    store(w->correction, place, correction);
+}
+
 SPECIALISED void begin_corrections(struct system_work *w, size_t at, int count, struct step_end *e)
 {
     vector remainder_min[GROUP_MAX];
     FOR_EACH (g, count)
         remainder_min[g] = larger(REMAINDER_FIRST * reciprocal_binade(get(w->steps + at, g) + 1),
                                   all(REMAINDER_MIN));
-    for (size_t i = 0; i < w->state_count; i++) {
-        const struct function *f = &w->program.rhs[i];
+    FOR_PAIRS (s, &w->program) {
+        const struct function *f = &w->program.rhs[s->state];
         vector sum[GROUP_MAX] = {0};
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
             FOR_EACH (g, count)
                 sum[g] += get(d->value + at, g) * get(row_of(w, w->defect, d->state) + at, g);
         FOR_EACH (g, count)
-            begin_correction(w, i * row_length(w) + at + (size_t)g * WIDTH, e[g].h * sum[g],
+            begin_correction(w, s->state * row_length(w) + at + (size_t)g * WIDTH, e[g].h * sum[g],
                              remainder_min[g], &e[g]);
+        if (s->integral != NO_INDEX)
+            FOR_EACH (g, count)
+                complete_integral(w, *s, at + (size_t)g * WIDTH, &e[g], true);
+    }
+}
+
+SPECIALISED void keep_truncations(struct system_work *w, size_t at, int count, struct step_end *e)
+{
+    FOR_PAIRS (s, &w->program) {
+        const size_t place = s->state * row_length(w) + at;
+        FOR_EACH (g, count)
+            set_truncation(w, place + (size_t)g * WIDTH, get(w->scratch + place, g), &e[g]);
+        if (s->integral != NO_INDEX)
+            FOR_EACH (g, count)
+                complete_integral(w, *s, at + (size_t)g * WIDTH, &e[g], false);
     }
 }
 
@@ -204,72 +266,90 @@ SPECIALISED void complete_errors(struct system_work *w, size_t i, size_t at, int
 }
 
 /* A lane that is not corrected gets the same errors whether or not another one is. */
-SPECIALISED uint32_t check_group(struct system_work *w, size_t at, int count, uint32_t *undefined)
+SPECIALISED void find_local_errors(struct system_work *w, size_t at, int count, struct step_end *e)
 {
-    uint32_t large = 0;
-    struct step_end e[GROUP_MAX];
-    for (size_t g = 0; g < (size_t)count; g++)
-        large |= measure_defects(w, at + g * WIDTH, &e[g], undefined);
-    if (w->error_tangents == 0)
-        return large;
-    const bool corrects = w->corrected >> at != 0;
+    const bool corrects = has_lanes(w->corrected, (int)at / WIDTH, count);
+    FOR_EACH (g, count)
+        e[g].is_corrected = lane_mask(w->corrected, at + (size_t)g * WIDTH);
     if (corrects)
         begin_corrections(w, at, count, e);
-    for (size_t place = at; !corrects && place < w->state_count * row_length(w);
-         place += row_length(w))
-        FOR_EACH (g, count)
-            set_truncation(w, place + (size_t)g * WIDTH, get(w->scratch + place, g), &e[g]);
-    for (size_t i = 0; i < w->state_count; i++)
-        complete_errors(w, i, at, count, e, corrects);
+    else
+        keep_truncations(w, at, count, e);
+    FOR_PAIRS (s, &w->program)
+        complete_errors(w, s->state, at, count, e, corrects);
     FOR_EACH (g, count) {
         bits is_explicit = ~lane_mask(w->stepping_implicitly, at + (size_t)g * WIDTH);
         vector truncation = smaller(e[g].truncation, 8 * get(w->local_tolerance + at, g));
         put(w->truncation + at, g, get(w->truncation + at, g) + keep(is_explicit, truncation));
+        put(w->rounding + at, g, get(w->rounding + at, g) + keep(is_explicit, e[g].rounding));
+    }
+}
+
+/* The right-hand side may be undefined just beyond a crossing, as the root of max(x, 0) is. */
+static uint32_t check_defect(struct system_work *w, uint32_t *undefined)
+{
+    struct step_end e[VECTORS];
+    uint32_t lanes = 0;
+    FOR_GROUPS (at, w, w->live)
+        lanes |= UINT32_MAX >> (LANES - group_size(w) * WIDTH) << at;
+    const struct findings f = measure_defects(w, lanes, e);
+    const uint32_t large = f.large_defect | (f.large_diagonal & ~w->crosses);
+    *undefined = f.undefined_state | (f.undefined_rate & ~(w->crosses | w->stops));
+    w->corrected = w->correctable & f.worth_correcting & ~(f.undefined_rate | large);
+    FOR_GROUPS (at, w, w->error_tangents > 0 ? lanes : 0) {
+        if (group_size(w) == GROUP_MAX)
+            find_local_errors(w, at, GROUP_MAX, e + at / WIDTH);
+        else
+            find_local_errors(w, at, 1, e + at / WIDTH);
     }
     return large;
 }
 
-static uint32_t check_defect(struct system_work *w, uint32_t *undefined)
+/* Returns the lanes whose state is about to overflow. */
+static inline uint32_t raise_peaks(struct system_work *w, size_t i, uint32_t lanes)
 {
-    uint32_t large = 0;
-    *undefined = w->corrected = 0;
-    FOR_GROUPS (at, w, w->live)
-        large |= group_size(w) == GROUP_MAX ? check_group(w, at, GROUP_MAX, undefined)
-                                            : check_group(w, at, 1, undefined);
-    return large;
+    const double *state = w->program.state[i], *slope = row_of(w, w->slope, i);
+    double *peak = row_of(w, w->peak, i);
+    vector largest = all(0);
+    uint32_t overflows = 0;
+    FOR_VECTORS (at, w->live) {
+        const vector size = absolute(load(state, at));
+        /* A step from one zero of a state to the next shows its size only in the slope. */
+        vector reach = larger(size, 0.125 * absolute(load(slope, at)));
+        if (lanes != UINT32_MAX)
+            reach = keep(lane_mask(lanes, at), reach);
+        store(peak, at, larger(reach, load(peak, at)));
+        largest = larger(size, largest);
+    }
+    FOR_VECTORS (at, any(largest > STATE_MAX) ? w->live : 0)
+        overflows |= find_lanes(absolute(load(state, at)) > STATE_MAX) << at;
+    return overflows;
 }
 
 static uint32_t accept_steps(struct system_work *w, uint32_t accepted)
 {
     uint32_t overflows = 0;
-    FOR_VECTORS (at, w, w->live) {
-        bits is_accepted = lane_mask(accepted, at), is_huge = {0};
-        bits is_regular = lane_mask(accepted & ~w->bridging, at);
-        for (size_t i = 0; i < w->state_count; i++) {
-            size_t place = i * row_length(w) + at;
-            vector size = absolute(load(w->program.state[i], at)), peak = load(w->peak, place);
-            /* A step from one zero of a state to the next shows its size only in the slope. */
-            vector reach = larger(size, 0.125 * absolute(load(w->slope, place)));
-            store(w->peak, place, choose(is_regular, larger(reach, peak), peak));
-            store(w->local, place, keep(is_accepted, load(w->local, place)));
-            is_huge |= size > STATE_MAX;
-        }
-        vector limit = load(w->step_limit, at);
+    for (size_t i = 0; i < w->state_count; i++) {
+        double *local = row_of(w, w->local, i);
+        overflows |= raise_peaks(w, i, accepted & ~w->bridging);
+        FOR_VECTORS (at, accepted != UINT32_MAX ? w->live : 0)
+            store(local, at, keep(lane_mask(accepted, at), load(local, at)));
+    }
+    FOR_VECTORS (at, w->live) {
         store(w->steps, at, load(w->steps, at) + 1);
-        store(w->step_limit, at, choose(is_accepted, 4 * limit, limit));
-        overflows |= find_lanes(is_huge) << at;
+        store_lanes(w->step_limit, at, lane_mask(accepted, at), 4 * load(w->step_limit, at));
     }
     return overflows & accepted;
 }
 
+/* The other lanes have a correction of 0, or are about to be restored. */
 static void correct_states(struct system_work *w, uint32_t lanes)
 {
-    FOR_VECTORS (at, w, lanes)
-        for (size_t i = 0; i < w->state_count; i++) {
-            vector state = load(w->program.state[i], at);
-            vector corrected = state + load(w->correction, i * row_length(w) + at);
-            store(w->program.state[i], at, choose(lane_mask(lanes, at), corrected, state));
-        }
+    for (size_t i = 0; i < w->state_count; i++) {
+        double *state = w->program.state[i], *correction = row_of(w, w->correction, i);
+        FOR_VECTORS (at, lanes)
+            store(state, at, load(state, at) + load(correction, at));
+    }
 }
 
 ISA_DEFINE(defect_kernel) = {

@@ -18,9 +18,9 @@
 #define VECTOR_LANES ((1U << WIDTH) - 1)
 
 /* Loops over the vectors that have a lane of the set. */
-#define FOR_VECTORS(at, w, set)                                                                    \
-    for (size_t at = 0; (at) < row_length(w); (at) += WIDTH)                                       \
-        if (((set) >> (at) & VECTOR_LANES) != 0)
+#define FOR_VECTORS(at, set)                                                                       \
+    for (size_t at = 0, rest_ = (set); rest_ != 0; (at) += WIDTH, rest_ >>= WIDTH)                 \
+        if ((rest_ & VECTOR_LANES) != 0)
 
 #define LOG_UNLIMITED   1000.0 /* log2 of a step that nothing limits */
 #define BETWEEN_SAMPLES 1.4    /* an error may be larger between start, middle and end */
@@ -120,10 +120,10 @@ static inline void begin_next_step(struct system_work *w, size_t at)
 /* The sum of the magnitudes of the terms of order 1 to 4. */
 static inline vector add_first_terms(const double *series, size_t lanes, vector step)
 {
-    vector sum = all(0);
-    FOR_EACH (k, 4)
-        sum = (sum + absolute(load(series, (size_t)(4 - k) * lanes))) * step;
-    return sum;
+    const vector low = absolute(load(series, lanes)) + absolute(load(series, 2 * lanes)) * step;
+    const vector high =
+        absolute(load(series, 3 * lanes)) + absolute(load(series, 4 * lanes)) * step;
+    return low * step + high * (step * step * step);
 }
 
 /* Global errors are this multiple of the sum of the magnitudes of the tangents. */

@@ -122,7 +122,7 @@ static void add_passive_remainders(struct system_work *w, size_t k, double *rema
         if (is_large_change(w, i, k, remainder) && is_passive(w, i) &&
             isfinite(
                 row_of(w, remainder, i)[k])) { /* the slope of a root is infinite at its zero */
-            double *v = &tangent_of(w, i % w->error_tangents, i)[k];
+            double *v = &own_tangent_of(w, i)[k];
             *v += copysign(REMAINDER_SAFETY * row_of(w, remainder, i)[k] / scale, *v);
         }
 }

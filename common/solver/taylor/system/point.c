@@ -111,7 +111,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->error_weight[k] = w->error_factor;
     w->stiffness_check[k] = STIFFNESS_INTERVAL;
     w->steps[k] = w->truncation[k] = w->rounding[k] = w->largest_error[k] = 0;
-    w->growth_exponent[k] = w->exponent[k] = 0;
+    w->growth_exponent[k] = w->exponent[k] = w->transition.length[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
     uint32_t *const cleared[] = {&w->unreliable, &w->jumped,  &w->repeating, &w->has_bridged,

@@ -384,42 +384,22 @@ static void locate_entries(const struct builder *b, size_t i)
 {
     const struct program *p = b->program;
     struct function *f = &p->rhs[i];
-    for (size_t j = 0; j < f->partial_count; j++) {
-        struct partial d = f->partial[j], *place = &f->partial[j];
-        const struct graph_affine *entry = &b->gradient[i * p->state_count + d.state];
-        d.series = find_row(b, entry->series);
-        d.factor = find_row(b, entry->factor);
-        d.terms = d.series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
-        for (; place > f->partial && place[-1].terms < d.terms; place--)
-            *place = place[-1];
-        *place = d;
-    }
-}
-
-static void list_terms(struct program *p, const struct function *f, struct jacobian_row *r)
-{
-    const size_t room = p->term_count + f->partial_count * (size_t)p->order + 1;
-    p->term_offset = mem_resize(p->term_offset, room, sizeof *p->term_offset);
-    r->first = p->term_count;
-    for (int j = 0; j < p->order; j++) {
-        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-            if (j < d->terms)
-                p->term_offset[p->term_count++] =
-                    (ptrdiff_t)d->state - j * (ptrdiff_t)p->state_count;
-        r->end[j] = (uint32_t)(p->term_count - r->first);
+    for (struct partial *d = f->partial; d < f->partial + f->partial_count; d++) {
+        const struct graph_affine *entry = &b->gradient[i * p->state_count + d->state];
+        d->series = find_row(b, entry->series);
+        d->factor = find_row(b, entry->factor);
+        d->terms = d->series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
     }
 }
 
 static void locate_gradients(const struct builder *b)
 {
     struct program *p = b->program;
-    p->jacobian = mem_alloc(p->state_count + 1, sizeof *p->jacobian);
     for (size_t i = 0; i < p->state_count + b->system->observers.signal_count; i++)
         locate_entries(b, i);
-    for (size_t i = 0; i < p->state_count; i++) {
+    for (size_t i = 0; i < p->state_count; i++)
         p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
-        list_terms(p, &p->rhs[i], &p->jacobian[i]);
-    }
+    jacobian_list_terms(p, b->system);
 }
 
 /* Only the states have the flag may_slide, so it marks the nodes that depend on them. */
@@ -470,8 +450,8 @@ void program_fini(struct program *p)
         mem_free(p->rhs[f].partial);
     for (size_t i = 0; i < p->monitor_count; i++)
         mem_free(p->monitor[i].argument.partial);
-    void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,        p->monitor,
-                            p->sides, p->pair,        p->jacobian, p->term_offset};
+    void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,         p->monitor,
+                            p->sides, p->pair,        p->jacobian, p->term_offset, p->by_rank};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     tape_destroy(p->tape);

@@ -25,10 +25,11 @@ struct system {
     struct periodicity periodicity;
     size_t period_slot[PERIODICITY_TIME + 1]; /* its index among the point nodes, or NO_INDEX */
     int order;
-    bool needs_all_tangents; /* one for each state, even where probes would do */
-    bool is_predictor;       /* it only chooses and takes steps; see shooting.h */
-    bool may_end_early;      /* by a stop event, or when all observables are known */
-    bool may_scale_states;   /* if the system is linear, to find a logarithm beyond overflow */
+    bool has_table_jumps, has_ripple; /* of any table node */
+    bool needs_all_tangents;          /* one for each state, even where probes would do */
+    bool is_predictor;                /* it only chooses and takes steps; see shooting.h */
+    bool may_end_early;               /* by a stop event, or when all observables are known */
+    bool may_scale_states; /* if the system is linear, to find a logarithm beyond overflow */
 };
 
 enum { POINT_TIME, POINT_STATE };
@@ -96,12 +97,28 @@ static inline bool is_held(const struct monitor *m, size_t k)
     return m->held != NULL && m->held[k] != 0;
 }
 
-/* The terms of the Jacobian are listed row by row, and within a row by increasing order. The first
- * end[j] terms of a row are those up to order j. Its partials are sorted by decreasing degree, so
- * that each has the same place among the terms of every order. */
-struct jacobian_row {
-    size_t first;
+/* The terms of some entries in a row of the Jacobian, by increasing order. The first end[j] terms
+ * are those up to order j. The partials are sorted by decreasing degree, so that each has the same
+ * place among the terms of every order. */
+struct term_list {
+    const struct partial *partial;
+    size_t partial_count, first;
     uint32_t end[TAPE_ORDER_MOST];
+};
+
+#define TANGENT_BLOCK 4 /* tangents (work.h) whose series are computed together */
+
+/* A *background* is a pair of states that depend on no others, such as an oscillator that drives
+ * another one. Its rows come first in the triangular factor of the covariance. All later tangents
+ * are then zero on the background, and the variational equation keeps them so. */
+#define BACKGROUND_STATES 2
+
+struct jacobian_row {
+    struct term_list own,
+        coupling; /* the latter has the partials of other states by the background */
+    size_t rank;  /* its place in the triangular factor */
+    bool is_background;
+    bool is_integral; /* its only entry is a 1 in `own` */
 };
 
 /* An input of the tape that the integrator writes. */
@@ -114,6 +131,11 @@ struct input {
 struct state_pair {
     size_t state, integral;
 };
+
+// NOLINTBEGIN(bugprone-macro-parentheses): s is declared
+#define FOR_PAIRS(s, p)                                                                            \
+    for (const struct state_pair *s = (p)->pair; s < (p)->pair + (p)->pair_count; s++)
+// NOLINTEND(bugprone-macro-parentheses)
 
 struct program {
     struct graph graph;
@@ -132,12 +154,14 @@ struct program {
     struct jacobian_row *jacobian; /* [state_count] */
     ptrdiff_t
         *term_offset; /* [term_count] s - j state_count, for the term of order j in column s */
+    size_t *by_rank;  /* [state_count] the states */
     size_t term_count;
     size_t function_count;    /* of rhs, signal and reset together, which are one array */
     double *sides;            /* of the monitors that are not nodes of the tape */
     bool is_linear;           /* the Jacobian does not depend on the states, ... */
     bool has_state_crossings; /* ... and whether a switch or an event does */
-    bool is_smooth;           /* it has no switches, events or tables */
+    bool has_background;
+    bool is_smooth; /* it has no switches, events or tables */
 };
 
 void program_init(struct program *p, const struct system *s, const struct tape_kernel *kernel);

@@ -127,12 +127,25 @@ static uint32_t find_implicit(struct system_work *w)
     return lanes;
 }
 
+/* Returns the lanes whose tangents need no series. */
+static uint32_t prepare_transitions(struct system_work *w)
+{
+    const uint32_t special = w->bridging | w->standing | w->stepping_implicitly | w->untracked;
+    return w->transition.applies ? w->transition_kernel->prepare(w, w->stops & w->live & ~special)
+                                 : 0;
+}
+
 uint32_t round_propagate_tangents(struct system_work *w)
 {
     w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
-    uint32_t single = w->live & w->fit_single, shortened = w->single_kernel->propagate(w, &single);
-    uint32_t rest = w->live & ~single;
-    return rest != 0 ? shortened | w->double_kernel->propagate(w, &rest) : shortened;
+    const uint32_t repeated = prepare_transitions(w);
+    uint32_t single = w->live & ~repeated & w->fit_single;
+    uint32_t shortened = single != 0 ? w->single_kernel->propagate(w, &single) : 0;
+    uint32_t rest = w->live & ~repeated & ~single;
+    shortened |= rest != 0 ? w->double_kernel->propagate(w, &rest) : 0;
+    if (repeated != 0)
+        w->transition_kernel->propagate(w, repeated);
+    return shortened;
 }
 
 static void choose_steps(struct system_work *w)
@@ -326,14 +339,14 @@ static uint32_t find_breakpoints(const struct system_work *w)
     return w->system->table_node_count > 0 ? w->stops & ~find_final(w) : 0;
 }
 
-/* Handles the steps that end at a stop before the final time. Returns the lanes whose state has
- * changed. */
+/* Handles the steps that end at a stop before the final time. Returns the lanes whose state or
+ * whose tables have changed. */
 static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
 {
     if (w->cycle != NULL)
         return cycles_sample(w, lanes);
     tables_advance(w, lanes);
-    return 0;
+    return lanes;
 }
 
 /* Returns the lanes at whose initial time the right-hand side is not a number. */

@@ -37,7 +37,7 @@ static struct shooting *create_shooting(const struct system_work *w)
     s->predictor_system.observers.needs_errors = false;
     s->predictor_system.is_predictor = true;
     s->wide_system.needs_all_tangents = true;
-    s->predictor = system_work_create(&s->predictor_system, w->isa, true);
+    s->predictor = system_work_create(&s->predictor_system, isa_for_one_lane(w->isa), true);
     s->wide = system_work_create(&s->wide_system, w->widest_isa, false);
     s->middle = lanes_array(w->state_count * w->state_count * LANES);
     s->kernel = shooting_kernel_for(w->isa);
@@ -123,7 +123,7 @@ static void start_predictor(struct shooting *s, const struct system_work *w)
     fill_row(p, p->log_tolerance, base);
     p->log_tolerance_min = find_lesser(base, ratio * min);
     p->lane[0] = w->lane[0];
-    p->live = w->live;
+    system_work_select_lanes(p, w->live);
     p->relaxed = w->relaxed & w->live;
     p->log_relaxed_run = p->relaxed != 0 ? w->log_relaxed_run : 0;
 }
@@ -149,7 +149,7 @@ static size_t predict(struct shooting *s, double end)
         s->node[k].step = p->step[0];
         s->node[k].local_tolerance = p->local_tolerance[0];
         s->node[k].log_last_term = p->log_last_term[0];
-        s->kernel->advance(p);
+        shooting_kernel_for(p->isa)->advance(p);
         save_node(&s->node[++k], &p->program);
     }
     return k;

@@ -48,7 +48,7 @@ static void advance(struct system_work *w)
 
 static void limit_matrix_errors(struct system_work *wide)
 {
-    FOR_VECTORS (at, wide, wide->live) {
+    FOR_VECTORS (at, wide->live) {
         const vector limit = rough_log2(load(wide->local_tolerance, at)) + LOG_MATRIX_ERROR;
         store(wide->log_last_term, at, smaller(limit, load(wide->log_last_term, at)));
     }
@@ -59,7 +59,7 @@ static void limit_matrix_errors(struct system_work *wide)
 static void find_matrix_errors(struct shooting *s)
 {
     const struct system_work *wide = s->wide;
-    FOR_VECTORS (at, wide, wide->live) {
+    FOR_VECTORS (at, wide->live) {
         const vector excess = rough_log2(load(wide->step, at)) - load(wide->tangent_limit, at);
         const vector last = load(wide->log_last_term, at) + excess * wide->tangent_order_max + 2;
         store(s->matrix_error, at, invert_rough_log2(larger(last, all(LOG_MATRIX_ROUNDING))));

@@ -66,7 +66,21 @@ static inline vector move_state(struct system_work *w, size_t i, size_t at, vect
     return end;
 }
 
-/* The derivative of an integral is the polynomial of its state without the last term. */
+/* Moves the integral of a state that has been moved to `rate`. The derivative of its polynomial is
+ * that of the state without the `last` term, so its defect is known already. */
+static inline void move_integral(struct system_work *w, size_t i, size_t at, vector change,
+                                 vector rate, vector last)
+{
+    const size_t place = i * row_length(w) + at;
+    double *series = w->program.state[i] + at;
+    const vector h = load(w->step, at) * load(w->program.unit, at);
+    const vector start = load(series, 0), end = start + change;
+    store(w->start, place, start);
+    store(w->slope, place, h * (rate - last));
+    store(w->defect, place, h * last);
+    store(series, 0, keep(~(absolute(end) < STATE_NEGLIGIBLE), end));
+}
+
 SPECIALISED void advance_pair(struct system_work *w, struct state_pair pair, size_t at, int count,
                               const vector *step, const vector *power, bool has_integral)
 {
@@ -81,11 +95,8 @@ SPECIALISED void advance_pair(struct system_work *w, struct state_pair pair, siz
         vector end = move_state(w, pair.state, own, step[g], power[g], sums[g][0]);
         if (!has_integral)
             continue;
-        vector h = step[g] * load(p->unit, own);
         vector last = get(state + order * row_length(w), g) * step[g] * power[g];
-        sums[g][1].slope = h * (end - last);
-        sums[g][1].curvature = 0.5 * h * (sums[g][0].slope - (double)order * last);
-        move_state(w, pair.integral, own, step[g], power[g], sums[g][1]);
+        move_integral(w, pair.integral, own, sums[g][1].change, end, last);
     }
 }
 
@@ -104,7 +115,9 @@ SPECIALISED void advance_group(struct system_work *w, size_t at, int count)
     }
     for (const struct state_pair *s = p->pair; s < p->pair + p->pair_count; s++)
         if (s->integral != NO_INDEX)
-            advance_pair(w, *s, at, count, step, power, true);
+            for (int g = 0; g < count; g += FEW)
+                advance_pair(w, *s, at + (size_t)g * WIDTH, count < FEW ? count : FEW, step + g,
+                             power + g, true);
         else
             advance_pair(w, *s, at, count, step, power, false);
 }
@@ -118,10 +131,11 @@ static void advance(struct system_work *w)
         else
             advance_group(w, at, 1);
     }
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         store(w->start_time, at, load(p->time, at));
         store(w->start_unit, at, load(p->unit, at));
-        store(w->start_ripple_gain, at, load(w->ripple_gain, at));
+        if (w->system->has_ripple)
+            store(w->start_ripple_gain, at, load(w->ripple_gain, at));
         begin_next_step(w, at);
     }
 }
@@ -214,14 +228,14 @@ SPECIALISED void write_signals(struct system_work *w, size_t at, int count)
 static void write_dense(struct system_work *w)
 {
     for (size_t s = 0; s < w->system->observers.signal_count; s++)
-        FOR_VECTORS (at, w, w->program.signal[s].state == NO_INDEX ? w->observed : 0)
+        FOR_VECTORS (at, w->program.signal[s].state == NO_INDEX ? w->observed : 0)
             store(w->dense_error, s * row_length(w) + at,
                   find_signal_error(w, &w->program.signal[s], at, true));
     if (w->observed == w->live && group_size(w) == GROUP_MAX) {
         FOR_GROUPS (at, w, w->observed)
             write_signals(w, at, GROUP_MAX);
     } else {
-        FOR_VECTORS (at, w, w->observed)
+        FOR_VECTORS (at, w->observed)
             write_signals(w, at, 1);
     }
 }
@@ -345,7 +359,7 @@ static inline vector find_ripple_error(const struct system_work *w, size_t i, si
 
 static void write_dense_errors(struct system_work *w)
 {
-    FOR_VECTORS (at, w, w->observed) {
+    FOR_VECTORS (at, w->observed) {
         bits is_shown = lane_mask(w->observed, at), is_unreliable = lane_mask(w->unreliable, at);
         vector scale = root(load(w->steps, at) + 1);
         for (size_t i = 0; i < w->state_count; i++) {
@@ -353,7 +367,7 @@ static void write_dense_errors(struct system_work *w)
             vector error = load(w->step_error, place) + scale * load(w->local, place);
             const struct end_correction c = find_state_correction(w, i, at);
             error += bound_remainder(w->program.order, c) + SLOPE_DOUBT * absolute(c.value);
-            if (w->system->table_node_count > 0)
+            if (w->system->has_ripple)
                 error += find_ripple_error(w, i, at);
             vector worst = load(w->observed_error, place);
             store(w->step_error, place, error);

@@ -106,7 +106,7 @@ static void limit_by_state(struct system_work *w, size_t i)
 {
     const double *rows = w->program.state[i], floor = w->floor[i];
     const int last = w->program.order;
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         vector tolerance = load(w->log_tolerance, at);
         vector step = limit_by_series(w, rows, at, last, tolerance, floor);
         apply_series(w, rows, at, last, step, tolerance);
@@ -134,7 +134,7 @@ static void limit_by_function(struct system_work *w, const struct function *f,
     const int last = f->terms - 1;
     if (f->terms != w->program.order)
         return; /* a polynomial, or a state */
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         vector tolerance = load(log_tolerance, at) + 2;
         vector step = limit_by_series(w, rows, at, last, tolerance, 0);
         step = choose(is_finite(load(rows, at)), step, all(LOG_UNLIMITED));
@@ -145,7 +145,7 @@ static void limit_by_function(struct system_work *w, const struct function *f,
 /* See MARGIN_CURVATURE_MAX. */
 static void limit_near_double_zero(struct system_work *w, const double *series)
 {
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         const vector room = MARGIN_CURVATURE_MAX * absolute(load(series, at));
         const vector curvature = absolute(load(series, 2 * row_length(w) + at));
         const vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
@@ -196,7 +196,7 @@ static void find_log_steps(struct system_work *w)
 {
     const struct program *p = &w->program;
     _Alignas(64) tape_row of_signals, of_marks;
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         vector relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
         store(of_signals, at, load(w->log_tolerance, at) + relaxation);
         store(of_marks, at, all(LOG_MARK_TOLERANCE));
@@ -216,7 +216,7 @@ static void find_log_steps(struct system_work *w)
         if (m->kind == GRAPH_FALL && m->argument.terms > 2)
             limit_near_double_zero(w, m->argument.series);
     }
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         limit_across_gaps(w, at);
 }
 
@@ -359,7 +359,7 @@ static void find_tangent_orders(struct system_work *w)
 {
     uint32_t lanes = w->tangent_count > w->error_tangents ? w->live : w->live & ~w->untracked;
     vector lowest = all(TAPE_ORDER_MOST), highest = all(1);
-    FOR_VECTORS (at, w, lanes) {
+    FOR_VECTORS (at, lanes) {
         vector order = load(w->tangent_order, at);
         lowest = smaller(choose(lane_mask(lanes, at), order, lowest), lowest);
         highest = larger(keep(lane_mask(lanes, at), order), highest);
@@ -381,17 +381,17 @@ static uint32_t choose_steps(struct system_work *w)
     uint32_t special = 0;
     w->unchecked = 0;
     find_log_steps(w);
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         store(log_rate, at, limit_by_diagonal(w, at));
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         store(tolerance, at, adapt_to_run(w, at, load(log_rate, at)));
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         limit_last_term(w, at);
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         special |= limit_step(w, at);
     if (w->tangent_count == 0)
         return special & w->live;
-    FOR_VECTORS (at, w, w->live)
+    FOR_VECTORS (at, w->live)
         choose_tangent_order(w, at, load(tolerance, at));
     find_tangent_orders(w);
     return special & w->live;
@@ -400,7 +400,7 @@ static uint32_t choose_steps(struct system_work *w)
 static uint32_t find_reaching(const struct system_work *w, const double *time)
 {
     uint32_t lanes = 0;
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         vector beyond = load(w->end_time, at) - *(const loose *)(const void *)(time + at);
         lanes |= find_lanes(beyond * load(w->program.unit, at) >= 0) << at;
     }

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/clipping.h"
 #include "common/model/removable.h"
+#include <math.h>
 
 /* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
 #define DENSE_TABLE_PIECES 100
@@ -50,11 +51,31 @@ static void add_coefficient(struct system *s, node_id n)
     add_node(&s->point_node, &s->point_node_count, n);
 }
 
+/* Whether the pieces of a table differ by more than rounding where they meet. */
+static bool has_jumps(const struct model_table *t)
+{
+    for (size_t i = 0; i + 1 < t->pieces; i++) {
+        const double *c = t->coefficient + i * t->terms;
+        const double length = t->breakpoint[i + 1] - t->breakpoint[i];
+        double end = 0, size = 0;
+        for (size_t k = t->terms; k-- > 0;) {
+            end = end * length + c[k];
+            size = size * length + fabs(c[k]);
+        }
+        if (!(fabs(end - c[t->terms]) <= 0x1p-48 * size))
+            return true;
+    }
+    return false;
+}
+
 static void add_table(struct system *s, node_id n)
 {
     struct expr_graph *g = &s->model->graph;
     node_id time = node_variable(g, NODE_TIME, 0), zero = node_constant(g, 0), offset;
     node_id argument = g->node[n].a;
+    const struct model_table *t = &s->model->table[g->node[n].index];
+    s->has_table_jumps = s->has_table_jumps || g->node[n].order > 0 || has_jumps(t);
+    s->has_ripple |= t->ripple != NULL;
     node_substitute(g, &argument, 1, &time, &zero, 1, &offset);
     add_node(&s->table_node, &s->table_node_count, n);
     add_node(&s->point_node, &s->point_node_count, node_derivative(g, argument, time));

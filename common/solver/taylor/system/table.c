@@ -87,6 +87,10 @@ void tables_describe_piece(const struct system_work *w, size_t node, ptrdiff_t i
 void tables_start(struct system_work *w, size_t k)
 {
     const double time = w->program.time[k];
+    w->stop[k] = w->final_time[k];
+    w->has_last_stop |= lane_bit(k);
+    if (w->system->table_node_count == 0)
+        return;
     for (size_t i = 0; i < w->system->table_node_count; i++) {
         const double *argument = row_of(w, w->point_value, point_table_slope(w->system, i));
         const double slope = argument[k], offset = argument[w->lanes + k];
@@ -104,7 +108,12 @@ void tables_start(struct system_work *w, size_t k)
 
 void tables_advance(struct system_work *w, uint32_t lanes)
 {
-    w->table_kernel->find_stops(w, lanes, w->time_error);
+    const uint32_t skipping = w->table_kernel->find_stops(w, lanes, w->time_error);
+    /* A continuous table jumps only across a piece that is shorter than the resolution of t. */
+    if (!w->system->has_table_jumps && w->program.monitor_count == 0)
+        lanes = skipping;
+    if (lanes == 0)
+        return;
     w->crossing_kernel->fix_time(w, lanes);
     w->crossing_kernel->begin_jump(w, lanes);
 }

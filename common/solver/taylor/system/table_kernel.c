@@ -59,9 +59,9 @@ static inline bits has_left_piece(const struct system_work *w, size_t node, size
 }
 
 /* Lanes often enter the same piece together, so *piece keeps the last one. Returns the errors of
- * the ends that the lanes have passed. */
+ * the ends that the lanes have passed. *skipping receives the lanes that pass more than one. */
 static inline vector skip_pieces(struct system_work *w, size_t node, size_t at, bits lanes,
-                                 struct table_piece *piece)
+                                 struct table_piece *piece, uint32_t *skipping)
 {
     const struct argument x = load_argument(w, node, at);
     const vector time = absolute(load(w->program.time, at));
@@ -69,7 +69,7 @@ static inline vector skip_pieces(struct system_work *w, size_t node, size_t at, 
     const vector error =
         2 * UNIT_ROUNDOFF * time + (x.slope_error * time + x.offset_error) / absolute(x.slope);
     vector sum = all(0);
-    for (bits due; any(due = lanes & has_left_piece(w, node, at));) {
+    for (bits due = lanes & has_left_piece(w, node, at); any(due);) {
         const vector next = load(w->table[node].piece, at) + direction;
         sum += keep(due, error);
         for (uint32_t left = find_lanes(due); left != 0;) {
@@ -79,28 +79,32 @@ static inline vector skip_pieces(struct system_work *w, size_t node, size_t at, 
             load_piece(w, node, piece, at, due & (next == index));
             left &= ~find_lanes(next == index);
         }
+        due &= has_left_piece(w, node, at);
+        *skipping |= find_lanes(due) << at;
     }
     return sum;
 }
 
-static void find_stops(struct system_work *w, uint32_t lanes, double *error)
+static uint32_t find_stops(struct system_work *w, uint32_t lanes, double *error)
 {
-    FOR_VECTORS (at, w, lanes) {
+    uint32_t skipping = 0;
+    FOR_VECTORS (at, lanes) {
         store_lanes(w->stop, at, lane_mask(lanes, at), load(w->final_time, at));
         store_lanes(error, at, lane_mask(lanes, at), all(0));
     }
     w->has_last_stop |= lanes;
     for (size_t node = 0; node < w->system->table_node_count; node++) {
         struct table_piece piece = {.index = NAN};
-        FOR_VECTORS (at, w, lanes) {
+        FOR_VECTORS (at, lanes) {
             const bits mask = lane_mask(lanes, at);
-            store(error, at, load(error, at) + skip_pieces(w, node, at, mask, &piece));
+            store(error, at, load(error, at) + skip_pieces(w, node, at, mask, &piece, &skipping));
             const vector end = load(w->table[node].end, at);
             const bits is_earlier = mask & (orient(w, at, load(w->stop, at) - end) > 0);
             store_lanes(w->stop, at, is_earlier, end);
             w->has_last_stop &= ~(find_lanes(is_earlier) << at);
         }
     }
+    return skipping;
 }
 
 /* ---- series ---- */
@@ -162,7 +166,7 @@ static void expand_tables(struct system_work *w)
 {
     for (size_t node = 0; node < w->system->table_node_count; node++) {
         const int terms = w->program.table[node].terms;
-        FOR_VECTORS (at, w, w->live) {
+        FOR_VECTORS (at, w->live) {
             if (terms == 2)
                 expand_vector(w, node, at, 2);
             else if (terms == 4)

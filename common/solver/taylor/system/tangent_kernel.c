@@ -6,7 +6,6 @@
 
 #define LINEARITY_THRESHOLD 1e-5    /* relative error from which the linearisation is checked */
 #define SEED_ERROR          0x1p-57 /* relative; see seed_errors */
-#define COVARIANCE_MAX      8       /* states */
 
 /* Advances Marsaglia's xorshift generator. */
 static inline words draw_bits(words x)
@@ -23,15 +22,18 @@ static void inject_into_probes(struct system_work *w, size_t at)
     for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH) {
         words *random = (words *)(void *)&w->random[at], state = *random;
         for (size_t place = at; place < next; place += lanes) {
-            vector local = load(w->local, place) * 3.4641016151377544;
+            vector local = load(w->local, place) * 3.4641016151377544, sum = all(0);
             for (size_t first = 0; first < count; first += 4) {
                 double *v = w->tangent + first * next + place;
                 state = draw_bits(state);
                 FOR_EACH (m, 4) {
                     vector factor = (vector)(state << 16 * m >> 12 | 0x3ff0000000000000) - 1.5;
-                    store(v, (size_t)m * next, load(v, (size_t)m * next) + local * factor);
+                    vector entry = load(v, (size_t)m * next) + local * factor;
+                    store(v, (size_t)m * next, entry);
+                    sum += absolute(entry);
                 }
             }
+            store(w->error, place, sum);
         }
         *random = state;
     }
@@ -48,76 +50,89 @@ static inline vector dot(const vector *x, const vector *y, size_t count)
     return even + odd;
 }
 
-/* The matrix [L D] of the tangents L and the local errors D, with each row scaled to about 1. */
-struct error_matrix {
-    vector row[COVARIANCE_MAX][2 * COVARIANCE_MAX], scale[COVARIANCE_MAX];
+/* The Householder reflection that turns a row (d, x) into (norm, 0), apart from the sign. */
+struct reflection {
+    vector x[COVARIANCE_MAX];
+    vector pivot;  /* norm + d */
+    vector factor; /* 1 / (norm pivot) */
 };
 
-SPECIALISED void load_matrix(const double *tangent, const double *local, size_t lanes, size_t n,
-                             struct error_matrix *a)
+/* The number of tangents that are not zero in the row of a rank. */
+static inline size_t count_entries(size_t n, size_t rank, bool has_background)
 {
-    FOR_EACH (i, n) {
-        vector own = load(local, i * lanes), size = own;
-        FOR_EACH (m, n)
-            size += absolute(load(tangent, (m * n + i) * lanes));
-        vector shrink = rough_reciprocal(size);
-        a->scale[i] = reciprocal_binade(shrink);
-        FOR_EACH (m, n)
-            a->row[i][m] = load(tangent, (m * n + i) * lanes) * shrink;
-        a->row[i][n + i] = own * shrink;
-    }
+    return has_background && rank < BACKGROUND_STATES ? BACKGROUND_STATES : n;
 }
 
-/* Stores column i of the triangular factor, and removes row i from the later rows. Their entries
- * in column n + i are zero until then. */
-SPECIALISED void eliminate_row(struct error_matrix *a, size_t n, size_t i, double *column,
-                               size_t lanes)
+/* Applies the earlier reflections to the row of rank i, finds its own, and stores that row of the
+ * triangular factor. The row is scaled to about 1 for its squares. */
+SPECIALISED void reflect_row(struct system_work *w, size_t at, size_t n, size_t i,
+                             bool has_background, struct reflection *r)
 {
-    const vector *pivot = a->row[i];
-    vector square = dot(pivot, pivot, n + i + 1) + 0x1p-200;
-    vector norm = root(square), inverse = 1 / square;
-    FOR_EACH (r, n) {
-        vector entry = r == i ? keep(square > 0x1p-200, norm * a->scale[i]) : all(0);
-        if (r > i) {
-            vector share = dot(a->row[r], pivot, n + i) * inverse;
-            FOR_EACH (c, n + i)
-                a->row[r][c] -= share * pivot[c];
-            a->row[r][n + i] = -share * pivot[n + i];
-            entry = share * norm * a->scale[r];
-        }
-        store(column, r * lanes, entry);
+    const size_t place = (has_background ? w->program.by_rank[i] : i) * row_length(w) + at;
+    const size_t next = n * row_length(w), count = count_entries(n, i, has_background);
+    double *entry = w->tangent + place;
+    vector x[COVARIANCE_MAX] = {0}, own = load(w->local, place), size = own, sum = all(-0.0);
+    FOR_EACH (m, count) {
+        x[m] = load(entry, m * next);
+        size = larger(size, absolute(x[m]));
     }
+    const vector shrink = rough_reciprocal(size);
+    FOR_EACH (j, i) {
+        const size_t length = count_entries(n, j, has_background);
+        const vector share = dot(x, r[j].x, length) * r[j].factor;
+        FOR_EACH (m, length)
+            x[m] -= share * r[j].x[m];
+        store(entry, j * next, share * r[j].pivot);
+        sum += absolute(share * r[j].pivot);
+    }
+    own *= shrink;
+    FOR_EACH (m, count)
+        x[m] *= shrink;
+    const vector square = dot(x, x, count) + (own * own + 0x1p-200), norm = root(square);
+    const vector diagonal = keep(square > 0x1p-200, norm * reciprocal_binade(shrink));
+    FOR_EACH (m, n - i)
+        store(entry, (i + m) * next, m == 0 ? diagonal : all(0));
+    store(w->error, place, sum + diagonal);
+    if (i + 1 == n)
+        return;
+    FOR_EACH (m, count)
+        r[i].x[m] = x[m];
+    r[i].pivot = norm + own;
+    r[i].factor = 1 / (norm * r[i].pivot);
 }
 
 /* Replaces the matrix L of the tangents by a triangular one with the product L L^T + D^2, where D
- * holds the local errors: the LQ factorisation of [L D], by modified Gram-Schmidt. Cholesky's
- * method would lose the short axes of a long and thin ellipsoid. The vectors of a group take turns,
- * which hides the latency of the roots. There are at most 4 states. */
-SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
+ * holds the local errors: the LQ factorisation of [D L]. Cholesky's method would lose the short
+ * axes of a long and thin ellipsoid. The vectors of a group take turns, which hides the latency of
+ * the roots. There are at most 4 states. */
+SPECIALISED void factorise_group(struct system_work *w, size_t at, size_t n, bool has_background)
 {
-    struct error_matrix a[GROUP_MAX];
-    size_t lanes = row_length(w), count = group_size(w);
-    double *tangent = w->tangent + at;
-    for (size_t u = 0; u < count; u++)
-        load_matrix(tangent + u * WIDTH, w->local + at + u * WIDTH, lanes, n, &a[u]);
+    struct reflection r[GROUP_MAX][4];
+    const size_t count = group_size(w);
     /* Clang unrolls so large a loop only on request, and its count must be a constant by then. */
 #pragma GCC unroll 4
     for (size_t i = 0; i < 4; i++)
         for (size_t u = 0; i < n && u < count; u++)
-            eliminate_row(&a[u], n, i, tangent + i * n * lanes + u * WIDTH, lanes);
+            reflect_row(w, at + u * WIDTH, n, i, has_background, r[u]);
+}
+
+SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
+{
+    if (n > BACKGROUND_STATES && w->program.has_background)
+        factorise_group(w, at, n, true);
+    else
+        factorise_group(w, at, n, false);
 }
 
 static __attribute__((noinline)) void inject_into_large_covariance(struct system_work *w, size_t at)
 {
-    struct error_matrix a;
-    size_t n = w->state_count;
-    for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH) {
-        load_matrix(w->tangent + at, w->local + at, row_length(w), n, &a);
-        for (size_t i = 0; i < n; i++)
-            eliminate_row(&a, n, i, tangent_of(w, i, 0) + at, row_length(w));
-    }
+    struct reflection r[COVARIANCE_MAX];
+    for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH)
+        for (size_t i = 0; i < w->state_count; i++)
+            reflect_row(w, at, w->state_count, i, false, r);
 }
 
+/* Also does the work of add_magnitudes, with the same bits. */
 static void inject_into_group(struct system_work *w, size_t at)
 {
     if (w->error_tangents < w->state_count)
@@ -163,6 +178,18 @@ static struct range renormalise(struct system_work *w, size_t at)
     return range;
 }
 
+/* Sets `error` to the sum of the magnitudes of the tangents. */
+static void add_magnitudes(struct system_work *w, size_t at)
+{
+    const size_t next = w->state_count * row_length(w), end = w->error_tangents * next;
+    for (size_t place = at; place < next; place += row_length(w)) {
+        vector sum = all(0);
+        for (size_t entry = place; entry < end; entry += next)
+            sum += absolute(load(w->tangent, entry));
+        store(w->error, place, sum);
+    }
+}
+
 /* Sets the tangents of untracked lanes to zero, and those that would become subnormal numbers. */
 static void clear_tangents(struct system_work *w, size_t at, bits lanes)
 {
@@ -172,47 +199,39 @@ static void clear_tangents(struct system_work *w, size_t at, bits lanes)
         bits is_negligible = lanes & (absolute(v) < 0x1p-60 * STATE_NEGLIGIBLE);
         store(w->tangent, i * row_length(w) + at, keep(~(is_untracked | is_negligible), v));
     }
+    add_magnitudes(w, at);
 }
 
-/* Sets the global errors and the scale of the tangents. *is_large receives the lanes on which one
- * of the errors is large. */
-static struct range measure_errors(struct system_work *w, size_t at, bits *is_large)
+/* After add_magnitudes: sets the global errors, the weights and the scale of the tangents.
+ * *is_large receives the lanes on which one of the errors is large.
+ *
+ * The weights are relative to the smallest state, so that they fit single precision. The size of a
+ * state that starts from zero is known only from its seed. */
+SPECIALISED struct range measure_errors(struct system_work *w, size_t at, bits is_seeded,
+                                        bits *is_large)
 {
-    size_t lanes = row_length(w), next = w->state_count * lanes, end = w->error_tangents * next;
+    const size_t lanes = row_length(w), end = w->state_count * lanes;
+    const vector scale = error_scale(w, at);
     struct range range = {.smallest = all(INFINITY)};
-    vector scale = error_scale(w, at);
+    vector largest_weight = all(0);
     bits is_small = ~(bits){0}, is_exact = load(w->steps, at) == 0;
-    for (size_t place = at; place < next; place += lanes) {
-        vector sum = all(0);
-        for (size_t entry = place; entry < end; entry += next)
-            sum += absolute(load(w->tangent, entry));
+    for (size_t place = at; place < end; place += lanes) {
+        const vector sum = load(w->error, place), error = scale * sum, peak = load(w->peak, place);
+        const vector size = peak + choose(is_seeded & (peak == 0), error * (1 / SEED_ERROR), error);
+        const vector weight = keep(size > 0, rough_reciprocal(size));
         extend_range(&range, sum);
         is_exact |= sum == 0;
-        store(w->error, place, scale * sum);
-        is_small &= scale * sum <= LINEARITY_THRESHOLD * load(w->peak, place);
+        is_small &= error <= LINEARITY_THRESHOLD * peak;
+        largest_weight = larger(largest_weight, weight);
+        store(w->error, place, error);
+        store(w->weight, place, weight);
     }
+    for (size_t place = at; place < end; place += lanes)
+        store(w->weight, place, load(w->weight, place) * reciprocal_binade(largest_weight));
     store(w->tangent_shrink, at, rough_reciprocal(range.largest * (1 / SINGLE_SIZE)));
     w->exact = (w->exact & ~(VECTOR_LANES << at)) | find_lanes(is_exact) << at;
     *is_large = ~is_small;
     return range;
-}
-
-/* The weights are relative to the smallest state, so that they fit single precision. The size of a
- * state that starts from zero is known only from its seed. */
-static void find_weights(struct system_work *w, size_t at, bits is_seeded)
-{
-    size_t lanes = row_length(w), end = w->state_count * lanes;
-    vector largest = all(0);
-    for (size_t place = at; place < end; place += lanes) {
-        vector peak = load(w->peak, place), error = load(w->error, place);
-        vector size = peak + choose(is_seeded & (peak == 0), error * (1 / SEED_ERROR), error);
-        vector weight = keep(size > 0, rough_reciprocal(size));
-        store(w->weight, place, weight);
-        largest = larger(largest, weight);
-    }
-    vector shrink = reciprocal_binade(largest);
-    for (size_t place = at; place < end; place += lanes)
-        store(w->weight, place, load(w->weight, place) * shrink);
 }
 
 /* Measures the errors after an injection. Returns the lanes that fit single precision. */
@@ -221,11 +240,11 @@ static bits update_errors(struct system_work *w, size_t at, uint32_t *large)
     bits is_large;
     if ((w->untracked >> at & VECTOR_LANES) != 0)
         clear_tangents(w, at, (bits){0});
-    struct range range = measure_errors(w, at, &is_large);
+    struct range range = measure_errors(w, at, (bits){0}, &is_large);
     bits is_tiny = range.smallest < 0x1p100 * STATE_NEGLIGIBLE;
     if (any(is_tiny)) {
         clear_tangents(w, at, is_tiny);
-        measure_errors(w, at, &is_large); /* so that seed_errors changes no other lane */
+        measure_errors(w, at, (bits){0}, &is_large); /* so that seed_errors changes no other lane */
     }
     *large |= find_lanes(is_large) << at;
     return fits_single(range);
@@ -237,11 +256,10 @@ static uint32_t inject(struct system_work *w)
     FOR_GROUPS (at, w, tracked)
         inject_into_group(w, at);
     w->fit_single = w->live;
-    FOR_VECTORS (at, w, w->live) {
+    FOR_VECTORS (at, w->live) {
         bits fits = w->error_tangents > 0 ? update_errors(w, at, &large) : ~(bits){0};
         if (w->tangent_count > w->error_tangents)
             fits &= fits_single(renormalise(w, at));
-        find_weights(w, at, (bits){0});
         w->fit_single &= ~(find_lanes(~fits) << at);
     }
     return large & tracked;
@@ -260,7 +278,7 @@ static bits add_seeds(struct system_work *w, size_t at, bits lanes)
                                     8 * length * finite_magnitude(p->rhs[i].noise, at));
         bits is_due = lanes & (change > 0x1p60 * STATE_NEGLIGIBLE) & (seed < INFINITY) &
                       (seed > load(row_of(w, w->error, i), at));
-        double *v = tangent_of(w, i % w->error_tangents, i);
+        double *v = own_tangent_of(w, i);
         store(v, at, choose(is_due, load(v, at) + seed, load(v, at)));
         is_seeded |= is_due;
     }
@@ -273,13 +291,13 @@ static bits add_seeds(struct system_work *w, size_t at, bits lanes)
 static void seed_errors(struct system_work *w)
 {
     const uint32_t lanes = w->exact & w->live & ~w->untracked;
-    FOR_VECTORS (at, w, lanes) {
+    FOR_VECTORS (at, lanes) {
         bits is_seeded = add_seeds(w, at, lane_mask(lanes, at)), is_large;
         if (!any(is_seeded))
             continue;
-        struct range range = measure_errors(w, at, &is_large);
+        add_magnitudes(w, at);
+        struct range range = measure_errors(w, at, is_seeded, &is_large);
         w->fit_single &= ~(find_lanes(is_seeded & ~fits_single(range)) << at);
-        find_weights(w, at, is_seeded);
     }
 }
 

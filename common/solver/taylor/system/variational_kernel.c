@@ -71,7 +71,7 @@ static inline pack round_entry(pack c)
 
 /* Copies an entry of the Jacobian in the lanes' time unit. `to` is the place of its first term. */
 SPECIALISED void copy_entry(const struct system_work *w, const struct partial *d,
-                            const struct jacobian_row *r, const struct expansion *x, size_t pair,
+                            const struct term_list *r, const struct expansion *x, size_t pair,
                             pack *to)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
@@ -101,9 +101,18 @@ SPECIALISED void copy_jacobian(const struct system_work *w, const struct expansi
     const struct program *p = &w->program;
     pack *copy = (pack *)(void *)w->tangent_scratch;
     for (size_t i = 0; i < w->state_count; i++)
-        for (size_t j = 0; j < p->rhs[i].partial_count; j++)
-            copy_entry(w, &p->rhs[i].partial[j], &p->jacobian[i], x, pair,
-                       copy + (p->jacobian[i].first + j) * pair);
+        for (int is_coupling = 0; is_coupling <= p->has_background; is_coupling++) {
+            const struct term_list *list =
+                is_coupling ? &p->jacobian[i].coupling : &p->jacobian[i].own;
+            for (size_t j = 0; j < list->partial_count; j++)
+                copy_entry(w, &list->partial[j], list, x, pair, copy + (list->first + j) * pair);
+        }
+}
+
+/* Whether only the first BACKGROUND_STATES tangents of a block have a series for this state. */
+static inline bool is_shorter(const struct jacobian_row *r, size_t count)
+{
+    return count > BACKGROUND_STATES && r->is_background;
 }
 
 /* The power of two by which a block is multiplied while it is expanded. */
@@ -124,31 +133,65 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
         vector shrink[PARTS];
         FOR_PARTS (j)
             shrink[j] = find_shrink(w, b, s.at[j]);
-        for (const double *row = first; row < first + next; row += lanes) {
+        const struct jacobian_row *r = w->program.jacobian;
+        for (const double *row = first; row < first + next; row += lanes, r++) {
             FOR_EACH (m, count)
-                to[m * pair] =
-                    load_scaled(row + m * next, &s, shrink) + TANGENT_OFFSET - TANGENT_OFFSET;
+                if (m < BACKGROUND_STATES || !is_shorter(r, count))
+                    to[m * pair] =
+                        load_scaled(row + m * next, &s, shrink) + TANGENT_OFFSET - TANGENT_OFFSET;
             to += count * pair;
         }
     }
 }
 
-/* Adds one order of the product of a row of the Jacobian and the tangents to `sum`. The terms with
- * the newest coefficients come last, so that the others need not wait for them. */
-SPECIALISED void multiply_row(const ptrdiff_t *offset, size_t terms, const pack *entry,
-                              const pack *newest, size_t count, size_t pair, pack *sum)
+/* What all rows need for order k + 1 of a block. */
+struct recurrence {
+    pack factor; /* 1 / (k + 1) */
+    size_t k;
+    const pack *jacobian, *newest; /* the latter is order k */
+    const ptrdiff_t *offset;
+};
+
+/* Adds order k of the product of some entries and `active` tangents to `sum`. The terms with the
+ * newest coefficients come last, so that the others need not wait for them. */
+SPECIALISED void multiply_terms(const struct recurrence *c, const struct term_list *list,
+                                size_t active, size_t count, size_t pair, pack *sum)
 {
-    entry += terms * pair;
-    for (const ptrdiff_t *o = offset + terms; o != offset; o--, entry -= pair) {
-        const pack *v = newest + o[-1] * (ptrdiff_t)(count * pair);
+    const size_t end = list->first + list->end[c->k];
+    const pack *entry = c->jacobian + end * pair;
+    for (const ptrdiff_t *o = c->offset + end; o != c->offset + list->first; o--, entry -= pair) {
+        const pack *v = c->newest + o[-1] * (ptrdiff_t)(count * pair);
         KEEP_ADDRESS(v);
         FOR_EACH (u, pair) {
             pack factor = (entry - pair)[u];
             KEEP_IN_REGISTER(factor);
-            FOR_EACH (m, count)
+            FOR_EACH (m, active)
                 sum[m * pair + u] += factor * v[m * pair + u];
         }
     }
+}
+
+SPECIALISED void expand_row(const struct recurrence *c, const struct jacobian_row *r, size_t active,
+                            size_t count, size_t pair, pack *to)
+{
+    if (r->is_integral) {
+        const pack *rate = c->newest + c->offset[r->own.first] * (ptrdiff_t)(count * pair);
+        KEEP_ADDRESS(rate);
+        FOR_EACH (u, pair) {
+            const pack scale = c->jacobian[r->own.first * pair + u] * c->factor;
+            FOR_EACH (m, active)
+                to[m * pair + u] = scale * rate[m * pair + u];
+        }
+        return;
+    }
+    pack sum[2 * TANGENT_BLOCK];
+    FOR_EACH (j, active * pair)
+        sum[j] = TANGENT_OFFSET - (pack){0};
+    if (active > BACKGROUND_STATES && r->coupling.partial_count > 0)
+        multiply_terms(c, &r->coupling, BACKGROUND_STATES, count, pair, sum);
+    multiply_terms(c, &r->own, active, count, pair, sum);
+    FOR_EACH (j, active * pair)
+        to[j] = (sum[j] - TANGENT_OFFSET) * c->factor;
 }
 
 /* The terms beyond a lane's own order are zero. */
@@ -157,30 +200,28 @@ SPECIALISED void expand_block(const struct system_work *w, const struct expansio
 {
     const struct jacobian_row *first = w->program.jacobian, *end = first + w->state_count;
     const size_t last = x->terms - 2, size = count * pair, stride = w->state_count * size;
-    const pack *jacobian = (const pack *)(const void *)w->tangent_scratch;
-    const ptrdiff_t *offset = w->program.term_offset;
+    struct recurrence c = {.jacobian = (const pack *)(const void *)w->tangent_scratch,
+                           .offset = w->program.term_offset};
     pack *to = b->series + stride;
-    pack order[2];
-    FOR_EACH (u, pair)
-        order[u] = load_pack(w->tangent_order, &x->place[u]);
     load_block(w, x, b, count, pair);
-    for (size_t k = 0; k <= last; k++) {
-        const pack *newest = to - stride;
-        KEEP_ADDRESS(newest);
-        real factor = (real)reciprocal[k + 1];
-        pack_bits is_kept[2];
-        FOR_EACH (u, pair)
-            is_kept[u] = order[u] > (real)(int)k;
-        for (const struct jacobian_row *r = first; r < end; r++, to += size) {
-            pack sum[2 * TANGENT_BLOCK];
-            FOR_EACH (j, count * pair)
-                sum[j] = TANGENT_OFFSET - (pack){0};
-            multiply_row(offset + r->first, r->end[k], jacobian + r->first * pair, newest, count,
-                         pair, sum);
-            FOR_EACH (j, count * pair)
-                to[j] = pack_keep(is_kept[j % pair], (sum[j] - TANGENT_OFFSET) * factor);
-        }
+    for (c.k = 0; c.k <= last; c.k++) {
+        c.newest = to - stride;
+        KEEP_ADDRESS(c.newest);
+        c.factor = pack_all(reciprocal[c.k + 1]);
+        for (const struct jacobian_row *r = first; r < end; r++, to += size)
+            if (is_shorter(r, count))
+                expand_row(&c, r, BACKGROUND_STATES, count, pair, to);
+            else
+                expand_row(&c, r, count, count, pair, to);
     }
+    for (size_t u = 0; u < pair; u++)
+        for (size_t k = (size_t)w->tangent_order_min + 1; k < x->terms; k++) {
+            const pack_bits is_kept =
+                load_pack(w->tangent_order, &x->place[u]) >= pack_all(integer[k]);
+            for (to = b->series + k * stride + u; to < b->series + (k + 1) * stride; to += size)
+                FOR_EACH (m, count)
+                    to[m * pair] = pack_keep(is_kept, to[m * pair]);
+        }
 }
 
 /* ---- the step size ---- */
@@ -204,6 +245,18 @@ SPECIALISED pack add_last_terms(const pack *v, size_t stride, size_t count, size
     return add_magnitudes(v, count, pair) + (real)0.5 * add_magnitudes(v - stride, count, pair);
 }
 
+SPECIALISED struct term_sizes measure_state(const struct system_work *w, const pack *v,
+                                            size_t stride, pack order, size_t active, size_t pair)
+{
+    size_t k = (size_t)w->tangent_order_min;
+    pack last = add_last_terms(v + k * stride, stride, active, pair);
+    for (k += 2; k <= (size_t)w->tangent_order_max; k += 2)
+        last = pack_keep(order < pack_all(integer[k]), last) +
+               add_last_terms(v + k * stride, stride, active, pair);
+    return (struct term_sizes){add_magnitudes(v, active, pair),
+                               add_magnitudes(v + stride, active, pair), last};
+}
+
 /* The error of each state is measured against its amplitude. The growth tangent has no weights,
  * because it may grow along states that are exactly zero. */
 SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const struct expansion *x,
@@ -212,20 +265,19 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
 {
     const struct pack_lanes *s = &x->place[u];
     const size_t size = count * pair, stride = w->state_count * size;
-    const size_t lowest = (size_t)w->tangent_order_min;
     pack order = load_pack(w->tangent_order, s);
     struct term_sizes total = {0};
     for (size_t i = 0; i < w->state_count; i++) {
         const pack *v = b->series + i * size + u;
         const bool is_growth = count == 1 && b->first == w->error_tangents;
         pack weight = is_growth ? pack_all(1) : load_pack(row_of(w, w->weight, i), s);
-        pack last = add_last_terms(v + lowest * stride, stride, count, pair);
-        for (size_t k = lowest + 2; k < x->terms; k += 2)
-            last = pack_keep(order < (real)k, last) +
-                   add_last_terms(v + k * stride, stride, count, pair);
-        total.value += weight * add_magnitudes(v, count, pair);
-        total.slope += weight * add_magnitudes(v + stride, count, pair);
-        total.last += weight * last;
+        const struct term_sizes own =
+            is_shorter(&w->program.jacobian[i], count)
+                ? measure_state(w, v, stride, order, BACKGROUND_STATES, pair)
+                : measure_state(w, v, stride, order, count, pair);
+        total.value += weight * own.value;
+        total.slope += weight * own.slope;
+        total.last += weight * own.last;
     }
     return total;
 }
@@ -303,6 +355,18 @@ SPECIALISED void sum_series(const pack *series, size_t terms, size_t stride, siz
     }
 }
 
+SPECIALISED void sum_state(const struct system_work *w, const struct tangent_block *b, size_t i,
+                           size_t count, size_t pair, const pack *step, pack *sum)
+{
+    const size_t terms = (size_t)w->tangent_order_max + 1, stride = w->state_count * count * pair;
+    FOR_EACH (j, count * pair)
+        sum[j] = pack_all(0);
+    if (is_shorter(&w->program.jacobian[i], count))
+        sum_series(b->series + i * count * pair, terms, stride, BACKGROUND_STATES, pair, step, sum);
+    else
+        sum_series(b->series + i * count * pair, terms, stride, count, pair, step, sum);
+}
+
 /* The double-precision pass comes second, and must leave the other lanes as they are. */
 static inline void store_result(double *row, const struct pack_lanes *s, int j, vector x)
 {
@@ -315,10 +379,8 @@ SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
                            const struct tangent_block *b, size_t count, size_t pair)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
-    size_t lanes = row_length(w), next = w->state_count * lanes, terms = x->terms;
-    size_t stride = w->state_count * count * pair;
+    size_t lanes = row_length(w), next = w->state_count * lanes;
     double *first = w->next_tangent + b->first * next;
-    const pack *series = b->series;
     vector scale[2][PARTS];
     pack step[2];
     FOR_EACH (u, pair) {
@@ -326,10 +388,10 @@ SPECIALISED void sum_block(struct system_work *w, const struct expansion *x,
         FOR_PARTS (j)
             scale[u][j] = reciprocal_binade(find_shrink(w, b, place[u].at[j]));
     }
-    for (double *row = first; row < first + next; row += lanes) {
+    for (size_t state = 0; state < w->state_count; state++) {
+        double *row = first + state * lanes;
         pack end[2 * TANGENT_BLOCK];
-        sum_series(series, terms, stride, count, pair, step, end);
-        series += count * pair;
+        sum_state(w, b, state, count, pair, step, end);
         FOR_EACH (i, count * pair) {
             vector part[PARTS];
             unpack(end[i], part);
@@ -347,10 +409,10 @@ SPECIALISED void measure_middle(struct system_work *w, const struct expansion *x
     pack step[2];
     FOR_EACH (u, pair)
         step[u] = load_pack(w->step, &x->place[u]) * (real)0.5;
-    for (size_t i = 0, size = count * pair; i < w->state_count; i++) {
+    for (size_t i = 0; i < w->state_count; i++) {
         pack sum[2 * TANGENT_BLOCK];
         double *row = row_of(w, w->scratch, i);
-        sum_series(b->series + i * size, x->terms, w->state_count * size, count, pair, step, sum);
+        sum_state(w, b, i, count, pair, step, sum);
         FOR_EACH (u, pair) {
             vector part[PARTS];
             unpack(add_magnitudes(sum + u, count, pair), part);
@@ -450,11 +512,12 @@ static void begin_expansion(const struct system_work *w, uint32_t lanes, struct 
 static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, uint32_t *lanes)
 {
     uint32_t own = *lanes & (uint32_t)(((uint64_t)1 << end) - ((uint64_t)1 << at)), shortened = 0;
-    struct expansion x = {.terms = (size_t)w->tangent_order_max + 1};
     if (own == 0)
         return 0;
+    struct expansion x;
+    x.terms = (size_t)w->tangent_order_max + 1;
     x.pair = (uint64_t)own >> (at + PARTS * WIDTH) != 0 ? 2 : 1;
-    for (size_t i = 0; i < x.pair * PARTS; i++) {
+    for (size_t i = 0; i < (size_t)2 * PARTS; i++) {
         size_t vector_at = at + i * WIDTH < end ? at + i * WIDTH : at;
         x.place[i / PARTS].at[i % PARTS] = vector_at;
         x.place[i / PARTS].lanes = own;
@@ -462,10 +525,10 @@ static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, ui
     }
     begin_expansion(w, own, &x);
     run_blocks(w, &x, STAGE_EXPAND);
-    FOR_VECTORS (vector_at, w, own)
+    FOR_VECTORS (vector_at, own)
         shortened |= shorten_steps(w, vector_at, lanes);
     run_blocks(w, &x, STAGE_SUM);
-    FOR_VECTORS (vector_at, w, w->error_tangents > 0 ? w->observed & own : 0)
+    FOR_VECTORS (vector_at, w->error_tangents > 0 ? w->observed & own : 0)
         find_step_errors(w, vector_at, own);
     return shortened;
 }

@@ -10,7 +10,7 @@
 /* The number of tangents. Systems up to that size carry the whole covariance. A linear system gets
  * more probes, because its errors must never be underestimated. */
 #define NONLINEAR_TANGENTS 4
-#define LINEAR_TANGENTS    8
+#define LINEAR_TANGENTS    COVARIANCE_MAX
 #define PROBE_SAFETY       5.0 /* times the mean magnitude of the probes */
 
 /* Runs of up to this log2 of steps get a relaxed local tolerance (step_size_kernel.c). More than
@@ -32,6 +32,17 @@ static void choose_tangents(struct system_work *w)
         w->error_weight[k] = w->error_factor;
     if (p->is_smooth && w->error_tangents > 0)
         w->log_relaxed_run = n <= 2 ? LOG_RELAXED_RUN : LOG_RELAXED_RUN - 2;
+}
+
+/* Only a table makes steps repeat. The Jacobian must be constant within each. */
+static bool may_repeat_transitions(const struct system_work *w)
+{
+    for (const struct function *f = w->program.rhs; f < w->program.rhs + w->state_count; f++)
+        for (size_t j = 0; j < f->partial_count; j++)
+            if (f->partial[j].terms > 1)
+                return false;
+    return w->system->table_node_count > 0 && w->error_tangents == w->state_count &&
+           w->tangent_count == w->state_count;
 }
 
 /* The Jacobian and the series of all tangents, for two vectors of at most 8 lanes. */
@@ -82,6 +93,9 @@ static void allocate_rows(struct system_work *w)
         {&w->signal_change, signals},
         {&w->signal_slope, signals},
         {&w->signal_variation, signals},
+        {&w->transition.length, 1},
+        {&w->transition.jacobian, w->transition.applies ? n * n : 0},
+        {&w->transition.matrix, w->transition.applies ? n * n : 0},
         {&w->tangent_scratch, count_scratch_rows(w)},
     };
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -105,6 +119,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->scales_states =
         s->may_scale_states && w->program.is_linear && !w->program.has_state_crossings;
     choose_tangents(w);
+    w->transition.applies = may_repeat_transitions(w);
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
@@ -124,6 +139,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->crossing_kernel = crossing_kernel_for(isa);
     w->table_kernel = table_kernel_for(isa);
     w->tangent_kernel = tangent_kernel_for(isa);
+    w->transition_kernel = transition_kernel_for(isa);
     w->single_kernel = ISA_SELECT(single_variational_kernel, isa);
     w->double_kernel = variational_kernel_for(isa);
     w->observers = observers_create(&s->observers, isa, w->lanes);
@@ -157,6 +173,8 @@ void system_work_destroy(struct system_work *w)
 
 void system_work_select_lanes(struct system_work *w, uint32_t live)
 {
+    if (live == w->live)
+        return;
     w->live = live;
     w->is_sparse = __builtin_popcount(live) <= TAPE_BLOCK_LANES;
     tape_select_lanes(w->program.tape, live);

@@ -13,6 +13,7 @@
  *   defect_kernel.c     local errors and their correction
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
+ *   transition_kernel.c the same by a stored matrix, if the steps repeat
  *   implicit.c          implicit steps for stiff lanes, with collocation*.c
  *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
@@ -36,10 +37,10 @@
  * squares. */
 
 #define UNIT_ROUNDOFF      0x1p-53
-#define LOG_TOLERANCE_MIN  (-53.0)  /* log2 of the smallest local tolerance */
-#define TANGENT_BLOCK      4        /* tangents whose series are computed together */
-#define SINGLE_SIZE        0x1p90   /* tangents are scaled to it while their series are computed */
-#define SINGLE_RANGE       0x1p64   /* of the components of tangents that fit single precision */
+#define LOG_TOLERANCE_MIN  (-53.0) /* log2 of the smallest local tolerance */
+#define COVARIANCE_MAX     8      /* states for which the tangents may carry the whole covariance */
+#define SINGLE_SIZE        0x1p90 /* tangents are scaled to it while their series are computed */
+#define SINGLE_RANGE       0x1p64 /* of the components of tangents that fit single precision */
 #define STATE_NEGLIGIBLE   0x1p-900 /* smaller states are set to zero */
 #define RESCALE_STEP       0x1p-20 /* time units; a shorter step is computed again in smaller ones */
 #define INSTANT_STEPS      4096    /* times that are no more minimum steps apart count as equal */
@@ -113,6 +114,14 @@ struct table_piece {
     double boundary[2]; /* the lower and the upper one; NaN: there is none */
 };
 
+/* See transition_kernel.c. */
+struct transition {
+    bool applies;
+    double *length, *jacobian;   /* rows of the last step that ended at a stop */
+    double *matrix;              /* [state][state] rows: the exponential for half of that step */
+    uint32_t computed, diverged; /* the lanes that have this matrix; those on which it is useless */
+};
+
 struct system_work {
     /* ---- rows ---- */
     _Alignas(64) tape_row step; /* in units of time_unit; not negative */
@@ -144,7 +153,7 @@ struct system_work {
     tape_row stiffness_check;                /* the step at which it is due */
     _Alignas(64) uint64_t random[LANES];
 
-    /* ---- [state] rows ---- */
+    /* ---- [state] rows; an integral (state_pair) has no start_noise or last_terms ---- */
     double *start, *start_noise; /* the state and the noise of its rate, where the step starts */
     double *slope;               /* h times the derivative of the polynomial at its end */
     double *curvature;           /* h^2 / 2 times its second derivative */
@@ -213,6 +222,7 @@ struct system_work {
     struct lane lane[LANES];
     const struct system *system;
     struct program program;
+    struct transition transition;
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
@@ -226,6 +236,7 @@ struct system_work {
     const struct defect_kernel *defect_kernel;
     const struct table_kernel *table_kernel;
     const struct tangent_kernel *tangent_kernel;
+    const struct transition_kernel *transition_kernel;
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
     struct implicit *stiff;    /* NULL until a lane is stiff */
@@ -258,6 +269,12 @@ static inline double *row_of(const struct system_work *w, double *rows, size_t i
 static inline double *tangent_of(const struct system_work *w, size_t tangent, size_t state)
 {
     return row_of(w, w->tangent, tangent * w->state_count + state);
+}
+
+/* The entry of the tangents that may receive a further error of a state. */
+static inline double *own_tangent_of(const struct system_work *w, size_t state)
+{
+    return tangent_of(w, w->program.jacobian[state].rank % w->error_tangents, state);
 }
 
 /* The derivative of a state on a lane, after tape_run_start. */
@@ -301,8 +318,8 @@ struct table_kernel {
     /* Puts a lane on a piece of a table node. */
     void (*enter)(struct system_work *w, size_t node, const struct table_piece *piece, size_t k);
     /* Skips the pieces that end at or before the lanes' times, and sets their stops. An aligned row
-     * receives the errors of those ends. */
-    void (*find_stops)(struct system_work *w, uint32_t lanes, double *error);
+     * receives the errors of those ends. Returns the lanes that have skipped a whole piece. */
+    uint32_t (*find_stops)(struct system_work *w, uint32_t lanes, double *error);
     /* Expands the tables about the lanes' times. */
     void (*expand)(struct system_work *w);
 };
@@ -323,6 +340,13 @@ struct variational_kernel {
      * series of the tangents, and returns those lanes. The single-precision kernel may overwrite
      * the results of other lanes, and removes from *lanes those on which it overflows. */
     uint32_t (*propagate)(struct system_work *w, uint32_t *lanes);
+};
+
+struct transition_kernel {
+    /* Returns those of the lanes that have a transition matrix for their step. */
+    uint32_t (*prepare)(struct system_work *w, uint32_t lanes);
+    /* Sets next_tangent and step_error on such lanes. */
+    void (*propagate)(struct system_work *w, uint32_t lanes);
 };
 
 /* The search for the first zero of the margin sign (f - level) in the steps of all lanes. */
@@ -360,6 +384,7 @@ ISA_DECLARE(step_kernel)
 ISA_DECLARE(step_size_kernel)
 ISA_DECLARE(table_kernel)
 ISA_DECLARE(tangent_kernel)
+ISA_DECLARE(transition_kernel)
 ISA_DECLARE(variational_kernel)
 extern const struct variational_kernel single_variational_kernel_portable,
     single_variational_kernel_avx2, single_variational_kernel_avx512;

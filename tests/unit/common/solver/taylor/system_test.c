@@ -506,6 +506,8 @@ static void test_bits_depend_on_the_point_alone(void **state)
     expect_same_bits("x'' = -sin(x) + a*(y - x) - 0.1*sign(x'); y'' = x - y + u; "
                      "u'' = -u*abs(u) + W(t/9); start x: 1; start x': 0; start y: 0; start y': 0; "
                      "start u: a; start u': 0; when wall: y > 0.5; set y': -y'; out: y(30)");
+    expect_same_bits("x'' = -(a + cos(y))*x; y'' = -a*sin(y); start x: 1; start x': 0; "
+                     "start y: 2; start y': 0; to: 90; out: max(x)");
     expect_same_bits("x' = W(1.5 + sin(40*a)*t) - x*W(t/4); start x: 0; out: x(9)");
     expect_same_bits("x'' = 100*a*(1 - x^2)*x' - x; start x: 2; start x': 0; out: x(100)");
 }

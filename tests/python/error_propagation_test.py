@@ -1,0 +1,89 @@
+"""Errors that are propagated by a block triangular covariance, or by a stored transition matrix."""
+
+import itertools
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+
+P = np.linspace(0.5, 1.5, 37)
+REST = {"x": 0, "x'": 0}
+
+
+def solve(equations, start, t, output, p=P, **job):
+    job |= {"equations": equations, "start": start, "t": t, "output": {"F": output}}
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", hs.PointsWarning)
+        return hs.solve(job | {"grid": {"p": p}}, threads=1)
+
+
+class ErrorCase(unittest.TestCase):
+    def assert_covers(self, chart, true, useful):
+        np.testing.assert_array_less(abs(chart["F"] - true), chart.error["F"])
+        np.testing.assert_array_less(chart.error["F"], useful)
+
+    def assert_agree(self, chart, other, factor):
+        """The errors have the same size, and cover the difference."""
+        self.assert_covers(chart, other["F"], factor * other.error["F"])
+        self.assert_covers(other, chart["F"], factor * chart.error["F"])
+
+
+class Background(ErrorCase):
+    def test_its_growing_error_reaches_the_driven_states_in_any_order(self):
+        """y = sech(p t) follows a separatrix, and x = log(cosh(p t))."""
+        equations = ["y' = p*v", "v' = p*(y - 2*y^3)", "u' = p*y^2", "x' = p*u"]
+        start = {"y": 1, "v": 0, "u": 0, "x": 0}
+        coupled = ["y' = p*v + 1e-30*x", *equations[1:]]
+        full = solve(coupled, start, 8, "x(8)", tolerance=1e-4)
+        for order in itertools.permutations(equations):
+            chart = solve(list(order), start, 8, "x(8)", tolerance=1e-4)
+            self.assert_covers(chart, np.log(np.cosh(8 * P)), 1e-3)
+            self.assertLess(abs(np.median(np.log(chart.error["F"] / full.error["F"]))), 1)
+
+    def test_a_limit_cycle_is_skipped_if_the_background_comes_last(self):
+        equations = ["x'' + 0.5*x' + 2*x = y", "y'' + 0.3*y' + y = cos(p*t)"]
+        chart = solve(equations, REST | {"y": 0, "y'": 0}, 1e8, "max(x, t > 500)", tolerance=1e-4)
+        self.assert_covers(chart, 1 / abs((2 - P**2 + 0.5j * P) * (1 - P**2 + 0.3j * P)), 1e-3)
+
+
+class SampledForce(ErrorCase):
+    TIMES = np.arange(1201) * 0.025
+    FORCE = np.random.default_rng(1).normal(size=TIMES.size)
+
+    def respond(self, equation, **job):
+        data = {"f": {"table": {"t": self.TIMES, "w": self.FORCE}, "interpolation": "linear"}}
+        equations = [equation, "u' = x - u"]
+        return solve(equations, REST | {"u": 0}, 30, "u(30) + max(x)", data=data, **job)
+
+    def test_errors_are_those_of_the_variational_series(self):
+        """A negligible varying term rules the stored matrix out."""
+        for left in (
+            "x'' + p*x",
+            "x'' - p*x' + 4*x",
+            "x'' + 30*p*x' + 900*x",
+            "x'' + 6000*p*x",
+            "x'' + sign(10*p - t)*x' + x",
+        ):
+            with self.subTest(left):
+                varying = self.respond(f"{left} + 1e-30*t*x = f")
+                self.assert_agree(self.respond(f"{left} = f"), varying, 1.5)
+
+    def test_bits_depend_on_the_point_alone(self):
+        equation, p = "x'' + x' + p^2*x = f", np.geomspace(1, 200, 75)
+        whole = self.respond(equation, p=p)
+        for part in slice(0, 2), slice(1, None, 17), slice(None, None, -2):
+            some = self.respond(equation, p=p[part])
+            np.testing.assert_array_equal(some["F"], whole["F"][part])
+            np.testing.assert_array_equal(some.error["F"], whole.error["F"][part])
+
+    def test_a_ramp_below_the_resolution_of_time_is_a_jump(self):
+        table = {"t": [-9, 0.3, 0.3 + 1e-12, 9], "w": [0, 0, 1, 1]}
+        data = {"f": {"table": table, "interpolation": "linear"}}
+        times = [2**30, 2**30 + 1]
+        chart = solve("x' = p*f(t - 1073741824)", {"x": 0}, times, "x(1073741825)", data=data)
+        self.assert_covers(chart, 0.7 * P, 1e-4)
+
+
+if __name__ == "__main__":
+    unittest.main()
