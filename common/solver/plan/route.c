@@ -85,7 +85,7 @@ enum scale {
     SCALE_START,
     SCALE_END,
     SCALE_PERIOD,    /* 0: none */
-    SCALE_CYCLE,     /* the period of the drive of a damped general equation; 0: none */
+    SCALE_CYCLE,     /* the period of the drive of a general equation or a background; 0: none */
     SCALE_FREQUENCY, /* of z */
     SCALE_DECAY,
     SCALE_DRIVE, /* the frequency of the coefficients */
@@ -262,7 +262,8 @@ static void find_scales(struct route *r)
     if (period == NODE_NONE && r->slicing.background_period > 0)
         period = node_constant(&m->graph, r->slicing.background_period);
     r->scale[SCALE_PERIOD] = period != NODE_NONE ? period : r->scale[SCALE_PERIOD];
-    const node_id cycle = r->slicing.is_general ? periodicity_find_drive(m) : NODE_NONE;
+    const bool may_cycle = r->slicing.is_general || r->has_swept_background;
+    const node_id cycle = may_cycle ? periodicity_find_drive(m) : NODE_NONE;
     r->scale[SCALE_CYCLE] = cycle != NODE_NONE ? cycle : r->scale[SCALE_CYCLE];
     r->scale[SCALE_START] = m->times.from;
     r->scale[SCALE_END] = find_end(r, r->scale[SCALE_PERIOD]);
@@ -459,7 +460,9 @@ static double estimate_model_ns(const struct route *r, const struct work *w)
     double steps = count_taylor_steps(r, w, STIFF_STEPS), unskipped = find_unskipped_part(w);
     if (steps * unskipped > MODEL_STEPS_MAX)
         return INFINITY;
-    steps *= find_step_cost(r, w).model * (1 - CYCLE_SHARE * (1 - unskipped));
+    /* The response to a damped background is often undamped, and then has no limit cycle. */
+    const double share = r->slicing.is_general ? CYCLE_SHARE : 0;
+    steps *= find_step_cost(r, w).model * (1 - share * (1 - unskipped));
     double ns = MODEL_POINT_NS + MODEL_VALUE_NS * w->times;
     ns += r->has_trajectory || w->times > 0 ? MODEL_STEP_NS * steps : 0;
     if (r->has_floquet)
