@@ -371,6 +371,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     FOR_LANES (k, lanes & w->was_redundant[index])
         take_over_load(w, index, s, k);
     w->undefined[index] = (w->undefined[index] & ~lanes) | (is.undefined & lanes);
+    w->overflowing |= is.overflowing & lanes;
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];
@@ -383,7 +384,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
 
 void crossings_find(struct system_work *w)
 {
-    w->grazed = w->touching = 0;
+    w->grazed = w->touching = w->overflowing = 0;
     if (w->program.monitor_count == 0)
         return;
     struct search s = {0};

@@ -108,7 +108,9 @@ static struct monitor_lanes classify_lanes(const struct system_work *w, const st
     FOR_VECTORS (at, w->live) {
         const vector side = load_or_zero(m->side, at);
         lanes.undefined |= find_lanes(~(absolute(load(m->argument.series, at)) <= INFINITY)) << at;
-        lanes.flat |= find_lanes(load(m->argument.series, row_length(w) + at) == 0) << at;
+        const vector slope = load(m->argument.series, row_length(w) + at);
+        lanes.flat |= find_lanes(slope == 0) << at;
+        lanes.overflowing |= find_lanes(absolute(slope) >= ARGUMENT_HUGE) << at;
         lanes.above |= find_lanes(side > 0) << at;
         lanes.on_level |= find_lanes(side == 0) << at;
     }

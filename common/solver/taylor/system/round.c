@@ -375,6 +375,8 @@ void round_run(struct system_work *w)
     w->step_kernel->write_dense(w);
     w->step_kernel->advance(w);
     round_evaluate(w);
+    FOR_LANES (k, w->overflowing & ~w->unreliable)
+        w->grazed |= sides_have_missed(w, k) ? lane_bit(k) : 0;
     w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
                      ~(w->crosses | find_breakpoints(w) | w->untracked);
     if (w->correctable != 0)

@@ -95,6 +95,47 @@ void sides_update(struct system_work *w)
     sliding_events_check_jumps(w, w->jumped);
 }
 
+/* Returns the first monitor from `index` on whose huge argument contradicts its side. */
+static size_t find_missed(const struct program *p, size_t index, size_t k)
+{
+    for (; index < p->monitor_count; index++) {
+        const struct monitor *m = &p->monitor[index];
+        if (m->kind == GRAPH_SIGN && m->side[k] * m->argument.series[k] <= -ARGUMENT_HUGE)
+            return index;
+    }
+    return NO_INDEX;
+}
+
+/* Returns a hash of the rates and signals, with the missed switches from `index` on reversed. */
+static uint64_t hash_values(const struct system_work *w, size_t index, size_t k)
+{
+    const struct program *p = &w->program;
+    uint64_t hash = 0;
+    if (index != NO_INDEX) {
+        p->monitor[index].side[k] *= -1;
+        hash = hash_values(w, find_missed(p, index + 1, k), k);
+        p->monitor[index].side[k] *= -1;
+        return hash;
+    }
+    tape_run_start(p->tape);
+    for (size_t i = 0; i < w->state_count + w->system->observers.signal_count; i++) {
+        const double x = i < w->state_count ? p->state[i][w->lanes + k]
+                                            : p->signal[i - w->state_count].series[k];
+        hash = (hash ^ hash >> 32 ^ bits_of(x + 0.0)) * 0x9e3779b97f4a7c15;
+    }
+    return hash;
+}
+
+/* A switch in a branch that is not taken, as in where(p > 0, min(x/p, 1), 1), changes no value. */
+bool sides_have_missed(const struct system_work *w, size_t k)
+{
+    const size_t first = find_missed(&w->program, 0, k);
+    if (first == NO_INDEX || w->program.monitor[first].event != NO_INDEX)
+        return first != NO_INDEX;
+    const uint64_t reversed = hash_values(w, first, k);
+    return hash_values(w, NO_INDEX, k) != reversed; /* also restores the values */
+}
+
 void sides_catch_up(struct system_work *w, size_t k)
 {
     const struct lane *l = &w->lane[k];

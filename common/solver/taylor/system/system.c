@@ -5,6 +5,7 @@
 #include "common/model/clipping.h"
 #include "common/model/removable.h"
 #include <math.h>
+#include "common/model/switch_scale.h"
 
 /* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
 #define DENSE_TABLE_PIECES 100
@@ -185,6 +186,7 @@ static void remove_singularities(struct system *s)
     for (size_t e = 0; e < m->event_count; e++)
         condition[e] = m->event[e].condition;
     removable_rewrite(&m->graph, s->signal, signals + n + m->event_count, NULL);
+    switch_scale_remove(&m->graph, s->signal, signals + n, m->event_count);
     for (size_t i = 0; i < n; i++)
         m->state[i].rhs = rhs[i];
     for (size_t e = 0; e < m->event_count; e++)

@@ -206,6 +206,7 @@ struct system_work {
     uint32_t keeps_tangents; /* it is too short to change them, and their series are unusable */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
+    uint32_t overflowing;            /* the search for a crossing may have overflowed */
     uint32_t touching;               /* a sliding weight comes within its error of a bound */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
@@ -360,9 +361,12 @@ struct level_search {
     uint32_t located, undecided; /* all other lanes have no zero */
 };
 
+#define ARGUMENT_HUGE 0x1p1000 /* the search for a zero of a larger function may overflow */
+
 /* The lanes on which a monitor needs more than the search for a zero. */
 struct monitor_lanes {
     uint32_t undefined, flat; /* its argument has no value; no slope */
+    uint32_t overflowing;     /* its slope is at least ARGUMENT_HUGE */
     uint32_t above, on_level; /* its side is positive; 0 */
 };
 
@@ -469,6 +473,9 @@ double sides_find(const struct system_work *w, const struct monitor *m, size_t k
 void sides_update(struct system_work *w);
 /* Makes the monitors due that a bridging step has passed. */
 void sides_catch_up(struct system_work *w, size_t k);
+/* Whether a huge argument has changed its sign unseen by the search, and this affects an event, a
+ * rate or a signal. Call it right after round_evaluate. */
+bool sides_have_missed(const struct system_work *w, size_t k);
 /* Returns the lanes that must take a step of length 0 to a monitor that is due. */
 uint32_t sides_take_due(struct system_work *w);
 

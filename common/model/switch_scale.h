@@ -1,0 +1,12 @@
+#ifndef COMMON_MODEL_SWITCH_SCALE_H
+#define COMMON_MODEL_SWITCH_SCALE_H
+
+#include "common/expr/graph.h"
+
+/* Where only the sign of a product or a quotient is used, as in sign(x / p), replaces the factor
+ * that depends on the parameters by its sign. The series of x / p overflows for a tiny p, which
+ * would hide its zeros. The roots are `values` expressions, followed by `conditions` of which only
+ * the sign is used. */
+void switch_scale_remove(struct expr_graph *g, node_id *roots, size_t values, size_t conditions);
+
+#endif
