@@ -12,6 +12,7 @@
 #include "common/model/one_sided.h"
 #include "common/model/removable.h"
 #include "common/model/sign_quotient.h"
+#include "common/model/switch_merge.h"
 #include "common/model/table_value.h"
 #include <math.h>
 #include <string.h>
@@ -238,7 +239,7 @@ void sensitivity_check_crossing(struct variational *v, node_id condition,
                                "condition at the same instant",
                                NULL);
         if (own == NULL && !e->is_auxiliary &&
-            one_sided_compare_signs(&m->graph, e->condition, condition) != 0)
+            switch_merge_applies(&m->graph, e->condition, condition))
             sensitivity_refuse(
                 v, "a condition or a discontinuity occurs at the same instant as an event",
                 "refer to the event by its name instead of repeating its condition, as in "
@@ -469,6 +470,7 @@ static void add_sensitivities(struct variational *v, node_id g)
     for (size_t j = 0; j < s.count; j++) {
         node_id *rhs = &m->state[s.origin[j]].rhs;
         *rhs = clipping_remove(&m->graph, sign_quotient_rewrite(&m->graph, *rhs));
+        *rhs = switch_merge_extract_factors(&m->graph, *rhs);
         removable_rewrite(&m->graph, rhs, 1, &v->seams);
     }
     bool *is_affected = s.count > 0 ? find_affected(v) : NULL;

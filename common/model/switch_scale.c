@@ -46,12 +46,19 @@ static node_id remove_factor(struct expr_graph *g, struct expr_node x)
     return node_mul(g, node_apply(g, NODE_SIGN, factor, NODE_NONE), scaled);
 }
 
+node_id switch_scale_strip(const struct expr_graph *g, node_id n)
+{
+    while (find_scaled(g, &g->node[n]) != NODE_NONE)
+        n = find_scaled(g, &g->node[n]);
+    return n;
+}
+
 void switch_scale_remove(struct expr_graph *g, node_id *roots, size_t values, size_t conditions)
 {
     bool *is_used = node_reachable(g, roots, values + conditions);
     bool *matters = find_magnitudes(g, roots, values, is_used);
-    for (node_id n = (node_id)g->count;
-         n-- > 0;) { /* outer ones first, so that inner ones remain */
+    /* Outer nodes come first, so that inner ones keep their ids. */
+    for (node_id n = (node_id)g->count; n-- > 0;) {
         const node_id plain = is_used[n] && !matters[n] ? remove_factor(g, g->node[n]) : NODE_NONE;
         if (plain != NODE_NONE)
             node_substitute(g, roots, values + conditions, &n, &plain, 1, roots);

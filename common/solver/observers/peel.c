@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include "common/model/one_sided.h"
+#include "common/model/switch_merge.h"
 #include <math.h>
 
 enum { FACTOR_DEPTH_MAX = 6 };
@@ -121,7 +122,7 @@ static bool may_slide(const struct model *m, node_id node)
         bool *is_used = node_reachable(g, &m->state[i].rhs, 1);
         for (size_t n = 0; n < g->count; n++)
             is_found |= is_used[n] && is_jump_of_state(&g->node[n]) &&
-                        one_sided_compare_signs(g, g->node[n].a, g->node[node].a) != 0;
+                        switch_merge_applies(g, g->node[n].a, g->node[node].a);
         mem_free(is_used);
     }
     return is_found;

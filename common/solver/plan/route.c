@@ -7,6 +7,7 @@
 #include "common/model/oscillator.h"
 #include "common/model/period.h"
 #include "common/model/periodicity.h"
+#include "common/model/switch_merge.h"
 #include "common/solver/method/model_method.h"
 #include "common/solver/plan/planner.h"
 #include "common/solver/plan/step_cost.h"
@@ -103,6 +104,7 @@ struct route {
     bool has_trajectory, has_floquet;
     bool has_swept_background;    /* each slice of a Hill equation must solve its own */
     bool has_singular_reductions; /* only slices bound the error next to a pole */
+    bool needs_merging;           /* of switches (switch_merge.h), which only the model plan does */
     bool has_period; /* needed by an output, or stated and not evident from the formulas */
 };
 
@@ -330,7 +332,8 @@ struct route *route_create(const struct model *m, const struct slicing *s)
     for (size_t i = 0; i < m->observable_count; i++)
         if (m->observable[i].kind == OBSERVE_PERIOD || m->observable[i].kind == OBSERVE_NU)
             return NULL;
-    if (s->is_general && may_stick_at_threshold(m))
+    const bool needs_merging = s->is_general && switch_merge_is_needed(&m->graph, m->state[1].rhs);
+    if (s->is_general && !needs_merging && may_stick_at_threshold(m))
         return NULL;
     struct route *r = mem_alloc(1, sizeof *r);
     *r =
@@ -343,6 +346,7 @@ struct route *route_create(const struct model *m, const struct slicing *s)
     }
     for (size_t i = 0; i < m->table_count; i++)
         r->pieces += (double)m->table[i].pieces;
+    r->needs_merging = needs_merging;
     r->step_kind = s->is_general ? step_cost_classify(m, s->has_drive) : STEP_PLAIN;
     find_scales(r);
     return r;
@@ -473,6 +477,8 @@ static double estimate_model_ns(const struct route *r, const struct work *w)
 /* The implicit method does not compute reductions. */
 static double estimate_general_ns(const struct route *r, const struct work *w)
 {
+    if (r->needs_merging)
+        return INFINITY;
     double steps = w->has_step_reducer ? count_steps(w, find_span(w)) + r->pieces
                                        : count_taylor_steps(r, w, GENERAL_STIFF_STEPS);
     const double lanes = GENERAL_LANES * w->slices, cost = find_step_cost(r, w).general;

@@ -59,34 +59,52 @@ static int add_square(struct graph *g, int x)
     return make_mul(g, x, x);
 }
 
-/* What has the same zeros in fewer words. All that jumps where z' has some value is one switch
- * then, be it written step(dz) or sign(-2*dz): the solution may slide there. is_turned: its sign is
- * the other one. */
-static int find_argument(struct graph *g, int x, int *is_turned)
+/* Returns the factor or divisor of a node if it is constant over a step and independent of the
+ * states; otherwise GRAPH_NONE. */
+static int find_factor(const struct graph *g, const struct graph_node *n)
 {
-    for (*is_turned = 0; g->node[x].may_slide;) {
-        struct graph_node n = g->node[x];
-        double by = n.op == GRAPH_NEGATE     ? -1
-                    : n.op == GRAPH_MULTIPLY ? g->node[n.a].value
-                    : n.op == GRAPH_DIVIDE   ? g->node[n.b].value
-                                             : 0;
-        int factor = n.op == GRAPH_MULTIPLY ? n.a : n.op == GRAPH_DIVIDE ? n.b : GRAPH_NONE;
-        if (n.op == GRAPH_SUBTRACT && n.a > n.b) {
+    const int factor = n->op == GRAPH_MULTIPLY ? n->a : n->op == GRAPH_DIVIDE ? n->b : GRAPH_NONE;
+    if (factor == GRAPH_NONE || g->node[factor].degree > 0 || g->node[factor].may_slide)
+        return GRAPH_NONE;
+    return factor;
+}
+
+/* The sign of such a factor needs no switch. x / 0 has the sign of x. */
+static int add_factor_sign(struct graph *g, int factor, bool is_divisor)
+{
+    const struct graph_node n = g->node[factor];
+    if (n.op == GRAPH_CONSTANT && n.value != 0)
+        return graph_constant(g, n.value < 0 ? -1 : 1);
+    if (is_divisor)
+        factor = graph_divide(g, graph_constant(g, 1), factor);
+    const int above = graph_make(g, GRAPH_STEP, factor, GRAPH_NONE);
+    return graph_subtract(g, above, graph_make(g, GRAPH_STEP, graph_negate(g, factor), GRAPH_NONE));
+}
+
+/* Returns x without its factors, so that step(dz) and sign(-2*dz/a) are one switch, along which the
+ * solution may slide. Multiplies the node *sign by the signs of the factors, unless it is NULL. */
+static int find_argument(struct graph *g, int x, int *sign)
+{
+    while (g->node[x].may_slide) {
+        const struct graph_node n = g->node[x];
+        const int factor = find_factor(g, &n);
+        if (n.op == GRAPH_SUBTRACT && n.a > n.b)
             x = graph_subtract(g, n.b, n.a);
-            by = -1;
-        } else if (by != 0 && (factor < 0 || g->node[factor].op == GRAPH_CONSTANT)) {
+        else if (n.op == GRAPH_NEGATE || factor != GRAPH_NONE)
             x = n.op == GRAPH_MULTIPLY ? n.b : n.a;
-        } else {
+        else
             break;
-        }
-        *is_turned ^= by < 0;
+        if (sign != NULL && factor == GRAPH_NONE)
+            *sign = graph_negate(g, *sign);
+        else if (sign != NULL)
+            *sign = graph_multiply(g, *sign, add_factor_sign(g, factor, n.op == GRAPH_DIVIDE));
     }
     return x;
 }
 
 bool graph_switches_with(struct graph *g, int sign, int x)
 {
-    int is_turned, argument = find_argument(g, x, &is_turned);
+    const int argument = find_argument(g, x, NULL); /* may move g->node */
     return argument == g->node[sign].a;
 }
 
@@ -98,10 +116,11 @@ static int is_on_surface(struct graph *g, int x)
 
 static int add_sign(struct graph *g, int x)
 {
-    int is_turned, sign = graph_make(g, GRAPH_SIGN, find_argument(g, x, &is_turned), GRAPH_NONE);
+    int sign = graph_make(g, GRAPH_SIGN, find_argument(g, x, NULL), GRAPH_NONE);
     if (sign == g->surface)
         sign = graph_constant(g, g->side);
-    return is_turned ? graph_negate(g, sign) : sign;
+    find_argument(g, x, &sign);
+    return sign;
 }
 
 static int add_floor(struct graph *g, int x)
@@ -120,6 +139,15 @@ static int add_magnitude(struct graph *g, int x)
 
 /* ---- what has no series everywhere ---- */
 
+/* a / b for a b that is constant over a step. A sign in b multiplies instead, since it may be 0. */
+static int divide_by_signs(struct graph *g, int a, int b)
+{
+    const struct graph_node y = g->node[b];
+    if (y.op == GRAPH_MULTIPLY && y.may_slide && y.a != y.b)
+        return divide_by_signs(g, divide_by_signs(g, a, y.a), y.b);
+    return y.op == GRAPH_SIGN ? graph_multiply(g, a, b) : graph_divide(g, a, b);
+}
+
 /* a / b where b is a factor of a; GRAPH_NONE: it is none. */
 static int cancel_factor(struct graph *g, int a, int b)
 {
@@ -133,8 +161,7 @@ static int cancel_factor(struct graph *g, int a, int b)
         return graph_multiply(g, rest, add_sign(g, y.a));
     if (y.op == GRAPH_MULTIPLY && g->node[y.a].degree == 0 &&
         (rest = cancel_factor(g, a, y.b)) != GRAPH_NONE)
-        return g->node[y.a].op == GRAPH_SIGN ? graph_multiply(g, rest, y.a)
-                                             : graph_divide(g, rest, y.a);
+        return divide_by_signs(g, rest, y.a);
     if (x.op == GRAPH_MAGNITUDE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
         return graph_multiply(g, rest, add_sign(g, x.a));
     if (x.op == GRAPH_NEGATE && (rest = cancel_factor(g, x.a, b)) != GRAPH_NONE)
@@ -607,8 +634,8 @@ static int make_step(struct graph *g, int x, int y)
 {
     (void)y;
     int sign = add_sign(g, x);
-    return is_on_surface(g, x) ? graph_constant(g, g->node[sign].value >= 0)
-                               : graph_make(g, GRAPH_STEP, sign, GRAPH_NONE);
+    return g->node[sign].op == GRAPH_CONSTANT ? graph_constant(g, g->node[sign].value >= 0)
+                                              : graph_make(g, GRAPH_STEP, sign, GRAPH_NONE);
 }
 
 static int make_floor(struct graph *g, int x, int y)

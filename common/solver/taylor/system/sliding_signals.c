@@ -69,8 +69,12 @@ static int translate_term(const struct terms *s, node_id n)
         }
         if (lower == upper)
             continue;
-        const int share = graph_multiply(g, f->weight, graph_subtract(g, upper, lower));
-        const int change = graph_add(g, graph_subtract(g, lower, unheld), share);
+        const int jump = graph_subtract(g, upper, lower);
+        const int share = graph_multiply(g, f->weight, jump);
+        int change = graph_add(g, graph_subtract(g, lower, unheld), share);
+        /* A product such as step(p v) step(-v) is an equality for one sign of p only. */
+        if (t->system->model->graph.node[n].op == NODE_MUL)
+            change = graph_hold(g, jump, graph_constant(g, 0), change);
         value = graph_add(g, value, graph_hold(g, f->held, graph_constant(g, 0), change));
     }
     return value;

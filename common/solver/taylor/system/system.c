@@ -4,8 +4,9 @@
 #include "common/base/buf.h"
 #include "common/model/clipping.h"
 #include "common/model/removable.h"
-#include <math.h>
+#include "common/model/switch_merge.h"
 #include "common/model/switch_scale.h"
+#include <math.h>
 
 /* With this many pieces, the breakpoints of a table limit the step size before accuracy does. */
 #define DENSE_TABLE_PIECES 100
@@ -186,6 +187,7 @@ static void remove_singularities(struct system *s)
     for (size_t e = 0; e < m->event_count; e++)
         condition[e] = m->event[e].condition;
     removable_rewrite(&m->graph, s->signal, signals + n + m->event_count, NULL);
+    switch_merge_rewrite(&m->graph, s->signal, signals + n + m->event_count);
     switch_scale_remove(&m->graph, s->signal, signals + n, m->event_count);
     for (size_t i = 0; i < n; i++)
         m->state[i].rhs = rhs[i];

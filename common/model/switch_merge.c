@@ -1,0 +1,346 @@
+/* See switch_merge.h. A function is expanded into a Laurent polynomial, whose variables are the
+ * nodes that are not expanded further. Dividing by the lowest power of each variable that does not
+ * vary leaves the primitive part, which is unique up to a number. No parameter divides in it, so it
+ * is finite where a parameter is 0. */
+#include "common/model/switch_merge.h"
+
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/model/one_sided.h"
+#include "common/model/switch_scale.h"
+#include <math.h>
+#include <string.h>
+
+enum { TERMS_MAX = 8, VARIABLES_MAX = 16, VISITS_MAX = 128, JUMPS_MAX = 128 };
+
+#define RATIO_TOLERANCE 0x1p-50 /* for the rounding of products of numbers */
+
+struct term {
+    double number, rounding; /* the rounding error is relative */
+    int power[VARIABLES_MAX];
+};
+
+struct polynomial {
+    size_t count;
+    struct term term[TERMS_MAX];
+    struct term content; /* the factor that has been taken out of the terms */
+};
+
+/* Polynomials can be compared if they come from one expansion, or from a later copy of it. */
+struct expansion {
+    const struct expr_graph *graph;
+    node_id variable[VARIABLES_MAX];
+    size_t variable_count, visits;
+};
+
+/* ---- expansion ---- */
+
+/* Multiplies a term by another one, or divides it if the exponent is -1. */
+static void multiply_term(struct term *t, const struct term *by, int exponent)
+{
+    const bool is_exact = fabs(by->number) == 1 || (fabs(t->number) == 1 && exponent > 0);
+    t->number = exponent > 0 ? t->number * by->number : t->number / by->number;
+    t->rounding += by->rounding + (is_exact ? 0 : 0x1p-53);
+    for (size_t i = 0; i < VARIABLES_MAX; i++)
+        t->power[i] += exponent * by->power[i];
+}
+
+static bool multiply_by_variable(struct expansion *e, struct term *t, node_id n, int exponent)
+{
+    size_t i = 0;
+    while (i < e->variable_count && e->variable[i] != n)
+        i++;
+    if (i == VARIABLES_MAX)
+        return false;
+    if (i == e->variable_count)
+        e->variable[e->variable_count++] = n;
+    t->power[i] += exponent;
+    return true;
+}
+
+/* Multiplies or divides a term by a node. Returns false if that is too large, here and below. */
+static bool expand_product(struct expansion *e, struct term *t, node_id n, int exponent)
+{
+    const struct expr_node *x = &e->graph->node[n];
+    if (++e->visits > VISITS_MAX)
+        return false;
+    switch (x->op) {
+    case NODE_CONSTANT:
+        multiply_term(t, &(struct term){x->value, x->rounding / fabs(x->value), {0}}, exponent);
+        return isnormal(t->number);
+    case NODE_NEG:
+        t->number = -t->number;
+        return expand_product(e, t, x->a, exponent);
+    case NODE_MUL:
+    case NODE_DIV:
+        return expand_product(e, t, x->a, exponent) &&
+               expand_product(e, t, x->b, x->op == NODE_MUL ? exponent : -exponent);
+    case NODE_POWI:
+        return multiply_by_variable(e, t, x->a, exponent * (int)e->graph->node[x->b].value);
+    default:
+        return multiply_by_variable(e, t, n, exponent);
+    }
+}
+
+/* Adds a node times a term to the polynomial. */
+static bool expand_sum(struct expansion *e, struct polynomial *p, node_id n, struct term t)
+{
+    const struct expr_node *x = &e->graph->node[n];
+    if (++e->visits > VISITS_MAX || p->count == TERMS_MAX)
+        return false;
+    if (node_varies(e->graph, n) && (x->op == NODE_ADD || x->op == NODE_SUB)) {
+        if (!expand_sum(e, p, x->a, t))
+            return false;
+        t.number *= x->op == NODE_SUB ? -1 : 1;
+        return expand_sum(e, p, x->b, t);
+    }
+    if (switch_scale_strip(e->graph, n) == n) {
+        p->term[p->count] = t;
+        return expand_product(e, &p->term[p->count++], n, 1);
+    }
+    const bool is_left = node_varies(e->graph, x->a);
+    if (x->op == NODE_NEG)
+        t.number = -t.number;
+    else if (!expand_product(e, &t, is_left ? x->b : x->a, x->op == NODE_MUL ? 1 : -1))
+        return false;
+    return expand_sum(e, p, is_left ? x->a : x->b, t);
+}
+
+/* Finds the content and the primitive part of a node. */
+static bool expand_node(struct expansion *e, struct polynomial *p, node_id n)
+{
+    p->count = e->visits = 0;
+    p->content = (struct term){.number = 1};
+    if (!expand_sum(e, p, n, p->content))
+        return false;
+    for (size_t i = 0; i < e->variable_count; i++)
+        for (size_t j = 0; j < p->count && !node_varies(e->graph, e->variable[i]); j++)
+            if (j == 0 || p->term[j].power[i] < p->content.power[i])
+                p->content.power[i] = p->term[j].power[i];
+    for (size_t j = 0; j < p->count; j++)
+        multiply_term(&p->term[j], &p->content, -1);
+    return true;
+}
+
+/* ---- comparison ---- */
+
+static bool have_same_powers(const struct term *a, const struct term *b)
+{
+    return memcmp(a->power, b->power, sizeof a->power) == 0;
+}
+
+/* Whether the primitive part of p is a multiple of that of q. Without any factor, the numbers must
+ * be equal, so that x - 1 and x - 1.0000000000000002 stay two surfaces. */
+static bool find_ratio(struct polynomial p, const struct polynomial *q, struct term *ratio)
+{
+    for (size_t i = 0; i < q->count; i++) {
+        size_t j = 0;
+        while (j < p.count && !have_same_powers(&p.term[j], &q->term[i]))
+            j++;
+        if (j == p.count)
+            return false;
+        struct term own = p.term[j];
+        memmove(&p.term[j], &p.term[j + 1], (--p.count - j) * sizeof own);
+        multiply_term(&own, &q->term[i], -1);
+        *ratio = i == 0 ? own : *ratio;
+        const bool is_unscaled = fabs(own.number) == 1 || fabs(ratio->number) == 1;
+        if (!(fabs(own.number / ratio->number - 1) <= (is_unscaled ? 0 : RATIO_TOLERANCE)))
+            return false;
+    }
+    return p.count == 0;
+}
+
+/* Whether a node is a multiple of the primitive part of q, and by which factor. */
+static bool find_factor(struct expansion *e, node_id n, const struct polynomial *q,
+                        struct term *factor)
+{
+    struct polynomial p;
+    *factor = (struct term){.number = 1};
+    if (!expand_node(e, &p, n) || !find_ratio(p, q, factor))
+        return false;
+    multiply_term(factor, &p.content, 1);
+    return true;
+}
+
+/* ---- rewriting ---- */
+
+/* Returns the magnitude of the number times the powers. */
+static node_id build_term(struct expr_graph *g, const struct expansion *e, const struct term *t)
+{
+    node_id product = node_rounded(g, fabs(t->number), t->rounding * fabs(t->number));
+    for (size_t i = 0; i < e->variable_count; i++)
+        if (t->power[i] != 0) {
+            const node_id exponent = node_constant(g, t->power[i]);
+            product = node_mul(g, product, node_apply(g, NODE_POW, e->variable[i], exponent));
+        }
+    return product;
+}
+
+static node_id build_sum(struct expr_graph *g, const struct expansion *e,
+                         const struct polynomial *p)
+{
+    node_id sum = node_constant(g, 0);
+    for (size_t j = 0; j < p->count; j++)
+        sum = node_apply(g, p->term[j].number < 0 ? NODE_SUB : NODE_ADD, sum,
+                         build_term(g, e, &p->term[j]));
+    return sum;
+}
+
+enum role { ROLE_NONE, ROLE_OTHER, ROLE_JUMP };
+
+struct merger {
+    struct expr_graph *graph;
+    node_id end;
+    enum role *role;      /* [end] of the switching functions that have no surface yet */
+    node_id *replacement; /* [end] or NODE_NONE */
+};
+
+static void assign_role(const struct expr_graph *g, enum role *roles, node_id n, enum role role)
+{
+    n = switch_scale_strip(g, n);
+    if ((g->node[n].uses & USES_STATE) != 0 && role > roles[n])
+        roles[n] = role;
+}
+
+/* Returns the owned role of each node. */
+static enum role *find_roles(const struct expr_graph *g, const node_id *roots, size_t count)
+{
+    enum role *roles = mem_alloc(g->count + 1, sizeof *roles);
+    bool *is_used = node_reachable(g, roots, count);
+    for (node_id n = 0; n < (node_id)g->count; n++) {
+        const struct expr_node *x = &g->node[n];
+        if (is_used[n] && (x->op == NODE_SIGN || x->op == NODE_STEP || x->op == NODE_ABS))
+            assign_role(g, roles, x->a, ROLE_JUMP); /* u / abs(u) jumps */
+        if (is_used[n] && (x->op == NODE_MAX || x->op == NODE_MIN)) {
+            assign_role(g, roles, x->a, ROLE_OTHER);
+            assign_role(g, roles, x->b, ROLE_OTHER);
+        }
+    }
+    for (size_t i = 0; i < count; i++)
+        assign_role(g, roles, roots[i], ROLE_OTHER);
+    mem_free(is_used);
+    return roles;
+}
+
+static bool has_other_spelling(const struct expr_graph *g, const enum role *roles, node_id end,
+                               node_id jump)
+{
+    for (node_id n = 0; n < end; n++)
+        if (roles[n] != ROLE_NONE && one_sided_compare_signs(g, n, jump) == 0 &&
+            switch_merge_applies(g, jump, n))
+            return true;
+    return false;
+}
+
+/* Finds the replacements of all spellings of one switching function. */
+static void merge_spellings(const struct merger *m, node_id jump)
+{
+    struct expr_graph *g = m->graph;
+    struct expansion shared = {.graph = g};
+    struct polynomial p;
+    if (!expand_node(&shared, &p, jump) || !has_other_spelling(g, m->role, m->end, jump))
+        return;
+    const bool is_primitive = have_same_powers(&p.content, &(struct term){0});
+    const node_id common = is_primitive ? jump : build_sum(g, &shared, &p);
+    for (node_id n = 0; n < m->end; n++) {
+        struct expansion e = shared;
+        struct term factor;
+        if (m->role[n] == ROLE_NONE || !find_factor(&e, n, &p, &factor))
+            continue;
+        m->role[n] = ROLE_NONE;
+        if (n == common)
+            continue;
+        const node_id product = node_mul(g, build_term(g, &e, &factor), common);
+        m->replacement[n] = factor.number < 0 ? node_neg(g, product) : product;
+    }
+}
+
+/* ---- factors outside the jumps ---- */
+
+static bool is_jump(const struct expr_graph *g, node_id n)
+{
+    return (g->node[n].op == NODE_SIGN || g->node[n].op == NODE_STEP) && node_varies(g, n);
+}
+
+/* Whether another jump has the argument u times a factor that is not a number. */
+static bool has_scaled_twin(const struct expr_graph *g, const bool *is_used, node_id end, node_id u)
+{
+    const node_id core = switch_scale_strip(g, u);
+    for (node_id n = 0; n < end; n++)
+        if (is_used[n] && is_jump(g, n) && one_sided_compare_signs(g, g->node[n].a, u) == 0 &&
+            one_sided_compare_signs(g, switch_scale_strip(g, g->node[n].a), core) != 0)
+            return true;
+    return false;
+}
+
+static node_id extract_factor(struct expr_graph *g, struct expr_node jump)
+{
+    const node_id core = switch_scale_strip(g, jump.a), one = node_constant(g, 1);
+    node_id factor;
+    node_substitute(g, &jump.a, 1, &core, &one, 1, &factor);
+    const node_id sign = node_apply(g, NODE_SIGN, factor, NODE_NONE);
+    const node_id plain = node_apply(g, jump.op, core, NODE_NONE);
+    if (jump.op == NODE_SIGN)
+        return node_mul(g, sign, plain);
+    const node_id opposite = node_apply(g, NODE_STEP, node_neg(g, core), NODE_NONE);
+    return node_where(g, sign, node_where(g, node_add(g, sign, one), plain, opposite), one);
+}
+
+bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b)
+{
+    struct expansion e = {.graph = g};
+    struct polynomial p;
+    struct term factor;
+    a = switch_scale_strip(g, a);
+    b = switch_scale_strip(g, b);
+    return one_sided_compare_signs(g, a, b) != 0 ||
+           (expand_node(&e, &p, a) && find_factor(&e, b, &p, &factor));
+}
+
+bool switch_merge_is_needed(const struct expr_graph *g, node_id root)
+{
+    enum role *roles = find_roles(g, &root, 1);
+    bool is_needed = false;
+    for (node_id n = 0, left = JUMPS_MAX; n < root && left > 0 && !is_needed; n++)
+        if (roles[n] == ROLE_JUMP) {
+            is_needed = has_other_spelling(g, roles, root, n);
+            left--;
+        }
+    mem_free(roles);
+    return is_needed;
+}
+
+void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count)
+{
+    const struct merger m = {g, (node_id)g->count, find_roles(g, roots, count),
+                             mem_alloc(g->count + 1, sizeof *m.replacement)};
+    for (node_id n = 0; n < m.end; n++)
+        m.replacement[n] = NODE_NONE;
+    for (node_id n = 0, left = JUMPS_MAX; n < m.end && left > 0; n++)
+        if (m.role[n] == ROLE_JUMP) {
+            merge_spellings(&m, n);
+            left--;
+            cancel_poll();
+        }
+    /* Outer nodes come first, so that inner ones keep their ids. */
+    for (node_id n = m.end; n-- > 0;)
+        if (m.replacement[n] != NODE_NONE)
+            node_substitute(g, roots, count, &n, &m.replacement[n], 1, roots);
+    mem_free(m.replacement);
+    mem_free(m.role);
+}
+
+node_id switch_merge_extract_factors(struct expr_graph *g, node_id root)
+{
+    switch_merge_rewrite(g, &root, 1);
+    const node_id end = root + 1;
+    bool *is_used = node_reachable(g, &root, 1);
+    for (node_id n = end; n-- > 0;) /* outer nodes first */
+        if (is_used[n] && is_jump(g, n) && has_scaled_twin(g, is_used, end, g->node[n].a)) {
+            const node_id plain = extract_factor(g, g->node[n]);
+            node_substitute(g, &root, 1, &n, &plain, 1, &root);
+            cancel_poll();
+        }
+    mem_free(is_used);
+    return root;
+}

@@ -1,0 +1,112 @@
+"""One sliding surface, written with different factors, gives the results of its plain spelling."""
+
+import itertools
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose
+
+POSITIVE = np.linspace(0.11, 3, 24)
+LEVELS = "0", "0.2", "(0.2*cos(t))", "(0.3*x)"
+SPELLINGS = "(v - {c})/p", "p*v - {c}*p", "v/p^3 - {c}/p^3", "0.7*p*v - 0.7*{c}*p"
+
+
+def solve(force, output="x(10)", p=POSITIVE, **more):
+    equations = ["x' = v", f"v' = -1.3*x - ({force}) + 0.53*sin(2*t) + 0*p"]
+    with warnings.catch_warnings(action="ignore"):
+        return hs.solve(equations, start={"x": 0, "v": 0}, t=10, p=p, output=output, **more)
+
+
+class Spellings(unittest.TestCase):
+    def assert_agrees(self, chart, plain):
+        assert_allclose(chart["F"], plain["F"], rtol=0, atol=1e-8)
+        self.assertLess(chart.error["F"].max(), 1e-7)
+
+    def assert_all_agree(self, force, output):
+        """{u} is a multiple of {w} with the sign of p."""
+        for c, spelling, sign in itertools.product(LEVELS, SPELLINGS, (-1, 1)):
+            w, p = f"(v - {c})", np.sort(sign * POSITIVE)
+            with self.subTest(force=force, output=output, u=spelling, c=c, sign=sign):
+                charts = [
+                    solve(force.format(u=u, w=w), output.format(u=u, w=w), p)
+                    for u in (f"({spelling.format(c=c)})", f"({sign}*{w})")
+                ]
+                self.assert_agrees(*charts)
+
+    def test_jumps(self):
+        for jump in "sign({u})", "step({u})", "({u} > 0)", "{u}/abs({u})", "where({u} < 0, 1, 2)":
+            self.assert_all_agree("0.4*sign({w}) + 0.1*" + jump, "x(10)")
+
+    def test_outputs(self):
+        for signal in "{u} > 0", "{u} == 0", "{u} >= 0 and {w} <= 0", "sign({u})^2":
+            self.assert_all_agree("0.4*sign({w})", f"mean({signal})")
+        self.assert_all_agree("0.8*({u} > 0)", "mean({w} > 0)")
+        self.assert_all_agree("2*sign({w})", "max(sign({u}))")
+
+    def test_kinks_on_the_surface(self):
+        for kink in "abs({})", "max({}, 0)":
+            self.assert_agrees(
+                solve("0.3*sign(-2*v/p) + 0.3*sign(v) + 0.01*p*" + kink.format("-2*v/p")),
+                solve("0.01*" + kink.format("-2*v")),
+            )
+
+    def test_a_factor_of_zero(self):
+        for u in "p*(v - 0.2)", "p*v - 0.2*p":
+            chart = solve(f"0.3*sign(v - 0.2) + 0.1*step({u}) + abs({u})", p=[0])
+            self.assert_agrees(chart, solve("0.3*sign(v - 0.2) + 0.1", p=[0]))
+            self.assert_agrees(solve(f"sign({u})", p=[0]), solve("0", p=[0]))
+
+    def test_a_level_that_depends_on_the_factor(self):
+        p = [0, *POSITIVE]
+        self.assert_agrees(
+            solve("0.2*sign(v - 0.1/p) + 0.2*sign(p*v - 0.1)", "mean(10*p*v > 1)", p),
+            solve("0.4*sign(p*v - 0.1)", "mean(p*v > 0.1)", p),
+        )
+
+    def test_parallel_surfaces_stay_apart(self):
+        self.assert_agrees(
+            solve("0.2*sign(v - 0.1) + 0.2*sign(p*v - 0.10001*p)"),
+            solve("0.2*sign(v - 0.1) + 0.2*sign(v - 0.10001)"),
+        )
+
+    def test_an_event(self):
+        events = [{"end": {"when": c, "set": {"x": "x/2"}}} for c in ("p*v > 0.2*p", "v > 0.2")]
+        self.assert_agrees(
+            solve("0.01*sign(v/p - 0.2/p)", events=events[0]),
+            solve("0.01*sign(v - 0.2)", events=events[1]),
+        )
+
+    def test_a_sensitivity(self):
+        self.assert_agrees(
+            solve("k*sign(p*x - 0.1*p) + k*(x/p > 0.1/p)", "diff(x(10), k)", k=[0.1, 0.2]),
+            solve("k*sign(x - 0.1) + k*(x > 0.1)", "diff(x(10), k)", k=[0.1, 0.2]),
+        )
+
+    def test_the_sensitivity_of_a_product_of_jumps(self):
+        job = {"output": "diff(x(10), k)", "k": [0.1, 0.2]}
+        spellings = "p*(x - 0.1)", "p*x - 0.1*p"
+        for jump, u, p in itertools.product(("sign", "step"), spellings, (-0.7, 0, 0.7)):
+            with self.subTest(jump=jump, u=u, p=p):
+                self.assert_agrees(
+                    solve(f"k*{jump}({u})*step(x - 0.1)", p=[p, 2 * p], **job),
+                    solve(f"k*{jump}({p}*(x - 0.1))*step(x - 0.1)", p=[p, 2 * p], **job),
+                )
+
+    def test_a_second_order_equation(self):
+        def solve_ddz(force, output):
+            ddz = f"-1.3*z - ({force}) + 0.53*sin(2*t) + 0*q"
+            return hs.solve(ddz=ddz, start=[0, 0], t=10, q=POSITIVE, output=output)
+
+        for u in "(dz - 0.2)/q", "q*dz - 0.2*q":
+            for output in "z(10)", "z(10) + count(z > 0.1)":
+                with self.subTest(u=u, output=output):
+                    self.assert_agrees(
+                        solve_ddz(f"0.5*sign(dz - 0.2) - 0.2*sign({u})", output),
+                        solve_ddz("0.3*sign(dz - 0.2)", output),
+                    )
+
+
+if __name__ == "__main__":
+    unittest.main()
