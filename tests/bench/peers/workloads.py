@@ -389,6 +389,11 @@ VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other fun
         HODGKIN_HUXLEY, [-65, 0.05, 0.6, 0.32], 30, linspace(7, 20, 20 * n)
     ),
     "long_quartic": lambda n: grid("-k*z - z^3", 200 * n, spread(k=64)),
+    "quartic_background": lambda n: background(
+        "-y^3", "-(0.5 + 3*y^2)*z", 50, linspace(0.5, 2, 100 * n)
+    ),
+    "spectrum20": lambda n: spectrum(6000 * n, 0.01, 0.005, geomspace(0.5, 30, 20)),
+    "call_van_der_pol": lambda n: calls(VAN_DER_POL, 20, draw(20 * n, "k")),
 }
 ROWS = CASES | VARIATIONS
 
