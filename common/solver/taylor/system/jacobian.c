@@ -29,13 +29,13 @@ static void find_background(struct program *p)
                     true;
 }
 
-static void rank_states(struct program *p)
+static void permute_states(struct program *p)
 {
     size_t next_background = 0, next = p->has_background ? BACKGROUND_STATES : 0;
-    p->by_rank = mem_alloc(p->state_count + 1, sizeof *p->by_rank);
+    p->permutation = mem_alloc(p->state_count + 1, sizeof *p->permutation);
     for (size_t i = 0; i < p->state_count; i++) {
-        p->jacobian[i].rank = p->jacobian[i].is_background ? next_background++ : next++;
-        p->by_rank[p->jacobian[i].rank] = i;
+        p->jacobian[i].factor_row = p->jacobian[i].is_background ? next_background++ : next++;
+        p->permutation[p->jacobian[i].factor_row] = i;
     }
 }
 
@@ -87,7 +87,7 @@ void jacobian_list_terms(struct program *p, const struct system *s)
     p->jacobian = mem_alloc(p->state_count + 1, sizeof *p->jacobian);
     if (may_have_background(p, s))
         find_background(p);
-    rank_states(p);
+    permute_states(p);
     for (size_t i = 0; i < p->state_count; i++)
         list_row(p, &p->rhs[i], &p->jacobian[i]);
     FOR_PAIRS (pair, p)

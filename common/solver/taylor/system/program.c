@@ -451,7 +451,7 @@ void program_fini(struct program *p)
     for (size_t i = 0; i < p->monitor_count; i++)
         mem_free(p->monitor[i].argument.partial);
     void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,         p->monitor,
-                            p->sides, p->pair,        p->jacobian, p->term_offset, p->by_rank};
+                            p->sides, p->pair,        p->jacobian, p->term_offset, p->permutation};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     tape_destroy(p->tape);

@@ -114,9 +114,9 @@ struct term_list {
 #define BACKGROUND_STATES 2
 
 struct jacobian_row {
-    struct term_list own,
-        coupling; /* the latter has the partials of other states by the background */
-    size_t rank;  /* its place in the triangular factor */
+    struct term_list own;
+    struct term_list coupling; /* the partials of a driven state by the background */
+    size_t factor_row;         /* its row in the triangular factor */
     bool is_background;
     bool is_integral; /* its only entry is a 1 in `own` */
 };
@@ -153,8 +153,8 @@ struct program {
     struct monitor *monitor;
     struct jacobian_row *jacobian; /* [state_count] */
     ptrdiff_t
-        *term_offset; /* [term_count] s - j state_count, for the term of order j in column s */
-    size_t *by_rank;  /* [state_count] the states */
+        *term_offset;    /* [term_count] s - j state_count, for the term of order j in column s */
+    size_t *permutation; /* [state_count] the state of each row of the triangular factor */
     size_t term_count;
     size_t function_count;    /* of rhs, signal and reset together, which are one array */
     double *sides;            /* of the monitors that are not nodes of the tape */

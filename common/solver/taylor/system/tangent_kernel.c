@@ -57,18 +57,18 @@ struct reflection {
     vector factor; /* 1 / (norm pivot) */
 };
 
-/* The number of tangents that are not zero in the row of a rank. */
-static inline size_t count_entries(size_t n, size_t rank, bool has_background)
+/* The number of tangents that are not zero in a row of the triangular factor. */
+static inline size_t count_entries(size_t n, size_t row, bool has_background)
 {
-    return has_background && rank < BACKGROUND_STATES ? BACKGROUND_STATES : n;
+    return has_background && row < BACKGROUND_STATES ? BACKGROUND_STATES : n;
 }
 
-/* Applies the earlier reflections to the row of rank i, finds its own, and stores that row of the
+/* Applies the earlier reflections to row i, finds its own, and stores that row of the
  * triangular factor. The row is scaled to about 1 for its squares. */
 SPECIALISED void reflect_row(struct system_work *w, size_t at, size_t n, size_t i,
                              bool has_background, struct reflection *r)
 {
-    const size_t place = (has_background ? w->program.by_rank[i] : i) * row_length(w) + at;
+    const size_t place = (has_background ? w->program.permutation[i] : i) * row_length(w) + at;
     const size_t next = n * row_length(w), count = count_entries(n, i, has_background);
     double *entry = w->tangent + place;
     vector x[COVARIANCE_MAX] = {0}, own = load(w->local, place), size = own, sum = all(-0.0);

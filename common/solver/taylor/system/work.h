@@ -275,7 +275,7 @@ static inline double *tangent_of(const struct system_work *w, size_t tangent, si
 /* The entry of the tangents that may receive a further error of a state. */
 static inline double *own_tangent_of(const struct system_work *w, size_t state)
 {
-    return tangent_of(w, w->program.jacobian[state].rank % w->error_tangents, state);
+    return tangent_of(w, w->program.jacobian[state].factor_row % w->error_tangents, state);
 }
 
 /* The derivative of a state on a lane, after tape_run_start. */
