@@ -327,6 +327,8 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
                            search->level);
         return;
     }
+    memset(search->sign, 0, w->lanes * sizeof *search->sign);
+    memset(search->level, 0, w->lanes * sizeof *search->level);
     FOR_LANES (k, lanes) {
         struct bound bound = margin_floor_bound(m->range, m->side[k], upper);
         search->sign[k] = m->is_weight && !is_held(m, k) ? 0 : bound.sign;
@@ -387,8 +389,10 @@ void crossings_find(struct system_work *w)
     w->grazed = w->touching = w->overflowing = 0;
     if (w->program.monitor_count == 0)
         return;
-    struct search s = {0};
-    memset(w->slip, 0, w->lanes * sizeof *w->slip);
+    struct search s; /* each monitor sets the rows that it reads */
+    s.found = s.unclear = 0;
+    if (w->program.surface_count > 0)
+        memset(w->slip, 0, w->lanes * sizeof *w->slip);
     for (size_t i = 0; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         for (int upper = 0; upper <= (m->kind == GRAPH_FLOOR) && m->argument.terms > 1; upper++)

@@ -18,12 +18,14 @@ static void convert_to_bernstein(const vector *power, int degree, vector *b)
         b[k] = power[k] * binomial;
         binomial *= (k + 1) * reciprocal[degree - k];
     }
-    for (int first = 1; first <= degree; first++) {
-        vector before = b[first - 1];
-        for (int k = first; k <= degree; k++) {
-            vector own = b[k];
-            b[k] = own + before;
+    /* Pascal's triangle, two rows at a time: the loop is limited by its loads and stores. */
+    for (int first = 1; first <= degree; first += 2) {
+        vector before = b[first], sum_before = b[first] += b[first - 1];
+        for (int k = first + 1; k <= degree; k++) {
+            const vector own = b[k], sum = own + before;
+            b[k] = sum + sum_before;
             before = own;
+            sum_before = sum;
         }
     }
 }

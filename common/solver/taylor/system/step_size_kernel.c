@@ -351,6 +351,7 @@ static uint32_t limit_step(struct system_work *w, size_t at)
         is_ordinary |= stops;
     }
     w->fit_single &= ~(find_lanes(smaller(step, rest) > SINGLE_STEP_MAX) << at);
+    w->brief |= find_lanes(step < BRIEF_SHARE * span) << at;
     w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
     return find_lanes(~is_ordinary) << at;
 }
@@ -379,7 +380,7 @@ static uint32_t choose_steps(struct system_work *w)
 {
     _Alignas(64) tape_row log_rate, tolerance;
     uint32_t special = 0;
-    w->unchecked = 0;
+    w->unchecked = w->brief = 0;
     find_log_steps(w);
     FOR_VECTORS (at, w->live)
         store(log_rate, at, limit_by_diagonal(w, at));

@@ -200,6 +200,7 @@ struct system_work {
     uint32_t relaxed;    /* a step of this attempt has had a relaxed local tolerance */
     uint32_t fit_single; /* the tangents may be propagated in single precision */
     uint32_t unchecked;  /* a check for stiffness is due */
+    uint32_t brief;      /* the natural step is shorter than BRIEF_SHARE of the span */
     uint32_t implicit, stepping_implicitly; /* the lane is stiff; this step is an implicit one */
     uint32_t bridging;       /* this step is an Euler step across a singularity of the series */
     uint32_t standing;       /* this step has length 0, and uses no series */
@@ -287,8 +288,8 @@ static inline double rate_of(const struct system_work *w, size_t state, size_t k
 /* ---- kernels, compiled once per instruction set ---- */
 
 struct step_size_kernel {
-    /* Sets natural_step, step, end_time, local_tolerance, the orders of the tangents and
-     * `unchecked`, and restricts fit_single. Returns the lanes that need a scalar decision: the
+    /* Sets natural_step, step, end_time, local_tolerance, the orders of the tangents, `unchecked`
+     * and `brief`, and restricts fit_single. Returns the lanes that need a scalar decision: the
      * series is unusable, or the step comes near `stop`. With tables, most of the latter are added
      * to `stops` instead. */
     uint32_t (*choose)(struct system_work *w);
