@@ -1,4 +1,4 @@
-"""Errors that are propagated by a block triangular covariance, or by a stored transition matrix."""
+"""Propagation of errors: by a block triangular factor, in long steps, or by a stored matrix."""
 
 import itertools
 import unittest
@@ -45,6 +45,21 @@ class Background(ErrorCase):
         equations = ["x'' + 0.5*x' + 2*x = y", "y'' + 0.3*y' + y = cos(p*t)"]
         chart = solve(equations, REST | {"y": 0, "y'": 0}, 1e8, "max(x, t > 500)", tolerance=1e-4)
         self.assert_covers(chart, 1 / abs((2 - P**2 + 0.5j * P) * (1 - P**2 + 0.3j * P)), 1e-3)
+
+
+class LooseTolerance(ErrorCase):
+    def test_a_system_of_four_states_takes_longer_steps(self):
+        """An ion in a nonlinear trap. Its truncation errors show the step size."""
+        equations = [
+            "x'' = 0.6*p*cos(2*t)*(x + 0.15*(x^2 - y^2))",
+            "y'' = -0.6*p*cos(2*t)*(y + 0.3*x*y)",
+        ]
+        start = {"x": 0.15, "x'": 0, "y": 0.15, "y'": 0}
+        true, tight, loose = (
+            solve(equations, start, 300, "x(300)", tolerance=x) for x in (1e-12, 1e-5, 1e-3)
+        )
+        self.assert_covers(loose, true["F"], 1e-5)
+        self.assertGreater(np.median(loose.error["F"] / tight.error["F"]), 10)
 
 
 class SampledForce(ErrorCase):

@@ -31,8 +31,10 @@
 #define LOG_RELAXATION_END    (-41.0) /* of a tolerance so small that rounding errors matter */
 
 #define TANGENT_ORDER_MIN 8
-#define LOG_ORDER_GAIN    3.0 /* over the order: what two orders add to log2 of the step */
-#define LOG_DEFICIT_MAX   1.5 /* of the sum of what exceeds that gain, or its cost */
+#define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
+#define LOG_LOOSE_MARGIN  12.0 /* see find_matched_tolerance */
+#define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
+#define LOG_DEFICIT_MAX   1.5  /* of the sum of what exceeds that gain, or its cost */
 
 /* What two more orders of the tangents cost, and the longest steps for which they are worth it. */
 struct order_policy {
@@ -304,17 +306,32 @@ static inline vector adapt_tangent_order(struct system_work *w, size_t at, bits 
     return order + keep(rises, all(2)) - keep(falls, all(2));
 }
 
+/* Returns log2 of the local tolerance whose steps the tangents keep up with. The policy prefers
+ * shorter steps so that few points are repeated. A loose tolerance has that margin anyway. */
+static inline vector find_matched_tolerance(const struct system_work *w, size_t at,
+                                            vector tolerance)
+{
+    const vector loosest = load(w->log_tolerance, at) - LOG_LOOSE_MARGIN;
+    return smaller(tolerance, larger(loosest, all(find_order_policy(w).log_tolerance)));
+}
+
 /* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
- * The tangent of a Lyapunov exponent needs more digits, above all in long steps. */
+ * The first time unit is a guess. If it is much longer than the step, the lowest order is used,
+ * because higher ones would overflow single precision. The tangent of a Lyapunov exponent needs
+ * more digits, above all in long steps. */
 static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance)
 {
     const struct program *p = &w->program;
-    vector matched = smaller(tolerance, all(find_order_policy(w).log_tolerance));
+    vector matched = find_matched_tolerance(w, at, tolerance);
     bits has_settled = load(w->steps, at) > RUN_MEMORY;
     vector allowed = (tolerance - matched) * reciprocal[p->order - 1];
     vector order = adapt_tangent_order(w, at, has_settled, allowed);
-    if (any(~has_settled))
-        order = choose(has_settled, order, predict_tangent_order(w, at, matched));
+    if (any(~has_settled)) {
+        const bits may_overflow =
+            (load(w->steps, at) == 0) & (load(w->natural_step, at) < FIRST_STEP_MIN);
+        const vector predicted = keep(~may_overflow, predict_tangent_order(w, at, matched));
+        order = choose(has_settled, order, predicted);
+    }
     order = larger(order, all(TANGENT_ORDER_MIN));
     if (w->tangent_count > w->error_tangents)
         order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
