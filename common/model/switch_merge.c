@@ -1,17 +1,22 @@
 /* See switch_merge.h. A function is expanded into a Laurent polynomial, whose variables are the
  * nodes that are not expanded further. Dividing by the lowest power of each variable that does not
  * vary leaves the primitive part, which is unique up to a number. No parameter divides in it, so it
- * is finite where a parameter is 0. */
+ * is finite where a parameter is 0.
+ *
+ * Sums of parameters are variables at first, so that they can cancel against divisors. A second
+ * pass multiplies them out and collects like terms. */
 #include "common/model/switch_merge.h"
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/model/one_sided.h"
+#include "common/model/sign_quotient.h"
+#include "common/model/switch_reduce.h"
 #include "common/model/switch_scale.h"
 #include <math.h>
 #include <string.h>
 
-enum { TERMS_MAX = 8, VARIABLES_MAX = 16, VISITS_MAX = 128, JUMPS_MAX = 128 };
+enum { TERMS_MAX = 16, VARIABLES_MAX = 16, VISITS_MAX = 128, JUMPS_MAX = 128 };
 
 #define RATIO_TOLERANCE 0x1p-50 /* for the rounding of products of numbers */
 
@@ -31,9 +36,15 @@ struct expansion {
     const struct expr_graph *graph;
     node_id variable[VARIABLES_MAX];
     size_t variable_count, visits;
+    bool is_full; /* sums of parameters are multiplied out, and like terms are collected */
 };
 
 /* ---- expansion ---- */
+
+static bool have_same_powers(const struct term *a, const struct term *b)
+{
+    return memcmp(a->power, b->power, sizeof a->power) == 0;
+}
 
 /* Multiplies a term by another one, or divides it if the exponent is -1. */
 static void multiply_term(struct term *t, const struct term *by, int exponent)
@@ -82,21 +93,52 @@ static bool expand_product(struct expansion *e, struct term *t, node_id n, int e
     }
 }
 
+/* Adds a term to the polynomial. Like terms stay apart if they nearly cancel or differ greatly in
+ * size, because their sum would lose the distance between two close surfaces. */
+static bool add_term(const struct expansion *e, struct polynomial *p, struct term t)
+{
+    for (struct term *like = p->term; e->is_full && like < p->term + p->count; like++) {
+        const double sum = like->number + t.number;
+        const double least = fmin(fabs(sum), fmin(fabs(like->number), fabs(t.number)));
+        if (!have_same_powers(like, &t) || !(least > 0x1p-16 * fmax(fabs(sum), fabs(t.number))))
+            continue;
+        const double error = like->rounding * fabs(like->number) + t.rounding * fabs(t.number);
+        like->rounding = error / fabs(sum) + 0x1p-53;
+        like->number = sum;
+        return true;
+    }
+    if (p->count == TERMS_MAX)
+        return false;
+    p->term[p->count++] = t;
+    return true;
+}
+
+static bool is_sum(const struct expr_graph *g, node_id n)
+{
+    return g->node[n].op == NODE_ADD || g->node[n].op == NODE_SUB;
+}
+
 /* Adds a node times a term to the polynomial. */
 static bool expand_sum(struct expansion *e, struct polynomial *p, node_id n, struct term t)
 {
     const struct expr_node *x = &e->graph->node[n];
-    if (++e->visits > VISITS_MAX || p->count == TERMS_MAX)
+    if (++e->visits > VISITS_MAX)
         return false;
-    if (node_varies(e->graph, n) && (x->op == NODE_ADD || x->op == NODE_SUB)) {
+    if (is_sum(e->graph, n) && (e->is_full || node_varies(e->graph, n))) {
         if (!expand_sum(e, p, x->a, t))
             return false;
         t.number *= x->op == NODE_SUB ? -1 : 1;
         return expand_sum(e, p, x->b, t);
     }
     if (switch_scale_strip(e->graph, n) == n) {
-        p->term[p->count] = t;
-        return expand_product(e, &p->term[p->count++], n, 1);
+        if (!expand_product(e, &t, n, 1))
+            return false;
+        for (size_t i = 0; e->is_full && i < e->variable_count; i++)
+            if (t.power[i] > 0 && is_sum(e->graph, e->variable[i])) {
+                t.power[i]--;
+                return expand_sum(e, p, e->variable[i], t);
+            }
+        return add_term(e, p, t);
     }
     const bool is_left = node_varies(e->graph, x->a);
     if (x->op == NODE_NEG)
@@ -124,11 +166,6 @@ static bool expand_node(struct expansion *e, struct polynomial *p, node_id n)
 
 /* ---- comparison ---- */
 
-static bool have_same_powers(const struct term *a, const struct term *b)
-{
-    return memcmp(a->power, b->power, sizeof a->power) == 0;
-}
-
 /* Whether the primitive part of p is a multiple of that of q. Without any factor, the numbers must
  * be equal, so that x - 1 and x - 1.0000000000000002 stay two surfaces. */
 static bool find_ratio(struct polynomial p, const struct polynomial *q, struct term *ratio)
@@ -150,16 +187,64 @@ static bool find_ratio(struct polynomial p, const struct polynomial *q, struct t
     return p.count == 0;
 }
 
+static bool term_varies(const struct expansion *e, const struct term *t)
+{
+    for (size_t i = 0; i < e->variable_count; i++)
+        if (t->power[i] != 0 && node_varies(e->graph, e->variable[i]))
+            return true;
+    return false;
+}
+
+/* Whether p is q times a sum that does not vary. The terms of p that vary as the pivot does, which
+ * is a term of q, give the quotient. */
+static bool find_quotient(const struct expansion *e, const struct polynomial *p,
+                          const struct polynomial *q, const struct term *pivot,
+                          struct polynomial *quotient)
+{
+    struct polynomial product;
+    struct term ratio = {0};
+    quotient->count = product.count = 0;
+    for (size_t j = 0; j < p->count; j++) {
+        struct term t = p->term[j];
+        multiply_term(&t, pivot, -1);
+        if (term_varies(e, &t))
+            continue;
+        quotient->term[quotient->count++] = t;
+        for (size_t i = 0; i < q->count; i++) {
+            struct term part = t;
+            part.number *= pivot->number; /* so that find_ratio sees whether q is scaled */
+            multiply_term(&part, &q->term[i], 1);
+            if (!add_term(e, &product, part))
+                return false;
+        }
+    }
+    return find_ratio(*p, &product, &ratio) &&
+           fabs(ratio.number * pivot->number - 1) <= RATIO_TOLERANCE;
+}
+
 /* Whether a node is a multiple of the primitive part of q, and by which factor. */
 static bool find_factor(struct expansion *e, node_id n, const struct polynomial *q,
-                        struct term *factor)
+                        struct polynomial *factor)
 {
     struct polynomial p;
-    *factor = (struct term){.number = 1};
-    if (!expand_node(e, &p, n) || !find_ratio(p, q, factor))
+    if (!expand_node(e, &p, n))
         return false;
-    multiply_term(factor, &p.content, 1);
-    return true;
+    factor->count = 1;
+    factor->term[0] = (struct term){.number = 1};
+    bool is_found = find_ratio(p, q, &factor->term[0]);
+    for (size_t i = 0; !is_found && e->is_full && p.count > q->count && i < q->count; i++)
+        is_found = find_quotient(e, &p, q, &q->term[i], factor);
+    for (size_t j = 0; j < factor->count; j++)
+        multiply_term(&factor->term[j], &p.content, 1);
+    return is_found;
+}
+
+/* Whether node b is node a times a factor that does not vary. */
+static bool is_multiple(const struct expr_graph *g, node_id a, node_id b, bool is_full)
+{
+    struct expansion e = {.graph = g, .is_full = is_full};
+    struct polynomial p, factor;
+    return expand_node(&e, &p, a) && find_factor(&e, b, &p, &factor);
 }
 
 /* ---- rewriting ---- */
@@ -190,10 +275,16 @@ enum role { ROLE_NONE, ROLE_OTHER, ROLE_JUMP };
 
 struct merger {
     struct expr_graph *graph;
+    bool is_full; /* as in struct expansion */
     node_id end;
     enum role *role;      /* [end] of the switching functions that have no surface yet */
     node_id *replacement; /* [end] or NODE_NONE */
 };
+
+static bool is_switch(const struct expr_graph *g, node_id n)
+{
+    return g->node[n].op == NODE_SIGN || g->node[n].op == NODE_STEP || g->node[n].op == NODE_ABS;
+}
 
 static void assign_role(const struct expr_graph *g, enum role *roles, node_id n, enum role role)
 {
@@ -209,7 +300,7 @@ static enum role *find_roles(const struct expr_graph *g, const node_id *roots, s
     bool *is_used = node_reachable(g, roots, count);
     for (node_id n = 0; n < (node_id)g->count; n++) {
         const struct expr_node *x = &g->node[n];
-        if (is_used[n] && (x->op == NODE_SIGN || x->op == NODE_STEP || x->op == NODE_ABS))
+        if (is_used[n] && is_switch(g, n))
             assign_role(g, roles, x->a, ROLE_JUMP); /* u / abs(u) jumps */
         if (is_used[n] && (x->op == NODE_MAX || x->op == NODE_MIN)) {
             assign_role(g, roles, x->a, ROLE_OTHER);
@@ -222,12 +313,11 @@ static enum role *find_roles(const struct expr_graph *g, const node_id *roots, s
     return roles;
 }
 
-static bool has_other_spelling(const struct expr_graph *g, const enum role *roles, node_id end,
-                               node_id jump)
+static bool has_other_spelling(const struct merger *m, node_id jump)
 {
-    for (node_id n = 0; n < end; n++)
-        if (roles[n] != ROLE_NONE && one_sided_compare_signs(g, n, jump) == 0 &&
-            switch_merge_applies(g, jump, n))
+    for (node_id n = 0; n < m->end; n++)
+        if (m->role[n] != ROLE_NONE && one_sided_compare_signs(m->graph, n, jump) == 0 &&
+            is_multiple(m->graph, jump, n, m->is_full))
             return true;
     return false;
 }
@@ -236,23 +326,84 @@ static bool has_other_spelling(const struct expr_graph *g, const enum role *role
 static void merge_spellings(const struct merger *m, node_id jump)
 {
     struct expr_graph *g = m->graph;
-    struct expansion shared = {.graph = g};
+    struct expansion shared = {.graph = g, .is_full = m->is_full};
     struct polynomial p;
-    if (!expand_node(&shared, &p, jump) || !has_other_spelling(g, m->role, m->end, jump))
+    if (!expand_node(&shared, &p, jump) || !has_other_spelling(m, jump))
         return;
     const bool is_primitive = have_same_powers(&p.content, &(struct term){0});
     const node_id common = is_primitive ? jump : build_sum(g, &shared, &p);
     for (node_id n = 0; n < m->end; n++) {
         struct expansion e = shared;
-        struct term factor;
+        struct polynomial factor;
         if (m->role[n] == ROLE_NONE || !find_factor(&e, n, &p, &factor))
             continue;
         m->role[n] = ROLE_NONE;
-        if (n == common)
-            continue;
-        const node_id product = node_mul(g, build_term(g, &e, &factor), common);
-        m->replacement[n] = factor.number < 0 ? node_neg(g, product) : product;
+        if (n != common)
+            m->replacement[n] = node_mul(g, build_sum(g, &e, &factor), common);
     }
+}
+
+static void merge_multiples(struct expr_graph *g, node_id *roots, size_t count, bool is_full)
+{
+    const struct merger m = {g, is_full, (node_id)g->count, find_roles(g, roots, count),
+                             mem_alloc(g->count + 1, sizeof *m.replacement)};
+    for (node_id n = 0; n < m.end; n++)
+        m.replacement[n] = NODE_NONE;
+    for (node_id n = 0, left = JUMPS_MAX; n < m.end && left > 0; n++)
+        if (m.role[n] == ROLE_JUMP) {
+            merge_spellings(&m, n);
+            left--;
+            cancel_poll();
+        }
+    /* Outer nodes come first, so that inner ones keep their ids. */
+    for (node_id n = m.end; n-- > 0;)
+        if (m.replacement[n] != NODE_NONE)
+            node_substitute(g, roots, count, &n, &m.replacement[n], 1, roots);
+    mem_free(m.replacement);
+    mem_free(m.role);
+}
+
+/* ---- functions and factors that vary ---- */
+
+/* Whether a jump is a multiple of another switch only after reduction. `reduced` has the reduced
+ * argument of each switch, and NODE_NONE for other nodes. */
+static bool has_reduced_twin(const struct expr_graph *g, const node_id *reduced, node_id end,
+                             node_id jump)
+{
+    for (node_id n = 0; n < end; n++)
+        if (reduced[n] != NODE_NONE && switch_merge_applies(g, reduced[n], reduced[jump]) &&
+            !switch_merge_applies(g, g->node[n].a, g->node[jump].a))
+            return true;
+    return false;
+}
+
+/* Reduces the argument of each step or sign that then shares its surface with another switch. */
+static void reduce_jumps(struct expr_graph *g, node_id *roots, size_t count)
+{
+    node_id *signed_roots = mem_alloc(count + 1, sizeof *signed_roots);
+    for (size_t i = 0; i < count; i++)
+        signed_roots[i] = sign_quotient_rewrite(g, roots[i]);
+    const node_id end = (node_id)g->count;
+    bool *is_used = node_reachable(g, signed_roots, count);
+    node_id *reduced = mem_alloc(g->count + 1, sizeof *reduced);
+    for (node_id n = 0; n < end; n++) {
+        const bool is_needed = is_used[n] && is_switch(g, n) && (g->node[n].uses & USES_STATE) != 0;
+        reduced[n] = is_needed ? switch_reduce(g, g->node[n].a) : NODE_NONE;
+    }
+    for (node_id n = end, left = JUMPS_MAX; n-- > 0 && left > 0;) { /* outer nodes first */
+        if (reduced[n] == NODE_NONE || reduced[n] == g->node[n].a || g->node[n].op == NODE_ABS)
+            continue;
+        left--;
+        cancel_poll();
+        if (!has_reduced_twin(g, reduced, end, n))
+            continue;
+        const node_id plain = node_apply(g, g->node[n].op, reduced[n], NODE_NONE);
+        node_substitute(g, signed_roots, count, &n, &plain, 1, signed_roots);
+        memcpy(roots, signed_roots, count * sizeof *roots);
+    }
+    mem_free(reduced);
+    mem_free(is_used);
+    mem_free(signed_roots);
 }
 
 /* ---- factors outside the jumps ---- */
@@ -288,46 +439,27 @@ static node_id extract_factor(struct expr_graph *g, struct expr_node jump)
 
 bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b)
 {
-    struct expansion e = {.graph = g};
-    struct polynomial p;
-    struct term factor;
     a = switch_scale_strip(g, a);
     b = switch_scale_strip(g, b);
-    return one_sided_compare_signs(g, a, b) != 0 ||
-           (expand_node(&e, &p, a) && find_factor(&e, b, &p, &factor));
+    return one_sided_compare_signs(g, a, b) != 0 || is_multiple(g, a, b, false) ||
+           is_multiple(g, a, b, true) || is_multiple(g, b, a, true);
 }
 
 bool switch_merge_is_needed(const struct expr_graph *g, node_id root)
 {
-    enum role *roles = find_roles(g, &root, 1);
-    bool is_needed = false;
-    for (node_id n = 0, left = JUMPS_MAX; n < root && left > 0 && !is_needed; n++)
-        if (roles[n] == ROLE_JUMP) {
-            is_needed = has_other_spelling(g, roles, root, n);
-            left--;
-        }
-    mem_free(roles);
-    return is_needed;
+    struct expr_graph copy;
+    node_id merged = root;
+    expr_graph_copy(&copy, g);
+    switch_merge_rewrite(&copy, &merged, 1);
+    expr_graph_fini(&copy);
+    return merged != root;
 }
 
 void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count)
 {
-    const struct merger m = {g, (node_id)g->count, find_roles(g, roots, count),
-                             mem_alloc(g->count + 1, sizeof *m.replacement)};
-    for (node_id n = 0; n < m.end; n++)
-        m.replacement[n] = NODE_NONE;
-    for (node_id n = 0, left = JUMPS_MAX; n < m.end && left > 0; n++)
-        if (m.role[n] == ROLE_JUMP) {
-            merge_spellings(&m, n);
-            left--;
-            cancel_poll();
-        }
-    /* Outer nodes come first, so that inner ones keep their ids. */
-    for (node_id n = m.end; n-- > 0;)
-        if (m.replacement[n] != NODE_NONE)
-            node_substitute(g, roots, count, &n, &m.replacement[n], 1, roots);
-    mem_free(m.replacement);
-    mem_free(m.role);
+    reduce_jumps(g, roots, count);
+    merge_multiples(g, roots, count, false);
+    merge_multiples(g, roots, count, true);
 }
 
 node_id switch_merge_extract_factors(struct expr_graph *g, node_id root)

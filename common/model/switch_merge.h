@@ -5,9 +5,10 @@
 
 /* A solution slides correctly along a surface only if all discontinuities there share one switch.
  * This module finds switching functions that differ by a factor that does not vary, even if that
- * factor is spread over a sum, as in w - c, r*w - r*c and 1 - w/c. */
+ * factor is spread over a sum, as in w - c, r*w - r*c and 1 - w/c. It also finds those that
+ * are such multiples after switch_reduce(), as tanh(w - c) is. */
 
-/* Whether two varying nodes are evidently such multiples of one function. */
+/* Whether two varying nodes evidently differ by a factor that does not vary. */
 bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b);
 
 /* Whether a switching function in the root has spellings that differ by more than outer factors. */

@@ -1,4 +1,4 @@
-"""One sliding surface, written with different factors, gives the results of its plain spelling."""
+"""One sliding surface, written in different ways, gives the results of its plain spelling."""
 
 import itertools
 import unittest
@@ -11,6 +11,17 @@ from numpy.testing import assert_allclose
 POSITIVE = np.linspace(0.11, 3, 24)
 LEVELS = "0", "0.2", "(0.2*cos(t))", "(0.3*x)"
 SPELLINGS = "(v - {c})/p", "p*v - {c}*p", "v/p^3 - {c}/p^3", "0.7*p*v - 0.7*{c}*p"
+SAME_SIGN = (
+    "tanh(v - {c})",
+    "(v - {c})^3",
+    "sinh(atan(p*v - p*{c}))",
+    "(v - {c})*abs(v - {c})",
+    "sqrt(abs(v - {c}))*p*(v - {c})",
+    "(v - {c})*(1 + x^2)",
+    "exp(-p*x)*(v - {c})/(2 + sin(t))",
+    "v + p*v - {c}*(1 + p)",
+    "v + v - 2*{c}",
+)
 
 
 def solve(force, output="x(10)", p=POSITIVE, **more):
@@ -44,6 +55,50 @@ class Spellings(unittest.TestCase):
             self.assert_all_agree("0.4*sign({w})", f"mean({signal})")
         self.assert_all_agree("0.8*({u} > 0)", "mean({w} > 0)")
         self.assert_all_agree("2*sign({w})", "max(sign({u}))")
+
+    def test_functions_positive_factors_and_sums(self):
+        jobs = (
+            ("0.5*sign({w}) - 0.2*sign({u})", "x(10)"),
+            ("0.5*sign({w}) - 0.2*({u} > 0)", "x(10)"),
+            ("0.5*sign({w}) - 0.2*{u}/abs({u})", "x(10)"),
+            ("0.4*sign({w})", "mean({u} > 0)"),
+            ("0.4*sign({u})", "mean({w} > 0) + mean({u} == 0)"),
+            ("2*sign({w})", "max(sign({u}))"),
+        )
+        for c, spelling, job in itertools.product(LEVELS, SAME_SIGN, jobs):
+            u, w = f"({spelling.format(c=c)})", f"(v - {c})"
+            with self.subTest(u=u, job=job):
+                self.assert_agrees(
+                    solve(*(text.format(u=u, w=w) for text in job)),
+                    solve(*(text.format(u=w, w=w) for text in job)),
+                )
+
+    def test_a_sum_of_parameters_that_changes_sign(self):
+        p = [-2, -1, 0, 1]
+        self.assert_agrees(
+            solve("0.5*sign(v - 0.2) - 0.2*sign(v + p*v - 0.2*(1 + p))", p=p),
+            solve("(0.5 - 0.2*sign(1 + p))*sign(v - 0.2)", p=p),
+        )
+
+    def test_a_sum_of_parameters_beside_a_rounded_level(self):
+        self.assert_agrees(
+            solve("0.5*sign(3*v - 3*0.2) - 0.2*sign(0.7*v + p*v - 0.2*(0.7 + p))"),
+            solve("0.3*sign(v - 0.2)"),
+        )
+
+    def test_a_factor_that_changes_sign_is_kept(self):
+        for factor in "0.5 + sin(t)", "1 - p*t^2", "t^3 - 1", "1/(0.5 + cos(t))", "exp(t) - 2":
+            with self.subTest(factor):
+                self.assert_agrees(
+                    solve(f"0.01*sign(x - 0.1) + 0.1*sign(({factor})*(x - 0.1))"),
+                    solve(f"(0.01 + 0.1*sign({factor}))*sign(x - 0.1)"),
+                )
+
+    def test_an_undefined_factor_is_kept(self):
+        for factor in "1 + sqrt(1 - t)", "exp(log(1 - t))", "1 + (x*sqrt(-p))^2":
+            with self.subTest(factor):
+                chart = solve(f"0.01*sign(v) + 0.01*sign(v*({factor}))")
+                self.assertFalse(np.isclose(chart["F"], solve("0.02*sign(v)")["F"]).any())
 
     def test_kinks_on_the_surface(self):
         for kink in "abs({})", "max({}, 0)":
@@ -84,6 +139,12 @@ class Spellings(unittest.TestCase):
             solve("k*sign(x - 0.1) + k*(x > 0.1)", "diff(x(10), k)", k=[0.1, 0.2]),
         )
 
+    def test_the_sensitivity_of_a_jump_times_a_function_of_it(self):
+        job = {"output": "diff(x(10), k)", "k": [0.1, 0.2]}
+        self.assert_agrees(
+            solve("k*sign(tanh(x - 0.1))*step(x - 0.1)", **job), solve("k*step(x - 0.1)", **job)
+        )
+
     def test_the_sensitivity_of_a_product_of_jumps(self):
         job = {"output": "diff(x(10), k)", "k": [0.1, 0.2]}
         spellings = "p*(x - 0.1)", "p*x - 0.1*p"
@@ -99,7 +160,7 @@ class Spellings(unittest.TestCase):
             ddz = f"-1.3*z - ({force}) + 0.53*sin(2*t) + 0*q"
             return hs.solve(ddz=ddz, start=[0, 0], t=10, q=POSITIVE, output=output)
 
-        for u in "(dz - 0.2)/q", "q*dz - 0.2*q":
+        for u in "(dz - 0.2)/q", "q*dz - 0.2*q", "exp(z)*tanh(dz - 0.2)", "dz + dz - 0.4":
             for output in "z(10)", "z(10) + count(z > 0.1)":
                 with self.subTest(u=u, output=output):
                     self.assert_agrees(

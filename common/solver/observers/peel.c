@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/one_sided.h"
 #include "common/model/switch_merge.h"
+#include "common/model/switch_reduce.h"
 #include <math.h>
 
 enum { FACTOR_DEPTH_MAX = 6 };
@@ -114,15 +115,16 @@ static bool is_jump_of_state(const struct expr_node *n)
 }
 
 /* Whether a node is a jump at the same place as one in the equations. */
-static bool may_slide(const struct model *m, node_id node)
+static bool may_slide(struct model *m, node_id node)
 {
-    const struct expr_graph *g = &m->graph;
+    struct expr_graph *g = &m->graph;
     bool is_found = false;
     for (size_t i = 0; is_jump_of_state(&g->node[node]) && i < m->state_count && !is_found; i++) {
         bool *is_used = node_reachable(g, &m->state[i].rhs, 1);
-        for (size_t n = 0; n < g->count; n++)
+        const node_id own = switch_reduce(g, g->node[node].a);
+        for (node_id n = 0; n <= m->state[i].rhs; n++)
             is_found |= is_used[n] && is_jump_of_state(&g->node[n]) &&
-                        switch_merge_applies(g, g->node[n].a, g->node[node].a);
+                        switch_merge_applies(g, switch_reduce(g, g->node[n].a), own);
         mem_free(is_used);
     }
     return is_found;
