@@ -34,6 +34,7 @@
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
 #define LOG_LOOSE_MARGIN  12.0 /* see find_matched_tolerance */
 #define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
+#define FIRST_ORDER_MAX   12   /* in a shorter first step */
 #define LOG_DEFICIT_MAX   1.5  /* of the sum of what exceeds that gain, or its cost */
 
 /* What two more orders of the tangents cost, and the longest steps for which they are worth it. */
@@ -316,9 +317,9 @@ static inline vector find_matched_tolerance(const struct system_work *w, size_t 
 }
 
 /* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
- * The first time unit is a guess. If it is much longer than the step, the lowest order is used,
- * because higher ones would overflow single precision. The tangent of a Lyapunov exponent needs
- * more digits, above all in long steps. */
+ * The first time unit is a guess. If it is much longer than the step, terms of high order would
+ * overflow single precision. The tangent of a Lyapunov exponent needs more digits, above all in
+ * long steps. */
 static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance)
 {
     const struct program *p = &w->program;
@@ -329,7 +330,8 @@ static inline void choose_tangent_order(struct system_work *w, size_t at, vector
     if (any(~has_settled)) {
         const bits may_overflow =
             (load(w->steps, at) == 0) & (load(w->natural_step, at) < FIRST_STEP_MIN);
-        const vector predicted = keep(~may_overflow, predict_tangent_order(w, at, matched));
+        vector predicted = predict_tangent_order(w, at, matched);
+        predicted = choose(may_overflow, smaller(predicted, all(FIRST_ORDER_MAX)), predicted);
         order = choose(has_settled, order, predicted);
     }
     order = larger(order, all(TANGENT_ORDER_MIN));
