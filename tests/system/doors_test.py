@@ -37,9 +37,10 @@ class Strangers(Doors):
         p = Peer(self.endpoint, key, plain)
         self.peers.append(p)
         self.assertFalse(p.handshake())
+        p.socket.sndtimeo = 0  # libzmq may remove the connection between any two of the sends
         try:
             for _ in range(3):
-                p.put(peer.frame(peer.REQUEST, peer.text("list") + b"{}", tag=1), zmq.DONTWAIT)
+                p.put(peer.frame(peer.REQUEST, peer.text("list") + b"{}", tag=1))
                 p.hello(self.version)
         except zmq.Again:
             pass  # no connection takes it

@@ -63,6 +63,8 @@ class Peer:
         self.context = zmq.Context()
         self.socket = self.context.socket(zmq.DEALER)
         self.socket.linger = 0
+        # libzmq does not reconnect after a refused handshake, and a send would then block forever.
+        self.socket.sndtimeo = int(HANGS_S * 1000)
         if key:
             self.socket.curve_publickey = key["public"].encode()
             self.socket.curve_secretkey = key["secret"].encode()
@@ -103,9 +105,9 @@ class Peer:
                 return True
         return False
 
-    def put(self, data, *more):
+    def put(self, data):
         with self.lock:
-            self.socket.send(data, *more)
+            self.socket.send(data)
 
     def send(self, kind, body=b"", tag=0):
         self.put(frame(kind, body, self.session, tag))
