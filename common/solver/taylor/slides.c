@@ -14,6 +14,10 @@
 #define AWAY  1e-7  /* of z': no more than that does a surface move at once without what it holds */
 #define REACH 1e-13 /* of a jump: the last terms of what tells when it lets go */
 
+#define CANCELLATION    0x1p-46 /* a sum that is so much smaller than its terms is 0 */
+#define RESIDUAL_FACTOR 4       /* allows for the cube root of a surface's residual */
+#define STEP_SHARE      0.0625  /* of a step: the gradients hardly change within it */
+
 static double lower_side(const struct switch_rows *s, double upper)
 {
     return upper - (s->kind == GRAPH_SIGN ? 2 : 1);
@@ -174,6 +178,52 @@ void slides_limit(struct ode_work *w)
                 w->h[k] *= 0.75;
         }
     }
+}
+
+/* A bound on a switch's argument, by its first three terms, for a time h. */
+static double bound_argument(const struct switch_rows *s, size_t k, double h)
+{
+    double sum = 0;
+    for (int i = s->terms < 3 ? s->terms : 3; i-- > 0;)
+        sum = sum * h + fabs(s->argument[(size_t)i * LANES + k]);
+    return sum;
+}
+
+static double read_noise(const struct switch_rows *s, size_t k)
+{
+    return s->noise != NULL ? s->noise[k] : 0;
+}
+
+/* Whether the argument of `s` is a multiple of the residual of the surface that holds lane k. One
+ * without a gradient, as in abs(z') > 0, has a definite side. */
+static bool rests_on_level(const struct ode_work *w, const struct switch_rows *s,
+                           const struct switch_rows *surface, size_t k)
+{
+    const int c = w->o->first;
+    const double slope = fabs(s->by_dz[c][k]), *dz = w->equation.component[c].dz;
+    const double h = STEP_SHARE * w->longest[k];
+    const double size = read_noise(s, k) + slope * (fabs(dz[k]) + fabs(dz[LANES + k]) * h);
+    const double residual = slope / fabs(surface->by_dz[c][k]) *
+                            (bound_argument(surface, k, h) + UNIT * read_noise(surface, k));
+    return slope > 0 && bound_argument(s, k, h) <= RESIDUAL_FACTOR * residual + CANCELLATION * size;
+}
+
+uint32_t slides_find_coincident(const struct ode_work *w)
+{
+    const struct switch_rows *first = w->equation.switches, *end = first + w->equation.switch_count;
+    uint32_t lanes = 0;
+    for (const struct switch_rows *lift = first; lift < end; lift++) {
+        if (lift->kind != GRAPH_LIFT || first[lift->of].kind != GRAPH_SIGN)
+            continue;
+        for (const struct switch_rows *s = first; s < end; s++) {
+            if (s->kind != GRAPH_SIGN || s->by_dz[w->o->first] == NULL || s == first + lift->of)
+                continue;
+            for (size_t k = 0; k < LANES; k++)
+                if (lift->held[k] != 0 && w->lane[k].point != NONE && !w->lane[k].has_ended)
+                    lanes |= (uint32_t)rests_on_level(w, s, first + lift->of, k) << k;
+        }
+    }
+    return lanes;
 }
 
 static double slope_times(const double *slope, const double (*m)[LANES], size_t k, int row)

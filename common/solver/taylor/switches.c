@@ -421,6 +421,7 @@ static uint32_t watch_divisor(const struct ode_work *w, struct switch_rows *s)
 
 void switches_find(struct ode_work *w)
 {
+    const uint32_t coincident = slides_find_coincident(w);
     uint32_t at_pole = 0;
     for (size_t i = 0; i < w->equation.switch_count; i++) {
         struct switch_rows *s = &w->equation.switches[i];
@@ -446,6 +447,8 @@ void switches_find(struct ode_work *w)
         /* Beside a weak pole, z' is below this method's tolerance. The model plan takes over. */
         if ((first[k].nears_pole && l->nears_pole) || (at_pole >> k & 1))
             points_fail(w, k, "the right-hand side ddz comes too close to a pole at");
+        else if (coincident >> k & 1) /* the model plan finds out whether the side matters */
+            points_fail(w, k, "ddz has two spellings of the discontinuity on which z slides at");
         else if (first[k].at < INFINITY)
             end_step(w, k, &first[k]);
         l->nears_pole = first[k].nears_pole;

@@ -161,6 +161,7 @@ static void choose_steps(struct system_work *w)
     FOR_LANES (k, due)
         round_stand_still(w, k, 1);
     crossings_find(w);
+    sliding_switches_find(w);
     w->stops &= ~w->crosses;
     w->observed = find_observed(w);
     w->tangent_kernel->seed(w);
@@ -377,6 +378,7 @@ void round_run(struct system_work *w)
     round_evaluate(w);
     FOR_LANES (k, w->overflowing & ~w->unreliable)
         w->grazed |= sides_have_missed(w, k) ? lane_bit(k) : 0;
+    sliding_switches_check(w);
     w->correctable = w->live & ~(w->bridging | w->standing | w->stepping_implicitly) &
                      ~(w->crosses | find_breakpoints(w) | w->untracked);
     if (w->correctable != 0)

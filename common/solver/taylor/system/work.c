@@ -56,6 +56,7 @@ static void allocate_rows(struct system_work *w)
 {
     const struct system *s = w->system;
     size_t n = w->state_count, signals = s->observers.signal_count, total = 0;
+    const size_t compared = w->program.surface_count > 0 ? sliding_switches_count_quantities(w) : 0;
     const struct {
         double **rows;
         size_t count;
@@ -93,6 +94,8 @@ static void allocate_rows(struct system_work *w)
         {&w->signal_change, signals},
         {&w->signal_slope, signals},
         {&w->signal_variation, signals},
+        {&w->lower_value, compared},
+        {&w->lower_error, compared},
         {&w->transition.length, 1},
         {&w->transition.jacobian, w->transition.applies ? n * n : 0},
         {&w->transition.matrix, w->transition.applies ? n * n : 0},
@@ -123,9 +126,10 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(5 * w->program.monitor_count + 1, sizeof *w->due);
+    w->due = mem_alloc(6 * w->program.monitor_count + 1, sizeof *w->due);
     w->redundant = w->due + 3 * w->program.monitor_count;
     w->was_redundant = w->due + 4 * w->program.monitor_count;
+    w->arbitrary = w->due + 5 * w->program.monitor_count;
     w->bridged = w->due + w->program.monitor_count;
     w->undefined = w->bridged + w->program.monitor_count;
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);

@@ -182,10 +182,12 @@ struct system_work {
     double *signal_peak;         /* [signal] */
     double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
+    double *lower_value, *lower_error;                       /* [quantity] see sliding_switches.c */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
     uint32_t *redundant;      /* [monitor] lanes that other surfaces keep on its surface, ... */
     uint32_t *was_redundant;  /* ... or did so until its release_time */
+    uint32_t *arbitrary;      /* [monitor] lanes that slide along its level, but not by it */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
@@ -518,6 +520,16 @@ uint32_t redundancy_update(struct system_work *w, uint32_t lanes);
 void sliding_events_check_jumps(struct system_work *w, uint32_t lanes);
 /* Sets `grazed` if the lane crosses the boundary of an event while it slides along it. */
 void sliding_events_check_crossing(struct system_work *w, size_t k);
+
+/* ---- sliding_switches.c ---- */
+
+/* Sets `arbitrary` from the series of the step. */
+void sliding_switches_find(struct system_work *w);
+/* Makes the errors infinite that depend on an arbitrary side: those of signals in dense_error, all
+ * others by `grazed`. Call it right after round_evaluate. */
+void sliding_switches_check(struct system_work *w);
+/* The number of rows in lower_value and lower_error. */
+size_t sliding_switches_count_quantities(const struct system_work *w);
 
 /* ---- jump.c ---- */
 

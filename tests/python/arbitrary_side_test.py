@@ -1,0 +1,100 @@
+"""A sliding surface with a spelling that is not recognised: each value is right, or its error says
+that it is not."""
+
+import itertools
+import re
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_allclose, assert_array_equal
+
+AMPLITUDES = np.linspace(0.35, 0.9, 8)
+LEVELS = "0.2", "(0.2*cos(t))", "(0.1 + 0.3*x)"
+SPELLINGS = "(v - {c})*(1 + p*x^2)", "asin((v - {c})/9)", "exp(v) - exp({c})", "v + x - x - {c}"
+
+
+def solve(force, rate="0", output="x(10)", p=AMPLITUDES):
+    equations = ["x' = v", f"v' = -1.3*x - ({force}) + p*sin(2*t)", f"y' = {rate}"]
+    with warnings.catch_warnings(action="ignore"):
+        return hs.solve(equations, start={"x": 0, "v": 0, "y": 0}, t=10, p=p, output=output)
+
+
+def solve_ddz(force):
+    force = re.sub(r"\b[xvp]\b", lambda name: {"x": "z", "v": "dz", "p": "q"}[name[0]], force)
+    with warnings.catch_warnings(action="ignore"):
+        ddz = f"-1.3*z - ({force}) + q*sin(2*t)"
+        return hs.solve(ddz=ddz, start=[0, 0], t=10, q=AMPLITUDES, output="z(10)")
+
+
+def pairs(method, *job, levels=LEVELS):
+    """Yields the charts with another spelling as {u}, and with the plain {w} in its place."""
+    for c in levels:
+        w = f"(v - {c})"
+        plain = method(*(text.format(u=w, w=w) for text in job))
+        for spelling in SPELLINGS:
+            u = f"({spelling.format(c=c)})"
+            yield u, method(*(text.format(u=u, w=w) for text in job)), plain
+
+
+class ArbitrarySides(unittest.TestCase):
+    def assert_covered(self, method, *job, **more):
+        for u, chart, plain in pairs(method, *job, **more):
+            with self.subTest(job=job, u=u):
+                self.assertLess(plain.error["F"].max(), 1e-7)
+                excess = abs(chart["F"] - plain["F"]) - chart.error["F"] - plain.error["F"]
+                self.assertLessEqual(excess.max(), 0)
+
+    def test_opposed_and_multiplied_jumps(self):
+        forces = (
+            "0.5*sign({w}) - 0.2*sign({u})",
+            "0.5*sign({u}) - 0.2*({w} > 0)",
+            "sign({w})*(0.4 + 0.3*({u} > 0))",
+        )
+        for method, force in itertools.product((solve, solve_ddz), forces):
+            self.assert_covered(method, force)
+
+    def test_the_rate_of_another_state(self):
+        self.assert_covered(solve, "0.4*sign({w})", "sign({u})", "y(10)")
+
+    def test_outputs(self):
+        self.assert_covered(solve, "0.4*sign({w})", "0", "mean({u} == 0)")
+        self.assert_covered(solve, "0.3*sign({w}) + 0.2*sign({u})", "0", "mean(sign({u}))")
+
+    def test_other_outputs_keep_their_errors(self):
+        output = {"F": "mean(asin((v - 0.2*cos(t))/9) == 0)", "G": "x(10)", "H": "mean(v^2)"}
+        chart = solve("0.4*sign(v - 0.2*cos(t))", output=output, p=[0.4, 0.5])
+        assert_array_equal(chart.error["F"], np.inf)
+        self.assertLess(max(chart.error["G"].max(), chart.error["H"].max()), 1e-7)
+
+    def test_harmless_sides(self):
+        """A jump that pushes the same way, and one in a branch that is not taken."""
+        forces = "0.3*sign({w}) + 0.2*sign({u})", "0.4*sign({w}) - where(p > 9, sign({u}), 0)"
+        for method, force in itertools.product((solve, solve_ddz), forces):
+            for u, chart, plain in pairs(method, force, levels=["0.2"]):
+                with self.subTest(force=force, u=u):
+                    assert_allclose(chart["F"], plain["F"], rtol=0, atol=1e-8)
+                    self.assertLess(chart.error["F"].max(), 1e-7)
+
+    def test_definite_sides(self):
+        moving = solve("0.4*sign(v)", output="10*mean(abs(v) > 1e-13)")["F"]
+        for condition in "abs(v) > 0", "v^2 > 0", "abs(v) > 1e-15":
+            with self.subTest(condition):
+                chart = solve("0.4*sign(v)", condition, "y(10)")
+                assert_allclose(chart["F"], moving, rtol=0, atol=1e-5)
+                self.assertLess(np.median(chart.error["F"]), 1e-7)
+
+    def test_a_point_does_not_depend_on_the_others(self):
+        force = "0.5*sign(v - 0.2) - 0.2*sign(asin((v - 0.2)/9))"
+        p = np.linspace(0.4, 6, 40)
+        chart = solve(force, p=p)
+        self.assertEqual(set(np.isfinite(chart.error["F"])), {False, True})
+        for part in slice(0, 2), slice(38, 40):
+            alone = solve(force, p=p[part])
+            assert_array_equal(alone["F"], chart["F"][part])
+            assert_array_equal(alone.error["F"], chart.error["F"][part])
+
+
+if __name__ == "__main__":
+    unittest.main()
