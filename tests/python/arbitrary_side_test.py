@@ -57,6 +57,8 @@ class ArbitrarySides(unittest.TestCase):
 
     def test_the_rate_of_another_state(self):
         self.assert_covered(solve, "0.4*sign({w})", "sign({u})", "y(10)")
+        for jump in "0.1*y", "0.1*(y > 1)":
+            self.assert_covered(solve, "0.4*sign({w}) + " + jump, "sign({u}) + 1", levels=["0.2"])
 
     def test_outputs(self):
         self.assert_covered(solve, "0.4*sign({w})", "0", "mean({u} == 0)")
@@ -76,6 +78,47 @@ class ArbitrarySides(unittest.TestCase):
                 with self.subTest(force=force, u=u):
                     assert_allclose(chart["F"], plain["F"], rtol=0, atol=1e-8)
                     self.assertLess(chart.error["F"].max(), 1e-7)
+
+    def test_guards_and_products(self):
+        """The weight depends on the side, but the true sides would hold the solution too."""
+        for method, (force, plain) in itertools.product(
+            (solve, solve_ddz),
+            (
+                ("0.4*sign(v)*(abs(v) > 0)", "0.4*sign(v)"),
+                ("0.4*sign(v) + 0.1*x*sign(x*v)", "(0.4 + 0.1*abs(x))*sign(v)"),
+            ),
+        ):
+            with self.subTest(force):
+                chart = method(force)
+                assert_allclose(chart["F"], method(plain)["F"], rtol=0, atol=1e-8)
+                self.assertLess(chart.error["F"].max(), 1e-7)
+
+    def test_a_crossing_without_a_rate_is_no_overflow(self):
+        """The mass breaks away from the level of both x and v. A point may fail there."""
+        force = "sign(v)*(0.3 + 0.2*((x > 0)*(v > 0) + (x < 0)*(v < 0)))"
+        values = solve_ddz(force)["F"]
+        self.assertFalse(np.isinf(values).any())
+        self.assertTrue(np.isfinite(values[-1]))
+
+    def test_indeterminate_contacts(self):
+        """The motion and the wear are unique. The impulse and what follows from it are not."""
+        equations = [
+            "x'' = -x - 0.3*sign(x') - 0.2*sign(x' - y') + p*sin(t)",
+            "y'' = -y - 0.25*sign(y') + 0.2*sign(x' - y')",
+            "impulse' = sign(x')",
+            "smooth' = impulse - smooth",
+            "wear' = abs(x')*abs(sign(x'))",
+        ]
+        start = dict.fromkeys(["x", "x'", "y", "y'", "impulse", "smooth", "wear"], 0)
+        output = {"A": "x(20)", "B": "wear(20) - 20*mean(abs(x'))", "C": "max(x''^2)"}
+        output |= {"D": "impulse(20)", "E": "mean(smooth^2)", "F": "mean(sign(x'))"}
+        with warnings.catch_warnings(action="ignore"):
+            chart = hs.solve(equations, start=start, t=20, p=[0.7, 1.5], output=output)
+        assert_allclose(chart["B"], 0, atol=1e-8)
+        for name in "ABC":
+            self.assertLess(chart.error[name].max(), 1e-7)
+        for name in "DEF":
+            assert_array_equal(chart.error[name], np.inf)
 
     def test_definite_sides(self):
         moving = solve("0.4*sign(v)", output="10*mean(abs(v) > 1e-13)")["F"]

@@ -202,6 +202,7 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     merge_crossings(w);
     if (w->error_tangents + w->system->observers.signal_count > 0)
         w->step_kernel->write_dense_errors(w);
+    sliding_switches_mark_signals(w);
     if (needs_growth)
         w->tangent_kernel->measure_growth(w);
     return dense_hand_over(w);

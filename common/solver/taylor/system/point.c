@@ -118,6 +118,8 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                  &w->implicit,   &w->relaxed, &w->in_trial,  &w->mid_jump};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
+    for (size_t i = 0; i < w->state_count; i++)
+        set_lane(&w->undecided[i], k, false);
     set_lane(&w->untracked, k, w->error_tangents == 0);
     system_work_select_lanes(w, w->live | lane_bit(k));
     w->fresh |= lane_bit(k);

@@ -32,8 +32,7 @@ static void update_event(struct system_work *w, size_t index, size_t k)
     w->bridged[index] &= ~lane_bit(k);
 }
 
-/* Returns whether the right-hand side has changed. */
-static bool update_switch(const struct system_work *w, const struct monitor *m, size_t k)
+bool sides_update_switch(const struct system_work *w, const struct monitor *m, size_t k)
 {
     double side = sides_find(w, m, k);
     if (side == m->side[k] || isnan(side))
@@ -68,7 +67,7 @@ static uint32_t update_switches(struct system_work *w, uint32_t projected)
         const struct monitor *m = &w->program.monitor[i];
         const uint32_t lanes = m->side != NULL && !m->is_weight ? take_jumped(w, i) : 0;
         FOR_LANES (k, m->held != NULL ? lanes & ~projected : lanes) {
-            changed |= update_switch(w, m, k) ? lane_bit(k) : 0;
+            changed |= sides_update_switch(w, m, k) ? lane_bit(k) : 0;
             changed |= m->held != NULL && surfaces_forget(w, i, k) ? lane_bit(k) : 0;
         }
     }

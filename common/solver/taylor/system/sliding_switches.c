@@ -96,7 +96,7 @@ void sliding_switches_find(struct system_work *w)
     for (size_t i = 0; w->program.surface_count > 0 && i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         const bool is_only_surface = m->held != NULL && w->program.surface_count == 1;
-        w->arbitrary[i] = 0;
+        w->arbitrary[i] = w->doubtful[i] = 0;
         FOR_LANES (k, may_jump(m) && !is_only_surface ? lanes : 0)
             w->arbitrary[i] |= has_arbitrary_side(w, m, k) ? lane_bit(k) : 0;
     }
@@ -119,6 +119,12 @@ static struct estimate make_estimate(const struct system_work *w, const struct f
     return (struct estimate){value, error};
 }
 
+/* Whether a switch only follows other switches, as the outer one of abs(sign(v)) does. */
+static bool is_piecewise_constant(const struct monitor *m)
+{
+    return m->side != NULL && m->held == NULL && m->event == NO_INDEX && m->argument.terms == 1;
+}
+
 /* The quantities are the rates, the signals, the arguments of the monitors, and their pushes. */
 size_t sliding_switches_count_quantities(const struct system_work *w)
 {
@@ -136,23 +142,24 @@ static struct estimate read_quantity(const struct system_work *w, size_t index, 
     }
     const struct monitor *m = &p->monitor[(index - functions) % p->monitor_count];
     if (index < functions + p->monitor_count)
-        return m->side != NULL ? make_estimate(w, &m->argument, m->argument.series[k], k)
-                               : (struct estimate){0};
+        return m->side != NULL && !is_piecewise_constant(m)
+                   ? make_estimate(w, &m->argument, m->argument.series[k], k)
+                   : (struct estimate){0};
     return m->is_weight && is_held(m, k)
                ? (struct estimate){m->push[k], CANCELLATION * fabs(m->push[k])}
                : (struct estimate){0};
 }
 
-/* A jump that also pushes the solution toward a surface does no harm. When that surface releases
- * the solution, the switch is crossed and takes over the load. `change` is that of the surface's
- * weight from the lower side of the switch to the upper one. */
+/* A jump that also pushes the solution toward a surface does no harm, which saves the usual case
+ * the test of sliding_range.c. `change` is that of the surface's weight from the lower side of the
+ * switch to a higher one. */
 static bool assists(const struct system_work *w, const struct monitor *m,
                     const struct monitor *weight, double change, size_t k)
 {
     struct normals n;
     double coefficient[SURFACES_MAX];
     normals_find(&n, &w->program, k, false);
-    if (!weight->is_weight || m->held == NULL || !normals_express(&n, &m->argument, coefficient))
+    if (m->held == NULL || !normals_express(&n, &m->argument, coefficient))
         return false;
     for (size_t i = 0; i < n.count; i++)
         if (n.surface[i] == weight - 1)
@@ -160,7 +167,39 @@ static bool assists(const struct system_work *w, const struct monitor *m,
     return false;
 }
 
-/* Marks the errors that are affected if a quantity differs from that on the lower side of `m`. */
+static bool depends_on(const struct function *f, size_t state)
+{
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+        if (d->state == state)
+            return true;
+    return f->state == state;
+}
+
+/* Marks a state as undecided, and all that it influences. Through a switch, an event or the growth
+ * tangent, it may influence anything. */
+static void mark_undecided(struct system_work *w, size_t state, size_t k)
+{
+    const struct program *p = &w->program;
+    if ((w->undecided[state] & lane_bit(k)) != 0)
+        return;
+    w->undecided[state] |= lane_bit(k);
+    bool spreads = w->tangent_count > w->error_tangents;
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        spreads |= m->side != NULL && depends_on(&m->argument, state);
+    if (spreads) {
+        w->unreliable |= lane_bit(k);
+        return;
+    }
+    for (size_t i = 0; i < w->state_count; i++) {
+        bool follows = depends_on(&p->rhs[i], state);
+        for (size_t event = 0; event < w->system->model->event_count; event++)
+            follows |= depends_on(&p->reset[event * w->state_count + i], state);
+        if (follows)
+            mark_undecided(w, i, k);
+    }
+}
+
+/* Marks what is affected if a quantity differs from that on the lower side of `m`. */
 static void compare_quantity(struct system_work *w, const struct monitor *m, size_t index, size_t k)
 {
     const struct estimate now = read_quantity(w, index, k);
@@ -169,11 +208,32 @@ static void compare_quantity(struct system_work *w, const struct monitor *m, siz
         return;
     const struct program *p = &w->program;
     const size_t functions = w->state_count + w->system->observers.signal_count;
-    const bool is_monitor = index >= functions && index < functions + p->monitor_count;
-    if (index >= w->state_count && index < functions)
+    if (index < w->state_count) {
+        mark_undecided(w, index, k);
+    } else if (index < functions) {
         row_of(w, w->dense_error, index - w->state_count)[k] = INFINITY;
-    else if (!is_monitor || !assists(w, m, &p->monitor[index - functions], change, k))
-        w->grazed |= lane_bit(k);
+    } else {
+        const size_t other = (index - functions) % p->monitor_count;
+        const bool is_push = index >= functions + p->monitor_count;
+        if (!p->monitor[other].is_weight)
+            w->grazed |= lane_bit(k);
+        else if (is_push || !assists(w, m, &p->monitor[other], change, k))
+            w->doubtful[other - 1] |= lane_bit(k);
+    }
+}
+
+/* Evaluates the tape after a side has changed on some lanes. */
+static void evaluate_sides(struct system_work *w, uint32_t lanes)
+{
+    const struct program *p = &w->program;
+    tape_run_start(p->tape);
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
+        bool has_changed = false;
+        FOR_LANES (k, is_piecewise_constant(m) ? lanes : 0)
+            has_changed |= sides_update_switch(w, m, k);
+        if (has_changed)
+            tape_run_start(p->tape);
+    }
 }
 
 static void evaluate_on_side(struct system_work *w, const struct monitor *m, uint32_t lanes,
@@ -181,7 +241,7 @@ static void evaluate_on_side(struct system_work *w, const struct monitor *m, uin
 {
     FOR_LANES (k, lanes)
         m->side[k] = side;
-    tape_run_start(w->program.tape);
+    evaluate_sides(w, lanes);
 }
 
 /* Compares the quantities on the lower side of a switch with those on its level, where an equality
@@ -207,16 +267,24 @@ static void compare_sides(struct system_work *w, const struct monitor *m, uint32
     }
     FOR_LANES (k, lanes)
         m->side[k] = old_side[k];
+    evaluate_sides(w, lanes);
 }
 
 void sliding_switches_check(struct system_work *w)
 {
-    bool has_compared = false;
-    for (size_t i = 0; w->program.surface_count > 0 && i < w->program.monitor_count; i++)
-        if (w->arbitrary[i] != 0) {
+    const size_t count = w->program.surface_count > 0 ? w->program.monitor_count : 0;
+    for (size_t i = 0; i < count; i++)
+        if (w->arbitrary[i] != 0)
             compare_sides(w, &w->program.monitor[i], w->arbitrary[i]);
-            has_compared = true;
-        }
-    if (has_compared)
-        tape_run_start(w->program.tape);
+    for (size_t i = 0; i < count; i++)
+        if (w->doubtful[i] != 0)
+            w->grazed |= sliding_range_find_invalid(w, i, w->doubtful[i]);
+}
+
+void sliding_switches_mark_signals(struct system_work *w)
+{
+    for (size_t i = 0; w->program.surface_count > 0 && i < w->state_count; i++)
+        for (size_t s = 0; w->undecided[i] != 0 && s < w->system->observers.signal_count; s++)
+            FOR_LANES (k, depends_on(&w->program.signal[s], i) ? w->undecided[i] : 0)
+                row_of(w, w->dense_error, s)[k] = INFINITY;
 }

@@ -96,6 +96,9 @@ static void allocate_rows(struct system_work *w)
         {&w->signal_variation, signals},
         {&w->lower_value, compared},
         {&w->lower_error, compared},
+        {&w->saved_state, n},
+        {&w->normal, n},
+        {&w->saved_side, w->program.monitor_count},
         {&w->transition.length, 1},
         {&w->transition.jacobian, w->transition.applies ? n * n : 0},
         {&w->transition.matrix, w->transition.applies ? n * n : 0},
@@ -126,10 +129,12 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(6 * w->program.monitor_count + 1, sizeof *w->due);
+    w->due = mem_alloc(7 * w->program.monitor_count + w->state_count + 1, sizeof *w->due);
     w->redundant = w->due + 3 * w->program.monitor_count;
     w->was_redundant = w->due + 4 * w->program.monitor_count;
     w->arbitrary = w->due + 5 * w->program.monitor_count;
+    w->doubtful = w->due + 6 * w->program.monitor_count;
+    w->undecided = w->due + 7 * w->program.monitor_count;
     w->bridged = w->due + w->program.monitor_count;
     w->undefined = w->bridged + w->program.monitor_count;
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);

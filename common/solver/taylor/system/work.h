@@ -183,11 +183,14 @@ struct system_work {
     double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
     double *lower_value, *lower_error;                       /* [quantity] see sliding_switches.c */
+    double *saved_state, *normal, *saved_side; /* [state], [state], [monitor] for sliding_range.c */
     double *tangent_scratch;
     struct table_rows *table; /* [table node] */
     uint32_t *redundant;      /* [monitor] lanes that other surfaces keep on its surface, ... */
     uint32_t *was_redundant;  /* ... or did so until its release_time */
     uint32_t *arbitrary;      /* [monitor] lanes that slide along its level, but not by it */
+    uint32_t *doubtful;       /* [monitor] lanes whose weight on it depends on such a side */
+    uint32_t *undecided;      /* [state] lanes on which it has depended on one */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
@@ -471,6 +474,8 @@ void crossings_find(struct system_work *w);
 
 /* The side on which a monitor's argument is now. */
 double sides_find(const struct system_work *w, const struct monitor *m, size_t k);
+/* Gives a switch that side, unless its argument has no value. Returns whether it has changed. */
+bool sides_update_switch(const struct system_work *w, const struct monitor *m, size_t k);
 /* Sets the sides on fresh lanes, and those whose arguments have jumped, and evaluates the tape
  * with them. */
 void sides_update(struct system_work *w);
@@ -525,11 +530,19 @@ void sliding_events_check_crossing(struct system_work *w, size_t k);
 
 /* Sets `arbitrary` from the series of the step. */
 void sliding_switches_find(struct system_work *w);
-/* Makes the errors infinite that depend on an arbitrary side: those of signals in dense_error, all
- * others by `grazed`. Call it right after round_evaluate. */
+/* Marks what depends on an arbitrary side: a signal by an infinite dense_error, a state as
+ * `undecided`, or the whole lane. Call it right after round_evaluate. */
 void sliding_switches_check(struct system_work *w);
+/* After write_dense_errors: makes the errors of signals infinite that have undecided states. */
+void sliding_switches_mark_signals(struct system_work *w);
 /* The number of rows in lower_value and lower_error. */
 size_t sliding_switches_count_quantities(const struct system_work *w);
+
+/* ---- sliding_range.c ---- */
+
+/* Returns those of the lanes that a surface (a monitor) may hold for longer than it would with the
+ * true sides of the arbitrary switches. Requires and restores the values of round_evaluate. */
+uint32_t sliding_range_find_invalid(struct system_work *w, size_t surface, uint32_t lanes);
 
 /* ---- jump.c ---- */
 
