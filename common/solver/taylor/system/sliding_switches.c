@@ -1,7 +1,8 @@
-/* Finds the switches whose side is arbitrary because the solution slides along their level. The
- * switch of v^3 > c^3 is one while that of sign(v - c) holds the solution: Filippov's convention
- * (sliding.c) needs the jumps of both, but has only that of the latter. A redundant surface
- * (redundancy.c) is another. Whatever depends on such a side gets an infinite error. */
+/* Finds the switches whose side is arbitrary because the solution slides along their level. For
+ * example, v^3 - c^3 stays 0 while sign(v - c) holds the solution. Filippov's convention needs the
+ * jumps of both switches, but sliding.c has only that of the latter. The side of a redundant
+ * surface (redundancy.c) is arbitrary too. Whatever depends on such a side gets an infinite error.
+ */
 #include "common/solver/taylor/system/normals.h"
 #include "common/solver/taylor/system/work.h"
 

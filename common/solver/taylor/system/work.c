@@ -113,6 +113,18 @@ static void allocate_rows(struct system_work *w)
     }
 }
 
+/* `due` owns all arrays of sets of lanes. */
+static void allocate_lane_sets(struct system_work *w)
+{
+    uint32_t **const by_monitor[] = {&w->due,           &w->bridged,   &w->undefined, &w->redundant,
+                                     &w->was_redundant, &w->arbitrary, &w->doubtful};
+    const size_t arrays = sizeof by_monitor / sizeof *by_monitor, count = w->program.monitor_count;
+    uint32_t *next = mem_alloc(arrays * count + w->state_count + 1, sizeof *next);
+    for (size_t i = 0; i < arrays; i++, next += count)
+        *by_monitor[i] = next;
+    w->undecided = next;
+}
+
 struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow)
 {
     struct system_work *w = mem_alloc_aligned(64, sizeof *w);
@@ -129,14 +141,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
-    w->due = mem_alloc(7 * w->program.monitor_count + w->state_count + 1, sizeof *w->due);
-    w->redundant = w->due + 3 * w->program.monitor_count;
-    w->was_redundant = w->due + 4 * w->program.monitor_count;
-    w->arbitrary = w->due + 5 * w->program.monitor_count;
-    w->doubtful = w->due + 6 * w->program.monitor_count;
-    w->undecided = w->due + 7 * w->program.monitor_count;
-    w->bridged = w->due + w->program.monitor_count;
-    w->undefined = w->bridged + w->program.monitor_count;
+    allocate_lane_sets(w);
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
         w->floor[i] = s->model->state[i].atol / s->model->tolerance;

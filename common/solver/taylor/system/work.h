@@ -188,9 +188,9 @@ struct system_work {
     struct table_rows *table; /* [table node] */
     uint32_t *redundant;      /* [monitor] lanes that other surfaces keep on its surface, ... */
     uint32_t *was_redundant;  /* ... or did so until its release_time */
-    uint32_t *arbitrary;      /* [monitor] lanes that slide along its level, but not by it */
-    uint32_t *doubtful;       /* [monitor] lanes whose weight on it depends on such a side */
-    uint32_t *undecided;      /* [state] lanes on which it has depended on one */
+    uint32_t *arbitrary; /* [monitor] lanes on which its side is arbitrary (sliding_switches.c) */
+    uint32_t *doubtful;  /* [monitor] lanes on which its weight depends on an arbitrary side */
+    uint32_t *undecided; /* [state] lanes on which its value depends on an arbitrary side */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
