@@ -100,6 +100,15 @@ class ArbitrarySides(unittest.TestCase):
         self.assertFalse(np.isinf(values).any())
         self.assertTrue(np.isfinite(values[-1]))
 
+    def test_a_tabulated_surface_keeps_its_method(self):
+        t = np.linspace(0, 10, 41)
+        job = {"w": (t, 0.2 * np.cos(t)), "start": [0, 0], "t": 10, "q": [0.3], "output": "z(10)"}
+        plain, guarded = (
+            hs.solve(ddz="-z + q*sin(2*t) - 0.4*sign(dz - w)" + guard, **job)["F"]
+            for guard in ("", "*(abs(dz - w) > 0)")
+        )
+        assert_allclose(guarded, plain, rtol=0, atol=1e-9, equal_nan=False)
+
     def test_indeterminate_contacts(self):
         """The motion and the wear are unique. The impulse and what follows from it are not."""
         equations = [

@@ -327,7 +327,8 @@ void switches_settle(struct ode_work *w, size_t k);
 void slides_find(struct ode_work *w);
 /* No step is longer than what tells when it ends. */
 void slides_limit(struct ode_work *w);
-/* Returns the lanes that slide along the level of a second switch, whose side is then arbitrary. */
+/* Returns the lanes that slide along the level of a second switch, whose side is then arbitrary,
+ * if the model plan can take them over. */
 uint32_t slides_find_coincident(const struct ode_work *w);
 /* Lane k is let go where its step ends: the argument of `s`, LIFT or DROP, has left its side with
  * that rate. */

@@ -208,12 +208,18 @@ static bool rests_on_level(const struct ode_work *w, const struct switch_rows *s
     return slope > 0 && bound_argument(s, k, h) <= RESIDUAL_FACTOR * residual + CANCELLATION * size;
 }
 
+/* The model plan cannot slide along a floor, or along a surface that moves with a tabulated w. */
+static bool suits_model_plan(const struct switch_rows *surface)
+{
+    return surface->kind == GRAPH_SIGN && surface->by_w == NULL;
+}
+
 uint32_t slides_find_coincident(const struct ode_work *w)
 {
     const struct switch_rows *first = w->equation.switches, *end = first + w->equation.switch_count;
     uint32_t lanes = 0;
     for (const struct switch_rows *lift = first; lift < end; lift++) {
-        if (lift->kind != GRAPH_LIFT || first[lift->of].kind != GRAPH_SIGN)
+        if (lift->kind != GRAPH_LIFT || !suits_model_plan(first + lift->of))
             continue;
         for (const struct switch_rows *s = first; s < end; s++) {
             if (s->kind != GRAPH_SIGN || s->by_dz[w->o->first] == NULL || s == first + lift->of)
