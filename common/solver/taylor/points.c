@@ -396,7 +396,7 @@ int points_overflow(struct ode_work *w, size_t k)
     for (int c = w->o->first; c < w->o->count; c++)
         is_large |= !(fabs(w->equation.component[c].z[k]) <= ODE_LARGE) ||
                     !(fabs(w->equation.component[c].dz[k]) <= ODE_LARGE);
-    /* The correction for a late switch is not finite if the solution has met it without a rate. */
+    /* The overshoot of a crossing is not finite if the argument of the switch had no rate. */
     if (is_large && !isfinite(w->lane[k].late))
         points_fail(w, k, "the solution rests on a discontinuity of ddz, and cannot pass it near");
     else if (is_large)

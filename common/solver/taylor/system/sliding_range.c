@@ -36,8 +36,8 @@ static void begin_trial(struct system_work *w, struct trial *t)
         if (p->monitor[i].side != NULL)
             copy_row(w, row_of(w, w->saved_side, i), p->monitor[i].side);
     FOR_LANES (k, t->lanes) {
-        double square = 0,
-               size = t->jump[k] = fabs(p->monitor[t->surface + 1].push[k] * p->unit[k]);
+        t->jump[k] = fabs(p->monitor[t->surface + 1].push[k] * p->unit[k]);
+        double square = 0, size = t->jump[k];
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
             row_of(w, w->normal, d->state)[k] = d->value[k];
             square += d->value[k] * d->value[k];

@@ -151,9 +151,9 @@ static struct estimate read_quantity(const struct system_work *w, size_t index, 
                : (struct estimate){0};
 }
 
-/* A jump that also pushes the solution toward a surface does no harm, which saves the usual case
- * the test of sliding_range.c. `change` is that of the surface's weight from the lower side of the
- * switch to a higher one. */
+/* Whether the jump of `m` also pushes the solution toward a surface. This usual case is harmless,
+ * and needs no test by sliding_range.c. `change` is the change of the surface's weight from the
+ * lower side of `m` to a higher one. */
 static bool assists(const struct system_work *w, const struct monitor *m,
                     const struct monitor *weight, double change, size_t k)
 {
