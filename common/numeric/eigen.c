@@ -16,6 +16,7 @@
 
 struct eigen {
     size_t capacity, n;
+    double scale;            /* by which the matrix has been divided; NaN if it is not finite */
     struct split_complex a;  /* balanced, and scaled to the order of 1 */
     double *error;           /* of a */
     struct split_complex t;  /* its Schur form */
@@ -299,26 +300,40 @@ static void bound_eigenvalues(struct eigen *e, struct disc *disc)
     for (int attempt = 0; attempt < 5 && best > expected && best > gap; attempt++) {
         const double largest = find_radii(e, gap) ? cover_clusters(e) : INFINITY;
         for (size_t i = 0; largest < best && i < n; i++)
-            disc[i].radius = e->widened[i];
+            disc[i].radius = e->scale * e->widened[i];
         best = find_lesser(largest, best);
         gap = sqrt(gap);
     }
 }
 
-void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
+void eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
 {
     const size_t n = a->n;
     assert(n <= e->capacity);
-    const double scale = load_matrix(e, a);
+    e->scale = load_matrix(e, a);
     for (size_t i = 0; i < n; i++)
-        disc[i] = (struct disc){NAN, NAN, INFINITY};
-    if (isnan(scale))
+        disc[i] = (struct disc){NAN, NAN, 0};
+    if (isnan(e->scale))
         return;
     memcpy(e->t.re, e->a.re, n * n * sizeof *e->t.re);
     memcpy(e->t.im, e->a.im, n * n * sizeof *e->t.im);
     schur_decompose(n, e->t, e->qt);
-    bound_eigenvalues(e, disc);
-    for (size_t i = 0; i < n; i++)
-        disc[i] = (struct disc){scale * e->t.re[i * (n + 1)], scale * e->t.im[i * (n + 1)],
-                                scale * disc[i].radius};
+    for (size_t i = 0; i < n; i++) {
+        disc[i].re = e->scale * e->t.re[i * (n + 1)];
+        disc[i].im = e->scale * e->t.im[i * (n + 1)];
+    }
+}
+
+void eigen_bound(struct eigen *e, struct disc *disc)
+{
+    for (size_t i = 0; i < e->n; i++)
+        disc[i].radius = INFINITY;
+    if (!isnan(e->scale))
+        bound_eigenvalues(e, disc);
+}
+
+void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
+{
+    eigen_estimate(e, a, disc);
+    eigen_bound(e, disc);
 }

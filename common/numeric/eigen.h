@@ -28,4 +28,8 @@ void eigen_destroy(struct eigen *e);
  * nearly form a Jordan block of size k have radii of about the k-th root of the errors. */
 void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc);
 
+/* The same in two parts. The first one finds the centres, and sets the radii to 0. */
+void eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc);
+void eigen_bound(struct eigen *e, struct disc *disc);
+
 #endif

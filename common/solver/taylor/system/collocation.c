@@ -3,6 +3,7 @@
 
 #include "common/base/buf.h"
 #include <math.h>
+#include <string.h>
 
 /* The zeros of P_9(2 s - 1) - P_8(2 s - 1). */
 const double collocation_node[STAGES] = {
@@ -24,19 +25,22 @@ void collocation_init(struct collocation *c, size_t n, enum isa isa)
 {
     c->n = n;
     c->kernel = collocation_kernel_for(isa);
-    c->height = (STAGES * n + 7) / 8 * 8;
+    c->height = collocation_pad(STAGES * n);
     c->jacobian = mem_alloc(STAGES * n * n, sizeof *c->jacobian);
-    c->factors = mem_alloc_aligned(64, (STAGES * n + 3) * c->height * sizeof *c->factors);
+    c->factors = mem_alloc_aligned(64, (STAGES * n + 1 + COLLOCATION_PADDING) * c->height *
+                                           sizeof *c->factors);
     c->inverse_pivot = c->factors + STAGES * n * c->height;
     c->scratch = c->inverse_pivot + c->height;
     c->order = mem_alloc(STAGES * n, sizeof *c->order);
+    for (size_t j = 0; j < STAGES; j++)
+        c->barycentric[j] = 1 / multiply_distances(j);
     for (size_t j = 0; j < STAGES; j++) {
         c->derivative[j][j] = 1 / collocation_node[j];
         for (size_t l = 0; l < STAGES; l++) {
             double distance = collocation_node[j] - collocation_node[l];
             if (l == j)
                 continue;
-            c->derivative[j][l] = multiply_distances(j) / (multiply_distances(l) * distance);
+            c->derivative[l][j] = c->barycentric[l] / (c->barycentric[j] * distance);
             c->derivative[j][j] += 1 / distance;
         }
     }
@@ -59,16 +63,38 @@ void collocation_solve(const struct collocation *c, double *vector)
     c->kernel->solve(c, vector);
 }
 
+void collocation_solve_several(const struct collocation *c, double *x, size_t count)
+{
+    c->kernel->solve_several(c, x, collocation_pad(count), count);
+}
+
 void collocation_subtract_derivative(const struct collocation *c, const double *increment,
                                      double *rate)
 {
-    for (size_t j = 0; j < STAGES; j++)
-        for (size_t i = 0; i < c->n; i++) {
-            double rest = rate[j * c->n + i];
-            for (size_t l = 0; l < STAGES; l++)
-                rest -= c->derivative[j][l] * increment[l * c->n + i];
-            rate[j * c->n + i] = rest;
-        }
+    const size_t n = c->n;
+    for (size_t i = 0; i < n; i++) {
+        double rest[STAGES];
+        for (size_t j = 0; j < STAGES; j++)
+            rest[j] = rate[j * n + i];
+        for (size_t l = 0; l < STAGES; l++)
+            for (size_t j = 0; j < STAGES; j++)
+                rest[j] -= c->derivative[l][j] * increment[l * n + i];
+        for (size_t j = 0; j < STAGES; j++)
+            rate[j * n + i] = rest[j];
+    }
+}
+
+void collocation_find_weights(const struct collocation *c, double s, double weight[STAGES])
+{
+    double before = s, after = 1; /* products of the distances to the earlier and the later nodes */
+    for (size_t j = 0; j < STAGES; j++) {
+        weight[j] = c->barycentric[j] * before;
+        before *= s - collocation_node[j];
+    }
+    for (size_t j = STAGES; j-- > 0;) {
+        weight[j] *= after;
+        after *= s - collocation_node[j];
+    }
 }
 
 /* Newton's divided differences keep the digits that a matrix to the monomials would lose. The
@@ -76,17 +102,20 @@ void collocation_subtract_derivative(const struct collocation *c, const double *
  * what the later one would be if it did not vanish by chance. */
 double collocation_interpolate(const double *increment, size_t stride, double *coefficient)
 {
-    double *c = coefficient;
-    c[0] = 0;
+    double c[STAGES + 1] = {0};
     for (size_t j = 0; j < STAGES; j++)
         c[j + 1] = increment[j * stride];
+#pragma GCC unroll 9 /* the reciprocals then are constants */
     for (size_t order = 1; order <= STAGES; order++)
-        for (size_t j = STAGES; j >= order; j--)
-            c[j] = (c[j] - c[j - 1]) /
-                   (collocation_node[j - 1] - (j > order ? collocation_node[j - order - 1] : 0));
+#pragma GCC unroll 9
+        for (size_t j = STAGES; j >= order; j--) {
+            const double first = j > order ? collocation_node[j - order - 1] : 0;
+            c[j] = (c[j] - c[j - 1]) * (1 / (collocation_node[j - 1] - first));
+        }
     for (size_t j = STAGES - 1; j > 0; j--)
         for (size_t k = j; k < STAGES; k++)
             c[k] -= collocation_node[j - 1] * c[k + 1];
+    memcpy(coefficient, c, sizeof c);
     double before = 4 * (c[STAGES - 1] + 0.5 * STAGES * c[STAGES]);
     return (fabs(c[STAGES]) + 0.01 * fabs(before)) / (1 << (2 * STAGES - 1));
 }

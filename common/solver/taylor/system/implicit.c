@@ -15,6 +15,7 @@
 #include <math.h>
 #include <string.h>
 
+#define NOISE_PATTERNS    3 /* see solve_responses */
 #define NEWTON_MAX        10
 #define REFACTOR_CHANGE   1e-5 /* a larger relative correction outdates the Jacobian */
 #define ROUNDING_CHANGE   1e-9 /* a smaller one that no longer falls is rounding error */
@@ -42,12 +43,13 @@ struct lane_step {
     double change, tolerance; /* of Newton's last iteration, and of the step; both relative */
     int slow_steps, leaps;
     bool has_failed;
+    bool is_repeated; /* the last step was rejected, so this one has the same start */
     double *increment, *correction, *noise;
+    double *response; /* [stage][state][padded]: of each tangent, and to each pattern of noise */
     double *start, *size, *trend, *local; /* [state]; trend is the derivative after the last step */
     double *polynomial;                   /* [state][STAGES + 1] of the last step */
     double *value;                        /* [stage][function]: the monitors and the signals */
     double *value_error;                  /* [function] of its polynomial between the nodes */
-    double *tangent;                      /* [tangent][state][STAGES + 1] coefficients */
 };
 
 struct implicit {
@@ -73,13 +75,19 @@ static const struct function *find_function(const struct system_work *w, size_t 
                                     : &p->signal[index - p->monitor_count];
 }
 
+static size_t count_responses(const struct system_work *w)
+{
+    return w->tangent_count + NOISE_PATTERNS;
+}
+
 static struct lane_step *create_step(const struct system_work *w)
 {
     size_t n = w->state_count, stages = STAGES * n, values = (STAGES + 1) * count_functions(w);
     struct lane_step *s = mem_alloc(1, sizeof *s);
     collocation_init(&s->collocation, n, w->isa);
-    s->increment = mem_alloc(
-        3 * stages + 4 * n + values + (w->tangent_count + 1) * n * (STAGES + 1), sizeof(double));
+    s->increment = mem_alloc(3 * stages + 4 * n + values + n * (STAGES + 1), sizeof(double));
+    s->response =
+        mem_alloc_aligned(64, stages * collocation_pad(count_responses(w)) * sizeof(double));
     s->correction = s->increment + stages;
     s->noise = s->correction + stages;
     s->start = s->noise + stages;
@@ -89,7 +97,6 @@ static struct lane_step *create_step(const struct system_work *w)
     s->value = s->local + n;
     s->value_error = s->value + STAGES * count_functions(w);
     s->polynomial = s->value + values;
-    s->tangent = s->polynomial + n * (STAGES + 1);
     return s;
 }
 
@@ -117,6 +124,7 @@ void implicit_destroy(struct implicit *s)
         if (s->lane[k] != NULL) {
             collocation_fini(&s->lane[k]->collocation);
             mem_free(s->lane[k]->increment);
+            mem_free(s->lane[k]->response);
             mem_free(s->lane[k]);
         }
     eigen_destroy(s->eigen);
@@ -129,10 +137,11 @@ void implicit_destroy(struct implicit *s)
 
 /* ---- explicit or implicit ---- */
 
-/* An implicit step costs about as much as this many explicit ones. */
+/* An implicit step costs about as much as this many explicit ones in a sweep, where those share
+ * their vectors. */
 static double find_cost_ratio(const struct system_work *w)
 {
-    return 16 + (double)(w->state_count * w->state_count);
+    return 32 + (double)(w->state_count * w->state_count);
 }
 
 /* The sum of the decay rates on the diagonal of the Jacobian, times the time unit. */
@@ -164,6 +173,7 @@ static void make_implicit(struct system_work *w, size_t k, double step, double e
     s->explicit_step = explicit_step;
     s->slow_steps = s->leaps = 0;
     s->last_step = s->last_reach = 0;
+    s->is_repeated = false;
     w->implicit |= lane_bit(k);
 }
 
@@ -223,16 +233,12 @@ static void reconsider(struct system_work *w, size_t k, struct lane_step *s)
 
 /* Returns the factor by which the step could grow. Collocation damps every mode that it does not
  * resolve, which is right only for modes that decay. A Lyapunov exponent needs the slowest decay
- * too.
- */
-static double limit_by_eigenvalues(const struct system_work *w, struct lane_step *s)
+ * too. */
+static double limit_by_modes(const struct system_work *w, struct lane_step *s)
 {
-    size_t n = w->state_count;
-    const struct uncertain_matrix jacobian = {n, s->collocation.jacobian + (STAGES - 1) * n * n,
-                                              NULL, w->stiff->zeros};
+    const struct disc *first = w->stiff->eigenvalue;
     double largest = 0, factor = INFINITY, slowest_decay = INFINITY, its_modulus = 0;
-    eigen_enclose(w->stiff->eigen, &jacobian, w->stiff->eigenvalue);
-    for (const struct disc *z = w->stiff->eigenvalue; z < w->stiff->eigenvalue + n; z++) {
+    for (const struct disc *z = first; z < first + w->state_count; z++) {
         double modulus = sqrt(z->re * z->re + z->im * z->im), certain = modulus - z->radius;
         largest = find_greater(modulus, largest);
         /* The next step may skip the sizes at which the mode is neither resolved nor damped. */
@@ -248,6 +254,21 @@ static double limit_by_eigenvalues(const struct system_work *w, struct lane_step
         factor = find_lesser(factor, EXPLICIT_REACH / its_modulus);
     s->explicit_step = s->step * EXPLICIT_REACH / largest;
     return factor;
+}
+
+/* An eigenvalue that may consist of rounding errors sets no limit. Those errors are bounded only if
+ * the limit would matter. */
+static double limit_by_eigenvalues(const struct system_work *w, struct lane_step *s)
+{
+    const size_t n = w->state_count;
+    const struct uncertain_matrix jacobian = {n, s->collocation.jacobian + (STAGES - 1) * n * n,
+                                              NULL, w->stiff->zeros};
+    eigen_estimate(w->stiff->eigen, &jacobian, w->stiff->eigenvalue);
+    const double factor = limit_by_modes(w, s);
+    if (0.9 * factor >= GROWTH_MAX)
+        return factor;
+    eigen_bound(w->stiff->eigen, w->stiff->eigenvalue);
+    return limit_by_modes(w, s);
 }
 
 /* ---- Newton's method ---- */
@@ -271,18 +292,20 @@ static double evaluate(const double *c, double s)
 }
 
 /* Starts the iteration for state i from the polynomial of the last step, or from a straight line if
- * the last term of that polynomial would matter. */
+ * the last term of that polynomial would matter. That of a rejected step covers this one. */
 static void predict_increments(struct lane_step *s, size_t n, size_t i)
 {
     const double *c = s->polynomial + i * (STAGES + 1);
     double ratio = s->last_step > 0 ? s->step / s->last_step : 0, last_term = fabs(c[STAGES]);
     for (size_t order = 0; order < STAGES; order++)
         last_term *= 0.5 + ratio;
-    double end = evaluate(c, 1), change = ratio > 0 ? s->trend[i] * s->step : 0;
+    const double from = s->is_repeated ? 0 : 1, start = evaluate(c, from);
+    double change = ratio > 0 && !s->is_repeated ? s->trend[i] * s->step : 0;
     bool is_smooth = ratio > 0 && last_term < EXTRAPOLATION_MAX * s->size[i];
     for (size_t j = 0; j < STAGES; j++)
-        s->increment[j * n + i] = is_smooth ? evaluate(c, 1 + ratio * collocation_node[j]) - end
-                                            : change * collocation_node[j];
+        s->increment[j * n + i] = is_smooth
+                                      ? evaluate(c, from + ratio * collocation_node[j]) - start
+                                      : change * collocation_node[j];
 }
 
 static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
@@ -301,16 +324,26 @@ static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
     }
 }
 
-static void read_node(const struct system_work *w, size_t k, size_t j, struct lane_step *s)
+/* Whether the next iteration needs a new matrix. */
+static bool is_outdated(const struct system_work *w, const struct lane_step *s, int iteration)
 {
-    size_t n = w->state_count, functions = count_functions(w);
-    double h = w->step[k] * w->program.unit[k];
+    return iteration == 0 || (s->change > REFACTOR_CHANGE && !w->program.is_linear);
+}
+
+static void read_node(const struct system_work *w, size_t k, size_t j, int iteration)
+{
+    const struct lane_step *s = w->stiff->lane[k];
+    const size_t n = w->state_count, functions = count_functions(w);
+    const double step = w->step[k], h = step * w->program.unit[k];
     for (size_t i = 0; i < n; i++) {
+        const double *noise = w->program.rhs[i].noise;
+        s->correction[j * n + i] = w->program.state[i][w->lanes + k] * step;
+        s->noise[j * n + i] =
+            noise != NULL && isfinite(noise[k]) ? UNIT_ROUNDOFF * fabs(h) * noise[k] : 0;
+    }
+    for (size_t i = is_outdated(w, s, iteration) ? 0 : n; i < n; i++) {
         const struct function *f = &w->program.rhs[i];
         double *row = s->collocation.jacobian + (j * n + i) * n;
-        double noise = f->noise != NULL && isfinite(f->noise[k]) ? f->noise[k] : 0;
-        s->correction[j * n + i] = w->program.state[i][w->lanes + k] * w->step[k];
-        s->noise[j * n + i] = UNIT_ROUNDOFF * s->step * noise;
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
             row[d->state] = isfinite(d->value[k]) ? h * d->value[k] : 0;
     }
@@ -401,8 +434,7 @@ static bool has_outdated_functions(const struct system_work *w, const struct lan
 static bool iterate(const struct system_work *w, size_t k, struct lane_step *s, int iteration)
 {
     double before = s->change;
-    bool is_outdated = iteration == 0 || (before > REFACTOR_CHANGE && !w->program.is_linear);
-    if (is_outdated && !collocation_factor(&s->collocation)) {
+    if (is_outdated(w, s, iteration) && !collocation_factor(&s->collocation)) {
         s->has_failed = true;
         return false;
     }
@@ -426,7 +458,7 @@ static void solve_stages(struct system_work *w, uint32_t all)
         for (size_t j = 0; j < STAGES; j++) {
             visit_node(w, lanes, j, false);
             FOR_LANES (k, lanes)
-                read_node(w, k, j, w->stiff->lane[k]);
+                read_node(w, k, j, iteration);
         }
         FOR_LANES (k, lanes) {
             lanes &= iterate(w, k, w->stiff->lane[k], iteration) ? ~(uint32_t)0 : ~lane_bit(k);
@@ -469,20 +501,34 @@ static void write_series(const struct system_work *w, size_t k, const double *co
     }
 }
 
-/* Adds the response of the states to the rounding errors of the right-hand side to `local`. The
- * signs of these errors are taken to be equal, to alternate by state, and to alternate by node. */
-static void add_noise(const struct system_work *w, struct lane_step *s)
+/* Finds the increments V of each tangent v, from D V = h J (v + V) at the nodes. Also adds the
+ * response of the states to the rounding errors of the right-hand side to `local`. The signs of
+ * these errors are taken to be equal, to alternate by state, and to alternate by node. */
+static void solve_responses(const struct system_work *w, size_t k, struct lane_step *s)
 {
-    size_t n = w->state_count;
-    for (size_t pattern = 0; pattern < 3; pattern++) {
-        for (size_t j = 0; j < STAGES * n; j++) {
-            size_t index = pattern == 0 ? 0 : pattern == 1 ? j % n : j / n;
-            s->correction[j] = index % 2 != 0 ? -s->noise[j] : s->noise[j];
+    const size_t n = w->state_count, count = count_responses(w), stride = collocation_pad(count);
+    for (size_t i = 0; i < n; i++) {
+        const struct function *f = &w->program.rhs[i];
+        for (size_t m = 0; m < w->tangent_count; m++) {
+            double sum[STAGES] = {0};
+            for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+                for (size_t j = 0; j < STAGES; j++)
+                    sum[j] += s->collocation.jacobian[(j * n + i) * n + d->state] *
+                              tangent_of(w, m, d->state)[k];
+            for (size_t j = 0; j < STAGES; j++)
+                s->response[(j * n + i) * stride + m] = sum[j];
         }
-        collocation_solve(&s->collocation, s->correction);
-        for (size_t i = 0; i < n; i++)
-            s->local[i] += fabs(s->correction[(STAGES - 1) * n + i]);
+        for (size_t j = 0; j < STAGES; j++) {
+            double *pattern = s->response + (j * n + i) * stride + w->tangent_count;
+            pattern[0] = s->noise[j * n + i];
+            pattern[1] = i % 2 != 0 ? -pattern[0] : pattern[0];
+            pattern[2] = j % 2 != 0 ? -pattern[0] : pattern[0];
+        }
     }
+    collocation_solve_several(&s->collocation, s->response, count);
+    for (size_t i = 0; i < n; i++)
+        for (size_t m = w->tangent_count; m < count; m++)
+            s->local[i] += fabs(s->response[((STAGES - 1) * n + i) * stride + m]);
 }
 
 /* The rounding error of a polynomial's values, if its argument has an error of so many units. */
@@ -506,8 +552,9 @@ static double write_states(struct system_work *w, size_t k, struct lane_step *s)
 {
     size_t n = w->state_count;
     double excess = 0, truncation = 0, rounding = 0;
-    add_noise(w, s);
+    solve_responses(w, k, s);
     s->last_step = s->step;
+    s->is_repeated = false;
     for (size_t i = 0; i < n; i++) {
         double *c = s->polynomial + i * (STAGES + 1);
         double error = collocation_interpolate(s->increment + i, n, c);
@@ -559,33 +606,24 @@ static double write_function(const struct system_work *w, size_t k, struct lane_
     return isnan(error) ? INFINITY : error;
 }
 
-/* A tangent v + V satisfies D V = h J (v + V) at the nodes. Returns the error of the growth tangent
- * over what is allowed: it may vary much faster than the solution. */
-static double solve_tangents(const struct system_work *w, size_t k, struct lane_step *s)
+/* Returns the error of the growth tangent over what is allowed: it may vary much faster than the
+ * solution. */
+static double judge_growth(const struct system_work *w, size_t k, const struct lane_step *s)
 {
-    size_t n = w->state_count;
-    double growth_error = 0, growth_size = 0;
-    for (size_t m = 0; m < w->tangent_count; m++) {
-        for (size_t row = 0; row < STAGES * n; row++) {
-            s->correction[row] = 0;
-            for (size_t i = 0; i < n; i++)
-                s->correction[row] += s->collocation.jacobian[row * n + i] * tangent_of(w, m, i)[k];
-        }
-        collocation_solve(&s->collocation, s->correction);
-        for (size_t i = 0; i < n; i++) {
-            double *c = s->tangent + (m * n + i) * (STAGES + 1);
-            const double error = collocation_interpolate(s->correction + i, n, c);
-            c[0] = tangent_of(w, m, i)[k];
-            growth_error += m == w->error_tangents ? error : 0;
-            growth_size += m == w->error_tangents ? fabs(c[0]) : 0;
-        }
+    const size_t n = w->state_count, stride = collocation_pad(count_responses(w));
+    double error = 0, size = 0, c[STAGES + 1];
+    for (size_t i = 0; i < n; i++) {
+        error +=
+            collocation_interpolate(s->response + i * stride + w->error_tangents, n * stride, c);
+        size += fabs(tangent_of(w, w->error_tangents, i)[k]);
     }
-    return growth_size > 0 ? growth_error / (GROWTH_TOLERANCE * growth_size) : 0;
+    return size > 0 ? error / (GROWTH_TOLERANCE * size) : 0;
 }
 
 static void reject_step(struct system_work *w, size_t k, struct lane_step *s)
 {
-    s->last_step = 0;
+    s->last_step = s->has_failed ? 0 : s->last_step;
+    s->is_repeated = true;
     round_stand_still(w, k, s->next_step / fabs(w->program.unit[k]));
     w->stepping_implicitly &= ~lane_bit(k);
 }
@@ -621,22 +659,23 @@ static double control_step(struct lane_step *s, double excess)
     return find_greater(0.85 * factor * find_greater(trend, 0.5), 0.2);
 }
 
+/* The step after a repeated one may not be longer, or rejections could alternate with steps whose
+ * error is hidden by rounding. */
 static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
 {
+    const double growth_max = s->is_repeated ? 1 : GROWTH_MAX;
     double excess = s->has_failed ? INFINITY : write_states(w, k, s);
     for (size_t f = 0; excess <= 1 && f < count_functions(w); f++)
         excess = find_greater(write_function(w, k, s, f), excess);
-    if (excess <= 1)
-        excess = find_greater(solve_tangents(w, k, s), excess);
+    if (excess <= 1 && w->tangent_count > w->error_tangents)
+        excess = find_greater(judge_growth(w, k, s), excess);
     double room = excess <= 1 ? limit_by_eigenvalues(w, s) : INFINITY;
-    double factor = find_lesser(find_lesser(control_step(s, excess), 0.9 * room), GROWTH_MAX);
+    double factor = find_lesser(find_lesser(control_step(s, excess), 0.9 * room), growth_max);
     bool is_accepted = excess <= 1 && room >= 1;
     if (!is_accepted || (w->stops & lane_bit(k)) == 0) /* a stop says nothing of the next step */
         s->next_step = s->step * factor;
     w->natural_step[k] = s->next_step / fabs(w->program.unit[k]);
-    if (excess > 1 && leap(w, k, s))
-        solve_tangents(w, k, s);
-    else if (!is_accepted)
+    if (!is_accepted && !(excess > 1 && leap(w, k, s)))
         reject_step(w, k, s);
     reconsider(w, k, s);
 }
@@ -648,9 +687,11 @@ void implicit_step(struct system_work *w, uint32_t lanes)
         return;
     FOR_LANES (k, lanes)
         begin_step(w, k, w->stiff->lane[k]);
+    tape_select_lanes(w->program.tape, lanes);
     solve_stages(w, lanes);
     add_time_noise(w, lanes, STAGES / 2);
     add_time_noise(w, lanes, STAGES); /* and back to the start */
+    tape_select_lanes(w->program.tape, w->live);
     FOR_LANES (k, lanes)
         judge_step(w, k, w->stiff->lane[k]);
 }
@@ -688,15 +729,22 @@ bool implicit_damp(struct system_work *w, size_t k, double *rows)
 void implicit_propagate(struct system_work *w, size_t k)
 {
     const struct lane_step *s = w->stiff->lane[k];
-    size_t n = w->state_count;
-    double end = w->step[k] * fabs(w->program.unit[k]) / s->step;
+    const size_t n = w->state_count, stride = collocation_pad(count_responses(w));
+    const double end = w->step[k] * fabs(w->program.unit[k]) / s->step;
+    double at_end[STAGES], at_middle[STAGES];
+    collocation_find_weights(&s->collocation, end, at_end);
+    collocation_find_weights(&s->collocation, 0.5 * end, at_middle);
     for (size_t i = 0; i < n; i++) {
         double middle = 0, last = 0;
         for (size_t m = 0; m < w->tangent_count; m++) {
-            const double *c = s->tangent + (m * n + i) * (STAGES + 1);
-            double value = row_of(w, w->next_tangent, m * n + i)[k] = evaluate(c, end);
+            double value = tangent_of(w, m, i)[k], halfway = value;
+            for (size_t j = 0; j < STAGES; j++) {
+                value += at_end[j] * s->response[(j * n + i) * stride + m];
+                halfway += at_middle[j] * s->response[(j * n + i) * stride + m];
+            }
+            row_of(w, w->next_tangent, m * n + i)[k] = value;
             last += m < w->error_tangents ? fabs(value) : 0;
-            middle += m < w->error_tangents ? fabs(evaluate(c, 0.5 * end)) : 0;
+            middle += m < w->error_tangents ? fabs(halfway) : 0;
         }
         double later = w->error_weight[k] * sqrt(w->steps[k] + 1) * find_greater(middle, last);
         row_of(w, w->step_error, i)[k] = 2 * find_greater(row_of(w, w->error, i)[k], later);

@@ -139,9 +139,10 @@ uint32_t round_propagate_tangents(struct system_work *w)
 {
     w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
     const uint32_t repeated = prepare_transitions(w);
-    uint32_t single = w->live & ~repeated & w->fit_single;
+    const uint32_t lanes = w->live & ~(repeated | w->stepping_implicitly);
+    uint32_t single = lanes & w->fit_single;
     uint32_t shortened = single != 0 ? w->single_kernel->propagate(w, &single) : 0;
-    uint32_t rest = w->live & ~repeated & ~single;
+    uint32_t rest = lanes & ~single;
     shortened |= rest != 0 ? w->double_kernel->propagate(w, &rest) : 0;
     if (repeated != 0)
         w->transition_kernel->propagate(w, repeated);
