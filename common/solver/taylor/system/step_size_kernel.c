@@ -31,6 +31,7 @@
 #define LOG_RELAXATION_END    (-41.0) /* of a tolerance so small that rounding errors matter */
 
 #define TANGENT_ORDER_MIN 8
+#define ORDERS_PER_FOLD   3.0  /* of a decay or growth within a step */
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
 #define LOG_LOOSE_MARGIN  12.0 /* see find_matched_tolerance */
 #define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
@@ -283,14 +284,18 @@ static inline void limit_last_term(struct system_work *w, size_t at)
 
 /* Returns the even order at which the tangents would meet that limit in about the step of the
  * states. The terms of both decrease geometrically, but in a linear system more slowly at first. A
- * run with a relaxed tolerance is too short to find a higher order by itself. */
-static inline vector predict_tangent_order(const struct system_work *w, size_t at, vector tolerance)
+ * run with a relaxed tolerance is too short to find a higher order by itself. The tangents also
+ * contain fast modes that have died out in the states. */
+static inline vector predict_tangent_order(const struct system_work *w, size_t at, vector tolerance,
+                                           vector log_rate)
 {
     const double to_even = 0x1.8p53; /* doubles of this size are even integers */
     vector log_last = load(w->log_last_term, at) - (w->program.is_linear ? 7.5 : 0.5);
     log_last =
         smaller(log_last, keep(lane_mask(w->relaxed, at), all(find_order_policy(w).log_first)));
-    return w->program.order * log_last / tolerance + to_even - to_even;
+    const vector folds = load(w->natural_step, at) * rough_exp2(log_rate);
+    const vector order = w->program.order * log_last / tolerance;
+    return larger(order, 2 + ORDERS_PER_FOLD * folds) + to_even - to_even;
 }
 
 /* Returns a higher order if the tangents keep shortening the steps by more than `allowed`, and a
@@ -320,7 +325,8 @@ static inline vector find_matched_tolerance(const struct system_work *w, size_t 
  * The first time unit is a guess. If it is much longer than the step, terms of high order would
  * overflow single precision. The tangent of a Lyapunov exponent needs more digits, above all in
  * long steps. */
-static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance)
+static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance,
+                                        vector log_rate)
 {
     const struct program *p = &w->program;
     vector matched = find_matched_tolerance(w, at, tolerance);
@@ -330,7 +336,7 @@ static inline void choose_tangent_order(struct system_work *w, size_t at, vector
     if (any(~has_settled)) {
         const bits may_overflow =
             (load(w->steps, at) == 0) & (load(w->natural_step, at) < FIRST_STEP_MIN);
-        vector predicted = predict_tangent_order(w, at, matched);
+        vector predicted = predict_tangent_order(w, at, matched, log_rate);
         predicted = choose(may_overflow, smaller(predicted, all(FIRST_ORDER_MAX)), predicted);
         order = choose(has_settled, order, predicted);
     }
@@ -412,7 +418,7 @@ static uint32_t choose_steps(struct system_work *w)
     if (w->tangent_count == 0)
         return special & w->live;
     FOR_VECTORS (at, w->live)
-        choose_tangent_order(w, at, load(tolerance, at));
+        choose_tangent_order(w, at, load(tolerance, at), load(log_rate, at));
     find_tangent_orders(w);
     return special & w->live;
 }
