@@ -175,3 +175,20 @@ void model_add_output(struct model *m, const char *name, node_id node, size_t le
     m->output[m->output_count] = (struct model_output){copy_name(name), node, length, false};
     m->output_count++;
 }
+
+node_id model_find_rate(struct model *m, node_id g)
+{
+    const size_t n = m->state_count;
+    node_id *variable = mem_alloc(2 * (n + 1), sizeof *variable), *direction = variable + n + 1;
+    size_t count = 1;
+    variable[0] = node_variable(&m->graph, NODE_TIME, 0);
+    direction[0] = node_constant(&m->graph, 1);
+    for (size_t i = 0; i < n; i++)
+        if (m->state[i].rhs != NODE_NONE) {
+            variable[count] = node_variable(&m->graph, NODE_STATE, i);
+            direction[count++] = m->state[i].rhs;
+        }
+    node_differentiate(&m->graph, &g, 1, variable, direction, count, &g);
+    mem_free(variable);
+    return g;
+}

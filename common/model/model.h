@@ -157,6 +157,9 @@ struct observable observable_of(enum observable_kind kind);
 node_id model_add_observable(struct model *m, const struct observable *o);
 void model_add_output(struct model *m, const char *name, node_id node, size_t length);
 
+/* Returns the derivative of g along a solution. States without a right-hand side are constant. */
+node_id model_find_rate(struct model *m, node_id g);
+
 static inline bool observable_needs_trajectory(const struct observable *o)
 {
     return o->kind < OBSERVE_PERIOD;

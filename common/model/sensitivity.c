@@ -263,7 +263,7 @@ static void add_jump_events(struct variational *v, node_id jump)
         if (e->is_auxiliary && one_sided_compare_signs(&m->graph, e->condition, x.a) != 0)
             return;
     sensitivity_check_crossing(v, x.a, NULL);
-    const node_id rate = sensitivity_rate(v, x.a);
+    const node_id rate = model_find_rate(v->model, x.a);
     if (!one_sided_limits_agree(&m->graph, &rate, 1, x.a))
         sensitivity_refuse(
             v, "the solution may stick to a discontinuity, as in dry friction",
@@ -292,24 +292,6 @@ static void vary_nodes(struct variational *v, const node_id *roots, size_t count
         }
     node_differentiate(g, roots, count, variable, direction, n, out);
     mem_free(variable);
-}
-
-node_id sensitivity_rate(struct variational *v, node_id g)
-{
-    struct model *m = v->model;
-    const size_t n = m->state_count;
-    node_id *variable = mem_alloc(2 * (n + 1), sizeof *variable), *direction = variable + n + 1;
-    size_t count = 1;
-    variable[0] = node_variable(&m->graph, NODE_TIME, 0);
-    direction[0] = node_constant(&m->graph, 1);
-    for (size_t i = 0; i < n; i++)
-        if (m->state[i].rhs != NODE_NONE) {
-            variable[count] = node_variable(&m->graph, NODE_STATE, i);
-            direction[count++] = m->state[i].rhs;
-        }
-    node_differentiate(&m->graph, &g, 1, variable, direction, count, &g);
-    mem_free(variable);
-    return g;
 }
 
 /* -variation/rate. A solution that starts from rest on the surface has 0/0, which is 0. */
@@ -405,11 +387,11 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     for (size_t j = 0; j < n; j++) {
         node_id reset = find_reset(e, s->origin[j]);
         varied[j] = reset != NODE_NONE ? reset : node_variable(g, NODE_STATE, s->origin[j]);
-        before[j] = reset != NODE_NONE ? sensitivity_rate(v, reset) : rhs[j];
+        before[j] = reset != NODE_NONE ? model_find_rate(v->model, reset) : rhs[j];
         after[j] = rhs[j];
     }
     varied[n] = e->condition;
-    before[n] = sensitivity_rate(v, e->condition);
+    before[n] = model_find_rate(v->model, e->condition);
     vary_nodes(v, varied, n + 1, varied);
     if (e->is_auxiliary) {
         one_sided_take_limits(g, before, n + 1, e->condition, -1);
@@ -506,5 +488,5 @@ node_id sensitivity_shift(struct variational *v, node_id g)
 {
     struct expr_graph *graph = &v->model->graph;
     node_id variation = sensitivity_vary(v, g);
-    return node_neg(graph, node_div(graph, variation, sensitivity_rate(v, g)));
+    return node_neg(graph, node_div(graph, variation, model_find_rate(v->model, g)));
 }

@@ -22,8 +22,6 @@ node_id sensitivity_add_state(struct variational *v, node_id parameter, size_t o
 
 /* Dg; adds the sensitivities that it needs. */
 node_id sensitivity_vary(struct variational *v, node_id g);
-/* g'. */
-node_id sensitivity_rate(struct variational *v, node_id g);
 /* -Dg/g': the derivative of a time at which g passes through zero. */
 node_id sensitivity_shift(struct variational *v, node_id g);
 /* g at the initial time and state, as a point node. */

@@ -112,7 +112,7 @@ static node_id guard_corners(struct variational *v, node_id time)
         if (!is_varied[n] || !is_switch(g->node[n].op) || (g->node[n].uses & USES_STATE) == 0)
             continue;
         const node_id margin = find_margin(g, n), initial = sensitivity_at_start(v, margin);
-        const node_id rate = sample(m, sensitivity_rate(v, margin), time);
+        const node_id rate = sample(m, model_find_rate(v->model, margin), time);
         const node_id guard = at_zero(g, rate, smoothness_guard_condition(v, margin, time));
         sum = node_add(g, sum, at_zero(g, initial, guard));
     }

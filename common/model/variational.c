@@ -25,7 +25,7 @@ static node_id make_time(struct variational *v)
 static node_id find_sampled_rate(struct variational *v, node_id g)
 {
     struct expr_graph *graph = &v->model->graph;
-    node_id rate = sensitivity_rate(v, g), time = make_time(v);
+    node_id rate = model_find_rate(v->model, g), time = make_time(v);
     if (!sensitivity_has_jump(v, rate, false))
         return rate;
     node_id blurred = node_mul(graph, time, node_rounded(graph, 1, TIME_ROUNDING));
@@ -209,7 +209,7 @@ static node_id vary_extremum(struct variational *v, const struct observable *o, 
         smooth = m->graph.node[smooth].a; /* its corners are minima */
     bool is_fixed = node_is(&m->graph, shift, 0);
     bool has_corner = sensitivity_has_jump(v, smooth, is_fixed) ||
-                      sensitivity_has_jump(v, sensitivity_rate(v, smooth), is_fixed);
+                      sensitivity_has_jump(v, model_find_rate(v->model, smooth), is_fixed);
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
         has_corner |= e->reset != NULL && !e->is_auxiliary;
     if (has_corner)

@@ -34,6 +34,8 @@ struct dense_step {
     /* A row, or NULL for zeros: the error of `end` where it is an event or a discontinuity. */
     const double *end_error;
     uint32_t ends_at_kink; /* lanes on which no signal and no rate of a state jumps at that time */
+    /* [signal] or NULL: the lanes on which it is a state that sliding keeps on a discontinuity. */
+    const uint32_t *on_jump;
     /* Rows, or NULL if the plan does not need them. */
     const double *log_growth; /* ln of the growth of a tangent vector since the initial time */
     const double *exponent;   /* signals and errors are to be multiplied by 2^exponent */

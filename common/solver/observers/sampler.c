@@ -4,6 +4,9 @@
 #include "common/base/buf.h"
 
 #define CHUNK ((size_t)64) /* samples that are evaluated together */
+/* A state may rest exactly on a discontinuity. This error puts the jump into the error of an output
+ * such as x''(4), which takes sign(0) literally. */
+#define ON_JUMP_ERROR 0x1p-900
 
 static bool is_polynomial_step(const struct expr_graph *g, const struct expr_node *n)
 {
@@ -85,12 +88,14 @@ static void read_signal(const struct observers *o, const struct dense_step *step
                         size_t signal, const struct sample_request *r)
 {
     const double length = step->end[lane] - step->start[lane];
+    const bool is_on_jump = step->on_jump != NULL && (step->on_jump[signal] >> lane & 1) != 0;
+    const double error = step->error[signal * o->lanes + lane];
     const struct lane_polynomial p = {.coefficient = step_rows(o, step, signal) + lane,
                                       .stride = o->lanes,
                                       .order = length != 0 ? step->order : 0,
                                       .start = step->start[lane],
                                       .scale = fabs(length) > 0x1p-1020 ? 1 / length : 0,
-                                      .error = step->error[signal * o->lanes + lane]};
+                                      .error = is_on_jump ? error + ON_JUMP_ERROR : error};
     const int exponent = step_exponent(step, lane);
     o->kernel->sample(&p, r);
     for (size_t i = 0; exponent != 0 && i < r->count; i++) {

@@ -159,6 +159,7 @@ struct lane {
     int is_limited, has_ended;
     bool nears_pole; /* the last step ended just before a possible pole */
     bool is_lost;    /* the linearisation has failed */
+    bool has_overshot; /* because a jump was passed too late or too early */
     bool has_result; /* the last attempt gave finite errors */
     bool is_judged;  /* an attempt has reached the final time */
 };
@@ -190,6 +191,7 @@ struct ode_work {
     uint32_t uncertain;          /* lanes whose error may be too large to be linearised */
     uint32_t due;                /* lanes whose steps are a multiple of STEPS_INTERVAL */
     uint32_t long_running;       /* includes all lanes with STEPS_MANY steps */
+    uint32_t pinned; /* lanes that start at rest on a jump whose sides both push them back */
     uint32_t dephased;           /* lanes from which a phase was taken out */
     bool is_trial;               /* points end after their first attempt */
     const struct ode *o;

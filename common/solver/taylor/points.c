@@ -468,7 +468,7 @@ static int judge_point(struct ode_work *w, size_t k)
     if (!l->is_judged && w->first_count < FIRSTS)
         record_first_try(w, l);
     w->batch->limited[l->point] = l->is_limited || !(l->worst <= 1);
-    w->batch->is_referred[l->point] = drift_explains_loss(w, k) || (l->is_lost && w->equation.has_root);
+    w->batch->is_referred[l->point] = drift_explains_loss(w, k) || (l->is_lost && (w->equation.has_root || l->has_overshot));
     if (w->stretches != NULL)
         stretches_read(w, k, 0);
     bool has_result = !l->is_lost;

@@ -14,6 +14,7 @@
 #define SAY        1e-2 /* of z' in the argument of a switch, beside that of z */
 
 #define DIVISOR_MIN 1e-4 /* of its peak: a smaller divisor is checked for a pole */
+#define OVERSHOOT_MAX 0.01 /* relative change of z' by the correction for a late or early jump */
 
 /* ---- sides ---- */
 
@@ -150,9 +151,38 @@ static void leave_repelling_start(struct ode_work *w, const struct switch_rows *
     tape_run_start(w->equation.tape);
 }
 
+/* Returns the lanes that start at rest on the jump of a switch of z, and that both sides push back.
+ * They are on its upper side. */
+static uint32_t find_pinned(struct ode_work *w, const struct switch_rows *s)
+{
+    const int c = w->equation.count - 1;
+    const double *by_z = s->by_z[c], *ddz = w->equation.component[c].dz + LANES;
+    uint32_t lanes = 0, pinned = 0;
+    tape_row upper;
+    for (size_t k = 0; c >= w->o->first && by_z != NULL && s->by_dz[c] == NULL && k < LANES; k++)
+        if (w->ending[k] == ENDING_NEW && w->lane[k].point != NONE && s->argument[k] == 0 &&
+            find_rate(w, s, k) == 0) {
+            lanes |= (uint32_t)1 << k;
+            upper[k] = by_z[k] * ddz[k];
+            s->side[k] = -1;
+        }
+    if (lanes == 0)
+        return 0;
+    tape_run_start(w->equation.tape);
+    for (size_t k = 0; k < LANES; k++)
+        if (lanes >> k & 1) {
+            const double lower = by_z[k] * ddz[k];
+            pinned |= (uint32_t)(upper[k] <= 0 && lower >= 0 && upper[k] < lower) << k;
+            s->side[k] = 1;
+        }
+    tape_run_start(w->equation.tape);
+    return pinned;
+}
+
 void switches_set(struct ode_work *w)
 {
     int changed = 0;
+    w->pinned = 0;
     for (size_t k = 0; k < LANES; k++)
         changed |= w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE;
     stand_at_switches(w);
@@ -164,8 +194,10 @@ void switches_set(struct ode_work *w)
                 changed |= set_sides(w, k);
     }
     for (size_t i = 0; i < w->equation.switch_count; i++)
-        if (w->equation.switches[i].kind == GRAPH_SIGN)
+        if (w->equation.switches[i].kind == GRAPH_SIGN) {
             leave_repelling_start(w, &w->equation.switches[i]);
+            w->pinned |= find_pinned(w, &w->equation.switches[i]);
+        }
     slides_find(w);
 }
 
@@ -449,6 +481,8 @@ void switches_find(struct ode_work *w)
             points_fail(w, k, "the right-hand side ddz comes too close to a pole at");
         else if (coincident >> k & 1) /* the model plan finds out whether the side matters */
             points_fail(w, k, "ddz has two spellings of the discontinuity on which z slides at");
+        else if (w->pinned >> k & 1) /* only the model plan holds it there */
+            points_fail(w, k, "the solution rests on a discontinuity of ddz, and cannot pass it near");
         else if (first[k].at < INFINITY)
             end_step(w, k, &first[k]);
         l->nears_pole = first[k].nears_pole;
@@ -524,6 +558,12 @@ void switches_settle(struct ode_work *w, size_t k)
         e->local[1][k] = l->moved[c][1] + jump * l->late;
         double noise = 4 * e->size[k] + (s->noise != NULL ? s->noise[k] : 0);
         double rounding = UNIT * (4 * fabs(w->equation.t[k]) + noise / fabs(l->rate));
-        ode_work_add_error(e, k, 0, fabs(jump) * (rounding + 0.01 * fabs(l->late)));
+        ode_work_add_error(e, k, 0, fabs(jump) * (rounding + OVERSHOOT_MAX * fabs(l->late)));
+        /* If each step ends at a jump, as in a small and fast oscillation, the overshoots may grow. */
+        if (c >= w->o->first && s->by_dz[c] == NULL && fabs(a * l->late) > OVERSHOOT_MAX &&
+            fabs(jump * l->late) > e->share[k] * e->speed[k]) {
+            e->largest[k] = INFINITY;
+            l->has_overshot = true;
+        }
     }
 }

@@ -279,6 +279,14 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
 }
 
+/* Whether an argument with no slope has left zero for a side that pushes it back. */
+static bool is_pinned(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    return m->kind == GRAPH_SIGN && m->event == NO_INDEX && m->held == NULL && !m->is_continuous &&
+           !m->is_in_signal && m->argument.partial_count > 0 && m->argument.series[k] == 0 &&
+           m->side[k] * find_leading_sign(w, &m->argument, k) < 0;
+}
+
 /* An argument may become flat exactly on its level, as max(x, 0) does. It neither crosses the level
  * nor jumps, but its side changes. One with a gradient is at rest because the states are, which
  * may be due to rounding. Its side then changes in two cases: at the top of its range, which is
@@ -336,17 +344,17 @@ static void set_levels(const struct system_work *w, const struct monitor *m, uin
     }
 }
 
-/* Until its surface has been tried, a mass that starts from rest has no friction, and events must
- * not see that motion. Returns the lanes on which leave_zero is about to start such a trial. */
-static uint32_t find_untried(const struct system_work *w)
+/* Until its surface has been tried, a mass that starts from rest has no friction, and neither
+ * events nor switches of its position must see that motion. Returns those of the lanes on which
+ * leave_zero is about to start such a trial. */
+static uint32_t find_untried(const struct system_work *w, uint32_t among)
 {
     uint32_t lanes = 0;
     for (size_t i = 0; w->program.surface_count > 0 && i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
         const bool is_surface = m->held != NULL && !m->is_weight && m->argument.terms > 1;
-        FOR_LANES (k, is_surface ? w->live & ~w->redundant[i] : 0)
-            if (w->program.time[k] == w->lane[k].initial_time && m->side[k] == 0 &&
-                !is_held(m, k) && find_leading_sign(w, &m->argument, k) != 0)
+        FOR_LANES (k, is_surface ? among & ~w->redundant[i] : 0)
+            if (m->side[k] == 0 && !is_held(m, k) && find_leading_sign(w, &m->argument, k) != 0)
                 lanes |= lane_bit(k);
     }
     return lanes;
@@ -356,9 +364,11 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
 {
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
-    if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
-        lanes &= ~find_untried(w);
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
+    if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
+        lanes &= ~find_untried(w, lanes);
+    else if (m->kind == GRAPH_SIGN && m->held == NULL)
+        lanes &= ~find_untried(w, lanes & is.on_level & is.flat);
     FOR_LANES (k, m->event != NO_INDEX ? lanes & is.above : 0)
         rearm_event(w, m, k);
     set_levels(w, m, lanes, upper, &s->monitor);
@@ -367,6 +377,8 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
             continue;
         if (m->kind == GRAPH_SIGN && m->side[k] == 0)
             leave_zero(w, index, s, k);
+        else if (w->is_deferred != NULL && is_pinned(w, m, k))
+            w->pinned |= lane_bit(k);
         else
             settle_on_level(w, index, s, k);
     }
@@ -386,7 +398,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
 
 void crossings_find(struct system_work *w)
 {
-    w->grazed = w->touching = w->overflowing = 0;
+    w->grazed = w->touching = w->overflowing = w->pinned = 0;
     if (w->program.monitor_count == 0)
         return;
     struct search s; /* each monitor sets the rows that it reads */

@@ -176,6 +176,7 @@ uint32_t dense_hand_over(struct system_work *w)
                                     .end = w->end_time,
                                     .end_error = end_error,
                                     .ends_at_kink = kinks,
+                                    .on_jump = surfaces_find_signals_on_jumps(w),
                                     .coefficient = w->dense,
                                     .error = w->dense_error,
                                     .log_growth = needs_growth ? w->log_growth : NULL,

@@ -3,6 +3,7 @@
 #include "common/base/buf.h"
 #include "common/solver/taylor/system/work.h"
 #include <math.h>
+#include <string.h>
 
 #define NARROW_POINTS_MAX 6 /* larger batches are faster on all lanes */
 #define TRIAL_POINTS      32
@@ -13,19 +14,24 @@ struct shared {
     const struct model_axis *axis;
 };
 
-/* The wide and the narrow integrator give the same bits. Each is created when it is first needed.
- */
-struct workspace {
+/* A wide and a narrow integrator give the same bits. Each is created when it is first needed. */
+struct integrators {
     const struct system *system;
-    enum isa isa;
     struct system_work *work[2];
+};
+
+struct workspace {
+    enum isa isa;
+    struct integrators ordinary, resting;
+    struct system *resting_system; /* NULL until a point is deferred to it */
+    bool *is_deferred;             /* [point] */
 };
 
 static int set_up(const struct model_problem *problem, void **shared, struct err *err)
 {
     struct shared *s = mem_alloc(1, sizeof *s);
     (void)err;
-    *s = (struct shared){system_create(problem->model), problem->axis};
+    *s = (struct shared){system_create(problem->model, false), problem->axis};
     *shared = s;
     return 0;
 }
@@ -39,26 +45,52 @@ static void destroy_shared(void *shared)
 static void *create_workspace(const void *shared, enum isa isa)
 {
     struct workspace *w = mem_alloc(1, sizeof *w);
-    *w = (struct workspace){.system = ((const struct shared *)shared)->system, .isa = isa};
+    *w = (struct workspace){.isa = isa, .ordinary.system = ((const struct shared *)shared)->system};
     return w;
 }
 
 static void destroy_workspace(void *workspace)
 {
     struct workspace *w = workspace;
-    system_work_destroy(w->work[0]);
-    system_work_destroy(w->work[1]);
+    for (size_t i = 0; i < 2; i++) {
+        system_work_destroy(w->ordinary.work[i]);
+        system_work_destroy(w->resting.work[i]);
+    }
+    system_destroy(w->resting_system);
+    mem_free(w->is_deferred);
     mem_free(w);
+}
+
+static struct system_work *find_integrator(struct integrators *s, enum isa isa, size_t count)
+{
+    const bool is_narrow = count <= NARROW_POINTS_MAX;
+    if (s->work[is_narrow] == NULL)
+        s->work[is_narrow] = system_work_create(s->system, isa, is_narrow);
+    return s->work[is_narrow];
 }
 
 static int solve_points(void *workspace, struct point_table *points,
                         const struct progress *progress)
 {
     struct workspace *w = workspace;
-    bool is_narrow = points->count <= NARROW_POINTS_MAX;
-    if (w->work[is_narrow] == NULL)
-        w->work[is_narrow] = system_work_create(w->system, w->isa, is_narrow);
-    return system_work_solve(w->work[is_narrow], points, progress);
+    struct system_work *first = find_integrator(&w->ordinary, w->isa, points->count);
+    if (first->program.has_state_crossings) {
+        first->is_deferred = w->is_deferred =
+            mem_resize(w->is_deferred, points->count + 1, sizeof(bool));
+        memset(w->is_deferred, 0, points->count * sizeof(bool));
+    }
+    if (system_work_solve(first, points, progress) != 0)
+        return -1;
+    const size_t solved = first->finished_points;
+    if (solved == points->count)
+        return 0;
+    if (w->resting_system == NULL)
+        w->resting.system = w->resting_system = system_create(first->system->observers.model, true);
+    struct system_work *second = find_integrator(&w->resting, w->isa, points->count - solved);
+    second->is_selected = w->is_deferred;
+    return system_work_solve(
+        second, points,
+        &(struct progress){progress->yield, progress->arg, progress->done + solved});
 }
 
 /* ---- cost ---- */

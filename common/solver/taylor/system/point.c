@@ -133,9 +133,10 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
 
 static void load_point_values(struct system_work *w, size_t k, size_t point)
 {
-    size_t left = w->points->count - point, place = point % POINT_CHUNK;
-    if (place == 0)
-        point_table_evaluate(w->points, w->evaluator, point,
+    const size_t place = point % POINT_CHUNK, first = point - place,
+                 left = w->points->count - first;
+    if (w->chunk != first)
+        point_table_evaluate(w->points, w->evaluator, w->chunk = first,
                              left < POINT_CHUNK ? left : POINT_CHUNK, w->chunk_value,
                              w->chunk_error);
     for (size_t i = 0; i < w->system->point_node_count; i++) {
@@ -168,6 +169,8 @@ void point_take_next(struct system_work *w, size_t k)
 {
     while (w->next_point < w->points->count) {
         size_t point = w->next_point++;
+        if (w->is_selected != NULL && !w->is_selected[point])
+            continue;
         load_point_values(w, k, point);
         check_initial_state(w, k, point);
         set_log_tolerance(w, k, ilogb(w->system->model->tolerance) + LOG_LOCAL_SHARE);
@@ -277,6 +280,12 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
     excess = has_unit_norm ? find_excess(w, k, 1) : excess;
     w->points->is_limited[l.point] |= !(excess <= 1) || (w->unreliable & lane_bit(k)) != 0;
     store_point(w, k, end);
+}
+
+void point_defer(struct system_work *w, size_t k)
+{
+    w->is_deferred[w->lane[k].point] = true;
+    point_take_next(w, k);
 }
 
 void point_fail(struct system_work *w, size_t k, const char *format, ...)

@@ -39,8 +39,9 @@ static inline size_t point_table_slope(const struct system *s, size_t table_node
     return POINT_STATE + s->model->state_count + 2 * table_node; /* the offset follows */
 }
 
-/* Returns owned. */
-struct system *system_create(const struct model *model);
+/* Returns owned. With `holds_rest`, a jump of a force can hold a body at rest (model/rest.h). That
+ * costs a step for each turning point, so only the points that need it are solved with it. */
+struct system *system_create(const struct model *model, bool holds_rest);
 void system_destroy(struct system *s);
 
 /* A partial derivative that is not identically zero. Only those of right-hand sides and signals

@@ -385,7 +385,7 @@ void round_run(struct system_work *w)
     if (w->correctable != 0)
         tape_run_second(w->program.tape);
 
-    uint32_t rejected = find_rejected(w), stuck = undefined | bridge_find_stuck(w);
+    uint32_t rejected = find_rejected(w), stuck = undefined | bridge_find_stuck(w) | w->pinned;
     uint32_t accepted = w->live & ~(rejected | stuck);
     uint32_t overflowed = w->defect_kernel->accept(w, accepted);
     FOR_LANES (k, w->standing & accepted)
@@ -404,7 +404,9 @@ void round_run(struct system_work *w)
         overflowed &= drop_auxiliary_states(w, k) ? ~lane_bit(k) : overflowed;
     FOR_LANES (k, rejected & ~stuck)
         restore_lane(w, k);
-    FOR_LANES (k, stuck)
+    FOR_LANES (k, w->pinned)
+        point_defer(w, k);
+    FOR_LANES (k, stuck & ~w->pinned)
         give_up(w, k, (undefined & lane_bit(k)) != 0);
     uint32_t ending = complete | overflowed | w->crosses, passing = w->stops & accepted & ~ending;
     if (passing != 0)

@@ -41,6 +41,28 @@ static void move_state(struct system_work *w, size_t state, size_t k, double cha
     row_of(w, w->local, state)[k] += fabs(*value - before);
 }
 
+/* The switch of a surface has the side 0 while it holds, and so has that of a position at rest. */
+static uint32_t find_on_jump(const struct system_work *w, size_t state)
+{
+    uint32_t lanes = 0;
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        for (size_t j = 0; m->kind == GRAPH_SIGN && j < m->argument.partial_count; j++)
+            FOR_LANES (k, m->argument.partial[j].state == state ? w->observed : 0)
+                lanes |= m->side[k] == 0 && !m->is_continuous ? lane_bit(k) : 0;
+    }
+    return lanes;
+}
+
+const uint32_t *surfaces_find_signals_on_jumps(struct system_work *w)
+{
+    if (w->program.surface_count == 0)
+        return NULL;
+    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+        w->on_jump[s] = find_on_jump(w, w->program.signal[s].state);
+    return w->on_jump;
+}
+
 bool surfaces_constrain(const struct system_work *w, size_t state, size_t k)
 {
     for (size_t i = 0; i < w->program.monitor_count; i++) {

@@ -4,6 +4,7 @@
 #include "common/base/buf.h"
 #include "common/model/clipping.h"
 #include "common/model/removable.h"
+#include "common/model/rest.h"
 #include "common/model/switch_merge.h"
 #include "common/model/switch_scale.h"
 #include <math.h>
@@ -178,10 +179,7 @@ static void remove_singularities(struct system *s)
 {
     struct model *m = s->model;
     const size_t signals = s->observers.signal_count, n = m->state_count;
-    s->signal = mem_alloc(signals + n + m->event_count + 1, sizeof *s->signal);
     node_id *rhs = s->signal + signals, *condition = rhs + n;
-    for (size_t i = 0; i < signals; i++)
-        s->signal[i] = s->observers.signal[i];
     for (size_t i = 0; i < n; i++)
         rhs[i] = m->state[i].rhs;
     for (size_t e = 0; e < m->event_count; e++)
@@ -195,7 +193,13 @@ static void remove_singularities(struct system *s)
         m->event[e].condition = condition[e];
 }
 
-struct system *system_create(const struct model *model)
+/* A perturbation of a body at rest is an oscillation that no variational equation describes. */
+static bool may_hold_rest(const struct system *s)
+{
+    return !s->observers.needs_growth && !s->model->state[s->model->state_count - 1].is_auxiliary;
+}
+
+struct system *system_create(const struct model *model, bool holds_rest)
 {
     struct system *s = mem_alloc(1, sizeof *s);
     s->model = model_copy(model);
@@ -203,6 +207,12 @@ struct system *system_create(const struct model *model)
     for (struct model_state *x = s->model->state; x < s->model->state + model->state_count; x++)
         x->rhs = clipping_remove(&s->model->graph, x->rhs);
     periodicity_init(&s->periodicity, s->model);
+    const size_t signals = s->observers.signal_count;
+    s->signal = mem_alloc(signals + model->state_count + model->event_count + 1, sizeof *s->signal);
+    for (size_t i = 0; i < signals; i++)
+        s->signal[i] = s->observers.signal[i];
+    if (holds_rest && may_hold_rest(s))
+        rest_rewrite(s->model, s->signal, signals);
     remove_singularities(s);
     find_point_nodes(s);
     add_periods(s);

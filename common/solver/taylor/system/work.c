@@ -119,10 +119,12 @@ static void allocate_lane_sets(struct system_work *w)
     uint32_t **const by_monitor[] = {&w->due,           &w->bridged,   &w->undefined, &w->redundant,
                                      &w->was_redundant, &w->arbitrary, &w->doubtful};
     const size_t arrays = sizeof by_monitor / sizeof *by_monitor, count = w->program.monitor_count;
-    uint32_t *next = mem_alloc(arrays * count + w->state_count + 1, sizeof *next);
+    uint32_t *next = mem_alloc(
+        arrays * count + w->state_count + w->system->observers.signal_count + 1, sizeof *next);
     for (size_t i = 0; i < arrays; i++, next += count)
         *by_monitor[i] = next;
     w->undecided = next;
+    w->on_jump = next + w->state_count;
 }
 
 struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow)
@@ -201,6 +203,7 @@ int system_work_solve(struct system_work *w, struct point_table *points,
     const bool may_shoot = points->is_alone && shooting_applies(w);
     w->points = points;
     w->next_point = w->finished_points = w->rounds = 0;
+    w->chunk = NO_INDEX;
     observers_begin(w->observers, points);
     for (size_t k = 0; k < w->lanes; k++)
         point_take_next(w, k);

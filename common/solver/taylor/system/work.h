@@ -191,6 +191,7 @@ struct system_work {
     uint32_t *arbitrary; /* [monitor] lanes on which its side is arbitrary (sliding_switches.c) */
     uint32_t *doubtful;  /* [monitor] lanes on which its weight depends on an arbitrary side */
     uint32_t *undecided; /* [state] lanes on which its value depends on an arbitrary side */
+    uint32_t *on_jump;   /* [signal] see struct dense_step */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
@@ -214,6 +215,7 @@ struct system_work {
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t overflowing;            /* the search for a crossing may have overflowed */
     uint32_t touching;               /* a sliding weight comes within its error of a bound */
+    uint32_t pinned;                 /* it is at rest on a switch whose sides both push it back */
     uint32_t crosses;                /* this step ends at lane.crossing */
     uint32_t stops;                  /* it ends at `stop` */
     uint32_t has_last_stop;          /* `stop` is the final time */
@@ -255,7 +257,12 @@ struct system_work {
     double *rows;  /* owns all arrays of rows */
 
     struct point_table *points;
+    /* [point] or NULL. The first receives the points that were pinned, and so are left unsolved.
+     * The second selects the points that are to be solved. */
+    bool *is_deferred;
+    const bool *is_selected;
     size_t next_point, finished_points, rounds;
+    size_t chunk;                        /* the first point of those in chunk_value, or NO_INDEX */
     double **chunk_value, **chunk_error; /* [point node][POINT_CHUNK] */
     double lane_steps;                   /* of all points so far, for the cost estimate */
 };
@@ -489,6 +496,8 @@ uint32_t sides_take_due(struct system_work *w);
 
 /* ---- surfaces.c ---- */
 
+/* Sets and returns `on_jump` for the observed lanes; NULL if nothing can slide. */
+const uint32_t *surfaces_find_signals_on_jumps(struct system_work *w);
 /* Whether a surface that holds the lane depends on a state. */
 bool surfaces_constrain(const struct system_work *w, size_t state, size_t k);
 /* Puts the lanes exactly on a surface that may have caught them. Returns those that have moved. */
@@ -602,6 +611,8 @@ void point_take_next(struct system_work *w, size_t k);
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
+/* Leaves the lane's point to a system that holds bodies at rest, and takes the next one. */
+void point_defer(struct system_work *w, size_t k);
 /* Fails the lane's point, and takes the next one. */
 void point_fail(struct system_work *w, size_t k, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
