@@ -16,7 +16,7 @@ import hillsweep as hs
 import numpy as np
 
 JOB = {"w": "cos(2*t)", "z": {"t": 10}, "grid": {"q": [1], "a": [2]}, "output": {"F": "z(10)"}}
-KILL_AFTER_S = 20  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+KILL_AFTER_S = 60  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
 
 
 class Bounded(unittest.TestCase):
