@@ -17,7 +17,8 @@ class Batch(Users):
     def outcomes(self, user, command, *args, code=0):
         """Each job's (id, state, error code), from the one document that the command prints."""
         answer = self.answer(user, command, *args, code=code)
-        jsonschema.validate(answer, {"$ref": f"#/$defs/{command}", "$defs": DEFINITIONS})
+        schema = {"$ref": f"#/$defs/{command}", "$defs": DEFINITIONS}
+        jsonschema.Draft202012Validator(schema).validate(answer)
         return [(job["id"], job["state"], job.get("error", {}).get("code")) for job in answer["jobs"]]
 
     def test_a_refusal_does_not_stop_the_other_jobs(self):

@@ -44,7 +44,8 @@ class Case(House):
 
     def ask(self, command, *args):
         answer = json.loads(self.client(command, *args, "--json", broker=False).stdout)
-        jsonschema.validate(answer, dict(CLOSED, anyOf=[{"$ref": f"#/$defs/{command}"}]))
+        schema = dict(CLOSED, anyOf=[{"$ref": f"#/$defs/{command}"}])
+        jsonschema.Draft202012Validator(schema).validate(answer)
         return answer
 
 

@@ -100,7 +100,8 @@ class FutureBroker(threading.Thread):
 class Json(House):
     def valid(self, command, text):
         value = json.loads(text)
-        jsonschema.validate(value, dict(CLOSED, anyOf=[{"$ref": f"#/$defs/{command}"}]))
+        schema = dict(CLOSED, anyOf=[{"$ref": f"#/$defs/{command}"}])
+        jsonschema.Draft202012Validator(schema).validate(value)
         self.seen.add(command)
         return value
 
