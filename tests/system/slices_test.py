@@ -27,7 +27,7 @@ class Slices(House):
             self.assertEqual(one[name], other[name], name)
 
     def test_a_killed_worker_changes_no_byte(self):
-        slices = round(600 / SLOW)
+        slices = 600 if SLOW == 1 else 80
         job = three_axes(slices, tiles=[slices // 10, 1])
         self.broker()
         first, _ = self.worker(), self.worker()
@@ -39,8 +39,9 @@ class Slices(House):
         self.compare(self.results(number), self.run_job(job, "run"))
 
     def test_tiles_end_anywhere(self):
-        whole = self.run_job(three_axes(60), "whole")
-        self.compare(whole, self.run_job(three_axes(60, tiles=[77, 3]), "cut"))
+        slices = 60 if SLOW == 1 else 12
+        whole = self.run_job(three_axes(slices), "whole")
+        self.compare(whole, self.run_job(three_axes(slices, tiles=[77, 3]), "cut"))
 
 
 if __name__ == "__main__":

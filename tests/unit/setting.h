@@ -11,4 +11,11 @@ static inline long setting(const char *name, long usual)
     return text != NULL ? strtol(text, NULL, 10) : usual;
 }
 
+/* The size of a sweep whose results the release build judges, and its size with sanitizers. */
+#ifdef SANITIZED
+#define FEWER(usual, sanitized) (sanitized)
+#else
+#define FEWER(usual, sanitized) (usual)
+#endif
+
 #endif

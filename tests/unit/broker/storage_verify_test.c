@@ -445,8 +445,8 @@ static void test_a_tile_that_is_elsewhere(void **state)
 static void test_closing_meanwhile(void **state)
 {
     struct rig *r = *state;
-    struct job *job = make_job(100, 100, 1, true, 1e8);
-    assert_int_equal(job_tile_count(job), 10000);
+    struct job *job = make_job(FEWER(100, 20), 100, 1, true, 1e8);
+    assert_int_equal(job_tile_count(job), FEWER(10000, 2000));
     rig_open(r);
     rig_submit(r, 1, job);
     rig_store_all(r, 1, job, &odd, 1);

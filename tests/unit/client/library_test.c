@@ -2,6 +2,7 @@
  * points and curves are within the errors of each other. */
 #include "client/library/hillsweep.h"
 #include "common/base/buf.h"
+#include "tests/unit/setting.h"
 #include "worker/compute/job_solver.h"
 
 #include <math.h>
@@ -213,7 +214,7 @@ static void points_lie_anywhere(void **state)
 /* At the ends of the ranges that engines have: each point has the bits that it has by itself. */
 static void points_know_no_neighbours(void **state)
 {
-    enum { COUNT = 5000 };
+    enum { COUNT = FEWER(5000, 2000) };
     static const double ends[] = {0, 1, 4, 16, 64, 0.3, 2.7, 1.0000000000000002};
     static double q[COUNT], a[COUNT], value[2][COUNT];
     static float error[2][COUNT];

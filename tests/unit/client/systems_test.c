@@ -8,6 +8,7 @@
 #include "client/library/hillsweep.h"
 #include "common/job/job.h"
 #include "common/json/json.h"
+#include "tests/unit/setting.h"
 
 #include <math.h>
 #include <setjmp.h>
@@ -101,13 +102,21 @@ static int judge_problem(const struct json *problem)
     return wrong;
 }
 
+/* With sanitizers, this problem would take half a minute. lyapunov_test has a shorter form. */
+static bool is_too_long(const struct json *problem)
+{
+    const bool is_long = strcmp(json_get_string(problem, "name", ""), "lorenz_lyapunov") == 0;
+    return is_long && FEWER(false, true);
+}
+
 static void judge_file(const char *name)
 {
     struct json *problems = read_problems(name);
     int wrong = 0;
     assert_true(json_length(problems) > 0);
     for (const struct json *p = json_first(problems); p != NULL; p = json_next(p))
-        wrong += judge_problem(p);
+        if (!is_too_long(p))
+            wrong += judge_problem(p);
     json_destroy(problems);
     assert_int_equal(wrong, 0);
 }

@@ -1,5 +1,6 @@
 /* common/job: what is read; that the canonical text and the document say the same as the job. */
 #include "tests/unit/common/job_rig.h"
+#include "tests/unit/setting.h"
 
 /* ---- what is read ---- */
 
@@ -573,7 +574,7 @@ static void damaged_documents_do_no_harm(void **state)
     static const unsigned char bytes[] = {0, '1', '"', '}', '-', 0xFF};
     int accepted = 0;
     for (size_t i = 0; i < d.len; i++)
-        for (size_t k = 0; k < sizeof bytes; k++) {
+        for (size_t k = i % FEWER(1, 3); k < sizeof bytes; k += FEWER(1, 3)) {
             unsigned char *copy = malloc(d.len);
             memcpy(copy, d.data, d.len);
             copy[i] = bytes[k];

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "common/base/arena.h"
+#include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 
 enum { ROWS = 3, COLUMNS = 37, POINTS = ROWS * COLUMNS, TIMES = 201, SAMPLES = 3 };
@@ -114,12 +115,14 @@ static void test_series_agree_with_single_times(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
         const size_t i = n / 2;
+        if (n % 2 != 0 && kinds[i].method == SWEEP_PHASE)
+            continue;
         struct solver_job series;
         struct kind precise = kinds[i];
         precise.tolerance = 1e-14;
         precise.knots = 0;
         init(&series, &kinds[i]);
-        if (n % 2 != 0 && kinds[i].method != SWEEP_PHASE)
+        if (n % 2 != 0)
             set_times(&series, kinds[i].end, MANY_TIMES);
         job_run(&series);
         compare_with_single_times(&series, &precise);
@@ -157,8 +160,9 @@ static void test_bits_depend_on_the_point_alone(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * sizeof kinds / sizeof *kinds; n++) {
         struct solver_job j;
+        const size_t many = kinds[n / 2].method == SWEEP_PHASE ? FEWER(MANY_TIMES, 67) : MANY_TIMES;
         init(&j, &kinds[n / 2]);
-        set_times(&j, kinds[n / 2].end, n % 2 == 0 ? TIMES : MANY_TIMES);
+        set_times(&j, kinds[n / 2].end, n % 2 == 0 ? TIMES : many);
         job_run(&j);
         check_scattered_points(&j, POINTS - 1, 0);
         check_scattered_points(&j, COLUMNS + 30, COLUMNS + 2);
@@ -285,7 +289,7 @@ static void test_a_long_series_takes_little_memory(void **state)
 static void test_a_long_span_takes_little_memory(void **state)
 {
     (void)state;
-    enum { COUNT = 1000, END = 8000 };
+    enum { COUNT = FEWER(1000, 100), END = 8000 };
     struct solver_job j;
     struct arena arena = {0};
     job_init(&j, 0, 4, 2, 0, 7, COUNT);

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "common/problem/problem.h"
+#include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 #include "tests/unit/truth.h"
 #include <glob.h>
@@ -96,19 +97,17 @@ static void check_table(const char *name, const struct truth *truth, double tole
 
 static void test_tables(void **state)
 {
-#ifdef SANITIZED
-    const double factor = 5e-4; /* three tolerances over the same range */
-#else
-    const double factor = 0.1;
-#endif
+    const size_t stride = FEWER(1, 8); /* with sanitizers, the tables take the tolerances in turn */
     (void)state;
     glob_t found;
     static struct truth truth;
     assert_int_equal(glob(TRUTH_FOLDER "/*.txt", 0, NULL, &found), 0);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         truth_load(&truth, found.gl_pathv[i]);
-        for (double tolerance = 1e-5; tolerance > 5e-13; tolerance *= factor)
-            check_table(strrchr(found.gl_pathv[i], '/') + 1, &truth, tolerance);
+        size_t n = i;
+        for (double tolerance = 1e-5; tolerance > 5e-13; tolerance *= 0.1)
+            if (n++ % stride == 0)
+                check_table(strrchr(found.gl_pathv[i], '/') + 1, &truth, tolerance);
     }
     globfree(&found);
 }

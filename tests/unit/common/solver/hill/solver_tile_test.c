@@ -226,7 +226,7 @@ static void test_pieces(void **state)
 {
     (void)state;
     in_pieces(16, "1");
-    for (int e = 70; e <= 90; e += 5) {
+    for (int e = 70; e <= 90; e += FEWER(5, 20)) {
         char start[8];
         snprintf(start, sizeof start, "1e%d", e);
         in_pieces(40, start);

@@ -3,6 +3,7 @@
 #include "tests/unit/common/solver/judge/random_job.h"
 
 #include "tests/unit/common/solver/judge/closed_form.h"
+#include "tests/unit/setting.h"
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -446,10 +447,10 @@ static const struct {
                 {"events", events_family, 4},
                 {"extremes", extremes_family, 4},
                 {"derivatives", derivatives_family, 4},
-                {"shear", shear_family, 100},
-                {"stiff", stiff_family, 12},
-                {"pulses", pulses_family, 24},
-                {"cycles", cycles_family, 6}};
+                {"shear", shear_family, FEWER(100, 20)},
+                {"stiff", stiff_family, FEWER(12, 4)},
+                {"pulses", pulses_family, FEWER(24, 12)},
+                {"cycles", cycles_family, FEWER(6, 3)}};
 
 const char *random_family_name(size_t family)
 {
