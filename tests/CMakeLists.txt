@@ -1,35 +1,27 @@
 # One program per tests/unit/*_test.c, linked with every library of the house.
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-include(suites.cmake)
-if(HILLSWEEP_SANITIZE AND NOT HILLSWEEP_FUZZ)
-    include(unoptimised.cmake)
-endif()
-
 set(TRUTH ${CMAKE_CURRENT_SOURCE_DIR}/truth)
 set(UNDER_TSAN OFF)
 if(HILLSWEEP_SANITIZE MATCHES thread)
     set(UNDER_TSAN ON)
 endif()
 
+include(suites.cmake)
+include(fewer.cmake)
+if(HILLSWEEP_SANITIZE AND NOT HILLSWEEP_FUZZ)
+    include(unoptimised.cmake)
+endif()
+
+# lld links the many test programs in a third of the time of GNU ld. Ninja keeps the other cores busy.
+include(CheckLinkerFlag)
+check_linker_flag(C "-fuse-ld=lld;LINKER:--threads=1" HAS_LLD)
+if(HAS_LLD)
+    add_link_options(-fuse-ld=lld LINKER:--threads=1)
+endif()
+
 # ThreadSanitizer has nothing to say of one thread: only the tests of what makes more are built for it.
 set(THREADS "^(connection|follow|library|loop|net|sandbox|seat|storage_.*|storage|writer)_test$")
-
-# Sanitizers run fewer random cases. The release build, which runs all of them, judges the results.
-if(HILLSWEEP_SANITIZE)
-    set(FEWER_floquet_judge_test LINEAR_SEEDS=1)
-    set(FEWER_scheduler_test SCHEDULER_SEEDS=60)
-    set(FEWER_slices_judge_test JUDGE_JOBS=6)
-    set(FEWER_solver_floquet_random_test FLOQUET_SEEDS=20)
-    set(FEWER_solver_judge_test JUDGE_JOBS=2)
-    set(FEWER_solver_on_way_test ON_WAY_POINTS=4)
-    set(FEWER_solver_tile_test TILE_SEEDS=10)
-    set(FEWER_storage_rebuild_test FLIPS=20)
-    set(FEWER_storage_verify_test FLIPS=20)
-endif()
-if(UNDER_TSAN)
-    set(FEWER_folder_test BUSY_TILES=30)
-endif()
 
 # What fontconfig keeps until the end of the process is not our leak.
 set(LEAKS "LSAN_OPTIONS=suppressions='${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp':print_suppressions=0")
@@ -46,6 +38,11 @@ file(GLOB_RECURSE UNIT_HELPERS CONFIGURE_DEPENDS unit/*.c)
 list(FILTER UNIT_HELPERS EXCLUDE REGEX "_test\\.c$")
 add_library(unit_helpers STATIC ${UNIT_HELPERS})
 target_link_libraries(unit_helpers PUBLIC broker_lib worker_lib client_lib library leaf)
+# The reference solvers are no part of the product, and would take most of the sanitizers' time.
+set_source_files_properties(unit/common/solver/judge/formula.c unit/common/solver/judge/trajectory.c
+    PROPERTIES COMPILE_OPTIONS "-O2;-fno-sanitize=all")
+# These tests compute much themselves. Optimising the others takes longer than running them.
+set(OPTIMISED_TESTS "judge|^(leaves|scalar|solver_closed|solver_on_way|storage_stream)_test$")
 foreach(source ${UNIT_TESTS})
     name_test(name ${source} "${UNIT_TESTS}")
     if(UNDER_TSAN AND NOT name MATCHES ${THREADS})
@@ -60,9 +57,7 @@ foreach(source ${UNIT_TESTS})
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT 240
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
     set_property(TEST unit.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
-    # Optimising these tests takes longer than running them. They contain no reference solvers.
-    if(source MATCHES "/unit/(broker|client|worker|common/model)/|/unit/common/job_" AND
-       NOT name STREQUAL storage_stream_test) # hashes millions of values
+    if(NOT name MATCHES ${OPTIMISED_TESTS})
         target_compile_options(${name} PRIVATE $<IF:$<C_COMPILER_ID:Clang>,-O0,-O1>)
     endif()
 endforeach()
@@ -117,6 +112,7 @@ foreach(source ${PYTHON_TESTS})
     add_python_suite(system.python.${name} ${source})
     set_tests_properties(system.python.${name} PROPERTIES TIMEOUT 300 ENVIRONMENT
         "PYTHONPATH=${CMAKE_BINARY_DIR}/python;HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+    set_property(TEST system.python.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
 endforeach()
 
 file(GLOB_RECURSE SYSTEM_TESTS CONFIGURE_DEPENDS system/*_test.py)
@@ -132,6 +128,7 @@ foreach(source ${SYSTEM_TESTS})
        "^(chaos|doors|folder|guest|json|leases|limits|metrics|path|rerun|service|upgrade|verify|years)_test$")
         continue()
     endif()
+    set(fewer ${FEWER_${name}})
     if(name MATCHES "^(hosts|htcondor|slurm|ssh|systemd)_test$") # half a minute each, most of it waiting: ctest -E slow
         set(name slow.${name})
     endif()
@@ -142,7 +139,7 @@ foreach(source ${SYSTEM_TESTS})
     add_python_suite(system.${name} ${source})
     set_tests_properties(system.${name} PROPERTIES TIMEOUT 900 COST ${cost}
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};HILLSWEEP_SLOW=${SLOW}")
-    set_property(TEST system.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
+    set_property(TEST system.${name} APPEND PROPERTY ENVIRONMENT ${fewer})
 endforeach()
 
 get_property(all_tests DIRECTORY PROPERTY TESTS)
@@ -183,7 +180,7 @@ endif()
 foreach(source ${FUZZERS})
     get_filename_component(name ${source} NAME_WE)
     string(REPLACE "_fuzz" "" target ${name})
-    set(runs 5000)
+    set(runs ${FUZZ_RUNS})
     if(target STREQUAL recover) # opens a database each time
         set(runs 100)
     endif()
@@ -215,16 +212,6 @@ if(NOT UNDER_TSAN)
     add_executable(sim sim/sim.c sim/script.c sim/judge.c sim/house.c sim/disk.c sim/net.c sim/farm.c
                    sim/solver.c sim/figures.c sim/log.c)
     target_link_libraries(sim PRIVATE broker_lib worker_lib m)
-    set(SIM_SEEDS 10000)
-    set(FIGURES_SEEDS 60)
-    set(MODEL check)
-    set(SHARING_SEEDS 12 10)
-    if(HILLSWEEP_SANITIZE)
-        set(MODEL --tiles 2 --workers 100 --seconds 1)
-        set(SIM_SEEDS 300)
-        set(FIGURES_SEEDS 8)
-        set(SHARING_SEEDS 2 1)
-    endif()
     add_test(NAME unit.sim COMMAND sim ${SIM_SEEDS})
     add_test(NAME unit.sim_figures COMMAND sim figures ${FIGURES_SEEDS})
 

@@ -106,6 +106,9 @@ set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_COMPRESSION_TYPE xz)
+if(DEFINED ENV{HILLSWEEP_DEB_COMPRESSION}) # not cached, so that a test's choice cannot reach a release
+    set(CPACK_DEBIAN_COMPRESSION_TYPE $ENV{HILLSWEEP_DEB_COMPRESSION})
+endif()
 
 set(manager "systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
 foreach(program hillsweep hillsweep-broker hillsweep-worker)

@@ -302,7 +302,7 @@ static int run_many(uint64_t seeds, uint64_t first)
            t.seeds, first, t.failed, (double)t.events / (double)t.seeds,
            (double)t.faults / (double)t.seeds, t.least_events, t.least_faults, t.tiles,
            (double)t.virtual_ms / 3.6e6, cpu);
-    return t.failed > 0 || (seeds >= 10000 && unseen > 0);
+    return t.failed > 0 || (seeds >= 3000 && unseen > 0);
 }
 
 int main(int argc, char **argv)

@@ -13,7 +13,7 @@ from peer import Peer
 BLOWS = {"kill broker": 2, "kill worker": 5, "stop worker": 2, "stop broker": 1, "cut": 4,
          "half-close": 3, "stall": 1}
 SECONDS = 3
-SIDE = 600 if SLOW == 1 else 200
+SIDE = int(os.environ.get("CHAOS_SIDE", "600"))
 TIMES = 1  # each disk lets down so often
 
 

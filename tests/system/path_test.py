@@ -187,7 +187,7 @@ class Kills(House):
     """A job slow enough to be killed in the middle ends with the bytes of a calm run. It has come to a
     part of its way when that is done to it; then it may hurry."""
 
-    SIDE = 600 if SLOW == 1 else 210
+    SIDE = int(os.environ.get("KILLS_SIDE", "600" if SLOW == 1 else "210"))
     JOB = dict(y__t=[0, 50], w__t=[0, 45], z__t={"from": 0, "to": 45, "count": 201},
                output={"F": "1 + z(t[200])"}, tolerance=1e-11,
                grid__q__count=SIDE, grid__a__count=SIDE, tiles=[30, 5])

@@ -16,13 +16,7 @@ static struct content odd = {.salt = 41, .odd = true};
 
 enum { NEVER = INT32_MAX, TILES = 64 };
 
-#if defined(__SANITIZE_THREAD__)
-enum { STRIDE = 29 }; /* the same threads meet in every state */
-#elif defined(SANITIZED)
-enum { STRIDE = 7 }; /* sanitizers are slow: not after every call */
-#else
-enum { STRIDE = 1 };
-#endif
+#define STRIDE ((size_t)setting("CRASH_STRIDE", 1)) /* calls between two crashes */
 
 struct told {
     size_t submitted[3], deleted, table, finished, tile[TILES];

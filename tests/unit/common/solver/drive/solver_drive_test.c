@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "tests/unit/setting.h"
 #include "tests/unit/solver_job.h"
 #include "common/solver/drive/drive.h"
 #include <gsl/gsl_errno.h>
@@ -485,12 +486,6 @@ static void test_adopt(void **state)
     }
 }
 
-#ifdef SANITIZED
-enum { DAMAGE_STRIDE = 43 };
-#else
-enum { DAMAGE_STRIDE = 7 };
-#endif
-
 static void test_adopt_refuses(void **state)
 {
     (void)state;
@@ -509,7 +504,7 @@ static void test_adopt_refuses(void **state)
         assert_int_equal(job_adopt_drive(&one, other, other_len, &err), -1);
         assert_non_null(strstr(err.text, "w at t = "));
         /* Damaged in any byte, or cut anywhere: refused or harmless, never believed blindly. */
-        for (size_t i = 0; i < len; i += DAMAGE_STRIDE) {
+        for (size_t i = 0; i < len; i += (size_t)setting("DAMAGE_STRIDE", 7)) {
             assert_int_equal(job_adopt_drive(&one, table, i, &err), -1);
             table[i] ^= 0x40;
             (void)job_adopt_drive(&one, table, len, &err);
