@@ -1,7 +1,7 @@
 # With sanitizers, compiling at -O1 takes up to six times as long as at -O0. Code in which the tests spend
 # little time is therefore not optimised. The sanitizers check it all the same.
 
-foreach(target broker_lib client_lib common_message common_net library_broker worker_lib)
+foreach(target broker_lib client_lib common_message common_net library library_broker worker_lib)
     target_compile_options(${target} PRIVATE -O0)
 endforeach()
 set(pixel_loops chart.c legend.c raster.c scale.c shade.c)
@@ -13,19 +13,42 @@ set_property(SOURCE ${parsers} TARGET_DIRECTORY common APPEND PROPERTY COMPILE_O
 
 # Of the variants of a kernel (isa_variants), nearly all tests run the widest that the processor supports.
 file(STRINGS /proc/cpuinfo flags REGEX "^flags" LIMIT_COUNT 1)
-if(flags MATCHES " avx512dq")
-    set(widest avx512)
-elseif(flags MATCHES " avx2")
-    set(widest avx2)
+if(flags MATCHES " avx512dq" AND TARGET solver_avx512)
+    set(widest solver_avx512)
+elseif(flags MATCHES " avx2" AND TARGET solver_avx2)
+    set(widest solver_avx2)
+else()
+    set(widest solver)
 endif()
-if(TARGET solver_${widest})
-    get_target_property(kernels solver_${widest} SOURCES)
+
+# In the solver, only these sources are optimised, and the widest variant of each kernel.
+set(hot "/drive/(curve|function|gauss|series_check|y_solution|y_system)\\.c|/hill/(propagator|tile)/")
+if(NOT UNDER_TSAN) # which runs no numerical tests
+    string(APPEND hot "|/course/|/hill/(phase|stability)/|/smoothing/"
+                      "|/taylor/(margin|ode_work|points|stiff|switches|tape|tape_half|system/round)\\.c")
+endif()
+get_target_property(sources solver SOURCES)
+list(FILTER sources INCLUDE REGEX "\\.c$")
+set(kernels)
+if(TARGET solver_avx2)
+    get_target_property(kernels solver_avx2 SOURCES)
     list(TRANSFORM kernels PREPEND ${common}/solver/)
-    if(widest STREQUAL avx2) # the wider variants never run
-        set_property(SOURCE ${kernels} TARGET_DIRECTORY solver APPEND PROPERTY COMPILE_OPTIONS
-                     $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,solver_avx512>:-O0>)
-    endif()
-    list(FILTER kernels EXCLUDE REGEX "/common/solver/taylor/") # these use narrower vectors for a few points
-    set_property(SOURCE ${kernels} TARGET_DIRECTORY solver APPEND PROPERTY COMPILE_OPTIONS
-                 $<$<NOT:$<STREQUAL:$<TARGET_PROPERTY:NAME>,solver_${widest}>>:-O0>)
 endif()
+foreach(source ${sources})
+    set(optimised) # the targets that optimise this source
+    if(source IN_LIST kernels AND source MATCHES "/taylor/" AND NOT UNDER_TSAN)
+        set(optimised solver solver_avx2 ${widest}) # these use narrower vectors for a few points
+    elseif(source IN_LIST kernels)
+        set(optimised ${widest})
+    elseif(source MATCHES "${hot}")
+        set(optimised solver)
+    endif()
+    list(JOIN optimised $<SEMICOLON> optimised)
+    set_property(SOURCE ${source} TARGET_DIRECTORY solver APPEND PROPERTY COMPILE_OPTIONS
+                 $<$<NOT:$<IN_LIST:$<TARGET_PROPERTY:NAME>,${optimised}>>:-O0>)
+endforeach()
+
+# Every Hill job runs these two kernels. At -O3 their arrays stay in registers, which need no checks.
+set_property(SOURCE ${common}/solver/drive/gauss_kernel.c ${common}/solver/hill/propagator/series.c
+             TARGET_DIRECTORY solver APPEND PROPERTY COMPILE_OPTIONS
+             $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,${widest}>:-O3>)
