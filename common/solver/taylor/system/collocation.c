@@ -32,8 +32,10 @@ void collocation_init(struct collocation *c, size_t n, enum isa isa)
     c->inverse_pivot = c->factors + STAGES * n * c->height;
     c->scratch = c->inverse_pivot + c->height;
     c->order = mem_alloc(STAGES * n, sizeof *c->order);
-    for (size_t j = 0; j < STAGES; j++)
+    for (size_t j = 0; j < STAGES; j++) {
         c->barycentric[j] = 1 / multiply_distances(j);
+        c->defect[j] = (1 << (2 * STAGES + 1)) * multiply_distances(j);
+    }
     for (size_t j = 0; j < STAGES; j++) {
         c->derivative[j][j] = 1 / collocation_node[j];
         for (size_t l = 0; l < STAGES; l++) {

@@ -20,7 +20,8 @@ struct collocation {
     size_t n;
     double derivative[STAGES][STAGES]; /* D, by columns */
     double barycentric[STAGES];        /* weights of the nodes, with 0 as a further one */
-    double *jacobian;                  /* [stage][n][n]: h times the Jacobian, set by the caller */
+    double defect[STAGES]; /* the error of D for the Chebyshev polynomial of degree STAGES + 1 */
+    double *jacobian;      /* [stage][n][n]: h times the Jacobian, set by the caller */
 
     const struct collocation_kernel *kernel;
     size_t height;         /* of a column over the nodes, which is padded to whole vectors */

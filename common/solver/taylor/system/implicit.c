@@ -15,7 +15,8 @@
 #include <math.h>
 #include <string.h>
 
-#define NOISE_PATTERNS    3 /* see solve_responses */
+#define NEXT_TERM_MAX     0.125 /* the first omitted Chebyshev term, relative to the last one */
+#define NOISE_PATTERNS    3     /* see write_rate_errors */
 #define NEWTON_MAX        10
 #define REFACTOR_CHANGE   1e-5 /* a larger relative correction outdates the Jacobian */
 #define ROUNDING_CHANGE   1e-9 /* a smaller one that no longer falls is rounding error */
@@ -45,8 +46,9 @@ struct lane_step {
     bool has_failed;
     bool is_repeated; /* the last step was rejected, so this one has the same start */
     double *increment, *correction, *noise;
-    double *response; /* [stage][state][padded]: of each tangent, and to each pattern of noise */
+    double *response;                     /* [stage][state][padded] see solve_responses */
     double *start, *size, *trend, *local; /* [state]; trend is the derivative after the last step */
+    double *error;                        /* [state] the truncation error of the polynomial */
     double *polynomial;                   /* [state][STAGES + 1] of the last step */
     double *value;                        /* [stage][function]: the monitors and the signals */
     double *value_error;                  /* [function] of its polynomial between the nodes */
@@ -77,7 +79,7 @@ static const struct function *find_function(const struct system_work *w, size_t 
 
 static size_t count_responses(const struct system_work *w)
 {
-    return w->tangent_count + NOISE_PATTERNS;
+    return w->tangent_count + NOISE_PATTERNS + 1;
 }
 
 static struct lane_step *create_step(const struct system_work *w)
@@ -85,7 +87,7 @@ static struct lane_step *create_step(const struct system_work *w)
     size_t n = w->state_count, stages = STAGES * n, values = (STAGES + 1) * count_functions(w);
     struct lane_step *s = mem_alloc(1, sizeof *s);
     collocation_init(&s->collocation, n, w->isa);
-    s->increment = mem_alloc(3 * stages + 4 * n + values + n * (STAGES + 1), sizeof(double));
+    s->increment = mem_alloc(3 * stages + 5 * n + values + n * (STAGES + 1), sizeof(double));
     s->response =
         mem_alloc_aligned(64, stages * collocation_pad(count_responses(w)) * sizeof(double));
     s->correction = s->increment + stages;
@@ -94,7 +96,8 @@ static struct lane_step *create_step(const struct system_work *w)
     s->size = s->start + n;
     s->trend = s->size + n;
     s->local = s->trend + n;
-    s->value = s->local + n;
+    s->error = s->local + n;
+    s->value = s->error + n;
     s->value_error = s->value + STAGES * count_functions(w);
     s->polynomial = s->value + values;
     return s;
@@ -137,11 +140,11 @@ void implicit_destroy(struct implicit *s)
 
 /* ---- explicit or implicit ---- */
 
-/* An implicit step costs about as much as this many explicit ones in a sweep, where those share
- * their vectors. */
+/* An implicit step costs about as much as this many explicit ones: more in a sweep, and fewer for
+ * a single point. */
 static double find_cost_ratio(const struct system_work *w)
 {
-    return 32 + (double)(w->state_count * w->state_count);
+    return 24 + (double)(w->state_count * w->state_count);
 }
 
 /* The sum of the decay rates on the diagonal of the Jacobian, times the time unit. */
@@ -183,7 +186,7 @@ void implicit_detect(struct system_work *w, uint32_t lanes)
         double unit = fabs(w->program.unit[k]), decay = find_decay(w, k);
         double rest = fabs(w->stop[k] - w->program.time[k]);
         w->stiffness_check[k] = w->steps[k] + STIFFNESS_INTERVAL;
-        double units = find_greater(2 * find_cost_ratio(w), 4 * RESOLVED_REACH / decay);
+        double units = find_greater(1.5 * find_cost_ratio(w), 4 * RESOLVED_REACH / decay);
         if (decay > 0.01 && rest > 8 * units * unit && is_slow(w, k, 2 * units))
             make_implicit(w, k, units * unit, unit);
     }
@@ -501,34 +504,59 @@ static void write_series(const struct system_work *w, size_t k, const double *co
     }
 }
 
-/* Finds the increments V of each tangent v, from D V = h J (v + V) at the nodes. Also adds the
- * response of the states to the rounding errors of the right-hand side to `local`. The signs of
- * these errors are taken to be equal, to alternate by state, and to alternate by node. */
+/* The increments V of a tangent v satisfy D V = h J (v + V) at the nodes. Writes h J v for state i.
+ */
+static void write_tangent_rates(const struct system_work *w, size_t k, struct lane_step *s,
+                                size_t i)
+{
+    const size_t n = w->state_count, stride = collocation_pad(count_responses(w));
+    const struct function *f = &w->program.rhs[i];
+    for (size_t m = 0; m < w->tangent_count; m++) {
+        double sum[STAGES] = {0};
+        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+            for (size_t j = 0; j < STAGES; j++)
+                sum[j] += s->collocation.jacobian[(j * n + i) * n + d->state] *
+                          tangent_of(w, m, d->state)[k];
+        for (size_t j = 0; j < STAGES; j++)
+            s->response[(j * n + i) * stride + m] = sum[j];
+    }
+}
+
+/* Writes the errors of the rate of state i. The signs of its rounding errors are taken to be equal,
+ * to alternate by state, and to alternate by node. The last column is the defect of its polynomial.
+ */
+static void write_rate_errors(const struct system_work *w, struct lane_step *s, size_t i)
+{
+    const size_t n = w->state_count, stride = collocation_pad(count_responses(w));
+    const double last_term = s->polynomial[i * (STAGES + 1) + STAGES];
+    const double next_term = copysign(NEXT_TERM_MAX * s->error[i], last_term);
+    for (size_t j = 0; j < STAGES; j++) {
+        double *column = s->response + (j * n + i) * stride + w->tangent_count;
+        column[0] = s->noise[j * n + i];
+        column[1] = i % 2 != 0 ? -column[0] : column[0];
+        column[2] = j % 2 != 0 ? -column[0] : column[0];
+        column[NOISE_PATTERNS] = next_term * s->collocation.defect[j];
+    }
+}
+
+/* Finds the increments of the tangents, and the effects of the errors of the rates. That of the
+ * defect exceeds the truncation error in the velocity of a stiff oscillator, which is the
+ * derivative of the position's polynomial. */
 static void solve_responses(const struct system_work *w, size_t k, struct lane_step *s)
 {
     const size_t n = w->state_count, count = count_responses(w), stride = collocation_pad(count);
     for (size_t i = 0; i < n; i++) {
-        const struct function *f = &w->program.rhs[i];
-        for (size_t m = 0; m < w->tangent_count; m++) {
-            double sum[STAGES] = {0};
-            for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
-                for (size_t j = 0; j < STAGES; j++)
-                    sum[j] += s->collocation.jacobian[(j * n + i) * n + d->state] *
-                              tangent_of(w, m, d->state)[k];
-            for (size_t j = 0; j < STAGES; j++)
-                s->response[(j * n + i) * stride + m] = sum[j];
-        }
-        for (size_t j = 0; j < STAGES; j++) {
-            double *pattern = s->response + (j * n + i) * stride + w->tangent_count;
-            pattern[0] = s->noise[j * n + i];
-            pattern[1] = i % 2 != 0 ? -pattern[0] : pattern[0];
-            pattern[2] = j % 2 != 0 ? -pattern[0] : pattern[0];
-        }
+        write_tangent_rates(w, k, s, i);
+        write_rate_errors(w, s, i);
     }
     collocation_solve_several(&s->collocation, s->response, count);
-    for (size_t i = 0; i < n; i++)
-        for (size_t m = w->tangent_count; m < count; m++)
-            s->local[i] += fabs(s->response[((STAGES - 1) * n + i) * stride + m]);
+    for (size_t i = 0; i < n; i++) {
+        const double *effect = s->response + i * stride + w->tangent_count;
+        for (size_t m = 0; m < NOISE_PATTERNS; m++)
+            s->local[i] += fabs(effect[(STAGES - 1) * n * stride + m]);
+        for (size_t j = 0; j < STAGES; j++)
+            s->error[i] = find_greater(fabs(effect[j * n * stride + NOISE_PATTERNS]), s->error[i]);
+    }
 }
 
 /* The rounding error of a polynomial's values, if its argument has an error of so many units. */
@@ -552,12 +580,14 @@ static double write_states(struct system_work *w, size_t k, struct lane_step *s)
 {
     size_t n = w->state_count;
     double excess = 0, truncation = 0, rounding = 0;
+    for (size_t i = 0; i < n; i++)
+        s->error[i] =
+            collocation_interpolate(s->increment + i, n, s->polynomial + i * (STAGES + 1));
     solve_responses(w, k, s);
     s->last_step = s->step;
     s->is_repeated = false;
     for (size_t i = 0; i < n; i++) {
-        double *c = s->polynomial + i * (STAGES + 1);
-        double error = collocation_interpolate(s->increment + i, n, c);
+        const double *c = s->polynomial + i * (STAGES + 1), error = s->error[i];
         const double *last = s->increment + (STAGES - 1) * n + i;
         write_series(w, k, c, w->program.state[i], w->program.order + 1);
         s->local[i] += find_rounding(s->start[i], c, 0);
