@@ -219,11 +219,12 @@ static void limit_early_steps(struct ode_work *w)
     for (uint32_t left = w->stopped | w->early; left != 0; left &= left - 1) {
         size_t k = first_lane(left);
         int is_start = w->stopped >> k & 1, has_gaps = 0;
-        if (w->lane[k].point == NONE || starts_on_switch(w, k))
+        if (w->lane[k].point == NONE)
             continue;
         for (int c = 0; is_start && w->lane[k].surface == NONE && c < w->equation.count; c++)
             has_gaps |= find_gap(w, c, k);
-        begin_shortly(w, k, is_start, has_gaps);
+        if (has_gaps || !starts_on_switch(w, k))
+            begin_shortly(w, k, is_start, has_gaps);
     }
 }
 
