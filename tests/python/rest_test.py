@@ -150,6 +150,25 @@ class Outputs(Case):
         self.check(chart, "force", (Q * (1 - np.cos(release)) + 2 - release) / 2)
         self.check(chart, "peak", 0)
 
+    def test_the_time_of_the_release_has_an_error(self):
+        q = 1 + np.geomspace(1e-4, 2, 30)
+        job = {"start": REST, "t": 1.58, "q": q, "output": {"lift": "first(x > 0)"}}
+        chart = hs.solve("x'' = q*sin(t) - sign(x)", **job)
+        self.check(chart, "lift", np.arcsin(1 / q.astype(np.longdouble)), slack=0)
+
+    def test_a_force_that_equals_the_preload_leaves_the_body_at_rest(self):
+        job = {"t": 8, "q": Q, "output": {"resting": "mean(z == 0)"}}
+        self.check(hs.solve(ddz="q - z - q*sign(z)", start=[0, 0], **job), "resting", 1)
+        chart = hs.solve("z'' = q - z - q*sign(z)", start={"z": 0, "z'": 0}, **job)
+        self.check(chart, "resting", 1)
+
+    def test_the_lyapunov_exponent_does_not_depend_on_the_start(self):
+        equation = "x'' + 0.2*x' + x + 0.3*sign(x) = q*sin(t)"
+        job = {"t": 200, "q": [0.8, 1], "output": {"rate": "lyapunov"}}
+        own, other = (hs.solve(equation, start=REST | {"x": x}, **job) for x in (0, 0.1))
+        assert_array_less(abs(own["rate"] - other["rate"]), own.error["rate"])
+        assert_array_less(own["rate"] + own.error["rate"], 0)
+
     def test_the_error_of_an_acceleration_at_rest_includes_the_jump(self):
         for jump in "sign(x)", "sign(x')":
             with self.subTest(jump):
@@ -174,6 +193,15 @@ class Limits(Case):
         ddz = "q*sin(0.8*t) - 0.1*dz - z - 0.3*sign(z)"
         chart = hs.solve(ddz=ddz, start=[0, 1e-3], t=5, q=q, output={"z5": "z(5)"})
         self.check(chart, "z5", true, slack=1e-9)
+
+    def test_a_series_with_gaps_from_rest_on_a_kink(self):
+        """z = t^4/600 + O(t^14), and the last terms of its series are 0."""
+        true = hs.solve("x'' = 0.02*t^2 - x^3", start=REST, t=7, output={"x7": "x(7)"})["x7"]
+        self.assertAlmostEqual(float(true), 0.818051608, 9)  # by SciPy's DOP853
+        for force in "abs(z)^3 + q", "max(z, q)^3", "z^3 + q*sign(z)":
+            with self.subTest(force):
+                job = {"start": [0, 0], "t": 7, "q": [0], "output": {"z7": "z(7)"}}
+                self.check(hs.solve(ddz=f"0.02*t^2 - ({force})", **job), "z7", true, slack=1e-12)
 
     def test_an_arrival_after_infinitely_many_crossings_fails(self):
         equation = "x'' = q*(t < 1)*2*t - sign(x) - 0.5*sign(x')"

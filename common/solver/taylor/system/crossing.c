@@ -270,7 +270,8 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
         side = skip_dip(w, &m->argument, &other, k) > 0 ? -side : side;
     }
     if (side != 0) {
-        w->end_error[k] = 0;
+        if (w->program.time[k] != w->lane[k].last_crossing) /* else it follows from that one */
+            w->end_error[k] = 0;
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index, .side = side});
         return;
     }
@@ -279,12 +280,15 @@ static void leave_zero(struct system_work *w, size_t index, struct search *s, si
         note_crossing(w, s, k, 0, (struct crossing){.monitor = index});
 }
 
-/* Whether an argument with no slope has left zero for a side that pushes it back. */
+/* Whether an argument with no slope has left zero for a side that pushes it back, or that balances
+ * the other forces from the start. */
 static bool is_pinned(const struct system_work *w, const struct monitor *m, size_t k)
 {
-    return m->kind == GRAPH_SIGN && m->event == NO_INDEX && m->held == NULL && !m->is_continuous &&
-           !m->is_in_signal && m->argument.partial_count > 0 && m->argument.series[k] == 0 &&
-           m->side[k] * find_leading_sign(w, &m->argument, k) < 0;
+    if (m->kind != GRAPH_SIGN || m->event != NO_INDEX || m->held != NULL || m->is_continuous ||
+        m->is_in_signal || m->argument.partial_count == 0 || m->argument.series[k] != 0)
+        return false;
+    const double departure = m->side[k] * find_leading_sign(w, &m->argument, k);
+    return departure < 0 || (departure == 0 && w->program.time[k] == w->lane[k].initial_time);
 }
 
 /* An argument may become flat exactly on its level, as max(x, 0) does. It neither crosses the level

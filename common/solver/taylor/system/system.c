@@ -193,12 +193,6 @@ static void remove_singularities(struct system *s)
         m->event[e].condition = condition[e];
 }
 
-/* A perturbation of a body at rest is an oscillation that no variational equation describes. */
-static bool may_hold_rest(const struct system *s)
-{
-    return !s->observers.needs_growth && !s->model->state[s->model->state_count - 1].is_auxiliary;
-}
-
 struct system *system_create(const struct model *model, bool holds_rest)
 {
     struct system *s = mem_alloc(1, sizeof *s);
@@ -211,7 +205,8 @@ struct system *system_create(const struct model *model, bool holds_rest)
     s->signal = mem_alloc(signals + model->state_count + model->event_count + 1, sizeof *s->signal);
     for (size_t i = 0; i < signals; i++)
         s->signal[i] = s->observers.signal[i];
-    if (holds_rest && may_hold_rest(s))
+    /* Sensitivities do not follow a sliding motion. */
+    if (holds_rest && !model->state[model->state_count - 1].is_auxiliary)
         rest_rewrite(s->model, s->signal, signals);
     remove_singularities(s);
     find_point_nodes(s);
