@@ -374,6 +374,13 @@ HODGKIN_HUXLEY = {
     "h": "0.07*exp(-(V + 65)/20)*(1 - h) - h/(1 + exp(-(V + 35)/10))",
     "n": "0.01*(V + 55)/(1 - exp(-(V + 55)/10))*(1 - n) - 0.125*exp(-(V + 65)/80)*n",
 }
+HINDMARSH_ROSE = {
+    "x": "y + 3*x^2 - x^3 - z + k",
+    "y": "1 - 5*x^2 - y",
+    "z": "0.006*(4*(x + 1.6) - z)",
+}
+INFECTIONS = "k*(1 + 0.1*cos(6.28*t))*S*I"
+SEIR = {"S": f"0.02 - {INFECTIONS} - 0.02*S", "E": f"{INFECTIONS} - 36*E", "I": "36*E - 100*I"}
 VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other functions
     "pendulum8": lambda n: grid("-k*sin(z)", 200 * n, spread(k=8)),
     "pendulum16": lambda n: grid("-k*sin(z)", 200 * n, spread(k=16)),
@@ -388,6 +395,10 @@ VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other fun
     "hodgkin_huxley": lambda n: system(
         HODGKIN_HUXLEY, [-65, 0.05, 0.6, 0.32], 30, linspace(7, 20, 20 * n)
     ),
+    "hindmarsh_rose": lambda n: system(
+        HINDMARSH_ROSE, [-1.6, -10, 2], 300, linspace(1.5, 3.5, 20 * n)
+    ),
+    "seir": lambda n: system(SEIR, [0.06, 0.001, 0.001], 10, linspace(1000, 1800, 50 * n)),
     "long_quartic": lambda n: grid("-k*z - z^3", 200 * n, spread(k=64)),
     "quartic_background": lambda n: background(
         "-y^3", "-(0.5 + 3*y^2)*z", 50, linspace(0.5, 2, 100 * n)
