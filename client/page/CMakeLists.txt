@@ -42,8 +42,8 @@ endforeach()
 list(REMOVE_DUPLICATES sources)
 
 # The flags of the other builds, as far as they decide numbers; vectors of 128 bits are as wide as
-# browsers have them. module/include has what wasi-libc lacks.
-set(flags --target=wasm32-wasi -std=gnu17 -msimd128 -ffp-contract=off -fno-strict-overflow
+# browsers have them, and all such browsers have the two other extensions. module/include has what wasi-libc lacks.
+set(flags --target=wasm32-wasi -std=gnu17 -msimd128 -msign-ext -mnontrapping-fptoint -ffp-contract=off -fno-strict-overflow
           -fno-math-errno -fno-trapping-math -ffunction-sections -fdata-sections -fvisibility=hidden -UNDEBUG
           -Wall -Wextra -Wshadow -D_GNU_SOURCE -DHILLSWEEP_VERSION="${PROJECT_VERSION}"
           -I${CMAKE_SOURCE_DIR} -I${CMAKE_CURRENT_SOURCE_DIR}/module/include -I${CMAKE_SOURCE_DIR}/common/simd/include
@@ -60,6 +60,7 @@ string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return
 string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
 set(once "solver/(hill/stability|hill/methods|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
 string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|passage|table|work)")
+string(APPEND once "|system/(bridge|collocation\\.c|normals|redundancy|sides|surfaces)")
 string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
