@@ -22,7 +22,7 @@ endif()
 add_library(common STATIC ${COMMON_SOURCES} ${SYSTEM_SOURCES} outputs/quantities.c)
 # Nobody looks at errno or the exception flags of an expression; without them its loops vectorise.
 # The values do not change.
-set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c simd/elementary.c simd/exponential.c simd/scalar.c simd/trig.c PROPERTIES
+set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real_qr.c simd/elementary.c simd/exponential.c simd/scalar.c simd/trig.c PROPERTIES
     COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")

@@ -6,6 +6,7 @@
 #include "common/base/buf.h"
 #include "common/base/extremes.h"
 #include "common/numeric/lu.h"
+#include "common/numeric/real_qr.h"
 #include "common/numeric/schur.h"
 #include <assert.h>
 #include <math.h>
@@ -306,13 +307,13 @@ static void bound_eigenvalues(struct eigen *e, struct disc *disc)
     }
 }
 
-void eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
+void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
 {
     const size_t n = a->n;
     assert(n <= e->capacity);
     e->scale = load_matrix(e, a);
     for (size_t i = 0; i < n; i++)
-        disc[i] = (struct disc){NAN, NAN, 0};
+        disc[i] = (struct disc){NAN, NAN, INFINITY};
     if (isnan(e->scale))
         return;
     memcpy(e->t.re, e->a.re, n * n * sizeof *e->t.re);
@@ -322,18 +323,16 @@ void eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct di
         disc[i].re = e->scale * e->t.re[i * (n + 1)];
         disc[i].im = e->scale * e->t.im[i * (n + 1)];
     }
+    bound_eigenvalues(e, disc);
 }
 
-void eigen_bound(struct eigen *e, struct disc *disc)
+bool eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
 {
-    for (size_t i = 0; i < e->n; i++)
-        disc[i].radius = INFINITY;
-    if (!isnan(e->scale))
-        bound_eigenvalues(e, disc);
-}
-
-void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc)
-{
-    eigen_estimate(e, a, disc);
-    eigen_bound(e, disc);
+    assert(a->n <= e->capacity && a->im == NULL);
+    const double scale = load_matrix(e, a);
+    if (isnan(scale) || !real_qr_find_eigenvalues(a->n, e->a.re, e->v))
+        return false;
+    for (size_t i = 0; i < a->n; i++)
+        disc[i] = (struct disc){scale * e->v.re[i], scale * e->v.im[i], 0};
+    return true;
 }

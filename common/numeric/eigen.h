@@ -1,6 +1,7 @@
 #ifndef COMMON_NUMERIC_EIGEN_H
 #define COMMON_NUMERIC_EIGEN_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Eigenvalues of a small dense matrix whose entries are uncertain, with error bounds. One thread's
@@ -28,8 +29,8 @@ void eigen_destroy(struct eigen *e);
  * nearly form a Jordan block of size k have radii of about the k-th root of the errors. */
 void eigen_enclose(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc);
 
-/* The same in two parts. The first one finds the centres, and sets the radii to 0. */
-void eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc);
-void eigen_bound(struct eigen *e, struct disc *disc);
+/* Only the centres, for a real matrix, which takes far less time. Sets the radii to 0. Returns
+ * false if an entry is not finite, or if the iteration does not converge. */
+bool eigen_estimate(struct eigen *e, const struct uncertain_matrix *a, struct disc *disc);
 
 #endif

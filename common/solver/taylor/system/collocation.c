@@ -1,7 +1,6 @@
 /* See collocation.h. */
 #include "common/solver/taylor/system/collocation.h"
 
-#include "common/base/buf.h"
 #include <math.h>
 #include <string.h>
 
@@ -21,68 +20,22 @@ static double multiply_distances(size_t j)
     return product;
 }
 
-void collocation_init(struct collocation *c, size_t n, enum isa isa)
+void collocation_init(struct collocation *c)
 {
-    c->n = n;
-    c->kernel = collocation_kernel_for(isa);
-    c->height = collocation_pad(STAGES * n);
-    c->jacobian = mem_alloc(STAGES * n * n, sizeof *c->jacobian);
-    c->factors = mem_alloc_aligned(64, (STAGES * n + 1 + COLLOCATION_PADDING) * c->height *
-                                           sizeof *c->factors);
-    c->inverse_pivot = c->factors + STAGES * n * c->height;
-    c->scratch = c->inverse_pivot + c->height;
-    c->order = mem_alloc(STAGES * n, sizeof *c->order);
+    *c = (struct collocation){0};
     for (size_t j = 0; j < STAGES; j++) {
         c->barycentric[j] = 1 / multiply_distances(j);
         c->defect[j] = (1 << (2 * STAGES + 1)) * multiply_distances(j);
     }
     for (size_t j = 0; j < STAGES; j++) {
-        c->derivative[j][j] = 1 / collocation_node[j];
+        c->derivative[j].at[j] = 1 / collocation_node[j];
         for (size_t l = 0; l < STAGES; l++) {
             double distance = collocation_node[j] - collocation_node[l];
             if (l == j)
                 continue;
-            c->derivative[l][j] = c->barycentric[l] / (c->barycentric[j] * distance);
-            c->derivative[j][j] += 1 / distance;
+            c->derivative[l].at[j] = c->barycentric[l] / (c->barycentric[j] * distance);
+            c->derivative[j].at[j] += 1 / distance;
         }
-    }
-}
-
-void collocation_fini(struct collocation *c)
-{
-    mem_free(c->jacobian);
-    mem_free(c->factors);
-    mem_free(c->order);
-}
-
-bool collocation_factor(struct collocation *c)
-{
-    return c->kernel->factor(c);
-}
-
-void collocation_solve(const struct collocation *c, double *vector)
-{
-    c->kernel->solve(c, vector);
-}
-
-void collocation_solve_several(const struct collocation *c, double *x, size_t count)
-{
-    c->kernel->solve_several(c, x, collocation_pad(count), count);
-}
-
-void collocation_subtract_derivative(const struct collocation *c, const double *increment,
-                                     double *rate)
-{
-    const size_t n = c->n;
-    for (size_t i = 0; i < n; i++) {
-        double rest[STAGES];
-        for (size_t j = 0; j < STAGES; j++)
-            rest[j] = rate[j * n + i];
-        for (size_t l = 0; l < STAGES; l++)
-            for (size_t j = 0; j < STAGES; j++)
-                rest[j] -= c->derivative[l][j] * increment[l * n + i];
-        for (size_t j = 0; j < STAGES; j++)
-            rate[j * n + i] = rest[j];
     }
 }
 
@@ -102,11 +55,11 @@ void collocation_find_weights(const struct collocation *c, double s, double weig
 /* Newton's divided differences keep the digits that a matrix to the monomials would lose. The
  * estimate is the size of the last two terms of the Chebyshev series, the earlier one reduced to
  * what the later one would be if it did not vanish by chance. */
-double collocation_interpolate(const double *increment, size_t stride, double *coefficient)
+double collocation_interpolate(const double increment[STAGES], double *coefficient)
 {
     double c[STAGES + 1] = {0};
     for (size_t j = 0; j < STAGES; j++)
-        c[j + 1] = increment[j * stride];
+        c[j + 1] = increment[j];
 #pragma GCC unroll 9 /* the reciprocals then are constants */
     for (size_t order = 1; order <= STAGES; order++)
 #pragma GCC unroll 9

@@ -121,7 +121,7 @@ static uint32_t find_observed(const struct system_work *w)
 static uint32_t find_implicit(struct system_work *w)
 {
     uint32_t lanes = 0;
-    implicit_detect(w, w->unchecked & w->live & ~w->implicit);
+    stiffness_detect(w, w->unchecked & w->live & ~w->implicit);
     FOR_LANES (k, w->implicit & w->live)
         lanes |= w->stop[k] != w->program.time[k] ? lane_bit(k) : 0;
     return lanes;
@@ -234,7 +234,7 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    "the right-hand side jumps or has a pole at t = %.9g; for diff and lyapunov, "
                    "write jumps with sign, step or a comparison",
                    t);
-    else if (!is_undefined && implicit_rescue(w, k))
+    else if (!is_undefined && stiffness_rescue(w, k))
         repeat_implicitly(w, k);
     else if (is_undefined)
         point_fail(w, k, "the right-hand side is not a finite number at t = %.9g", t);

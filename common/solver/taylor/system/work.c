@@ -172,7 +172,7 @@ void system_work_destroy(struct system_work *w)
 {
     if (w == NULL)
         return;
-    implicit_destroy(w->stiff);
+    implicit_work_destroy(w->stiff);
     shooting_destroy(w->shooting);
     evaluator_destroy(w->evaluator);
     observers_destroy(w->observers);

@@ -14,7 +14,7 @@
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
  *   transition_kernel.c the same by a stored matrix, if the steps repeat
- *   implicit.c          implicit steps for stiff lanes, with collocation*.c
+ *   implicit.c          implicit steps for stiff lanes; implicit.h lists its other files
  *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
  *   sides.c             follows those that a step has not located
@@ -88,7 +88,7 @@ struct lane {
     bool has_used_shooting;
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double stiffness_delay;             /* steps after implicit ones until the next check */
-    double rescue_time;                 /* of the last implicit_rescue */
+    double rescue_time;                 /* of the last stiffness_rescue */
     double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
     struct passage passage;
@@ -438,13 +438,16 @@ uint32_t round_propagate_tangents(struct system_work *w);
 /* The shortest step that the lane's time can represent reliably. */
 double round_min_step(const struct system_work *w, size_t k);
 
-/* ---- implicit.c ---- */
+/* ---- stiffness.c ---- */
 
 /* Makes those of the lanes implicit whose step size is limited by a fast decay. */
-void implicit_detect(struct system_work *w, uint32_t lanes);
+void stiffness_detect(struct system_work *w, uint32_t lanes);
 /* Makes a lane implicit whose shortest explicit step has failed because of a fast decay. Returns
  * false if there is none, or if that was tried a moment ago. */
-bool implicit_rescue(struct system_work *w, size_t k);
+bool stiffness_rescue(struct system_work *w, size_t k);
+
+/* ---- implicit.c, implicit_work.c ---- */
+
 /* Attempts an implicit step on the lanes. Where it fails, the lane stands still. */
 void implicit_step(struct system_work *w, uint32_t lanes);
 /* Abandons a lane's implicit step, to try one that is shorter than `step` time units. */
@@ -456,7 +459,7 @@ bool implicit_damp(struct system_work *w, size_t k, double *rows);
 /* These replace the results of the kernels' propagate and check for an implicit step. */
 void implicit_propagate(struct system_work *w, size_t k);
 void implicit_set_local_errors(struct system_work *w, size_t k);
-void implicit_destroy(struct implicit *s);
+void implicit_work_destroy(struct implicit *s);
 
 /* ---- bridge.c ---- */
 

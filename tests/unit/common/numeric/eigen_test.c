@@ -129,11 +129,54 @@ static void cyclic_zero_and_infinite_matrices_are_handled(void **state)
     assert_true(isinf(disc.radius));
 }
 
+/* The estimates and the centres of the discs agree, one for one. */
+static void check_estimates(size_t n, const double *a, double tolerance)
+{
+    static const double zeros[N * N];
+    const struct uncertain_matrix matrix = {n, a, NULL, zeros};
+    struct disc estimate[N], disc[N];
+    struct eigen *e = eigen_create(n);
+    assert_true(eigen_estimate(e, &matrix, estimate));
+    eigen_enclose(e, &matrix, disc);
+    eigen_destroy(e);
+    for (size_t i = 0; i < n; i++) {
+        size_t j = 0;
+        while (j < n && !(hypot(estimate[j].re - disc[i].re, estimate[j].im - disc[i].im) <=
+                          tolerance + 10 * disc[i].radius))
+            j++;
+        assert_true(j < n);
+        estimate[j].re = NAN;
+    }
+}
+
+static void estimates_of_real_matrices_are_accurate(void **state)
+{
+    (void)state;
+    static double a[N * N];
+    static struct example x = {.seed = 5};
+    for (size_t n = 1; n <= N; n++) {
+        for (int sparsity = 0; sparsity < 3; sparsity++) {
+            for (size_t k = 0; k < n * n; k++)
+                a[k] = k % (n + 1) == 0 || draw(&x) > 0.9 * sparsity - 1 ? draw(&x) : 0;
+            check_estimates(n, a, 1e-10);
+        }
+        for (size_t k = 0; k < n * n; k++) /* the usual shifts make no progress on a cycle */
+            a[k] = k / n == (k + 1) % n;
+        check_estimates(n, a, 1e-10);
+    }
+    struct disc disc;
+    struct eigen *e = eigen_create(1);
+    const struct uncertain_matrix undefined = {1, &(double){NAN}, NULL, &(double){0}};
+    assert_false(eigen_estimate(e, &undefined, &disc));
+    eigen_destroy(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(distinct_eigenvalues_keep_their_digits_in_any_units),
         cmocka_unit_test(multiple_eigenvalues_are_enclosed),
+        cmocka_unit_test(estimates_of_real_matrices_are_accurate),
         cmocka_unit_test(cyclic_zero_and_infinite_matrices_are_handled)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

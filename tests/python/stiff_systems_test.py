@@ -1,0 +1,93 @@
+"""Stiff systems with closed forms: many states, weakly damped modes, and conserved quantities.
+
+Steps that stall would take minutes in all of them.
+"""
+
+import signal
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+from numpy.testing import assert_array_equal, assert_array_less
+
+K = np.linspace(0.5, 2, 8)
+KILL_AFTER_S = 30  # of processor time: SIGVTALRM has no handler, so it ends a test that hangs
+
+
+def solve(equations, start, end, output, k=K, **keys):
+    return hs.solve(equations=equations, start=start, t=end, k=k, output={"F": output}, **keys)
+
+
+class StiffSystems(unittest.TestCase):
+    def setUp(self):
+        warnings.simplefilter("ignore", hs.PointsWarning)  # some points are limited by round-off
+        signal.setitimer(signal.ITIMER_VIRTUAL, KILL_AFTER_S)
+        self.addCleanup(signal.setitimer, signal.ITIMER_VIRTUAL, 0)
+
+    def check(self, chart, true, largest_error):
+        assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-15)
+        assert_array_less(chart.error["F"], largest_error)
+
+    def test_diffusion_on_32_cells(self):
+        n, rate = 32, 1e7
+        cell = ["0", *(f"x{i}" for i in range(n)), "cos(k*t)"]
+        equations = [f"x{i}' = {rate}*({cell[i]} - 2*x{i} + {cell[i + 2]})" for i in range(n)]
+        angle = 2 * np.arcsinh(np.sqrt(0.25j * K / rate))
+        true = (np.sinh(10 * angle) / np.sinh((n + 1) * angle) * np.exp(20j * K)).real
+        chart = solve(equations, {f"x{i}": (i + 1) / (n + 1) for i in range(n)}, 20, "x9(20)")
+        self.check(chart, true, 1e-10)
+
+    def test_steps_pass_the_range_that_a_weakly_damped_mode_forbids(self):
+        """The mode rings at first. A faster decay hides its damping in the Jacobian's trace."""
+        for fast in 1e7, 1e9:
+            equations = [
+                "i' = 1e6*(sin(k*t) - u - 0.04*i)",
+                "u' = 1e6*i",
+                f"w' = {fast}*(u - w)",
+            ]
+            s = 1e-6j * K
+            true = (np.exp(1000j * K) / (1 + 0.04 * s + s * s) / (1 + 1j * K / fast)).imag
+            with self.subTest(fast=fast):
+                chart = solve(equations, {"i": 0, "u": 1, "w": 0}, 1000, "w(1000)", atol=1e-12)
+                self.check(chart, true, 1e-9)
+
+    def test_a_mode_that_still_rings_is_resolved(self):
+        equations = ["x'' + 0.02*x' + k^2*(x - 1) = 0", "y' = 1e7*(x - y)"]
+        frequency = np.sqrt(K**2 - 1e-4)
+        for amplitude in 1, 1e-7:
+            start = {"x": 1 + amplitude, "x'": -0.01 * amplitude, "y": 1}
+            chart = solve(equations, start, 900, "x(900)")
+            true = 1 + amplitude * np.exp(-9) * np.cos(900 * frequency)
+            with self.subTest(amplitude=amplitude):
+                self.check(chart, true, 1e-10)
+
+    def test_rounding_errors_of_fast_rates_do_not_stall_the_steps(self):
+        """The mode along (2, 1) is slow, but the terms of its rate are of the order of 1e10."""
+        x, y = "(x - cos(k*t))", "(y - cos(k*t))"
+        equations = {
+            "x": f"x' = -k*sin(k*t) - {9 * 2**30}*{x} + {18 * 2**30}*{y}",
+            "y": f"y' = -k*sin(k*t) - {4 * 2**30}*{x} + {8 * 2**30}*{y}",
+            "z": "z' = -z",
+        }
+        k = np.linspace(0.5, 2, 200)
+        for order in "xyz", "xzy":
+            with self.subTest(order):
+                start = {"x": 3, "y": 2, "z": 1}
+                chart = solve([equations[name] for name in order], start, 10, "y(10)", k)
+                self.check(chart, np.cos(10 * k) + 1, 3)
+                assert_array_less(abs(chart["F"] - np.cos(10 * k) - 1), 1e-2)
+
+    def test_errors_at_rest_stay_small_if_a_state_has_no_decay_of_its_own(self):
+        force, pull = f"{2**30}*(v + a - b)", "k*(a + b - 1)"
+        equations = [f"v' = {2**30}*(a - b)", f"a' = -{force} - {pull}", f"b' = {force} - {pull}"]
+        chart = solve(equations, dict.fromkeys("vab", 0), 1e4, "a(1e4)")
+        self.check(chart, 0.5, 1e-4)
+        # No point depends on those that have used its lane before.
+        many = np.tile(K, 9)
+        again = solve(equations, dict.fromkeys("vab", 0), 1e4, "a(1e4)", k=many)
+        assert_array_equal(again.error["F"], np.tile(chart.error["F"], 9))
+
+
+if __name__ == "__main__":
+    unittest.main()
