@@ -41,11 +41,17 @@ foreach(target library problem solver leaf common)
 endforeach()
 list(REMOVE_DUPLICATES sources)
 
-# The flags of the other builds, as far as they decide numbers; vectors of 128 bits are as wide as
-# browsers have them, and all such browsers have the two other extensions. module/include has what wasi-libc lacks.
+# Compiler flags for all WebAssembly code:
+# - The -m flags enable 128-bit SIMD, the widest that browsers offer, and two extensions that every
+#   browser with SIMD also supports.
+# - The flags from -ffp-contract to -fno-trapping-math give arithmetic the same semantics as in the
+#   native builds.
+# - Separate sections, hidden visibility and an empty HILLSWEEP_API let the linker remove all code
+#   that the functions marked EXPORT do not reach.
+# - module/include supplies the headers that wasi-libc lacks, and an assert without messages.
 set(flags --target=wasm32-wasi -std=gnu17 -msimd128 -msign-ext -mnontrapping-fptoint -ffp-contract=off -fno-strict-overflow
           -fno-math-errno -fno-trapping-math -ffunction-sections -fdata-sections -fvisibility=hidden -UNDEBUG
-          -Wall -Wextra -Wshadow -D_GNU_SOURCE -DHILLSWEEP_VERSION="${PROJECT_VERSION}"
+          -Wall -Wextra -Wshadow -D_GNU_SOURCE -DHILLSWEEP_API= -DHILLSWEEP_VERSION="${PROJECT_VERSION}"
           -I${CMAKE_SOURCE_DIR} -I${CMAKE_CURRENT_SOURCE_DIR}/module/include -I${CMAKE_SOURCE_DIR}/common/simd/include
           -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(HILLSWEEP_WERROR)
@@ -96,15 +102,24 @@ add_custom_command(OUTPUT ${module}
 
 # --- the file -------------------------------------------------------------------------------------
 
+set(unpacker ${CMAKE_CURRENT_BINARY_DIR}/unpacker.wasm)
+set(unpacker_sources ${CMAKE_CURRENT_SOURCE_DIR}/unpack/lzma.c ${CMAKE_CURRENT_SOURCE_DIR}/unpack/streams.c)
+add_custom_command(OUTPUT ${unpacker}
+    COMMAND ${WASM_CC} ${flags} -Os -fno-slp-vectorize -nostartfiles
+            -Wl,--no-entry,--strip-all,--compress-relocations,--export=lzma_decode,--export=streams_merge
+            ${unpacker_sources} -o ${unpacker}
+    DEPENDS ${unpacker_sources} unpack/unpack.h COMMENT "Building ${unpacker}" VERBATIM)
+
 set(scripts)
-foreach(script lzma streams solver worker crew axis address trail mode job numbers passes profile picture frame
+foreach(script unpack solver worker crew axis address trail mode job numbers passes profile picture frame
                legend chart below questions readout equation explorer pointer keys share controls main)
     list(APPEND scripts ${CMAKE_CURRENT_SOURCE_DIR}/script/${script}.js)
 endforeach()
 set(template ${CMAKE_CURRENT_BINARY_DIR}/page.html)
 add_custom_command(OUTPUT ${template}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${scripts}
-    DEPENDS join split page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${scripts} VERBATIM)
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${unpacker} ${scripts}
+    DEPENDS join split page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${unpacker} ${scripts}
+    VERBATIM)
 add_custom_target(page_file DEPENDS ${template})
 set_target_properties(page_file PROPERTIES FILE ${template})
 add_dependencies(page page_file)

@@ -127,7 +127,7 @@ class Pages(Case):
         command = [BIN / "hillsweep", "explore", "-", "-o", "-"]
         done = subprocess.run(command, input=json.dumps(chart.job).encode(), capture_output=True)
         # Two builds of the solver may differ in source paths.
-        solver = re.compile(rb'data-size="\d+"|[\w+/=]{1000,}')
+        solver = re.compile(rb'data-(streams-)?size="\d+"|[\w+/=]{1000,}')
         self.assertTrue(solver.sub(b"", done.stdout).startswith(solver.sub(b"", page)), done.stderr)
         self.assertEqual(read_job_of(page.decode()), chart.job)
 

@@ -3,22 +3,14 @@ import { listen } from "./controls.js";
 import { Hand } from "./crew.js";
 import { Explorer } from "./explorer.js";
 import { commandOf, formulasOf, rangesOf, spellOut, withFormula } from "./job.js";
-import { decompress } from "./lzma.js";
 import { confine, namesOf } from "./mode.js";
 import { askPoint } from "./questions.js";
 import { $ } from "./readout.js";
 import { startSolver } from "./solver.js";
-import { mergeStreams } from "./streams.js";
+import { unpack } from "./unpack.js";
 import { serve } from "./worker.js";
 
 const HANDS = 8; // workers at most
-
-/** The solver, unpacked and compiled once for all. */
-async function compile() {
-  const packed = atob($("module").textContent), bytes = new Uint8Array(packed.length);
-  for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
-  return WebAssembly.compile(mergeStreams(decompress(bytes, Number($("module").dataset.size))));
-}
 
 /** Solvers for the page itself, for points and for pictures, and what they say of the job.
  * @param {Job} job */
@@ -26,7 +18,7 @@ async function startAll(job) {
   const url = URL.createObjectURL(new Blob([$("program").textContent], { type: "text/javascript" }));
   const count = Math.max(1, Math.min(HANDS, navigator.hardwareConcurrency || 2));
   const clerk = new Hand(url), hands = Array.from({ length: count }, () => new Hand(url)); // they start meanwhile
-  const module = await compile();
+  const module = await WebAssembly.compile(await unpack($("module")));
   const [solver] = await Promise.all([startSolver(module), ...[clerk, ...hands].map(hand => hand.start(module))]);
   return new Explorer(job, await clerk.take(JSON.stringify(job)), solver, clerk, hands);
 }
