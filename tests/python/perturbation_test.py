@@ -29,6 +29,14 @@ class Exponents(unittest.TestCase):
         equations = ["x' = -1000*(x - 1)", "y' = (p + 5*cos(7*t))*x*y"]
         self.assert_covers(equations, {"x": 0, "y": 0}, 500, P)
 
+    def test_an_instability_after_a_long_decay_beside_an_integral(self):
+        """Until t = 1000 the perturbation of x falls by e^-2000 beside that of the integral."""
+        equations = ["x' = where(t < 1000, -2, p)*(x - 1)", "total' = x"]
+        chart = hs.solve(
+            equations, start={"x": 1, "total": 0}, t=2000, p=P, output={"L": "lyapunov(t > 1500)"}
+        )
+        np.testing.assert_allclose(chart["L"], P, rtol=1e-4)
+
     def test_a_sliding_motion(self):
         control = "x'' = -3*sign(x' + p*x) + 0.1*cos(t)"
         self.assert_covers(control, {"x": 0.3, "x'": 0}, 200, -P)

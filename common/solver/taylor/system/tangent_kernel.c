@@ -7,6 +7,10 @@
 #define LINEARITY_THRESHOLD 1e-5    /* relative error from which the linearisation is checked */
 #define SEED_ERROR          0x1p-57 /* relative; see seed_errors */
 
+/* Of the growth tangent. A larger limit would add to the exponent of a long chain of equal decays.
+ */
+#define COMPONENT_MIN 0x1p-100
+
 /* Advances Marsaglia's xorshift generator. */
 static inline words draw_bits(words x)
 {
@@ -163,12 +167,30 @@ static inline bits fits_single(struct range r)
     return r.largest <= SINGLE_RANGE * r.smallest;
 }
 
+/* A state that acts on no other, such as an integral, may dominate the growth tangent. The other
+ * components would then decay without limit, and could not show an instability that sets in later.
+ * They keep a least size, which is smaller for a state of smaller amplitude. */
+static void raise_components(struct system_work *w, size_t at, vector least)
+{
+    vector amplitude = all(0);
+    for (size_t i = 0; i < w->state_count; i++)
+        amplitude = larger(load(row_of(w, w->peak, i), at), amplitude);
+    for (size_t i = 0; i < w->state_count; i++) {
+        double *row = tangent_of(w, w->error_tangents, i);
+        const vector v = load(row, at);
+        const vector own = least * (load(row_of(w, w->peak, i), at) / amplitude);
+        store(row, at, choose((absolute(v) < own) & (v != 0), choose(v < 0, -own, own), v));
+    }
+}
+
 /* Scales the growth tangent by a power of two, so that its size stays near 1. */
 static struct range renormalise(struct system_work *w, size_t at)
 {
     struct range range = {.smallest = all(INFINITY)};
     for (size_t i = 0; i < w->state_count; i++)
         extend_range(&range, absolute(load(tangent_of(w, w->error_tangents, i), at)));
+    if (any(range.smallest < COMPONENT_MIN * range.largest))
+        raise_components(w, at, COMPONENT_MIN * range.largest);
     vector shrink = rough_reciprocal(range.largest);
     for (size_t i = 0; i < w->state_count; i++) {
         double *v = tangent_of(w, w->error_tangents, i);
