@@ -20,6 +20,15 @@
 #define REACH ROW /* the lanes among which a span may lie */
 #endif
 
+/* The integrators set a tiny state to zero. A root or a power of it must stay zero while the terms
+ * of that state are of a similar size, or there would be no series until they have grown. */
+#define TERM_NEGLIGIBLE 0x1p-860
+
+static inline bits stays_zero(vector value, vector term)
+{
+    return (term == 0) | ((value == 0) & (absolute(term) < TERM_NEGLIGIBLE));
+}
+
 static void run_rate(const struct tape_code *c)
 {
     const double *a = c->a;
@@ -105,7 +114,8 @@ static void root_term(const struct tape_code *c)
         EACH
         {
             vector above = (c->a != NULL ? get(c->a, at + g) : all(0)) - s[g];
-            put(c->to, at + g, zero_or(above / (2 * get(first, at + g)), above));
+            const vector value = get(first, at + g);
+            put(c->to, at + g, choose(stays_zero(value, above), all(0), above / (2 * value)));
         }
     }
 }
@@ -185,7 +195,7 @@ static void run_power(const struct tape_code *code)
     double *to = c->to + c->n * ROW;
     for (int g = 0; c->a != NULL && g < VECTORS; g++) {
         const vector term = get(c->a, g), base = get(c->to2, g);
-        const bits vanishes = (term == 0) | ((get(c->to, g) == 0) & (base != 0));
+        const bits vanishes = stays_zero(base, term) | ((get(c->to, g) == 0) & (base != 0));
         put(c->to2 + c->n * ROW, g, choose(vanishes, all(0), term / base));
     }
     GROUPS

@@ -14,7 +14,6 @@
 #define SINGULAR_SHARE  0x1p-8 /* of the span: the longest bridge where there is no series */
 #define JUMP_MIN        1e-3   /* of a state's peak, in a usual step: what counts as a jump */
 #define USUAL_MIN       1024   /* bridges in a usual step; fewer mean that the run has just begun */
-#define FIRST_STEPS     64     /* too few to show the usual step or the size of a state */
 
 /* The time units in which one of the first terms of a series grows to the given size. */
 static double find_time_to_change(const double *series, size_t lanes, int terms, double size)
@@ -103,9 +102,8 @@ static bool is_bridge_sound(const struct system_work *w, size_t k)
 {
     for (size_t i = 0; i < w->state_count; i++) {
         double peak = row_of(w, w->peak, i)[k], error = row_of(w, w->local, i)[k];
-        bool is_starting =
-            w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + i)[k] == 0;
-        bool is_exempt = peak == 0 || is_starting || w->system->model->state[i].is_auxiliary;
+        bool is_exempt =
+            peak == 0 || is_rising_from_zero(w, i, k) || w->system->model->state[i].is_auxiliary;
         if (!(error <= BRIDGE_ERROR * peak) && !(is_exempt && isfinite(error)))
             return false;
     }

@@ -62,6 +62,18 @@ static bool pass_undefined_signal(struct system_work *w, size_t s, size_t k)
            is_below_resolution(w, &w->program.signal[s], k);
 }
 
+/* A branch such as exp(-1/s) for s > 0 overflows where s is beyond zero by its error. That is no
+ * pole, because the signal is negligible on both sides of this instant. */
+static bool is_false_overflow(const struct system_work *w, size_t s, size_t k)
+{
+    const double negligible = UNIT_ROUNDOFF * row_of(w, w->signal_peak, s)[k];
+    const double end = fabs(w->program.signal[s].series[k]);
+    const bool is_at_switch =
+        (w->crosses & w->standing & lane_bit(k)) != 0 || ends_within_crossing_error(w, k);
+    return isfinite(negligible) && fabs(row_of(w, w->signal_end, s)[k]) <= negligible &&
+           (end <= negligible || (isinf(end) && is_at_switch));
+}
+
 static void make_signal_constant(struct system_work *w, size_t s, size_t k)
 {
     const size_t terms = (size_t)w->program.order + 1;
@@ -89,6 +101,7 @@ uint32_t dense_check_signals(struct system_work *w)
         FOR_LANES (k, w->program.signal[s].state == NO_INDEX ? find_not_finite(w, rows) : 0) {
             too_long |= pass_undefined_signal(w, s, k) ? 0 : lane_bit(k);
             make_signal_constant(w, s, k);
+            rows[k] = is_false_overflow(w, s, k) ? NAN : rows[k];
             orient_pole(w, &w->program.signal[s], &rows[k], k);
         }
     }

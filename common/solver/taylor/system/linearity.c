@@ -10,7 +10,6 @@
 #define REMAINDER_FLOOR  1e-6 /* of the state's peak: a smaller remainder does not matter */
 #define REMAINDER_SAFETY 8.0  /* a step may be two time units, and only one tangent is tried */
 #define SWITCHING_MAX    0.05 /* relative error of a state that decides a switch or an event */
-#define SETTLING_STEPS   64   /* before that, a state that starts from rest may have no digits */
 #define REST_ROUNDINGS   64   /* of its rate, over a time unit: a smaller state is at rest */
 #define TRACKED_MAX      1e4 /* a larger relative error is followed only if a repetition can help */
 
@@ -51,7 +50,7 @@ static bool is_between_releases(const struct system_work *w, size_t k)
 
 static bool has_uncertain_crossings(const struct system_work *w, size_t k)
 {
-    for (size_t i = 0; w->steps[k] > SETTLING_STEPS && i < w->program.monitor_count; i++) {
+    for (size_t i = 0; w->steps[k] > FIRST_STEPS && i < w->program.monitor_count; i++) {
         const struct function *g = &w->program.monitor[i].argument;
         for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++) {
             double peak = row_of(w, w->peak, d->state)[k];
@@ -98,6 +97,16 @@ static bool is_passive(const struct system_work *w, size_t state)
     return true;
 }
 
+/* Whether the remainder of a state counts as one more error. A passive state that has just begun to
+ * grow from zero often has no correct digits. After a singular start, as that of x^2.5 from x = 0,
+ * neither have the others, until their sources have raised them. */
+static bool absorbs_remainder(const struct system_work *w, size_t state, size_t k)
+{
+    const double elapsed = fabs(w->program.time[k] - w->lane[k].initial_time);
+    return is_passive(w, state) ||
+           (is_rising_from_zero(w, state, k) && elapsed < BRIEF_SHARE * w->span[k]);
+}
+
 static bool is_large_change(const struct system_work *w, size_t i, size_t k, double *change)
 {
     double size = fabs(row_of(w, change, i)[k]), peak = row_of(w, w->peak, i)[k];
@@ -108,18 +117,16 @@ static bool is_large_change(const struct system_work *w, size_t i, size_t k, dou
 static bool has_large_change(const struct system_work *w, size_t k, double *change)
 {
     for (size_t i = 0; i < w->state_count; i++)
-        if (is_large_change(w, i, k, change) && !is_passive(w, i))
+        if (is_large_change(w, i, k, change) && !absorbs_remainder(w, i, k))
             return true;
     return false;
 }
 
-/* A passive state that has just begun to grow from zero often has no correct digits. Its remainder
- * is one more error. */
-static void add_passive_remainders(struct system_work *w, size_t k, double *remainder)
+static void add_remainders(struct system_work *w, size_t k, double *remainder)
 {
     const double scale = w->error_weight[k] * sqrt(w->steps[k] + 1);
     for (size_t i = 0; i < w->state_count; i++)
-        if (is_large_change(w, i, k, remainder) && is_passive(w, i) &&
+        if (is_large_change(w, i, k, remainder) && absorbs_remainder(w, i, k) &&
             isfinite(
                 row_of(w, remainder, i)[k])) { /* the slope of a root is infinite at its zero */
             double *v = &own_tangent_of(w, i)[k];
@@ -147,7 +154,7 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     tape_run_start(w->program.tape);
     FOR_LANES (k, lanes) {
         w->unreliable |= has_large_remainder(w, k) ? lane_bit(k) : 0;
-        add_passive_remainders(w, k, w->slope);
+        add_remainders(w, k, w->slope);
     }
     for (size_t i = 0; i < w->state_count; i++)
         FOR_LANES (k, lanes)

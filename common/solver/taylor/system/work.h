@@ -46,6 +46,7 @@
 #define INSTANT_STEPS      4096    /* times that are no more minimum steps apart count as equal */
 #define BRIEF_SHARE        0x1p-20 /* of the span: the longest time spent within rounding of a zero */
 #define STIFFNESS_INTERVAL 32      /* steps between two checks for stiffness */
+#define FIRST_STEPS        64      /* too few to show the usual step or the size of a state */
 #define GRADIENT_TERMS     7   /* of a signal; the lowest order of the tangents provides as many */
 #define POINT_CHUNK        128 /* points whose point nodes are evaluated together */
 
@@ -291,6 +292,12 @@ static inline double *own_tangent_of(const struct system_work *w, size_t state)
     return tangent_of(w, w->program.jacobian[state].factor_row % w->error_tangents, state);
 }
 
+/* Whether a state has only just started from zero, so that its peak is not yet a scale. */
+static inline bool is_rising_from_zero(const struct system_work *w, size_t state, size_t k)
+{
+    return w->steps[k] <= FIRST_STEPS && row_of(w, w->point_value, POINT_STATE + state)[k] == 0;
+}
+
 /* The derivative of a state on a lane, after tape_run_start. */
 static inline double rate_of(const struct system_work *w, size_t state, size_t k)
 {
@@ -442,7 +449,7 @@ double round_min_step(const struct system_work *w, size_t k);
 
 /* Makes those of the lanes implicit whose step size is limited by a fast decay. */
 void stiffness_detect(struct system_work *w, uint32_t lanes);
-/* Makes a lane implicit whose shortest explicit step has failed because of a fast decay. Returns
+/* Makes a lane implicit whose shortest explicit step is unstable because of a fast decay. Returns
  * false if there is none, or if that was tried a moment ago. */
 bool stiffness_rescue(struct system_work *w, size_t k);
 
