@@ -78,6 +78,29 @@ class StiffSystems(unittest.TestCase):
                 self.check(chart, np.cos(10 * k) + 1, 3)
                 assert_array_less(abs(chart["F"] - np.cos(10 * k) - 1), 1e-2)
 
+    def test_a_sensitivity_with_noisy_rates(self):
+        """Freeze-out of dark matter. The reference is a difference of neighbouring solutions."""
+        equation = "W' = 1e9*k/t^2*(0.021*t^3*exp(-2*t - W) - exp(W))"
+        start, span, k = {"W": "log(0.021)/2 - 1"}, [1, 1000], np.add.outer(K, [-1e-4, 1e-4])
+        ends = solve(equation, start, span, "W(1000)", k.ravel())["F"].reshape(k.shape)
+        chart = solve(equation, start, span, "diff(W(1000), k)")
+        assert_array_less(abs(chart["F"] - np.diff(ends)[:, 0] / 2e-4), 1e-5)
+
+    def test_an_equilibrium_close_to_a_pole(self):
+        """As in Peebles' equation, 1 - x is at first far below the tolerance, and so is the
+        distance to a pole. For the earliest starts, the decay is faster than t can resolve,
+        and errors may be infinite."""
+        chart = hs.solve(
+            "x' = 10*(1 - x - d)/(1 - x + d) - d",
+            let={"d": "exp(t - 4000)/2"},
+            start={"x": 1},
+            t={"from": "4000 - s", "to": 4000, "count": 2},
+            s=np.linspace(12, 32, 81),
+            output={"F": "x(4000)"},
+        )
+        assert_array_less(abs(chart["F"] - 0.5), chart.error["F"])
+        assert_array_less(chart.error["F"][:48], 1e-8)
+
     def test_errors_at_rest_stay_small_if_a_state_has_no_decay_of_its_own(self):
         force, pull = f"{2**30}*(v + a - b)", "k*(a + b - 1)"
         equations = [f"v' = {2**30}*(a - b)", f"a' = -{force} - {pull}", f"b' = {force} - {pull}"]

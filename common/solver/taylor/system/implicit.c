@@ -230,11 +230,23 @@ static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
     stiffness_reconsider(w, k);
 }
 
+static void keep_divisors(const struct system_work *w, size_t k)
+{
+    struct lane_step *s = w->stiff->lane[k];
+    for (size_t i = 0; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        const bool is_watched = graph_marks_zero(m->kind) && m->uses_state;
+        s->start_divisor[i] = is_watched ? m->argument.series[k] : 0;
+    }
+}
+
 void implicit_step(struct system_work *w, uint32_t lanes)
 {
     w->stepping_implicitly = lanes;
     if (lanes == 0)
         return;
+    FOR_LANES (k, lanes)
+        keep_divisors(w, k);
     stages_solve(w, lanes);
     FOR_LANES (k, lanes)
         judge_step(w, k, w->stiff->lane[k]);
@@ -296,11 +308,22 @@ void implicit_propagate(struct system_work *w, size_t k)
     }
 }
 
+/* The zero of a divisor is left to explicit steps, unless it is closer than t can resolve. A step
+ * that passes it may be a false solution of the collocation equations, beyond a pole. */
+static bool has_passed_pole(const struct system_work *w, size_t k)
+{
+    for (size_t i = 0; i < w->program.monitor_count; i++)
+        if (w->stiff->lane[k]->start_divisor[i] * w->program.monitor[i].argument.series[k] < 0)
+            return true;
+    return false;
+}
+
 void implicit_set_local_errors(struct system_work *w, size_t k)
 {
     const struct lane_step *s = w->stiff->lane[k];
     for (size_t i = 0; i < w->state_count; i++)
         row_of(w, w->local, i)[k] = s->local[i];
+    w->grazed |= has_passed_pole(w, k) ? lane_bit(k) & ~w->crosses : 0;
     /* A smaller tolerance locates a crossing better, even if the states are at rest. */
     if ((w->crosses & lane_bit(k)) != 0 && s->value_error[w->lane[k].crossing.monitor] > 0)
         w->truncation[k] += s->tolerance;

@@ -32,7 +32,8 @@ struct lane_step {
     double skip_due, skip_delay; /* in steps; see stiffness_skip_gap */
     int slow_steps, leaps, trusted_limits;
     bool has_failed;
-    bool is_repeated; /* the last step was rejected, so this one has the same start */
+    bool needs_matrix; /* for the next iteration */
+    bool is_repeated;  /* the last step was rejected, so this one has the same start */
 
     struct stage_values *increment, *correction, *noise; /* [state] */
     struct stage_values *jacobian;                       /* [entry] times the step */
@@ -41,7 +42,8 @@ struct lane_step {
     double *start, *size, *trend, *local; /* [state]; trend is the derivative after the last step */
     double *error;                        /* [state] the truncation error of the polynomial */
     double *polynomial;                   /* [state][STAGES + 1] of the last step */
-    double *value_error;                  /* [function] of its polynomial between the nodes */
+    double *start_divisor; /* [monitor] see has_passed_pole in implicit.c; 0 for other monitors */
+    double *value_error;   /* [function] of its polynomial between the nodes */
 };
 
 struct implicit {

@@ -44,13 +44,14 @@ static struct lane_step *create_step(const struct implicit *shared, enum isa isa
     s->jacobian = s->noise + n;
     s->value = s->jacobian + shared->sparsity.count;
     s->response = s->value + functions;
-    s->start = mem_alloc((5 + STAGES + 1) * n + functions, sizeof *s->start);
+    s->start = mem_alloc((5 + STAGES + 1) * n + 2 * functions, sizeof *s->start);
     s->size = s->start + n;
     s->trend = s->size + n;
     s->local = s->trend + n;
     s->error = s->local + n;
     s->value_error = s->error + n;
-    s->polynomial = s->value_error + functions;
+    s->start_divisor = s->value_error + functions;
+    s->polynomial = s->start_divisor + functions;
     return s;
 }
 

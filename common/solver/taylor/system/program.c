@@ -76,6 +76,7 @@ static void add_monitor(struct builder *b, struct monitor monitor, int argument,
     b->switch_node = mem_resize(b->switch_node, i + 1, sizeof *b->switch_node);
     p->monitor[i] = monitor;
     p->monitor[i].range = graph_find_range(b->graph, argument);
+    p->monitor[i].uses_state = b->graph->node[argument].may_slide;
     p->monitor[i].is_in_signal = switch_node >= b->rhs_end && switch_node < b->signal_end;
     b->switch_node[i] = switch_node;
     add_function(b, argument, TAPE_ALL);
@@ -132,9 +133,9 @@ static void differentiate_functions(struct builder *b)
     graph_noises(b->graph, root, count, result);
     for (size_t f = 0; f < count; f++)
         b->function[f].noise = result[f];
-    for (size_t i = 0; i < p->monitor_count; i++) { /* for bridge.c */
+    for (size_t i = 0; i < p->monitor_count; i++) { /* for bridging and implicit steps */
         struct function_nodes *argument = &b->function[p->function_count + i];
-        if (p->monitor[i].kind == GRAPH_FALL)
+        if (graph_marks_zero(p->monitor[i].kind))
             argument->noise = graph_noise(b->graph, argument->value);
     }
     graph_slopes(b->graph, root, count, GRAPH_T, result);

@@ -88,6 +88,7 @@ struct monitor {
     struct plane plane; /* of such a switch; all NULL unless it is one of several, and flat */
     const double *push; /* of a weight: see struct surface */
     bool is_weight;
+    bool uses_state;    /* a mark has no partials that would show it */
     bool is_in_signal;  /* a signal has this switch, and no right-hand side does */
     bool is_continuous; /* see struct graph_node */
     bool is_kink; /* the sensitivities move this switch, and assume that no rate jumps at it */

@@ -84,6 +84,15 @@ void round_stand_still(struct system_work *w, size_t k, double next_unit)
     w->standing |= lane_bit(k);
 }
 
+/* Across a fast decay, a bridging step would be unstable. The next step is then an implicit one. */
+static void replace_short_step(struct system_work *w, size_t k, double shortest)
+{
+    if (stiffness_rescue(w, k))
+        round_stand_still(w, k, 1);
+    else
+        bridge_singularity(w, k, shortest);
+}
+
 static void decide_step(struct system_work *w, size_t k)
 {
     double unit = fabs(w->program.unit[k]), step = w->natural_step[k];
@@ -97,7 +106,7 @@ static void decide_step(struct system_work *w, size_t k)
     else if (step < RESCALE_STEP && unit > shortest)
         round_stand_still(w, k, find_greater(step, RESCALE_STEP / 16));
     else if (step * unit < find_lesser(shortest, rest))
-        bridge_singularity(w, k, shortest);
+        replace_short_step(w, k, shortest);
     else
         round_end_step_at(w, k, step * unit < rest ? step : 2 * step);
 }

@@ -8,11 +8,13 @@
 #include <string.h>
 
 #define NEWTON_MAX        10
-#define REFACTOR_CHANGE   1e-5 /* a larger relative correction outdates the Jacobian */
-#define ROUNDING_CHANGE   1e-9 /* a smaller one that no longer falls is rounding error */
-#define NOISY_CHANGE_MAX  1e-5 /* see is_due_to_noise */
-#define OUTDATED_MOTION   1e-6 /* see has_outdated_functions */
-#define EXTRAPOLATION_MAX 1e-2 /* of a state: the last term of a polynomial beyond its step */
+#define REFACTOR_CHANGE   1e-5    /* a larger relative correction outdates the Jacobian */
+#define CONTRACTION_MAX   0.03    /* so does one that is a larger part of the last one, ... */
+#define SLOW_CHANGE_MIN   0x1p-46 /* ... unless it is this small */
+#define ROUNDING_CHANGE   1e-9    /* a smaller one that no longer falls is rounding error */
+#define NOISY_CHANGE_MAX  1e-5    /* see is_due_to_noise */
+#define OUTDATED_MOTION   1e-6    /* see has_outdated_functions */
+#define EXTRAPOLATION_MAX 1e-2    /* of a state: the last term of a polynomial beyond its step */
 #define TOLERANCE_MIN     0x1p-50
 #define TOLERANCE_MAX     0x1p-24 /* a less accurate step may push a state over a fold */
 #define DOUBTFUL_DELAY    (16 * STIFFNESS_INTERVAL) /* reached after four attempts in vain */
@@ -46,7 +48,8 @@ static void predict_increments(struct lane_step *s, size_t i)
         last_term *= 0.5 + ratio;
     const double from = s->is_repeated ? 0 : 1, start = evaluate(c, from);
     double change = ratio > 0 && !s->is_repeated ? s->trend[i] * s->step : 0;
-    bool is_smooth = ratio > 0 && last_term < EXTRAPOLATION_MAX * s->size[i];
+    const double bend = (fabs(c[2]) + fabs(c[3])) * ratio * ratio; /* that a straight line omits */
+    bool is_smooth = last_term < find_lesser(EXTRAPOLATION_MAX * s->size[i], bend);
     for (size_t j = 0; j < STAGES; j++)
         s->increment[i].at[j] = is_smooth ? evaluate(c, from + ratio * collocation_node[j]) - start
                                           : change * collocation_node[j];
@@ -60,6 +63,7 @@ static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
     s->step = w->step[k] * unit;
     s->change = INFINITY;
     s->has_failed = false;
+    s->needs_matrix = true;
     s->tolerance = choose_tolerance(w, k);
     w->start_time[k] = w->program.time[k];
     for (size_t i = 0; i < n; i++) {
@@ -68,13 +72,7 @@ static void begin_step(struct system_work *w, size_t k, struct lane_step *s)
     }
 }
 
-/* Whether the next iteration needs a new matrix. */
-static bool is_outdated(const struct system_work *w, const struct lane_step *s, int iteration)
-{
-    return iteration == 0 || (s->change > REFACTOR_CHANGE && !w->program.is_linear);
-}
-
-static void read_node(const struct system_work *w, size_t k, size_t j, int iteration)
+static void read_node(const struct system_work *w, size_t k, size_t j)
 {
     const struct lane_step *s = w->stiff->lane[k];
     const size_t n = w->state_count, functions = w->stiff->function_count;
@@ -86,7 +84,7 @@ static void read_node(const struct system_work *w, size_t k, size_t j, int itera
             noise != NULL && isfinite(noise[k]) ? UNIT_ROUNDOFF * fabs(h) * noise[k] : 0;
     }
     struct stage_values *entry = s->jacobian;
-    for (size_t i = is_outdated(w, s, iteration) ? 0 : n; i < n; i++) {
+    for (size_t i = s->needs_matrix ? 0 : n; i < n; i++) {
         const struct function *f = &w->program.rhs[i];
         for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
             entry++->at[j] = isfinite(d->value[k]) ? h * d->value[k] : 0;
@@ -209,21 +207,27 @@ static bool has_outdated_functions(const struct system_work *w, const struct lan
     return false;
 }
 
-/* Returns whether the lane needs another iteration. */
+/* Returns whether the lane needs another iteration. The Jacobian may vary on a much smaller scale
+ * than a state, as it does with 1 - x for x near 1, so slow convergence outdates it too. A stall
+ * is put down to rounding only if the matrix is not outdated. */
 static bool iterate(const struct system_work *w, size_t k, struct lane_step *s, int iteration)
 {
     struct iteration_matrix *m = &s->matrix;
     const double before = s->change;
-    if (is_outdated(w, s, iteration))
+    const bool is_fresh = s->needs_matrix;
+    if (is_fresh)
         iteration_matrix_factor(m, s->jacobian);
     m->kernel->subtract_derivative(m, s->increment, s->correction);
     m->kernel->solve(m, s->correction, 1);
     s->change = apply_correction(w, s);
+    const bool is_slow = s->change > find_greater(CONTRACTION_MAX * before, SLOW_CHANGE_MIN);
+    s->needs_matrix = !w->program.is_linear && (s->change > REFACTOR_CHANGE || is_slow);
     if (iteration == 0 && isfinite(s->change) && has_outdated_functions(w, s))
         return true;
-    bool is_stalled = !(s->change < 0.5 * before);
-    if (s->change < 0.01 * s->tolerance ||
-        (is_stalled && (is_rounding_error(w, k, s) || is_due_to_noise(w, k, s))))
+    if (s->change < 0.01 * s->tolerance)
+        return false;
+    const bool is_stalled = !(s->change < 0.5 * before) && (is_fresh || !s->needs_matrix);
+    if (is_stalled && (is_rounding_error(w, k, s) || is_due_to_noise(w, k, s)))
         return false;
     s->has_failed =
         !isfinite(s->change) || (is_stalled && iteration > 2) || iteration + 1 == NEWTON_MAX;
@@ -237,7 +241,7 @@ static void iterate_lanes(struct system_work *w, uint32_t all)
         for (size_t j = 0; j < STAGES; j++) {
             visit_node(w, lanes, j, false);
             FOR_LANES (k, lanes)
-                read_node(w, k, j, iteration);
+                read_node(w, k, j);
         }
         FOR_LANES (k, lanes) {
             lanes &= iterate(w, k, w->stiff->lane[k], iteration) ? ~(uint32_t)0 : ~lane_bit(k);

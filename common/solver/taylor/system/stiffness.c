@@ -82,14 +82,21 @@ void stiffness_detect(struct system_work *w, uint32_t lanes)
     }
 }
 
+/* Whether the decay at the present state is faster than the resolution of time. */
+static bool exceeds_resolution(const struct system_work *w, size_t k)
+{
+    const double decay_time = fabs(w->program.unit[k]) / find_decay(w, k);
+    return decay_time > 0 && decay_time < 2 * round_min_step(w, k);
+}
+
 bool stiffness_rescue(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     double min = round_min_step(w, k), decay_time = fabs(w->program.unit[k]) / find_decay(w, k);
-    double progress = fabs(w->start_time[k] - l->rescue_time);
-    if (!(decay_time > 0 && decay_time < 2 * min && progress > 4 * LEAPS_MAX * SHORTEST_STEP * min))
+    double progress = fabs(w->program.time[k] - l->rescue_time);
+    if (!(exceeds_resolution(w, k) && progress > 4 * LEAPS_MAX * SHORTEST_STEP * min))
         return false;
-    l->rescue_time = w->start_time[k];
+    l->rescue_time = w->program.time[k];
     l->bridges = 0;
     make_implicit(w, k, 0, EXPLICIT_REACH * decay_time);
     return true;
@@ -98,7 +105,8 @@ bool stiffness_rescue(struct system_work *w, size_t k)
 bool stiffness_must_leap(const struct system_work *w, size_t k)
 {
     const struct lane_step *s = w->stiff->lane[k];
-    return s->explicit_step < SHORTEST_STEP * round_min_step(w, k) && s->leaps < LEAPS_MAX;
+    const bool is_too_fast = s->explicit_step < SHORTEST_STEP * round_min_step(w, k);
+    return (is_too_fast || exceeds_resolution(w, k)) && s->leaps < LEAPS_MAX;
 }
 
 /* The next attempt waits the longer, the more attempts were in vain. */
@@ -107,7 +115,8 @@ void stiffness_reconsider(struct system_work *w, size_t k)
     struct lane_step *s = w->stiff->lane[k];
     if (stiffness_must_leap(w, k)) {
         double shortest = SHORTEST_STEP * round_min_step(w, k);
-        s->leaps = s->next_step < shortest ? s->leaps + (s->step < 2 * shortest) : 0;
+        const int weight = s->step >= 2 * shortest ? 0 : s->has_failed ? LEAPS_MAX / 4 : 1;
+        s->leaps = s->next_step < shortest ? s->leaps + weight : 0;
         s->next_step = find_greater(s->next_step, shortest);
         return;
     }
