@@ -258,8 +258,21 @@ static bool is_divisor(const struct graph *g, int node)
     return false;
 }
 
+/* Returns owned flags for the nodes that vary with a GRAPH_MAGNITUDE, as abs(dz) on dz = 0 does. */
+static bool *find_limits(const struct graph *g)
+{
+    bool *is_limit = mem_alloc((size_t)g->count, sizeof *is_limit);
+    for (int n = 0; n < g->count; n++) {
+        const struct graph_node *x = &g->node[n];
+        const bool inherits = (x->a >= 0 && is_limit[x->a]) || (x->b >= 0 && is_limit[x->b]);
+        is_limit[n] = x->op == GRAPH_MAGNITUDE || (inherits && !is_switch(x));
+    }
+    return is_limit;
+}
+
 static void read_switches(struct equation *e, const struct switch_nodes *nodes)
 {
+    bool *is_limit = find_limits(&e->graph);
     for (size_t i = 0; i < e->switch_count; i++) {
         const struct graph_node *n = &e->graph.node[nodes[i].node];
         struct switch_rows *s = &e->switches[i];
@@ -268,6 +281,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
         s->side = tape_row_of(e->tape, nodes[i].node);
         s->ceiling = n->op == GRAPH_CEILING ? tape_row_of(e->tape, n->b) : NULL;
         s->kind = n->op;
+        s->is_limit = is_limit[n->a];
         s->range = graph_find_range(&e->graph, n->a);
         s->is_divisor = graph_marks_zero(n->op) && is_divisor(&e->graph, n->a);
         for (size_t j = 0; j < i && (n->op == GRAPH_LIFT || n->op == GRAPH_DROP); j++)
@@ -285,6 +299,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
             s->by_dz[c] = find_row(e, nodes[i].by[c][1]);
         }
     }
+    mem_free(is_limit);
 }
 
 static int depends_on_state(const struct graph *g, int node, int count)

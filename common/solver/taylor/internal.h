@@ -81,6 +81,7 @@ struct switch_rows {
     const double *noise; /* the rounding error of the argument in units of 2^-53; NULL: none */
     enum graph_op kind;
     struct graph_range range; /* of the argument */
+    bool is_limit;            /* the argument is taken beside a surface, so its 0 is not exact */
     bool is_divisor; /* the argument of a GRAPH_FALL, ... */
     tape_row peak;   /* ... and its largest value since it last changed its sign */
     /* Of LIFT and DROP, which comes right after it: */
@@ -318,7 +319,8 @@ void switches_limit(struct ode_work *w);
 /* Steps end where an argument leaves its side. */
 void switches_find(struct ode_work *w);
 /* Lanes that have passed a switch unseen, by a rounding, and whose f is not a number there turn to
- * the other side. Returns whether there are any. */
+ * the other side. Returns whether there are any. The tape must have the series; they are computed
+ * again if the side of a locally constant argument changes first. */
 int switches_cross(struct ode_work *w);
 /* What the place of a jump was off by, now that f after it is known. */
 void switches_settle(struct ode_work *w, size_t k);

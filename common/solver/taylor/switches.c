@@ -13,6 +13,8 @@
 #define REST_SHARE 1e3  /* ... and at a switch, times what z may lack */
 #define SAY        1e-2 /* of z' in the argument of a switch, beside that of z */
 
+#define UPDATES_MAX (3 * NESTED_MOST) /* of the sides; one that rests on its level takes more */
+
 #define DIVISOR_MIN 1e-4 /* of its peak: a smaller divisor is checked for a pole */
 #define OVERSHOOT_MAX 0.01 /* relative change of z' by the correction for a late or early jump */
 
@@ -23,12 +25,12 @@ static int is_mark(const struct switch_rows *s)
     return s->kind >= GRAPH_RISE;
 }
 
-static double side_of(const struct switch_rows *s, size_t k, enum ending ending)
+static double side_of(const struct switch_rows *s, size_t k, double at_zero)
 {
     double x = s->argument[k];
     if (s->kind == GRAPH_FLOOR)
         return floor(x);
-    return x > 0 ? 1 : x < 0 ? -1 : ending == ENDING_NEW ? 1 : s->side[k];
+    return x > 0 ? 1 : x < 0 ? -1 : at_zero;
 }
 
 /* The value of the argument at which a lane has changed sides. */
@@ -51,8 +53,20 @@ static int has_passed(const struct ode_work *w, size_t k, size_t index)
     return has;
 }
 
-/* Returns whether any side of lane k has changed. */
-static int set_sides(struct ode_work *w, size_t k)
+static bool is_on_level(const struct switch_rows *s, size_t k)
+{
+    return s->argument[k] == (s->kind == GRAPH_FLOOR ? floor(s->argument[k]) : 0);
+}
+
+/* Whether the argument is on a level that bounds its present side. */
+static bool is_on_bound(const struct switch_rows *s, size_t k)
+{
+    return is_on_level(s, k) && (s->kind == GRAPH_SIGN || s->argument[k] == s->side[k] + 1);
+}
+
+/* Returns whether any side of lane k has changed. The sides that set_resting_sides has chosen on a
+ * level are kept. So is that of a wave at its crest, however long rounding holds it there. */
+static int set_sides(struct ode_work *w, size_t k, bool has_resting)
 {
     const struct lane *l = &w->lane[k];
     int changed = 0;
@@ -61,7 +75,10 @@ static int set_sides(struct ode_work *w, size_t k)
         if (is_mark(s) || s->held != NULL || l->surface == i ||
             (w->ending[k] == ENDING_SWITCH && l->flipped == i) || has_passed(w, k, i))
             continue;
-        double side = side_of(s, k, w->ending[k]);
+        const bool is_new = w->ending[k] == ENDING_NEW;
+        if ((has_resting || (!is_new && s->argument[k] == s->range.high)) && is_on_bound(s, k))
+            continue;
+        double side = side_of(s, k, is_new ? 1 : s->side[k]);
         changed |= side != s->side[k];
         s->side[k] = side;
     }
@@ -71,6 +88,71 @@ static int set_sides(struct ode_work *w, size_t k)
 static double slope_of(const double *row, size_t k)
 {
     return row != NULL ? row[k] : 0;
+}
+
+static bool has_gradient(const struct ode_work *w, const struct switch_rows *s, size_t k)
+{
+    bool has = false;
+    for (int c = 0; c < w->equation.count; c++)
+        has |= slope_of(s->by_z[c], k) != 0 || slope_of(s->by_dz[c], k) != 0;
+    return has;
+}
+
+/* The first term of an argument's series that is not 0, apart from the constant one; or 0. */
+static double find_trend(const struct switch_rows *s, size_t k)
+{
+    double term = 0;
+    for (int i = 1; i < s->terms && term == 0; i++)
+        term = s->argument[(size_t)i * LANES + k];
+    return term;
+}
+
+/* An argument that is locally constant, as floor(t) - 5 or max(z, 0) may be, crosses no level. Its
+ * value alone decides the side, which is 0 for the sign of 0. One that leaves its level from there,
+ * or tangentially, takes the side towards which it moves. */
+static double find_resting_side(const struct ode_work *w, const struct switch_rows *s, size_t k)
+{
+    const double trend = find_trend(s, k);
+    if (trend == 0)
+        return has_gradient(w, s, k) ? s->side[k] : side_of(s, k, 0);
+    const bool is_tangent = is_on_level(s, k) && s->argument[LANES + k] == 0;
+    if (s->kind == GRAPH_FLOOR)
+        return is_tangent ? s->argument[k] - (trend < 0) : s->side[k];
+    return is_tangent || s->side[k] == 0 ? side_of(s, k, copysign(1, trend)) : s->side[k];
+}
+
+/* Whether a lane needs find_resting_side. */
+static bool may_rest(const struct ode_work *w, const struct switch_rows *s, size_t k)
+{
+    if (s->kind == GRAPH_SIGN && s->side[k] == 0)
+        return true;
+    return w->ending[k] != ENDING_SMOOTH && !isnan(s->argument[k]) && !has_gradient(w, s, k) &&
+           (is_on_level(s, k) || side_of(s, k, 0) != s->side[k]);
+}
+
+/* Returns whether any side has changed. If the tape does not have the series yet, they are computed
+ * when needed, and only arguments that may just have jumped are examined. */
+static bool set_resting_sides(struct ode_work *w, bool has_series)
+{
+    const bool takes_all = has_series;
+    bool changed = false;
+    for (size_t i = 0; i < w->equation.switch_count; i++) {
+        const struct switch_rows *s = &w->equation.switches[i];
+        for (size_t k = 0; s->kind <= GRAPH_FLOOR && !s->is_limit && k < LANES; k++) {
+            const bool is_continuous = w->ending[k] == ENDING_SMOOTH ||
+                                       (w->ending[k] == ENDING_SWITCH && w->lane[k].flipped == i);
+            if (w->lane[k].point == NONE || (is_continuous && !takes_all) || !may_rest(w, s, k))
+                continue;
+            if (!has_series && s->terms > 1) {
+                tape_run(w->equation.tape);
+                has_series = true;
+            }
+            const double side = find_resting_side(w, s, k);
+            changed |= side != s->side[k];
+            s->side[k] = side;
+        }
+    }
+    return changed;
 }
 
 /* Time has steps of its own, and errors were put right: a lane may stand just before its switch,
@@ -161,7 +243,7 @@ static uint32_t find_pinned(struct ode_work *w, const struct switch_rows *s)
     tape_row upper;
     for (size_t k = 0; c >= w->o->first && by_z != NULL && s->by_dz[c] == NULL && k < LANES; k++)
         if (w->ending[k] == ENDING_NEW && w->lane[k].point != NONE && s->argument[k] == 0 &&
-            find_rate(w, s, k) == 0) {
+            s->side[k] > 0 && find_rate(w, s, k) == 0) {
             lanes |= (uint32_t)1 << k;
             upper[k] = by_z[k] * ddz[k];
             s->side[k] = -1;
@@ -182,16 +264,19 @@ static uint32_t find_pinned(struct ode_work *w, const struct switch_rows *s)
 void switches_set(struct ode_work *w)
 {
     int changed = 0;
+    bool has_resting = false;
     w->pinned = 0;
     for (size_t k = 0; k < LANES; k++)
         changed |= w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE;
     stand_at_switches(w);
-    for (int i = 0; changed && i < NESTED_MOST; i++) {
+    for (int i = 0; changed && i < UPDATES_MAX; i++) {
         tape_run_start(w->equation.tape);
         changed = 0;
         for (size_t k = 0; k < LANES; k++)
             if (w->ending[k] != ENDING_SMOOTH && w->lane[k].point != NONE)
-                changed |= set_sides(w, k);
+                changed |= set_sides(w, k, has_resting);
+        if (!changed)
+            changed = has_resting = set_resting_sides(w, false);
     }
     for (size_t i = 0; i < w->equation.switch_count; i++)
         if (w->equation.switches[i].kind == GRAPH_SIGN) {
@@ -514,6 +599,8 @@ static void turn_side(struct ode_work *w, size_t k, size_t index)
 int switches_cross(struct ode_work *w)
 {
     int crossed = 0;
+    for (int i = 0; i < NESTED_MOST && set_resting_sides(w, true); i++)
+        tape_run(w->equation.tape);
     for (size_t k = 0; k < LANES; k++) {
         if (w->lane[k].point == NONE || w->lane[k].at_once > NESTED_MOST ||
             ode_work_is_defined(w, k))

@@ -1,0 +1,60 @@
+"""Switches of the second-order Taylor method whose arguments rest exactly on their levels."""
+
+import math
+import unittest
+
+import hillsweep as hs
+
+END = 12.0
+PI = math.pi
+
+# Forcing terms, and the intervals on which they are 1. Elsewhere they are 0.
+FORCES = {
+    "floor(t) >= 5": [(5, END)],
+    "floor(t) == 5": [(5, 6)],
+    "mod(floor(t), 7) < 5": [(0, 5), (7, END)],
+    "sign(sin(t)) == 1": [(0, PI), (2 * PI, 3 * PI)],
+    "max(sin(t), 0) > 0": [(0, PI), (2 * PI, 3 * PI)],
+    "sign(max(sin(t), 0))": [(0, PI), (2 * PI, 3 * PI)],
+    "ceil(max(sin(t), 0)/2)": [(0, PI), (2 * PI, 3 * PI)],
+    "min(t, 5) < 5": [(0, 5)],
+    "max(t - 3, 0)^2 > 0": [(3, END)],
+    "(floor(t/2) < 3) == 1": [(0, 6)],
+}
+
+
+def solve_ddz(ddz, start):
+    return hs.solve(ddz=ddz, start=start, t=END, output={"o": f"z({END})"}, threads=1)
+
+
+class RestingSwitch(unittest.TestCase):
+    def check(self, chart, exact):
+        self.assertLess(float(chart.error["o"]), 1e-8)
+        self.assertLessEqual(abs(float(chart["o"]) - exact), float(chart.error["o"]) + 1e-15)
+
+    def test_forcing_terms(self):
+        for force, intervals in FORCES.items():
+            exact = sum(math.cos(END - b) - math.cos(END - a) for a, b in intervals)
+            with self.subTest(force):
+                start, output = {"x": 0, "x'": 0}, {"o": f"x({END})"}
+                self.check(
+                    hs.solve(f"x'' + x = ({force})", start=start, t=END, output=output), exact
+                )
+                self.check(solve_ddz(f"-z + ({force})", [0, 0]), exact)
+
+    def test_functions_of_the_state(self):
+        for resting, crossing in [
+            ("floor(z) >= 0", "z > 0"),
+            ("sign(z) == 1", "z > 0"),
+            ("max(z, 0) > 0", "z > 0"),
+            ("min(z, 0.5) < 0.5", "z < 0.5"),
+            ("-sign(max(dz, 0))", "-(dz > 0)"),
+            ("-4*sign(dz) + 9*(max(sin(t), 0) > 0)", "-4*sign(dz) + 9*(sin(t) > 0)"),
+        ]:
+            with self.subTest(resting):
+                a, b = (solve_ddz(f"-z - z^3/10 + ({f})/5", [0.3, 1]) for f in (resting, crossing))
+                self.assertAlmostEqual(float(a["o"]), float(b["o"]), delta=1e-8)
+
+
+if __name__ == "__main__":
+    unittest.main()
