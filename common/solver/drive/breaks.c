@@ -19,6 +19,9 @@
 #define DOUBLED 30      /* times at most a bracket is */
 #define NOISE   1e3 /* times what is nothing: in shorter segments, beside poles, nothing is known */
 
+#define TOUCH_ERRORS 4.0 /* an argument that is further from a level has left it */
+#define TOUCH_ROOM   256 /* widths: the samples of a shorter segment may lie on the plateau */
+
 /* Levels of one argument that are tried, for each break that is allowed. A segment's bounds include
  * some that it does not reach. */
 enum { LEVELS_PER_BREAK = 16 };
@@ -39,6 +42,7 @@ void breaks_fini(struct breaks *b)
 {
     mem_free(b->t);
     mem_free(b->off);
+    mem_free(b->touches.list);
     memset(b, 0, sizeof *b);
 }
 
@@ -164,6 +168,60 @@ static struct zeros zeros_of(const struct series *value, const struct series *sl
 
 /* ---- an argument ---- */
 
+struct range {
+    double low, high;
+};
+
+static struct range read_range(struct expr_part p, const struct range *result)
+{
+    if (p.kind == EXPR_PART_RESULT)
+        return result[p.index];
+    return p.kind == EXPR_PART_CONSTANT ? (struct range){p.value, p.value}
+                                        : (struct range){-INFINITY, INFINITY};
+}
+
+/* `names` has a space before and after each name. */
+static bool is_among(const char *name, const char *names)
+{
+    const char *at = strstr(names, name);
+    return at != NULL && at[-1] == ' ' && at[strlen(name)] == ' ';
+}
+
+static struct range apply_range(const char *name, struct range a, struct range b)
+{
+    if (is_among(name, " sin cos "))
+        return (struct range){-1, 1};
+    if (is_among(name, " neg sub ")) {
+        a = name[0] == 'n' ? (struct range){0, 0} : a;
+        return (struct range){a.low - b.high, a.high - b.low};
+    }
+    if (is_among(name, " add "))
+        return (struct range){a.low + b.low, a.high + b.high};
+    const double size = fmax(-a.low, a.high);
+    if (is_among(name, " abs "))
+        return (struct range){0, size};
+    if (is_among(name, " powi ") && b.low == 2)
+        return (struct range){0, size * size};
+    if (is_among(name, " div ") && b.low == b.high)
+        return (struct range){fmin(a.low / b.low, a.high / b.low), fmax(a.low / b.low, a.high / b.low)};
+    if (!is_among(name, " mul "))
+        return (struct range){-INFINITY, INFINITY};
+    const double p[] = {a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high};
+    return (struct range){fmin(fmin(p[0], p[1]), fmin(p[2], p[3])),
+                          fmax(fmax(p[0], p[1]), fmax(p[2], p[3]))};
+}
+
+/* The range of sums and products of sines, by interval arithmetic without outward rounding. */
+static struct range find_range(const struct expr *e)
+{
+    struct range result[EXPR_PARTS];
+    for (size_t i = 0; i < expr_step_count(e); i++) {
+        const struct expr_step s = expr_step(e, i);
+        result[s.to] = apply_range(s.name, read_range(s.a, result), read_range(s.b, result));
+    }
+    return read_range(expr_result(e), result);
+}
+
 struct search {
     struct breaks *known;
     struct breaks found; /* new ones, kept apart so that they are added near the end of a list */
@@ -172,7 +230,9 @@ struct search {
     double from, to, near, narrow; /* the whole time, what of it is nothing, and what is little */
     const struct segment *at;      /* of the argument's curve, ... */
     struct series value, slope, bend;
-    size_t levels; /* tried so far */
+    size_t levels;      /* tried so far */
+    bool jumps;         /* the function does so at the levels */
+    struct range range; /* of the argument */
 };
 
 static double time_of(const struct search *s, double x)
@@ -252,6 +312,32 @@ static double nearest_level(const struct expr_switch *s, double value)
     return s->every > 0 ? s->at + s->every * floor((value - s->at) / s->every + 0.5) : s->at;
 }
 
+static bool is_on_level(struct search *s, double t, double level)
+{
+    double off;
+    const double distance = fabs(value_at(s, fmin(fmax(t, s->from), s->to), level, &off));
+    return distance <= TOUCH_ERRORS * off;
+}
+
+/* Lists an extremum at t if rounding keeps the argument on the level on both sides of it. */
+static void note_touch(struct search *s, double t, double level)
+{
+    struct touches *all = &s->known->touches;
+    double width = s->near;
+    while (width < s->to - s->from && is_on_level(s, t - width, level) &&
+           is_on_level(s, t + width, level))
+        width *= 2;
+    if (width < NOISE * s->near || width >= s->to - s->from)
+        return;
+    note_break(s, t, 0);
+    const size_t at = SEARCH_FIRST(0, all->count, i, all->list[i].t < t);
+    if ((all->count & (all->count - 1)) == 0)
+        all->list = mem_resize(all->list, 2 * all->count + 1, sizeof *all->list);
+    memmove(all->list + at + 1, all->list + at, (all->count++ - at) * sizeof *all->list);
+    all->list[at] = (struct touch){fmin(fmax(t, s->from), s->to), width,
+                                   level <= s->range.low || level >= s->range.high};
+}
+
 /* An extremum is a kink where it touches a level, as in sqrt(x^2), and narrow where the argument
  * has doubled its distance soon. */
 static void find_extrema(struct search *s)
@@ -263,6 +349,8 @@ static void find_extrema(struct search *s)
         double far = s->s->kind == EXPR_SWITCH_BREAK ? fabs(value - nearest_level(s->s, value)) : 1;
         if (far * half * half < bend * s->narrow * s->narrow)
             note_break(s, time_of(s, z.x[i]), 0);
+        if (s->jumps)
+            note_touch(s, time_of(s, z.x[i]), nearest_level(s->s, value));
     }
 }
 
@@ -339,7 +427,8 @@ static int search_argument(struct search *s, const struct gauss *g, struct err *
                               .to = s->to,
                               .stops = s->known->t,
                               .stop_count = s->known->count,
-                              .has_all_stops = 1};
+                              .has_all_stops = 1,
+                              .touches = s->known->touches};
     int rc = 0;
     for (size_t count = 0; rc == 0 && span.from < s->to && has_room(s);) {
         struct curve c = {0};
@@ -382,7 +471,10 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
                            .from = from,
                            .to = to,
                            .near = 4 * DBL_EPSILON * fmax(fabs(from), fabs(to)),
-                           .narrow = NARROW * (to - from)};
+                           .narrow = NARROW * (to - from),
+                           .jumps = is_among(expr_step(f->expr, i).name,
+                                             " sign step floor ceil round mod atan2 "),
+                           .range = find_range(w.argument)};
         breaks_init(&s.found, NULL, 0);
         /* Steps come in order: those within the argument have been looked at. */
         rc = search_argument(&s, g, err);
@@ -393,8 +485,27 @@ int breaks_find(struct breaks *b, const struct function *f, const struct gauss *
     return rc;
 }
 
-void breaks_blur(const struct breaks *b, struct curve *c)
+/* A plateau is an error if the exact argument may cross the level, or if the curve follows it. */
+static void blur_touch(const struct touch *touch, struct function *f, struct curve *c)
 {
+    const double from = c->segments[0].t0, to = c->segments[c->count - 1].t1;
+    for (int side = -1; side <= 1; side += 2) {
+        const double t[] = {touch->t, touch->t + side * touch->width};
+        double value[2], error[2], noise[2];
+        if (fmin(t[0], t[1]) < from || fmax(t[0], t[1]) > to ||
+            function_eval(f, 2, t, value, error, noise, NULL) != 0)
+            continue;
+        const struct segment *inner = &c->segments[curve_find(c, t[0] + (t[1] - t[0]) / 64, 0)];
+        struct segment *s = &c->segments[curve_find(c, t[1], 0)];
+        if (!touch->is_exact || inner->t1 - inner->t0 < TOUCH_ROOM * touch->width)
+            s->error += fabs(value[1] - value[0]) * touch->width / (s->t1 - s->t0);
+    }
+}
+
+void breaks_blur(const struct breaks *b, struct function *f, struct curve *c)
+{
+    for (size_t i = 0; i < b->touches.count && c->count > 0; i++)
+        blur_touch(&b->touches.list[i], f, c);
     for (size_t i = 0; i < b->count && c->count > 0; i++) {
         size_t after = curve_find(c, b->t[i], 0);
         if (!(b->off[i] > 0) || after == 0 || c->segments[after].t0 != b->t[i])

@@ -11,6 +11,7 @@ struct breaks {
     double *off; /* by how much each may be misplaced */
     size_t count, cap;
     size_t count_max; /* at which a search stops; CURVE_SEGMENTS_MAX unless it is raised */
+    struct touches touches;
 };
 
 #define BREAKS_OFF_UNKNOWN -1.0 /* until a function that breaks there, too, tells */
@@ -27,7 +28,7 @@ void breaks_add(struct breaks *b, double t, double off, double near);
 int breaks_find(struct breaks *b, const struct function *f, const struct gauss *g, double from,
                 double to, struct err *err);
 
-/* Adds to the errors of a curve what misplaced jumps amount to. */
-void breaks_blur(const struct breaks *b, struct curve *c);
+/* Adds to the errors of the curve of f what misplaced jumps and uncertain touches amount to. */
+void breaks_blur(const struct breaks *b, struct function *f, struct curve *c);
 
 #endif

@@ -53,6 +53,18 @@ typedef int curve_fn(void *arg, size_t n, const double *t, double *value, double
 typedef int curve_exact_fn(void *arg, size_t n, const double *t, const double *low, double *value,
                            double *error, double *noise, struct err *err);
 
+/* The times at which the argument of a jump only touches a level, as that of floor(8 sin t) does.
+ * Rounding puts it on the level for about 1e-8 of its time scale, which gives the function a
+ * plateau that the exact one does not have. */
+struct touches {
+    struct touch {
+        double t, width; /* the plateau lies within t - width and t + width */
+        bool is_exact;   /* the exact argument is known not to cross the level */
+    } *list;             /* in the order of time */
+    size_t count;
+    bool is_strict; /* only the plateaus of exact touches are ignored */
+};
+
 /* Cuts a function over [from, to] into segments of 16 points each, short enough that the series
  * ends in rounding. stops (increasing, may lie outside) are joints: jumps and kinks. Kinks that
  * nobody announced are closed in on until what is left of them does not matter. Nothing is
@@ -68,6 +80,7 @@ struct curve_span {
     curve_fn *damping; /* of those solutions, or NULL */
     void *damping_arg;
     size_t segments_max; /* see curve_exceeds_limit */
+    struct touches touches;
 };
 int curve_build(struct curve *c, const struct gauss *g, curve_fn *fn, void *arg,
                 const struct curve_span *span, struct err *err);

@@ -92,10 +92,11 @@ static int sample_function(struct builder *b, struct function *f, double from, d
                               .exact = function_eval_exact,
                               .damping = b->damping.expr != NULL ? function_eval : NULL,
                               .damping_arg = &b->damping,
-                              .segments_max = count_free_segments(b)};
+                              .segments_max = count_free_segments(b),
+                              .touches = b->breaks.touches};
     if (curve_build(c, &b->gauss, function_eval, f, &span, err) != 0)
         return -1;
-    breaks_blur(&b->breaks, c);
+    breaks_blur(&b->breaks, f, c);
     return refuse_pole(c, err);
 }
 
@@ -163,6 +164,7 @@ static int integrate_y(struct builder *b, struct err *err)
                                   .start_error = {spec->y_start_error[0], spec->y_start_error[1]},
                                   .stops = b->breaks.t,
                                   .stop_count = b->breaks.count,
+                                  .touches = b->breaks.touches,
                                   .segments_max = spec->segments_max / (Y_RUNS * 2),
                                   .is_constant = expr_is_constant(f.expr)};
     if (rc == 0)

@@ -3,6 +3,7 @@
  */
 #include "common/solver/drive/series_check.h"
 
+#include "common/base/search.h"
 #include <float.h>
 #include <math.h>
 
@@ -17,9 +18,12 @@
 
 #define STOP_ROUNDING (4 * DBL_EPSILON) /* relative; any nearer place may lie beyond the jump */
 
+#define FLATNESS 1e-5 /* relative: a plateau changes no more than that within its width */
+
 struct places {
     double t[ROOM], share[ROOM]; /* share: of the segment, how much a place speaks for at most */
     size_t n;
+    double plateau; /* places with a smaller share may lie on the plateau of a touch */
 };
 
 /* Compares at the first n places. */
@@ -34,6 +38,9 @@ static int compare_places(const struct series_check *check, const struct places 
     legendre_eval_batch(check->coef, check->n, n, x, series);
     for (size_t i = 0; i < n; i++) {
         double off = fabs(check->factor * value[i] - series[i]);
+        const double height = fabs(check->factor * value[n - 1] - series[n - 1]);
+        if (p->share[i] < p->plateau && fabs(off - height) <= FLATNESS * height)
+            continue;
         seen->size = fmax(seen->size, p->share[i] * fabs(check->factor * value[i]));
         if (off > ALLOWED * (check->rounding + check->factor * (error[i] + noise[i])))
             seen->off = fmax(seen->off, p->share[i] * off);
@@ -55,13 +62,22 @@ static int is_stop(const struct curve_span *s, double t)
            curve_next_stop(s->stops, s->stop_count, nextafter(t, -INFINITY), s->to) == t;
 }
 
+/* The width of the plateau to ignore at this time, or 0. */
+static double find_plateau(const struct touches *all, double t)
+{
+    const size_t at = SEARCH_FIRST(0, all->count, i, all->list[i].t + all->list[i].width < t);
+    if (at == all->count || (all->is_strict && !all->list[at].is_exact))
+        return 0;
+    return all->list[at].t - all->list[at].width < t ? all->list[at].width : 0;
+}
+
 /* What a function does there may be infinite, and yet next to nothing in an integral. And
  * t^2/(1 - cos(t)) is 2 for all that matters, but 0/0 in doubles where t is small: where it fails,
  * nobody looks closer than where it does not. */
 static void look_near(const struct series_check *check, double end, double length,
                       struct deviation *seen)
 {
-    struct places p = {.n = 0};
+    struct places p = {.plateau = 2 * find_plateau(&check->span->touches, end) / fabs(length)};
     for (int k = FARTHEST; k <= NEAREST && fabs(ldexp(length, -k)) > STOP_ROUNDING * fabs(end); k++)
         add_place(check, end + ldexp(length, -k), ldexp(1, 1 - k), &p);
     for (size_t n = p.n; n > 0 && compare_places(check, &p, n, seen, NULL) != 0;)

@@ -36,7 +36,8 @@ static int is_seen(const struct y_equation *equation, const double *coef, double
                               .to = equation->to,
                               .stops = equation->stops,
                               .stop_count = equation->stop_count,
-                              .has_all_stops = equation->is_constant};
+                              .has_all_stops = equation->is_constant,
+                              .touches = equation->touches};
     struct deviation seen;
     struct series_check check = {.span = &span,
                                  .fn = equation->f,
@@ -211,6 +212,7 @@ int y_solution_build(struct y_solution *s, const struct y_equation *equation, st
     struct y_equation perturbed = *equation;
     for (int i = 0; i < 2; i++)
         perturbed.start[i] += equation->start_error[i];
+    perturbed.touches.is_strict = true;
     s->count = 2;
     s->names[0] = "y";
     s->names[1] = "dy";

@@ -26,6 +26,7 @@ struct y_equation {
     double start_error[2];
     const double *stops; /* jumps and kinks of f; see curve_build */
     size_t stop_count;
+    struct touches touches;
     size_t segments_max; /* see curve_exceeds_limit */
     int is_constant; /* f, which then has no narrow peaks to search for */
 };

@@ -212,7 +212,9 @@ static int is_resolved(const struct run *r, const struct piece *p)
     struct curve_span span = {.from = s->from,
                               .to = s->to,
                               .stops = r->breaks->t,
-                              .stop_count = r->breaks->count};
+                              .stop_count = r->breaks->count,
+                              .touches = s->breaks->touches};
+    span.touches.is_strict = true;
     for (size_t k = 0; k < r->count; k++) {
         struct look look = {r, p, k};
         double coef[GAUSS_MAX], bound = find_largest(p->rate[k], GAUSS_MAX);

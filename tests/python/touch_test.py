@@ -1,0 +1,73 @@
+"""Jumps whose arguments only touch a level, where rounding gives the function a short plateau."""
+
+import itertools
+import math
+import unittest
+
+import hillsweep as hs
+
+END = 10
+
+
+def propagate(stiffness, joints):
+    """x(END) for x'' + stiffness(t) x = 0, with a stiffness that is constant between the joints."""
+    x, v = 1, 0
+    for a, b in itertools.pairwise(sorted({0, END, *(t for t in joints if 0 < t < END)})):
+        omega = math.sqrt(stiffness(a + 0.4 * (b - a)))
+        cosine, sine = math.cos(omega * (b - a)), math.sin(omega * (b - a))
+        x, v = cosine * x + sine * v / omega, cosine * v - omega * sine * x
+    return x
+
+
+def solve_hill(w):
+    return hs.solve(w=w, a=[1, 2], q=[0.5, 0.2], start=[1, 0], t=END, output={"o": f"z({END})"})
+
+
+def solve_background(y):
+    """z'' = -y, so that z = (y - 1)/1.5 + 1 if y'' = -1.5 y."""
+    y = y | {"start": [1, 0]}
+    return hs.solve(y=y, w="y", ddz="-w", start=[1, 0], t=END, output={"o": f"z({END})"})
+
+
+class Touch(unittest.TestCase):
+    def check(self, chart, exact, low, high):
+        value, error = chart["o"].flat[0], chart.error["o"].flat[0]
+        self.assertLessEqual(abs(value - exact), min(error, 1e-10) + 1e-14)
+        self.assertTrue(low < error < high, error)
+
+    def test_quantised_waves(self):
+        angles = [math.asin(k / 8) for k in range(-7, 8)]
+        joints = [n * math.pi / 2 + angle for n in range(8) for angle in angles]
+        for text, wave in {
+            "floor(8*sin(t))": lambda t: math.floor(8 * math.sin(t)),
+            "floor(8*cos(t))": lambda t: math.floor(8 * math.cos(t)),
+            "ceil(8*sin(t))": lambda t: math.ceil(8 * math.sin(t)),
+            "floor(4*(1 + sin(t)))": lambda t: math.floor(4 * (1 + math.sin(t))),
+            "(floor(8*sin(t)) + sign(cos(t)))": lambda t: (
+                math.floor(8 * math.sin(t)) + math.copysign(1, math.cos(t))
+            ),
+        }.items():
+            exact = propagate(lambda t, wave=wave: 1 + wave(t) / 16, joints)
+            with self.subTest(text):
+                self.check(solve_hill(f"{text}/8"), exact, 0, 1e-10)
+                ddz = f"-(1 + {text}/16)*z + 1e-30*z^3"
+                chart = hs.solve(ddz=ddz, start=[1, 0], t=END, output={"o": f"z({END})"})
+                self.check(chart, exact, 0, 1e-9)
+
+    def test_touch_at_the_initial_time(self):
+        self.check(solve_hill("sign(1 - cos(t))"), math.cos(math.sqrt(1.5) * END), 0, 1e-10)
+
+    def test_uncertain_touch_counts_as_an_error(self):
+        self.check(solve_hill("step(exp(-(t - 3)^2) - 1)"), math.cos(END), 1e-9, 1e-5)
+
+    def test_backgrounds(self):
+        exact = (math.cos(math.sqrt(1.5) * END) - 1) / 1.5 + 1
+        for y in {"f": "1 + sign(1 - cos(t))/2"}, {"ddy": "-y - sign(1 - cos(t))*y/2 + 1e-30*y^3"}:
+            with self.subTest(y):
+                self.check(solve_background(y), exact, 0, 1e-9)
+        chart = solve_background({"f": "1.5 + step(exp(-(t - 3)^2) - 1)"})
+        self.check(chart, exact, 1e-9, 1e-4)
+
+
+if __name__ == "__main__":
+    unittest.main()
