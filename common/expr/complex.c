@@ -4,16 +4,24 @@
 #include <math.h>
 #include <stdlib.h>
 
-static const struct node_pair none = {NODE_NONE, NODE_NONE};
+static const struct node_pair none = {NODE_NONE, NODE_NONE, PAIR_REAL};
 
 struct node_pair pair_real(node_id re)
 {
-    return (struct node_pair){re, NODE_NONE};
+    return (struct node_pair){re, NODE_NONE, PAIR_REAL};
 }
 
-struct node_pair pair_of(const struct expr_graph *g, node_id re, node_id im)
+struct node_pair pair_with(const struct expr_graph *g, struct node_pair from, node_id re,
+                           node_id im)
 {
-    return (struct node_pair){re, im == NODE_NONE || node_is(g, im, 0) ? NODE_NONE : im};
+    im = im == NODE_NONE || node_is(g, im, 0) ? NODE_NONE : im;
+    return (struct node_pair){re, im, pair_find_type(from)};
+}
+
+/* pair_apply sets the type. */
+static struct node_pair pair_of(const struct expr_graph *g, node_id re, node_id im)
+{
+    return pair_with(g, none, re, im);
 }
 
 node_id pair_imaginary(struct expr_graph *g, struct node_pair z)
@@ -28,7 +36,7 @@ node_id pair_argument(struct expr_graph *g, struct node_pair z)
 
 struct node_pair pair_conjugate(struct expr_graph *g, struct node_pair z)
 {
-    return pair_of(g, z.re, node_neg(g, pair_imaginary(g, z)));
+    return pair_with(g, z, z.re, node_neg(g, pair_imaginary(g, z)));
 }
 
 unsigned pair_uses(const struct expr_graph *g, struct node_pair z)
@@ -70,7 +78,7 @@ static struct node_pair add_pairs(struct expr_graph *g, enum node_op op, struct 
     node_id re = node_apply(g, op, x.re, y.re);
     node_id xi = pair_imaginary(g, x), yi = pair_imaginary(g, y);
     if (op == NODE_ADD && are_opposite(g, xi, yi))
-        return pair_real(re);
+        return (struct node_pair){re, NODE_NONE, PAIR_SELF_CONJUGATE};
     return pair_of(g, re, node_apply(g, op, xi, yi));
 }
 
@@ -78,8 +86,10 @@ static struct node_pair add_pairs(struct expr_graph *g, enum node_op op, struct 
 static struct node_pair multiply_pairs(struct expr_graph *g, struct node_pair x, struct node_pair y)
 {
     node_id xi = pair_imaginary(g, x), yi = pair_imaginary(g, y);
-    if (x.re == y.re && are_opposite(g, xi, yi))
-        return pair_real(square_modulus(g, x.re, g->node[xi].op == NODE_NEG ? yi : xi));
+    if (x.re == y.re && are_opposite(g, xi, yi)) {
+        const node_id square = square_modulus(g, x.re, g->node[xi].op == NODE_NEG ? yi : xi);
+        return (struct node_pair){square, NODE_NONE, PAIR_SELF_CONJUGATE};
+    }
     node_id rr = node_mul(g, x.re, y.re), ii = node_mul(g, xi, yi);
     node_id ri = node_mul(g, x.re, yi), ir = node_mul(g, xi, y.re);
     node_id re = node_sub(g, rr, ii);
@@ -133,7 +143,7 @@ static struct node_pair apply_function(struct expr_graph *g, enum node_op op, st
 {
     switch (op) {
     case NODE_NEG:
-        return pair_conjugate(g, (struct node_pair){node_neg(g, z.re), z.im});
+        return pair_conjugate(g, pair_of(g, node_neg(g, z.re), z.im));
     case NODE_ABS:
         return pair_real(find_modulus(g, z));
     case NODE_SQRT:
@@ -199,13 +209,19 @@ static node_id apply_real(struct expr_graph *g, enum node_op op, node_id a, node
 struct node_pair pair_apply(struct expr_graph *g, enum node_op op, struct node_pair x,
                             struct node_pair y)
 {
+    const enum pair_type type = pair_common_type(x, y);
+    struct node_pair z;
     if (x.im == NODE_NONE && y.im == NODE_NONE)
-        return pair_real(apply_real(g, op, x.re, y.re));
-    if (op == NODE_ADD || op == NODE_SUB)
-        return add_pairs(g, op, x, y);
-    if (op == NODE_MUL)
-        return multiply_pairs(g, x, y);
-    if (op == NODE_DIV)
-        return divide_pairs(g, x, y);
-    return op == NODE_POW ? raise_pair(g, x, y) : apply_function(g, op, x);
+        z = pair_real(apply_real(g, op, x.re, y.re));
+    else if (op == NODE_ADD || op == NODE_SUB)
+        z = add_pairs(g, op, x, y);
+    else if (op == NODE_MUL)
+        z = multiply_pairs(g, x, y);
+    else if (op == NODE_DIV)
+        z = divide_pairs(g, x, y);
+    else
+        z = op == NODE_POW ? raise_pair(g, x, y) : apply_function(g, op, x);
+    if (op > NODE_MUL || z.type != PAIR_SELF_CONJUGATE)
+        z.type = op == NODE_ABS ? PAIR_REAL : type;
+    return z;
 }

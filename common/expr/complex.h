@@ -4,14 +4,33 @@
 #include "common/expr/graph.h"
 
 /* Complex expressions as pairs of real nodes. Functions take their principal values. A function of
- * real operands stays real, so sqrt(-1) is NaN. */
+ * real operands stays real, so sqrt(-1) is NaN. The type follows from how a value is written. */
 
-struct node_pair {
-    node_id re, im; /* im is NODE_NONE for a real value, never the constant 0 */
+enum pair_type {
+    PAIR_REAL,
+    PAIR_SELF_CONJUGATE, /* complex, but real for every z: z + conj(z), z conj(z) */
+    PAIR_COMPLEX,
 };
 
+struct node_pair {
+    node_id re, im;      /* im is NODE_NONE if it is evidently 0, never the constant 0 */
+    enum pair_type type; /* counts only if im is NODE_NONE; see pair_find_type */
+};
+
+static inline enum pair_type pair_find_type(struct node_pair z)
+{
+    return z.im != NODE_NONE ? PAIR_COMPLEX : z.type;
+}
+
+static inline enum pair_type pair_common_type(struct node_pair x, struct node_pair y)
+{
+    return pair_find_type(pair_find_type(x) > pair_find_type(y) ? x : y);
+}
+
 struct node_pair pair_real(node_id re);
-struct node_pair pair_of(const struct expr_graph *g, node_id re, node_id im);
+/* A pair of the type of `from`, with other parts. */
+struct node_pair pair_with(const struct expr_graph *g, struct node_pair from, node_id re,
+                           node_id im);
 
 /* The imaginary part, which is the constant 0 for a real value. */
 node_id pair_imaginary(struct expr_graph *g, struct node_pair z);
@@ -22,7 +41,7 @@ struct node_pair pair_conjugate(struct expr_graph *g, struct node_pair z);
 unsigned pair_uses(const struct expr_graph *g, struct node_pair z);
 
 /* As node_apply; y.re is NODE_NONE if the operation has one operand. The result's re is NODE_NONE
- * if an operand is complex and the operation is defined for real numbers only. */
+ * if an operand has an imaginary part and the operation is defined for real numbers only. */
 struct node_pair pair_apply(struct expr_graph *g, enum node_op op, struct node_pair x,
                             struct node_pair y);
 

@@ -125,7 +125,8 @@ static struct expr_value choose(struct expr_graph *g, node_id condition, struct 
                                 struct node_pair no)
 {
     node_id re = node_where(g, condition, yes.re, no.re), yes_im = pair_imaginary(g, yes);
-    return value_of(pair_of(g, re, node_where(g, condition, yes_im, pair_imaginary(g, no))));
+    node_id im = node_where(g, condition, yes_im, pair_imaginary(g, no));
+    return value_of(pair_with(g, pair_find_type(yes) > pair_find_type(no) ? yes : no, re, im));
 }
 
 /* A branch that a constant condition rules out need not be finite: where(k > 0, 1/k, 0). */

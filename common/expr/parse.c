@@ -230,7 +230,8 @@ static int check_finite(struct expr_parser *p, const char *at, node_id n)
 int parse_apply(struct expr_parser *p, const char *at, enum node_op op, const struct expr_value *x,
                 const struct expr_value *y, struct expr_value *out)
 {
-    *out = value_of(pair_apply(p->graph, op, x->node, y != NULL ? y->node : pair_real(NODE_NONE)));
+    const struct node_pair second = y != NULL ? y->node : pair_real(NODE_NONE);
+    *out = value_of(pair_apply(p->graph, op, x->node, second));
     if (out->node.re == NODE_NONE) {
         parse_fail(p, at, "\"%s\" is not defined for complex numbers", node_op_name(op));
         return err_hint(p->err, "apply it to re(...), im(...), abs(...) or arg(...)");
@@ -267,7 +268,8 @@ static int parse_number(struct expr_parser *p, struct expr_value *out)
     *out = value_real(node_constant(p->graph, value));
     if (p->allows_complex && expr_word_is(expr_word_at(p->at), "j")) {
         p->at++;
-        out->node = pair_of(p->graph, node_constant(p->graph, 0), out->node.re);
+        out->node.type = PAIR_COMPLEX;
+        out->node = pair_with(p->graph, out->node, node_constant(p->graph, 0), out->node.re);
     }
     return count_token(p, w.at);
 }

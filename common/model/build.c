@@ -1,6 +1,10 @@
 /* See build.h and builder.h. Whether a variable is complex depends on the meaning of its equation,
  * which depends on which variables are complex. So the texts are read in passes, starting with all
- * variables real, until a pass finds nothing new. A real system needs one pass. */
+ * variables real, until a pass finds nothing new. A real system needs one pass.
+ *
+ * A complex variable may stay on the real axis, as in a' = (i*0 - 1)*a with a real initial value.
+ * It is then accepted wherever a real one is. Only perturbations have an imaginary part, so it gets
+ * states for that only if an output depends on them. */
 #include "common/model/builder.h"
 
 #include "common/model/compact.h"
@@ -37,8 +41,10 @@ static int read_definition(struct builder *b, size_t index)
     if (parse_text(&b->parser, b->faulty->text, &definition->value))
         return -1;
     definition->length = b->length;
-    if (definition->shift != NODE_NONE)
-        definition->value = value_real(node_add(g, definition->value.node.re, definition->shift));
+    if (definition->shift != NODE_NONE) {
+        const struct node_pair z = definition->value.node;
+        definition->value = value_of(pair_with(g, z, node_add(g, z.re, definition->shift), z.im));
+    }
     return 0;
 }
 
@@ -205,8 +211,11 @@ static void begin_pass(struct builder *b)
             .is_varied = is_varied,
             .shift = is_varied ? model_add_parameter(m, d->let.list[i].name) : NODE_NONE};
     }
-    for (size_t i = 0; i < b->variable_count; i++)
-        b->variable[i].is_complex = b->variable[i].becomes_complex;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->type = v->next_type;
+        v->is_complex =
+            v->type >= (b->is_perturbed ? VARIABLE_TYPE_ON_AXIS : VARIABLE_TYPE_COMPLEX);
+    }
     variational_fini(&b->variational);
     b->variational = (struct variational){.model = m};
     b->parser.graph = &m->graph;
@@ -239,6 +248,7 @@ static int run_pass(struct builder *b, struct model **out)
     if (read_system(b) || b->must_repeat)
         return -1;
     b->stage = STAGE_OUTPUTS;
+    equations_restrict_definitions(b);
     for (size_t i = 0; i < b->d->outputs.count; i++)
         if (read_output(b, &b->d->outputs.list[i]))
             return -1;
@@ -255,6 +265,8 @@ static int run_pass(struct builder *b, struct model **out)
  * strict only if a lenient one has met an infinite constant and needs no repetition otherwise. */
 static int run_passes(struct builder *b, struct model **out)
 {
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++)
+        v->next_type = VARIABLE_TYPE_REAL;
     for (b->parser.is_lenient = true;; b->parser.is_lenient = b->must_repeat) {
         int status = run_pass(b, out);
         bool is_last = !b->must_repeat && !(b->parser.is_lenient && b->parser.has_infinity);
@@ -264,6 +276,30 @@ static int run_passes(struct builder *b, struct model **out)
         *out = NULL;
         if (is_last)
             return -1;
+    }
+}
+
+static bool observes_perturbations(const struct model *m)
+{
+    bool observes = false;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++)
+        observes |= o->kind == OBSERVE_LYAPUNOV || o->kind >= OBSERVE_MU;
+    return observes;
+}
+
+/* Builds the model again with the imaginary parts of the variables on the real axis, if an output
+ * needs them. They remain real if the job needs that, for example to compare them in an equation.
+ */
+static void add_perturbations(struct builder *b, struct model **out)
+{
+    struct model *m = NULL;
+    for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
+        v->stays_real = !v->is_complex;
+        b->is_perturbed |= v->type == VARIABLE_TYPE_ON_AXIS;
+    }
+    if (b->is_perturbed && observes_perturbations(*out) && run_passes(b, &m) == 0) {
+        model_destroy(*out);
+        *out = m;
     }
 }
 
@@ -278,6 +314,8 @@ int model_build(const struct model_description *d, struct model **out,
                                     .allows_complex = d->response == NULL};
     *out = NULL;
     int status = symbols_init(&b) || run_passes(&b, out) ? -1 : 0;
+    if (status == 0)
+        add_perturbations(&b, out);
     if (status != 0 && err != NULL) {
         *err = own;
         snprintf(err->path, sizeof err->path, "%s",

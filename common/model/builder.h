@@ -20,12 +20,20 @@
 #define VARIABLE_ORDER_MAX 4
 #define LENGTH_SERIES      SIZE_MAX
 
+enum variable_type {
+    VARIABLE_TYPE_REAL,
+    VARIABLE_TYPE_ON_AXIS, /* complex as it is written, but nothing gives it an imaginary part */
+    VARIABLE_TYPE_COMPLEX,
+};
+
 struct variable {
     char *name;
     unsigned order;
-    bool is_complex, becomes_complex; /* in this pass; in the next */
-    size_t state;                     /* the first of its states */
-    struct node_pair highest;         /* its highest derivative: unknowns, then their solution */
+    enum variable_type type, next_type; /* in this pass; in the next */
+    bool is_complex;                    /* it has states for its imaginary part */
+    bool stays_real;                    /* any such states are 0 along the solution */
+    size_t state;                       /* the first of its states */
+    struct node_pair highest;           /* its highest derivative: unknowns, then their solution */
 };
 
 struct definition {
@@ -55,6 +63,7 @@ struct builder {
 
     /* A pass that finds a variable to be complex, or a definition to be varied, is repeated. */
     bool must_repeat;
+    bool is_perturbed; /* an output depends on perturbations, which may leave the real axis */
     struct model *m;
     struct expr_parser parser;
     struct variational variational;
@@ -115,6 +124,12 @@ static inline size_t variable_state(const struct variable *v, unsigned order)
 {
     return v->state + (size_t)order * (v->is_complex ? 2 : 1);
 }
+
+/* Makes the variable complex in the next pass if this value for it, or for a derivative, is. */
+void variable_promote(struct builder *b, struct variable *v, struct node_pair value);
+
+/* Removes the imaginary parts of the variables that stay real from the definitions. */
+void equations_restrict_definitions(struct builder *b);
 
 /* Any derivative up to the highest. */
 struct node_pair variable_value(struct builder *b, const struct variable *v, unsigned order);

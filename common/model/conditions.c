@@ -45,8 +45,7 @@ static int read_state_value(struct builder *b, const struct model_text *text, co
         build_fail(b, text, "the value of %.64s is given twice", text->name);
         return err_hint(b->parser.err, "remove one of the two");
     }
-    if (x.node.im != NODE_NONE && !v->is_complex)
-        v->becomes_complex = b->must_repeat = true;
+    variable_promote(b, v, x.node);
     node[state] = x.node.re;
     if (v->is_complex)
         node[state + 1] = pair_imaginary(&b->m->graph, x.node);

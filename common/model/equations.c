@@ -36,12 +36,26 @@ static int check_count(struct builder *b)
 
 struct node_pair variable_value(struct builder *b, const struct variable *v, unsigned order)
 {
-    if (order == v->order)
-        return v->highest;
     struct expr_graph *g = &b->m->graph;
-    node_id re = node_variable(g, NODE_STATE, variable_state(v, order));
-    return (struct node_pair){
-        re, v->is_complex ? node_variable(g, NODE_STATE, variable_state(v, order) + 1) : NODE_NONE};
+    struct node_pair z = v->highest;
+    if (order < v->order) {
+        z.re = node_variable(g, NODE_STATE, variable_state(v, order));
+        z.im = v->is_complex ? node_variable(g, NODE_STATE, variable_state(v, order) + 1) : z.im;
+    }
+    z.im = v->stays_real && b->stage == STAGE_OUTPUTS ? NODE_NONE : z.im;
+    z.type = v->type != VARIABLE_TYPE_REAL ? PAIR_COMPLEX : PAIR_REAL;
+    return z;
+}
+
+void variable_promote(struct builder *b, struct variable *v, struct node_pair value)
+{
+    const enum variable_type type = value.im != NODE_NONE        ? VARIABLE_TYPE_COMPLEX
+                                    : value.type == PAIR_COMPLEX ? VARIABLE_TYPE_ON_AXIS
+                                                                 : VARIABLE_TYPE_REAL;
+    if (type > v->next_type && !v->is_complex) {
+        v->next_type = type;
+        b->must_repeat = true;
+    }
 }
 
 static void add_state(struct model *m, const char *variable, unsigned order, enum state_part part)
@@ -85,15 +99,15 @@ int equations_add_states(struct builder *b)
 
 /* A complex equation makes the variables complex whose highest derivatives it contains. */
 static int check_unknowns(struct builder *b, const struct model_text *text, const node_id *part,
-                          bool is_complex)
+                          const struct expr_value side[2])
 {
     bool *reached = node_reachable(&b->m->graph, part, 4), has_unknown = false;
     for (struct variable *v = b->variable; v < b->variable + b->variable_count; v++) {
         if (!reached[v->highest.re] && !(v->is_complex && reached[v->highest.im]))
             continue;
         has_unknown = true;
-        if (is_complex && !v->is_complex)
-            v->becomes_complex = b->must_repeat = true;
+        variable_promote(b, v, side[0].node);
+        variable_promote(b, v, side[1].node);
     }
     mem_free(reached);
     if (has_unknown)
@@ -112,7 +126,7 @@ static int read_equation(struct builder *b, const struct model_text *text, struc
         return -1;
     const node_id part[] = {side[0].node.re, side[1].node.re, side[0].node.im, side[1].node.im};
     bool is_complex = part[2] != NODE_NONE || part[3] != NODE_NONE;
-    if (check_unknowns(b, text, part, is_complex))
+    if (check_unknowns(b, text, part, side))
         return -1;
     if (!node_is_affine(g, part, 4, s->unknown, s->unknown_count)) {
         build_fail(b, text, "this equation is not linear in the highest derivatives");
@@ -164,9 +178,9 @@ static void set_right_sides(struct builder *b, const node_id *solution)
     }
 }
 
-/* Replaces the unknowns in the definitions that have been parsed. */
-static void update_definitions(struct builder *b, const struct real_system *s,
-                               const node_id *solution)
+/* Replaces nodes in the definitions that have been parsed. */
+static void update_definitions(struct builder *b, const node_id *from, const node_id *to,
+                               size_t count)
 {
     const size_t n = b->d->let.count;
     node_id *node = mem_alloc(3 * n + 1, sizeof *node);
@@ -174,12 +188,24 @@ static void update_definitions(struct builder *b, const struct real_system *s,
         const struct expr_value *x = &b->definition[i].value;
         memcpy(&node[3 * i], (node_id[]){x->node.re, x->node.im, x->margin}, 3 * sizeof *node);
     }
-    node_substitute(&b->m->graph, node, 3 * n, s->unknown, solution, s->unknown_count, node);
+    node_substitute(&b->m->graph, node, 3 * n, from, to, count, node);
     for (size_t i = 0; i < n; i++) {
-        b->definition[i].value.node = pair_of(&b->m->graph, node[3 * i], node[3 * i + 1]);
-        b->definition[i].value.margin = node[3 * i + 2];
+        struct expr_value *x = &b->definition[i].value;
+        x->node = pair_with(&b->m->graph, x->node, node[3 * i], node[3 * i + 1]);
+        x->margin = node[3 * i + 2];
     }
     mem_free(node);
+}
+
+void equations_restrict_definitions(struct builder *b)
+{
+    for (const struct variable *v = b->variable; v < b->variable + b->variable_count; v++)
+        for (unsigned order = 0; v->stays_real && order < v->order; order++) {
+            const node_id zero = node_constant(&b->m->graph, 0);
+            const node_id im =
+                node_variable(&b->m->graph, NODE_STATE, variable_state(v, order) + 1);
+            update_definitions(b, &im, &zero, 1);
+        }
 }
 
 int equations_read(struct builder *b)
@@ -204,6 +230,6 @@ int equations_read(struct builder *b)
                                        "eliminate any algebraic constraints");
     }
     set_right_sides(b, solution);
-    update_definitions(b, &s, solution);
+    update_definitions(b, s.unknown, solution, s.unknown_count);
     return 0;
 }

@@ -145,7 +145,7 @@ int observables_parse_time(struct builder *b, struct expr_word w, struct expr_va
         return -1;
     node_id re = sample_at(b->m, x->node.re, t);
     node_id im = x->node.im != NODE_NONE ? sample_at(b->m, x->node.im, t) : NODE_NONE;
-    *x = value_of(pair_of(p->graph, re, im));
+    *x = value_of(pair_with(p->graph, x->node, re, im));
     b->length = 1;
     return 0;
 }
@@ -274,6 +274,7 @@ static int observe_parts(struct builder *b, struct expr_word w, struct observabl
     *out = value_real(model_add_observable(b->m, &o));
     o.node = x.im;
     out->node.im = x.im != NODE_NONE ? model_add_observable(b->m, &o) : NODE_NONE;
+    out->node.type = x.type;
     return 0;
 }
 
@@ -438,7 +439,7 @@ static int parse_diff(struct builder *b, struct expr_word w, struct expr_value *
     for (int i = 0; i < 2 && part[i] != NODE_NONE; i++)
         if (variational_differentiate(&b->variational, part[i], parameter, &part[i], p->err))
             return build_place(b, w.at);
-    *out = value_of(pair_of(p->graph, part[0], part[1]));
+    *out = value_of(pair_with(p->graph, out->node, part[0], part[1]));
     return 0;
 }
 
