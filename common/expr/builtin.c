@@ -80,10 +80,15 @@ bool parse_is_function(const struct expr_parser *p, struct expr_word w)
            (p->allows_complex && is_complex_part(name));
 }
 
-static struct node_pair take_part(struct expr_graph *g, const char *name, struct node_pair z)
+/* A function that has kept its real domain has no imaginary part outside it either: x - x is NaN
+ * where x is. */
+static struct node_pair take_part(struct expr_parser *p, const char *name, struct node_pair z)
 {
+    struct expr_graph *g = p->graph;
     if (strcmp(name, "re") == 0)
         return pair_real(z.re);
+    if (strcmp(name, "im") == 0 && p->keeps_real_domain && z.im == NODE_NONE && z.type != PAIR_REAL)
+        return pair_real(node_sub(g, z.re, z.re));
     if (strcmp(name, "im") == 0)
         return pair_real(pair_imaginary(g, z));
     return strcmp(name, "arg") == 0 ? pair_real(pair_argument(g, z)) : pair_conjugate(g, z);
@@ -100,7 +105,7 @@ int parse_function(struct expr_parser *p, struct expr_word w, struct expr_value 
     if (parse_arguments(p, w, row != NULL ? row->arguments : 1, x))
         return -1;
     if (row == NULL) {
-        *out = value_of(take_part(p->graph, name, x[0].node));
+        *out = value_of(take_part(p, name, x[0].node));
         return 0;
     }
     enum node_op op = (enum node_op)(row - expr_op(0));

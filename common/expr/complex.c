@@ -4,6 +4,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#define PI_ROUNDING 1.3e-16 /* pi - M_PI */
+
 static const struct node_pair none = {NODE_NONE, NODE_NONE, PAIR_REAL};
 
 struct node_pair pair_real(node_id re)
@@ -206,13 +208,96 @@ static node_id apply_real(struct expr_graph *g, enum node_op op, node_id a, node
     return node_apply(g, NODE_POW, square, node_constant(g, g->node[b].value / 2));
 }
 
+/* ---- complex operands on the real axis ---- */
+
+static bool is_square(const struct expr_graph *g, node_id x)
+{
+    return g->node[x].op == NODE_MUL && g->node[x].a == g->node[x].b;
+}
+
+/* Recognises z conj(z) and constants. */
+static bool is_nonnegative(const struct expr_graph *g, node_id x)
+{
+    const struct expr_node *n = &g->node[x];
+    if (n->op == NODE_ADD)
+        return is_square(g, n->a) && is_square(g, n->b);
+    return n->op == NODE_CONSTANT ? n->value >= 0 : is_square(g, x);
+}
+
+/* The value `inside` where the margin is not negative, and otherwise re + i im. */
+static struct node_pair join_cut(struct expr_graph *g, node_id margin, node_id inside, node_id re,
+                                 node_id im)
+{
+    const node_id is_inside = node_apply(g, NODE_STEP, margin, NODE_NONE);
+    re = node_where(g, is_inside, inside, re);
+    return pair_of(g, re, node_where(g, is_inside, node_constant(g, 0), im));
+}
+
+/* |x|^y exp(i pi y) for x < 0. */
+static struct node_pair raise_on_axis(struct expr_graph *g, node_id x, node_id y, node_id pi)
+{
+    const node_id modulus = node_apply(g, NODE_POW, call(g, NODE_ABS, x), y);
+    const node_id angle = node_mul(g, pi, y), one = node_constant(g, 1);
+    node_id cosine = call(g, NODE_COS, angle), sine = call(g, NODE_SIN, angle);
+    if (node_power_op(g, y) == NODE_SQRT) {
+        cosine = node_constant(g, 0);
+        sine = node_constant(g, 2 * g->node[y].value);
+    }
+    return multiply_pairs(g, pair_real(modulus), join_cut(g, x, one, cosine, sine));
+}
+
+/* The inverse functions whose cuts begin at 1 and -1. */
+static struct node_pair invert_on_axis(struct expr_graph *g, enum node_op op, node_id x, node_id pi)
+{
+    const node_id one = node_constant(g, 1), size = call(g, NODE_ABS, x);
+    const node_id margin = node_sub(g, one, size), right = node_div(g, pi, node_constant(g, 2));
+    const node_id area = node_apply(g, NODE_ACOSH, size, NODE_NONE);
+    const node_id inside = node_apply(g, op == NODE_ACOSH ? NODE_ACOS : op, x, NODE_NONE);
+    if (op == NODE_ATANH)
+        return join_cut(g, margin, inside, call(g, op, node_div(g, one, x)), right);
+    const node_id end = node_mul(g, right, call(g, NODE_SIGN, x));
+    if (op == NODE_ASIN)
+        return join_cut(g, margin, inside, end, area);
+    const node_id angle = node_sub(g, right, end);
+    const struct node_pair z = join_cut(g, margin, inside, angle, node_neg(g, area));
+    return op == NODE_ACOS ? z : pair_of(g, node_neg(g, pair_imaginary(g, z)), z.re);
+}
+
+static struct node_pair find_logarithm_on_axis(struct expr_graph *g, enum node_op op, node_id x,
+                                               node_id pi)
+{
+    const bool is_shifted = op == NODE_LOG1P;
+    const node_id a = is_shifted ? node_add(g, node_constant(g, 1), x) : x;
+    const node_id re = node_apply(g, is_shifted ? NODE_LOG : op, call(g, NODE_ABS, a), NODE_NONE);
+    if (op == NODE_LOG2 || op == NODE_LOG10)
+        pi = node_div(g, pi, call(g, NODE_LOG, node_constant(g, op == NODE_LOG2 ? 2 : 10)));
+    return join_cut(g, a, is_shifted ? call(g, op, x) : re, re, pi);
+}
+
+/* f(x + 0i), which is the real function unless f has a branch cut on the real axis. */
+static struct node_pair apply_on_axis(struct expr_graph *g, enum node_op op, node_id x, node_id y)
+{
+    const node_id pi = node_rounded(g, M_PI, PI_ROUNDING);
+    const bool may_be_negative = !is_nonnegative(g, x);
+    if (may_be_negative && op == NODE_SQRT)
+        return raise_on_axis(g, x, node_constant(g, 0.5), pi);
+    if (may_be_negative && op == NODE_POW && node_power_op(g, y) != NODE_POWI)
+        return raise_on_axis(g, x, y, pi);
+    if (may_be_negative && op >= NODE_LOG && op <= NODE_LOG1P)
+        return find_logarithm_on_axis(g, op, x, pi);
+    if (op == NODE_ASIN || op == NODE_ACOS || op == NODE_ACOSH || op == NODE_ATANH)
+        return invert_on_axis(g, op, x, pi);
+    return pair_real(apply_real(g, op, x, y));
+}
+
 struct node_pair pair_apply(struct expr_graph *g, enum node_op op, struct node_pair x,
-                            struct node_pair y)
+                            struct node_pair y, bool keeps_real_domain)
 {
     const enum pair_type type = pair_common_type(x, y);
     struct node_pair z;
     if (x.im == NODE_NONE && y.im == NODE_NONE)
-        z = pair_real(apply_real(g, op, x.re, y.re));
+        z = type == PAIR_REAL || keeps_real_domain ? pair_real(apply_real(g, op, x.re, y.re))
+                                                   : apply_on_axis(g, op, x.re, y.re);
     else if (op == NODE_ADD || op == NODE_SUB)
         z = add_pairs(g, op, x, y);
     else if (op == NODE_MUL)

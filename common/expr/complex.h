@@ -4,7 +4,8 @@
 #include "common/expr/graph.h"
 
 /* Complex expressions as pairs of real nodes. Functions take their principal values. A function of
- * real operands stays real, so sqrt(-1) is NaN. The type follows from how a value is written. */
+ * real operands stays real, so sqrt(-1) is NaN. The type follows from how a value is written, so
+ * sqrt(-1 + 0j) is i. On a branch cut along the real axis, a function has its limit from above. */
 
 enum pair_type {
     PAIR_REAL,
@@ -41,8 +42,9 @@ struct node_pair pair_conjugate(struct expr_graph *g, struct node_pair z);
 unsigned pair_uses(const struct expr_graph *g, struct node_pair z);
 
 /* As node_apply; y.re is NODE_NONE if the operation has one operand. The result's re is NODE_NONE
- * if an operand has an imaginary part and the operation is defined for real numbers only. */
+ * if an operand has an imaginary part and the operation is defined for real numbers only. With
+ * `keeps_real_domain`, operands without an imaginary part count as real ones. */
 struct node_pair pair_apply(struct expr_graph *g, enum node_op op, struct node_pair x,
-                            struct node_pair y);
+                            struct node_pair y, bool keeps_real_domain);
 
 #endif

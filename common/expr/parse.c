@@ -231,7 +231,7 @@ int parse_apply(struct expr_parser *p, const char *at, enum node_op op, const st
                 const struct expr_value *y, struct expr_value *out)
 {
     const struct node_pair second = y != NULL ? y->node : pair_real(NODE_NONE);
-    *out = value_of(pair_apply(p->graph, op, x->node, second));
+    *out = value_of(pair_apply(p->graph, op, x->node, second, p->keeps_real_domain));
     if (out->node.re == NODE_NONE) {
         parse_fail(p, at, "\"%s\" is not defined for complex numbers", node_op_name(op));
         return err_hint(p->err, "apply it to re(...), im(...), abs(...) or arg(...)");

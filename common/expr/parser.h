@@ -44,7 +44,8 @@ struct expr_parser {
     void *context;
     struct err *err;
     bool allows_complex;
-    bool is_lenient; /* constants that are not finite are no error, but set has_infinity */
+    bool keeps_real_domain; /* see pair_apply */
+    bool is_lenient;        /* constants that are not finite are no error, but set has_infinity */
 
     bool has_infinity;
     const char *text, *at;

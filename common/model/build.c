@@ -303,6 +303,26 @@ static void add_perturbations(struct builder *b, struct model **out)
     }
 }
 
+/* A job that needs sqrt(x + 0j) to be real, as an output for example, gets the real function. The
+ * first failure is the one to report. */
+static int build_model(struct builder *b, struct model **out)
+{
+    if (run_passes(b, out) != 0) {
+        const struct err first = *b->parser.err;
+        const struct model_text *faulty = b->faulty;
+        const char *key = b->key;
+        b->parser.keeps_real_domain = true;
+        if (run_passes(b, out) != 0) {
+            *b->parser.err = first;
+            b->faulty = faulty;
+            b->key = key;
+            return -1;
+        }
+    }
+    add_perturbations(b, out);
+    return 0;
+}
+
 int model_build(const struct model_description *d, struct model **out,
                 const struct model_text **faulty, struct err *err)
 {
@@ -313,9 +333,7 @@ int model_build(const struct model_description *d, struct model **out,
                                     .err = &own,
                                     .allows_complex = d->response == NULL};
     *out = NULL;
-    int status = symbols_init(&b) || run_passes(&b, out) ? -1 : 0;
-    if (status == 0)
-        add_perturbations(&b, out);
+    int status = symbols_init(&b) || build_model(&b, out) ? -1 : 0;
     if (status != 0 && err != NULL) {
         *err = own;
         snprintf(err->path, sizeof err->path, "%s",

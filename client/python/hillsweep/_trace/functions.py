@@ -69,7 +69,7 @@ SCALAR_TYPES: dict[type, Conversion] = {
         kind: _conversion(kind, lambda x: x.real)
         for kind in (np.float32, np.float64, np.longdouble)
     },
-    **{kind: _conversion(kind, lambda x: x) for kind in (np.complex64, np.complex128)},
+    **{kind: _conversion(kind, lambda x: x + 0j) for kind in (np.complex64, np.complex128)},
     **{kind: _conversion(kind, UFUNCS["trunc"]) for kind in (np.int32, np.int64)},
 }
 

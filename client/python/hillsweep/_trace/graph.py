@@ -14,6 +14,11 @@ TIME, PARAMETER, STATE, STALE = 1, 2, 4, 8
 
 CONDITIONS = frozenset({"lt", "eq", "not", "and", "or"})
 _ALWAYS_REAL = CONDITIONS | {"re", "im", "abs", "arg"}
+# These have a branch cut on the real axis. A job takes their limit from above there, whereas NumPy
+# takes that from below if the imaginary part is -0.
+_CUT = frozenset(
+    {"sqrt", "pow", "arg", "log", "log2", "log10", "log1p", "asin", "acos", "acosh", "atanh"}
+)
 
 # The numerical meaning of each operation. Functions have their names in the job format.
 OPERATIONS: dict[str, Callable[..., Any]] = {
@@ -69,6 +74,10 @@ class Node:
         is_equal = self.op == "constant" and bool(self.value == number)
         return is_equal and (other.is_complex or not self.is_complex)
 
+    def is_mirrored(self) -> bool:
+        """Whether the last operations turn an imaginary part of 0 into -0, as in -(x + 0j)."""
+        return self.is_complex and self.op in ("neg", "conj") and not self.operands[0].is_mirrored()
+
     def is_affine_in_time(self) -> bool:
         if self.depends & ~(TIME | PARAMETER):
             return False
@@ -78,6 +87,13 @@ class Node:
         is_linear = self.op in ("add", "sub", "neg") or (self.op == "mul" and not all(varying))
         is_linear |= self.op == "div" and not varying[1]
         return is_linear and all(x.is_affine_in_time() for x in self.operands)
+
+
+def has_cut(op: str, operands: tuple[Node, ...]) -> bool:
+    """Whether the operation is a complex function with a branch cut on the real axis."""
+    if op == "pow" and operands[1].op == "constant" and operands[1].value.imag == 0:
+        return operands[0].is_complex and operands[1].value.real % 1 != 0
+    return op in _CUT and operands[0].is_complex
 
 
 Terms = Counter[tuple[str, Node]]  # of a sum, each with "add" or "sub"
@@ -114,6 +130,9 @@ class Graph:
     def apply(self, op: str, *operands: Node) -> Node:
         if all(x.op == "constant" for x in operands):
             return self.constant(np.asarray(OPERATIONS[op](*(x.value for x in operands))).item())
+        if has_cut(op, operands) and operands[0].is_mirrored():
+            image = self.apply(op, *(self.apply("conj", x) for x in operands))
+            return self.apply("neg" if op == "arg" else "conj", image)
         return self._simplify(op, *operands) or self._intern(op, operands)
 
     def _simplify(self, op: str, x: Node, *others: Node) -> Node | None:
@@ -198,5 +217,8 @@ def evaluate(nodes: list[Node], variables: Mapping[str, Any]) -> dict[Node, Any]
                 values[node] = variables[node.value]
             else:
                 function = node.value if node.op == "data" else OPERATIONS[node.op]
-                values[node] = function(*[values[x] for x in node.operands])
+                operands = [values[x] for x in node.operands]
+                if has_cut(node.op, node.operands):
+                    operands[0] = operands[0] + 0j  # as in the job, which has no -0
+                values[node] = function(*operands)
     return values

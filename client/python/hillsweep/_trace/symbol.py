@@ -331,4 +331,4 @@ class SymbolArray(np.ndarray[Any, Any]):
         kind = np.dtype(dtype).kind
         if kind in "biu":
             return elementwise(to_condition if kind == "b" else _truncate, self)
-        return self.real if kind == "f" else self.copy()
+        return self.real if kind == "f" else self + 0j if kind == "c" else self.copy()

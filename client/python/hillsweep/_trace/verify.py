@@ -93,7 +93,8 @@ def find_mismatch(
             agrees = (traced == true) | (np.abs(traced - true) <= _TOLERANCE * sizes[node])
             # Python's negative**fraction is complex, where NumPy's and the job's are NaN.
             is_undefined = ~np.isfinite(true) | (np.isnan(traced) & (true.imag != 0))
-            is_undefined[0] |= any(x.op == "data" for x in nodes)  # it may jump at the initial time
+            # Data may jump at the initial time, and the initial state may lie on a branch cut.
+            is_undefined[0] |= any(x.op == "data" or graph.has_cut(x.op, x.operands) for x in nodes)
             for i in np.flatnonzero(~(agrees | is_undefined))[:1]:
                 found = true[i] if true[i].imag else true[i].real
                 return (
