@@ -6,16 +6,18 @@ keyboard alone, on a phone, by script. What it shows is what `hillsweep run` sto
 
 from __future__ import annotations
 
-import importlib.util
+import importlib
 import json
 import os
 import subprocess
+import sys
 import unittest
 from typing import Any, ClassVar
+from unittest import mock
 
 import numpy
 from browser import Browser, missing
-from house import ROOT, House
+from house import BIN, ROOT, House
 
 ALL = os.environ.get("HILLSWEEP_PAGE") == "all"
 CHART = "const b = document.querySelector('#chart canvas').getBoundingClientRect();"
@@ -330,9 +332,8 @@ class Whole:
 
     def test_in_a_notebook(self: Any) -> None:
         """As chart.explore() shows it: in a frame of its own, which the notebook's page cannot enter."""
-        loaded = importlib.util.spec_from_file_location("page", os.path.join(ROOT, "client/python/hillsweep/_page.py"))
-        module = importlib.util.module_from_spec(loaded)
-        loaded.loader.exec_module(module)
+        with mock.patch.object(sys, "path", [os.path.join(BIN, "../python"), *sys.path]):
+            module = importlib.import_module("hillsweep._page")
         self.explore(example("strutt"))
         with open(self.path("job.html")) as f:
             frame = module.Page(f.read())._repr_html_()
