@@ -178,13 +178,18 @@ def background(ddy: str, ddz: str, end: float, amplitudes: Values) -> Pair:
     return Pair(own, batches(rates, [1, 0, "y0", 0], {"y0": amplitudes}, until(end)))
 
 
-def system(rates: Mapping[str, str], start: Sequence[float | str], end: float, k: Values) -> Pair:
+def solve_system(
+    rates: Mapping[str, str], start: Sequence[float | str], end: float, k: Values
+) -> Callable[[], Values]:
     """The first variable of a first-order system, over the axis k."""
     equations = [f"{name}' = {rate}" for name, rate in rates.items()]
     output = {"last": f"{next(iter(rates))}({end})"}
     job: Job = {"start": dict(zip(rates, start, strict=True)), "t": end, "output": output, "k": k}
-    peer = batches(rates, start, {"k": k}, until(end))
-    return Pair(lambda: hs.solve(equations, threads=1, **job)["last"], peer)
+    return lambda: hs.solve(equations, threads=1, **job)["last"]
+
+
+def system(rates: Mapping[str, str], start: Sequence[float | str], end: float, k: Values) -> Pair:
+    return Pair(solve_system(rates, start, end, k), batches(rates, start, {"k": k}, until(end)))
 
 
 def scattered(ddz: str, end: float, points: Axes) -> Pair:
@@ -309,6 +314,49 @@ def stiff(ddz: str, end: float, k: Values, is_mean: bool = False) -> Pair:
     return Pair(own, lambda: [peer(x) for x in k.tolist()], "odeint")
 
 
+def compile_rates(rates: Mapping[str, str]) -> Any:
+    """A C library whose function `evaluate` sets dx from x_ and k. It has no arguments to convert."""
+    names = ", ".join(f"{name} = x_[{i}]" for i, name in enumerate(rates))
+    body = "".join(f"dx[{i}] = {rate};" for i, rate in enumerate(rates.values()))
+    body = re.sub(r"(\w+)\^2", r"\1*\1", body)
+    size = len(rates)
+    source = f"double k, x_[{size}], dx[{size}]; void evaluate(void) {{ double {names}; {body} }}"
+    with tempfile.TemporaryDirectory() as folder:
+        file = f"{folder}/rates.so"
+        command = ["cc", "-O2", "-shared", "-fPIC", "-x", "c", "-", "-o", file]
+        subprocess.run(command, input=source, text=True, check=True)
+        return ctypes.PyDLL(file)
+
+
+def stiff_system(rates: Mapping[str, str], start: Sequence[float], end: float, k: Values) -> Pair:
+    """Beside LSODA, which calls a compiled right-hand side through Python."""
+    library = compile_rates(rates)
+    vector, evaluate = ctypes.c_double * len(rates), library.evaluate
+    x, dx = (np.ctypeslib.as_array(vector.in_dll(library, name)) for name in ("x_", "dx"))
+
+    def right_side(state: Values, _: float) -> Values:
+        x[:] = state
+        evaluate()
+        return dx
+
+    def peer(value: float) -> Values:
+        ctypes.c_double.in_dll(library, "k").value = value
+        options = {"rtol": 1e-11, "atol": 1e-16, "mxstep": 10**6}
+        return integrate.odeint(right_side, start, [0, end], **options)[-1, 0]
+
+    own = solve_system(rates, start, end, k)
+    return Pair(own, lambda: [peer(value) for value in k.tolist()], "odeint")
+
+
+def diffusion(cells: int) -> dict[str, str]:
+    """Fisher's equation by the method of lines."""
+    x = ["1", *(f"x{i}" for i in range(cells)), "0"]
+    return {
+        x[i]: f"k*({x[i - 1]} - 2*{x[i]} + {x[i + 1]}) + {x[i]}*(1 - {x[i]})"
+        for i in range(1, cells + 1)
+    }
+
+
 MATHIEU = "-(k + b*cos(2*t))*z"
 DAMPED = "-c*dz" + MATHIEU
 PUMPED = "-c*dz - (k + b*cos(Om*t))*z"
@@ -381,6 +429,17 @@ HINDMARSH_ROSE = {
 }
 INFECTIONS = "k*(1 + 0.1*cos(6.28*t))*S*I"
 SEIR = {"S": f"0.02 - {INFECTIONS} - 0.02*S", "E": f"{INFECTIONS} - 36*E", "I": "36*E - 100*I"}
+ROBERTSON = {"a": "-k*a + 1e4*b*c", "b": "k*a - 1e4*b*c - 3e7*b^2", "c": "3e7*b^2"}
+HIRES = {
+    "a": "-1.71*a + 0.43*b + 8.32*c + k",
+    "b": "1.71*a - 8.75*b",
+    "c": "-10.03*c + 0.43*d + 0.035*f",
+    "d": "8.32*b + 1.71*c - 1.12*d",
+    "f": "-1.745*f + 0.43*g + 0.43*h",
+    "g": "-280*g*j + 0.69*d + 1.71*f - 0.43*g + 0.69*h",
+    "h": "280*g*j - 1.81*h",
+    "j": "-280*g*j + 1.81*h",
+}
 VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other functions
     "pendulum8": lambda n: grid("-k*sin(z)", 200 * n, spread(k=8)),
     "pendulum16": lambda n: grid("-k*sin(z)", 200 * n, spread(k=16)),
@@ -399,6 +458,9 @@ VARIATIONS: dict[str, Callable[[int], Pair]] = {  # small batches, and other fun
         HINDMARSH_ROSE, [-1.6, -10, 2], 300, linspace(1.5, 3.5, 20 * n)
     ),
     "seir": lambda n: system(SEIR, [0.06, 0.001, 0.001], 10, linspace(1000, 1800, 50 * n)),
+    "robertson": lambda n: stiff_system(ROBERTSON, [1, 0, 0], 1e4, linspace(0.02, 0.08, 6 * n)),
+    "hires": lambda n: stiff_system(HIRES, [1, *[0] * 6, 0.0057], 322, linspace(4e-4, 1e-3, 6 * n)),
+    "diffusion32": lambda n: stiff_system(diffusion(32), [0] * 32, 20, linspace(100, 400, 3 * n)),
     "long_quartic": lambda n: grid("-k*z - z^3", 200 * n, spread(k=64)),
     "quartic_background": lambda n: background(
         "-y^3", "-(0.5 + 3*y^2)*z", 50, linspace(0.5, 2, 100 * n)
