@@ -12,9 +12,9 @@ set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kerne
     floquet/reflection.c floquet/runs.c method/point_table.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 
-set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c taylor/system/iteration_kernel.c
-    taylor/system/shooting_kernel.c taylor/system/step_kernel.c taylor/system/step_size_kernel.c taylor/system/table_kernel.c
-    taylor/system/tangent_kernel.c taylor/system/transition_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
+set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c taylor/system/hermite_kernel.c
+    taylor/system/iteration_kernel.c taylor/system/shooting_kernel.c taylor/system/step_kernel.c taylor/system/step_size_kernel.c
+    taylor/system/table_kernel.c taylor/system/tangent_kernel.c taylor/system/transition_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
 set_source_files_properties(${SYSTEM_KERNELS} taylor/system/collocation.c taylor/system/implicit.c taylor/system/stages.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)

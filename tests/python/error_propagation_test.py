@@ -62,6 +62,69 @@ class LooseTolerance(ErrorCase):
         self.assertGreater(np.median(loose.error["F"] / tight.error["F"]), 10)
 
 
+class UnobservedSteps(ErrorCase):
+    """Their tangents use the Hermite-Obreshkov method. A maximum observes every step."""
+
+    ROTOR = "u' = i*p*abs(u)^2*u", {"u": 1}, 300, "re(u(300))"
+    # The solution has x = 1, but its perturbations meet a pulse that the first attempt misjudges.
+    PULSED = (
+        ["x'' = -(p + 0.1*y - 1/(0.01 + (t - 30)^2))*(x - 1)", "y'' = -x*y - y^3"],
+        {"x": 1, "x'": 0, "y": 1, "y'": 0},
+        80,
+        "x(80)",
+    )
+    CASES = (
+        ROTOR,
+        (["x' = y*z", "y' = -x*z", "z' = -0.5*p*x*y"], {"x": 0, "y": 1, "z": 1}, 200, "x(200)"),
+        (
+            ["x' = 10*(y - x)", "y' = (27 + p)*x - x*z - y", "z' = x*y - 8/3*z"],
+            dict.fromkeys("xyz", 5),
+            15,
+            "x(15)",
+        ),
+        (
+            ["x'' = -x - p*x*y", "y'' = -4*y - p*x^2/2"],
+            REST | {"x": 1, "y": 0, "y'": 0},
+            200,
+            "y(200)",
+        ),
+        (["x' = 1e15*v", "v' = -1e-15*p*sin(x) - v^3"], {"x": 2, "v": 0}, 200, "x(200)"),
+        PULSED,
+    )
+
+    def observe(self, equations, start, t, output, **job):
+        return solve(equations, start, t, f"{output} + 1e-300*max(abs({next(iter(start))}))", **job)
+
+    def test_errors_grow_as_in_observed_steps(self):
+        """Rounding errors dominate, so the step sizes hardly matter."""
+        for case in self.CASES:
+            with self.subTest(case[0]):
+                chart, observed = (
+                    solve(*case, tolerance=1e-13),
+                    self.observe(*case, tolerance=1e-13),
+                )
+                self.assert_covers(chart, observed["F"], 1e-3)
+                ratio = np.log(chart.error["F"] / observed.error["F"])
+                self.assertLess(np.percentile(abs(ratio), 75), np.log(2))
+
+    def test_a_misjudged_pulse_is_repeated(self):
+        self.assert_agree(
+            solve(*self.PULSED, tolerance=1e-6), self.observe(*self.PULSED, tolerance=1e-6), 1.5
+        )
+
+    def test_long_steps_keep_the_phase_drift(self):
+        for tolerance in 1e-2, 1e-4, 1e-6, 1e-8:
+            self.assert_covers(solve(*self.ROTOR, tolerance=tolerance), np.cos(300 * P), tolerance)
+
+    def test_bits_depend_on_the_point_alone(self):
+        for case in self.CASES:
+            whole = solve(*case, tolerance=1e-5)
+            for part in slice(0, 2), slice(1, None, 5), slice(None, None, -1):
+                some = solve(*case, p=P[part], tolerance=1e-5)
+                np.testing.assert_array_equal(some["F"], whole["F"][part])
+                np.testing.assert_array_equal(some.error["F"], whole.error["F"][part])
+
+
 class SampledForce(ErrorCase):
     TIMES = np.arange(1201) * 0.025
     FORCE = np.random.default_rng(1).normal(size=TIMES.size)

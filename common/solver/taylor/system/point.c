@@ -4,6 +4,7 @@
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include "common/solver/taylor/system/cycle.h"
+#include "common/solver/taylor/system/hermite.h"
 #include <float.h>
 #include <math.h>
 #include <stdarg.h>
@@ -126,6 +127,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->starting |= lane_bit(k);
     load_state(w, k);
     tables_start(w, k);
+    hermite_start(w, k);
     if (w->cycle != NULL)
         cycles_start(w, k);
     return true;
@@ -173,6 +175,7 @@ void point_take_next(struct system_work *w, size_t k)
             continue;
         load_point_values(w, k, point);
         check_initial_state(w, k, point);
+        set_lane(&w->hermite.barred, k, false);
         set_log_tolerance(w, k, ilogb(w->system->model->tolerance) + LOG_LOCAL_SHARE);
         if (start_attempt(w, k, point, 1) && !w->points->has_failed[point])
             return;
@@ -280,6 +283,12 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
     excess = has_unit_norm ? find_excess(w, k, 1) : excess;
     w->points->is_limited[l.point] |= !(excess <= 1) || (w->unreliable & lane_bit(k)) != 0;
     store_point(w, k, end);
+}
+
+void point_restart(struct system_work *w, size_t k)
+{
+    w->lane_steps += w->steps[k];
+    start_attempt(w, k, w->lane[k].point, w->lane[k].attempts);
 }
 
 void point_defer(struct system_work *w, size_t k)

@@ -4,6 +4,7 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/taylor/system/cycle.h"
+#include "common/solver/taylor/system/hermite.h"
 #include "common/solver/taylor/system/method.h"
 #include <math.h>
 
@@ -144,11 +145,11 @@ static uint32_t prepare_transitions(struct system_work *w)
                                  : 0;
 }
 
-uint32_t round_propagate_tangents(struct system_work *w)
+uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
 {
     w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
     const uint32_t repeated = prepare_transitions(w);
-    const uint32_t lanes = w->live & ~(repeated | w->stepping_implicitly);
+    const uint32_t lanes = among & ~(repeated | w->stepping_implicitly);
     uint32_t single = lanes & w->fit_single;
     uint32_t shortened = single != 0 ? w->single_kernel->propagate(w, &single) : 0;
     uint32_t rest = lanes & ~single;
@@ -158,13 +159,25 @@ uint32_t round_propagate_tangents(struct system_work *w)
     return shortened;
 }
 
+/* Returns the lanes whose step the Taylor series of the tangents has shortened. */
+static uint32_t propagate_tangents(struct system_work *w)
+{
+    const uint32_t resumed = w->hermite.running, lanes = w->live & ~hermite_begin(w);
+    w->keeps_tangents = 0;
+    if (lanes == 0)
+        return 0;
+    w->step_size_kernel->choose_tangent_orders(w, lanes, resumed);
+    tape_select_lanes(w->program.tape, lanes);
+    tape_run_short(w->program.tape, w->tangent_order_max - 1);
+    tape_select_lanes(w->program.tape, w->live);
+    return round_propagate_tangents(w, lanes);
+}
+
 static void choose_steps(struct system_work *w)
 {
     w->bridging = w->standing = w->crosses = w->stops = 0;
-    tape_run_full(w->program.tape);
     uint32_t special = w->step_size_kernel->choose(w), due = sides_take_due(w);
     uint32_t implicit = find_implicit(w) & ~due;
-    tape_run_short(w->program.tape, w->tangent_order_max - 1);
     implicit_step(w, implicit); /* first, because it evaluates the rates of all lanes again */
     FOR_LANES (k, (special | bridge_find_stalling(w)) & ~(due | implicit))
         decide_step(w, k);
@@ -175,7 +188,7 @@ static void choose_steps(struct system_work *w)
     w->stops &= ~w->crosses;
     w->observed = find_observed(w);
     w->tangent_kernel->seed(w);
-    uint32_t shortened = round_propagate_tangents(w);
+    uint32_t shortened = propagate_tangents(w);
     FOR_LANES (k, w->stepping_implicitly)
         implicit_propagate(w, k);
     w->crosses &= ~shortened;
@@ -261,15 +274,14 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
 
 /* ---- after the step ---- */
 
-/* Exchanges the tangents at the start and at the end of the step, on the lanes that have moved. */
-static void accept_tangents(struct system_work *w, uint32_t accepted)
+void round_exchange_tangents(struct system_work *w, double **other, uint32_t kept)
 {
-    double *start = w->tangent;
-    w->tangent = w->next_tangent;
-    w->next_tangent = start;
-    FOR_LANES (k, w->live & (~accepted | w->keeps_tangents))
+    double *old = w->tangent;
+    w->tangent = *other;
+    *other = old;
+    FOR_LANES (k, kept)
         for (size_t i = 0; i < w->tangent_count * w->state_count; i++)
-            row_of(w, w->tangent, i)[k] = row_of(w, start, i)[k];
+            row_of(w, w->tangent, i)[k] = row_of(w, old, i)[k];
 }
 
 /* Keeps the states of a homogeneous linear system near 1. Returns whether any were scaled. */
@@ -377,8 +389,23 @@ static void inject_errors(struct system_work *w)
     linearity_check(w, large);
 }
 
+/* Returns false if some lanes had to start again, so that the tape has to run again. */
+static bool complete_tangents(struct system_work *w)
+{
+    const uint32_t failed = hermite_complete(w);
+    if (failed == 0)
+        return true;
+    FOR_LANES (k, failed)
+        point_restart(w, k);
+    round_prepare(w);
+    return false;
+}
+
 void round_run(struct system_work *w)
 {
+    tape_run_full(w->program.tape);
+    if (!complete_tangents(w))
+        return;
     uint32_t undefined = find_undefined_starts(w), changed;
     w->starting = 0;
     inject_errors(w);
@@ -401,7 +428,8 @@ void round_run(struct system_work *w)
         w->step_limit[k] /= 4; /* only a step that has moved may relax it */
     FOR_LANES (k, w->touching & accepted)
         surfaces_add_slip(w, k);
-    accept_tangents(w, accepted);
+    round_exchange_tangents(w, &w->next_tangent, w->live & (~accepted | w->keeps_tangents));
+    w->hermite.pending &= accepted;
     jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)
         jump_measure(w, k);

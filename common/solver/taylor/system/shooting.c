@@ -206,7 +206,7 @@ uint32_t shooting_propagate(struct shooting *s, int order)
     struct system_work *wide = s->wide;
     wide->tangent_order_min = wide->tangent_order_max = order;
     fill_row(wide, wide->tangent_order, order);
-    return round_propagate_tangents(wide);
+    return round_propagate_tangents(wide, wide->live);
 }
 
 /* Returns the number of steps before the first that fails a check. The tangents have the highest

@@ -33,24 +33,25 @@
 #define TANGENT_ORDER_MIN 8
 #define ORDERS_PER_FOLD   3.0  /* of a decay or growth within a step */
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
-#define LOG_LOOSE_MARGIN  12.0 /* see find_matched_tolerance */
+#define LOG_LOOSE_MARGIN  10.0 /* see match_tolerance */
 #define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
 #define FIRST_ORDER_MAX   12   /* in a shorter first step */
 #define LOG_DEFICIT_MAX   1.5  /* of the sum of what exceeds that gain, or its cost */
 
 /* What two more orders of the tangents cost, and the longest steps for which they are worth it. */
 struct order_policy {
-    double log_cost;      /* over the order: what they add to log2 of the cost of a step */
-    double log_tolerance; /* the loosest local tolerance whose steps the tangents keep up with */
-    double log_first;     /* relaxed first steps aim at a last term of at most this log2 */
+    double log_cost;    /* over the order: what they add to log2 of the cost of a step */
+    double log_matched; /* the loosest local tolerance whose steps the tangents keep up with */
+    double log_relaxed; /* the loosest one that find_relaxation may lead to */
+    double log_first;   /* relaxed first steps aim at a last term of at most this log2 */
 };
 
 /* For more than two tangents, a higher order costs about as much as its longer steps save. The
  * shorter steps are then preferred: they are more accurate, so fewer points are repeated. */
 static inline struct order_policy find_order_policy(const struct system_work *w)
 {
-    return w->error_tangents > 2 ? (struct order_policy){2.7, -32, 0}
-                                 : (struct order_policy){1.2, 0, -14};
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0}
+                                 : (struct order_policy){1.2, 0, 0, -14};
 }
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
@@ -240,7 +241,7 @@ static inline vector find_relaxation(struct system_work *w, size_t at, vector lo
 {
     vector room = smaller((double)w->log_relaxed_run - log_run, LOG_RELAXATION_FOLDS - log_folds);
     vector relaxation = smaller(1 + 2 * room, all(LOG_RELAXATION));
-    relaxation = smaller(relaxation, find_order_policy(w).log_tolerance - tolerance);
+    relaxation = smaller(relaxation, find_order_policy(w).log_relaxed - tolerance);
     relaxation = smaller(relaxation, tolerance - LOG_RELAXATION_END);
     relaxation = keep(relaxation >= 1, relaxation);
     w->relaxed |= find_lanes(relaxation > 0) << at;
@@ -312,27 +313,27 @@ static inline vector adapt_tangent_order(struct system_work *w, size_t at, bits 
     return order + keep(rises, all(2)) - keep(falls, all(2));
 }
 
-/* Returns log2 of the local tolerance whose steps the tangents keep up with. The policy prefers
- * shorter steps so that few points are repeated. A loose tolerance has that margin anyway. */
-static inline vector find_matched_tolerance(const struct system_work *w, size_t at,
-                                            vector tolerance)
+/* Finds the local tolerance whose steps the tangents keep up with. The policy prefers shorter steps
+ * so that few points are repeated. A loose tolerance has that margin anyway. */
+static inline void match_tolerance(struct system_work *w, size_t at, vector tolerance)
 {
     const vector loosest = load(w->log_tolerance, at) - LOG_LOOSE_MARGIN;
-    return smaller(tolerance, larger(loosest, all(find_order_policy(w).log_tolerance)));
+    const vector matched =
+        smaller(tolerance, larger(loosest, all(find_order_policy(w).log_matched)));
+    store(w->log_matched, at, matched);
+    store(w->log_shortening, at, (tolerance - matched) * reciprocal[w->program.order - 1]);
 }
 
 /* All lanes pay for the highest order, so it does not follow the transient at the start of a run.
  * The first time unit is a guess. If it is much longer than the step, terms of high order would
  * overflow single precision. The tangent of a Lyapunov exponent needs more digits, above all in
  * long steps. */
-static inline void choose_tangent_order(struct system_work *w, size_t at, vector tolerance,
-                                        vector log_rate)
+static inline void choose_tangent_order(struct system_work *w, size_t at, uint32_t resumed)
 {
     const struct program *p = &w->program;
-    vector matched = find_matched_tolerance(w, at, tolerance);
-    bits has_settled = load(w->steps, at) > RUN_MEMORY;
-    vector allowed = (tolerance - matched) * reciprocal[p->order - 1];
-    vector order = adapt_tangent_order(w, at, has_settled, allowed);
+    const vector matched = load(w->log_matched, at), log_rate = load(w->log_rate, at);
+    bits has_settled = (load(w->steps, at) > RUN_MEMORY) & ~lane_mask(resumed, at);
+    vector order = adapt_tangent_order(w, at, has_settled, load(w->log_shortening, at));
     if (any(~has_settled)) {
         const bits may_overflow =
             (load(w->steps, at) == 0) & (load(w->natural_step, at) < FIRST_STEP_MIN);
@@ -342,7 +343,8 @@ static inline void choose_tangent_order(struct system_work *w, size_t at, vector
     }
     order = larger(order, all(TANGENT_ORDER_MIN));
     if (w->tangent_count > w->error_tangents)
-        order = larger(order, choose(tolerance > LOG_LONG_STEPS, all(18), all(12)));
+        order = larger(order, choose(rough_log2(load(w->local_tolerance, at)) > LOG_LONG_STEPS,
+                                     all(18), all(12)));
     store(w->tangent_order, at, smaller(order, all(p->order - 2)));
 }
 
@@ -381,9 +383,11 @@ static uint32_t limit_step(struct system_work *w, size_t at)
     return find_lanes(~is_ordinary) << at;
 }
 
-static void find_tangent_orders(struct system_work *w)
+static void choose_tangent_orders(struct system_work *w, uint32_t among, uint32_t resumed)
 {
-    uint32_t lanes = w->tangent_count > w->error_tangents ? w->live : w->live & ~w->untracked;
+    FOR_VECTORS (at, among)
+        choose_tangent_order(w, at, resumed);
+    uint32_t lanes = w->tangent_count > w->error_tangents ? among : among & ~w->untracked;
     vector lowest = all(TAPE_ORDER_MOST), highest = all(1);
     FOR_VECTORS (at, lanes) {
         vector order = load(w->tangent_order, at);
@@ -403,23 +407,17 @@ static void find_tangent_orders(struct system_work *w)
  * overlap. */
 static uint32_t choose_steps(struct system_work *w)
 {
-    _Alignas(64) tape_row log_rate, tolerance;
     uint32_t special = 0;
     w->unchecked = w->brief = 0;
     find_log_steps(w);
     FOR_VECTORS (at, w->live)
-        store(log_rate, at, limit_by_diagonal(w, at));
+        store(w->log_rate, at, limit_by_diagonal(w, at));
     FOR_VECTORS (at, w->live)
-        store(tolerance, at, adapt_to_run(w, at, load(log_rate, at)));
+        match_tolerance(w, at, adapt_to_run(w, at, load(w->log_rate, at)));
     FOR_VECTORS (at, w->live)
         limit_last_term(w, at);
     FOR_VECTORS (at, w->live)
         special |= limit_step(w, at);
-    if (w->tangent_count == 0)
-        return special & w->live;
-    FOR_VECTORS (at, w->live)
-        choose_tangent_order(w, at, load(tolerance, at), load(log_rate, at));
-    find_tangent_orders(w);
     return special & w->live;
 }
 
@@ -433,4 +431,6 @@ static uint32_t find_reaching(const struct system_work *w, const double *time)
     return lanes;
 }
 
-ISA_DEFINE(step_size_kernel) = {.choose = choose_steps, .find_reaching = find_reaching};
+ISA_DEFINE(step_size_kernel) = {.choose = choose_steps,
+                                .choose_tangent_orders = choose_tangent_orders,
+                                .find_reaching = find_reaching};

@@ -5,115 +5,15 @@
  * they need fewer digits. A step is shortened until their last term is a small fraction of their
  * size. That fraction falls with the order, which keeps the step within the radius of convergence
  * and the region of stability, and a decaying tangent above its truncation error. */
-#include "common/solver/taylor/system/pack.h"
+#include "common/solver/taylor/system/variational_series.h"
 
 #define LOG_LAST_GROWTH_TERM    (-18.0)  /* a Lyapunov exponent needs more digits than an error */
 #define LOG_FREE_RADIANS        0.0      /* per step: up to this, log_last_term needs no margin */
 #define LOG_FREE_LINEAR_RADIANS 0.75     /* the same for the errors of a linear system */
 #define LOG_TERM_RATIO          (-0.875) /* of the last term, per order */
 #define LOG_MARGIN_MAX          10.0
-#define BLOCKS_MAX              3 /* two of errors, and the growth tangent */
-
-/* Intel's processors take over 100 cycles for a product that is subnormal. In single precision,
- * adding and subtracting these offsets rounds all factors to multiples of 2^-33 and 2^-90, whose
- * products are normal. No processor's flush-to-zero mode would give the same bits everywhere. */
-#define TANGENT_OFFSET  (PARTS > 1 ? (real)0x1p-4 : 0)
-#define JACOBIAN_OFFSET 0x1p-66F
-
-/* The lanes of one pack. Where a row has only one vector, both parts are that vector. */
-struct pack_lanes {
-    size_t at[PARTS];
-    uint32_t lanes; /* those of both packs that are to be propagated */
-};
-
-#define FOR_PARTS(j) FOR_EACH (j, PARTS)
-
-static inline pack load_pack(const double *row, const struct pack_lanes *s)
-{
-    vector part[PARTS];
-    FOR_PARTS (j)
-        part[j] = load(row, s->at[j]);
-    return pack_from(part);
-}
-
-static inline pack load_scaled(const double *row, const struct pack_lanes *s,
-                               const vector scale[PARTS])
-{
-    vector part[PARTS];
-    FOR_PARTS (j)
-        part[j] = load(row, s->at[j]) * scale[j];
-    return pack_from(part);
-}
 
 /* ---- the series ---- */
-
-/* Tangents whose series are computed together: series[((k * states + state) * count + m) * pair +
- * u] belongs to pack u. */
-struct tangent_block {
-    size_t first, count;
-    pack *series;
-};
-
-/* The work on one or two packs. Two hide the latency of their sums. */
-struct expansion {
-    struct pack_lanes place[2];
-    size_t pair, terms, block_count;
-    struct tangent_block block[BLOCKS_MAX];
-};
-
-/* Terms that are not finite, as at the singularity of a root, count as zero. In single precision
- * they remain, because they may have overflowed. */
-static inline pack round_entry(pack c)
-{
-    return PARTS > 1 ? c + JACOBIAN_OFFSET - JACOBIAN_OFFSET
-                     : pack_keep(pack_absolute(c) < INFINITY, c);
-}
-
-/* Copies an entry of the Jacobian in the lanes' time unit. `to` is the place of its first term. */
-SPECIALISED void copy_entry(const struct system_work *w, const struct partial *d,
-                            const struct term_list *r, const struct expansion *x, size_t pair,
-                            pack *to)
-{
-    const struct pack_lanes place[2] = {x->place[0], x->place[1]};
-    const size_t terms = (size_t)d->terms < x->terms ? (size_t)d->terms : x->terms - 1;
-    vector scale[2][PARTS];
-    FOR_EACH (u, pair) {
-        FOR_PARTS (j)
-            scale[u][j] = load(w->program.unit, place[u].at[j]);
-        to[u] = round_entry(load_scaled(d->value, &place[u], scale[u]));
-    }
-    if (terms == 1)
-        return;
-    FOR_EACH (u, pair)
-        FOR_PARTS (j)
-            scale[u][j] *= load(d->factor, place[u].at[j]);
-    const double *row = d->series;
-    for (size_t k = 1, lanes = row_length(w); k < terms; k++) {
-        pack *term = to + r->end[k - 1] * pair;
-        row += lanes;
-        FOR_EACH (u, pair)
-            term[u] = round_entry(load_scaled(row, &place[u], scale[u]));
-    }
-}
-
-SPECIALISED void copy_jacobian(const struct system_work *w, const struct expansion *x, size_t pair)
-{
-    const struct program *p = &w->program;
-    pack *copy = (pack *)(void *)w->tangent_scratch;
-    for (size_t i = 0; i < w->state_count; i++)
-        for (int is_coupling = 0; is_coupling <= p->has_background; is_coupling++) {
-            const struct term_list *list =
-                is_coupling ? &p->jacobian[i].coupling : &p->jacobian[i].own;
-            for (size_t j = 0; j < list->partial_count; j++)
-                copy_entry(w, &list->partial[j], list, x, pair, copy + (list->first + j) * pair);
-        }
-}
-
-/* Whether only the first BACKGROUND_STATES tangents of a block have a series for this state. */
-static inline bool is_shorter(const struct jacobian_row *r, size_t count)
-{
-    return count > BACKGROUND_STATES && r->is_background;
-}
 
 /* The power of two by which a block is multiplied while it is expanded. */
 static inline vector find_shrink(const struct system_work *w, const struct tangent_block *b,
@@ -144,81 +44,19 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
     }
 }
 
-/* What all rows need for order k + 1 of a block. */
-struct recurrence {
-    pack factor; /* 1 / (k + 1) */
-    size_t k;
-    const pack *jacobian, *newest; /* the latter is order k */
-    const ptrdiff_t *offset;
-};
-
-/* Adds order k of the product of some entries and `active` tangents to `sum`. The terms with the
- * newest coefficients come last, so that the others need not wait for them. */
-SPECIALISED void multiply_terms(const struct recurrence *c, const struct term_list *list,
-                                size_t active, size_t count, size_t pair, pack *sum)
-{
-    const size_t end = list->first + list->end[c->k];
-    const pack *entry = c->jacobian + end * pair;
-    for (const ptrdiff_t *o = c->offset + end; o != c->offset + list->first; o--, entry -= pair) {
-        const pack *v = c->newest + o[-1] * (ptrdiff_t)(count * pair);
-        KEEP_ADDRESS(v);
-        FOR_EACH (u, pair) {
-            pack factor = (entry - pair)[u];
-            KEEP_IN_REGISTER(factor);
-            FOR_EACH (m, active)
-                sum[m * pair + u] += factor * v[m * pair + u];
-        }
-    }
-}
-
-SPECIALISED void expand_row(const struct recurrence *c, const struct jacobian_row *r, size_t active,
-                            size_t count, size_t pair, pack *to)
-{
-    if (r->is_integral) {
-        const pack *rate = c->newest + c->offset[r->own.first] * (ptrdiff_t)(count * pair);
-        KEEP_ADDRESS(rate);
-        FOR_EACH (u, pair) {
-            const pack scale = c->jacobian[r->own.first * pair + u] * c->factor;
-            FOR_EACH (m, active)
-                to[m * pair + u] = scale * rate[m * pair + u];
-        }
-        return;
-    }
-    pack sum[2 * TANGENT_BLOCK];
-    FOR_EACH (j, active * pair)
-        sum[j] = TANGENT_OFFSET - (pack){0};
-    if (active > BACKGROUND_STATES && r->coupling.partial_count > 0)
-        multiply_terms(c, &r->coupling, BACKGROUND_STATES, count, pair, sum);
-    multiply_terms(c, &r->own, active, count, pair, sum);
-    FOR_EACH (j, active * pair)
-        to[j] = (sum[j] - TANGENT_OFFSET) * c->factor;
-}
-
 /* The terms beyond a lane's own order are zero. */
 SPECIALISED void expand_block(const struct system_work *w, const struct expansion *x,
                               const struct tangent_block *b, size_t count, size_t pair)
 {
-    const struct jacobian_row *first = w->program.jacobian, *end = first + w->state_count;
-    const size_t last = x->terms - 2, size = count * pair, stride = w->state_count * size;
-    struct recurrence c = {.jacobian = (const pack *)(const void *)w->tangent_scratch,
-                           .offset = w->program.term_offset};
-    pack *to = b->series + stride;
+    const size_t size = count * pair, stride = w->state_count * size;
     load_block(w, x, b, count, pair);
-    for (c.k = 0; c.k <= last; c.k++) {
-        c.newest = to - stride;
-        KEEP_ADDRESS(c.newest);
-        c.factor = pack_all(reciprocal[c.k + 1]);
-        for (const struct jacobian_row *r = first; r < end; r++, to += size)
-            if (is_shorter(r, count))
-                expand_row(&c, r, BACKGROUND_STATES, count, pair, to);
-            else
-                expand_row(&c, r, count, count, pair, to);
-    }
+    expand_series(w, b->series, x->terms, count, pair);
     for (size_t u = 0; u < pair; u++)
         for (size_t k = (size_t)w->tangent_order_min + 1; k < x->terms; k++) {
             const pack_bits is_kept =
                 load_pack(w->tangent_order, &x->place[u]) >= pack_all(integer[k]);
-            for (to = b->series + k * stride + u; to < b->series + (k + 1) * stride; to += size)
+            pack *const first = b->series + k * stride;
+            for (pack *to = first + u; to < first + stride; to += size)
                 FOR_EACH (m, count)
                     to[m * pair] = pack_keep(is_kept, to[m * pair]);
         }
@@ -508,21 +346,20 @@ static void begin_expansion(const struct system_work *w, uint32_t lanes, struct 
     }
 }
 
-/* Propagates the lanes from `at` to `end`, which are at most two packs. */
-static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, uint32_t *lanes)
+/* Propagates the two packs from lane `at` on. */
+static uint32_t propagate_packs(struct system_work *w, size_t at, uint32_t *lanes)
 {
-    uint32_t own = *lanes & (uint32_t)(((uint64_t)1 << end) - ((uint64_t)1 << at)), shortened = 0;
+    struct expansion x;
+    uint32_t own = place_packs(w, at, *lanes, &x), shortened = 0;
     if (own == 0)
         return 0;
-    struct expansion x;
-    x.terms = (size_t)w->tangent_order_max + 1;
-    x.pair = (uint64_t)own >> (at + PARTS * WIDTH) != 0 ? 2 : 1;
-    for (size_t i = 0; i < (size_t)2 * PARTS; i++) {
-        size_t vector_at = at + i * WIDTH < end ? at + i * WIDTH : at;
-        x.place[i / PARTS].at[i % PARTS] = vector_at;
-        x.place[i / PARTS].lanes = own;
-        store(w->tangent_limit, vector_at, all(LOG_UNLIMITED));
+    if (x.pair == 2 && (own >> at & ((1U << PARTS * WIDTH) - 1)) == 0) { /* the first has no lane */
+        x.place[0] = x.place[1];
+        x.pair = 1;
     }
+    x.terms = (size_t)w->tangent_order_max + 1;
+    for (size_t i = 0; i < (size_t)2 * PARTS; i++)
+        store(w->tangent_limit, x.place[i / PARTS].at[i % PARTS], all(LOG_UNLIMITED));
     begin_expansion(w, own, &x);
     run_blocks(w, &x, STAGE_EXPAND);
     FOR_VECTORS (vector_at, own)
@@ -535,11 +372,9 @@ static uint32_t propagate_packs(struct system_work *w, size_t at, size_t end, ui
 
 static uint32_t propagate(struct system_work *w, uint32_t *lanes)
 {
-    const size_t size = (size_t)2 * PARTS * WIDTH;
     uint32_t shortened = 0;
-    for (size_t at = 0; at < row_length(w); at += size)
-        shortened |=
-            propagate_packs(w, at, at + size < row_length(w) ? at + size : row_length(w), lanes);
+    for (size_t at = 0; at < row_length(w); at += PAIR_LANES)
+        shortened |= propagate_packs(w, at, lanes);
     return shortened;
 }
 

@@ -4,6 +4,7 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/taylor/system/cycle.h"
+#include "common/solver/taylor/system/hermite.h"
 #include "common/solver/taylor/system/shooting.h"
 #include <math.h>
 
@@ -102,6 +103,11 @@ static void allocate_rows(struct system_work *w)
         {&w->transition.length, 1},
         {&w->transition.jacobian, w->transition.applies ? n * n : 0},
         {&w->transition.matrix, w->transition.applies ? n * n : 0},
+        {&w->hermite.log_share, 1},
+        {&w->hermite.right_side, w->hermite.applies ? n * n : 0},
+        {&w->hermite.series, hermite_count_series_rows(w)},
+        {&w->hermite.residual, 1},
+        {&w->hermite.log_size, 1},
         {&w->tangent_scratch, count_scratch_rows(w)},
     };
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -140,6 +146,7 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
         s->may_scale_states && w->program.is_linear && !w->program.has_state_crossings;
     choose_tangents(w);
     w->transition.applies = may_repeat_transitions(w);
+    w->hermite.applies = hermite_applies(w);
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
@@ -156,6 +163,9 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->table_kernel = table_kernel_for(isa);
     w->tangent_kernel = tangent_kernel_for(isa);
     w->transition_kernel = transition_kernel_for(isa);
+    w->hermite.kernel = hermite_kernel_for(isa);
+    if (w->hermite.applies)
+        w->hermite.kernel->initialise(w);
     w->single_kernel = ISA_SELECT(single_variational_kernel, isa);
     w->double_kernel = variational_kernel_for(isa);
     w->observers = observers_create(&s->observers, isa, w->lanes);

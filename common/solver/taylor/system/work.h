@@ -14,6 +14,7 @@
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
  *   transition_kernel.c the same by a stored matrix, if the steps repeat
+ *   hermite*.c          the same by a two-point formula, in steps that nothing observes
  *   implicit.c          implicit steps for stiff lanes; implicit.h lists its other files
  *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
@@ -123,6 +124,19 @@ struct transition {
     uint32_t computed, diverged; /* the lanes that have this matrix; those on which it is useless */
 };
 
+/* See hermite.h. */
+struct hermite {
+    bool applies;
+    const struct hermite_kernel *kernel;
+    double *series;              /* of the fundamental matrix, in the kernel's layout */
+    double *right_side;          /* [tangent][state] rows of the linear system for the tangents */
+    double *residual, *log_size; /* rows: its part of the error estimate, and the scale of that */
+    double *log_share;           /* a row: log2 of the step over the longest that is allowed */
+    uint32_t pending, running;   /* the lane has no tangents yet; its last step used this method */
+    uint32_t barred;             /* the method is not used again for the lane's point */
+    uint32_t expanded;           /* `series` is that of the present round */
+};
+
 struct system_work {
     /* ---- rows ---- */
     _Alignas(64) tape_row step; /* in units of time_unit; not negative */
@@ -138,6 +152,9 @@ struct system_work {
     tape_row log_steps;       /* log2 of the expected number of all steps */
     tape_row log_tolerance;   /* log2 of the relative local tolerance for a short run, ... */
     tape_row local_tolerance; /* ... and that of this step */
+    tape_row log_matched;     /* log2 of the local tolerance whose steps the tangents allow, ... */
+    tape_row log_shortening;  /* ... and of the factor by which those are shorter */
+    tape_row log_rate; /* log2 of the largest diagonal entry of the Jacobian, per time unit */
     tape_row tangent_order;
     tape_row tangent_deficit; /* sum of log2 of the steps over those that the tangents allow */
     tape_row log_last_term;   /* log2 of the limit on their last term, relative to their size */
@@ -233,6 +250,7 @@ struct system_work {
     const struct system *system;
     struct program program;
     struct transition transition;
+    struct hermite hermite;
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
@@ -307,11 +325,14 @@ static inline double rate_of(const struct system_work *w, size_t state, size_t k
 /* ---- kernels, compiled once per instruction set ---- */
 
 struct step_size_kernel {
-    /* Sets natural_step, step, end_time, local_tolerance, the orders of the tangents, `unchecked`
-     * and `brief`, and restricts fit_single. Returns the lanes that need a scalar decision: the
-     * series is unusable, or the step comes near `stop`. With tables, most of the latter are added
-     * to `stops` instead. */
+    /* Sets natural_step, step, end_time, the tolerances of the step, `unchecked` and `brief`, and
+     * restricts fit_single. Returns the lanes that need a scalar decision: the series is unusable,
+     * or the step comes near `stop`. With tables, most of the latter are added to `stops` instead.
+     */
     uint32_t (*choose)(struct system_work *w);
+    /* Sets tangent_order, its minimum and its maximum on some lanes. It is chosen anew on the
+     * `resumed` ones, whose last step did not use it. */
+    void (*choose_tangent_orders)(struct system_work *w, uint32_t lanes, uint32_t resumed);
     /* Returns the lanes whose step reaches the given times. */
     uint32_t (*find_reaching)(const struct system_work *w, const double *time);
 };
@@ -440,8 +461,10 @@ void round_end_step_at(struct system_work *w, size_t k, double step);
 void round_clear_series(struct system_work *w, size_t k, size_t from);
 /* Gives a lane a step of length 0, and a new time unit in terms of the old one. */
 void round_stand_still(struct system_work *w, size_t k, double next_unit);
-/* Sets next_tangent on the live lanes. Returns those whose step it has shortened. */
-uint32_t round_propagate_tangents(struct system_work *w);
+/* Sets next_tangent on some lanes. Returns those whose step it has shortened. */
+uint32_t round_propagate_tangents(struct system_work *w, uint32_t among);
+/* Exchanges the tangents with other rows of their shape, but keeps those of some lanes. */
+void round_exchange_tangents(struct system_work *w, double **other, uint32_t kept);
 /* The shortest step that the lane's time can represent reliably. */
 double round_min_step(const struct system_work *w, size_t k);
 
@@ -621,6 +644,8 @@ void point_take_next(struct system_work *w, size_t k);
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
+/* Starts the lane's attempt again. */
+void point_restart(struct system_work *w, size_t k);
 /* Leaves the lane's point to a system that holds bodies at rest, and takes the next one. */
 void point_defer(struct system_work *w, size_t k);
 /* Fails the lane's point, and takes the next one. */
