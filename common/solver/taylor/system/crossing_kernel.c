@@ -144,6 +144,38 @@ SPECIALISED uint32_t find_distant(const struct system_work *w, const struct func
     return distant;
 }
 
+/* Returns the lanes of `count` vectors on which the negative terms of a margin may bring it within
+ * its clearance, which it sets. The last two terms stand for the truncation error, as in
+ * margin_find_safe_step. */
+SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor *m,
+                               struct level_search *search, size_t at, int count)
+{
+    const struct function *f = &m->argument;
+    const size_t lanes = row_length(w);
+    const double *first = f->series + at, *row = first + (size_t)(f->terms - 1) * lanes;
+    vector step[GROUP_MAX], sign[GROUP_MAX], least[GROUP_MAX];
+    uint32_t near = 0;
+    FOR_EACH (g, count) {
+        step[g] = get(w->step + at, g);
+        sign[g] = get(search->sign + at, g);
+        least[g] = all(0);
+    }
+    for (int k = 0; k < 2 && f->terms >= w->program.order; k++, row -= lanes)
+        FOR_EACH (g, count)
+            least[g] = (least[g] - 3 * absolute(get(row, g))) * step[g];
+    for (; row > first; row -= lanes)
+        for (int g = 0; g < count; g++)
+            least[g] = (least[g] + smaller(get(row, g) * sign[g], all(0))) * step[g];
+    FOR_EACH (g, count) {
+        const size_t own = at + (size_t)g * WIDTH;
+        const vector clearance = m->event != NO_INDEX ? find_clearance(w, f, own) : all(0);
+        least[g] += sign[g] * (get(first, g) - load(search->level, own));
+        store(search->clearance, own, clearance);
+        near |= find_lanes(least[g] <= clearance) << own;
+    }
+    return near;
+}
+
 static void search_level(const struct system_work *w, const struct monitor *m, uint32_t lanes,
                          struct level_search *search)
 {
@@ -154,24 +186,23 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
     FOR_GROUPS (at, w, m->side == NULL && f->terms > 2 ? lanes : 0)
         lanes &= group_size(w) == GROUP_MAX ? ~find_distant(w, f, search, at, GROUP_MAX)
                                             : ~find_distant(w, f, search, at, 1);
-    FOR_VECTORS (at, lanes) {
+    uint32_t near = 0;
+    FOR_GROUPS (at, w, lanes)
+        near |= group_size(w) == GROUP_MAX ? find_near(w, m, search, at, GROUP_MAX)
+                                           : find_near(w, m, search, at, 1);
+    FOR_VECTORS (at, near &= lanes) {
         vector c[TAPE_ORDER_MOST + 1], step = load(w->step, at), power = load(search->sign, at);
-        vector least = c[0] = power * (load(f->series, at) - load(search->level, at));
+        vector clearance = load(search->clearance, at);
+        c[0] = power * (load(f->series, at) - load(search->level, at));
         for (int k = 1; k < f->terms; k++) {
             power *= step;
             c[k] = load(f->series, (size_t)k * w->lanes + at) * power;
-            least += smaller(c[k], all(0));
         }
-        vector clearance = m->event != NO_INDEX ? find_clearance(w, f, at) : all(0);
-        store(search->clearance, at, clearance);
-        if (f->terms >= w->program.order) /* see margin_find_safe_step */
+        if (f->terms >= w->program.order)
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
-        uint32_t near = find_lanes(least <= clearance) & lanes >> at;
-        if (near == 0)
-            continue;
-        search->undecided |= (near & locate_roots(c, f->terms - 1, clearance, at, search)) << at;
-        search->located &= ~((VECTOR_LANES & ~near) << at);
+        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, search) << at & near;
     }
+    search->located &= near;
 }
 
 /* ---- discontinuities ---- */
