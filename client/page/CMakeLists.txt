@@ -66,7 +66,7 @@ string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return
 string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
 set(once "solver/(hill/stability|hill/methods|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
 string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|passage|table|work)")
-string(APPEND once "|system/(bridge|collocation|hermite\\.c|iteration_matrix|iteration_pattern|normals|redundancy|sides|stages|stiffness|surfaces)")
+string(APPEND once "|system/(bridge|collocation|gaps|hermite\\.c|iteration_matrix|iteration_pattern|normals|redundancy|sides|stages|stiffness|surfaces)")
 string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
 string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
 # Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.

@@ -1,5 +1,6 @@
 """Solutions that start at a singularity of their series, or pass one."""
 
+import itertools
 import unittest
 
 import hillsweep as hs
@@ -34,6 +35,47 @@ class PowerCascade(unittest.TestCase):
         for n in 1.5, 2.5, 4.5:
             with self.subTest(n):
                 self.check(n, n)
+
+
+class SeriesWithGaps(unittest.TestCase):
+    """At s = 0, the series of a Hill function of s has only every n-th term."""
+
+    K = np.geomspace(0.002, 0.8, 7)
+
+    def check(self, true, first, output, equation="y' = 0", **job):
+        start = {"s": first, "y": 0}
+        chart = hs.solve(
+            ["s' = 1", equation], start=start, t=2, K=self.K, output={"F": output}, **job
+        )
+        assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-14)
+        assert_array_less(chart.error["F"], 1e-7)
+
+    def test_events_and_switches(self):
+        for n, first in itertools.product((4, 5, 30), (0, 2e-11, -0.7)):
+            with self.subTest(n=n, first=first):
+                condition = f"max(s, 0)^{n}/(K^{n} + max(s, 0)^{n}) > 0.4"
+                time = self.K * (2 / 3) ** (1 / n) - first
+                self.check(time, first, "end", events={"e": {"when": condition, "stop": True}})
+                self.check(2 - time, first, "y(2)", f"y' = ({condition})")
+
+    def test_reductions(self):
+        for n, first in itertools.product((3, 5, 30), (0, 2e-11)):
+            with self.subTest(n=n, first=first):
+                true = 1 / (1 + (self.K / (2 + first)) ** n)
+                self.check(true, first, f"max(s^{n}/(K^{n} + s^{n}))")
+
+    def test_a_narrow_dip_is_no_removable_singularity(self):
+        """The area of the dip is K pi / (4 sin(pi / 8)), less its tails."""
+        tails = [
+            sum(
+                quad(lambda x: 1 / (1 + x**8), end / k, np.inf, epsabs=1e-15)[0]
+                for end in (0.7, 1.3)
+            )
+            for k in self.K
+        ]
+        true = 2 - self.K * (np.pi / (4 * np.sin(np.pi / 8)) - np.array(tails))
+        self.check(true, -0.7, "2*mean(s^8/(K^8 + s^8))")
+        self.check(3 * true, -0.7, "y(2)", "y' = 3*s^8/(s^8 + K^8)")
 
 
 class Photolysis(unittest.TestCase):

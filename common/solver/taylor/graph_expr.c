@@ -173,12 +173,33 @@ static int cancel_factor(struct graph *g, int a, int b)
     return GRAPH_NONE;
 }
 
+/* Returns the node of which x is a constant multiple. */
+static int remove_factors(const struct graph *g, int x)
+{
+    const struct graph_node *n = &g->node[x];
+    if (n->op != GRAPH_NEGATE && find_factor(g, n) == GRAPH_NONE)
+        return x;
+    return remove_factors(g, n->op == GRAPH_MULTIPLY ? n->b : n->a);
+}
+
+/* The numerator of a Hill function u / (c + u) does not vanish with its divisor. A small c would
+ * otherwise look like a removable singularity, and a step would pass over the narrow dip. */
+static bool may_be_removable(const struct graph *g, int a, int b)
+{
+    const struct graph_node *y = &g->node[remove_factors(g, b)];
+    if (g->node[a].degree == 0)
+        return false;
+    if (y->op != GRAPH_ADD || (g->node[y->a].degree > 0 && g->node[y->b].degree > 0))
+        return true;
+    return remove_factors(g, g->node[y->a].degree > 0 ? y->a : y->b) != remove_factors(g, a);
+}
+
 static int divide_with_mark(struct graph *g, int a, int b)
 {
     if (g->node[b].op == GRAPH_NEGATE) /* the mark must be on the divisor of the final node */
         return graph_negate(g, divide_with_mark(g, a, g->node[b].a));
     if (g->node[b].degree > 1)
-        add_mark(g, g->node[a].degree > 0 ? GRAPH_REMOVABLE : GRAPH_FALL, b);
+        add_mark(g, may_be_removable(g, a, b) ? GRAPH_REMOVABLE : GRAPH_FALL, b);
     return graph_divide(g, a, b);
 }
 

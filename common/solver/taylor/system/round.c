@@ -45,6 +45,7 @@ void round_prepare(struct system_work *w)
     jump_complete(w, w->jumped | w->fresh);
     surfaces_clear_held_errors(w, w->jumped);
     limit_undefined_conditions(w);
+    w->may_have_gaps |= w->fresh | (w->jumped & w->crosses);
     w->jumped = w->fresh = 0;
 }
 
@@ -218,7 +219,8 @@ static uint32_t find_rejected(struct system_work *w)
         }
     }
     rejected |= dense_check_signals(w) & ~(w->bridging | w->standing);
-    w->repeating = rejected;
+    rejected |= gaps_check(w);
+    w->may_have_gaps |= w->repeating = rejected;
     return rejected;
 }
 
@@ -411,6 +413,7 @@ void round_run(struct system_work *w)
     inject_errors(w);
     choose_steps(w);
     w->step_kernel->write_dense(w);
+    gaps_predict(w);
     w->step_kernel->advance(w);
     round_evaluate(w);
     FOR_LANES (k, w->overflowing & ~w->unreliable)

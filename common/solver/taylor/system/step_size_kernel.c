@@ -23,7 +23,7 @@
 #define STEP_MAX             0x1p36 /* time units; its powers must not overflow */
 #define SINGLE_STEP_MAX      16     /* time units; in longer steps the last terms could underflow */
 
-#define LOG_SUDDEN_STEP 3.0 /* time units; a longer step is checked for gaps in its series */
+#define SUDDEN_STEP 8.0 /* time units; a longer step is checked for gaps in its series */
 
 #define LOG_RELAXATION        3.0 /* the most that find_relaxation adds to log2 of the tolerance */
 #define LOG_SIGNAL_RELAXATION 2.0 /* more for a signal, whose errors are not propagated */
@@ -179,7 +179,8 @@ static void limit_across_gaps(struct system_work *w, size_t at)
 {
     const vector log_step = smaller(load(w->natural_step, at), load(w->log_step_max, at));
     const bits is_new = (load(w->steps, at) == 0) | lane_mask(w->repeating, at);
-    const bits is_doubtful = (is_new | (log_step > LOG_SUDDEN_STEP)) & lane_mask(w->live, at);
+    const bits is_doubtful =
+        (is_new | (log_step > rough_log2(all(SUDDEN_STEP)))) & lane_mask(w->live, at);
     if (!any(is_doubtful))
         return;
     const int half = w->program.order / 2;
@@ -378,6 +379,7 @@ static uint32_t limit_step(struct system_work *w, size_t at)
         is_ordinary |= stops;
     }
     w->fit_single &= ~(find_lanes(smaller(step, rest) > SINGLE_STEP_MAX) << at);
+    w->may_have_gaps |= find_lanes(step > SUDDEN_STEP) << at;
     w->brief |= find_lanes(step < BRIEF_SHARE * span) << at;
     w->unchecked |= find_lanes(load(w->steps, at) >= load(w->stiffness_check, at)) << at;
     return find_lanes(~is_ordinary) << at;

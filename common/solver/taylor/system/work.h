@@ -18,6 +18,7 @@
  *   implicit.c          implicit steps for stiff lanes; implicit.h lists its other files
  *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
+ *   gaps.c              checks the series of signals and monitors where they may have gaps
  *   sides.c             follows those that a step has not located
  *   jump.c              applies them, with their saltation matrices
  *   table.c             the current piece of each tabulated function, with table_kernel.c
@@ -85,8 +86,8 @@ struct lane {
     double last_crossing, last_crossing_error, last_overshoot; /* see jump_find_overshoot */
     size_t last_observed_monitor; /* of that crossing; NO_INDEX if its step was not observed */
     int attempts;
-    int rejections, bridges, instant_steps; /* in a row */
-    bool has_unresolved_step;               /* one was accepted with a large defect */
+    int rejections, gap_rejections, bridges, instant_steps; /* in a row */
+    bool has_unresolved_step; /* one was accepted with a large defect */
     bool has_used_shooting;
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double stiffness_delay;             /* steps after implicit ones until the next check */
@@ -200,6 +201,7 @@ struct system_work {
     double *signal_peak;         /* [signal] */
     double *signal_end, *signal_end_error; /* [signal] of the last observed step */
     double *signal_change, *signal_slope, *signal_variation; /* [signal] see signal_sums */
+    double *predicted, *predicted_size, *rejected_size;      /* [signal, monitor] see gaps.c */
     double *lower_value, *lower_error;                       /* [quantity] see sliding_switches.c */
     double *saved_state, *normal, *saved_side; /* [state], [state], [monitor] for sliding_range.c */
     double *tangent_scratch;
@@ -229,6 +231,8 @@ struct system_work {
     uint32_t bridging;       /* this step is an Euler step across a singularity of the series */
     uint32_t standing;       /* this step has length 0, and uses no series */
     uint32_t keeps_tangents; /* it is too short to change them, and their series are unusable */
+    uint32_t
+        may_have_gaps; /* it follows a start, a crossing or a rejection, or is suddenly longer */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t overflowing;            /* the search for a crossing may have overflowed */
@@ -509,6 +513,15 @@ bool bridge_hides_jump(const struct system_work *w, size_t k);
 
 /* Ends the steps at the first crossing. */
 void crossings_find(struct system_work *w);
+
+/* ---- gaps.c ---- */
+
+/* The number of rows in `predicted`. */
+size_t gaps_count_functions(const struct system_work *w);
+/* Before advance: sums the series on the lanes in may_have_gaps. */
+void gaps_predict(struct system_work *w);
+/* After round_evaluate: returns the lanes whose step must be repeated with a shorter one. */
+uint32_t gaps_check(struct system_work *w);
 
 /* ---- sides.c ---- */
 
