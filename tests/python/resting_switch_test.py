@@ -20,6 +20,9 @@ FORCES = {
     "min(t, 5) < 5": [(0, 5)],
     "max(t - 3, 0)^2 > 0": [(3, END)],
     "(floor(t/2) < 3) == 1": [(0, 6)],
+    "floor(mod(t, 3)) >= 2": [(2, 3), (5, 6), (8, 9), (11, END)],
+    "mod(t, 5) < 5": [(0, END)],
+    "floor(where(t < 3, t, t - 3)) == 2": [(2, 3), (5, 6)],
 }
 
 
@@ -48,6 +51,7 @@ class RestingSwitch(unittest.TestCase):
             ("sign(z) == 1", "z > 0"),
             ("max(z, 0) > 0", "z > 0"),
             ("min(z, 0.5) < 0.5", "z < 0.5"),
+            ("floor(mod(4*z, 3)) >= 2", "mod(4*z, 3) >= 2"),
             ("-sign(max(dz, 0))", "-(dz > 0)"),
             ("-4*sign(dz) + 9*(max(sin(t), 0) > 0)", "-4*sign(dz) + 9*(sin(t) > 0)"),
         ]:

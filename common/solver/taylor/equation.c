@@ -270,6 +270,25 @@ static bool *find_limits(const struct graph *g)
     return is_limit;
 }
 
+/* Returns owned flags for the earlier switches on which the argument of switch i depends. */
+static bool *find_nested(const struct graph *g, const struct switch_nodes *nodes, size_t i)
+{
+    bool *is_used = mem_alloc((size_t)g->count, sizeof *is_used);
+    bool *contains = mem_alloc(i + 1, sizeof *contains);
+    is_used[nodes[i].node] = true;
+    for (int n = nodes[i].node; n >= 0; n--) {
+        const struct graph_node *x = &g->node[n];
+        const int operand[] = {x->a, x->b, x->op == GRAPH_HELD ? (int)x->value : GRAPH_NONE};
+        for (int j = 0; j < 3 && is_used[n]; j++)
+            if (operand[j] >= 0)
+                is_used[operand[j]] = true;
+    }
+    for (size_t j = 0; j < i; j++)
+        contains[j] = is_used[nodes[j].node];
+    mem_free(is_used);
+    return contains;
+}
+
 static void read_switches(struct equation *e, const struct switch_nodes *nodes)
 {
     bool *is_limit = find_limits(&e->graph);
@@ -281,6 +300,7 @@ static void read_switches(struct equation *e, const struct switch_nodes *nodes)
         s->side = tape_row_of(e->tape, nodes[i].node);
         s->ceiling = n->op == GRAPH_CEILING ? tape_row_of(e->tape, n->b) : NULL;
         s->kind = n->op;
+        s->contains = n->op <= GRAPH_FLOOR ? find_nested(&e->graph, nodes, i) : NULL;
         s->is_limit = is_limit[n->a];
         s->range = graph_find_range(&e->graph, n->a);
         s->is_divisor = graph_marks_zero(n->op) && is_divisor(&e->graph, n->a);
@@ -423,5 +443,7 @@ void equation_fini(struct equation *e)
 {
     tape_destroy(e->tape);
     graph_fini(&e->graph);
+    for (size_t i = 0; i < e->switch_count; i++)
+        mem_free(e->switches[i].contains);
     mem_free(e->switches);
 }

@@ -82,6 +82,7 @@ struct switch_rows {
     enum graph_op kind;
     struct graph_range range; /* of the argument */
     bool is_limit;            /* the argument is taken beside a surface, so its 0 is not exact */
+    bool *contains; /* owned; [earlier switch]: the argument depends on it. Of SIGN and FLOOR */
     bool is_divisor; /* the argument of a GRAPH_FALL, ... */
     tape_row peak;   /* ... and its largest value since it last changed its sign */
     /* Of LIFT and DROP, which comes right after it: */

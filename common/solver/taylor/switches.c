@@ -64,15 +64,26 @@ static bool is_on_bound(const struct switch_rows *s, size_t k)
     return is_on_level(s, k) && (s->kind == GRAPH_SIGN || s->argument[k] == s->side[k] + 1);
 }
 
+/* Whether the switch that lane k has just passed has switch `index` in its argument. */
+static bool is_nested(const struct ode_work *w, size_t k, size_t index)
+{
+    const struct equation *e = &w->equation;
+    const size_t outer = w->lane[k].flipped;
+    return w->ending[k] == ENDING_SWITCH && outer != NONE && index < outer &&
+           e->switches[outer].contains[index];
+}
+
 /* Returns whether any side of lane k has changed. The sides that set_resting_sides has chosen on a
- * level are kept. So is that of a wave at its crest, however long rounding holds it there. */
+ * level are kept. So is that of a wave at its crest, however long rounding holds it there. A nested
+ * switch, as that of mod in floor(mod(t, 3)), may make the argument of the outer one jump. It ends
+ * the next step instead, after which the outer one is evaluated again. */
 static int set_sides(struct ode_work *w, size_t k, bool has_resting)
 {
     const struct lane *l = &w->lane[k];
     int changed = 0;
     for (size_t i = 0; i < w->equation.switch_count; i++) {
         const struct switch_rows *s = &w->equation.switches[i];
-        if (is_mark(s) || s->held != NULL || l->surface == i ||
+        if (is_mark(s) || s->held != NULL || l->surface == i || is_nested(w, k, i) ||
             (w->ending[k] == ENDING_SWITCH && l->flipped == i) || has_passed(w, k, i))
             continue;
         const bool is_new = w->ending[k] == ENDING_NEW;
