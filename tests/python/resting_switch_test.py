@@ -52,6 +52,9 @@ class RestingSwitch(unittest.TestCase):
             ("max(z, 0) > 0", "z > 0"),
             ("min(z, 0.5) < 0.5", "z < 0.5"),
             ("floor(mod(4*z, 3)) >= 2", "mod(4*z, 3) >= 2"),
+            ("floor(mod(4*dz, 2))/50", "(mod(4*dz, 2) >= 1)/50"),
+            ("(mod(4*dz, 1) < 1)/50", "1/50"),
+            ("-20*(floor(dz) >= 1)", "-20*(dz >= 1)"),
             ("-sign(max(dz, 0))", "-(dz > 0)"),
             ("-4*sign(dz) + 9*(max(sin(t), 0) > 0)", "-4*sign(dz) + 9*(sin(t) > 0)"),
         ]:

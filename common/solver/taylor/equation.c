@@ -114,12 +114,44 @@ static int add_slide(struct graph *g, const struct ode *o, int component, int su
     return graph_hold(g, lift, f[component], along);
 }
 
+/* Returns owned flags for the nodes on which a node depends, including conditions. */
+static bool *find_used(const struct graph *g, int node)
+{
+    bool *is_used = mem_alloc((size_t)g->count, sizeof *is_used);
+    is_used[node] = true;
+    for (int n = node; n >= 0; n--) {
+        const struct graph_node *x = &g->node[n];
+        const int operand[] = {x->a, x->b, x->op == GRAPH_HELD ? (int)x->value : GRAPH_NONE};
+        for (int j = 0; j < 3 && is_used[n]; j++)
+            if (operand[j] >= 0)
+                is_used[operand[j]] = true;
+    }
+    return is_used;
+}
+
+/* A floor within a varying argument, as in mod(z', 2) > 1, cannot hold the solution. The outer
+ * switch has its side for only one value of the floor, so z'' is not known on both sides. */
+static bool may_hold(const struct graph *g, int node)
+{
+    bool is_nested = false;
+    if (g->node[node].op != GRAPH_FLOOR || !g->node[g->node[node].a].may_slide)
+        return g->node[node].op == GRAPH_SIGN;
+    for (int n = node + 1; n < g->count && !is_nested; n++)
+        if ((g->node[n].op == GRAPH_SIGN || g->node[n].op == GRAPH_FLOOR) &&
+            g->node[g->node[n].a].degree > 0) {
+            bool *is_used = find_used(g, n);
+            is_nested = is_used[node];
+            mem_free(is_used);
+        }
+    return !is_nested;
+}
+
 static int add_slides(struct graph *g, const struct ode *o, int component, const int *f)
 {
     int all[GRAPH_COMPONENTS];
     memcpy(all, f, sizeof all);
     for (int n = GRAPH_INPUTS, end = g->count; n < end && o->ddz != NULL; n++)
-        if (g->node[n].op == GRAPH_SIGN || g->node[n].op == GRAPH_FLOOR)
+        if (may_hold(g, n))
             all[component] = add_slide(g, o, component, n, all);
     return all[component];
 }
@@ -273,16 +305,7 @@ static bool *find_limits(const struct graph *g)
 /* Returns owned flags for the earlier switches on which the argument of switch i depends. */
 static bool *find_nested(const struct graph *g, const struct switch_nodes *nodes, size_t i)
 {
-    bool *is_used = mem_alloc((size_t)g->count, sizeof *is_used);
-    bool *contains = mem_alloc(i + 1, sizeof *contains);
-    is_used[nodes[i].node] = true;
-    for (int n = nodes[i].node; n >= 0; n--) {
-        const struct graph_node *x = &g->node[n];
-        const int operand[] = {x->a, x->b, x->op == GRAPH_HELD ? (int)x->value : GRAPH_NONE};
-        for (int j = 0; j < 3 && is_used[n]; j++)
-            if (operand[j] >= 0)
-                is_used[operand[j]] = true;
-    }
+    bool *is_used = find_used(g, nodes[i].node), *contains = mem_alloc(i + 1, sizeof *contains);
     for (size_t j = 0; j < i; j++)
         contains[j] = is_used[nodes[j].node];
     mem_free(is_used);
@@ -388,6 +411,7 @@ void equation_init(struct equation *e, const struct ode *o, int with_z, enum isa
     e->order = order_for(with_z ? o->tolerance : 1e-15);
     for (int c = 0; c < e->count; c++)
         f[c] = scaled_side(&e->graph, o, c);
+    e->own_switch_count = count_switches(&e->graph);
     for (int c = o->first; c < e->count; c++)
         f[c] = add_slides(&e->graph, o, c, f);
     int w = with_z ? want_w(&wants, &e->graph, o) : GRAPH_NONE;

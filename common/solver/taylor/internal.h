@@ -104,6 +104,7 @@ struct equation {
     bool has_root; /* of a function with a switch, so that the Jacobian may be infinite there */
     struct switch_rows *switches;
     size_t switch_count;
+    size_t own_switch_count; /* the first ones are those of z''; the others serve its slides */
 };
 
 /* with_z: 0 is y alone. */
@@ -315,6 +316,8 @@ void stiff_destroy(struct stiff *s);
 
 /* Sides for the lanes that are new, or whose last step ended at a stop or a switch. */
 void switches_set(struct ode_work *w);
+/* Evaluates the tape again after the side of a switch has changed, with comparisons of a floor. */
+void switches_refresh(struct ode_work *w, const struct switch_rows *changed);
 /* No step is longer than the arguments' series hold, be z'' constant meanwhile. */
 void switches_limit(struct ode_work *w);
 /* Steps end where an argument leaves its side. */
@@ -333,7 +336,7 @@ void slides_find(struct ode_work *w);
 /* No step is longer than what tells when it ends. */
 void slides_limit(struct ode_work *w);
 /* Returns the lanes that slide along the level of a second switch, whose side is then arbitrary,
- * if the model plan can take them over. */
+ * if the model plan can take them over or one of the two is a floor. */
 uint32_t slides_find_coincident(const struct ode_work *w);
 /* Lane k is let go where its step ends: the argument of `s`, LIFT or DROP, has left its side with
  * that rate. */

@@ -112,7 +112,8 @@ static void lose_surface(struct ode_work *w, size_t k, const struct switch_rows 
     w->lane[k].surface = NONE;
 }
 
-static void find_slides(struct ode_work *w, const struct switch_rows *lift)
+/* Returns whether the values on the tape may be out of date. */
+static bool find_slides(struct ode_work *w, const struct switch_rows *lift)
 {
     const struct switch_rows *s = &w->equation.switches[lift->of];
     tape_row before;
@@ -138,18 +139,24 @@ static void find_slides(struct ode_work *w, const struct switch_rows *lift)
         }
     }
     if (lanes == 0)
-        return;
-    tape_run_start(w->equation.tape);
+        return false;
+    switches_refresh(w, s);
     for (size_t k = 0; k < LANES; k++)
         if (lanes >> k & 1)
             choose_way(w, k, lift, before[k]);
+    return true;
 }
 
 void slides_find(struct ode_work *w)
 {
-    for (size_t i = 0; i < w->equation.switch_count; i++)
-        if (w->equation.switches[i].kind == GRAPH_LIFT)
-            find_slides(w, &w->equation.switches[i]);
+    const struct switch_rows *first = w->equation.switches, *changed = NULL;
+    for (size_t i = 0; i < w->equation.switch_count; i++) {
+        if (first[i].kind != GRAPH_LIFT)
+            continue;
+        if (changed != NULL)
+            switches_refresh(w, changed);
+        changed = find_slides(w, first + i) ? first + first[i].of : NULL;
+    }
 }
 
 /* ---- along it, and off ---- */
@@ -208,6 +215,27 @@ static bool rests_on_level(const struct ode_work *w, const struct switch_rows *s
     return slope > 0 && bound_argument(s, k, h) <= RESIDUAL_FACTOR * residual + CANCELLATION * size;
 }
 
+/* Whether z'' may jump at a switch. That of a kink has no LIFT. */
+static bool may_jump(const struct equation *e, const struct switch_rows *s)
+{
+    bool jumps = s->kind == GRAPH_FLOOR && s < e->switches + e->own_switch_count;
+    for (size_t i = 0; i < e->switch_count; i++)
+        jumps |= e->switches[i].kind == GRAPH_LIFT && e->switches + e->switches[i].of == s;
+    return jumps;
+}
+
+/* Whether a second jump lies on the surface, and one of the two is a floor, as in floor(mod(z', 2))
+ * at z' = 2. The two sides of the surface are then not those of z''. */
+static bool coincides_with_floor(const struct ode_work *w, const struct switch_rows *s,
+                                 const struct switch_rows *surface, size_t k)
+{
+    const int c = w->o->first;
+    const double off = distance(s, k, floor(s->argument[k] + 0.5));
+    return (s->kind == GRAPH_FLOOR || surface->kind == GRAPH_FLOOR) &&
+           fabs(off) < AWAY * fabs(s->by_dz[c][k]) * w->errors[c].speed[k] &&
+           may_jump(&w->equation, s);
+}
+
 /* The model plan cannot slide along a floor, or along a surface that moves with a tabulated w. */
 static bool suits_model_plan(const struct switch_rows *surface)
 {
@@ -219,14 +247,18 @@ uint32_t slides_find_coincident(const struct ode_work *w)
     const struct switch_rows *first = w->equation.switches, *end = first + w->equation.switch_count;
     uint32_t lanes = 0;
     for (const struct switch_rows *lift = first; lift < end; lift++) {
-        if (lift->kind != GRAPH_LIFT || !suits_model_plan(first + lift->of))
+        if (lift->kind != GRAPH_LIFT)
             continue;
+        const struct switch_rows *surface = first + lift->of;
         for (const struct switch_rows *s = first; s < end; s++) {
-            if (s->kind != GRAPH_SIGN || s->by_dz[w->o->first] == NULL || s == first + lift->of)
+            if (s->kind > GRAPH_FLOOR || s->by_dz[w->o->first] == NULL || s == surface)
                 continue;
+            const bool may_coincide = s->kind == GRAPH_SIGN && suits_model_plan(surface);
             for (size_t k = 0; k < LANES; k++)
                 if (lift->held[k] != 0 && w->lane[k].point != NONE && !w->lane[k].has_ended)
-                    lanes |= (uint32_t)rests_on_level(w, s, first + lift->of, k) << k;
+                    lanes |= (uint32_t)((may_coincide && rests_on_level(w, s, surface, k)) ||
+                                        coincides_with_floor(w, s, surface, k))
+                             << k;
         }
     }
     return lanes;

@@ -297,6 +297,15 @@ void switches_set(struct ode_work *w)
     slides_find(w);
 }
 
+void switches_refresh(struct ode_work *w, const struct switch_rows *changed)
+{
+    tape_run_start(w->equation.tape);
+    if (changed->kind != GRAPH_FLOOR)
+        return;
+    for (int i = 0; i < NESTED_MOST && set_resting_sides(w, false); i++)
+        tape_run_start(w->equation.tape);
+}
+
 /* ---- how far arguments are known ---- */
 
 /* The last terms of an argument's series over the largest of the others, a time h later; NaN or
