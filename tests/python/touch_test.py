@@ -54,6 +54,31 @@ class Touch(unittest.TestCase):
                 chart = hs.solve(ddz=ddz, start=[1, 0], t=END, output={"o": f"z({END})"})
                 self.check(chart, exact, 0, 1e-9)
 
+    def test_forcing_terms(self):
+        def respond(*intervals):
+            return sum(math.cos(END - min(b, END)) - math.cos(END - a) for a, b in intervals)
+
+        pi, half = math.pi, math.sqrt(math.log(2))
+        square = respond(*((pi / 4 + n * pi, 3 * pi / 4 + n * pi) for n in range(3)))
+        forces = {  # the exact response, and the largest error that is acceptable
+            "floor(2*sin(t)^2)": (square, 1e-11),
+            "ceil(2*exp(-(t - 3)^2))": (respond((0, END), (3 - half, 3 + half)), 1e-11),
+            "floor(cos(t)^4)": (0, 1e-11),
+            "floor(2*sin(t)*cos(t))": (
+                -respond(*((n * pi - pi / 2, n * pi) for n in (1, 2, 3))),
+                1e-5,
+            ),
+            "floor(3*sech(t - 2)/3)": (0, 1e-5),
+            "(sin(t)^2 > 0)": (respond((0, END)), 1e-11),
+            "sign((t - 3)^3)": (respond((3, END)) - respond((0, 3)), 1e-11),
+        }
+        for (force, (exact, most)), tolerance in itertools.product(forces.items(), (1e-6, 1e-12)):
+            with self.subTest(force, tolerance=tolerance):
+                job = {"start": [0, 0], "t": END, "output": {"o": f"z({END})"}}
+                chart = hs.solve(ddz=f"-z + {force}", tolerance=tolerance, **job)
+                self.assertLessEqual(abs(chart["o"] - exact), chart.error["o"] + 1e-15)
+                self.assertLess(chart.error["o"], max(most, tolerance))
+
     def test_touch_at_the_initial_time(self):
         self.check(solve_hill("sign(1 - cos(t))"), math.cos(math.sqrt(1.5) * END), 0, 1e-10)
 

@@ -394,7 +394,7 @@ struct graph_affine graph_split_affine(struct graph *g, int node)
     return split_affine(g, node, 0);
 }
 
-struct graph_range graph_find_range(const struct graph *g, int node)
+struct graph_range graph_find_wave_range(const struct graph *g, int node)
 {
     const struct graph_range infinite = {-INFINITY, INFINITY};
     if (node == GRAPH_NONE)
@@ -424,6 +424,71 @@ struct graph_range graph_find_range(const struct graph *g, int node)
         node = is_left ? x->b : x->a;
     }
     return (struct graph_range){offset - fabs(factor), offset + fabs(factor)};
+}
+
+static struct graph_range multiply_ranges(struct graph_range a, struct graph_range b)
+{
+    const double p[] = {a.low * b.low, a.low * b.high, a.high * b.low, a.high * b.high};
+    if (isnan(p[0]) || isnan(p[1]) || isnan(p[2]) || isnan(p[3]))
+        return (struct graph_range){-INFINITY, INFINITY};
+    return (struct graph_range){fmin(fmin(p[0], p[1]), fmin(p[2], p[3])),
+                                fmax(fmax(p[0], p[1]), fmax(p[2], p[3]))};
+}
+
+/* Interval arithmetic through at most `depth` operations. Rounding is monotonic, so the computed
+ * values of the node keep these bounds too. */
+static struct graph_range bound_values(const struct graph *g, int node, int depth)
+{
+    const struct graph_range infinite = {-INFINITY, INFINITY};
+    const struct graph_node *x = &g->node[node];
+    if (x->op == GRAPH_CONSTANT)
+        return (struct graph_range){x->value, x->value};
+    if (x->op == GRAPH_SINE || x->op == GRAPH_COSINE)
+        return (struct graph_range){-1, 1};
+    if (depth == 0 || x->a < 0)
+        return infinite;
+    const struct graph_range a = bound_values(g, x->a, depth - 1);
+    const struct graph_range b = x->b >= 0 && x->b != x->a ? bound_values(g, x->b, depth - 1) : a;
+    if (x->op == GRAPH_NEGATE)
+        return (struct graph_range){-a.high, -a.low};
+    if (x->op == GRAPH_ADD)
+        return (struct graph_range){a.low + b.low, a.high + b.high};
+    if (x->op == GRAPH_SUBTRACT)
+        return (struct graph_range){a.low - b.high, a.high - b.low};
+    if (x->op == GRAPH_MULTIPLY && x->a == x->b)
+        return (struct graph_range){0, fmax(a.low * a.low, a.high * a.high)};
+    if (x->op == GRAPH_MULTIPLY)
+        return multiply_ranges(a, b);
+    if (x->op == GRAPH_DIVIDE && b.low > 0 && isfinite(a.low) && isfinite(a.high))
+        return (struct graph_range){fmin(a.low / b.low, a.low / b.high),
+                                    fmax(a.high / b.low, a.high / b.high)};
+    if (x->op == GRAPH_FUNCTION && x->function == elementary_exp)
+        return (struct graph_range){0, a.high <= 0 ? 1 : (double)INFINITY};
+    return infinite;
+}
+
+/* Whether the node depends on no state, drive or switch, so that it cannot come to rest. */
+static bool is_analytic(const struct graph *g, int node)
+{
+    int *uses = graph_count_uses(g, &node, 1);
+    bool is = true;
+    for (int n = GRAPH_T + 1; n <= node; n++) {
+        const struct graph_node *x = &g->node[n];
+        const bool is_varying_input = x->op == GRAPH_INPUT && x->degree > 0;
+        is &= uses[n] == 0 || !(is_varying_input || x->op == GRAPH_HELD || x->op >= GRAPH_SIGN);
+    }
+    mem_free(uses);
+    return is;
+}
+
+struct graph_range graph_find_range(const struct graph *g, int node)
+{
+    enum { DEPTH_MAX = 8 };
+    const struct graph_range wave = graph_find_wave_range(g, node);
+    if (node == GRAPH_NONE || isfinite(wave.high))
+        return wave;
+    const struct graph_range range = bound_values(g, node, DEPTH_MAX);
+    return (isfinite(range.low) || isfinite(range.high)) && is_analytic(g, node) ? range : wave;
 }
 
 /* ---- derivatives ---- */

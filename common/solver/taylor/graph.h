@@ -141,6 +141,10 @@ struct graph_range {
 
 /* The range of a sine or cosine with a constant offset and amplitude; for other nodes it is
  * infinite. Such a node only touches its bounds. */
+struct graph_range graph_find_wave_range(const struct graph *g, int node);
+
+/* Bounds that a node can only touch: the range of such a wave, or bounds by interval arithmetic on
+ * an analytic function of time, such as 3 sin^2 t. They may be infinite. */
 struct graph_range graph_find_range(const struct graph *g, int node);
 
 /* Returns a first-order bound on the rounding error of the node where the step begins, in units of

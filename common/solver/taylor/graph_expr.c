@@ -545,9 +545,9 @@ static int find_scaled_wave(const struct graph *g, int x)
     const struct graph_node *n = &g->node[g->node[x].op == GRAPH_NEGATE ? g->node[x].a : x];
     if (n->op != GRAPH_MULTIPLY || g->node[n->a].degree > 0 || g->node[n->a].op == GRAPH_SIGN)
         return GRAPH_NONE;
-    const struct graph_range own = graph_find_range(g, x);
+    const struct graph_range own = graph_find_wave_range(g, x);
     const bool is_large = isfinite(own.high) && (own.high >= 1 || own.low <= -1);
-    return !is_large && isfinite(graph_find_range(g, n->b).high) ? n->b : GRAPH_NONE;
+    return !is_large && isfinite(graph_find_wave_range(g, n->b).high) ? n->b : GRAPH_NONE;
 }
 
 static void mark_power(struct graph *g, int x, double n)

@@ -149,6 +149,7 @@ struct lane {
     size_t flipped;                    /* ENDING_SWITCH: which switch, or NONE: it was let go; */
     double rate;                       /* da/dt of its argument before, */
     double late;                       /* by how much it had passed, over da/dt, */
+    double plateau;                    /* or the error of its time, at a multiple zero; */
     double moved[GRAPH_COMPONENTS][2]; /* what was taken off z or z' to put it there, */
     int at_once;                       /* and how many before took hardly any time: */
     struct passage passed[NESTED_MOST + 2]; /* these, and the last one; */

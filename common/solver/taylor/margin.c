@@ -26,6 +26,8 @@
 #define TANGENCY   16.0 /* a crossing is unclear if it may turn back within so many remainders */
 #define SAFE_SHARE 0.7  /* of the time to an unclear crossing; the next series is accurate there */
 
+#define SLOPE_CHANGE_MAX 1e-3 /* relative, within the rounding error of a simple zero */
+
 #define SIMPLE_RATIO 8.0     /* see nears_simple_zero */
 #define DOUBLE_ZERO  0x1p-30 /* of the value at the start: a lower minimum counts as zero */
 
@@ -198,6 +200,26 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     double from = to / 4; /* before that, the remainder is negligible */
     double at = margin_value(&lowest, from) > 0 ? margin_exit(&lowest, from, to) : -1;
     return at >= 0 ? SAFE_SHARE * at : -1;
+}
+
+double margin_find_noise(const struct margin *m, double level, double s)
+{
+    double sum = 0;
+    for (int i = m->terms - 1; i >= 0; i--)
+        sum = sum * s + fabs(m->c[i]);
+    return 0x1p-50 * (sum + fabs(level));
+}
+
+double margin_find_plateau(const struct margin *m, double at, double noise, double least, double h)
+{
+    const double slope = margin_slope(m, at), shift = noise / fabs(slope);
+    if (!(noise > 0) || fabs(margin_slope(m, at + shift) - slope) < SLOPE_CHANGE_MAX * fabs(slope))
+        return 0;
+    double width = least;
+    while (width < h && (fabs(margin_value(m, at - width)) <= noise ||
+                         fabs(margin_value(m, at + width)) <= noise))
+        width *= 2;
+    return width;
 }
 
 /* Whether the zero that follows the time s is a simple one. Near a multiple zero, the square of the

@@ -16,6 +16,7 @@
 #define UPDATES_MAX (3 * NESTED_MOST) /* of the sides; one that rests on its level takes more */
 
 #define DIVISOR_MIN 1e-4 /* of its peak: a smaller divisor is checked for a pole */
+#define SHIFT_MAX   1e-8 /* relative shift of z or z' onto a switch whose gradient may vanish */
 #define OVERSHOOT_MAX 0.01 /* relative change of z' by the correction for a late or early jump */
 
 /* ---- sides ---- */
@@ -179,7 +180,7 @@ static int stand_at_switch(struct ode_work *w, size_t k, int tries)
     double passed = s->argument[k] - level_at(s, k, l->rate);
     int is_before = s->kind == GRAPH_SIGN && passed * l->rate < 0;
     if (tries == 0)
-        l->late = passed / l->rate;
+        l->late = l->plateau > 0 ? 0 : passed / l->rate;
     for (int c = 0; c < w->equation.count; c++) {
         const struct taylor_rows *r = &w->equation.component[c];
         const struct taylor_errors *e = &w->errors[c];
@@ -191,6 +192,8 @@ static int stand_at_switch(struct ode_work *w, size_t k, int tries)
         if (!is_before || slope == 0)
             continue;
         double way = passed / slope + copysign(2 * tries * UNIT * *z, passed / slope);
+        if (l->plateau > 0 && fabs(way) > SHIFT_MAX * (row ? e->speed[k] : e->size[k]))
+            continue;
         l->moved[c][row] += way;
         *z -= way;
         return 1;
@@ -451,6 +454,7 @@ struct change {
     double at, side, rate;
     size_t index; /* NONE: the step ends before a possible change */
     bool nears_pole;
+    double plateau; /* see margin_find_plateau */
 };
 
 static bool shows_pole(const struct ode_work *w, size_t k, double zero)
@@ -473,6 +477,20 @@ static struct zero find_zero(const struct ode_work *w, const struct switch_rows 
     struct margin m = margin_of(s, l, k, w->h[k], s->terms);
     m.c[0] = fabs(s->argument[k]);
     return margin_find_zero(m, s->kind, fall, end, w->h[k]);
+}
+
+/* The crossing of a switch at a multiple zero gets the mean rate over its plateau. A state that is
+ * at rest on a switch keeps the rate 0, which hands the point to the model plan. */
+static void widen_crossing(const struct ode_work *w, size_t k, const struct margin *m,
+                           struct bound bound, struct change *c)
+{
+    const struct switch_rows *s = &w->equation.switches[c->index];
+    if (s->kind > GRAPH_FLOOR || (c->rate == 0 && c->at == 0 && has_gradient(w, s, k)))
+        return;
+    const double noise = margin_find_noise(m, bound.level, c->at) + UNIT * slope_of(s->noise, k);
+    c->plateau = margin_find_plateau(m, c->at, noise, w->least[k], w->longest[k]);
+    if (c->plateau > 0)
+        c->rate = -bound.sign * fmax(fabs(c->rate), noise / c->plateau);
 }
 
 static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
@@ -505,7 +523,8 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
         if (zero.kind != ZERO_NONE && !nears_pole)
             continue;
         double side = s->kind == GRAPH_FLOOR ? s->side[k] - sign : -sign;
-        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index, nears_pole};
+        first[k] = (struct change){at, side, sign * margin_slope(&m, at), index, nears_pole, 0};
+        widen_crossing(w, k, &m, (struct bound){sign, limits.level[k]}, &first[k]);
     }
 }
 
@@ -519,6 +538,12 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
     /* Nothing switches, or the switch is within reach of the next step. */
     if (is_limit || ((c->at > reach || is_rough(w, k, s, c->at)) && w->ending[k] != ENDING_SHORT)) {
         w->h[k] = (t + (is_limit ? fmax(c->at, fmin(w->least[k], w->h[k])) : 0.6 * c->at)) - t;
+        w->ending[k] = ENDING_SMOOTH;
+        return;
+    }
+    /* A series from nearer has smaller rounding errors, and may have a shorter plateau. */
+    if (c->plateau > w->least[k] && c->at > 4 * c->plateau && w->ending[k] != ENDING_SHORT) {
+        w->h[k] = (t + (c->at - 2 * c->plateau)) - t;
         w->ending[k] = ENDING_SMOOTH;
         return;
     }
@@ -538,6 +563,7 @@ static void end_step(struct ode_work *w, size_t k, const struct change *c)
     }
     l->flipped = c->index;
     l->rate = c->rate;
+    l->plateau = c->plateau;
     s->side[k] = c->side;
 }
 
@@ -612,6 +638,7 @@ static void turn_side(struct ode_work *w, size_t k, size_t index)
     l->flipped = index;
     l->rate = rate * s->side[k] < 0 ? rate : -s->side[k];
     l->late = s->argument[k] / l->rate;
+    l->plateau = 0;
     l->passed[++l->at_once] = (struct passage){index, l->rate};
     s->side[k] = -s->side[k];
 }
@@ -653,6 +680,7 @@ void switches_settle(struct ode_work *w, size_t k)
     if (l->flipped == NONE)
         return;
     const struct switch_rows *s = &w->equation.switches[l->flipped];
+    const double late = l->plateau > 0 ? l->plateau : l->late;
     for (int c = 0; c < w->equation.count; c++) {
         struct taylor_errors *e = &w->errors[c];
         double jump = w->equation.component[c].dz[LANES + k] - e->f[k];
@@ -663,12 +691,15 @@ void switches_settle(struct ode_work *w, size_t k)
         move_jump(e->drive, k, a, b);
         e->local[0][k] = l->moved[c][0];
         e->local[1][k] = l->moved[c][1] + jump * l->late;
-        double noise = 4 * e->size[k] + (s->noise != NULL ? s->noise[k] : 0);
-        double rounding = UNIT * (4 * fabs(w->equation.t[k]) + noise / fabs(l->rate));
+        double noise = 4 * (e->size[k] * fabs(slope_of(s->by_z[c], k)) +
+                            e->speed[k] * fabs(slope_of(s->by_dz[c], k))) +
+                       fabs(s->argument[k]) + slope_of(s->noise, k);
+        double rounding = UNIT * 4 * fabs(w->equation.t[k]) +
+                          (l->plateau > 0 ? l->plateau : UNIT * noise / fabs(l->rate));
         ode_work_add_error(e, k, 0, fabs(jump) * (rounding + OVERSHOOT_MAX * fabs(l->late)));
         /* If each step ends at a jump, as in a small and fast oscillation, the overshoots may grow. */
-        if (c >= w->o->first && s->by_dz[c] == NULL && fabs(a * l->late) > OVERSHOOT_MAX &&
-            fabs(jump * l->late) > e->share[k] * e->speed[k]) {
+        if (c >= w->o->first && s->by_dz[c] == NULL && fabs(a * late) > OVERSHOOT_MAX &&
+            fabs(jump * late) > e->share[k] * e->speed[k]) {
             e->largest[k] = INFINITY;
             l->has_overshot = true;
         }
