@@ -97,5 +97,32 @@ class Photolysis(unittest.TestCase):
             assert_array_less(chart.error[name], 1e-8 * true)
 
 
+class Onset(unittest.TestCase):
+    """Forces of a second-order equation whose series vanish where they begin."""
+
+    def check(self, text, force, width):
+        """The force begins at t = 2."""
+        joints = width * np.geomspace(0.1, 1 / width, 30)[:-1]
+        response = quad(lambda s: force(s) * np.sin(1 - s), 0, 1, points=joints, limit=200)[0]
+        job = {"ddz": f"-z + where(t > 2, {text}, 0)", "t": 3, "output": {"o": "z(3)"}}
+        for z, tolerance in (0, 1e-3), (0, 1e-9), (1, 1e-3), (1, 1e-11):
+            with self.subTest(text, z=z, tolerance=tolerance):
+                chart = hs.solve(start=[z, 0], tolerance=tolerance, **job)
+                error = abs(chart["o"] - response - z * np.cos(3))
+                assert_array_less(error, chart.error["o"] + 1e-13)
+                assert_array_equal(chart.status, DONE)
+
+    def test_steep_hill_functions(self):
+        for n, k in (12, 1e-4), (20, 1e-4), (30, 0.1):
+            text = f"(t - 2)^{n}/({k}^{n} + (t - 2)^{n})"
+            self.check(text, lambda s, n=n, k=k: s**n / (k**n + s**n), k)
+
+    def test_a_start_on_a_switch(self):
+        job = {"start": [0, 1], "t": 1, "tolerance": 1e-3, "output": {"o": "z(1)"}}
+        hill = "0.1*z^20/(0.01^20 + z^20)"
+        kink, smooth = (hs.solve(ddz=f"{hill} - {z}", **job) for z in ("abs(z)", "z"))
+        assert_array_less(abs(kink["o"] - smooth["o"]), kink.error["o"] + smooth.error["o"])
+
+
 if __name__ == "__main__":
     unittest.main()

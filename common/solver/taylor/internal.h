@@ -164,6 +164,7 @@ struct lane {
     bool nears_pole; /* the last step ended just before a possible pole */
     bool is_lost;    /* the linearisation has failed */
     bool has_overshot; /* because a jump was passed too late or too early */
+    bool has_onset; /* an early step has missed a force, so those steps are more cautious */
     bool has_result; /* the last attempt gave finite errors */
     bool is_judged;  /* an attempt has reached the final time */
 };
@@ -192,6 +193,7 @@ struct ode_work {
     uint32_t special;            /* lanes whose step wants more than arithmetic, */
     uint32_t stopped;            /* those whose last step did not end smoothly, */
     uint32_t early;              /* and those whose f became another one a moment ago */
+    uint32_t shortened;          /* early lanes whose step is far shorter than its series allows */
     uint32_t uncertain;          /* lanes whose error may be too large to be linearised */
     uint32_t due;                /* lanes whose steps are a multiple of STEPS_INTERVAL */
     uint32_t long_running;       /* includes all lanes with STEPS_MANY steps */
@@ -263,6 +265,8 @@ void points_next(struct ode_work *w, size_t k);
 void points_read(struct ode_work *w, size_t k);
 /* Lane k's step has ended: the last record is read, the point judged, solved again or left. */
 void points_arrive(struct ode_work *w, size_t k);
+/* Starts the present attempt of lane k again, because an early step has missed a force. */
+void points_restart(struct ode_work *w, size_t k);
 /* The point ends here, and the lane is free when the round is over. */
 void points_fail(struct ode_work *w, size_t k, const char *what);
 /* Returns whether lane k's point is too large to go on, and then ends it. */

@@ -22,6 +22,10 @@
 #define CHANGE_MOST  1e-6    /* of z, in one of these */
 #define EARLY_STEP   0x1p-10 /* of the time covered, */
 #define EARLY_GROWTH 8       /* and of the time since */
+#define DEFECT_MAX   256     /* times the last terms: the defect of a full step, times its length */
+#define ONSET_STEP   0x1p-30 /* of the time covered: a first step once an onset has been missed */
+#define ONSET_GROWTH 0.5     /* and the later ones, of the time since */
+#define ONSET_MIN    0x1p12  /* shortest steps: it is no use to repeat an earlier step */
 #define GAP          1e-6    /* of what is left when the last terms fade as the others do */
 
 struct ode_work *ode_work_create(const struct ode *o, enum isa isa)
@@ -113,6 +117,35 @@ static uint32_t find_stopped(const struct ode_work *w)
     return lanes;
 }
 
+/* Whether the end of an early step shows a force that its series did not, as that of a steep Hill
+ * function from 0. A step that was shortened should have next to no defect. */
+static bool has_missed_onset(const struct ode_work *w, int c, size_t k)
+{
+    const struct taylor_rows *r = &w->equation.component[c];
+    const struct taylor_errors *e = &w->errors[c];
+    const double h = w->h[k], f = r->dz[LANES + k];
+    const double defect = f - e->f[k] - (r->by_z != NULL ? r->by_z[k] * e->put[0][k] : 0) -
+                          (r->by_dz != NULL ? r->by_dz[k] * e->put[1][k] : 0);
+    const double noise = 64 * UNIT * (fabs(f) + e->noise[k] + times_slope(r->noise, k, 1));
+    const double usual = e->share[k] * find_greater(e->speed[k], fabs(f) * h);
+    return h * (fabs(defect) - noise) > (w->shortened >> k & 1 ? 1 : DEFECT_MAX) * usual;
+}
+
+/* Returns the lanes that must start again, with more cautious early steps. */
+static uint32_t find_missed_onsets(const struct ode_work *w)
+{
+    uint32_t lanes = 0;
+    for (uint32_t left = w->o->first == 0 ? w->early : 0; left != 0; left &= left - 1) {
+        const size_t k = first_lane(left);
+        if (w->ending[k] != ENDING_SMOOTH || w->lane[k].has_onset ||
+            w->h[k] < ONSET_MIN * w->least[k])
+            continue;
+        for (int c = 0; c < w->equation.count; c++)
+            lanes |= (uint32_t)has_missed_onset(w, c, k) << k;
+    }
+    return lanes;
+}
+
 /* Only stopped lanes are not trusted, and all lanes start as stopped ones. */
 static void settle_steps(struct ode_work *w)
 {
@@ -193,24 +226,30 @@ static void begin_shortly(struct ode_work *w, size_t k, int is_start, int has_ga
         l->begun = t;
     for (int i = 0; i < l->tries; i++)
         less *= 0.25;
-    double most =
-        find_greater(find_greater(less * EARLY_STEP * span, least), EARLY_GROWTH * (t - l->begun));
+    const double first = less * (l->has_onset ? ONSET_STEP : EARLY_STEP) * span, full = w->h[k];
+    const double growth = l->has_onset ? ONSET_GROWTH : EARLY_GROWTH;
+    double most = find_greater(find_greater(first, least), growth * (t - l->begun));
     int is_longer = w->h[k] > most;
-    if (is_longer && (has_gaps || !is_start))
+    if (is_longer && (has_gaps || !is_start || l->has_onset))
         w->h[k] = most;
     if (w->ending[k] == ENDING_NEW || w->ending[k] == ENDING_SWITCH ||
         (is_start && is_at_rest(w, k)))
         w->h[k] = find_lesser(w->h[k], find_greater(less * halve_way(w, k), least));
     w->early = (w->early & ~(1u << k)) | (uint32_t)(is_start | is_longer) << k;
+    w->shortened = (w->shortened & ~(1u << k)) | (uint32_t)(w->h[k] < 0.5 * full) << k;
 }
 
 /* Whether lane k's point starts where a switch turns: it leaves it the more clearly, the longer the
- * step is. */
+ * step is. That does not count beside a high power, which may be invisible in the first series. */
 static int starts_on_switch(const struct ode_work *w, size_t k)
 {
     int is_on = 0;
-    for (size_t i = 0; i < w->equation.switch_count && w->ending[k] == ENDING_NEW; i++)
-        is_on |= w->equation.switches[i].argument[k] == 0;
+    for (size_t i = 0; i < w->equation.switch_count && w->ending[k] == ENDING_NEW; i++) {
+        const struct switch_rows *s = &w->equation.switches[i];
+        if (s->kind == GRAPH_RISE || s->kind == GRAPH_CEILING)
+            return 0;
+        is_on |= s->argument[k] == 0;
+    }
     return is_on;
 }
 
@@ -223,7 +262,7 @@ static void limit_early_steps(struct ode_work *w)
             continue;
         for (int c = 0; is_start && w->lane[k].surface == NONE && c < w->equation.count; c++)
             has_gaps |= find_gap(w, c, k);
-        if (has_gaps || !starts_on_switch(w, k))
+        if (has_gaps || w->lane[k].has_onset || !starts_on_switch(w, k))
             begin_shortly(w, k, is_start, has_gaps);
     }
 }
@@ -393,6 +432,7 @@ static void round_of(struct ode_work *w)
         tape_run(w->equation.tape);
     if (w->equation.switch_count > 0 && switches_cross(w))
         tape_run(w->equation.tape);
+    const uint32_t missed = find_missed_onsets(w);
     settle_steps(w);
     choose_steps(w);
     for (uint32_t left = w->special; left != 0; left &= left - 1) {
@@ -410,7 +450,10 @@ static void round_of(struct ode_work *w)
     move_lanes(w);
     if (w->stretches != NULL)
         stretches_follow(w);
-    for (uint32_t left = w->special | count_steps(w); left != 0; left &= left - 1)
+    const uint32_t arrived = w->special | count_steps(w);
+    for (uint32_t left = missed; left != 0; left &= left - 1)
+        points_restart(w, first_lane(left));
+    for (uint32_t left = arrived & ~missed; left != 0; left &= left - 1)
         if (w->lane[first_lane(left)].point != NONE)
             points_arrive(w, first_lane(left));
     w->rounds++;

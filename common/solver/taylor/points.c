@@ -99,7 +99,11 @@ static void take_off(struct ode_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
     const struct ode *o = w->o;
-    *l = (struct lane){.point = l->point, .surface = NONE, .tries = l->tries, .share = l->share};
+    *l = (struct lane){.point = l->point,
+                       .surface = NONE,
+                       .tries = l->tries,
+                       .share = l->share,
+                       .has_onset = l->has_onset};
     w->ending[k] = ENDING_NEW;
     w->steps[k] = 0;
     w->long_running &= ~(1u << k);
@@ -133,6 +137,7 @@ void points_next(struct ode_work *w, size_t k)
         l->point = point;
         l->share = shares_find(w->o, axis);
         l->tries = 0;
+        l->has_onset = false;
         take_off(w, k);
         w->live |= 1U << k;
         equation_select_lanes(&w->equation, w->live);
@@ -416,6 +421,17 @@ static bool repeat_point(struct ode_work *w, size_t k, double factor)
     l->share = fmax(l->share * factor, least);
     take_off(w, k);
     return true;
+}
+
+void points_restart(struct ode_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    const bool has_result = l->has_result, is_judged = l->is_judged;
+    w->batch->fault[l->point][0] = '\0';
+    l->has_onset = true;
+    take_off(w, k);
+    l->has_result = has_result;
+    l->is_judged = is_judged;
 }
 
 /* The error of z alone nearly vanishes at some phases of an oscillation, so that of z' counts too,

@@ -268,15 +268,16 @@ static inline struct doubt find_local(const struct taylor_rows *c, struct taylor
     vector doubt_z = doubted * absolute(bz) + MIXED * absolute(lz);
     vector doubt = doubted * absolute(bd) + MIXED * absolute(ld);
     /* Two terms that are far larger than those before them: what came up is no part of the series.
-     * It grew as a power n of time, if it grew faster than they do. */
+     * It grew as a power n of time, if it grew faster than they do. Otherwise it may have been
+     * there for most of the step. */
     vector usual = get(e->share, g) * larger(get(e->speed, g), absolute(f) * h);
     bits odd = absolute(bd) > UNUSUAL * usual;
     if (find_lanes(odd) != 0) {
         vector n = order + b / d, power_d = h * d / (n + 1), power_z = h * power_d / (n + 2);
         bits grew = odd & (n > order);
-        doubt_z =
-            choose(odd, choose(grew, absolute(power_z), absolute(lz) + absolute(bz)), doubt_z);
-        doubt = choose(odd, choose(grew, absolute(power_d), absolute(ld) + absolute(bd)), doubt);
+        vector whole = larger(h * absolute(d), absolute(ld) + absolute(bd));
+        doubt_z = choose(odd, choose(grew, absolute(power_z), 0.5 * h * whole), doubt_z);
+        doubt = choose(odd, choose(grew, absolute(power_d), whole), doubt);
         lz = choose(odd, choose(grew, power_z, all(0)), lz);
         ld = choose(odd, choose(grew, power_d, all(0)), ld);
     }
