@@ -123,6 +123,9 @@ class Onset(unittest.TestCase):
         kink, smooth = (hs.solve(ddz=f"{hill} - {z}", **job) for z in ("abs(z)", "z"))
         assert_array_less(abs(kink["o"] - smooth["o"]), kink.error["o"] + smooth.error["o"])
 
+    def test_an_exponent_that_is_undefined_before(self):
+        self.check("exp(-1/sqrt(t - 2))", lambda s: np.exp(-1 / np.sqrt(s)), 0.01)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -508,6 +508,8 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
             continue;
         double most = fmin(first[k].at, w->h[k]), sign = limits.sign[k];
         struct margin m = margin_of(s, &limits, k, most, is_short ? 2 : s->terms);
+        if (is_mark(s) && (!isfinite(s->argument[k]) || isnan(m.bend)))
+            continue; /* as in the branch of where that is not taken */
         int leaves = l->leaves && l->surface == index; /* slowly, from 0 but for roundings */
         double at = leaves ? margin_exit(&m, MARGIN_SOON * most, most) : margin_next_exit(&m, most);
         double safe = m.terms >= w->equation.order ? margin_find_safe_step(&m, at, most) : -1;
