@@ -62,6 +62,10 @@ class RestingSwitch(unittest.TestCase):
                 a, b = (solve_ddz(f"-z - z^3/10 + ({f})/5", [0.3, 1]) for f in (resting, crossing))
                 self.assertAlmostEqual(float(a["o"]), float(b["o"]), delta=1e-8)
 
+    def test_rest_before_a_strict_inequality_holds(self):
+        chart = solve_ddz("-sin(z) + (t > 20)", [0, 0])
+        self.assertEqual((chart["o"], chart.error["o"]), (0, 0))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -343,6 +343,12 @@ int graph_divide(struct graph *g, int a, int b)
     return graph_make(g, GRAPH_DIVIDE, a, b);
 }
 
+bool graph_is_complement(const struct graph *g, int node)
+{
+    const struct graph_node *x = &g->node[node];
+    return x->op == GRAPH_SUBTRACT && graph_is(g, x->a, 1) && g->node[x->b].op == GRAPH_STEP;
+}
+
 #define NESTED_MOST 12 /* sums within sums */
 
 static int scale_node(struct graph *g, int node, int power, int nested)
@@ -350,7 +356,8 @@ static int scale_node(struct graph *g, int node, int power, int nested)
     struct graph_node x = g->node[node];
     if (x.op == GRAPH_NEGATE)
         return graph_negate(g, scale_node(g, x.a, power, nested));
-    if (nested > NESTED_MOST || (x.op != GRAPH_ADD && x.op != GRAPH_SUBTRACT))
+    if (nested > NESTED_MOST || (x.op != GRAPH_ADD && x.op != GRAPH_SUBTRACT) ||
+        graph_is_complement(g, node))
         return graph_multiply(g, power, node);
     int a = scale_node(g, x.a, power, nested + 1), b = scale_node(g, x.b, power, nested + 1);
     return x.op == GRAPH_ADD ? graph_add(g, a, b) : graph_subtract(g, a, b);

@@ -72,7 +72,7 @@ static int add_term(const struct analysis *s, int sum, int n, int additions)
     const bool is_sum = x.op == GRAPH_ADD || x.op == GRAPH_SUBTRACT;
     if (x.op == GRAPH_NEGATE)
         return add_term(s, sum, x.a, additions);
-    if (is_sum && s->uses[n] == 1 && additions < ADDITIONS_MAX)
+    if (is_sum && !graph_is_complement(g, n) && s->uses[n] == 1 && additions < ADDITIONS_MAX)
         return add_term(s, add_term(s, sum, x.a, additions + 1), x.b, additions + 1);
     if (x.op != GRAPH_MULTIPLY || x.degree == 0 || g->node[x.a].degree > 0)
         return add_bounds(g, sum, bound_node(s, n, additions));
