@@ -39,6 +39,15 @@ class BranchCut(unittest.TestCase):
                 chart = hs.solve("y' = -y", start={"y": 1}, t=1, x=x, let=let, output=output)
                 np.testing.assert_allclose(chart["u"] + 1j * chart["v"], function(x + 0j), 1e-14)
 
+    def test_values_at_a_time_ignore_the_sign_of_zero(self):
+        root, pi = math.sqrt(2), math.pi
+        exact = {"im(sqrt(-u(1)))": root, "im(log(1 - u(1)^2))": pi, "arg(-conj(u(1)))": pi}
+        exact |= {"im((-u(1))^1.5)": -2 * root, "atan2(-im(u(1)), -1)": pi}
+        for text, value in exact.items():
+            with self.subTest(text):
+                chart = hs.solve("u' = i*D*u", start={"u": 2}, t=1, D=[0, 1], output={"o": text})
+                self.assertAlmostEqual(chart["o"][0], value)
+
     def test_tunnelling_integral(self):
         chart = integrate(["x' = 0", "S' = im(sqrt(t^2 - 1 + 0j))"], {"o": "S(2)"})
         self.assertLessEqual(abs(chart["o"] - math.pi / 2), min(chart.error["o"], 1e-9))
