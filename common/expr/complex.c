@@ -31,9 +31,14 @@ node_id pair_imaginary(struct expr_graph *g, struct node_pair z)
     return z.im != NODE_NONE ? z.im : node_constant(g, 0);
 }
 
+/* Subtracting -0 turns an imaginary part of -0 into 0, so the whole negative axis has the angle pi.
+ */
 node_id pair_argument(struct expr_graph *g, struct node_pair z)
 {
-    return node_apply(g, NODE_ATAN2, pair_imaginary(g, z), z.re);
+    const node_id im = pair_imaginary(g, z);
+    const node_id y =
+        node_is(g, im, 0) ? node_constant(g, 0) : node_sub(g, im, node_constant(g, -0.0));
+    return node_apply(g, NODE_ATAN2, y, z.re);
 }
 
 struct node_pair pair_conjugate(struct expr_graph *g, struct node_pair z)

@@ -211,6 +211,14 @@ static node_id fold_constants(struct expr_graph *g, enum node_op op, node_id a, 
     return intern_node(g, n);
 }
 
+/* Subtracting -0 changes the sign of a = -0. */
+static node_id simplify_difference(struct expr_graph *g, node_id a, node_id b)
+{
+    if (node_is(g, b, 0))
+        return signbit(g->node[b].value) && !is_constant(g, a) ? NODE_NONE : a;
+    return node_is(g, a, 0) ? node_neg(g, b) : NODE_NONE;
+}
+
 static node_id simplify_product(struct expr_graph *g, node_id a, node_id b)
 {
     if (node_is(g, a, 0) || node_is(g, b, 1))
@@ -244,7 +252,7 @@ static node_id simplify_operation(struct expr_graph *g, enum node_op op, node_id
     case NODE_ADD:
         return node_is(g, a, 0) ? b : node_is(g, b, 0) ? a : NODE_NONE;
     case NODE_SUB:
-        return node_is(g, b, 0) ? a : node_is(g, a, 0) ? node_neg(g, b) : NODE_NONE;
+        return simplify_difference(g, a, b);
     case NODE_MUL:
         return simplify_product(g, a, b);
     case NODE_DIV:

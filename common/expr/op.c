@@ -67,12 +67,6 @@ static inline double mod(double x, double y)
     return r != 0 && (r < 0) != (y < 0) ? r + y : r;
 }
 
-/* A zero has no sign here, as in the Taylor methods: the angle is pi on the whole negative axis. */
-static inline double angle(double y, double x)
-{
-    return atan2(y + 0.0, x + 0.0);
-}
-
 static inline double square(double x)
 {
     return x * x;
@@ -115,7 +109,7 @@ static inline double square(double x)
     one(asin, 4, asin(x), 1 / sqrt((1 - x) * (1 + x)))                                             \
     one(acos, 4, acos(x), -1 / sqrt((1 - x) * (1 + x)))                                            \
     one(atan, 4, atan(x), 1 / (1 + x * x))                                                         \
-    two(atan2, 4, angle(x, y), y / hypot(x, y) / hypot(x, y), -x / hypot(x, y) / hypot(x, y))      \
+    two(atan2, 4, atan2(x, y), y / hypot(x, y) / hypot(x, y), -x / hypot(x, y) / hypot(x, y))      \
     array(sinh, 4, cosh(x))                                                                        \
     array(cosh, 4, sinh(x))                                                                        \
     array(tanh, 4, square(1 / cosh(x)))                                                            \

@@ -40,9 +40,10 @@ class BranchCut(unittest.TestCase):
                 np.testing.assert_allclose(chart["u"] + 1j * chart["v"], function(x + 0j), 1e-14)
 
     def test_values_at_a_time_ignore_the_sign_of_zero(self):
+        """Only the real function atan2 keeps it."""
         root, pi = math.sqrt(2), math.pi
         exact = {"im(sqrt(-u(1)))": root, "im(log(1 - u(1)^2))": pi, "arg(-conj(u(1)))": pi}
-        exact |= {"im((-u(1))^1.5)": -2 * root, "atan2(-im(u(1)), -1)": pi}
+        exact |= {"im((-u(1))^1.5)": -2 * root, "atan2(-im(u(1)), -1)": -pi}
         for text, value in exact.items():
             with self.subTest(text):
                 chart = hs.solve("u' = i*D*u", start={"u": 2}, t=1, D=[0, 1], output={"o": text})
