@@ -209,7 +209,10 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
         clear_auxiliary_growth(w);
         surfaces_confine_growth(w, accepted & ~(w->bridging | w->standing));
     }
-    w->unreliable |= w->error_tangents > 0 ? w->grazed & accepted : 0;
+    FOR_LANES (k, w->error_tangents > 0 ? w->grazed & accepted & ~w->unreliable : 0) {
+        w->lane[k].has_grazed = true;
+        w->unreliable |= lane_bit(k);
+    }
     w->observed &= accepted & ~find_initial_trials(w);
     if (w->observed == 0)
         return 0;

@@ -16,6 +16,7 @@
 #define LAST_REDUCTION     1024 /* of the local tolerance in the last attempt, times the excess */
 #define SHOOTING_EXCESS    2    /* by which multiple shooting may enlarge an error */
 #define SHOOTING_ERROR_MAX 0.1  /* relative; a smaller one may be linear in ordinary steps */
+#define GRAZING_GAIN       16   /* of a repetition that may decide a grazed event */
 #define USEFUL_ERROR       1e-2 /* relative; an unreliable point is repeated if it can reach this */
 
 static void set_lane(uint32_t *set, size_t k, bool value)
@@ -250,6 +251,8 @@ static double plan_repetition(const struct system_work *w, size_t k, double exce
     if (!(gain > 2 || is_relaxed) || (w->untracked & lane_bit(k)) != 0 ||
         w->log_tolerance[k] == LOG_TOLERANCE_MIN)
         return 0;
+    if (l->has_grazed && l->attempts == 1 && gain > GRAZING_GAIN)
+        return 16 * gain;
     if (is_unreliable)
         return largest > 0 && point_may_recover(w, k, largest) ? 16 * gain : 0;
     /* Even if the tolerance is out of reach, the errors in a passage may be worth reducing. */

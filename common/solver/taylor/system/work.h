@@ -88,6 +88,7 @@ struct lane {
     int attempts;
     int rejections, gap_rejections, bridges, instant_steps; /* in a row */
     bool has_unresolved_step; /* one was accepted with a large defect */
+    bool has_grazed;                        /* that was the first thing to make it unreliable */
     bool has_used_shooting;
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double stiffness_delay;             /* steps after implicit ones until the next check */
