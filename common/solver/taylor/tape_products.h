@@ -122,16 +122,28 @@ ALWAYS_INLINE void multiply_pair(const struct tape_code *c, bool has_two_orders,
     }
 }
 
-CONVOLUTION void product_pair(const struct tape_code *c)
+/* One function with four branches would save and restore more registers in each call. */
+#define DEFINE_PRODUCT_PAIR(name, has_two_orders, is_affine)                                       \
+    CONVOLUTION void name(const struct tape_code *c)                                               \
+    {                                                                                              \
+        multiply_pair(c, has_two_orders, is_affine);                                               \
+    }
+
+DEFINE_PRODUCT_PAIR(affine_product_two_orders, true, true)
+DEFINE_PRODUCT_PAIR(affine_product_one_order, false, true)
+DEFINE_PRODUCT_PAIR(product_two_orders, true, false)
+DEFINE_PRODUCT_PAIR(product_one_order, false, false)
+
+static inline void product_pair(const struct tape_code *c)
 {
     if (c->factor != NULL && c->has_two_orders)
-        multiply_pair(c, true, true);
+        affine_product_two_orders(c);
     else if (c->factor != NULL)
-        multiply_pair(c, false, true);
+        affine_product_one_order(c);
     else if (c->has_two_orders)
-        multiply_pair(c, true, false);
+        product_two_orders(c);
     else
-        multiply_pair(c, false, false);
+        product_one_order(c);
 }
 
 CONVOLUTION void square_pair(const struct tape_code *c)
