@@ -1,11 +1,15 @@
 /* Chooses the steps for hermite_kernel.c. See hermite.h. */
 #include "common/solver/taylor/system/hermite.h"
 
+#include "common/base/extremes.h"
 #include "common/solver/taylor/system/cycle.h"
 #include "common/solver/taylor/system/shooting.h"
 
 /* The first steps are shorter. There is no estimate yet, and their errors grow for longest. */
 #define LOG_FIRST_SHARE (-0.5)
+
+/* The errors of the Taylor step that ends a run do not accumulate, so it needs a lower order. */
+#define LOG_FINAL_TERM (-9.0)
 
 static bool has_repeated_crossings(const struct system_work *w)
 {
@@ -46,6 +50,8 @@ uint32_t hermite_begin(struct system_work *w)
     struct hermite *s = &w->hermite;
     if (!s->applies || (w->points->is_alone && shooting_applies(w)))
         return 0;
+    FOR_LANES (k, s->running & (w->crosses | (w->stops & w->has_last_stop)))
+        w->log_last_term[k] = find_greater(w->log_last_term[k], LOG_FINAL_TERM);
     s->barred |= w->implicit;
     uint32_t special = w->bridging | w->standing | w->brief | w->repeating | w->untracked;
     special |= w->crosses | w->stops | w->observed | s->barred;
