@@ -61,6 +61,17 @@ class LooseTolerance(ErrorCase):
         self.assert_covers(loose, true["F"], 1e-5)
         self.assertGreater(np.median(loose.error["F"] / tight.error["F"]), 10)
 
+    def test_a_grazed_event_is_decided_by_another_attempt(self):
+        """The amplitude is 1, and the wall lies within the error of the first attempt."""
+        gap = np.array([3e-11, 1e-10, 3e-10])
+        events = {"hit": {"when": "x > 1 + p", "stop": True}}
+        chart = solve(
+            "x'' = -sin(x)", {"x": -1, "x'": 0}, 200, "end", gap, events=events, tolerance=1e-3
+        )
+        np.testing.assert_array_equal(
+            [chart["F"], chart.error["F"] < 1e-9], [[200] * 3, [True] * 3]
+        )
+
 
 class UnobservedSteps(ErrorCase):
     """Their tangents use the Hermite-Obreshkov method. A maximum observes every step."""
