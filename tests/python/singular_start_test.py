@@ -42,10 +42,10 @@ class SeriesWithGaps(unittest.TestCase):
 
     K = np.geomspace(0.002, 0.8, 7)
 
-    def check(self, true, first, output, equation="y' = 0", **job):
+    def check(self, true, first, output, equation="y' = 0", t=2, **job):
         start = {"s": first, "y": 0}
         chart = hs.solve(
-            ["s' = 1", equation], start=start, t=2, K=self.K, output={"F": output}, **job
+            ["s' = 1", equation], start=start, t=t, K=self.K, output={"F": output}, **job
         )
         assert_array_less(abs(chart["F"] - true), chart.error["F"] + 1e-14)
         assert_array_less(chart.error["F"], 1e-7)
@@ -57,6 +57,15 @@ class SeriesWithGaps(unittest.TestCase):
                 time = self.K * (2 / 3) ** (1 / n) - first
                 self.check(time, first, "end", events={"e": {"when": condition, "stop": True}})
                 self.check(2 - time, first, "y(2)", f"y' = ({condition})")
+
+    def test_an_event_after_an_invisible_or_a_diverging_start(self):
+        for condition, time in (
+            ("sqrt(1 + y^5) > 1 + K", (self.K * (2 + self.K)) ** (1 / 30)),
+            ("s^4/(1 + s^4) > K", (self.K / (1 - self.K)) ** 0.25),
+        ):
+            with self.subTest(condition):
+                events = {"e": {"when": condition, "stop": True}}
+                self.check(time, 0, "end", "y' = 6*s^5", t=1000, events=events)
 
     def test_reductions(self):
         for n, first in itertools.product((3, 5, 30), (0, 2e-11)):
@@ -76,6 +85,7 @@ class SeriesWithGaps(unittest.TestCase):
         true = 2 - self.K * (np.pi / (4 * np.sin(np.pi / 8)) - np.array(tails))
         self.check(true, -0.7, "2*mean(s^8/(K^8 + s^8))")
         self.check(3 * true, -0.7, "y(2)", "y' = 3*s^8/(s^8 + K^8)")
+        self.check(true, -0.7, "2*mean(s^8/(K^8*(1 + y) + s^8))")
 
 
 class Photolysis(unittest.TestCase):

@@ -182,16 +182,22 @@ static int remove_factors(const struct graph *g, int x)
     return remove_factors(g, n->op == GRAPH_MULTIPLY ? n->b : n->a);
 }
 
+/* Whether a term, apart from its constant factors, is x or one of its two factors. */
+static bool is_factor(const struct graph *g, int term, int x)
+{
+    const int own = remove_factors(g, term), whole = remove_factors(g, x);
+    const struct graph_node *n = &g->node[whole];
+    return own == whole || (n->op == GRAPH_MULTIPLY &&
+                            (own == remove_factors(g, n->a) || own == remove_factors(g, n->b)));
+}
+
 /* The numerator of a Hill function u / (c + u) does not vanish with its divisor. A small c would
  * otherwise look like a removable singularity, and a step would pass over the narrow dip. */
 static bool may_be_removable(const struct graph *g, int a, int b)
 {
-    const struct graph_node *y = &g->node[remove_factors(g, b)];
-    if (g->node[a].degree == 0)
-        return false;
-    if (y->op != GRAPH_ADD || (g->node[y->a].degree > 0 && g->node[y->b].degree > 0))
-        return true;
-    return remove_factors(g, g->node[y->a].degree > 0 ? y->a : y->b) != remove_factors(g, a);
+    const struct graph_node *sum = &g->node[remove_factors(g, b)];
+    return g->node[a].degree > 0 &&
+           (sum->op != GRAPH_ADD || !(is_factor(g, sum->a, a) || is_factor(g, sum->b, a)));
 }
 
 static int divide_with_mark(struct graph *g, int a, int b)

@@ -7,7 +7,7 @@
 #include "common/base/extremes.h"
 #include <math.h>
 
-#define TOLERANCE_FACTOR 256  /* on the mismatch that the step size aims at */
+#define TOLERANCE_FACTOR 64   /* on the local tolerance */
 #define ROUNDINGS        1024 /* of the function and of its states */
 #define REJECTIONS_MAX   12   /* in a row; a function such as exp(-1/t) has no series at all */
 
@@ -71,9 +71,9 @@ static bool is_mispredicted(struct system_work *w, size_t index, size_t k)
     const double mismatch = fabs(f->series[k] - row_of(w, w->predicted, index)[k]);
     double *seen = &row_of(w, w->rejected_size, index)[k];
     *seen = w->lane[k].gap_rejections > 0 ? *seen : 0;
-    const double size = row_of(w, w->predicted_size, index)[k] + *seen;
-    const double allowed = ldexp(TOLERANCE_FACTOR * size, (int)w->log_tolerance[k]) +
-                           ROUNDINGS * UNIT_ROUNDOFF * noise;
+    const double own = row_of(w, w->predicted_size, index)[k], size = own > 0 ? own : *seen;
+    const double allowed =
+        TOLERANCE_FACTOR * w->local_tolerance[k] * size + ROUNDINGS * UNIT_ROUNDOFF * noise;
     if (!isfinite(mismatch) || !(mismatch > allowed))
         return false;
     *seen = find_lesser(fabs(f->series[k]), *seen > 0 ? *seen : INFINITY);

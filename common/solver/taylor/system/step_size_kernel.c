@@ -172,29 +172,38 @@ static inline bits diverges(const double *series, size_t lanes, size_t half, vec
     return later * power > earlier;
 }
 
+/* Keeps each term of the later half of a series below the largest earlier one. */
+static void limit_divergence(struct system_work *w, const double *series, size_t at, bits among,
+                             vector step)
+{
+    const int half = w->program.order / 2;
+    const vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
+    const bits lanes = among & diverges(series + at, row_length(w), (size_t)half, step);
+    for (int k = half; k < 2 * half && any(lanes); k++) {
+        vector limit = compare_terms(series + at, row_length(w), 0, half, k, all(0));
+        limit = larger(limit, rough_log2(shortest) + 1);
+        store_lanes(w->log_step_max, at, lanes, smaller(limit, load(w->log_step_max, at)));
+    }
+}
+
 /* At a point of symmetry a series has gaps: t - t^5/5 + ... solves x' = 1 - x^4. Its last terms may
- * then allow a step far beyond the radius of convergence. This keeps each term of the later half
- * below the largest earlier one, which is close enough for the defect to judge the step. */
+ * then allow a step far beyond the radius of convergence. This brings the step close enough for the
+ * defect or gaps.c to judge it. */
 static void limit_across_gaps(struct system_work *w, size_t at)
 {
+    const struct program *p = &w->program;
     const vector log_step = smaller(load(w->natural_step, at), load(w->log_step_max, at));
     const bits is_new = (load(w->steps, at) == 0) | lane_mask(w->repeating, at);
-    const bits is_doubtful =
-        (is_new | (log_step > rough_log2(all(SUDDEN_STEP)))) & lane_mask(w->live, at);
+    const bits is_sudden = log_step > rough_log2(all(SUDDEN_STEP));
+    const bits is_doubtful = (is_new | is_sudden) & lane_mask(w->live, at);
     if (!any(is_doubtful))
         return;
-    const int half = w->program.order / 2;
     const vector step = smaller(rough_exp2(log_step), all(STEP_MAX));
-    const vector shortest = min_step(w, at) * reciprocal_binade(load(w->program.unit, at));
-    for (size_t i = 0; i < w->state_count; i++) {
-        const double *series = w->program.state[i] + at;
-        const bits lanes = is_doubtful & diverges(series, row_length(w), (size_t)half, step);
-        for (int k = half; k < 2 * half && any(lanes); k++) {
-            vector limit = compare_terms(series, row_length(w), 0, half, k, all(0));
-            limit = larger(limit, rough_log2(shortest) + 1);
-            store_lanes(w->log_step_max, at, lanes, smaller(limit, load(w->log_step_max, at)));
-        }
-    }
+    for (size_t i = 0; i < w->state_count; i++)
+        limit_divergence(w, p->state[i], at, is_doubtful, step);
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        if (m->event != NO_INDEX && m->argument.terms == p->order)
+            limit_divergence(w, m->argument.series, at, is_doubtful, step);
 }
 
 /* Stores log2 of the step for the tolerance of a short run in natural_step. */
