@@ -42,6 +42,7 @@ void hermite_start(struct system_work *w, size_t k)
 {
     w->hermite.pending &= ~lane_bit(k);
     w->hermite.running &= ~lane_bit(k);
+    w->hermite.used &= ~lane_bit(k);
     w->hermite.log_share[k] = LOG_FIRST_SHARE;
 }
 
@@ -58,7 +59,8 @@ uint32_t hermite_begin(struct system_work *w)
     const uint32_t lanes = s->kernel->select(w, w->live & w->fit_single & ~special);
     if (lanes != 0 && s->expanded == 0)
         tape_run_short(w->program.tape, HERMITE_ORDER - 1);
-    return s->running = s->pending = s->kernel->begin(w, lanes);
+    s->used |= s->running = s->pending = s->kernel->begin(w, lanes);
+    return s->running;
 }
 
 uint32_t hermite_complete(struct system_work *w)

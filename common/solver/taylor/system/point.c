@@ -12,7 +12,8 @@
 
 #define LOG_LOCAL_SHARE    (-4) /* the first local tolerance is this power of 2 times the job's */
 #define ATTEMPTS_MAX       3
-#define RELAXED_GAIN       16   /* times the estimated gain, after steps with a relaxed tolerance */
+#define RELAXED_GAIN       16 /* times the estimated gain, after steps with a relaxed tolerance */
+#define FULL_STEP_GAIN     4  /* the same after steps that no Taylor series of tangents shortened */
 #define LAST_REDUCTION     1024 /* of the local tolerance in the last attempt, times the excess */
 #define SHOOTING_EXCESS    2    /* by which multiple shooting may enlarge an error */
 #define SHOOTING_ERROR_MAX 0.1  /* relative; a smaller one may be linear in ordinary steps */
@@ -213,10 +214,12 @@ static double find_excess(const struct system_work *w, size_t k, size_t judged)
     return excess;
 }
 
-/* The factor by which a smaller local tolerance can reduce the error: rounding remains. */
+/* The factor by which a smaller local tolerance can reduce the error: rounding remains. The sum
+ * of the truncation errors lacks their coupling, which matters in steps of full length. */
 static double find_gain(const struct system_work *w, size_t k)
 {
-    return 1 + w->truncation[k] / w->rounding[k];
+    const double factor = (w->hermite.used & lane_bit(k)) != 0 ? FULL_STEP_GAIN : 1;
+    return 1 + factor * w->truncation[k] / w->rounding[k];
 }
 
 bool point_may_recover(const struct system_work *w, size_t k, double error)

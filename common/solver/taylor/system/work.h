@@ -88,7 +88,7 @@ struct lane {
     int attempts;
     int rejections, gap_rejections, bridges, instant_steps; /* in a row */
     bool has_unresolved_step; /* one was accepted with a large defect */
-    bool has_grazed;                        /* that was the first thing to make it unreliable */
+    bool has_grazed;          /* that was the first thing to make it unreliable */
     bool has_used_shooting;
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
     double stiffness_delay;             /* steps after implicit ones until the next check */
@@ -135,6 +135,7 @@ struct hermite {
     double *residual, *log_size; /* rows: its part of the error estimate, and the scale of that */
     double *log_share;           /* a row: log2 of the step over the longest that is allowed */
     uint32_t pending, running;   /* the lane has no tangents yet; its last step used this method */
+    uint32_t used;               /* it has taken a step of this attempt */
     uint32_t barred;             /* the method is not used again for the lane's point */
     uint32_t expanded;           /* `series` is that of the present round */
 };
