@@ -123,6 +123,11 @@ class UnobservedSteps(ErrorCase):
             solve(*self.PULSED, tolerance=1e-6), self.observe(*self.PULSED, tolerance=1e-6), 1.5
         )
 
+    def test_a_point_that_just_misses_the_tolerance_is_repeated(self):
+        equations = ["u' = i*(w + p*abs(u)^2*u)", "w' = i*(u + p*abs(w)^2*w)"]
+        chart = solve(equations, {"u": 1, "w": 0}, 80, "re(u(80))", P + 4)
+        np.testing.assert_array_equal(chart.status, 1)
+
     def test_long_steps_keep_the_phase_drift(self):
         for tolerance in 1e-2, 1e-4, 1e-6, 1e-8:
             self.assert_covers(solve(*self.ROTOR, tolerance=tolerance), np.cos(300 * P), tolerance)
@@ -134,6 +139,34 @@ class UnobservedSteps(ErrorCase):
                 some = solve(*case, p=P[part], tolerance=1e-5)
                 np.testing.assert_array_equal(some["F"], whole["F"][part])
                 np.testing.assert_array_equal(some.error["F"], whole.error["F"][part])
+
+
+class Equilibrium(ErrorCase):
+    def test_a_drive_makes_it_unstable_after_the_solution_has_settled(self):
+        """The reference is the same equation for x - 1, which keeps its digits."""
+        p, drive = 0.41 + P / 14, "(1 + p*t/200*cos(2.828*t))"
+        shifted = f"x'' = -0.5*x' - x*(1 + x)*(2 + x)*{drive}"
+        true = solve(shifted, REST | {"x": 0.25}, 560, "x'(560)", p, tolerance=1e-12)
+        for tolerance in 1e-3, 1e-6, 1e-9:
+            chart = solve(
+                f"x'' = -0.5*x' + (x - x^3)*{drive}",
+                REST | {"x": 1.25},
+                560,
+                "x'(560)",
+                p,
+                tolerance=tolerance,
+            )
+            np.testing.assert_array_less(abs(chart["F"] - true["F"]), chart.error["F"])
+
+    def test_only_rounding_keeps_the_solution_on_it(self):
+        """3 x - 1 is -6e-17, and grows by more than e^40."""
+        chart = solve("x'' = p*sin(3*x - 1)/30", REST | {"x": 1 / 3}, 200, "x(200)")
+        np.testing.assert_array_less(1, chart.error["F"])
+
+    def test_rounding_errors_nearby_are_no_nonlinearity(self):
+        equations = ["x' = y", "y' = -(p + 0.8*cos(2*t))*(x - 1)*x"]
+        chart = solve(equations, {"x": 1 + 1e-11, "y": 0}, 120, "x(120)", P + 1.5, tolerance=1e-13)
+        np.testing.assert_array_less(chart.error["F"], 1e-11)
 
 
 class SampledForce(ErrorCase):

@@ -8,6 +8,8 @@
 
 #define NEXT_TERM_MAX    0.125   /* the first omitted Chebyshev term, relative to the last one */
 #define GROWTH_TOLERANCE 0x1p-12 /* of the growth tangent between the nodes; its end is better */
+#define DRIVE_TOLERANCE  1e-3    /* of an entry of the Jacobian that depends on the time, ... */
+#define DRIVE_NEGLIGIBLE 0.01    /* ... and of h times it, between the peaks of its states */
 
 /* ---- the polynomials ---- */
 
@@ -162,6 +164,39 @@ static double judge_growth(const struct system_work *w, size_t k, const struct l
     return size > 0 ? error / (GROWTH_TOLERANCE * size) : 0;
 }
 
+/* The same for an entry of h J, whose values at the nodes are given. A decay rate that keeps its
+ * sign causes no instability. */
+static double judge_entry(const struct system_work *w, size_t k, size_t row, size_t column,
+                          double start, const double *value)
+{
+    double increment[STAGES], c[STAGES + 1], size = fabs(start), highest = start;
+    for (size_t j = 0; j < STAGES; j++) {
+        increment[j] = value[j] - start;
+        size = find_greater(fabs(value[j]), size);
+        highest = find_greater(value[j], highest);
+    }
+    const double scale = row_of(w, w->peak, row)[k] / row_of(w, w->peak, column)[k];
+    const double allowed = DRIVE_TOLERANCE * size + DRIVE_NEGLIGIBLE * scale;
+    const double excess = collocation_interpolate(increment, c) / allowed;
+    return (row == column && highest <= 0) || !isfinite(excess) ? 0 : excess;
+}
+
+/* A solution at rest does not show a parametric drive, which may still make it unstable. */
+static double judge_drives(const struct system_work *w, size_t k, const struct lane_step *s)
+{
+    const struct stage_values *entry = s->jacobian;
+    const double h = copysign(s->step, w->program.unit[k]);
+    double excess = 0;
+    for (size_t i = 0; i < w->state_count; i++) {
+        const struct function *f = &w->program.rhs[i];
+        for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++, entry++)
+            if (d->is_driven)
+                excess = find_greater(judge_entry(w, k, i, d->state, h * d->value[k], entry->at),
+                                      excess);
+    }
+    return excess;
+}
+
 /* ---- the step size ---- */
 
 static void reject_step(struct system_work *w, size_t k, struct lane_step *s)
@@ -214,6 +249,8 @@ static void judge_step(struct system_work *w, size_t k, struct lane_step *s)
         excess = find_greater(write_function(w, k, s, f), excess);
     if (excess <= 1 && w->tangent_count > w->error_tangents)
         excess = find_greater(judge_growth(w, k, s), excess);
+    if (excess <= 1 && (w->untracked & lane_bit(k)) == 0)
+        excess = find_greater(judge_drives(w, k, s), excess);
     double factor = find_lesser(control_step(s, excess), growth_max), room = INFINITY;
     if (excess <= 1)
         room = stiffness_limit_step(w, k, find_greater(factor / MODE_SAFETY, 1));

@@ -134,13 +134,24 @@ static void add_remainders(struct system_work *w, size_t k, double *remainder)
         }
 }
 
+/* The rate of a state less its linear prediction, apart from what rounding explains. The
+ * perturbation of a state may be as small as its last place. */
+static double find_remainder(const struct system_work *w, size_t state, size_t k)
+{
+    const struct function *f = &w->program.rhs[state];
+    const double remainder = rate_of(w, state, k) - row_of(w, w->slope, state)[k];
+    double noise = f->noise != NULL ? f->noise[k] : 0;
+    for (const struct partial *d = f->partial; d < f->partial + f->partial_count; d++)
+        noise += fabs(d->value[k] * w->program.state[d->state][k]);
+    return isfinite(noise) && fabs(remainder) <= 2 * UNIT_ROUNDOFF * noise ? 0 : remainder;
+}
+
 /* The remainder accumulates over an explicit step, but a stiff mode forgets most of it. */
 static bool has_large_remainder(struct system_work *w, size_t k)
 {
     double *remainder = w->slope;
     for (size_t i = 0; i < w->state_count; i++)
-        row_of(w, remainder, i)[k] =
-            (rate_of(w, i, k) - row_of(w, w->slope, i)[k]) * w->program.unit[k];
+        row_of(w, remainder, i)[k] = find_remainder(w, i, k) * w->program.unit[k];
     if (!has_large_change(w, k, remainder))
         return false;
     bool is_damped = (w->implicit & lane_bit(k)) != 0 && implicit_damp(w, k, remainder);

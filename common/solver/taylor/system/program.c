@@ -381,7 +381,19 @@ static void locate_monitors(struct builder *b)
     }
 }
 
-static void locate_entries(const struct builder *b, size_t i)
+/* Returns owned flags for the nodes that depend on the time other than through the states. */
+static bool *find_driven(const struct graph *g)
+{
+    bool *is_driven = mem_alloc((size_t)g->count, sizeof *is_driven);
+    for (int n = 0; n < g->count; n++) {
+        const struct graph_node *x = &g->node[n];
+        is_driven[n] = n == GRAPH_T || (x->degree > 0 && x->op != GRAPH_INPUT &&
+                                        (is_driven[x->a] || (x->b >= 0 && is_driven[x->b])));
+    }
+    return is_driven;
+}
+
+static void locate_entries(const struct builder *b, size_t i, const bool *is_driven)
 {
     const struct program *p = b->program;
     struct function *f = &p->rhs[i];
@@ -390,14 +402,17 @@ static void locate_entries(const struct builder *b, size_t i)
         d->series = find_row(b, entry->series);
         d->factor = find_row(b, entry->factor);
         d->terms = d->series != NULL ? count_terms(b, entry->series, p->order - 2) : 1;
+        d->is_driven = d->series != NULL && is_driven[entry->series];
     }
 }
 
 static void locate_gradients(const struct builder *b)
 {
     struct program *p = b->program;
+    bool *is_driven = find_driven(b->graph);
     for (size_t i = 0; i < p->state_count + b->system->observers.signal_count; i++)
-        locate_entries(b, i);
+        locate_entries(b, i, is_driven);
+    mem_free(is_driven);
     for (size_t i = 0; i < p->state_count; i++)
         p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
     jacobian_list_terms(p, b->system);

@@ -50,6 +50,7 @@ struct partial {
     size_t state;
     const double *value, *series, *factor;
     int terms;
+    bool is_driven; /* its series depends on the time itself */
 };
 
 /* A function of time and the states. */

@@ -287,8 +287,9 @@ static uint32_t inject(struct system_work *w)
     return large & tracked;
 }
 
-/* Gives each state that moves at least a part of the rounding error of this step. Returns the lanes
- * on which that has changed a tangent. */
+/* Gives each state that moves at least a part of the rounding error of this step. So it does if
+ * only rounding may keep the state at rest, on an equilibrium that may be unstable; a surface of
+ * sliding holds it exactly. Returns the lanes on which that has changed a tangent. */
 static bits add_seeds(struct system_work *w, size_t at, bits lanes)
 {
     const struct program *p = &w->program;
@@ -296,8 +297,9 @@ static bits add_seeds(struct system_work *w, size_t at, bits lanes)
     bits is_seeded = {0};
     for (size_t i = 0; i < w->state_count; i++) {
         vector change = add_first_terms(p->state[i] + at, row_length(w), step);
-        vector seed = SEED_ERROR * (absolute(load(p->state[i], at)) + change +
-                                    8 * length * finite_magnitude(p->rhs[i].noise, at));
+        const vector noise = 8 * length * finite_magnitude(p->rhs[i].noise, at);
+        vector seed = SEED_ERROR * (absolute(load(p->state[i], at)) + change + noise);
+        change += p->surface_count == 0 ? noise : all(0);
         bits is_due = lanes & (change > 0x1p60 * STATE_NEGLIGIBLE) & (seed < INFINITY) &
                       (seed > load(row_of(w, w->error, i), at));
         double *v = own_tangent_of(w, i);
