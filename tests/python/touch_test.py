@@ -79,6 +79,24 @@ class Touch(unittest.TestCase):
                 self.assertLessEqual(abs(chart["o"] - exact), chart.error["o"] + 1e-15)
                 self.assertLess(chart.error["o"], max(most, tolerance))
 
+    def test_touches_beside_other_switches(self):
+        """Each force has an equivalent form without the touch."""
+        for force, plain, start, end in (
+            ("floor(z) - 1", "-(z < 1) - (z < 0) - (z < -1)", [1, 0], 1.5),
+            ("-floor(abs(dz))", "0*z^3", [0.5, 0], 10),
+            (
+                "-0.1*dz - 0.3*abs(cos(t) - 1) - 0.5*floor(sin(t)) + 0.001*cos(1.3*t)",
+                "-0.1*dz - 0.3*(1 - cos(t)) + 0.5*(sin(t) < 0) + 0.001*cos(1.3*t)",
+                [-0.7, 1],
+                10,
+            ),
+        ):
+            with self.subTest(force):
+                job = {"start": start, "t": end, "tolerance": 1e-6, "output": {"o": f"z({end})"}}
+                own, other = (hs.solve(ddz=f"-z + {f}", **job) for f in (force, plain))
+                self.assertLess(abs(own["o"] - other["o"]), own.error["o"] + other.error["o"])
+                self.assertLess(own.error["o"], 1e-6)
+
     def test_touch_at_the_initial_time(self):
         self.check(solve_hill("sign(1 - cos(t))"), math.cos(math.sqrt(1.5) * END), 0, 1e-10)
 

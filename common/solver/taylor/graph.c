@@ -442,6 +442,15 @@ static struct graph_range multiply_ranges(struct graph_range a, struct graph_ran
                                 fmax(fmax(p[0], p[1]), fmax(p[2], p[3]))};
 }
 
+/* Whether a factor is a positive multiple of the sign of the node. */
+static bool is_sign_of(const struct graph *g, int factor, int node)
+{
+    const struct graph_node *x = &g->node[factor];
+    if (x->op == GRAPH_MULTIPLY && g->node[x->a].op == GRAPH_CONSTANT && g->node[x->a].value > 0)
+        return is_sign_of(g, x->b, node);
+    return x->op == GRAPH_SIGN && x->a == node;
+}
+
 /* Interval arithmetic through at most `depth` operations. Rounding is monotonic, so the computed
  * values of the node keep these bounds too. */
 static struct graph_range bound_values(const struct graph *g, int node, int depth)
@@ -464,6 +473,8 @@ static struct graph_range bound_values(const struct graph *g, int node, int dept
         return (struct graph_range){a.low - b.high, a.high - b.low};
     if (x->op == GRAPH_MULTIPLY && x->a == x->b)
         return (struct graph_range){0, fmax(a.low * a.low, a.high * a.high)};
+    if (x->op == GRAPH_MAGNITUDE || (x->op == GRAPH_MULTIPLY && is_sign_of(g, x->a, x->b)))
+        return (struct graph_range){0, INFINITY};
     if (x->op == GRAPH_MULTIPLY)
         return multiply_ranges(a, b);
     if (x->op == GRAPH_DIVIDE && b.low > 0 && isfinite(a.low) && isfinite(a.high))
@@ -495,7 +506,9 @@ struct graph_range graph_find_range(const struct graph *g, int node)
     if (node == GRAPH_NONE || isfinite(wave.high))
         return wave;
     const struct graph_range range = bound_values(g, node, DEPTH_MAX);
-    return (isfinite(range.low) || isfinite(range.high)) && is_analytic(g, node) ? range : wave;
+    if (isfinite(range.high) && is_analytic(g, node))
+        return range;
+    return (struct graph_range){range.low, INFINITY};
 }
 
 /* ---- derivatives ---- */

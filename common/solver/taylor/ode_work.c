@@ -131,6 +131,15 @@ static bool has_missed_onset(const struct ode_work *w, int c, size_t k)
     return h * (fabs(defect) - noise) > (w->shortened >> k & 1 ? 1 : DEFECT_MAX) * usual;
 }
 
+/* An exponential shows its rise in every series, however steep it is. */
+static bool may_hide_force(const struct equation *e)
+{
+    for (const struct switch_rows *s = e->switches; s < e->switches + e->switch_count; s++)
+        if (s->kind >= GRAPH_RISE && s->kind != GRAPH_EXPONENT)
+            return true;
+    return false;
+}
+
 /* Returns the lanes that must start again, with more cautious early steps. */
 static uint32_t find_missed_onsets(const struct ode_work *w)
 {
@@ -143,7 +152,7 @@ static uint32_t find_missed_onsets(const struct ode_work *w)
         for (int c = 0; c < w->equation.count; c++)
             lanes |= (uint32_t)has_missed_onset(w, c, k) << k;
     }
-    return lanes;
+    return lanes != 0 && may_hide_force(&w->equation) ? lanes : 0;
 }
 
 /* Only stopped lanes are not trusted, and all lanes start as stopped ones. */

@@ -103,6 +103,12 @@ static void choose_way(struct ode_work *w, size_t k, const struct switch_rows *l
     lift->side[k] = is_held;
 }
 
+/* The argument of a floor only touches such a level, as abs(z') does 0. */
+static bool is_lowest_level(const struct switch_rows *s, double level)
+{
+    return s->kind == GRAPH_FLOOR && level <= s->range.low;
+}
+
 /* The surface has jumped away from lane k. */
 static void lose_surface(struct ode_work *w, size_t k, const struct switch_rows *lift)
 {
@@ -130,7 +136,7 @@ static bool find_slides(struct ode_work *w, const struct switch_rows *lift)
             continue;
         }
         l->upper = upper_side(w, k, lift);
-        if (is_on_surface(w, k, lift)) {
+        if (is_on_surface(w, k, lift) && !is_lowest_level(s, l->upper)) {
             lanes |= 1u << k;
             before[k] = s->side[k];
             s->side[k] = l->upper;
@@ -231,9 +237,11 @@ static bool coincides_with_floor(const struct ode_work *w, const struct switch_r
 {
     const int c = w->o->first;
     const double off = distance(s, k, floor(s->argument[k] + 0.5));
+    const bool is_nested = s < surface && surface->contains[s - w->equation.switches];
     return (s->kind == GRAPH_FLOOR || surface->kind == GRAPH_FLOOR) &&
+           !is_lowest_level(s, floor(s->argument[k] + 0.5)) &&
            fabs(off) < AWAY * fabs(s->by_dz[c][k]) * w->errors[c].speed[k] &&
-           may_jump(&w->equation, s);
+           (is_nested || may_jump(&w->equation, s));
 }
 
 /* The model plan cannot slide along a floor, or along a surface that moves with a tabulated w. */

@@ -16,6 +16,7 @@
 #define UPDATES_MAX (3 * NESTED_MOST) /* of the sides; one that rests on its level takes more */
 
 #define DIVISOR_MIN 1e-4 /* of its peak: a smaller divisor is checked for a pole */
+#define GRADIENT_MIN 1e-4 /* the share of the states in the rounding error of an argument */
 #define SHIFT_MAX   1e-8 /* relative shift of z or z' onto a switch whose gradient may vanish */
 #define OVERSHOOT_MAX 0.01 /* relative change of z' by the correction for a late or early jump */
 
@@ -29,8 +30,8 @@ static int is_mark(const struct switch_rows *s)
 static double side_of(const struct switch_rows *s, size_t k, double at_zero)
 {
     double x = s->argument[k];
-    if (s->kind == GRAPH_FLOOR)
-        return floor(x);
+    if (s->kind == GRAPH_FLOOR) /* the sign of a nested switch may lag behind its argument */
+        return floor(x < s->range.low ? s->range.low : x);
     return x > 0 ? 1 : x < 0 ? -1 : at_zero;
 }
 
@@ -479,8 +480,19 @@ static struct zero find_zero(const struct ode_work *w, const struct switch_rows 
     return margin_find_zero(m, s->kind, fall, end, w->h[k]);
 }
 
-/* The crossing of a switch at a multiple zero gets the mean rate over its plateau. A state that is
- * at rest on a switch keeps the rate 0, which hands the point to the model plan. */
+/* The change of a switch's argument over the sizes of the states. */
+static double find_sensitivity(const struct ode_work *w, const struct switch_rows *s, size_t k)
+{
+    double sum = 0;
+    for (int c = 0; c < w->equation.count; c++)
+        sum += w->errors[c].size[k] * fabs(slope_of(s->by_z[c], k)) +
+               w->errors[c].speed[k] * fabs(slope_of(s->by_dz[c], k));
+    return sum;
+}
+
+/* The crossing of a switch at a multiple zero gets the mean rate over its plateau. That is not done
+ * if the argument has a gradient there, and only the state is at rest. Such a crossing is corrected
+ * as usual, or hands the point to the model plan. */
 static void widen_crossing(const struct ode_work *w, size_t k, const struct margin *m,
                            struct bound bound, struct change *c)
 {
@@ -488,9 +500,13 @@ static void widen_crossing(const struct ode_work *w, size_t k, const struct marg
     if (s->kind > GRAPH_FLOOR || (c->rate == 0 && c->at == 0 && has_gradient(w, s, k)))
         return;
     const double noise = margin_find_noise(m, bound.level, c->at) + UNIT * slope_of(s->noise, k);
-    c->plateau = margin_find_plateau(m, c->at, noise, w->least[k], w->longest[k]);
-    if (c->plateau > 0)
-        c->rate = -bound.sign * fmax(fabs(c->rate), noise / c->plateau);
+    const double plateau = margin_find_plateau(m, c->at, noise, w->least[k], w->longest[k]);
+    const double sensitivity = plateau > 0 ? find_sensitivity(w, s, k) : 0;
+    const bool is_near = fabs(m->c[0]) <= SHIFT_MAX * sensitivity;
+    if (plateau == 0 || (is_near && UNIT * sensitivity > GRADIENT_MIN * noise))
+        return;
+    c->plateau = plateau;
+    c->rate = -bound.sign * fmax(fabs(c->rate), noise / plateau);
 }
 
 static void look_at(const struct ode_work *w, size_t index, int upper, struct change *first)
@@ -512,6 +528,9 @@ static void look_at(const struct ode_work *w, size_t index, int upper, struct ch
             continue; /* as in the branch of where that is not taken */
         int leaves = l->leaves && l->surface == index; /* slowly, from 0 but for roundings */
         double at = leaves ? margin_exit(&m, MARGIN_SOON * most, most) : margin_next_exit(&m, most);
+        /* Another switch may end the step before a rounded margin has risen above 0. */
+        if (at == 0 && m.c[1] > 0 && -m.c[0] <= AT_ONCE * w->least[k] * m.c[1])
+            continue;
         double safe = m.terms >= w->equation.order ? margin_find_safe_step(&m, at, most) : -1;
         if (safe >= w->least[k]) {
             first[k] = (struct change){.at = safe, .index = NONE};
