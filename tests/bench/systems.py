@@ -24,6 +24,7 @@ import os
 import subprocess
 import sys
 import time
+import warnings
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -309,6 +310,7 @@ def main() -> None:
     arguments = parser.parse_args()
     if importlib.util.find_spec("heyoka") is None:
         restart_with_heyoka()
+    warnings.simplefilter("ignore", hs.PointsWarning)  # some points are chaotic
     chosen = arguments.only or [*CHARTS, *NONLINEAR]
     print("| chart | ms | true error | largest stated | heyoka + numpy, ms | true error | speed-up | goal |")
     for name in (name for name in CHARTS if name in chosen):

@@ -148,8 +148,8 @@ struct graph_range {
 struct graph_range graph_find_wave_range(const struct graph *g, int node);
 
 /* Bounds that a node can only touch: the range of such a wave, or bounds by interval arithmetic on
- * an analytic function of time, such as 3 sin^2 t. Other nodes, such as |z'|, get only a lower bound,
- * because resting there does not change their floor. Bounds may be infinite. */
+ * an analytic function of time, such as 3 sin^2 t. Other nodes, such as |z'|, get only a lower
+ * bound, because resting there does not change their floor. Bounds may be infinite. */
 struct graph_range graph_find_range(const struct graph *g, int node);
 
 /* Returns a first-order bound on the rounding error of the node where the step begins, in units of
