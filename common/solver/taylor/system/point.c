@@ -56,6 +56,7 @@ static void load_state(struct system_work *w, size_t k)
     clear_rows(w, w->rate_before, n, k);
     clear_rows(w, w->time_shift, w->tangent_count, k);
     clear_rows(w, w->signal_peak, w->system->observers.signal_count, k);
+    clear_rows(w, w->rejected_size, gaps_count_functions(w), k);
     for (size_t s = 0; s < w->system->observers.signal_count; s++)
         row_of(w, w->signal_end, s)[k] = NAN;
     for (size_t i = 0; i < p->monitor_count; i++) {
