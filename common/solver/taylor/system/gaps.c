@@ -22,7 +22,8 @@ static const struct function *find_function(const struct system_work *w, size_t 
     return f->terms == p->order && (m == NULL || (m->side != NULL && m->held == NULL)) ? f : NULL;
 }
 
-/* Other steps use no series. A lane keeps its doubt until it takes one that does. */
+/* A step may have gaps if it follows a start, a crossing or a rejection, or is suddenly longer. If
+ * it uses no series, the check is postponed to the next step. */
 static uint32_t find_doubtful(const struct system_work *w)
 {
     return w->may_have_gaps & w->live & ~(w->bridging | w->standing | w->stepping_implicitly);

@@ -20,8 +20,8 @@ static bool has_repeated_crossings(const struct system_work *w)
     return false;
 }
 
-/* A round that needs both methods costs more than either, so steps that end early must be rare. The
- * zeros of a background make the Taylor series cheaper. */
+/* A round that needs both methods costs more than either, so crossings and stops must be rare. With
+ * a background, the Taylor series skips the zeros of the Jacobian, and is kept. */
 bool hermite_applies(const struct system_work *w)
 {
     const size_t n = w->state_count;

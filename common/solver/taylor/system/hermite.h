@@ -4,9 +4,8 @@
 #include "common/solver/taylor/system/work.h"
 
 /* Propagates the tangents (work.h) by the Hermite-Obreshkov method, which uses the derivatives at
- * both ends of a step (E. Hairer, S. P. Norsett, G. Wanner, Solving Ordinary Differential Equations
- * I, II.13). One series of order 5 serves two steps, and is about as accurate as a Taylor step of
- * order 14.
+ * both ends of a step. One series of order 5 serves two steps, and is about as accurate as a Taylor
+ * step of order 14.
  *
  * The series at the end of a step is that of the next round. Until then the lane is *pending*, and
  * its tangents are not valid. The method therefore takes only steps after which nothing else needs

@@ -287,9 +287,9 @@ static uint32_t inject(struct system_work *w)
     return large & tracked;
 }
 
-/* Gives each state that moves at least a part of the rounding error of this step. So it does if
- * only rounding may keep the state at rest, on an equilibrium that may be unstable; a surface of
- * sliding holds it exactly. Returns the lanes on which that has changed a tangent. */
+/* Gives each moving state at least a part of the rounding error of this step. A state at rest gets
+ * it too if its rate has a rounding error, because the equilibrium may be unstable. That does not
+ * apply to sliding, which is exact. Returns the lanes on which a tangent has changed. */
 static bits add_seeds(struct system_work *w, size_t at, bits lanes)
 {
     const struct program *p = &w->program;

@@ -233,8 +233,7 @@ struct system_work {
     uint32_t bridging;       /* this step is an Euler step across a singularity of the series */
     uint32_t standing;       /* this step has length 0, and uses no series */
     uint32_t keeps_tangents; /* it is too short to change them, and their series are unusable */
-    uint32_t
-        may_have_gaps; /* it follows a start, a crossing or a rejection, or is suddenly longer */
+    uint32_t may_have_gaps;  /* its series are to be checked by gaps.c */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
     uint32_t overflowing;            /* the search for a crossing may have overflowed */
