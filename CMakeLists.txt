@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(hillsweep VERSION 0.3.18 LANGUAGES C
+project(hillsweep VERSION 0.3.19 LANGUAGES C
         DESCRIPTION "Sweeps a parametric oscillator over a grid of two parameters")
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/library/embed.cmake)

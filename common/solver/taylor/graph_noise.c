@@ -24,6 +24,8 @@ struct analysis {
 
 static int make_magnitude(struct graph *g, int n)
 {
+    if (g->node[n].op == GRAPH_NEGATE)
+        return make_magnitude(g, g->node[n].a);
     return g->node[n].op == GRAPH_CONSTANT ? graph_constant(g, fabs(g->node[n].value))
                                            : graph_make(g, GRAPH_SIZE, n, GRAPH_NONE);
 }

@@ -307,22 +307,38 @@ static int starts_by_itself(const struct graph_node *x)
     return x->op >= GRAPH_ROOT && x->op != GRAPH_RATE && x->op != GRAPH_POWER && !is_switch;
 }
 
+/* Sweeps node n, whose series is that of a part: a multiple of a sine or of a cosine. */
+static void emit_wave(struct tape *t, int n, struct part wave)
+{
+    const struct graph_node *x = node_of(t, wave.node);
+    const int sine = x->op == GRAPH_SINE ? wave.node : x->b;
+    emit_code(t, (struct tape_code){.op = TAPE_WAVE_SWEEP,
+                                    .a = row_at(t, wave.node, 0),
+                                    .b = row_at(t, t->plan[sine].rate, 0),
+                                    .factor = row_at(t, wave.by, 0),
+                                    .to = row_at(t, n, 0),
+                                    .n = 2});
+}
+
+/* A sine and its cosine that are both read take one instruction. */
 static void emit_sweep(struct tape *t, int n)
 {
     const struct graph_node *x = node_of(t, n);
-    if (x->op == GRAPH_COSINE)
+    if (t->plan[n].is_scaled_wave) {
+        emit_wave(t, n, tape_find_parts(t, n, false).part[0]);
+    } else if (is_linear(t, x)) {
+        emit_sum(t, n, TAPE_SWEEP_FIRST, row_at(t, n, TAPE_SWEEP_FIRST))->op = TAPE_SUM_SWEEP;
+    } else if (x->op == GRAPH_COSINE || !(t->plan[n].has_reader || t->plan[x->slope].has_reader)) {
         return;
-    if (x->op == GRAPH_SINE)
+    } else if (t->plan[n].has_reader && t->plan[x->slope].has_reader) {
         emit_turn(t, n, TAPE_SWEEP_FIRST);
-    else
-        emit_sum(t, n, TAPE_SWEEP_FIRST, row_at(t, n, TAPE_SWEEP_FIRST));
-    struct tape_code *c = &t->code[t->code_count - 1];
-    c->op = x->op == GRAPH_SINE ? TAPE_TURN_SWEEP : TAPE_SUM_SWEEP;
-    c->m = last_order(t, n);
-    if (x->op == GRAPH_SINE && !(t->plan[n].has_reader && t->plan[x->slope].has_reader)) {
-        c->to = t->plan[n].has_reader ? c->to : c->to2;
-        c->to2 = NULL;
+        t->code[t->code_count - 1].op = TAPE_TURN_SWEEP;
+    } else {
+        const int read = t->plan[n].has_reader ? n : x->slope;
+        emit_wave(t, read, (struct part){read, graph_constant(t->graph, 1)});
     }
+    struct tape_code *c = &t->code[t->code_count - 1];
+    c->m = last_order(t, n);
     t->operations += (size_t)(c->m - TAPE_SWEEP_FIRST) * (4 + 2 * (size_t)c->n);
 }
 

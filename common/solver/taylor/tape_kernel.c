@@ -316,10 +316,10 @@ static inline const struct tape_term *run_frequent(const struct tape_code *code,
         run_turn(c);
         break;
     case TAPE_TURN_SWEEP:
-        if (c->to2 != NULL)
-            sweep_turn(c, last);
-        else
-            sweep_wave(c, last);
+        sweep_turn(c, last);
+        break;
+    case TAPE_WAVE_SWEEP:
+        sweep_wave(c, last);
         break;
     case TAPE_QUOTIENT_PAIR:
         quotient_pair(c);

@@ -26,7 +26,10 @@ enum tape_op {
     TAPE_SIZES, /* the same for their magnitudes */
     /* A sweep computes orders TAPE_SWEEP_FIRST to m, but none beyond the last one of the run. */
     TAPE_SUM_SWEEP, /* of a sum of n terms; `to` and the terms point to the first of these orders */
-    TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term; without to2, `to` is either one */
+    TAPE_TURN_SWEEP, /* as TAPE_TURN, where b has one term */
+    /* `to`, which points to its order 0, is a constant plus `factor` times the sine or the cosine
+     * whose value is a, and whose argument has the constant rate b. */
+    TAPE_WAVE_SWEEP,
     /* to = scale sum_{j <= n} a[j] b[n - j], and the terms of order n + 1 that are known by then.
      * If `factor` is set, the first operand is affine: its value is to2, and its other terms are
      * `factor` times those of a. The scale must then be 1. */

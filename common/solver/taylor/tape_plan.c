@@ -270,6 +270,21 @@ static void add_series_factors(struct tape *t)
     buf_fini(&factors);
 }
 
+/* Whether a node is a sine or a cosine whose argument grows steadily. */
+static bool is_wave(const struct tape *t, int n)
+{
+    const struct graph_node *x = node_of(t, n);
+    if (x->op == GRAPH_COSINE)
+        return is_wave(t, x->b);
+    return x->op == GRAPH_SINE && x->degree > 0 && node_of(t, t->plan[n].rate)->degree == 0;
+}
+
+/* Whether the parts of a series are a multiple of a wave, which has the recurrence of that wave. */
+static bool is_scaled_wave(const struct tape *t, const struct parts *parts)
+{
+    return parts->count == 1 && is_wave(t, parts->part[0].node);
+}
+
 /* The factor is applied last, so the part must have a moderate size beside the operand or by
  * itself. Their product could otherwise overflow or underflow. */
 static void try_affine_operand(struct tape *t, struct plan *p, int operand, int other)
@@ -277,7 +292,7 @@ static void try_affine_operand(struct tape *t, struct plan *p, int operand, int 
     if (p->is_affine_product || !is_linear(t, node_of(t, operand)))
         return;
     const struct parts parts = tape_find_parts(t, operand, false);
-    if (parts.count != 1)
+    if (parts.count != 1 || is_scaled_wave(t, &parts))
         return;
     const enum graph_op op = node_of(t, parts.part[0].node)->op;
     p->is_affine_product =
@@ -310,6 +325,7 @@ static struct graph_node substitute_operands(const struct tape *t, int n)
 
 /* Rows for what is read, and for all that is read to compute it. */
 static void read_node(struct tape *t, int n, enum tape_need level);
+static void read_operands(struct tape *t, int n, enum tape_need level);
 
 static void read_parts(struct tape *t, int n, enum tape_need level)
 {
@@ -320,6 +336,20 @@ static void read_parts(struct tape *t, int n, enum tape_need level)
         read_node(t, parts.part[i].node, level);
         read_node(t, parts.part[i].by, TAPE_START);
     }
+}
+
+/* A scaled wave reads only the first two orders of its wave. */
+static void read_sum_series(struct tape *t, int n, enum tape_need level)
+{
+    const struct parts parts = tape_find_parts(t, n, false);
+    t->plan[n].is_scaled_wave = is_scaled_wave(t, &parts);
+    if (!t->plan[n].is_scaled_wave) {
+        read_parts(t, n, level);
+        return;
+    }
+    read_parts(t, n, TAPE_START);
+    read_operands(t, parts.part[0].node, level);
+    read_node(t, parts.part[0].by, TAPE_START);
 }
 
 static void read_operands(struct tape *t, int n, enum tape_need level)
@@ -337,7 +367,10 @@ static void read_operands(struct tape *t, int n, enum tape_need level)
         read_node(t, x->b, TAPE_START);
     }
     if (is_linear(t, x)) {
-        read_parts(t, n, level);
+        if (level > TAPE_START)
+            read_sum_series(t, n, level);
+        else
+            read_parts(t, n, level);
         return;
     }
     if (x->op == GRAPH_HELD)
@@ -377,12 +410,8 @@ static bool may_sweep(const struct tape *t, int n)
     const struct graph_node *x = node_of(t, n);
     if (t->plan[n].read <= TAPE_START || x->degree < GRAPH_ENDLESS)
         return false;
-    if (x->op == GRAPH_SINE)
-        return node_of(t, t->plan[n].rate)->degree == 0;
-    if (x->op == GRAPH_COSINE)
-        return t->plan[x->b].is_swept;
     if (!is_linear(t, x))
-        return false;
+        return is_wave(t, n);
     const struct parts parts = tape_find_parts(t, n, false);
     for (int i = 0; i < parts.count; i++)
         if (!is_complete(t, n, parts.part[i].node))

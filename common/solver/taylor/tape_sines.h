@@ -45,7 +45,7 @@ static void sweep_turn(const struct tape_code *c, int last)
     }
 }
 
-/* The same for the sine or the cosine alone, from x'' = -rate^2 x. */
+/* The same for a multiple of the sine or of the cosine alone, from x'' = -rate^2 x. */
 static void sweep_wave(const struct tape_code *c, int last)
 {
     const double *first = reciprocal + TAPE_SWEEP_FIRST, *end = first + count_swept(c, last);
@@ -54,7 +54,7 @@ static void sweep_wave(const struct tape_code *c, int last)
         double *to = c->to + (TAPE_SWEEP_FIRST - 1) * ROW;
         vector square[FLIGHT], older[FLIGHT], newer[FLIGHT];
         EACH square[g] = get(c->b, at + g) * -get(c->b, at + g);
-        EACH older[g] = get(to - ROW, at + g);
+        EACH older[g] = get(c->a, at + g) * get(c->factor, at + g);
         EACH newer[g] = get(to, at + g);
         for (const double *inverse = first; inverse < end; inverse++) {
             vector scale = all(inverse[0] * inverse[-1]);
