@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 enum {
-    BATCH_POINTS = 4096,
+    BATCH_POINTS = 16384,
     BATCH_BYTES = 16 << 20, /* of observables, unless one point has more */
     DENSE_TABLE_PIECES = 1000,
     TAIL_POINTS_MAX = 4, /* that one pass of the narrow integrator takes */

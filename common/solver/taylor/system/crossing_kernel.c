@@ -72,11 +72,16 @@ static bits refine_root(const vector *c, int degree, vector *root_at, vector *sl
 
 /* Returns the lanes of one vector that need the scalar search. */
 static uint32_t locate_roots(const vector *c, int degree, vector clearance, size_t at,
-                             struct level_search *search)
+                             uint32_t lanes, struct level_search *search)
 {
     vector b[TAPE_ORDER_MOST + 1], slope, bend = all(0);
     assert(degree > 0 && degree <= TAPE_ORDER_MOST);
     convert_to_bernstein(c, degree, b);
+    bits is_above = b[0] > clearance;
+    for (int k = 1; k <= degree; k++)
+        is_above &= b[k] > clearance;
+    if ((find_lanes(~is_above) & lanes >> at) == 0)
+        return 0;
     struct sign_changes signs = count_changes(b, degree, clearance);
     if (find_lanes(signs.is_single) == 0)
         return find_lanes(~signs.is_clear);
@@ -144,9 +149,9 @@ SPECIALISED uint32_t find_distant(const struct system_work *w, const struct func
     return distant;
 }
 
-/* Returns the lanes of `count` vectors on which the negative terms of a margin may bring it within
- * its clearance, which it sets. The last two terms stand for the truncation error, as in
- * margin_find_safe_step. */
+/* Returns the lanes of `count` vectors on which a margin may come within its clearance, which it
+ * sets. The lower bound is that of Horner's rule in interval arithmetic. The last two terms stand
+ * for the truncation error, as in margin_find_safe_step. */
 SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor *m,
                                struct level_search *search, size_t at, int count)
 {
@@ -165,7 +170,7 @@ SPECIALISED uint32_t find_near(const struct system_work *w, const struct monitor
             least[g] = (least[g] - 3 * absolute(get(row, g))) * step[g];
     for (; row > first; row -= lanes)
         for (int g = 0; g < count; g++)
-            least[g] = (least[g] + smaller(get(row, g) * sign[g], all(0))) * step[g];
+            least[g] = smaller(least[g] + get(row, g) * sign[g], all(0)) * step[g];
     FOR_EACH (g, count) {
         const size_t own = at + (size_t)g * WIDTH;
         const vector clearance = m->event != NO_INDEX ? find_clearance(w, f, own) : all(0);
@@ -200,7 +205,7 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
         }
         if (f->terms >= w->program.order)
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
-        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, search) << at & near;
+        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, near, search) << at & near;
     }
     search->located &= near;
 }

@@ -162,7 +162,8 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes)
         perturb_lane(w, k);
-    tape_run_start(w->program.tape);
+    tape_select_lanes(w->program.tape, lanes);
+    tape_update_start(w->program.tape);
     FOR_LANES (k, lanes) {
         w->unreliable |= has_large_remainder(w, k) ? lane_bit(k) : 0;
         add_remainders(w, k, w->slope);
@@ -170,7 +171,8 @@ static void check_remainders(struct system_work *w, uint32_t lanes)
     for (size_t i = 0; i < w->state_count; i++)
         FOR_LANES (k, lanes)
             w->program.state[i][k] = row_of(w, w->start, i)[k];
-    tape_run_start(w->program.tape);
+    tape_update_start(w->program.tape);
+    tape_select_lanes(w->program.tape, w->live);
 }
 
 /* The tangents must be zero at once, or they would limit this step only if another lane is tracked.

@@ -33,7 +33,7 @@
 #define TANGENT_ORDER_MIN 8
 #define ORDERS_PER_FOLD   3.0  /* of a decay or growth within a step */
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
-#define LOG_LOOSE_MARGIN  10.0 /* see match_tolerance */
+#define LOG_LOOSE_MARGIN  8.0  /* see match_tolerance */
 #define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
 #define FIRST_ORDER_MAX   12   /* in a shorter first step */
 #define LOG_DEFICIT_MAX   1.5  /* of the sum of what exceeds that gain, or its cost */
@@ -44,14 +44,16 @@ struct order_policy {
     double log_matched; /* the loosest local tolerance whose steps the tangents keep up with */
     double log_relaxed; /* the loosest one that find_relaxation may lead to */
     double log_first;   /* relaxed first steps aim at a last term of at most this log2 */
+    double log_loosest; /* less the order of the states: the limit on any local tolerance */
 };
 
 /* For more than two tangents, a higher order costs about as much as its longer steps save. The
- * shorter steps are then preferred: they are more accurate, so fewer points are repeated. */
+ * shorter steps are then preferred: they are more accurate, so fewer points are repeated. With two,
+ * only the limit on the local tolerance provides such a margin. */
 static inline struct order_policy find_order_policy(const struct system_work *w)
 {
-    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0}
-                                 : (struct order_policy){1.2, 0, 0, -14};
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0, 2}
+                                 : (struct order_policy){1.2, 0, 0, -14, 0};
 }
 
 /* The logarithm of the step at which term `last` is 2^tolerance times term j, for the best j. */
@@ -271,7 +273,8 @@ static inline vector adapt_to_run(struct system_work *w, size_t at, vector log_r
     if (w->log_relaxed_run > 0)
         tolerance += find_relaxation(w, at, log_run, log_step + log_rate, tolerance);
     tolerance = choose(lane_mask(w->untracked, at), base, tolerance);
-    tolerance = larger(smaller(tolerance, all(-w->program.order)), all(w->log_tolerance_min));
+    tolerance = smaller(tolerance, all(find_order_policy(w).log_loosest - w->program.order));
+    tolerance = larger(tolerance, all(w->log_tolerance_min));
     store(w->natural_step, at, log_step + (tolerance - base) * reciprocal[w->program.order - 1]);
     store(w->local_tolerance, at, invert_rough_log2(tolerance));
     return tolerance;
