@@ -9,9 +9,10 @@
  *
  *       V(m) = noise + diffusion m (1 - m / n),
  *
- *   and the variance of the chord's rise is noise + diffusion n. The two terms are fitted to V at
- *   short lags and at lags of about a sixth of the window (overlapping batch means). A drift, as
- *   during a transient, raises the latter.
+ *   and the variance of the chord's rise is noise + diffusion n. The two terms are fitted to V
+ *   (overlapping batch means) at two batch lengths, and the greater variance is used. Batches of a
+ *   few blocks have more degrees of freedom, so their estimate is rarely far too small. Batches of
+ *   about a sixth of the window detect slow correlations and a drift, as during a transient.
  * - A perturbation may grow as a power of t, as on an invariant torus. The exponent is then 0, and
  *   the slope is a bias. The curvature of the block means limits that power. A clear curvature also
  *   shows a power that multiplies an exponential, as at critical damping.
@@ -24,8 +25,9 @@
 
 #define BLOCKS     64
 #define BLOCKS_MIN 5 /* with fewer, the error is infinite */
-/* Standard errors in the stated error: Student's t for 99.5% at about 7 degrees of freedom. */
-#define COVERAGE_FACTOR 4.2
+/* Standard errors in the stated error. The variance has only 8 to 14 degrees of freedom; this
+ * factor gives a measured coverage of about 99.9% on chaotic attractors. */
+#define COVERAGE_FACTOR 4.0
 #define SAFETY_FACTOR   1.2 /* of the two parts that are not random */
 #define CLEAR_CURVATURE 3   /* times its error; a random walk rarely has as much */
 #define POWER_MAX       3   /* faster growth or decay counts as exponential */
@@ -188,6 +190,14 @@ static struct variogram average_lags(const double *departure, size_t blocks, siz
     return v;
 }
 
+/* The variance of the rise over all blocks, extrapolated from two points of the variogram. */
+static double fit_variance(struct variogram near, struct variogram far, size_t blocks)
+{
+    const double diffusion =
+        find_greater(far.mean_square - near.mean_square, 0) / (far.lag - near.lag);
+    return near.mean_square + diffusion * ((double)blocks - near.lag);
+}
+
 /* The part of the slope of the block means that a power of t could explain. `curvature` is their
  * mean departure, and `noise` its error. */
 static double find_power_law_bias(const struct sample *mean, size_t n, double curvature,
@@ -223,12 +233,13 @@ static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct 
     const size_t n = l->blocks - 1;
     double departure[BLOCKS];
     const double curvature = find_departures(l->mean, n, departure);
+    const struct variogram adjacent = average_lags(departure, n, 1, 1);
     const struct variogram near = average_lags(departure, n, 1, 1 + n / 48);
+    const struct variogram middle = average_lags(departure, n, 2 + n / 48, 2 + n / 15);
     const struct variogram far = average_lags(departure, n, 2 + n / 12, 2 + n / 5);
-    const double diffusion =
-        find_greater(far.mean_square - near.mean_square, 0) / (far.lag - near.lag);
-    const double variance = near.mean_square + diffusion * ((double)n - near.lag);
-    const double widening = 1 + 8.0 / (double)l->blocks - 8.0 / BLOCKS; /* for few blocks */
+    const double variance =
+        find_greater(fit_variance(adjacent, middle, n), fit_variance(near, far, n));
+    const double widening = 1 + 9.0 / (double)l->blocks - 9.0 / BLOCKS; /* for few blocks */
     const double random =
         COVERAGE_FACTOR * widening * sqrt(variance) / (l->mean[n].time - l->mean[0].time);
     const double bias =

@@ -1,12 +1,16 @@
 /* The statistical error of `lyapunov` against the long-run exponent, over many initial conditions.
  * The scatter is the root mean square deviation from that exponent.
- * LYAPUNOV_POINTS sets their number, and prints the coverage. */
+ * LYAPUNOV_POINTS sets the number of initial conditions, and prints the coverage.
+ *
+ * With 300 or more, at most 1% may be missed, and the mean error is at most 5 times the scatter.
+ * A smaller sample gets an allowance for chance: the scatter of 64 points is uncertain by 9%. */
 #include "client/library/hillsweep.h"
 #include "common/base/buf.h"
 
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdbool.h>
 
 #include <cmocka.h>
 
@@ -36,8 +40,9 @@ static void check_coverage(const char *system, const char *output, double truth)
     if (wanted != NULL)
         print_message("%zu of %zu missed; mean error %.3g, scatter %.3g\n", missed, count, stated,
                       scatter);
-    assert_true(missed <= count / 100 + 1);
-    assert_true(stated <= 5 * scatter);
+    const bool is_small_sample = count < 300;
+    assert_true(missed <= count / 100 + (is_small_sample ? 1 : 0));
+    assert_true(stated <= (is_small_sample ? 6 : 5) * scatter);
     hillsweep_plan_destroy(plan);
     buf_fini(&job);
     mem_free(value);
@@ -54,12 +59,13 @@ static void the_lorenz_attractor(void **state)
                    "lyapunov(t > 50)", 0.9056);
 }
 
+/* The exponent is the mean of 128 runs to t = 300000, with a standard error of 0.00006. */
 static void a_chaotic_pendulum(void **state)
 {
     (void)state;
     check_coverage("\"equations\": \"x'' = -x'/2 - sin(x) + 1.2*sin(2*t/3)\","
                    " \"start\": {\"x\": \"0.2 + s\", \"x'\": 0}, \"t\": 3200",
-                   "lyapunov(t > 200)", 0.1308);
+                   "lyapunov(t > 200)", 0.1317);
 }
 
 /* The logarithm of the growth stays bounded. The end time varies, so that the phase does. */
