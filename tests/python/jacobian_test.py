@@ -25,6 +25,32 @@ class Jacobians(unittest.TestCase):
                 decay = np.exp(-2 * curve.t)
                 assert_columns(curve.jacobian["x"], decay, -3 * curve.t * decay)
 
+    def test_repeated_and_unsorted_times(self) -> None:
+        plan = hs.plan("x' = -k*x", start={"x": 1}, t=3)
+        for t in [1, 1, 2, 2], [2, 0, 1, 0], [3, 2, 1], [0, 0], [-2, -1], [-2, -1, 0], [-1, 0, -1]:
+            with self.subTest(t=t):
+                curve = plan.curve(k=2, t=t, wrt="k")
+                np.testing.assert_array_equal(curve.t, t)
+                decay = np.exp(-2 * curve.t)
+                assert_allclose([curve["x"], curve.z], [decay, decay], rtol=1e-6)
+                assert_allclose(curve.jacobian["x"][:, 0], -curve.t * decay, rtol=1e-6)
+                np.testing.assert_array_less(abs(curve["x"] - decay), curve.errors["x"] + 1e-15)
+        curve = hs.plan(ddz="-k*z", start=[1, 0], t=3).curve(k=1, t=[2, 1, 2])
+        assert_allclose([curve.z, curve.dz], [np.cos([2, 1, 2]), -np.sin([2, 1, 2])], atol=1e-7)
+        for t, text in ([-1, 1], "both sides"), ([2, 2, np.nan, 1], "index 2 is not a finite"):
+            with self.assertRaisesRegex(hs.JobError, text):
+                plan.curve(k=2, t=t)
+
+    def test_a_constant_in_let(self) -> None:
+        plan = hs.plan("x' = b - rate", let={"b": 2, "rate": "k*x"}, start={"x": 0}, t=3)
+        rise = 1 - np.exp(-T)
+        jacobian = plan.curve(k=1, t=T, wrt=["b", "k"]).jacobian["x"]
+        assert_columns(jacobian, rise, 2 * (T * np.exp(-T) - rise))
+        with self.assertRaisesRegex(
+            hs.JobError, "^wrt: the definition 'rate' in let is not a real"
+        ):
+            plan.curve(k=1, t=T, wrt=["b", "rate"])
+
     def test_backward_from_a_later_time(self):
         curve = hs.plan("x' = -k*x", start={"x": 1}, t=[3, 0]).curve(k=1, wrt="k")
         assert_columns(curve.jacobian["x"], (3 - curve.t) * np.exp(3 - curve.t))

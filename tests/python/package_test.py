@@ -298,8 +298,8 @@ class Keywords(unittest.TestCase):
             plan(q=[1, 2], a=[1, 2, 3])
         with self.assertRaisesRegex(TypeError, "the plan has no parameter b\n.*: q, a"):
             plan(q=1, b=2)
-        with self.assertRaisesRegex(ValueError, "the times must increase"):
-            plan.curve(q=1, a=2, t=[1, 3, 2])
+        with self.assertRaisesRegex(ValueError, "earlier than the initial time"):
+            plan.curve(q=1, a=2, t=[1, 3, -2])
         with self.assertRaises(hs.JobError):
             hs.solve(q=np.linspace(0, 1, 10**6), a=np.linspace(0, 1, 10**6), **MATHIEU)
 

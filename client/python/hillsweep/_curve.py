@@ -10,6 +10,7 @@ from numpy.typing import NDArray
 
 from hillsweep import _core
 from hillsweep._convert import to_key
+from hillsweep._errors import job_error
 
 Floats = NDArray[np.float64]
 _KEPT_TIMES_MAX = 131_072  # a longer curve cannot have a Jacobian
@@ -28,6 +29,23 @@ def _find_parts(states: tuple[str, ...]) -> dict[str, list[int]]:
 def _join(values: Floats, rows: list[int]) -> Any:
     """A real variable, or a complex one from its two parts."""
     return values[rows[0]] + 1j * values[rows[1]] if len(rows) > 1 else values[rows[0]]
+
+
+def order_times(t: Floats, first: float) -> tuple[Floats, NDArray[np.intp]]:
+    """Return the distinct times in the order of integration from the initial time `first`.
+
+    The second result is the index of each t among them.
+    """
+    if not np.isfinite(t).all():
+        wrong = np.argmin(np.isfinite(t))
+        raise job_error("", f"the time with index {wrong} is not a finite number")
+    times, index = np.unique(t, return_inverse=True)
+    if times.size == 0 or times[0] >= first:
+        return times, index
+    if times[-1] > first:
+        text = f"the times lie on both sides of the initial time, {first:g}"
+        raise job_error("t", text, "request the earlier and the later times in separate calls")
+    return times[::-1].copy(), times.size - 1 - index
 
 
 class Curve:
@@ -67,6 +85,13 @@ class Curve:
     def _fill_jacobian(self, states: tuple[str, ...], derivatives: Floats) -> None:
         parts = _find_parts(states)
         self.jacobian = {name: _join(derivatives, rows) for name, rows in parts.items()}
+
+    def _take(self, index: NDArray[np.intp]) -> None:
+        """Replace every array by its rows with these indices."""
+        for name in "t", "z", "dz", "error", "dz_error":
+            setattr(self, name, getattr(self, name)[index])
+        for arrays in self._values, self.errors, self.jacobian:
+            arrays.update({name: x[index] for name, x in arrays.items()})
 
     def __getitem__(self, name: str) -> Any:
         if to_key(name) not in self._values:

@@ -18,13 +18,20 @@ from hillsweep._source import Source
 _OUTPUTS_MAX = 64  # of one job
 
 
-def to_names(wrt: object, parameters: tuple[str, ...]) -> list[str]:
-    """The argument wrt as a list of the plan's parameters."""
+@functools.lru_cache(maxsize=4)
+def _list_definitions(source: Source) -> tuple[str, ...]:
+    return tuple(parse_job(source.text).get("let", ()))
+
+
+def to_names(wrt: object, parameters: tuple[str, ...], source: Source) -> list[str]:
+    """The argument wrt as a list of the plan's parameters and of names in its `let`."""
     items: list[object] = list(wrt) if is_array(wrt) else [wrt]  # type: ignore[call-overload]
     names = [to_text("wrt", x, "a name or a list of names") for x in items]
     for name in names:
-        if name not in parameters:
+        if name not in parameters and name not in _list_definitions(source):
             hint = f"the plan's parameters are: {', '.join(parameters) or 'none'}"
+            if _list_definitions(source):
+                hint += "; a constant in let is also allowed"
             raise job_error("wrt", f"the plan has no parameter {name!r}", hint)
     return names
 
@@ -43,7 +50,14 @@ def _prepare(source: Source, outputs: tuple[str, ...], later_times: bytes) -> _c
     job["t"] = [first, *np.frombuffer(later_times).tolist()]
     job["output"] = {f"derivative_{k}": text for k, text in enumerate(outputs)}
     job.pop("tiles", None)
-    return Source(format_job(job), source.folder, "").create()
+    try:
+        return Source(format_job(job), source.folder, "").create()
+    except _core.JobError as e:
+        if not e.text.startswith('the second argument of "diff"'):
+            raise
+        name = job["output"][e.path.removeprefix("output.")].rpartition(" ")[2].removesuffix(")")
+        text = f"the definition {name!r} in let is not a real constant"
+        raise job_error("wrt", text, "name a parameter, or a real constant in let") from None
 
 
 def solve_derivatives(

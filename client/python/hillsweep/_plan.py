@@ -14,7 +14,7 @@ from numpy.typing import ArrayLike, NDArray
 from hillsweep import _core
 from hillsweep._convert import check_signature, is_array, to_floats, to_integer, to_key
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
-from hillsweep._curve import CurveSolver
+from hillsweep._curve import CurveSolver, order_times
 from hillsweep._errors import JobTypeError, job_error, memory_error, type_error, warn
 from hillsweep._hints import extra_arguments
 from hillsweep._jacobian import solve_derivatives, to_names
@@ -271,8 +271,9 @@ class Plan:
         """Solve one point over time, at the times t or at the job's own.
 
         If the job has only a first and a last time, 1,001 equidistant times are used. If it has
-        none, they span twelve periods. ``wrt=["c", "k"]`` adds ``curve.jacobian``, the derivatives
-        with respect to these parameters. It requires a job with equations, not ``ddz``.
+        none, they span twelve periods. The times t may be repeated and in any order; the results
+        have the same order. ``wrt=["c", "k"]`` adds ``curve.jacobian``, the derivatives with
+        respect to these parameters or constants. It requires a job with equations, not ``ddz``.
 
         >>> import numpy as np
         >>> import hillsweep as hs
@@ -281,7 +282,7 @@ class Plan:
         array([ 1.      ,  0.540302, -0.416147, -0.989992])
         """
         wrt = None if "wrt" in self.parameters else parameters.pop("wrt", None)
-        names = None if wrt is None else to_names(wrt, self.parameters)
+        names = None if wrt is None else to_names(wrt, self.parameters, self._source)
         at = self._order({name: _to_single(name, x) for name, x in parameters.items()})
         times = np.frombuffer(self._core.times) if t is None else to_floats("t", t)
         if times.ndim > 1:
@@ -291,12 +292,22 @@ class Plan:
         if t is None and times.size <= 2:
             times = np.linspace(*self._core.span(at), 1001)
         times = np.ascontiguousarray(times)  # with one dimension at least
-        curve, reason = self._curves.solve(at, times, names is not None)
+        solved, index = None, None
+        try:  # the library checks the order before it solves, and much faster than numpy would
+            solved = self._curves.solve(at, times, names is not None)
+        except _core.JobError:  # another fault is raised again by the second attempt
+            first = self._core.span(at)[0] if self._core.variables else -math.inf  # y/w/z: forward
+        if solved is None:
+            times, index = order_times(times, first)
+            solved = self._curves.solve(at, times, names is not None)
+        curve, reason = solved
         if names is not None:
             derivatives, failure = solve_derivatives(self._source, self._core, at, times, names)
             curve._fill_jacobian(self._core.variables, derivatives)
             reason = reason or failure
-        warn_of_points(reason, [curve.error])
+        if index is not None:
+            curve._take(index)
+        warn_of_points(reason, [curve.error], lambda _: self._source.find_causes(0))
         return curve
 
 
