@@ -3,6 +3,7 @@
 
 #include "client/results/rows.h"
 #include "common/base/buf.h"
+#include "common/expr/word.h"
 
 #include <dlfcn.h>
 #include <math.h>
@@ -223,7 +224,7 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
     const struct job_output *output = &f->about.job->outputs[f->about.fields[k]];
     const double nothing = (double)NAN;
     const int axes = (int)f->about.job->axis_count + (count_values(f, k) > 1);
-    char error[JOB_FIELD_MAX + 8], beside[JOB_FIELD_MAX + 16], bound[JOB_FIELD_MAX + 64],
+    char error[JOB_FIELD_MAX + 8], beside[JOB_FIELD_MAX + 16], label[JOB_FIELD_MAX + 64],
         room[JOB_FIELD_MAX + 2];
     int dimensions[JOB_AXES_MAX + 1];
     memcpy(dimensions, grid, sizeof dimensions);
@@ -232,7 +233,9 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
     snprintf(error, sizeof error, "%s.error", output->name);
     snprintf(beside, sizeof beside, "%s%sstatus", f->about.job->errors ? error : "",
              f->about.job->errors ? " " : "");
-    snprintf(bound, sizeof bound, "bound of the absolute error of %s", output->name);
+    snprintf(label, sizeof label, "%s of the absolute error of %s",
+             expr_mentions(output->text, "lyapunov") ? "statistical estimate" : "bound or estimate",
+             output->name);
     DO(f, def_var, output->name, NC_DOUBLE, axes, dimensions, &f->fields[k]);
     DO(f, def_var_fill, f->fields[k], NC_FILL, &nothing);
     put_text(f, f->fields[k], "long_name", output->text);
@@ -245,7 +248,7 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
     const float no_bound = NAN;
     DO(f, def_var, error, NC_FLOAT, axes, dimensions, &f->errors[k]);
     DO(f, def_var_fill, f->errors[k], NC_FILL, &no_bound);
-    put_text(f, f->errors[k], "long_name", bound);
+    put_text(f, f->errors[k], "long_name", label);
     put_text(f, f->errors[k], "units", "1");
 }
 
@@ -493,7 +496,7 @@ static void define_variables(struct netcdf *f, const struct netcdf_curve *c, int
             continue;
         }
         buf_str(&name, ".error");
-        buf_printf(&about, "bound of the absolute error of %s", c->variables[k]);
+        buf_printf(&about, "bound or estimate of the absolute error of %s", c->variables[k]);
         ids[i] = define_over_time(f, buf_text(&name), buf_text(&about), NC_FLOAT, dimension,
                                   coordinates);
         put_text(f, ids[k], "ancillary_variables", buf_text(&name));

@@ -155,6 +155,14 @@ class Dynamics(Case):
         for words, *args in (("long has 4 and short has 2", "short", "k=1"), ("x cannot share a figure", "x")):
             self.assertIn(words, self.client("plot", "out", "-f", "long", "-f", *args, broker=False, code=2).stderr)
 
+    def test_netcdf_does_not_call_an_estimate_a_bound(self) -> None:
+        self.solve(DECAY | {"output": {"F": "x(1)", "L": "lyapunov"}})
+        self.client("results", "out", "-o", "all.nc", broker=False)
+        self.client("curve", "job.json", "-o", "curve.nc", broker=False)
+        for path, name, kind in (("all.nc", "F", "bound or"), ("all.nc", "L", "statistical"), ("curve.nc", "x", "bound or")):
+            with xarray.open_dataset(self.path(path)) as file:
+                self.assertEqual(file[f"{name}.error"].long_name, f"{kind} estimate of the absolute error of {name}")
+
     def test_a_section_named_crossing(self):
         self.solve(DECAY | {"output": {"crossing": "section(x, 1, 2)"}})
         text = self.client("results", "out", "--format", "csv", broker=False).stdout
