@@ -398,13 +398,15 @@ void advice_of_samples(const struct job *job, const struct probe_samples *s, str
                    count_format((uint64_t)s->overflow, text), (long long)s->points);
     if (s->limited && job_has_equations(job))
         advice_add(list, "limited",
-                   "in a trial run, the error exceeded the tolerance at %s of %lld grid points, "
-                   "because of %s or because the solution is sensitive to small errors",
+                   "in a trial run, %s of %lld grid points had the status limited: the error of "
+                   "their solution exceeded the tolerance, because of %s or because the solution "
+                   "is sensitive to small errors",
                    count_format((uint64_t)s->limited, text), (long long)s->points,
                    advice_has_uncertain_table(job) ? ADVICE_TABLE_ERROR : "round-off");
     else if (s->limited)
         advice_add(
             list, "limited",
-            "in a trial run, round-off errors exceeded the tolerance at %s of %lld grid points",
+            "in a trial run, %s of %lld grid points had the status limited: their round-off "
+            "errors exceeded the tolerance",
             count_format((uint64_t)s->limited, text), (long long)s->points);
 }

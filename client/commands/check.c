@@ -221,10 +221,16 @@ static void print_error(const struct check *c)
     if (c->error == ERROR_UNKNOWN)
         return;
     bool is_table = c->error == ERROR_ROUNDING && advice_has_uncertain_table(c->job);
+    const struct probe_samples *s = &c->probe.samples;
+    long long covered = s->done + (s->covers_limited ? s->limited : 0);
+    char which[96] = "";
+    if (covered < s->points)
+        snprintf(which, sizeof which, " that have the status done%s, out of %lld",
+                 s->covers_limited ? " or limited" : "", (long long)s->points);
     line("error",
-         "the error is mainly due to %s, and reaches %.3g times the tolerance at %lld trial points",
-         is_table ? ADVICE_TABLE_ERROR : LED[c->error], c->probe.samples.worst_error,
-         (long long)c->probe.samples.points);
+         "at the %lld trial points%s, the largest error of an output is %.3g times the tolerance, "
+         "mainly due to %s",
+         covered, which, s->worst_error, is_table ? ADVICE_TABLE_ERROR : LED[c->error]);
 }
 
 static void print_fields(const struct job *job)

@@ -54,6 +54,7 @@ struct estimate {
         size_t row, column;
         double stated, exact_stated; /* NaN: not known */
     } worst, worst_limited; /* of points where rounding does not decide, and where it does */
+    bool covers_limited;    /* `worst` includes worst_limited */
     bool is_statistical[JOB_OUTPUTS_MAX]; /* an output's error, which no tolerance limits */
     int64_t w_turns;
     char reason[256];
@@ -327,8 +328,8 @@ static void sample_all(struct estimate *s)
 /* A few points that are limited, on edges of stability, say, are not what a job is like. */
 static void weigh_limited(struct estimate *s)
 {
-    if (s->worst.error < 0 ||
-        (2 * s->counts[POINT_LIMITED] > s->points && s->worst_limited.error > s->worst.error))
+    s->covers_limited = s->worst.error < 0 || 2 * s->counts[POINT_LIMITED] > s->points;
+    if (s->covers_limited && s->worst_limited.error > s->worst.error)
         s->worst = s->worst_limited;
 }
 
@@ -407,6 +408,7 @@ static struct probe_samples report_samples(const struct estimate *s)
         .has_scattered = s->scattered_ns > 0,
         .w_turns = s->w_turns,
         .worst_error = known ? s->worst.error : (double)NAN,
+        .covers_limited = s->covers_limited,
         .worst_field = known ? s->job->outputs[s->worst.field].name : "",
         .worst_q = find_worst_value(s, "q"),
         .worst_a = find_worst_value(s, "a"),

@@ -83,6 +83,16 @@ class Results(Case):
         data = self.solve(DECAY | {"equations": "x' = k*W(t)", "data": {"W": table}})
         np.testing.assert_allclose(data["x"][0], [1, 4 / 3, 10 / 3 + np.pi / 2])
 
+    def test_check_says_which_points_its_error_covers(self) -> None:
+        """The pendulum is chaotic, and so limited, at one of the three points."""
+        job = {"equations": "x'' + 0.5*x' + sin(x) = F*sin(2/3*t)", "start": {"x": 0.2, "x'": 0}, "t": 600,
+               "grid": {"F": [0.1, 0.2, 1.2]}, "output": {"X": "x(600)"}, "tolerance": 1e-6}  # fmt: skip
+        said = self.client("check", self.write_job(job), broker=False).stdout
+        self.assertIn("at the 2 trial points that have the status done, out of 3, the largest error", said)
+        self.assertIn("1 of 3 grid points had the status limited", said)
+        said = self.client("check", self.write_job(DECAY), broker=False).stdout
+        self.assertIn("at the 2 trial points, the largest error", said)
+
     def test_check_of_an_error_beyond_the_tolerance(self):
         self.assertEqual(self.ask("check", self.write_job(UNCERTAIN))["leading_error"], "rounding")
         said = self.client("check", "job.json", broker=False).stdout
