@@ -142,6 +142,14 @@ static bool differs_in_mu(struct expr_word w, const char *name)
     return i == w.len && name[i] == '\0';
 }
 
+static bool is_event(const struct builder *b, struct expr_word w)
+{
+    for (size_t i = 0; i < b->m->event_count; i++)
+        if (expr_word_is(w, b->m->event[i].name))
+            return true;
+    return false;
+}
+
 static int refuse_unknown(struct builder *b, struct expr_word w)
 {
     struct expr_parser *p = &b->parser;
@@ -161,6 +169,12 @@ static int refuse_unknown(struct builder *b, struct expr_word w)
                 "look alike, but are different characters",
                 names[i]);
     mem_free((void *)names);
+    if (b->stage == STAGE_OUTPUTS && is_event(b, w))
+        return err_hint(p->err,
+                        "%.*s is an event, not a number; write first(%.*s) or last(%.*s) for its "
+                        "time, as in %s(first(%.*s))",
+                        EXPR_SHOW(w), EXPR_SHOW(w), EXPR_SHOW(w), b->variable[0].name,
+                        EXPR_SHOW(w));
     struct expr_word rest = {w.at + 1, w.len - 1};
     if (w.at[0] == 'd' && (symbols_find_variable(b, rest) != NULL || expr_word_is(rest, "t")))
         return err_hint(p->err, "write derivatives with primes, as in %s'",

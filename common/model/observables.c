@@ -195,11 +195,33 @@ static int require_span(struct builder *b, struct expr_word w)
     return err_hint(b->parser.err, "give a first and a last time, as in \"t\": [0, 100]");
 }
 
+/* Within an expression, only diff(...) of a function of time makes a series observable. */
+static bool has_derivative_series(const struct model *m, node_id n)
+{
+    bool *is_used = sample_find_observables(m, &n, 1), is_found = false;
+    for (size_t i = 0; i < m->observable_count; i++)
+        is_found |= is_used[i] && m->observable[i].kind == OBSERVE_SERIES;
+    mem_free(is_used);
+    return is_found;
+}
+
+static int refuse_derivative_series(struct builder *b, struct expr_word w)
+{
+    parse_fail(&b->parser, w.at, "the argument of \"%.*s\" cannot contain diff(...)", EXPR_SHOW(w));
+    return err_hint(b->parser.err,
+                    "store the derivative as a time series, and evaluate that afterwards; "
+                    "diff(%.*s(...), k) is in general a different quantity, the derivative of the "
+                    "result of \"%.*s\"",
+                    EXPR_SHOW(w), EXPR_SHOW(w));
+}
+
 /* A signal is a function of time, states and parameters. */
 static int check_signal(struct builder *b, struct expr_word w, node_id n)
 {
     if (n == NODE_NONE || (b->m->graph.node[n].uses & USES_OBSERVABLE) == 0)
         return 0;
+    if (has_derivative_series(b->m, n))
+        return refuse_derivative_series(b, w);
     parse_fail(&b->parser, w.at,
                "\"%.*s\" is computed over all times, so its argument cannot contain another result "
                "such as x(0) or mean(x)",
@@ -355,6 +377,11 @@ static int parse_section(struct builder *b, struct expr_word w, struct observabl
         return refuse_section(p, at,
                               "the third argument of \"section\", the number of points, must be an "
                               "integer from 1 to 2^20");
+    if (parse_peek(p) == '[') {
+        parse_fail(p, p->at, "a section cannot be indexed in an expression");
+        return err_hint(p->err, "for its last value, request one point, as in section(x, x' < 0, "
+                                "1); for other values, index the array of results");
+    }
     o.length = (size_t)n->value;
     return observe_parts(b, w, o, x.node, out);
 }
@@ -368,6 +395,10 @@ static int parse_windowed(struct builder *b, struct expr_word w, struct observab
     const char *open = p->at;
     if (parse_accept(p, '(') && (parse_bounds(b, w, open, &o) || parse_close(p, open)))
         return -1;
+    if (o.kind == OBSERVE_LYAPUNOV && parse_peek(p) == '[') {
+        parse_fail(p, p->at, "\"lyapunov\" takes no index: only the largest exponent is computed");
+        return err_hint(p->err, "write lyapunov, or lyapunov(t > 100) to omit a transient");
+    }
     return observe_parts(b, w, o, pair_real(NODE_NONE), out);
 }
 
@@ -429,8 +460,14 @@ static int parse_diff(struct builder *b, struct expr_word w, struct expr_value *
         parse_fail(p, w.at, "\"diff\" takes 2 arguments");
         return err_hint(p->err, "write an output and a parameter, as in diff(x(10), k)");
     }
-    if (parse_varied(b, &parameter) || parse_close(p, open) ||
-        observables_sample(b, w.at, &out->node))
+    if (parse_varied(b, &parameter))
+        return -1;
+    if (parse_peek(p) == ',') {
+        parse_fail(p, p->at, "\"diff\" takes 2 arguments");
+        return err_hint(p->err,
+                        "for a second derivative, nest the calls, as in diff(diff(x(10), k), k)");
+    }
+    if (parse_close(p, open) || observables_sample(b, w.at, &out->node))
         return -1;
     if (b->must_repeat)
         return 0;

@@ -211,14 +211,27 @@ static void test_refusals(void **state)
     assert_refused(DUFFING "out: diff(x(1), t)", "out", 12, "name of a grid parameter", "x0");
     assert_refused(DUFFING "let E: x^2; out: diff(x(1), E)", "out", 12, "real constant", "x0");
     assert_refused(DUFFING "out: diff(x(1))", "out", 1, "takes 2 arguments", "diff(x(10), k)");
-    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "cannot contain another result",
-                   "outside the parentheses");
+}
+
+static void test_hints(void **state)
+{
+    (void)state;
+    assert_refused(DUFFING "out: diff(x(1), a, 2)", "out", 13, "takes 2 arguments", "diff(diff(");
+    assert_refused(DUFFING "to: 9; out: max(diff(x, a))", "out", 1, "cannot contain diff",
+                   "diff(max(...), k) is in general a different quantity");
+    assert_refused(DUFFING "to: 9; out: max(x - diff(x(1), a))", "out", 1,
+                   "cannot contain another result", "outside the parentheses");
+    assert_refused(IMPACT "to: 9; out: x(hit)", "out", 3, "unknown name", "x(first(hit))");
+    assert_refused(DUFFING "to: 9; out: lyapunov[1]", "out", 9, "only the largest", "lyapunov(t >");
+    assert_refused(IMPACT "to: 9; out: section(x, hit, 3)[-1]", "out", 19, "cannot be indexed",
+                   "request one point");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_differences),
+        cmocka_unit_test(test_hints),
         cmocka_unit_test(test_definitions_as_parameters),
         cmocka_unit_test(test_lotka_volterra),
         cmocka_unit_test(test_value_at_a_jump),
