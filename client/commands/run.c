@@ -13,6 +13,7 @@
 #include "common/base/number.h"
 #include "common/outputs/point_status.h"
 #include "common/executor/failure.h"
+#include "common/job/infinite_error.h"
 #include "common/results/file_names.h"
 #include "common/message/job_shape.h"
 #include "client/results/points.h"
@@ -297,11 +298,16 @@ static void say_unknown(const struct run *run)
         return;
     for (size_t k = 0; k < job->output_count; k++) {
         uint64_t count = count_unknown(&from, k);
-        if (count > 0)
-            session_say(run->session,
-                        "the output %s has an infinite error estimate at %s grid point%s, where it "
-                        "may be completely wrong; a common cause is chaotic motion",
-                        job->outputs[k].name, count_format(count, text), count == 1 ? "" : "s");
+        if (count == 0)
+            continue;
+        struct buf causes = {0};
+        infinite_error_explain(job, UINT64_C(1) << k, &causes);
+        session_say(run->session,
+                    "the output %s has an infinite error estimate at %s grid point%s, where it may "
+                    "be completely wrong; %s",
+                    job->outputs[k].name, count_format(count, text), count == 1 ? "" : "s",
+                    buf_text(&causes));
+        buf_fini(&causes);
     }
     source_close(&from);
 }

@@ -101,9 +101,9 @@ class Job(Future[Any]):
             with self._broker._changed:  # not self._lock, which is held while callbacks run
                 if self._download is None or self._download.has_failed():
                     self._download = _Download(self._broker, self.id)
-            self._chart = self._download.wait(deadline)
+            self._chart = chart = self._download.wait(deadline)
             warn_of_points(
-                self._describe_failures(), self._chart.error.values(), self._chart.status
+                self._describe_failures(), chart.error.values(), chart._find_causes, chart.status
             )
         return self._chart
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import html
 import io
+import json
 import os
 from collections.abc import Callable, Iterable, Sequence
 from types import MappingProxyType
@@ -13,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _storage
+from hillsweep import _core, _storage
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import extra_arguments
@@ -89,6 +90,10 @@ class Chart(Points):
     def _complete_job(self) -> dict[str, Any]:
         """The job with the contents of its data files."""
         return embed_samples(self.job, self._samples)
+
+    def _find_causes(self, outputs: int) -> str:
+        """Name the possible causes of infinite errors in the outputs with these bits."""
+        return _core.explain_infinite_errors(json.dumps(self._complete_job()), ".", outputs)
 
     def __getitem__(self, name: str) -> Any:
         if isinstance(name, str) and name in self.axes and name not in self._values:
@@ -288,7 +293,7 @@ def solve(
     errors = tuple(error.values()) if error else None
     control = to_threads(threads), follow(progress)
     reason = core.solve(tuple(values.values()), errors, status, *control)
-    warn_of_points(reason, error.values(), status)
+    warn_of_points(reason, error.values(), source.find_causes, status)
     times = None
     if core.series_times:
         shape, numbers = core.series_times

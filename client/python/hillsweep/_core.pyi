@@ -107,6 +107,12 @@ def use_pyzmq(call: Callable[..., tuple[int, int, bytes]], /) -> None:
 def format_canonical(job: str, folder: str, /) -> str:
     """Check a job and return its canonical text, in which data files are replaced by tables."""
 
+def explain_infinite_errors(job: str, folder: str, outputs: int, /) -> str:
+    """Name the possible causes for the outputs with these bits, or for the solution if 0.
+
+    Returns "" if the job cannot be read.
+    """
+
 _Colour = tuple[float, float, float]
 _Pair = tuple[float, float]
 

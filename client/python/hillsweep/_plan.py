@@ -85,17 +85,23 @@ def _broadcast(parameters: dict[str, Any]) -> list[NDArray[np.float64]]:
         ) from None
 
 
-def warn_of_points(reason: str | None, errors: Iterable[Any], status: Any = _LIMITED) -> None:
-    """Warn once: of failed points, and of values that are noise. Only limited points have any."""
+def warn_of_points(
+    reason: str | None,
+    errors: Iterable[Any],
+    find_causes: Callable[[int], str],
+    status: Any = _LIMITED,
+) -> None:
+    """Warn once: of failed points, and of values that are noise. Only limited points have any.
+
+    `find_causes` receives a bit for each array of `errors` that has an infinite element.
+    """
     is_limited = status == _LIMITED if isinstance(status, int) else _LIMITED in status.tobytes()
-    count = sum(int(np.count_nonzero(np.isinf(x))) for x in errors) if is_limited else 0
-    if count > 0:
+    counts = [int(np.count_nonzero(np.isinf(x))) for x in errors] if is_limited else []
+    if count := sum(counts):
         values = "1 value has" if count == 1 else f"{count:,} values have"
-        noise = (
-            f"{values} an infinite error estimate and may be completely wrong; a common cause "
-            "is chaotic motion"
-        )
-        reason = f"{reason}; {noise}" if reason else noise
+        noise = f"{values} an infinite error estimate and may be completely wrong"
+        causes = find_causes(sum(1 << k for k, n in enumerate(counts) if n > 0))
+        reason = "; ".join(part for part in (reason, noise, causes) if part)
     if reason:
         warn(reason, PointsWarning)
 
@@ -250,7 +256,7 @@ class Plan:
         if point is not None:
             values, errors, state, failed = point
             if failed or state == _LIMITED:
-                warn_of_points(failed, errors.values())
+                warn_of_points(failed, errors.values(), self._source.find_causes)
             return Points(values, errors, state)
         arrays = _broadcast(dict(zip(self.parameters, self._order(parameters), strict=True)))
         shape = arrays[0].shape if arrays else ()
@@ -264,7 +270,7 @@ class Plan:
             to_threads(threads),
             follow(progress),
         )
-        warn_of_points(failed, errors_of.values(), status)
+        warn_of_points(failed, errors_of.values(), self._source.find_causes, status)
         return Points(values_of, errors_of, status.reshape(shape))
 
     def curve(self, *, t: ArrayLike | None = None, **parameters: Any) -> Curve:

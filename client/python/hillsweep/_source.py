@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
 from hillsweep import _hints
-from hillsweep._core import JobError, Plan
+from hillsweep._core import JobError, Plan, explain_infinite_errors
 from hillsweep._job_text import parse_job
+
+# A sampler may be warned at every call of a plan.
+_explain_infinite_errors = functools.lru_cache(maxsize=4)(explain_infinite_errors)
 
 
 class Source:
@@ -35,6 +39,10 @@ class Source:
             return prepared[1]
         with self.explaining():
             return Plan(self.text, self.folder)
+
+    def find_causes(self, outputs: int) -> str:
+        """Name the possible causes of infinite errors in the outputs with these bits."""
+        return _explain_infinite_errors(self.text, self.folder, outputs)
 
     @contextmanager
     def explaining(self) -> Iterator[None]:

@@ -156,6 +156,13 @@ def _make_infodict(results: Results, times: Floats) -> dict[str, Any]:
     }
 
 
+def _warn_of_results(results: Results, *, has_events: bool) -> None:
+    causes = "possible cause: chaotic or very abrupt motion"
+    if has_events:
+        causes += ", or a solution that grazes the threshold of an event"
+    warn_of_points(results.reason, [results.errors], lambda _: causes, results.status)
+
+
 def odeint(
     func: Callable[..., Any],
     y0: Any,
@@ -250,7 +257,7 @@ def odeint(
     results = problem.solve_again(times)
     if results is None:
         results = _solve_at("t", lambda x: problem.solve_series(x, has_errors), times, first)
-    warn_of_points(results.reason, [results.errors], results.status)
+    _warn_of_results(results, has_events=False)
     y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
     return (y, _make_infodict(results, times)) if full_output else y
 
@@ -329,13 +336,13 @@ def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any
     status = np.where(has_failed, -1, np.where(is_stopped, 1, 0))
     y, error = (np.moveaxis(x, 0, -2) for x in results[:2])
     if status.ndim > 0:
-        warn_of_points(results.reason, [results.errors], results.status)
+        _warn_of_results(results, has_events=result.t_events is not None)
     elif has_failed:
         results = results._replace(reason=_POINT_NAMES.sub("", results.reason or _OVERFLOW))
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
-        warn_of_points(results.reason, [results.errors], results.status)
+        _warn_of_results(results, has_events=result.t_events is not None)
     reached = "The solver successfully reached the end of the integration interval."
     message = "A termination event occurred." if np.any(is_stopped) else reached
     result.update(t=times, y=y, error=error, status=status if status.ndim else int(status))

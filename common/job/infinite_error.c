@@ -1,0 +1,88 @@
+/* See infinite_error.h. client/docs/accuracy.md describes the causes. */
+#include "common/job/infinite_error.h"
+
+#include "common/expr/word.h"
+#include "common/model/sample.h"
+#include "common/model/structure.h"
+
+enum cause { CAUSE_WINDOW, CAUSE_CHAOS, CAUSE_EVENT, CAUSE_THRESHOLD, CAUSE_KINK, CAUSE_POLE };
+
+static const char *const PHRASES[] = {
+    [CAUSE_WINDOW] = "a time window that is too short for lyapunov",
+    [CAUSE_CHAOS] = "chaotic or very abrupt motion",
+    [CAUSE_EVENT] = "a solution that grazes the threshold of an event",
+    [CAUSE_THRESHOLD] = "a solution that grazes the threshold in an output's condition",
+    [CAUSE_KINK] = "a derivative at a jump or kink",
+    [CAUSE_POLE] = "an expression that is singular within the error of the solution",
+};
+
+/* Chaos needs a reset, or a nonlinear system of more than one state. */
+static bool may_be_chaotic(const struct job *job)
+{
+    if (job->model == NULL)
+        return job->y_count > 0 || (job->ddz != NULL && !job->linear && job->form == NULL);
+    struct model *m = model_copy(job->model);
+    struct structure s;
+    model_remove_auxiliaries(m);
+    structure_init(&s, m);
+    bool may_be = s.count < m->state_count && m->state_count > 1;
+    for (size_t i = 0; i < m->event_count; i++)
+        may_be |= m->event[i].reset != NULL;
+    structure_fini(&s);
+    model_destroy(m);
+    return may_be;
+}
+
+/* These functions return a bit for each cause. `of_solution` has the causes that affect the states.
+ */
+static unsigned find_in_model(const struct model *m, size_t output, unsigned of_solution)
+{
+    bool *is_used = sample_find_observables(m, &m->output[output].node, 1);
+    unsigned causes = 0;
+    for (size_t i = 0; i < m->observable_count; i++) {
+        const struct observable *o = &m->observable[i];
+        if (!is_used[i])
+            continue;
+        if (o->kind == OBSERVE_VALUE_AT)
+            o = &m->observable[o->index];
+        if (o->kind == OBSERVE_LYAPUNOV) /* chaos leaves its statistical error finite */
+            causes |= 1U << CAUSE_WINDOW | (of_solution & 1U << CAUSE_EVENT);
+        else
+            causes |= of_solution;
+        if (o->trigger.kind == TRIGGER_POSITIVE || o->trigger.kind == TRIGGER_ZERO)
+            causes |= 1U << CAUSE_THRESHOLD;
+    }
+    mem_free(is_used);
+    return causes;
+}
+
+static unsigned find_for_output(const struct job *job, size_t output, unsigned of_solution)
+{
+    const char *text = job->outputs[output].text;
+    unsigned causes = expr_mentions(text, "diff") ? 1U << CAUSE_KINK : 0;
+    if (job->model != NULL)
+        causes |= find_in_model(job->model, output, of_solution);
+    else if (expr_mentions(text, "first") || expr_mentions(text, "last") ||
+             expr_mentions(text, "count"))
+        causes |= of_solution | 1U << CAUSE_THRESHOLD;
+    else
+        causes |= of_solution;
+    return causes != 0 ? causes : 1U << CAUSE_POLE;
+}
+
+void infinite_error_explain(const struct job *job, uint64_t outputs, struct buf *out)
+{
+    const unsigned of_solution = (may_be_chaotic(job) ? 1U << CAUSE_CHAOS : 0) |
+                                 (job->event_count > 0 ? 1U << CAUSE_EVENT : 0);
+    unsigned causes = outputs == 0 ? of_solution : 0;
+    for (size_t k = 0; k < job->output_count; k++)
+        if (outputs >> k & 1)
+            causes |= find_for_output(job, k, of_solution);
+    causes = causes != 0 ? causes : 1U << CAUSE_POLE;
+    const char *before = (causes & (causes - 1)) != 0 ? "possible causes: " : "possible cause: ";
+    for (size_t i = 0; i < sizeof PHRASES / sizeof *PHRASES; i++)
+        if (causes >> i & 1) {
+            buf_printf(out, "%s%s", before, PHRASES[i]);
+            before = ", or ";
+        }
+}

@@ -1,0 +1,47 @@
+"""The warning about infinite errors names only causes that the job allows."""
+
+import unittest
+from typing import Any
+
+import hillsweep as hs
+
+SWING = {"start": {"x": 0, "x'": 1}, "t": 3, "threads": 1}
+PENDULUM = "x'' + 0.5*x' + sin(x) = 1.2*sin(2/3*t)"
+
+
+class Causes(unittest.TestCase):
+    def assert_causes(self, causes: str, *job: str, **keywords: Any) -> None:
+        with self.assertWarnsRegex(hs.PointsWarning, f"completely wrong; possible {causes}$"):
+            chart = hs.solve(*job, **keywords)
+        self.assertRegex(chart._find_causes(1), f"^possible {causes}$")  # for a broker's results
+
+    def test_grazing(self) -> None:
+        grazes = "cause: a solution that grazes the threshold"
+        events = {"top": {"when": "x > 1", "stop": True}}
+        self.assert_causes(
+            f"{grazes} of an event", "x'' = -x", events=events, output="end", **SWING
+        )
+        output = "first(x > 1)"
+        self.assert_causes(f"{grazes} in an output's condition", "x'' = -x", output=output, **SWING)
+
+    def test_a_short_window(self) -> None:
+        self.assert_causes(
+            "cause: a time window that is too short for lyapunov",
+            PENDULUM,
+            let={"rate": "lyapunov(t > 2.99)"},
+            output={"L": "rate", "finite": "x(3)"},
+            **SWING,
+        )
+
+    def test_chaos(self) -> None:
+        chaos = "cause: chaotic or very abrupt motion"
+        self.assert_causes(chaos, PENDULUM, output="x(900)", **SWING | {"t": 900})
+        ddz = "1.2*sin(2/3*t) - 0.5*dz - sin(z)"
+        self.assert_causes(chaos, ddz=ddz, start=[0, 1], t=900, output="z(900)", threads=1)
+        plan = hs.plan(PENDULUM, start=SWING["start"], t=900, output="lyapunov")
+        with self.assertWarnsRegex(hs.PointsWarning, f"{chaos}$"):
+            plan.curve()
+
+
+if __name__ == "__main__":
+    unittest.main()
