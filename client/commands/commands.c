@@ -118,9 +118,9 @@ static const struct option_spec PLOT[] = {
     {"field", 'f', "NAME",
      "the output to draw (default: the first); repeat the option for several panels"},
     {"log", 0, NULL,
-     "use a logarithmic colour scale (by default, the scale is chosen from the values)"},
-    {"linear", 0, NULL, "use a linear colour scale"},
-    {"range", 0, "LOW:HIGH", "the limits of the colour bar, or of a curve's vertical axis"},
+     "use a logarithmic scale for the colour bar, or for the vertical axis of a curve or section"},
+    {"linear", 0, NULL, "use a linear scale (by default, the scale is chosen from the values)"},
+    {"range", 0, "LOW:HIGH", "the limits of the colour bar, or of the vertical axis of a curve or section"},
     {"colours", 0, "MAP",
      "the colour map: viridis, cividis, blues-reds, stability or chaos (the default depends on the "
      "output)"},

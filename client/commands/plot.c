@@ -357,7 +357,8 @@ static void put_field(const struct plot *p, size_t k, cJSON *out)
     message_put_string(out, "field", points_name(&p->points, k));
     message_put_number(out, "least", panel->raster.low); /* null when there is none */
     message_put_number(out, "greatest", panel->raster.high);
-    message_put_string(out, "scale", SCALES[panel->shade.scale.kind]);
+    const struct scale *scale = is_section(p, k) ? &panel->section.scale : &panel->shade.scale;
+    message_put_string(out, "scale", SCALES[scale->kind]);
     message_put_string(out, "colours", colour_map_name(panel->shade.map));
 }
 
@@ -394,6 +395,17 @@ static void say_what(const struct plot *p)
 }
 
 /* --- the whole ------------------------------------------------------------------------------- */
+
+static void say_unused_colours(const struct plot *p)
+{
+    static const char *const OPTIONS[] = {"colours", "clabel"};
+    if (!view_only_axis(&p->view) && !is_section(p, 0))
+        return;
+    for (size_t i = 0; i < sizeof OPTIONS / sizeof *OPTIONS; i++)
+        if (args_has(p->session->args, OPTIONS[i]))
+            session_say(p->session, "--%s has no effect, because this figure has no colour bar",
+                        OPTIONS[i]);
+}
 
 static int find_frontier(struct plot *p, struct err *err)
 {
@@ -453,6 +465,7 @@ static int plot_fields(struct plot *p, struct err *err)
     p->panels = mem_alloc(p->points.count, sizeof *p->panels);
     for (size_t k = 0; k < p->points.count; k++)
         open_panel(p, k);
+    say_unused_colours(p);
     say_much(p);
     if (read_points(p, err) || read_sections(p, err) || find_frontier(p, err))
         return -1;

@@ -1,13 +1,18 @@
 /* See section.h. */
 #include "client/plot/section.h"
 
+#include <float.h>
 #include <math.h>
 
 #define MARGIN 0.04 /* of the values' range, on both sides */
 
+enum { SAMPLE_MAX = 4096 };
+
 struct extent {
     double low[2], high[2]; /* of x and y */
-    uint64_t dots;
+    uint64_t dots, stride;
+    double sample[SAMPLE_MAX + 2]; /* y of every stride-th dot, and room for both extremes */
+    size_t sample_count;
 };
 
 typedef void dot_fn(void *arg, double x, double y);
@@ -49,6 +54,17 @@ static int visit_dots(struct section_figure *f, dot_fn *visit, void *arg, struct
     return rc;
 }
 
+static void add_to_sample(struct extent *e, double y)
+{
+    if (e->sample_count == SAMPLE_MAX) {
+        for (size_t i = 0; i < SAMPLE_MAX / 2; i++)
+            e->sample[i] = e->sample[2 * i];
+        e->sample_count /= 2;
+        e->stride = 2 * e->stride + 1; /* odd, because the orbits' periods are often powers of 2 */
+    }
+    e->sample[e->sample_count++] = y;
+}
+
 static void extend(void *arg, double x, double y)
 {
     struct extent *e = arg;
@@ -59,7 +75,8 @@ static void extend(void *arg, double x, double y)
         e->low[i] = fmin(e->low[i], dot[i]);
         e->high[i] = fmax(e->high[i], dot[i]);
     }
-    e->dots++;
+    if (e->dots++ % e->stride == 0)
+        add_to_sample(e, y);
 }
 
 static void add_dot(void *arg, double x, double y)
@@ -79,12 +96,36 @@ static struct scale fit_scale(double low, double high)
     return (struct scale){.kind = SCALE_LINEAR, .lo = low - margin, .hi = high + margin};
 }
 
+/* As for a curve, a logarithmic scale is symmetric unless all values are positive. Reorders the
+ * sample. */
+static struct scale choose_vertical_scale(struct extent *e, const struct shade_wish *wish)
+{
+    struct scale s = fit_scale(e->low[1], e->high[1]);
+    const bool is_spread = e->high[1] - e->low[1] > (s.hi - s.lo) / 2;
+    if (wish->has_range)
+        s = (struct scale){.kind = SCALE_LINEAR, .lo = wish->low, .hi = wish->high};
+    if (!wish->has_scale || wish->scale == SCALE_LINEAR || e->dots == 0)
+        return s;
+    struct shade shade;
+    e->sample[e->sample_count] = e->low[1];
+    e->sample[e->sample_count + 1] = e->high[1];
+    shade_choose(e->sample, e->sample_count + 2, wish, &shade);
+    s.kind = shade.scale.kind;
+    s.linear = shade.scale.linear;
+    if (wish->has_range || !is_spread)
+        return s;
+    const struct scale inner = {s.kind, e->low[1], e->high[1], s.linear};
+    s.lo = fmax(scale_value(&inner, -MARGIN), s.kind == SCALE_LOG ? DBL_TRUE_MIN : -DBL_MAX);
+    s.hi = fmin(scale_value(&inner, 1 + MARGIN), DBL_MAX);
+    return s;
+}
+
 int section_read(struct section_figure *f, const struct view *view, const struct points *points,
                  size_t k, const struct shade_wish *wish, const struct frame_page *page,
                  double sharpness, struct err *err)
 {
     const struct view_axis *axis = view_only_axis(view);
-    struct extent e = {{INFINITY, INFINITY}, {-INFINITY, -INFINITY}, 0};
+    struct extent e = {.low = {INFINITY, INFINITY}, .high = {-INFINITY, -INFINITY}, .stride = 1};
     *f = (struct section_figure){.view = view, .points = {.source = points->source}};
     for (size_t i = k; i <= k + view->is_poincare_map; i++) {
         f->points.fields[f->points.count] = points->fields[i];
@@ -96,11 +137,9 @@ int section_read(struct section_figure *f, const struct view *view, const struct
     f->low = e.low[axis != NULL];
     f->high = e.high[axis != NULL];
     struct scale x = axis != NULL ? axis->cells.scale : fit_scale(e.low[0], e.high[0]);
-    struct scale y = fit_scale(e.low[1], e.high[1]);
-    if (wish->has_range)
-        y = (struct scale){.kind = SCALE_LINEAR, .lo = wish->low, .hi = wish->high};
-    scatter_init(&f->scatter, page, view->transposed ? &y : &x, view->transposed ? &x : &y,
-                 sharpness, e.dots);
+    f->scale = choose_vertical_scale(&e, wish);
+    scatter_init(&f->scatter, page, view->transposed ? &f->scale : &x,
+                 view->transposed ? &x : &f->scale, sharpness, e.dots);
     return visit_dots(f, add_dot, f, err);
 }
 

@@ -12,11 +12,13 @@ struct section_figure {
     const struct view *view;
     struct points points; /* all values of the section, then those of a map's second one */
     double low, high;     /* of the first section's finite values; low > high if it has none */
+    struct scale scale;   /* of the values, or of a map's vertical axis */
     struct scatter scatter;
 };
 
 /* Reads field k of the points, and also field k + 1 if the view is a Poincaré map. The values are
- * read twice and not kept. `wish` gives the range of the vertical axis. */
+ * read twice and not kept. `wish` gives the range and the scale of the vertical axis, which is
+ * linear by default. */
 int section_read(struct section_figure *f, const struct view *view, const struct points *points,
                  size_t k, const struct shade_wish *wish, const struct frame_page *page,
                  double sharpness, struct err *err);

@@ -62,6 +62,17 @@ class Sections(unittest.TestCase):
         self.assertEqual((ax.get_xlim(), ax.get_yscale()), ((-3, 4), "log"))
         self.assertEqual((ax.lines[0].get_markersize(), ax.lines[0].get_color()), (7, "red"))
 
+    def test_a_logarithmic_scale_keeps_negative_values(self) -> None:
+        ax = CHART.plot(log=True)
+        self.assertEqual(ax.get_yscale(), "asinh")
+        self.assertLess(ax.get_ylim()[0], ax.lines[0].get_ydata().min())
+        self.assertEqual(CHART.plot(log=True, range=(0.1, 2)).get_yscale(), "log")
+
+    def test_options_without_an_effect(self) -> None:
+        for name, value in ("colours", "viridis"), ("clabel", "X"), ("boundaries", True):
+            with self.assertWarnsRegex(hs.JobWarning, f"^{name} has no effect"):
+                CHART.plot(**{name: value})
+
     def test_a_fixed_point_is_not_magnified_and_a_notebook_shows_it(self):
         chart = hs.solve("x' = 2 - x", start={"x": 0}, t=30, output="section(x, 1, 9)", threads=1)
         np.testing.assert_allclose(chart.plot().get_ylim(), (1, 3))

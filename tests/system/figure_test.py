@@ -55,6 +55,22 @@ class Figures(House):
         self.assertGreater(changed[:, :middle].mean(), 0.1)
         self.assertFalse(changed[:, middle + 1 :].any())
 
+    def test_options_of_sections(self) -> None:
+        """Both sections are 10^r at all times, and X - 100 has both signs."""
+        outputs = {"X": "section(x, 1, 3)", "Y": "section(x - 100, 1, 3)", "T": "section(10^t, 1, 3)"}
+        grid = {"r": {"from": 0, "to": 4, "count": 100}}
+        self.solve({"equations": "x' = 0*x", "start": {"x": "10^r"}, "t": 5, "grid": grid, "output": outputs})
+        for options in ("--log",), ("--log", "--transpose"), ("--log", "--range", "0.1:1e5"):
+            plot = pixels.find_plot(self.draw(*options))
+            self.assertLess(np.corrcoef(np.nonzero(plot[..., 2] - plot[..., 0] > 30))[0, 1], -0.999)
+            self.assertEqual(self.answer["scale"], "log")
+        for options, scale in (((), "linear"), (("-f", "Y", "--log"), "symlog"), (("r=2", "-f", "X", "--log"), "log")):
+            self.draw(*options)
+            self.assertEqual(self.answer["scale"], scale)
+        self.assertFalse(np.array_equal(self.draw("r=2", "-f", "T"), self.draw("r=2", "-f", "T", "--log")))
+        said = self.client("plot", "out", "--colours", "viridis", "--clabel", "X", broker=False).stderr
+        self.assertRegex(said, "--colours has no effect.*\n.*--clabel has no effect")
+
     def test_an_event_that_never_occurs_is_no_failure(self):
         self.solve({**pixels.mathieu(), "z": {"t": 3}, "output": {"F": "first(z > 2)"}})
         self.assertTrue(np.isnan(np.load(self.path("out/F.npy"))).any())

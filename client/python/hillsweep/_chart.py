@@ -157,9 +157,11 @@ class Chart(Points):
             colours : {"viridis", "cividis", "blues-reds", "stability", "chaos"}
                 The colour map; by default it is chosen from the output and its values.
             log : bool
-                Whether the scale of the values is logarithmic; by default it is chosen from them.
+                Whether the scale of the values is logarithmic; by default it is chosen from them,
+                or linear for a section.
             range : (float, float)
-                The values at the ends of the colour bar, or of the vertical axis of a curve.
+                The values at the ends of the colour bar, or of the vertical axis of a curve or a
+                section.
             boundaries : bool
                 True solves for the stability boundaries, and False omits them. By default they
                 are drawn if the chart has one of the three outputs above.

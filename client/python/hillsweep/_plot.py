@@ -22,7 +22,7 @@ from numpy.typing import NDArray
 from hillsweep import _core, _section_plot
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text
-from hillsweep._errors import job_error, type_error
+from hillsweep._errors import job_error, type_error, warn
 from hillsweep._view import View, select, select_section
 
 if TYPE_CHECKING:
@@ -245,6 +245,15 @@ def _draw_errors(ax: Axes, x: Array, values: Array, error: Any, colour: Any, tur
     ax.add_collection(LineCollection(segments, colors=[pale], zorder=1), autolim=False)
 
 
+def _set_value_scale(ax: Axes, direction: str, values: Array, options: _Options) -> None:
+    shade = _choose_shade(values, "", False, options)
+    if shade.scale == "log":
+        ax.set(**{f"{direction}scale": "log"})
+    elif shade.scale == "symlog":
+        getattr(ax, f"set_{direction}scale")("asinh", linear_width=shade.linear_width)
+        getattr(ax, f"set_{direction}ticks")(*shade.make_ticks(8))
+
+
 def _draw_curve(
     ax: Axes, chart: Chart, name: str, view: View, options: _Options, style: dict[str, Any]
 ) -> None:
@@ -255,12 +264,7 @@ def _draw_curve(
     along, across = ("y", "x") if options.transpose else ("x", "y")
     if _is_logarithmic(chart, axis, x):
         ax.set(**{f"{along}scale": "log"})
-    shade = _choose_shade(values, "", False, options)
-    if shade.scale == "log":
-        ax.set(**{f"{across}scale": "log"})
-    elif shade.scale == "symlog":
-        getattr(ax, f"set_{across}scale")("asinh", linear_width=shade.linear_width)
-        getattr(ax, f"set_{across}ticks")(*shade.make_ticks(8))
+    _set_value_scale(ax, across, values, options)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
     if name in chart.error:
@@ -278,7 +282,7 @@ def _draw_section(
     if dots.x_name in chart.axes and _is_logarithmic(chart, dots.x_name, chart.axes[dots.x_name]):
         ax.set(**{f"{along}scale": "log"})
     if options.log:
-        ax.set(**{f"{across}scale": "log"})
+        _set_value_scale(ax, across, dots.y, options)
     _section_plot.draw(ax, *((dots.y, dots.x) if options.transpose else (dots.x, dots.y)), style)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
@@ -455,6 +459,13 @@ class _Map:
             _draw_legend(self.ax, self.handles)
 
 
+def _warn_of_unused(options: _Options) -> None:
+    """Warn of the options that a curve or a section cannot follow."""
+    for name in "colours", "clabel", "boundaries":
+        if getattr(options, name):
+            warn(f"{name} has no effect, because it applies only to colour maps over two axes")
+
+
 def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     """Return the name of the output to draw, or those of two sections."""
     if output is None:  # in a chart without axes, only series and sections can be drawn
@@ -491,6 +502,8 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
             "size, figsize and dpi cannot be combined with ax, which already belongs to a "
             "figure; omit them, or omit ax"
         )
+    if len(view.axes) < 2:
+        _warn_of_unused(options)
     heading = "" if options.is_paper else _typeset(chart.job.get("name", ""), is_name=False)
     title = "\n".join(line for line in (heading, view.caption) if line)
     fonts = ("font.size", "axes.titlesize") if options.is_paper else ()
