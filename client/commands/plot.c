@@ -171,6 +171,7 @@ static int read_sections(struct plot *p, struct err *err)
             return -1;
         panel->raster.low = panel->section.low;
         panel->raster.high = panel->section.high;
+        panel->raster.points[RASTER_FAILED] = panel->section.scatter.gaps[SCATTER_FAILED];
     }
     return 0;
 }
@@ -250,7 +251,8 @@ static void write_subtitle(const struct plot *p, size_t k)
     if (open > 0) /* never "100 %" while a point is missing */
         snprintf(done, sizeof done, "  ·  %.0f %% done",
                  floor(100 * ((double)(all - open) / (double)all)));
-    if (panel->values && panel->raster.points[RASTER_FAILED] > 0) /* a chart has a legend */
+    bool has_legend = !panel->values || is_section(p, k);
+    if (!has_legend && panel->raster.points[RASTER_FAILED] > 0)
         snprintf(failed, sizeof failed, "  ·  failed: %llu",
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
     bool at_time = !p->view.over_time && !is_section(p, k) && points_series(&p->points) >> k & 1;

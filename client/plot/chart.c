@@ -2,10 +2,8 @@
 #include "client/plot/chart.h"
 
 #include "client/plot/legend.h"
-#include "client/terminal/text.h"
 
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +11,6 @@ static const struct rgb PAPER = {0xff, 0xff, 0xff};
 
 enum { RIGHT = 120, NARROW_RIGHT = 90, PLAIN_RIGHT = 30 };
 enum { BAR_GAP = 22, NARROW_GAP = 10, BAR_WIDTH = 18, BAR_LABEL = 26, EDGE = 4 };
-enum { NAME_GAP = 24 }; /* between the name of the x axis and a legend on the same line */
 #define CLEARLY 0.01    /* of the bar's length: a mean over a pixel hides less */
 #define FAINT   1e-6    /* of a pixel: less of it is rounding */
 
@@ -140,16 +137,6 @@ static void draw_bar(const struct frame *f, const struct chart *c)
 
 /* --- legend ---------------------------------------------------------------------------------- */
 
-/* Adds "what: count" unless the count is 0. */
-static void add_counted(struct legend *l, enum legend_mark mark, struct rgb colour,
-                        const char *what, uint64_t count)
-{
-    char text[TEXT_MAX + 32], number[TEXT_MAX];
-    snprintf(text, sizeof text, "%s: %s", what, count_format(count, number));
-    if (count > 0)
-        legend_add(l, mark, colour, text);
-}
-
 static struct legend make_legend(const struct chart *c)
 {
     const struct raster *r = c->raster;
@@ -159,17 +146,17 @@ static struct legend make_legend(const struct chart *c)
         legend_add(&l, LEGEND_COLOUR, shade_unstable(), "unstable");
     }
     if (c->shade->criterion.kind == CRITERION_FLAG)
-        add_counted(&l, LEGEND_COLOUR, shade_at(c->shade, 0), "undecided", r->zeros);
+        legend_add_counted(&l, LEGEND_COLOUR, shade_at(c->shade, 0), "undecided", r->zeros);
     /* A line that only separates the two colours needs no entry. That of a trace also marks the
      * tongues that are narrower than the grid. */
     bool explained = l.count > 0 && c->shade->criterion.kind != CRITERION_TRACE;
     if (c->boundary && c->boundary->count > 0 && !explained)
         legend_add(&l, LEGEND_LINE, FRAME_INK, c->boundary_label);
-    add_counted(&l, LEGEND_UNRELIABLE, COLOUR_NOT_DONE, "infinite error",
+    legend_add_counted(&l, LEGEND_UNRELIABLE, COLOUR_NOT_DONE, "infinite error",
                 r->points[RASTER_UNRELIABLE]);
-    add_counted(&l, LEGEND_COLOUR, COLOUR_NOT_DONE, "no value", r->points[RASTER_NO_VALUE]);
-    add_counted(&l, LEGEND_COLOUR, COLOUR_FAILED, "failed", r->points[RASTER_FAILED]);
-    add_counted(&l, LEGEND_NOT_DONE, COLOUR_NOT_DONE, "not done", r->points[RASTER_NOT_DONE]);
+    legend_add_counted(&l, LEGEND_COLOUR, COLOUR_NOT_DONE, "no value", r->points[RASTER_NO_VALUE]);
+    legend_add_counted(&l, LEGEND_COLOUR, COLOUR_FAILED, "failed", r->points[RASTER_FAILED]);
+    legend_add_counted(&l, LEGEND_NOT_DONE, COLOUR_NOT_DONE, "not done", r->points[RASTER_NOT_DONE]);
     return l;
 }
 
@@ -195,12 +182,6 @@ static double measure_right(const struct frame *f, const struct chart *c)
     return fmax(usual, needed + (is_label_above(f, c) ? 0 : BAR_LABEL));
 }
 
-static bool fits_beside_name(const struct frame *f, const struct chart *c, const struct legend *l)
-{
-    double name = canvas_text_width(f->canvas, &f->italic, c->names.x);
-    return l->count == 0 || name / 2 + NAME_GAP * f->u + legend_width(l, f) <= f->area.w / 2;
-}
-
 void chart_draw(struct canvas *canvas, const struct chart *chart)
 {
     const struct scale *x = &chart->x->scale, *y = &chart->y->scale;
@@ -209,17 +190,15 @@ void chart_draw(struct canvas *canvas, const struct chart *chart)
     struct frame f;
     frame_init(&f, canvas, &page, default_right(&page, true), x, y);
     frame_init(&f, canvas, &page, measure_right(&f, chart), x, y);
-    double right = f.area.x + f.area.w, room = right - page.place.x - EDGE * f.u;
-    bool beside = fits_beside_name(&f, chart, &legend);
-    if (!beside) {
-        page.footer = (double)(legend_rows(&legend, &f, room) * LEGEND_ROW);
+    const struct legend_place place = legend_find_place(&legend, &f, chart->names.x);
+    if (place.footer > 0) {
+        page.footer = place.footer;
         frame_init(&f, canvas, &page, measure_right(&f, chart), x, y);
     }
     draw_points(&f, chart);
     draw_boundary(&f, chart);
     if (has_bar(chart))
         draw_bar(&f, chart);
-    double below = (FRAME_NAME + (beside ? 0 : LEGEND_ROW)) * f.u;
-    legend_draw(&legend, &f, right, f.area.y + f.area.h + below, room);
+    legend_draw(&legend, &f, &place);
     frame_draw(&f, &chart->names);
 }

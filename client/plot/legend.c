@@ -1,6 +1,8 @@
 /* See legend.h. Lengths are in units of the frame. */
 #include "client/plot/legend.h"
 
+#include "client/terminal/text.h"
+
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -9,6 +11,8 @@
 static const struct rgb HATCH = {0xb8, 0xb8, 0xb8}, WHITE = {0xff, 0xff, 0xff};
 
 enum { SQUARE = 13, LINE = 22, TEXT_GAP = 6, ENTRY_GAP = 16, HATCH_PERIOD = 9 };
+enum { ROW = 20, EDGE = 4 };
+enum { NAME_GAP = 24 }; /* between the name of the x axis and a legend on the same line */
 
 void legend_add(struct legend *l, enum legend_mark mark, struct rgb colour, const char *text)
 {
@@ -16,6 +20,15 @@ void legend_add(struct legend *l, enum legend_mark mark, struct rgb colour, cons
     struct legend_entry *e = &l->entries[l->count++];
     *e = (struct legend_entry){.mark = mark, .colour = colour};
     snprintf(e->text, sizeof e->text, "%s", text);
+}
+
+void legend_add_counted(struct legend *l, enum legend_mark mark, struct rgb colour,
+                        const char *what, uint64_t count)
+{
+    char text[TEXT_MAX + 32], number[TEXT_MAX];
+    snprintf(text, sizeof text, "%s: %s", what, count_format(count, number));
+    if (count > 0)
+        legend_add(l, mark, colour, text);
 }
 
 struct rgb legend_pattern(enum legend_mark mark, struct rgb colour, size_t x, size_t y, double unit)
@@ -52,17 +65,16 @@ static size_t find_row_end(const struct legend *l, const struct frame *f, size_t
     return to;
 }
 
-double legend_width(const struct legend *l, const struct frame *f)
+struct legend_place legend_find_place(const struct legend *l, const struct frame *f,
+                                      const char *x_name)
 {
-    return measure_entries(l, f, 0, l->count);
-}
-
-size_t legend_rows(const struct legend *l, const struct frame *f, double width)
-{
-    size_t rows = 0;
-    for (size_t from = 0; from < l->count; from = find_row_end(l, f, from, width))
-        rows++;
-    return rows;
+    double right = f->area.x + f->area.w, name = canvas_text_width(f->canvas, &f->italic, x_name);
+    struct legend_place place = {right, right - f->page.place.x - EDGE * f->u, 0};
+    if (name / 2 + NAME_GAP * f->u + measure_entries(l, f, 0, l->count) <= f->area.w / 2)
+        return place;
+    for (size_t from = 0; from < l->count; from = find_row_end(l, f, from, place.width))
+        place.footer += ROW;
+    return place;
 }
 
 static void draw_square(const struct frame *f, const struct legend_entry *e, double x, double y)
@@ -89,13 +101,13 @@ static void draw_entry(const struct frame *f, const struct legend_entry *e, doub
     canvas_text(f->canvas, &f->pale, right + TEXT_GAP * f->u, y, 0, e->text);
 }
 
-void legend_draw(const struct legend *l, const struct frame *f, double right, double y,
-                 double width)
+void legend_draw(const struct legend *l, const struct frame *f, const struct legend_place *place)
 {
+    double y = f->area.y + f->area.h + (FRAME_NAME + (place->footer > 0 ? ROW : 0)) * f->u;
     for (size_t from = 0, to; from < l->count; from = to) {
-        to = find_row_end(l, f, from, width);
+        to = find_row_end(l, f, from, place->width);
         for (size_t i = from; i < to; i++)
-            draw_entry(f, &l->entries[i], right - measure_entries(l, f, i, to), y);
-        y += LEGEND_ROW * f->u;
+            draw_entry(f, &l->entries[i], place->right - measure_entries(l, f, i, to), y);
+        y += ROW * f->u;
     }
 }

@@ -2,6 +2,7 @@
 #define CLIENT_PLOT_LEGEND_H
 
 #include "client/plot/frame.h"
+#include <stdint.h>
 
 /* The legend below a chart, and the patterns that mark points without a usable value. */
 
@@ -25,21 +26,25 @@ struct legend {
 
 void legend_add(struct legend *l, enum legend_mark mark, struct rgb colour, const char *text);
 
+/* Adds "what: count" unless the count is 0. */
+void legend_add_counted(struct legend *l, enum legend_mark mark, struct rgb colour,
+                        const char *what, uint64_t count);
+
 /* Returns the colour of pixel (x, y) of an area of that colour and mark; y runs upwards. `unit` is
  * the number of pixels in a unit of the frame. */
 struct rgb legend_pattern(enum legend_mark mark, struct rgb colour, size_t x, size_t y,
                           double unit);
 
-/* Returns the width of the legend in one row. */
-double legend_width(const struct legend *l, const struct frame *f);
+/* Rows of at most `width` that end at `right`. */
+struct legend_place {
+    double right, width;
+    double footer; /* that the page needs; 0 if the legend fits beside the name of the x axis */
+};
 
-/* Returns the number of rows that the legend needs within `width`. */
-size_t legend_rows(const struct legend *l, const struct frame *f, double width);
+struct legend_place legend_find_place(const struct legend *l, const struct frame *f,
+                                      const char *x_name);
 
-/* Draws rows of at most `width` that end at `right`; y is the middle of the first row. */
-void legend_draw(const struct legend *l, const struct frame *f, double right, double y,
-                 double width);
-
-enum { LEGEND_ROW = 20 }; /* height of a row, in units of the frame */
+/* The frame's page must have the footer of the place. */
+void legend_draw(const struct legend *l, const struct frame *f, const struct legend_place *place);
 
 #endif

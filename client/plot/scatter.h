@@ -7,11 +7,16 @@
 /* A cloud of dots, as in a bifurcation diagram or a Poincaré map. It is kept as the number of dots
  * on each pixel, so its memory does not depend on their number. Transparent. */
 
+/* Why a grid point has no dots. Where bands overlap, the later one in this list is shown. */
+enum scatter_gap { SCATTER_NO_GAP, SCATTER_NOT_DONE, SCATTER_FAILED, SCATTER_GAPS };
+
 struct scatter {
     struct frame_page page;
     struct scale x, y;
-    size_t width, height, dot; /* in pixels */
-    uint32_t *count;           /* [height][width], the first row on top */
+    size_t width, height, dot;     /* in pixels */
+    uint32_t *count;               /* [height][width], the first row on top */
+    uint8_t *column_gap, *row_gap; /* [width], [height] of enum scatter_gap */
+    uint64_t gaps[SCATTER_GAPS];   /* grid points, for the legend */
 };
 
 /* `dots` is about how many will be added; a few are drawn larger. */
@@ -21,6 +26,11 @@ void scatter_fini(struct scatter *s);
 
 /* Ignores a dot that is outside the scales or not a number. */
 void scatter_add(struct scatter *s, double x, double y);
+
+/* Marks a grid point by a band across the figure, at least one pixel wide. [low, high] is its part
+ * of [0, 1] along the horizontal axis, or along the vertical one if `transposed`. */
+void scatter_add_gap(struct scatter *s, enum scatter_gap gap, double low, double high,
+                     bool transposed);
 
 void scatter_draw(const struct scatter *s, struct canvas *canvas, const struct frame_names *names);
 

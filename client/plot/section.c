@@ -32,6 +32,21 @@ static void visit_point(const struct section_figure *f, uint64_t point, const do
     }
 }
 
+/* A point may have failed in another output, and a short section begins with NaN. The last value
+ * therefore decides. The only point of a map covers the whole figure. */
+static void mark_point(struct section_figure *f, uint64_t point, uint8_t status,
+                       const double *first, const double *second)
+{
+    const struct view_axis *axis = view_only_axis(f->view);
+    size_t last = f->points.values[0] - 1;
+    bool is_missing = isnan(first[last]) || (second != NULL && isnan(second[last]));
+    if (is_missing && (status == POINT_OPEN || status == POINT_FAILED))
+        scatter_add_gap(&f->scatter, status == POINT_OPEN ? SCATTER_NOT_DONE : SCATTER_FAILED,
+                        axis != NULL ? axis->cells.low[point] : 0,
+                        axis != NULL ? axis->cells.high[point] : 1, f->view->transposed);
+}
+
+/* Also marks the points without dots, once the scatter exists. */
 static int visit_dots(struct section_figure *f, dot_fn *visit, void *arg, struct err *err)
 {
     struct points *p = &f->points;
@@ -45,8 +60,12 @@ static int visit_dots(struct section_figure *f, dot_fn *visit, void *arg, struct
             (p->count > 1 && points_values(p, 1, first, count, status.data, &values[1], err) != 0))
             rc = -1;
         const double *x = (const void *)values[0].data, *y = (const void *)values[1].data;
-        for (size_t i = 0, at = 0; i < count && rc == 0; i++, at += p->values[0])
-            visit_point(f, first + i, x + at, p->count > 1 ? y + at : NULL, visit, arg);
+        for (size_t i = 0, at = 0; i < count && rc == 0; i++, at += p->values[0]) {
+            const double *second = p->count > 1 ? y + at : NULL;
+            visit_point(f, first + i, x + at, second, visit, arg);
+            if (f->scatter.count != NULL)
+                mark_point(f, first + i, status.data[i], x + at, second);
+        }
     }
     buf_fini(&status);
     buf_fini(&values[0]);

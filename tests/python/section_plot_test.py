@@ -73,6 +73,23 @@ class Sections(unittest.TestCase):
             with self.assertWarnsRegex(hs.JobWarning, f"^{name} has no effect"):
                 CHART.plot(**{name: value})
 
+    def test_failed_points_are_marked_and_the_axis_is_whole(self) -> None:
+        """The solution 1/(1 - r t) diverges for r >= 0.3, and reaches 2 only for r >= 0.2."""
+        outputs = {"X": "section(x, 1, 3)", "late": "section(x, x > 2, 2)"}
+        r = [0.4, 0, 0.1, 0.2, 0.3]
+        with self.assertWarns(hs.PointsWarning):
+            chart = hs.solve("x' = r*x^2", start={"x": 1}, t=4, r=r, output=outputs, threads=1)
+        for name, transpose in ("X", False), ("X", True), ("late", False):
+            ax = chart.plot(name, transpose=transpose)
+            low, high = ax.get_ylim() if transpose else ax.get_xlim()
+            self.assertTrue(-0.1 < low < 0 and 0.4 < high < 0.5)
+            (band,) = ax.collections[0].get_paths()
+            ends = band.get_extents().get_points()[:, int(transpose)]
+            np.testing.assert_allclose(ends, [0.25, 0.45])
+            self.assertEqual(ax.get_legend().get_texts()[0].get_text(), "failed: 2")
+        self.assertEqual(chart.plot(r=0.4).get_legend().get_texts()[0].get_text(), "failed: 1")
+        self.assertIsNone(chart.plot(r=0.1).get_legend())
+
     def test_a_fixed_point_is_not_magnified_and_a_notebook_shows_it(self):
         chart = hs.solve("x' = 2 - x", start={"x": 0}, t=30, output="section(x, 1, 9)", threads=1)
         np.testing.assert_allclose(chart.plot().get_ylim(), (1, 3))

@@ -71,6 +71,21 @@ class Figures(House):
         said = self.client("plot", "out", "--colours", "viridis", "--clabel", "X", broker=False).stderr
         self.assertRegex(said, "--colours has no effect.*\n.*--clabel has no effect")
 
+    def test_failed_points_of_a_bifurcation_diagram(self) -> None:
+        """The solution diverges at t = 1/r, so the last of the four points fails."""
+        outputs = {"X": "section(x, 1, 3)", "never": "section(x, x < 0, 3)"}
+        self.solve({"equations": "x' = r*x^2", "start": {"x": 1}, "t": 3, "grid": {"r": [0, 0.1, 0.2, 0.3]}, "output": outputs})
+        self.assertFalse((self.draw("-f", "never") == (255, 0, 255)).all(axis=2).any())
+        job = {"equations": "x' = r*x^2", "start": {"x": 1}, "t": 4, "grid": {"r": [0.3, 0, 0.1, 0.2]}, "output": outputs}
+        self.client("run", self.write_job(job), "-o", "out", "--force", "--full", broker=False, code=3)
+        for options, axis, band in (((), 0, [0.75, 1]), (("--transpose",), 1, [0, 0.25]), (("r=0.3",), 0, [0, 1])):
+            image = self.draw(*options)
+            is_magenta = (pixels.find_plot(image) == (255, 0, 255)).all(axis=2)
+            marked = np.flatnonzero(is_magenta.all(axis=axis)) / is_magenta.shape[1 - axis]
+            np.testing.assert_allclose(marked[[0, -1]], band, atol=0.01)
+            self.assertGreater((image == (255, 0, 255)).all(axis=2).sum(), is_magenta.sum())  # the legend
+            self.assertEqual(self.answer["points_failed"], 1)
+
     def test_an_event_that_never_occurs_is_no_failure(self):
         self.solve({**pixels.mathieu(), "z": {"t": 3}, "output": {"F": "first(z > 2)"}})
         self.assertTrue(np.isnan(np.load(self.path("out/F.npy"))).any())

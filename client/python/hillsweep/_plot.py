@@ -11,7 +11,7 @@ import re
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-from matplotlib.collections import LineCollection, QuadMesh
+from matplotlib.collections import LineCollection, PolyCollection, QuadMesh
 from matplotlib.colors import ListedColormap, to_rgb
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, PathPatch
@@ -275,15 +275,53 @@ def _draw_curve(
 # ---- sections
 
 
+def _draw_failed(ax: Axes, edges: Array, failed: NDArray[np.bool_], transpose: bool) -> None:
+    """Draw a band across the figure for each run of failed cells between the edges."""
+    ends = edges[np.flatnonzero(np.diff(failed, prepend=False, append=False))].reshape(-1, 2)
+    corners = np.array([[(low, 0), (high, 0), (high, 1), (low, 1)] for low, high in ends])
+    bands = PolyCollection(
+        list(corners[..., ::-1] if transpose else corners),
+        transform=ax.get_yaxis_transform() if transpose else ax.get_xaxis_transform(),
+        color=LEGEND["failed"],
+        linewidth=0.6,  # so that the band of one point among thousands is visible
+    )
+    ax.add_collection(bands, autolim=False)
+
+
+def _show_grid_points(ax: Axes, view: View, failed: NDArray[np.bool_], transpose: bool) -> None:
+    """Extend the parameter's axis over the points without dots, and mark those that failed."""
+    if view.axes:
+        (x,) = view.axes.values()
+        order = np.argsort(x)
+        edges = _find_edges(x[order], ax.get_yscale() if transpose else ax.get_xscale())
+        ends = np.column_stack([edges[[0, -1]]] * 2)
+        ax.update_datalim(ends, updatex=not transpose, updatey=transpose)
+        ax.autoscale_view()
+        if failed.any():
+            _draw_failed(ax, edges, failed[order], transpose)
+    elif failed.any():
+        ax.set_facecolor(LEGEND["failed"])
+    if failed.any():
+        label = f"failed: {np.count_nonzero(failed):,}"
+        _draw_legend(ax, [Patch(facecolor=LEGEND["failed"], edgecolor="0.4", lw=0.6, label=label)])
+
+
 def _draw_section(
-    ax: Axes, chart: Chart, dots: _section_plot.Dots, options: _Options, style: dict[str, Any]
+    ax: Axes,
+    chart: Chart,
+    view: View,
+    dots: _section_plot.Dots,
+    options: _Options,
+    style: dict[str, Any],
 ) -> None:
     along, across = ("y", "x") if options.transpose else ("x", "y")
     if dots.x_name in chart.axes and _is_logarithmic(chart, dots.x_name, chart.axes[dots.x_name]):
         ax.set(**{f"{along}scale": "log"})
     if options.log:
         _set_value_scale(ax, across, dots.y, options)
-    _section_plot.draw(ax, *((dots.y, dots.x) if options.transpose else (dots.x, dots.y)), style)
+    x, y = (dots.y, dots.x) if options.transpose else (dots.x, dots.y)
+    _section_plot.draw(ax, x, y, style, along if view.axes else None)
+    _show_grid_points(ax, view, dots.failed, options.transpose)
     if options.range is not None:
         ax.set(**{f"{across}lim": options.range})
 
@@ -511,7 +549,7 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         ax = _make_axes(options) if ax is None else ax
         _set_labels(ax, options, title, *labels)
         if dots is not None:
-            _draw_section(ax, chart, dots, options, given)
+            _draw_section(ax, chart, view, dots, options, given)
         elif len(view.axes) == 1:
             _draw_curve(ax, chart, name, view, options, given)
         else:

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from hillsweep._chart import Chart
     from hillsweep._view import View
 
+_FAILED = 2  # point status
 _INK = "#0b2a55"
 _OPACITY = 0.45  # of one dot, so that the density of a chaotic attractor is visible
 _FEW_DOTS = 3000  # more are drawn small, and as an image in vector formats
@@ -31,12 +32,13 @@ _ROUND_OFF = 2.5e-7  # a relative range of values below this is that of a fixed 
 
 
 class Dots(NamedTuple):
-    """The finite coordinates of the dots, and the names of both directions."""
+    """The finite coordinates of the dots, the names of both directions, and the failed points."""
 
     x_name: str
     y_name: str
     x: NDArray[np.float64]
     y: NDArray[np.float64]
+    failed: NDArray[np.bool_]  # for each grid point of the view
 
 
 def _find_partner(chart: Chart, name: str) -> list[str]:
@@ -68,20 +70,32 @@ def collect(chart: Chart, names: list[str], view: View, *, may_pair: bool) -> Do
     if may_pair and not view.axes:
         names = names + _find_partner(chart, names[0])
     name, values = names[0], chart[names[0]][view.place]
+    # A point may have failed in another output, and a short section begins with NaN.
+    is_missing = np.any([np.isnan(chart[each][view.place][..., -1]) for each in names], axis=0)
+    failed = np.atleast_1d(is_missing & (chart.status[view.place] == _FAILED))
     if len(names) == 2:
         _check_pair(chart, names, view)
-        dots = Dots(name, names[1], values, chart[names[1]][view.place])
+        dots = Dots(name, names[1], values, chart[names[1]][view.place], failed)
     elif view.axes:
         ((axis, x),) = view.axes.items()
-        dots = Dots(axis, name, np.broadcast_to(x[:, None], values.shape), values)
+        dots = Dots(axis, name, np.broadcast_to(x[:, None], values.shape), values, failed)
     else:
-        dots = Dots(name, f"next {name}", values[:-1], values[1:])
+        dots = Dots(name, f"next {name}", values[:-1], values[1:], failed)
     is_finite = np.isfinite(dots.x) & np.isfinite(dots.y)
     return dots._replace(x=dots.x[is_finite], y=dots.y[is_finite])
 
 
-def draw(ax: Axes, x: NDArray[np.float64], y: NDArray[np.float64], style: dict[str, Any]) -> None:
-    """Draw dots; `style` has properties of a Line2D, which take precedence over the defaults."""
+def draw(
+    ax: Axes,
+    x: NDArray[np.float64],
+    y: NDArray[np.float64],
+    style: dict[str, Any],
+    parameter: str | None,
+) -> None:
+    """Draw dots; `style` has properties of a Line2D, which take precedence over the defaults.
+
+    `parameter` is the direction of the swept parameter, "x" or "y", or None for a map.
+    """
     are_few = x.size <= _FEW_DOTS
     defaults = {
         "linestyle": "none",
@@ -96,7 +110,7 @@ def draw(ax: Axes, x: NDArray[np.float64], y: NDArray[np.float64], style: dict[s
         del defaults["markeredgewidth"]
     ax.plot(x, y, **defaults | normalize_kwargs(style, Line2D))
     ax.margins(_MARGIN)
-    for values, set_limits in (x, ax.set_xlim), (y, ax.set_ylim):
+    for direction, values, set_limits in ("x", x, ax.set_xlim), ("y", y, ax.set_ylim):
         size = np.abs(values).max(initial=0)
-        if size > 0 and values.max() - values.min() <= _ROUND_OFF * size:
+        if direction != parameter and size > 0 and values.max() - values.min() <= _ROUND_OFF * size:
             set_limits(values[0] - size / 2, values[0] + size / 2)
