@@ -8,10 +8,12 @@
  */
 #include "common/model/sensitivity.h"
 
+#include "common/model/cascade.h"
 #include "common/model/clipping.h"
 #include "common/model/one_sided.h"
 #include "common/model/removable.h"
 #include "common/model/sign_quotient.h"
+#include "common/model/smoothness.h"
 #include "common/model/switch_merge.h"
 #include "common/model/table_value.h"
 #include <math.h>
@@ -120,8 +122,9 @@ static bool mark_states(const struct model *m, const node_id *roots, size_t coun
     return has_changed;
 }
 
-/* Adds to the flags the states on which those depend, by right-hand sides and events. */
-static void mark_dependencies(const struct model *m, bool *is_needed)
+/* Adds to the flags the states on which those depend, by right-hand sides and events.
+ * surface[e] gives the time of event e. */
+static void mark_dependencies(const struct model *m, const node_id *surface, bool *is_needed)
 {
     struct buf roots = {0};
     do {
@@ -130,9 +133,10 @@ static void mark_dependencies(const struct model *m, bool *is_needed)
             if (!is_needed[i])
                 continue;
             buf_add(&roots, &m->state[i].rhs, sizeof(node_id));
-            for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-                if (find_reset(e, i) != NODE_NONE)
-                    buf_add(&roots, (node_id[]){e->reset[i], e->condition}, 2 * sizeof(node_id));
+            for (size_t e = 0; e < m->event_count; e++)
+                if (find_reset(&m->event[e], i) != NODE_NONE)
+                    buf_add(&roots, (node_id[]){m->event[e].reset[i], surface[e]},
+                            2 * sizeof(node_id));
         }
     } while (mark_states(m, (const void *)roots.data, roots.len / sizeof(node_id), is_needed));
     buf_fini(&roots);
@@ -199,16 +203,6 @@ bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving)
     return has_jump;
 }
 
-static bool is_reset_by(const struct model *m, const struct model_event *e, node_id g)
-{
-    bool *is_used = mem_alloc(m->state_count, sizeof *is_used), is_reset = false;
-    mark_states(m, &g, 1, is_used);
-    for (size_t i = 0; i < m->state_count; i++)
-        is_reset |= is_used[i] && find_reset(e, i) != NODE_NONE;
-    mem_free(is_used);
-    return is_reset;
-}
-
 /* Whether the times at which a condition changes may depend on the parameter. */
 static bool is_moved(const struct variational *v, node_id condition)
 {
@@ -218,33 +212,29 @@ static bool is_moved(const struct variational *v, node_id condition)
     return result;
 }
 
-void sensitivity_check_crossing(struct variational *v, node_id condition,
-                                const struct model_event *own)
+/* Refuses a moving condition whose time has no formula. `own` is its event, or NULL. */
+static void check_crossing(struct variational *v, node_id condition, const struct model_event *own)
 {
     struct model *m = v->model;
-    if (!is_moved(v, condition))
-        return;
     if (clipping_is_found(&m->graph, condition))
         sensitivity_refuse(v, "it depends on a condition that compares min or max with its bound",
                            "compare the operands instead: write x > k for max(x - k, 0) > 0");
     if (sensitivity_has_jump(v, condition, false))
         sensitivity_refuse(v, "it depends on a condition whose expression is discontinuous",
                            "write the condition with continuous functions");
-    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++) {
-        if (e == own || e->reset == NULL)
-            continue;
-        if (is_reset_by(m, e, condition))
-            sensitivity_refuse(v,
-                               "an event changes the variables abruptly, which may trigger another "
-                               "condition at the same instant",
-                               NULL);
-        if (own == NULL && !e->is_auxiliary &&
+    for (const struct model_event *e = m->event; own == NULL && e < m->event + m->event_count; e++)
+        if (e->reset != NULL && !e->is_auxiliary &&
             switch_merge_applies(&m->graph, e->condition, condition))
             sensitivity_refuse(
                 v, "a condition or a discontinuity occurs at the same instant as an event",
                 "refer to the event by its name instead of repeating its condition, as in "
                 "first(impact)");
-    }
+}
+
+/* Returns the function whose zero gives the time of a user's event that resets. */
+static node_id find_reset_surface(struct variational *v, const struct model_event *e)
+{
+    return is_moved(v, e->condition) ? cascade_find_reset_surface(v, e) : e->condition;
 }
 
 /* Adds the two events of a moving jump, unless they exist. */
@@ -262,7 +252,9 @@ static void add_jump_events(struct variational *v, node_id jump)
     for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
         if (e->is_auxiliary && one_sided_compare_signs(&m->graph, e->condition, x.a) != 0)
             return;
-    sensitivity_check_crossing(v, x.a, NULL);
+    check_crossing(v, x.a, NULL);
+    if (cascade_may_change(m, x.a, NULL))
+        cascade_add_clock(v);
     const node_id rate = model_find_rate(v->model, x.a);
     if (!one_sided_limits_agree(&m->graph, &rate, 1, x.a))
         sensitivity_refuse(
@@ -376,6 +368,26 @@ static void set_reset(const struct model *m, struct model_event *e, size_t state
     e->reset[state] = value;
 }
 
+/* Returns a guard (smoothness.h) for a reset that ends exactly on a moving jump. The right-hand
+ * side after it depends on the side to which the solution then turns. */
+static node_id guard_landing(struct variational *v, const struct model_event *e)
+{
+    struct model *m = v->model;
+    node_id sum = node_constant(&m->graph, 0);
+    for (const struct model_event *jump = e; jump < m->event + m->event_count; jump++) {
+        node_id margin = jump->condition;
+        if (!jump->is_auxiliary)
+            continue;
+        set_states(m, &margin, 1, e->reset, m->state_count);
+        if (node_is(&m->graph, margin, 0))
+            sensitivity_refuse(v, "an event puts the solution exactly on a discontinuity",
+                               "let the event move it slightly to one side of the discontinuity");
+        if (margin != jump->condition)
+            sum = node_add(&m->graph, sum, smoothness_guard_zero(&m->graph, margin));
+    }
+    return sum;
+}
+
 static void add_resets(struct variational *v, const struct group *s, const node_id *rhs,
                        struct model_event *e)
 {
@@ -390,8 +402,10 @@ static void add_resets(struct variational *v, const struct group *s, const node_
         before[j] = reset != NODE_NONE ? model_find_rate(v->model, reset) : rhs[j];
         after[j] = rhs[j];
     }
-    varied[n] = e->condition;
-    before[n] = model_find_rate(v->model, e->condition);
+    const bool is_own_reset = !e->is_auxiliary && e->reset != NULL;
+    const node_id guard = is_own_reset ? guard_landing(v, e) : node_constant(g, 0);
+    varied[n] = is_own_reset ? find_reset_surface(v, e) : e->condition;
+    before[n] = model_find_rate(v->model, varied[n]);
     vary_nodes(v, varied, n + 1, varied);
     if (e->is_auxiliary) {
         one_sided_take_limits(g, before, n + 1, e->condition, -1);
@@ -400,6 +414,10 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     if (e->reset != NULL)
         set_states(m, after, n, e->reset, s->first);
     node_id shift = divide_shift(g, varied[n], before[n]);
+    /* If a reset moves the solution across a jump, it has had the right-hand side beyond it. */
+    if (e->is_auxiliary && cascade_may_change(m, e->condition, NULL))
+        shift = node_where(g, cascade_is_crossing(v, e->condition), shift, node_constant(g, 0));
+    shift = node_add(g, shift, guard);
     for (size_t j = 0; j < n; j++) {
         if (before[j] != after[j])
             varied[j] =
@@ -410,7 +428,7 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     mem_free(varied);
 }
 
-static void add_equations(struct variational *v, const struct group *s, const bool *is_affected)
+static void add_equations(struct variational *v, struct group *s, const bool *is_affected)
 {
     struct model *m = v->model;
     node_id *rhs = mem_alloc(2 * s->count, sizeof *rhs), *varied = rhs + s->count;
@@ -418,34 +436,50 @@ static void add_equations(struct variational *v, const struct group *s, const bo
     for (size_t j = 0; j < s->count; j++)
         rhs[j] = m->state[s->origin[j]].rhs;
     list_jumps(v, rhs, s->count, is_affected, &jumps);
+    const node_id *jump = (const void *)jumps.data;
+    for (size_t i = 0; v->fault == NULL && i < jumps.len / sizeof *jump; i++)
+        add_jump_events(v, jump[i]);
+    s->first = m->state_count; /* a jump may have added the clock */
     for (size_t j = 0; j < s->count; j++)
         sensitivity_add_state(v, v->parameter, s->origin[j]);
     vary_nodes(v, rhs, s->count, varied);
     for (size_t j = 0; j < s->count; j++)
         m->state[s->first + j].rhs = varied[j];
     add_initial_conditions(v, s, rhs);
-    const node_id *jump = (const void *)jumps.data;
-    for (size_t i = 0; v->fault == NULL && i < jumps.len / sizeof *jump; i++)
-        add_jump_events(v, jump[i]);
     for (struct model_event *e = m->event; v->fault == NULL && e < m->event + m->event_count; e++) {
         if (e->stops)
             continue;
-        if (!e->is_auxiliary && e->reset != NULL)
-            sensitivity_check_crossing(v, e->condition, e);
+        if (!e->is_auxiliary && e->reset != NULL && is_moved(v, e->condition))
+            check_crossing(v, e->condition, e);
         add_resets(v, s, rhs, e);
     }
     buf_fini(&jumps);
     mem_free(rhs);
 }
 
+/* Returns owned flags for the states on which g depends, directly or not. May add the clock. */
+static bool *find_needed_states(struct variational *v, node_id g)
+{
+    const struct model *m = v->model;
+    node_id *surface = mem_alloc(m->event_count + 1, sizeof *surface);
+    for (size_t i = 0; i < m->event_count; i++) {
+        const struct model_event *e = &m->event[i];
+        const bool resets = e->reset != NULL && !e->is_auxiliary && !e->stops;
+        surface[i] = resets ? find_reset_surface(v, e) : e->condition;
+    }
+    bool *is_needed = mem_alloc(m->state_count, sizeof *is_needed);
+    mark_states(m, &g, 1, is_needed);
+    mark_dependencies(m, surface, is_needed);
+    mem_free(surface);
+    return is_needed;
+}
+
 /* Adds the sensitivities of the states on which g depends, unless they vanish or exist. */
 static void add_sensitivities(struct variational *v, node_id g)
 {
     struct model *m = v->model;
+    bool *is_needed = find_needed_states(v, g);
     struct group s = {mem_alloc(m->state_count, sizeof *s.origin), 0, m->state_count};
-    bool *is_needed = mem_alloc(m->state_count, sizeof *is_needed);
-    mark_states(m, &g, 1, is_needed);
-    mark_dependencies(m, is_needed);
     for (size_t i = 0; i < s.first; i++)
         if (is_needed[i] && sensitivity_find_state(v, v->parameter, i) == NODE_NONE)
             s.origin[s.count++] = i;
@@ -484,9 +518,13 @@ node_id sensitivity_vary(struct variational *v, node_id g)
     return g;
 }
 
-node_id sensitivity_shift(struct variational *v, node_id g)
+node_id sensitivity_shift(struct variational *v, node_id g, const struct model_event *own)
 {
     struct expr_graph *graph = &v->model->graph;
+    if (is_moved(v, g)) {
+        check_crossing(v, g, own);
+        g = cascade_find_surface(v, g, own);
+    }
     node_id variation = sensitivity_vary(v, g);
     return node_neg(graph, node_div(graph, variation, model_find_rate(v->model, g)));
 }

@@ -22,17 +22,13 @@ node_id sensitivity_add_state(struct variational *v, node_id parameter, size_t o
 
 /* Dg; adds the sensitivities that it needs. */
 node_id sensitivity_vary(struct variational *v, node_id g);
-/* -Dg/g': the derivative of a time at which g passes through zero. */
-node_id sensitivity_shift(struct variational *v, node_id g);
+/* The derivative of a time at which the condition g > 0 changes: -Dg/g', unless a reset changes it
+ * (cascade.h). `own` is the event whose condition it is, or NULL. */
+node_id sensitivity_shift(struct variational *v, node_id g, const struct model_event *own);
 /* g at the initial time and state, as a point node. */
 node_id sensitivity_at_start(struct variational *v, node_id g);
 
 /* Whether g has a jump in time; if `is_moving`, one whose time depends on the parameter. */
 bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving);
-
-/* Refuses a condition that may become true at a jump or reset, and not by passing through zero.
- * `own` is the event whose condition it is, or NULL. */
-void sensitivity_check_crossing(struct variational *v, node_id condition,
-                                const struct model_event *own);
 
 #endif

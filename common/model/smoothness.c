@@ -22,6 +22,11 @@ static node_id make_unknown(struct expr_graph *g)
     return node_rounded(g, 0, INFINITY);
 }
 
+node_id smoothness_guard_zero(struct expr_graph *g, node_id margin)
+{
+    return at_zero(g, margin, make_unknown(g));
+}
+
 /* For a margin that lies within its error of zero, unless its derivative `slope` vanishes. */
 static node_id guard_margin(struct variational *v, node_id margin, node_id slope)
 {
@@ -50,7 +55,7 @@ node_id smoothness_guard_count(struct variational *v, node_id count)
 {
     struct expr_graph *g = &v->model->graph;
     node_id parity = call(g, NODE_COS, node_mul(g, node_constant(g, M_PI), count));
-    return at_zero(g, parity, make_unknown(g));
+    return smoothness_guard_zero(g, parity);
 }
 
 static bool is_switch(enum node_op op)

@@ -7,6 +7,9 @@
  * or a corner there. Each function returns a *guard*: a node of the value 0, to be added to a
  * derivative. Its error is infinite at such a point, and 0 elsewhere. */
 
+/* For a margin that may be 0. */
+node_id smoothness_guard_zero(struct expr_graph *g, node_id margin);
+
 /* For a condition that moves with the parameter, and is within its error of zero at a time. `time`
  * is as in sample_at, or NODE_NONE for the times of a series. */
 node_id smoothness_guard_condition(struct variational *v, node_id condition, node_id time);

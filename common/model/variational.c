@@ -112,8 +112,7 @@ static node_id vary_trigger(struct variational *v, struct trigger trigger)
     }
     const struct model_event *e = trigger.kind == TRIGGER_EVENT ? &m->event[trigger.event] : NULL;
     const node_id condition = e != NULL ? e->condition : trigger.node;
-    sensitivity_check_crossing(v, condition, e);
-    return sensitivity_shift(v, condition);
+    return sensitivity_shift(v, condition, e);
 }
 
 /* The derivative of a found time: that of the bound plus `guard` if it is the bound, otherwise

@@ -19,6 +19,7 @@ struct variational {
     struct model *model;
     struct buf added;           /* of struct added_state (sensitivity.h) */
     struct buf seams;           /* of node_id: steps that are no jumps (removable.h) */
+    size_t clock;               /* the state of cascade.h; 0: there is none */
     node_id parameter;          /* of the current derivative */
     const char *fault, *remedy; /* the first reason to refuse it */
 };

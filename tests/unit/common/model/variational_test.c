@@ -89,6 +89,32 @@ static void test_differences(void **state)
     assert_int_equal(failures, 0);
 }
 
+/* A reset makes another condition true, or moves the solution across a jump. */
+static void test_cascades(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {IMPACT "to: 3.5", "x'(first(x' > 0))"},
+        {IMPACT "to: 3.5", "section(x + t, x' < 0, 1)"},
+        {IMPACT "to: 3.5", "last(x' < 0, t < 2)"},
+        {IMPACT "stop rest: x + x'^2/2 < 0.1; to: 9", "end"},
+        {IMPACT "stop rest: x + x'^2/2 < 0.1; to: 9", "diff(x'(end), q)"},
+        {IMPACT "when up: x' > 1; set x: 2; to: 3", "x(3)"},
+        {"c' = -a*c; start c: 1; when dose: t > a; set c: c + 1; to: 9", "first(c < 0.1)"},
+        {"c' = -a*c; start c: 1; when dose: t > a; set c: c + 1; to: 9", "mean(c > 0.5)"},
+        {"v' = (t > s + a/2)*(2 - v) + 0.1; s' = 0; start v: 0; start s: -5; "
+         "when spike: v > 1; set v: 0; set s: t; to: 5",
+         "last(spike)"},
+        {"x' = 2*a - x; y' = -y; start x: 0; start y: 0; when one: x > 1; set x: 0; "
+         "when two: x > 1; set y: y + a; to: 3",
+         "y(3)"},
+    };
+    int failures = 0;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        failures += !agrees(cases[i][0], cases[i][1]);
+    assert_int_equal(failures, 0);
+}
+
 static void assert_covered(const char *line, double truth, double error_max)
 {
     struct solution s = solve(line, A, Q);
@@ -148,6 +174,7 @@ static void test_points_without_a_derivative(void **state)
         {"x' = abs(x); start x: a - 1", "x(1)"},
         {"x'' = -1; start x: a/2; start x': 0; when hit: x < 0; set x': -x'", "x(1)"},
         {"x' = 1; start x: a; when up: x > 1; set x: x + 1", "x(1)"},
+        {"x'' = 1 + (x > 0); start x: 0.5; start x': 1; when up: x > 1; set x: a - 1", "x(1)"},
         {"x' = 1; start x: a; stop up: x > 3; to: 2", "end"},
         {"x' = 1; start x: a; to: 2", "first(x > 1)"},
         {"x'' = -x; start x: 0; start x': a; to: 2", "count(x > 1)"},
@@ -198,11 +225,10 @@ static void test_refusals(void **state)
         {DUFFING "to: 9; out: diff(lyapunov, a)", "of lyapunov"},
         {DUFFING "to: 9; out: diff(diff(max(x), a), a)", "second derivatives"},
         {IMPACT "to: 9; out: diff(max(x'), a)", "may lie at a kink"},
-        {IMPACT "to: 9; out: diff(first(x' > 0), a)",
-         "trigger another condition at the same instant"},
         {IMPACT "to: 9; out: diff(first(x < 0), a)", "occurs at the same instant as an event"},
-        {IMPACT "when up: x' > 1; set x: 2; out: diff(x(3), a)",
-         "trigger another condition at the same instant"},
+        {"x'' = a + (x > 0); start x: 0.5; start x': 1; when up: x > 1; set x: 0; "
+         "out: diff(x(3), a)",
+         "exactly on a discontinuity"},
         {"x' = -x + a*cos(t); periodic:; out: diff(x(1), a)", "found numerically"},
         {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "of lyapunov"},
     };
@@ -232,6 +258,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_differences),
         cmocka_unit_test(test_hints),
+        cmocka_unit_test(test_cascades),
         cmocka_unit_test(test_definitions_as_parameters),
         cmocka_unit_test(test_lotka_volterra),
         cmocka_unit_test(test_value_at_a_jump),
