@@ -37,6 +37,17 @@ class Exponents(unittest.TestCase):
         )
         np.testing.assert_allclose(chart["L"], P, rtol=1e-4)
 
+    def test_a_linear_system_whose_states_overflow(self):
+        mu = hs.solve("x'' + (1 + p*cos(2*t))*x = 0", p=P, output="mu")["mu"]
+        self.assert_covers("x'' + (1 + p*cos(2*t))*x = 0", {"x": 1, "x'": 0}, 5000, mu)
+        self.assert_covers("x' = p*x + cos(t)", {"x": 1}, 5000, P)
+
+    def test_perturbations_that_vanish_before_the_window(self):
+        events = {"clear": {"when": "sin(t) > 0.5", "set": {"x": 0}}}
+        output = {"L": "lyapunov(t > 50)"}
+        chart = hs.solve("x' = p - x", start={"x": 0}, t=100, p=P, events=events, output=output)
+        np.testing.assert_array_equal(chart["L"], -np.inf)
+
     def test_a_sliding_motion(self):
         control = "x'' = -3*sign(x' + p*x) + 0.1*cos(t)"
         self.assert_covers(control, {"x": 0.3, "x'": 0}, 200, -P)

@@ -223,6 +223,8 @@ static double find_power_law_bias(const struct sample *mean, size_t n, double cu
 
 static struct uncertain estimate_exponent(const struct lyapunov_lane *l, struct sample last)
 {
+    if (last.growth == -INFINITY) /* every perturbation has vanished, maybe before the window */
+        return (struct uncertain){-INFINITY, INFINITY};
     const double exponent = find_slope(l->first, last);
     if (l->has_limit_cycle)
         return (struct uncertain){

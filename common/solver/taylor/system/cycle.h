@@ -38,7 +38,8 @@ struct cycle_errors {
     double steps;                               /* of the lane before the trial */
     cycle_vector start[PERIODICITY_STATES_MAX]; /* the triangular factor of the covariance then */
     cycle_vector image[PERIODICITY_STATES_MAX]; /* that times the transition matrix since then */
-    cycle_vector largest;                       /* the stated errors */
+    cycle_vector saved_image[PERIODICITY_STATES_MAX]; /* see cascade.c */
+    cycle_vector largest;                             /* the stated errors */
 };
 
 struct cycle_lane {

@@ -73,8 +73,9 @@ double jump_find_overshoot(const struct system_work *w, size_t k)
     return c->rate != 0 ? residual / c->rate : 0;
 }
 
-/* A crossing without a rate was caused by the discontinuity before it, and has its time error.
- * The distance from the level counts twice, because the rate is only that of a polynomial. */
+/* A crossing without a rate was caused by the discontinuity before it, and has its time
+ * (cascade.c). The distance from the level counts twice, because the rate is only that of a
+ * polynomial. */
 void jump_measure(struct system_work *w, size_t k)
 {
     const struct crossing *c = &w->lane[k].crossing;
@@ -83,16 +84,20 @@ void jump_measure(struct system_work *w, size_t k)
     residual += 2 * UNIT_ROUNDOFF * fabs(c->level); /* the noise omits the last operation */
     sliding_events_check_crossing(w, k);
     if (c->rate == 0 || !isfinite(residual / c->rate)) {
+        if (cascade_continue(w, k))
+            return;
         w->time_error[k] = w->end_error[k];
         w->crossing_kernel->fix_time(w, lane_bit(k));
         return;
     }
+    w->lane[k].cascade.time = NAN;
     /* An argument that rests on its level may cross it by rounding, with almost no rate. That time
      * is no differentiable function of the state. */
     const bool rests = fabs(c->rate) * w->span[k] <= residual;
     for (size_t m = 0; m < w->tangent_count; m++) {
         double shift = -differentiate(w, g, tangent_of(w, m, 0), k) / c->rate;
         row_of(w, w->time_shift, m)[k] = rests ? 0 : shift;
+        w->shifted |= !rests && shift != 0 ? lane_bit(k) : 0;
         sum += m < w->error_tangents ? fabs(shift) : 0;
     }
     const double inherited = w->error_weight[k] * sqrt(w->steps[k]) * sum * fabs(c->rate);

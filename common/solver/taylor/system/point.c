@@ -104,6 +104,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
                                .rescue_time = INFINITY,
                                .attempts = attempts,
                                .crossing.monitor = NO_INDEX,
+                               .cascade.time = NAN,
                                .stiffness_delay = STIFFNESS_INTERVAL};
     w->final_time[k] = end;
     w->span[k] = fabs(end - start);
@@ -118,8 +119,9 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->growth_exponent[k] = w->exponent[k] = w->transition.length[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
-    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,  &w->repeating, &w->has_bridged,
-                                 &w->implicit,   &w->relaxed, &w->in_trial,  &w->mid_jump};
+    uint32_t *const cleared[] = {&w->unreliable,  &w->jumped,   &w->repeating,
+                                 &w->has_bridged, &w->implicit, &w->relaxed,
+                                 &w->in_trial,    &w->mid_jump, &w->shifted};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     for (size_t i = 0; i < w->state_count; i++)

@@ -418,10 +418,11 @@ static void locate_gradients(const struct builder *b)
     jacobian_list_terms(p, b->system);
 }
 
-/* Only the states have the flag may_slide, so it marks the nodes that depend on them. */
-static bool has_constant_jacobian(const struct builder *b)
+/* Of the first `count` functions. Only the states have the flag may_slide, so it marks the nodes
+ * that depend on them. */
+static bool has_constant_jacobian(const struct builder *b, size_t count)
 {
-    for (size_t i = 0; i < b->program->state_count; i++)
+    for (size_t i = 0; i < count; i++)
         for (size_t j = 0; j < b->program->state_count; j++) {
             int partial = b->function[i].partial[j];
             if (partial != GRAPH_NONE && b->graph->node[partial].may_slide)
@@ -456,7 +457,9 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     locate_rows(&b);
     locate_monitors(&b);
     locate_gradients(&b);
-    p->is_linear = has_constant_jacobian(&b);
+    p->is_linear = has_constant_jacobian(&b, p->state_count);
+    p->ignores_states = s->observers.signal_count == 0 && !p->has_state_crossings &&
+                        has_constant_jacobian(&b, p->function_count);
     release_builder(&b);
 }
 

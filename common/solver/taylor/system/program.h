@@ -163,6 +163,7 @@ struct program {
     double *sides;            /* of the monitors that are not nodes of the tape */
     bool is_linear;           /* the Jacobian does not depend on the states, ... */
     bool has_state_crossings; /* ... and whether a switch or an event does */
+    bool ignores_states;      /* neither the tangents nor the observers depend on the states */
     bool has_background;
     bool is_smooth; /* it has no switches, events or tables */
 };

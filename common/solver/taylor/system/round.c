@@ -310,18 +310,20 @@ static bool rescale_states(struct system_work *w, size_t k)
 }
 
 /* Sensitivities overflow in a long chaotic run, where the states stay finite. They are then set to
- * zero and all later errors are infinite, so that the other outputs keep their values. Returns
- * false if the system itself overflows. */
-static bool drop_auxiliary_states(struct system_work *w, size_t k)
+ * zero and all later errors are infinite, so that the other outputs keep their values. So are the
+ * states of a linear system of which only the Lyapunov exponent is wanted. Returns false if the
+ * outputs need a state that overflows. */
+static bool drop_unneeded_states(struct system_work *w, size_t k)
 {
     const struct model_state *state = w->system->model->state;
-    for (size_t i = 0; i < w->state_count; i++)
+    const bool drops_all = w->program.ignores_states && w->error_tangents == 0;
+    for (size_t i = 0; i < w->state_count && !drops_all; i++)
         if (!state[i].is_auxiliary && !(fabs(w->program.state[i][k]) < STATE_HUGE))
             return false;
     for (size_t i = 0; i < w->state_count; i++)
-        if (state[i].is_auxiliary)
+        if (state[i].is_auxiliary || drops_all)
             w->program.state[i][k] = row_of(w, w->peak, i)[k] = row_of(w, w->local, i)[k] = 0;
-    w->unreliable |= lane_bit(k);
+    w->unreliable |= drops_all ? 0 : lane_bit(k);
     w->untracked |= lane_bit(k);
     return true;
 }
@@ -368,6 +370,8 @@ static uint32_t find_breakpoints(const struct system_work *w)
  * whose tables have changed. */
 static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
 {
+    FOR_LANES (k, lanes)
+        w->lane[k].cascade.time = NAN;
     if (w->cycle != NULL)
         return cycles_sample(w, lanes);
     tables_advance(w, lanes);
@@ -385,6 +389,7 @@ static uint32_t find_undefined_starts(const struct system_work *w)
 
 static void inject_errors(struct system_work *w)
 {
+    cascade_save(w);
     cycle_detach_image(w, w->in_trial & w->live);
     const uint32_t large = w->tangent_kernel->inject(w);
     cycle_attach_image(w, w->in_trial & w->live);
@@ -441,7 +446,7 @@ void round_run(struct system_work *w)
     w->defect_kernel->correct(w, w->corrected & accepted);
     changed = rejected | overflowed | stuck;
     FOR_LANES (k, overflowed)
-        overflowed &= drop_auxiliary_states(w, k) ? ~lane_bit(k) : overflowed;
+        overflowed &= drop_unneeded_states(w, k) ? ~lane_bit(k) : overflowed;
     FOR_LANES (k, rejected & ~stuck)
         restore_lane(w, k);
     FOR_LANES (k, w->pinned)

@@ -81,6 +81,8 @@ static void allocate_rows(struct system_work *w)
         {&w->tangent, w->tangent_count * n},
         {&w->next_tangent, w->tangent_count * n},
         {&w->time_shift, w->tangent_count},
+        {&w->saved_tangent, w->program.has_state_crossings ? w->tangent_count * n : 0},
+        {&w->saved_local, n},
         {&w->point_value, s->point_node_count},
         {&w->point_error, s->point_node_count},
         {&w->old_argument, w->program.monitor_count},

@@ -21,6 +21,7 @@
  *   gaps.c              checks the series of signals and monitors where they may have gaps
  *   sides.c             follows those that a step has not located
  *   jump.c              applies them, with their saltation matrices
+ *   cascade.c           those that another one causes at the same instant
  *   table.c             the current piece of each tabulated function, with table_kernel.c
  *   dense.c             dense output for the observers
  *   linearity.c         detects errors that are too large for the variational equation
@@ -80,6 +81,12 @@ struct passage {
     bool has_occurred;       /* in this attempt */
 };
 
+/* See cascade.c. */
+struct cascade {
+    double time; /* of the saved tangents; NaN: there are none */
+    double growth_exponent;
+};
+
 struct lane {
     size_t point;
     double initial_time;
@@ -96,6 +103,7 @@ struct lane {
     double next_block, block_delay;     /* of multiple shooting, in steps */
     struct crossing crossing;
     struct passage passage;
+    struct cascade cascade;
 };
 
 /* The polynomial of a table node on the lanes' current pieces. */
@@ -194,8 +202,9 @@ struct system_work {
     /* ---- other arrays of rows ---- */
     double *tangent, *next_tangent; /* [tangent][state], at the start and at the end of the step */
     double *time_shift;             /* [tangent] of a crossing */
-    double *point_value, *point_error; /* [point node] */
-    double *old_argument;              /* [monitor] before a discontinuity */
+    double *saved_tangent, *saved_local; /* [tangent][state], [state] for cascade.c */
+    double *point_value, *point_error;   /* [point node] */
+    double *old_argument;                /* [monitor] before a discontinuity */
     double *release_time;        /* [monitor] when the solution last left its surface; NaN: never */
     double *last_firing;         /* [event] its time */
     double *firing_residual;     /* [event] the magnitude of its condition then */
@@ -248,6 +257,7 @@ struct system_work {
     uint32_t repeats_signal;  /* a signal without a value repeats its last one */
     uint32_t jumped;          /* the right-hand side has changed at its end */
     uint32_t mid_jump;        /* and has no value until a bridging step has been taken */
+    uint32_t shifted;         /* the step has ended at a crossing whose time_shift is not 0 */
     uint32_t in_trial;        /* of a limit cycle; see cycle.h */
     uint32_t fresh, starting; /* a new point, until round_prepare; until its first step */
 
@@ -616,6 +626,14 @@ void jump_complete(struct system_work *w, uint32_t lanes);
 void jump_resume(struct system_work *w, uint32_t accepted);
 /* Applies the crossing at the end of a lane's step. This may finish the point. */
 void jump_cross(struct system_work *w, size_t k);
+
+/* ---- cascade.c ---- */
+
+/* Before an injection: saves the tangents of the `shifted` lanes. */
+void cascade_save(struct system_work *w);
+/* Gives a crossing the time shifts of the last one, if that was at the same time and had any.
+ * Returns whether it has. */
+bool cascade_continue(struct system_work *w, size_t k);
 
 /* ---- table.c ---- */
 

@@ -1,0 +1,67 @@
+"""Errors and Lyapunov exponents where a reset causes further crossings at the same instant."""
+
+import unittest
+import warnings
+
+import hillsweep as hs
+import numpy as np
+
+P = np.linspace(1.5, 2.5, 9)
+FLAG = {
+    "raise": {"when": "x > 1", "set": {"flag": 1}},
+    "lower": {"when": "flag > 0.5", "set": {"x": 0, "flag": 0}},
+}
+
+
+def solve(equations, start, events, output, end=1000, p=P):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", hs.PointsWarning)  # long runs are limited by rounding
+        return hs.solve(equations, start=start, events=events, t=end, p=p, output={"F": output})
+
+
+class Cascades(unittest.TestCase):
+    def assert_covers(self, chart, true, error_max):
+        np.testing.assert_array_less(abs(chart["F"] - true), chart.error["F"])
+        np.testing.assert_array_less(chart.error["F"], error_max)
+
+    def assert_is_periodic(self, equations, start, events):
+        """A stable periodic orbit of an autonomous system has the exponent 0."""
+        self.assert_covers(solve(equations, start, events, "lyapunov(t > 50)"), 0, 0.005)
+
+    def test_neurons_that_fire_each_other(self):
+        events = {
+            "A": {"when": "a > 1", "set": {"a": 0, "b": "b + 0.2"}},
+            "B": {"when": "b > 1", "set": {"b": 0, "a": "a + 0.2"}},
+        }
+        self.assert_is_periodic(["a' = p - a", "b' = p - b"], {"a": 0, "b": 0.5}, events)
+
+    def test_a_reset_onto_a_switch(self):
+        def reset(values):
+            return {"A": {"when": "x > 1", "set": values}}
+
+        self.assert_is_periodic("x' = p - x + 0.5*(x > 0)", {"x": 0.3}, reset({"x": 0}))
+        rest = {"x": 0, "x'": 0}
+        self.assert_is_periodic("x'' = p - x - 0.5*sign(x')", rest, reset(rest))
+        self.assert_is_periodic(
+            ["x' = p - x + (t > s)*exp(s - t)", "s' = 0"],
+            {"x": 0, "s": -1},
+            reset({"x": 0, "s": "t"}),
+        )
+
+    def test_the_errors_of_a_sawtooth(self):
+        chart = solve(["x' = p - x", "flag' = 0"], {"x": 0, "flag": 0}, FLAG, "x(100)", end=100)
+        phase = 100 % np.log(P / (P - 1))
+        self.assert_covers(chart, P - P * np.exp(-phase), 1e-9)
+
+    def test_a_skipped_limit_cycle(self):
+        """The sawtooth is locked to its drive, and has the exponent of a single event."""
+        equation, p, output = "x' = p - x + 0.5*cos(2*pi*t)", [1.55, 1.6], "lyapunov(t > 50)"
+        single = solve(
+            equation, {"x": 0}, {"A": {"when": "x > 1", "set": {"x": 0}}}, output, 1e5, p
+        )
+        chart = solve([equation, "flag' = 0"], {"x": 0, "flag": 0}, FLAG, output, 1e5, p)
+        self.assert_covers(chart, single["F"], 1e-4)
+
+
+if __name__ == "__main__":
+    unittest.main()
