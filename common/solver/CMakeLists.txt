@@ -18,6 +18,8 @@ set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c
 set_source_files_properties(${SYSTEM_KERNELS} taylor/system/collocation.c taylor/system/implicit.c taylor/system/stages.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)
+# The branches of a sum load the same rows. GCC would load them beforehand, by separate instructions.
+set_property(SOURCE taylor/tape_block.c taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-code-hoisting>)
 # GCC would otherwise move each operation to its use, which undoes the interleaving of independent vectors.
 set_property(SOURCE ${SYSTEM_KERNELS} taylor/tape_block.c taylor/tape_half.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c
     APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-tree-ter>)

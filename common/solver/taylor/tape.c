@@ -32,18 +32,23 @@ static int find_lesser(int x, int y)
     return x < y ? x : y;
 }
 
-static void emit_term(struct tape *t, const double *row, int by)
+static void append_term(struct tape *t, struct tape_term term)
 {
-    const struct graph_node *x = node_of(t, by);
     if (t->term_count == t->term_cap) {
         t->term_cap = t->term_cap != 0 ? 2 * t->term_cap : 256;
         t->term = mem_resize(t->term, t->term_cap, sizeof *t->term);
     }
-    t->term[t->term_count++] = (struct tape_term){x->op != GRAPH_CONSTANT ? TERM_TIMES_ROW
-                                                  : x->value == 1         ? TERM_PLUS
-                                                  : x->value == -1        ? TERM_MINUS
-                                                                          : TERM_TIMES_NUMBER,
-                                                  false, row, row_at(t, by, 0)};
+    t->term[t->term_count++] = term;
+}
+
+static void emit_term(struct tape *t, const double *row, int by)
+{
+    const struct graph_node *x = node_of(t, by);
+    append_term(t, (struct tape_term){x->op != GRAPH_CONSTANT ? TERM_TIMES_ROW
+                                      : x->value == 1         ? TERM_PLUS
+                                      : x->value == -1        ? TERM_MINUS
+                                                              : TERM_TIMES_NUMBER,
+                                      false, row, row_at(t, by, 0)});
 }
 
 /* Returns the instruction, which is valid until the next one. */
@@ -115,6 +120,7 @@ static void emit_affine_product(struct tape *t, int n, int k)
                                     .scale = 1});
 }
 
+/* The first two orders have so few terms that a sum is faster than a convolution. */
 static void emit_product(struct tape *t, int n, int k)
 {
     const struct graph_node *x = node_of(t, n);
@@ -122,6 +128,14 @@ static void emit_product(struct tape *t, int n, int k)
     int from = k > db ? k - db : 0, to = find_lesser(k, da);
     if (has_partner(t, x->a, x->b, k, last_order(t, n))) {
         emit_pair(t, x->a, x->b, k, n, k, 1);
+        return;
+    }
+    if (k < 2) {
+        for (int j = from; j <= to; j++)
+            append_term(t, (struct tape_term){TERM_TIMES_ROW, false, row_at(t, x->a, j),
+                                              row_at(t, x->b, k - j)});
+        emit_code(t,
+                  (struct tape_code){.op = TAPE_SUM, .to = row_at(t, n, k), .n = to - from + 1});
         return;
     }
     emit_code(t, (struct tape_code){.op = x->a == x->b ? TAPE_SQUARE : TAPE_CONVOLVE,

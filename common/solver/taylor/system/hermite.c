@@ -9,7 +9,7 @@
 #define LOG_FIRST_SHARE (-0.5)
 
 /* The errors of the Taylor step that ends a run do not accumulate, so it needs a lower order. */
-#define LOG_FINAL_TERM (-9.0)
+#define LOG_FINAL_TERM (-7.0)
 
 static bool has_repeated_crossings(const struct system_work *w)
 {

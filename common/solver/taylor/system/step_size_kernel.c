@@ -33,7 +33,7 @@
 #define TANGENT_ORDER_MIN 8
 #define ORDERS_PER_FOLD   3.0  /* of a decay or growth within a step */
 #define LOG_ORDER_GAIN    3.0  /* over the order: what two orders add to log2 of the step */
-#define LOG_LOOSE_MARGIN  8.0  /* see match_tolerance */
+#define LOG_LOOSE_MARGIN  10.0 /* see match_tolerance */
 #define FIRST_STEP_MIN    0.25 /* time units; see choose_tangent_order */
 #define FIRST_ORDER_MAX   12   /* in a shorter first step */
 #define LOG_DEFICIT_MAX   1.5  /* of the sum of what exceeds that gain, or its cost */
@@ -52,7 +52,7 @@ struct order_policy {
  * only the limit on the local tolerance provides such a margin. */
 static inline struct order_policy find_order_policy(const struct system_work *w)
 {
-    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0, 2}
+    return w->error_tangents > 2 ? (struct order_policy){2.7, -34, -32, 0, 3}
                                  : (struct order_policy){1.2, 0, 0, -14, 0};
 }
 
