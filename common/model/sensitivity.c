@@ -173,6 +173,13 @@ static bool is_jump(const struct variational *v, node_id n)
     return node_op_jumps(x->op) || (x->op == NODE_ATAN && m->graph.node[x->a].op == NODE_TAN);
 }
 
+/* Whether only resets change the operands of a node, as they do a mode or a counter. */
+static bool is_discrete(struct model *m, struct expr_node x)
+{
+    return node_is(&m->graph, model_find_rate(m, x.a), 0) &&
+           (x.b == NODE_NONE || node_is(&m->graph, model_find_rate(m, x.b), 0));
+}
+
 /* Appends the nodes that make a root jump, as node_id; only the affected ones, unless that is NULL.
  */
 static void list_jumps(struct variational *v, const node_id *roots, size_t count,
@@ -183,7 +190,8 @@ static void list_jumps(struct variational *v, const node_id *roots, size_t count
     bool *reached = node_reachable(g, roots, count);
     for (node_id n = 0; (size_t)n < end; n++) {
         const struct expr_node x = g->node[n];
-        if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n))
+        if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n) ||
+            is_discrete(v->model, x))
             continue;
         if ((x.op != NODE_STEP && x.op != NODE_SIGN) ||
             !one_sided_limits_agree(g, roots, count, x.a))

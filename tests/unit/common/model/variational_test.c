@@ -108,6 +108,15 @@ static void test_cascades(void **state)
         {"x' = 2*a - x; y' = -y; start x: 0; start y: 0; when one: x > 1; set x: 0; "
          "when two: x > 1; set y: y + a; to: 3",
          "y(3)"},
+        {"x' = a + 0.6*max(z - 0.5, 0); z' = -z; start x: 0; start z: 0; when one: x > 1; "
+         "set z: 1; when two: x > 1; set x: 0; to: 2",
+         "x(2)"},
+        {"x' = -a*x/3 + (m > 0); m' = 0; start x: 0.5; start m: 1; when off: x > 1; set m: 0; "
+         "when on: x < 0.6; set m: 1; to: 5",
+         "x(5)"},
+        {"x' = a + mod(n, 2); n' = 0; start x: 0; start n: 0; when up: x > 1; set x: 0; "
+         "set n: n + 1; to: 3",
+         "x(3)"},
     };
     int failures = 0;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
