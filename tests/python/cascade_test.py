@@ -53,6 +53,49 @@ class Cascades(unittest.TestCase):
         phase = 100 % np.log(P / (P - 1))
         self.assert_covers(chart, P - P * np.exp(-phase), 1e-9)
 
+    def test_a_value_at_a_triggered_event_has_the_error_of_its_time(self):
+        events = {"A": {"when": "x > p", "set": {"z": 1}}, "B": {"when": "z > 0.5", "stop": True}}
+        equations, start = ["x' = exp(-x)", "y' = 1", "z' = 0"], {"x": 0, "y": 0, "z": 0}
+        time = solve(equations, start, events, "end")
+        for output in "y(end)", "y(first(z > 0.5))":
+            chart = solve(equations, start, events, output)
+            self.assert_covers(chart, np.expm1(P), 1e-8)
+            np.testing.assert_array_less(time.error["F"], 1.001 * chart.error["F"])
+
+    def test_a_reset_sees_the_switches_after_an_earlier_one(self):
+        events = {
+            "A": {"when": "t > p", "set": {"z": 1}},
+            "B": {"when": "t > p", "set": {"y": "where(z > 0.5, 2, 3)"}},
+        }
+        chart = solve(["y' = 0", "z' = 0"], {"y": 0, "z": 0}, events, "y(3)", end=3)
+        np.testing.assert_array_equal(chart["F"], 2)
+
+    def test_an_event_may_repeat_in_a_finite_cascade(self):
+        def count_down(count):
+            events = {
+                "A": {"when": "t > p", "set": {"y": 1}},
+                "B": {"when": "y > 0.5", "set": {"y": -1, "n": "n - 1"}},
+                "C": {"when": "y < -0.5", "set": {"y": "n > 0.5"}},
+            }
+            output = {"F": "count(B)"}
+            start = {"y": 0, "n": count}
+            return hs.solve(
+                ["y' = 0", "n' = 0"], start=start, events=events, t=3, p=P, output=output
+            )
+
+        np.testing.assert_array_equal(count_down(40)["F"], 40)
+        with self.assertWarnsRegex(hs.PointsWarning, "occurs infinitely often"):
+            count_down(1e30)
+
+    def test_rates_that_are_undefined_within_a_cascade(self):
+        events = {
+            "A": {"when": "t > p", "set": {"y": "y - 2"}},
+            "B": {"when": "y < 0", "set": {"y": 4}},
+        }
+        job = ["y' = 0", "u' = sqrt(y)"], {"y": 1, "u": 0}, events
+        self.assert_covers(solve(*job, "u(3)", end=3), 6 - P, 1e-12)
+        np.testing.assert_array_equal(solve(*job, "diff(u(3), p)", end=3).error["F"], np.inf)
+
     def test_a_skipped_limit_cycle(self):
         """The sawtooth is locked to its drive, and has the exponent of a single event."""
         equation, p, output = "x' = p - x + 0.5*cos(2*pi*t)", [1.55, 1.6], "lyapunov(t > 50)"

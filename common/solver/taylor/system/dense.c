@@ -172,6 +172,31 @@ static uint32_t find_initial_trials(const struct system_work *w)
     return lanes;
 }
 
+/* Whether the lane's step has the length 0, and an event fires before or after it. */
+static bool is_instant_of_event(const struct system_work *w, size_t k)
+{
+    bool has_event = jump_fires_event(w, k);
+    for (size_t e = 0; e < w->system->model->event_count; e++)
+        has_event |= row_of(w, w->last_firing, e)[k] == w->end_time[k];
+    return has_event && w->end_time[k] == w->start_time[k];
+}
+
+/* The observers find the effect of the error of a time from the slope of a polynomial. A step of
+ * length 0, which leads to the next crossing of a cascade, has none. */
+static void add_time_errors(struct system_work *w)
+{
+    FOR_LANES (k, w->system->observers.signal_count > 0 ? w->crosses & w->observed : 0) {
+        if (!is_instant_of_event(w, k))
+            continue;
+        tape_run_second(w->program.tape);
+        for (size_t s = 0; s < w->system->observers.signal_count; s++) {
+            const struct function *f = &w->program.signal[s];
+            const double rate = f->terms > 1 ? f->series[w->lanes + k] / w->program.unit[k] : 0;
+            row_of(w, w->dense_error, s)[k] += isfinite(rate) ? fabs(rate) * w->end_error[k] : 0;
+        }
+    }
+}
+
 uint32_t dense_hand_over(struct system_work *w)
 {
     const bool needs_growth = w->tangent_count > w->error_tangents;
@@ -219,6 +244,7 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     merge_crossings(w);
     if (w->error_tangents + w->system->observers.signal_count > 0)
         w->step_kernel->write_dense_errors(w);
+    add_time_errors(w);
     sliding_switches_mark_signals(w);
     if (needs_growth)
         w->tangent_kernel->measure_growth(w);

@@ -19,6 +19,8 @@
 #define CHATTER_GAP       0x1p-16
 #define CHATTER_ROUNDINGS 0x1p14
 
+#define CASCADE_MAX 1000 /* events that trigger each other at one instant */
+
 #define CHATTER_STEPS   32  /* instant ones in a row, beyond two for each monitor */
 #define NOISE_STEPS_MAX 1e5 /* that an oscillation of rounding errors may take */
 
@@ -187,7 +189,7 @@ static void apply_reset(struct system_work *w, const struct function *reset, siz
     if ((w->jumped & lane_bit(k)) == 0)
         w->crossing_kernel->begin_jump(w, lane_bit(k));
     else
-        tape_run_start(w->program.tape); /* it follows another reset at the same time */
+        sides_follow_reset(w, k);
     multiply_by_reset(w, reset, w->rate_before, k);
     for (size_t m = 0; m < w->tangent_count; m++)
         multiply_by_reset(w, reset, tangent_of(w, m, 0), k);
@@ -203,6 +205,11 @@ static void apply_reset(struct system_work *w, const struct function *reset, siz
         double *peak = &row_of(w, w->peak, i)[k];
         w->program.state[i][k] = row_of(w, w->start, i)[k];
         *peak = find_greater(fabs(w->program.state[i][k]), *peak);
+        /* A sensitivity needs the rates after the reset, which a cascade may leave undefined. */
+        if (isnan(w->program.state[i][k]) && w->system->model->state[i].is_auxiliary) {
+            w->program.state[i][k] = 0;
+            w->unreliable |= lane_bit(k);
+        }
     }
 }
 
@@ -211,6 +218,8 @@ static void apply_reset(struct system_work *w, const struct function *reset, siz
 static bool accumulates(const struct system_work *w, size_t event, size_t k)
 {
     const struct function *g = &w->program.monitor[event].argument;
+    if ((w->standing & lane_bit(k)) != 0 && w->lane[k].crossing.rate == 0) /* a jump caused it */
+        return w->lane[k].instant_steps > CASCADE_MAX;
     double time = w->program.time[k], gap = fabs(time - row_of(w, w->last_firing, event)[k]);
     double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
     double rebound = fabs(w->lane[k].crossing.rate) * gap, size = 0;

@@ -44,13 +44,13 @@ bool sides_update_switch(const struct system_work *w, const struct monitor *m, s
 }
 
 /* An argument that has not jumped keeps its side, although it may be beyond its level by a rounding
- * error. One that had no value has no reliable side. Returns the other lanes. */
-static uint32_t take_jumped(struct system_work *w, size_t index)
+ * error. One that had no value has no reliable side. Returns the other lanes, among those given. */
+static uint32_t take_jumped(struct system_work *w, size_t index, uint32_t among)
 {
     const struct monitor *m = &w->program.monitor[index];
     double *old = row_of(w, w->old_argument, index);
-    uint32_t lanes = w->fresh | (w->jumped & w->undefined[index]);
-    FOR_LANES (k, w->fresh | w->jumped) {
+    uint32_t lanes = among & (w->fresh | w->undefined[index]);
+    FOR_LANES (k, among) {
         lanes |= bits_of(m->argument.series[k]) != bits_of(old[k]) ? lane_bit(k) : 0;
         old[k] = m->argument.series[k];
         w->undefined[index] &= ~lane_bit(k);
@@ -60,12 +60,12 @@ static uint32_t take_jumped(struct system_work *w, size_t index)
 }
 
 /* A projection is no jump across a surface. Returns the lanes whose right-hand side has changed. */
-static uint32_t update_switches(struct system_work *w, uint32_t projected)
+static uint32_t update_switches(struct system_work *w, uint32_t among, uint32_t projected)
 {
     uint32_t changed = 0;
     for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
         const struct monitor *m = &w->program.monitor[i];
-        const uint32_t lanes = m->side != NULL && !m->is_weight ? take_jumped(w, i) : 0;
+        const uint32_t lanes = m->side != NULL && !m->is_weight ? take_jumped(w, i, among) : 0;
         FOR_LANES (k, m->held != NULL ? lanes & ~projected : lanes) {
             changed |= sides_update_switch(w, m, k) ? lane_bit(k) : 0;
             changed |= m->held != NULL && surfaces_forget(w, i, k) ? lane_bit(k) : 0;
@@ -79,7 +79,7 @@ void sides_update(struct system_work *w)
 {
     uint32_t projected = 0, has_projected = 0;
     for (int i = 0; i < UPDATES_MAX; i++) {
-        const uint32_t switched = update_switches(w, projected);
+        const uint32_t switched = update_switches(w, w->fresh | w->jumped, projected);
         const uint32_t settled =
             w->program.surface_count > 0 ? (w->fresh | w->jumped) & ~switched : 0;
         projected = surfaces_project(w, settled & ~has_projected);
@@ -89,9 +89,16 @@ void sides_update(struct system_work *w)
         tape_run_start(w->program.tape);
     }
     for (size_t i = 0; i < w->system->model->event_count; i++)
-        FOR_LANES (k, take_jumped(w, i))
+        FOR_LANES (k, take_jumped(w, i, w->fresh | w->jumped))
             update_event(w, i, k);
     sliding_events_check_jumps(w, w->jumped);
+}
+
+void sides_follow_reset(struct system_work *w, size_t k)
+{
+    tape_run_start(w->program.tape);
+    for (int i = 0; i < UPDATES_MAX && update_switches(w, lane_bit(k), 0) != 0; i++)
+        tape_run_start(w->program.tape);
 }
 
 /* Returns the first monitor from `index` on whose huge argument contradicts its side. */

@@ -543,6 +543,8 @@ bool sides_update_switch(const struct system_work *w, const struct monitor *m, s
 /* Sets the sides on fresh lanes, and those whose arguments have jumped, and evaluates the tape
  * with them. */
 void sides_update(struct system_work *w);
+/* Between two resets at the same time: evaluates the tape, with the switches on their new sides. */
+void sides_follow_reset(struct system_work *w, size_t k);
 /* Makes the monitors due that a bridging step has passed. */
 void sides_catch_up(struct system_work *w, size_t k);
 /* Whether a huge argument has changed its sign unseen by the search, and this affects an event, a
