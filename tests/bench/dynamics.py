@@ -249,7 +249,7 @@ def match_tolerance(sweep: Sweep, integrator: Any) -> tuple[float, float, float]
     points = make_points(a, b)
     truth = sweep.solve_for_matching(sweep.compile(4, tol=np.finfo(float).eps), points)
     target = float(np.nanmedian(abs(sweep.solve_for_matching(integrator, points) - truth)))
-    for tolerance in 2.0 ** -np.arange(10, 47):
+    for tolerance in 2.0 ** -np.arange(7, 47):
         job = sweep.job_for_matching() | {"grid": {"a": a, "b": b}, "tolerance": tolerance}
         values = hs.solve(job, threads=1)["F"].reshape(truth.shape)
         if (error := float(np.nanmedian(abs(values - truth)))) <= target:
