@@ -173,11 +173,30 @@ static bool is_jump(const struct variational *v, node_id n)
     return node_op_jumps(x->op) || (x->op == NODE_ATAN && m->graph.node[x->a].op == NODE_TAN);
 }
 
-/* Whether only resets change the operands of a node, as they do a mode or a counter. */
-static bool is_discrete(struct model *m, struct expr_node x)
+/* Whether a node depends only on modes and counters: states that only resets change, to values that
+ * do not depend on the parameter. The formula of such a reset covers the jump of the node. */
+static bool is_discrete(const struct variational *v, node_id n)
 {
-    return node_is(&m->graph, model_find_rate(m, x.a), 0) &&
-           (x.b == NODE_NONE || node_is(&m->graph, model_find_rate(m, x.b), 0));
+    const struct model *m = v->model;
+    bool *is_used = mem_alloc(m->state_count, sizeof *is_used), result = true;
+    struct buf roots = {0};
+    buf_add(&roots, &n, sizeof n);
+    while (result && mark_states(m, (const void *)roots.data, roots.len / sizeof n, is_used))
+        for (size_t i = 0; i < m->state_count; i++) {
+            if (!is_used[i])
+                continue;
+            result &= m->state[i].rhs != NODE_NONE && node_is(&m->graph, m->state[i].rhs, 0);
+            buf_add(&roots, &m->state[i].initial, sizeof n);
+            for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
+                buf_add(&roots, (node_id[]){find_reset(e, i)}, sizeof n);
+        }
+    bool *reached = node_reachable(&m->graph, (const void *)roots.data, roots.len / sizeof n);
+    for (size_t i = 0; i < m->graph.count; i++)
+        result &= !reached[i] || ((node_id)i != v->parameter && m->graph.node[i].op != NODE_TIME);
+    mem_free(reached);
+    mem_free(is_used);
+    buf_fini(&roots);
+    return result;
 }
 
 /* Appends the nodes that make a root jump, as node_id; only the affected ones, unless that is NULL.
@@ -191,7 +210,7 @@ static void list_jumps(struct variational *v, const node_id *roots, size_t count
     for (node_id n = 0; (size_t)n < end; n++) {
         const struct expr_node x = g->node[n];
         if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n) ||
-            is_discrete(v->model, x))
+            is_discrete(v, n))
             continue;
         if ((x.op != NODE_STEP && x.op != NODE_SIGN) ||
             !one_sided_limits_agree(g, roots, count, x.a))
@@ -297,6 +316,8 @@ static void vary_nodes(struct variational *v, const node_id *roots, size_t count
 /* -variation/rate. A solution that starts from rest on the surface has 0/0, which is 0. */
 static node_id divide_shift(struct expr_graph *g, node_id variation, node_id rate)
 {
+    if (node_is(g, variation, 0))
+        return variation;
     node_id shift = node_neg(g, node_div(g, variation, rate));
     if ((g->node[rate].uses & (USES_TIME | USES_STATE)) == 0)
         return shift;
@@ -387,7 +408,7 @@ static node_id guard_landing(struct variational *v, const struct model_event *e)
         if (!jump->is_auxiliary)
             continue;
         set_states(m, &margin, 1, e->reset, m->state_count);
-        if (node_is(&m->graph, margin, 0))
+        if (node_is(&m->graph, margin, 0) || switch_merge_applies(&m->graph, e->condition, margin))
             sensitivity_refuse(v, "an event puts the solution exactly on a discontinuity",
                                "let the event move it slightly to one side of the discontinuity");
         if (margin != jump->condition)
@@ -529,10 +550,10 @@ node_id sensitivity_vary(struct variational *v, node_id g)
 node_id sensitivity_shift(struct variational *v, node_id g, const struct model_event *own)
 {
     struct expr_graph *graph = &v->model->graph;
-    if (is_moved(v, g)) {
-        check_crossing(v, g, own);
-        g = cascade_find_surface(v, g, own);
-    }
+    if (!is_moved(v, g))
+        return node_constant(graph, 0);
+    check_crossing(v, g, own);
+    g = cascade_find_surface(v, g, own);
     node_id variation = sensitivity_vary(v, g);
     return node_neg(graph, node_div(graph, variation, model_find_rate(v->model, g)));
 }

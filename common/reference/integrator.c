@@ -166,7 +166,8 @@ static void list_demands(struct integration *w, const double *times)
         if (!is_supported(m, o))
             point_table_fail(w->points, w->point,
                              "for systems of equations, GSL cannot compute maxima, means, events, "
-                             "Poincaré sections or Lyapunov exponents");
+                             "derivatives across moving jumps, Poincaré sections or Lyapunov "
+                             "exponents");
         for (size_t k = 0; k < o->length; k++) {
             double t = o->kind == OBSERVE_SERIES ? times[k] : end;
             to->value[w->point * o->length + k] = to->error[w->point * o->length + k] = NAN;

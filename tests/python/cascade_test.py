@@ -84,7 +84,7 @@ class Cascades(unittest.TestCase):
             )
 
         np.testing.assert_array_equal(count_down(40)["F"], 40)
-        with self.assertWarnsRegex(hs.PointsWarning, "occurs infinitely often"):
+        with self.assertWarnsRegex(hs.PointsWarning, "more than 1000 events trigger each other"):
             count_down(1e30)
 
     def test_rates_that_are_undefined_within_a_cascade(self):

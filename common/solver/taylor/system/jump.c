@@ -218,8 +218,6 @@ static void apply_reset(struct system_work *w, const struct function *reset, siz
 static bool accumulates(const struct system_work *w, size_t event, size_t k)
 {
     const struct function *g = &w->program.monitor[event].argument;
-    if ((w->standing & lane_bit(k)) != 0 && w->lane[k].crossing.rate == 0) /* a jump caused it */
-        return w->lane[k].instant_steps > CASCADE_MAX;
     double time = w->program.time[k], gap = fabs(time - row_of(w, w->last_firing, event)[k]);
     double scale = find_greater(fabs(time), fabs(time - w->lane[k].initial_time));
     double rebound = fabs(w->lane[k].crossing.rate) * gap, size = 0;
@@ -237,7 +235,15 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
         point_finish(w, k, TRAJECTORY_STOPPED);
         return false;
     }
-    if (e->reset != NULL && accumulates(w, event, k)) {
+    const bool is_triggered = (w->standing & lane_bit(k)) != 0 && w->lane[k].crossing.rate == 0;
+    if (is_triggered && w->lane[k].instant_steps > CASCADE_MAX) {
+        point_fail(w, k,
+                   "the event %.40s may occur infinitely often at t = %.9g, where more than %d "
+                   "events trigger each other; check their resets",
+                   e->name, w->program.time[k], CASCADE_MAX);
+        return false;
+    }
+    if (!is_triggered && e->reset != NULL && accumulates(w, event, k)) {
         point_fail(w, k,
                    "the event %.40s occurs infinitely often just after t = %.9g; add an event that "
                    "stops the integration earlier",

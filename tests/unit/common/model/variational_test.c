@@ -114,6 +114,9 @@ static void test_cascades(void **state)
         {"x' = -a*x/3 + (m > 0); m' = 0; start x: 0.5; start m: 1; when off: x > 1; set m: 0; "
          "when on: x < 0.6; set m: 1; to: 5",
          "x(5)"},
+        {"y' = a*cos(t); n' = 0; start y: 0; start n: 0; when tick: t > 2; set n: n + 1; "
+         "when next: n > 0.5; set y: y + t; to: 3",
+         "y(3) + y(first(n > 0.5))"},
         {"x' = a + mod(n, 2); n' = 0; start x: 0; start n: 0; when up: x > 1; set x: 0; "
          "set n: n + 1; to: 3",
          "x(3)"},
@@ -184,6 +187,7 @@ static void test_points_without_a_derivative(void **state)
         {"x'' = -1; start x: a/2; start x': 0; when hit: x < 0; set x': -x'", "x(1)"},
         {"x' = 1; start x: a; when up: x > 1; set x: x + 1", "x(1)"},
         {"x'' = 1 + (x > 0); start x: 0.5; start x': 1; when up: x > 1; set x: a - 1", "x(1)"},
+        {"y' = (n > a - 1); n' = 0; start y: 0; start n: -1; when tick: t > 0.5; set n: 0", "y(1)"},
         {"x' = 1; start x: a; stop up: x > 3; to: 2", "end"},
         {"x' = 1; start x: a; to: 2", "first(x > 1)"},
         {"x'' = -x; start x: 0; start x': a; to: 2", "count(x > 1)"},
@@ -237,6 +241,9 @@ static void test_refusals(void **state)
         {IMPACT "to: 9; out: diff(first(x < 0), a)", "occurs at the same instant as an event"},
         {"x'' = a + (x > 0); start x: 0.5; start x': 1; when up: x > 1; set x: 0; "
          "out: diff(x(3), a)",
+         "exactly on a discontinuity"},
+        {"x' = a; y' = (h >= 1); h' = 0; start x: 0; start y: 0; start h: 0; when up: x > 1; "
+         "set h: x; out: diff(y(3), a)",
          "exactly on a discontinuity"},
         {"x' = -x + a*cos(t); periodic:; out: diff(x(1), a)", "found numerically"},
         {"x'' + (a + cos(t))*x = 0; out: diff(mu, a)", "of lyapunov"},
