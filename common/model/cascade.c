@@ -6,9 +6,9 @@
 static bool is_reset_by(const struct model *m, const struct model_event *e, node_id g)
 {
     bool *reached = node_reachable(&m->graph, &g, 1), is_reset = false;
-    for (size_t n = 0; e->reset != NULL && n < m->graph.count; n++)
+    for (size_t n = 0; n < m->graph.count; n++)
         if (reached[n] && m->graph.node[n].op == NODE_STATE)
-            is_reset |= e->reset[m->graph.node[n].index] != NODE_NONE;
+            is_reset |= model_find_reset(e, m->graph.node[n].index) != NODE_NONE;
     mem_free(reached);
     return is_reset;
 }

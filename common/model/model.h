@@ -55,6 +55,12 @@ struct model_event {
     node_id *reset; /* [state_count] new values, NODE_NONE for unchanged states; NULL: no resets */
 };
 
+/* The new value of a state, or NODE_NONE if the event leaves it unchanged. */
+static inline node_id model_find_reset(const struct model_event *e, size_t state)
+{
+    return e->reset != NULL ? e->reset[state] : NODE_NONE;
+}
+
 #define OBSERVABLE_KIND(kind, observer, keyword, syntax) kind,
 
 enum observable_kind {

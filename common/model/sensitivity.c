@@ -10,6 +10,7 @@
 
 #include "common/model/cascade.h"
 #include "common/model/clipping.h"
+#include "common/model/dependence.h"
 #include "common/model/one_sided.h"
 #include "common/model/removable.h"
 #include "common/model/sign_quotient.h"
@@ -63,85 +64,6 @@ node_id sensitivity_add_state(struct variational *v, node_id parameter, size_t o
     return node;
 }
 
-/* ---- dependence ---- */
-
-static bool is_flagged(const bool *flag, node_id n)
-{
-    return n != NODE_NONE && flag[n];
-}
-
-static node_id find_reset(const struct model_event *e, size_t state)
-{
-    return e->reset != NULL ? e->reset[state] : NODE_NONE;
-}
-
-static bool is_state_affected(const struct model *m, size_t i, const bool *is_affected)
-{
-    bool result = is_flagged(is_affected, m->state[i].rhs) ||
-                  is_flagged(is_affected, m->state[i].initial) || is_affected[m->times.from];
-    for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-        result |= find_reset(e, i) != NODE_NONE &&
-                  (is_affected[e->reset[i]] || is_affected[e->condition]);
-    return result;
-}
-
-/* Returns owned flags for all nodes: those that depend on the parameter, also through states. An
- * observable counts as dependent. */
-static bool *find_affected(const struct variational *v)
-{
-    const struct model *m = v->model;
-    bool *is_affected = mem_alloc(m->graph.count, sizeof *is_affected);
-    is_affected[v->parameter] = true;
-    for (bool has_changed = true; has_changed;) {
-        has_changed = false;
-        for (size_t n = 0; n < m->graph.count; n++) {
-            const struct expr_node *x = &m->graph.node[n];
-            if (is_affected[n] || (x->op == NODE_STATE && x->index >= m->state_count))
-                continue;
-            is_affected[n] = x->op == NODE_STATE
-                                 ? is_state_affected(m, x->index, is_affected)
-                                 : x->op == NODE_OBSERVABLE || is_flagged(is_affected, x->a) ||
-                                       is_flagged(is_affected, x->b) ||
-                                       is_flagged(is_affected, x->c);
-            has_changed |= is_affected[n];
-        }
-    }
-    return is_affected;
-}
-
-/* Sets the flags of the states that appear in the roots. Returns whether any was not set. */
-static bool mark_states(const struct model *m, const node_id *roots, size_t count, bool *flag)
-{
-    bool *reached = node_reachable(&m->graph, roots, count), has_changed = false;
-    for (size_t n = 0; n < m->graph.count; n++)
-        if (reached[n] && m->graph.node[n].op == NODE_STATE) {
-            has_changed |= !flag[m->graph.node[n].index];
-            flag[m->graph.node[n].index] = true;
-        }
-    mem_free(reached);
-    return has_changed;
-}
-
-/* Adds to the flags the states on which those depend, by right-hand sides and events.
- * surface[e] gives the time of event e. */
-static void mark_dependencies(const struct model *m, const node_id *surface, bool *is_needed)
-{
-    struct buf roots = {0};
-    do {
-        buf_clear(&roots);
-        for (size_t i = 0; i < m->state_count; i++) {
-            if (!is_needed[i])
-                continue;
-            buf_add(&roots, &m->state[i].rhs, sizeof(node_id));
-            for (size_t e = 0; e < m->event_count; e++)
-                if (find_reset(&m->event[e], i) != NODE_NONE)
-                    buf_add(&roots, (node_id[]){m->event[e].reset[i], surface[e]},
-                            2 * sizeof(node_id));
-        }
-    } while (mark_states(m, (const void *)roots.data, roots.len / sizeof(node_id), is_needed));
-    buf_fini(&roots);
-}
-
 /* ---- jumps ---- */
 
 static bool table_jumps(const struct model_table *t, unsigned order)
@@ -173,32 +95,6 @@ static bool is_jump(const struct variational *v, node_id n)
     return node_op_jumps(x->op) || (x->op == NODE_ATAN && m->graph.node[x->a].op == NODE_TAN);
 }
 
-/* Whether a node depends only on modes and counters: states that only resets change, to values that
- * do not depend on the parameter. The formula of such a reset covers the jump of the node. */
-static bool is_discrete(const struct variational *v, node_id n)
-{
-    const struct model *m = v->model;
-    bool *is_used = mem_alloc(m->state_count, sizeof *is_used), result = true;
-    struct buf roots = {0};
-    buf_add(&roots, &n, sizeof n);
-    while (result && mark_states(m, (const void *)roots.data, roots.len / sizeof n, is_used))
-        for (size_t i = 0; i < m->state_count; i++) {
-            if (!is_used[i])
-                continue;
-            result &= m->state[i].rhs != NODE_NONE && node_is(&m->graph, m->state[i].rhs, 0);
-            buf_add(&roots, &m->state[i].initial, sizeof n);
-            for (const struct model_event *e = m->event; e < m->event + m->event_count; e++)
-                buf_add(&roots, (node_id[]){find_reset(e, i)}, sizeof n);
-        }
-    bool *reached = node_reachable(&m->graph, (const void *)roots.data, roots.len / sizeof n);
-    for (size_t i = 0; i < m->graph.count; i++)
-        result &= !reached[i] || ((node_id)i != v->parameter && m->graph.node[i].op != NODE_TIME);
-    mem_free(reached);
-    mem_free(is_used);
-    buf_fini(&roots);
-    return result;
-}
-
 /* Appends the nodes that make a root jump, as node_id; only the affected ones, unless that is NULL.
  */
 static void list_jumps(struct variational *v, const node_id *roots, size_t count,
@@ -210,7 +106,7 @@ static void list_jumps(struct variational *v, const node_id *roots, size_t count
     for (node_id n = 0; (size_t)n < end; n++) {
         const struct expr_node x = g->node[n];
         if (!reached[n] || (is_affected != NULL && !is_affected[n]) || !is_jump(v, n) ||
-            is_discrete(v, n))
+            dependence_is_discrete(v, n))
             continue;
         if ((x.op != NODE_STEP && x.op != NODE_SIGN) ||
             !one_sided_limits_agree(g, roots, count, x.a))
@@ -222,21 +118,12 @@ static void list_jumps(struct variational *v, const node_id *roots, size_t count
 bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving)
 {
     struct buf jumps = {0};
-    bool *is_affected = is_moving ? find_affected(v) : NULL;
+    bool *is_affected = is_moving ? dependence_find_affected(v) : NULL;
     list_jumps(v, &g, 1, is_affected, &jumps);
     bool has_jump = jumps.len > 0;
     mem_free(is_affected);
     buf_fini(&jumps);
     return has_jump;
-}
-
-/* Whether the times at which a condition changes may depend on the parameter. */
-static bool is_moved(const struct variational *v, node_id condition)
-{
-    bool *is_affected = find_affected(v);
-    const bool result = is_affected[condition];
-    mem_free(is_affected);
-    return result;
 }
 
 /* Refuses a moving condition whose time has no formula. `own` is its event, or NULL. */
@@ -261,7 +148,7 @@ static void check_crossing(struct variational *v, node_id condition, const struc
 /* Returns the function whose zero gives the time of a user's event that resets. */
 static node_id find_reset_surface(struct variational *v, const struct model_event *e)
 {
-    return is_moved(v, e->condition) ? cascade_find_reset_surface(v, e) : e->condition;
+    return dependence_is_moved(v, e->condition) ? cascade_find_reset_surface(v, e) : e->condition;
 }
 
 /* Adds the two events of a moving jump, unless they exist. */
@@ -426,7 +313,7 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     node_id *varied = mem_alloc(3 * n + 2, sizeof *varied);
     node_id *before = varied + n + 1, *after = before + n + 1; /* the condition is number n */
     for (size_t j = 0; j < n; j++) {
-        node_id reset = find_reset(e, s->origin[j]);
+        node_id reset = model_find_reset(e, s->origin[j]);
         varied[j] = reset != NODE_NONE ? reset : node_variable(g, NODE_STATE, s->origin[j]);
         before[j] = reset != NODE_NONE ? model_find_rate(v->model, reset) : rhs[j];
         after[j] = rhs[j];
@@ -478,7 +365,7 @@ static void add_equations(struct variational *v, struct group *s, const bool *is
     for (struct model_event *e = m->event; v->fault == NULL && e < m->event + m->event_count; e++) {
         if (e->stops)
             continue;
-        if (!e->is_auxiliary && e->reset != NULL && is_moved(v, e->condition))
+        if (!e->is_auxiliary && e->reset != NULL && dependence_is_moved(v, e->condition))
             check_crossing(v, e->condition, e);
         add_resets(v, s, rhs, e);
     }
@@ -496,9 +383,7 @@ static bool *find_needed_states(struct variational *v, node_id g)
         const bool resets = e->reset != NULL && !e->is_auxiliary && !e->stops;
         surface[i] = resets ? find_reset_surface(v, e) : e->condition;
     }
-    bool *is_needed = mem_alloc(m->state_count, sizeof *is_needed);
-    mark_states(m, &g, 1, is_needed);
-    mark_dependencies(m, surface, is_needed);
+    bool *is_needed = dependence_find_needed(m, g, surface);
     mem_free(surface);
     return is_needed;
 }
@@ -518,10 +403,10 @@ static void add_sensitivities(struct variational *v, node_id g)
         *rhs = switch_merge_extract_factors(&m->graph, *rhs);
         removable_rewrite(&m->graph, rhs, 1, &v->seams);
     }
-    bool *is_affected = s.count > 0 ? find_affected(v) : NULL;
+    bool *is_affected = s.count > 0 ? dependence_find_affected(v) : NULL;
     size_t kept = 0;
     for (size_t j = 0; j < s.count; j++)
-        if (is_state_affected(m, s.origin[j], is_affected))
+        if (dependence_is_state_affected(m, s.origin[j], is_affected))
             s.origin[kept++] = s.origin[j];
     s.count = kept;
     if (s.first + s.count > VARIATIONAL_STATES_MAX || m->graph.count > MODEL_NODES_MAX)
@@ -550,7 +435,7 @@ node_id sensitivity_vary(struct variational *v, node_id g)
 node_id sensitivity_shift(struct variational *v, node_id g, const struct model_event *own)
 {
     struct expr_graph *graph = &v->model->graph;
-    if (!is_moved(v, g))
+    if (!dependence_is_moved(v, g))
         return node_constant(graph, 0);
     check_crossing(v, g, own);
     g = cascade_find_surface(v, g, own);

@@ -105,6 +105,18 @@ class Cascades(unittest.TestCase):
         chart = solve([equation, "flag' = 0"], {"x": 0, "flag": 0}, FLAG, output, 1e5, p)
         self.assert_covers(chart, single["F"], 1e-4)
 
+    def test_the_errors_of_a_skipped_limit_cycle(self):
+        """Without a skip, this would take too many steps. With >= there is no cascade."""
+        events = {"A": {"when": "x > 1", "set": {"x": 0, "y": "y + 0.1"}}}
+
+        def solve_with(switch):
+            equations = [f"x' = p - x - y + 0.5*cos(2*pi*t) + 0.3*({switch})", "y' = -y"]
+            start = {"x": 0.1, "y": 0}
+            return solve(equations, start, events, "x(1e8)", 1e8, np.linspace(1.3, 1.4, 9))
+
+        chart, plain = solve_with("x > 0"), solve_with("x >= 0")
+        self.assert_covers(chart, plain["F"], 10 * plain.error["F"])
+
 
 if __name__ == "__main__":
     unittest.main()
