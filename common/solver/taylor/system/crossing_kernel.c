@@ -205,7 +205,8 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
         }
         if (f->terms >= w->program.order)
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
-        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, near, search) << at & near;
+        search->undecided |=
+            locate_roots(c, f->terms - 1, clearance, at, near, search) << at & near;
     }
     search->located &= near;
 }
