@@ -43,13 +43,15 @@ static node_id find_time_since_reset(struct variational *v)
     return node_sub(&v->model->graph, node_variable(&v->model->graph, NODE_TIME, 0), clock);
 }
 
-/* Positive if the zero of g, at the distance g / g', is nearer than the last reset. */
+/* Positive if the zero of g, at the distance g / g', is nearer than the last reset. This is the
+ * sign of (elapsed g')^2 - g^2, in factors, because the squares may underflow or overflow. */
 static node_id compare_distances(struct variational *v, node_id g)
 {
     struct expr_graph *graph = &v->model->graph;
     const node_id elapsed = find_time_since_reset(v);
     const node_id change = node_mul(graph, elapsed, model_find_rate(v->model, g));
-    return node_sub(graph, node_mul(graph, change, change), node_mul(graph, g, g));
+    return node_mul(graph, node_apply(graph, NODE_SIGN, node_sub(graph, change, g), NODE_NONE),
+                    node_apply(graph, NODE_SIGN, node_add(graph, change, g), NODE_NONE));
 }
 
 node_id cascade_find_surface(struct variational *v, node_id condition,

@@ -87,6 +87,15 @@ class Cascades(unittest.TestCase):
         with self.assertWarnsRegex(hs.PointsWarning, "more than 1000 events trigger each other"):
             count_down(1e30)
 
+    def test_a_long_cascade_that_ends_on_a_switch(self):
+        events = {
+            "A": {"when": "t > p", "set": {"y": 1}},
+            "B": {"when": "y > 0.5", "set": {"y": -1, "n": "n - 1", "x": 0}},
+            "C": {"when": "y < -0.5", "set": {"y": "n > 0.5"}},
+        }
+        equations, start = ["y' = 0", "n' = 0", "x' = 1 + (x > 0)"], {"y": 0, "n": 200, "x": 1}
+        self.assert_covers(solve(equations, start, events, "x(3)", end=3), 2 * (3 - P), 1e-9)
+
     def test_rates_that_are_undefined_within_a_cascade(self):
         events = {
             "A": {"when": "t > p", "set": {"y": "y - 2"}},

@@ -227,6 +227,13 @@ static bool accumulates(const struct system_work *w, size_t event, size_t k)
     return gap <= (is_lost ? CHATTER_GAP : ZENO_GAP) * scale;
 }
 
+/* Whether the lane's crossing is an event whose condition a jump has made true. */
+static bool is_triggered(const struct system_work *w, size_t k)
+{
+    return jump_fires_event(w, k) && (w->standing & lane_bit(k)) != 0 &&
+           w->lane[k].crossing.rate == 0;
+}
+
 /* Returns false if that has ended the point. */
 static bool fire_event(struct system_work *w, size_t event, size_t k)
 {
@@ -235,15 +242,14 @@ static bool fire_event(struct system_work *w, size_t event, size_t k)
         point_finish(w, k, TRAJECTORY_STOPPED);
         return false;
     }
-    const bool is_triggered = (w->standing & lane_bit(k)) != 0 && w->lane[k].crossing.rate == 0;
-    if (is_triggered && w->lane[k].instant_steps > CASCADE_MAX) {
+    if (w->lane[k].triggered_events > CASCADE_MAX) {
         point_fail(w, k,
                    "the event %.40s may occur infinitely often at t = %.9g, where more than %d "
                    "events trigger each other; check their resets",
                    e->name, w->program.time[k], CASCADE_MAX);
         return false;
     }
-    if (!is_triggered && e->reset != NULL && accumulates(w, event, k)) {
+    if (!is_triggered(w, k) && e->reset != NULL && accumulates(w, event, k)) {
         point_fail(w, k,
                    "the event %.40s occurs infinitely often just after t = %.9g; add an event that "
                    "stops the integration earlier",
@@ -291,7 +297,12 @@ static void count_instant_steps(struct system_work *w, size_t k)
     const bool is_noise = gap <= w->end_error[k] && (w->unreliable & lane_bit(k)) == 0 &&
                           gap * NOISE_STEPS_MAX < fabs(w->final_time[k] - time);
     const bool is_instant = is_noise || gap <= INSTANT_STEPS * round_min_step(w, k);
-    l->instant_steps = is_instant ? l->instant_steps + 1 : 0;
+    if (!is_instant)
+        l->instant_steps = l->triggered_events = 0;
+    else if (is_triggered(w, k)) /* a long cascade is not chattering */
+        l->triggered_events++;
+    else
+        l->instant_steps++;
 }
 
 void jump_cross(struct system_work *w, size_t k)

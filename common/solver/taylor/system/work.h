@@ -93,7 +93,7 @@ struct lane {
     double last_crossing, last_crossing_error, last_overshoot; /* see jump_find_overshoot */
     size_t last_observed_monitor; /* of that crossing; NO_INDEX if its step was not observed */
     int attempts;
-    int rejections, gap_rejections, bridges, instant_steps; /* in a row */
+    int rejections, gap_rejections, bridges, instant_steps, triggered_events; /* in a row */
     bool has_unresolved_step; /* one was accepted with a large defect */
     bool has_grazed;          /* that was the first thing to make it unreliable */
     bool has_used_shooting;

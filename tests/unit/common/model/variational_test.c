@@ -102,6 +102,8 @@ static void test_cascades(void **state)
         {IMPACT "when up: x' > 1; set x: 2; to: 3", "x(3)"},
         {"c' = -a*c; start c: 1; when dose: t > a; set c: c + 1; to: 9", "first(c < 0.1)"},
         {"c' = -a*c; start c: 1; when dose: t > a; set c: c + 1; to: 9", "mean(c > 0.5)"},
+        {"c' = -a*c; start c: 1e-170; when dose: t > a; set c: c + 1e-170; to: 9",
+         "first(c < 1e-171)"},
         {"v' = (t > s + a/2)*(2 - v) + 0.1; s' = 0; start v: 0; start s: -5; "
          "when spike: v > 1; set v: 0; set s: t; to: 5",
          "last(spike)"},
