@@ -318,9 +318,9 @@ static void add_resets(struct variational *v, const struct group *s, const node_
         before[j] = reset != NODE_NONE ? model_find_rate(v->model, reset) : rhs[j];
         after[j] = rhs[j];
     }
-    const bool is_own_reset = !e->is_auxiliary && e->reset != NULL;
-    const node_id guard = is_own_reset ? guard_landing(v, e) : node_constant(g, 0);
-    varied[n] = is_own_reset ? find_reset_surface(v, e) : e->condition;
+    const bool is_user_reset = !e->is_auxiliary && e->reset != NULL;
+    const node_id guard = is_user_reset ? guard_landing(v, e) : node_constant(g, 0);
+    varied[n] = is_user_reset ? find_reset_surface(v, e) : e->condition;
     before[n] = model_find_rate(v->model, varied[n]);
     vary_nodes(v, varied, n + 1, varied);
     if (e->is_auxiliary) {
@@ -330,7 +330,7 @@ static void add_resets(struct variational *v, const struct group *s, const node_
     if (e->reset != NULL)
         set_states(m, after, n, e->reset, s->first);
     node_id shift = divide_shift(g, varied[n], before[n]);
-    /* If a reset moves the solution across a jump, it has had the right-hand side beyond it. */
+    /* A reset that moves the solution across a jump already accounts for that jump. */
     if (e->is_auxiliary && cascade_may_change(m, e->condition, NULL))
         shift = node_where(g, cascade_is_crossing(v, e->condition), shift, node_constant(g, 0));
     shift = node_add(g, shift, guard);

@@ -32,7 +32,7 @@ struct plan {
     bool is_stored;  /* all orders are kept; otherwise only order 0 and the latest two */
     bool is_swept;   /* one instruction computes its orders from TAPE_SWEEP_FIRST on */
     bool is_ahead;   /* order k + 1 can be computed together with an even order k */
-    bool has_reader; /* of its series, other than a scaled wave, or its sine or cosine */
+    bool has_reader; /* of its series; scaled waves and the paired sine or cosine do not count */
     bool uses_state;
     bool is_scaled_wave; /* a constant plus a multiple of a sine or cosine of w t + c */
     bool is_affine_product;

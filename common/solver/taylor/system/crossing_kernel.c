@@ -72,16 +72,11 @@ static bits refine_root(const vector *c, int degree, vector *root_at, vector *sl
 
 /* Returns the lanes of one vector that need the scalar search. */
 static uint32_t locate_roots(const vector *c, int degree, vector clearance, size_t at,
-                             uint32_t lanes, struct level_search *search)
+                             struct level_search *search)
 {
     vector b[TAPE_ORDER_MOST + 1], slope, bend = all(0);
     assert(degree > 0 && degree <= TAPE_ORDER_MOST);
     convert_to_bernstein(c, degree, b);
-    bits is_above = b[0] > clearance;
-    for (int k = 1; k <= degree; k++)
-        is_above &= b[k] > clearance;
-    if ((find_lanes(~is_above) & lanes >> at) == 0)
-        return 0;
     struct sign_changes signs = count_changes(b, degree, clearance);
     if (find_lanes(signs.is_single) == 0)
         return find_lanes(~signs.is_clear);
@@ -205,8 +200,7 @@ static void search_level(const struct system_work *w, const struct monitor *m, u
         }
         if (f->terms >= w->program.order)
             clearance += 2 * (absolute(c[f->terms - 1]) + absolute(c[f->terms - 2]));
-        search->undecided |=
-            locate_roots(c, f->terms - 1, clearance, at, near, search) << at & near;
+        search->undecided |= locate_roots(c, f->terms - 1, clearance, at, search) << at & near;
     }
     search->located &= near;
 }

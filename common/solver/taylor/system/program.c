@@ -418,8 +418,8 @@ static void locate_gradients(const struct builder *b)
     jacobian_list_terms(p, b->system);
 }
 
-/* Of the first `count` functions. Only the states have the flag may_slide, so it marks the nodes
- * that depend on them. */
+/* Whether the gradients of the first `count` functions are independent of the states. Only the
+ * states have the flag may_slide, so it marks the nodes that depend on them. */
 static bool has_constant_jacobian(const struct builder *b, size_t count)
 {
     for (size_t i = 0; i < count; i++)

@@ -44,7 +44,7 @@ struct order_policy {
     double log_matched; /* the loosest local tolerance whose steps the tangents keep up with */
     double log_relaxed; /* the loosest one that find_relaxation may lead to */
     double log_first;   /* relaxed first steps aim at a last term of at most this log2 */
-    double log_loosest; /* less the order of the states: the limit on any local tolerance */
+    double log_loosest; /* no local tolerance exceeds 2^(log_loosest - order) */
 };
 
 /* For more than two tangents, a higher order costs about as much as its longer steps save. The
