@@ -62,6 +62,8 @@ def jobs():
     for path in sorted(glob.glob(os.path.join(ROOT, "client/examples/*.json"))):
         with open(path) as f:
             job = json.load(f)
+        if "equations" in job:  # unknown to the first release
+            continue
         for axis in job["grid"].values():
             if isinstance(axis, dict):
                 axis["count"] = min(axis["count"], POINTS)
