@@ -6,8 +6,6 @@ option(HILLSWEEP_PAGE "Build the page of hillsweep explore, where there is a com
 set(try ${CMAKE_CURRENT_BINARY_DIR}/try)
 file(WRITE ${try}.c "#include <math.h>\n#include <stdlib.h>\nint main(void) { return (int)sin(atof(\"1\")); }\n")
 find_program(WASM_CC clang)
-find_program(XZ xz)
-find_program(PYTHON3 python3)
 set(WASM_LINK ${WASM_CC} --target=wasm32-wasi -mexec-model=reactor)
 execute_process(COMMAND ${WASM_LINK} -msimd128 ${try}.c -lm -o ${try}.wasm RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
 
@@ -15,8 +13,8 @@ add_library(page STATIC template.c)
 target_link_libraries(page PUBLIC house)
 # A compiler cache does not see the file that the assembler includes, and would return an old page.
 set_target_properties(page PROPERTIES C_COMPILER_LAUNCHER "")
-if(failed OR NOT XZ OR NOT PYTHON3 OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
-    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc, libclang-rt-dev-wasm32, xz or python3 is missing")
+if(failed OR NOT HILLSWEEP_PAGE OR NOT CMAKE_HOST_LINUX) # join needs GNU's tools
+    message(STATUS "hillsweep explore is built without its page: clang, lld, wasi-libc or libclang-rt-dev-wasm32 is missing")
     return()
 endif()
 
@@ -57,37 +55,18 @@ set(flags --target=wasm32-wasi -std=gnu17 -msimd128 -msign-ext -mnontrapping-fpt
 if(HILLSWEEP_WERROR)
     list(APPEND flags -Werror)
 endif()
-# The page must stay small. Code that reads or plans a job is compiled for size alone, and code that runs
-# once for each slice, or seldom within a step, mainly for size. CMake allows nine groups in a pattern.
-set(setup "common/(job|json|model)/|expr/(builtin|complex|condition|derivative|formula|graph|hint|name|parse|reduction|switch|word)")
-string(APPEND setup "|executor/(plan|job_model|retry)|outputs/outputs|plan/(model_plan|planner|route|step_cost)|observers/plan")
-string(APPEND setup "|taylor/(graph|equation|tape(_plan|_branches)?\\.c)|system/(method|program|shooting|sliding|system|translate)")
-string(APPEND setup "|floquet/(findings|fundamental|linear_problem|method|return_time)")
-string(APPEND setup "|drive/(breaks|drive_table|exact_period|formula_period|period|symmetry)|base/shortest|plot/label")
-set(once "solver/(hill/stability|hill/methods|method|plan/slice_plan)|tile/(plan|cost)|leaf/decoder")
-string(APPEND once "|taylor/(method|reducer|shares|switches|phases|y_start|stretches)|system/(cycle|implicit|jump|linearity|passage|table|work)")
-string(APPEND once "|system/(bridge|collocation|gaps|hermite\\.c|iteration_matrix|iteration_pattern|normals|redundancy|sides|stages|stiffness|surfaces)")
-string(APPEND once "|drive/(y_s|cycle|drive|function|peak)|propagator/(levels|propagator|taylor_|workspace)|phase/phase")
-string(APPEND once "|propagator/dense\\.c|propagator/fill|hill/workspace|extrema/turns|plan/legs|smoothing/|chart_plan")
-# Loops with a constant count are still unrolled completely, which keeps the kernels' arrays in registers.
-# Unrolling the others in part would add 19 kB to the compressed page, and gains no speed.
-set(speed -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false)
+# Loops with a constant count are unrolled completely, which keeps the kernels' arrays in registers. Unrolling
+# the others in part gains no speed. The SLP vectoriser of clang 14 produces wrong WebAssembly for some
+# unrolled loops, such as those of drive/gauss.c; a later -O would enable it again.
+list(APPEND flags -O2 -mllvm -unroll-runtime=false -mllvm -unroll-allow-partial=false -fno-slp-vectorize)
 set(objects)
 foreach(source ${sources})
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CMAKE_SOURCE_DIR})
     set(object ${CMAKE_CURRENT_BINARY_DIR}/module/${source}.o)
     get_filename_component(folder ${object} DIRECTORY)
     file(MAKE_DIRECTORY ${folder})
-    set(size -Os)
-    if(source MATCHES "${setup}" AND NOT source MATCHES "evaluator|table_value")
-        set(size -Oz)
-    elseif(source MATCHES "common/(leaf|outputs|simd|solver)/|expr/op|page/module/view" AND NOT source MATCHES "${once}")
-        set(size ${speed}) # solves and paints
-    endif()
-    # The SLP vectoriser of clang 14 produces wrong WebAssembly for some unrolled loops, such as those of
-    # drive/gauss.c. A later -O would enable it again.
     add_custom_command(OUTPUT ${object}
-        COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${WASM_CC} ${flags} ${size} -fno-slp-vectorize -MD -MF ${object}.d
+        COMMAND ${CMAKE_C_COMPILER_LAUNCHER} ${WASM_CC} ${flags} -MD -MF ${object}.d
                 -c ${CMAKE_SOURCE_DIR}/${source} -o ${object}
         DEPENDS ${CMAKE_SOURCE_DIR}/${source} DEPFILE ${object}.d
         COMMENT "Building WebAssembly object ${source}.o" VERBATIM)
@@ -102,14 +81,6 @@ add_custom_command(OUTPUT ${module}
 
 # --- the file -------------------------------------------------------------------------------------
 
-set(unpacker ${CMAKE_CURRENT_BINARY_DIR}/unpacker.wasm)
-set(unpacker_sources ${CMAKE_CURRENT_SOURCE_DIR}/unpack/lzma.c ${CMAKE_CURRENT_SOURCE_DIR}/unpack/streams.c)
-add_custom_command(OUTPUT ${unpacker}
-    COMMAND ${WASM_CC} ${flags} -Os -fno-slp-vectorize -nostartfiles
-            -Wl,--no-entry,--strip-all,--compress-relocations,--export=lzma_decode,--export=streams_merge
-            ${unpacker_sources} -o ${unpacker}
-    DEPENDS ${unpacker_sources} unpack/unpack.h COMMENT "Building ${unpacker}" VERBATIM)
-
 set(scripts)
 foreach(script unpack solver worker crew axis address trail mode job numbers passes profile picture frame
                legend chart below questions readout equation explorer pointer keys share controls main)
@@ -117,8 +88,8 @@ foreach(script unpack solver worker crew axis address trail mode job numbers pas
 endforeach()
 set(template ${CMAKE_CURRENT_BINARY_DIR}/page.html)
 add_custom_command(OUTPUT ${template}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${unpacker} ${scripts}
-    DEPENDS join split page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${unpacker} ${scripts}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/join ${template} ${module} ${scripts}
+    DEPENDS join page.html style.css ${CMAKE_SOURCE_DIR}/deploy/packages/copyright ${module} ${scripts}
     VERBATIM)
 add_custom_target(page_file DEPENDS ${template})
 set_target_properties(page_file PROPERTIES FILE ${template})

@@ -25,8 +25,8 @@ int template_get(const char **text, size_t *len, struct err *err)
 {
     (void)text, (void)len;
     err_set(err, ERR_OTHER, "this copy of hillsweep was built without support for web pages");
-    return err_hint(err, "install clang, lld, wasi-libc, libclang-rt-dev-wasm32, xz-utils and "
-                         "python3 (as deploy/install-deps does), and build it again");
+    return err_hint(err, "install clang, lld, wasi-libc and libclang-rt-dev-wasm32 "
+                         "(as deploy/install-deps does), and build it again");
 }
 
 #endif

@@ -4,7 +4,6 @@
 HILLSWEEP_PAGE=all adds the slower tests, and runs them all in Firefox as well as in Chromium."""
 
 import glob
-import gzip
 import os
 import shutil
 import unittest
@@ -203,7 +202,7 @@ class Drawing(Page):
         self.wait_for("texts.some(t => t.text === 'infinite error')")
         self.assertFalse(self.browser.run("return document.getElementById('busy').hidden"))
 
-    def test_every_example_has_a_small_page(self):
+    def test_every_example_has_a_page(self):
         """With HILLSWEEP_PAGE=all, each page is also opened until its first chart appears."""
         self.explore(example("resonance"), *SMALL)
         self.addCleanup(self.browser.open, "about:blank")
@@ -212,7 +211,7 @@ class Drawing(Page):
             with self.subTest(name):
                 self.client("explore", path, "-o", name, "--no-open", broker=False)
                 with open(self.path(name), "rb") as f:
-                    self.assertLess(len(gzip.compress(f.read(), 6)), 500_000)
+                    self.assertIn(b'id="module">H4sI', f.read())  # gzip's header in Base64
                 if ALL:
                     self.browser.open(f"file://{self.path(name)}", *SMALL)
                     self.wait_for("(await hillsweep.clock()).first > 0 && values.rows.length > 1")

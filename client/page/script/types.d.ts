@@ -216,12 +216,6 @@ interface Exports extends Record<string, any> {
   memory: WebAssembly.Memory;
 }
 
-interface Unpacker extends WebAssembly.Exports {
-  memory: WebAssembly.Memory;
-  lzma_decode: (input: number, out: number, size: number) => void;
-  streams_merge: (input: number, out: number, size: number) => void;
-}
-
 declare class DecompressionStream extends TransformStream {
   constructor(format: "gzip");
 }

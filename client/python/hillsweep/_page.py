@@ -75,7 +75,7 @@ def _ask_command(job: dict[str, Any]) -> Page:
         raise FileNotFoundError(
             "this package was built without support for web pages; install a wheel, or build "
             "it again on Linux "
-            "after installing clang, lld, wasi-libc, libclang-rt-dev-wasm32 and xz-utils"
+            "after installing clang, lld, wasi-libc and libclang-rt-dev-wasm32"
         ) from None
     if done.returncode != 0:
         raise RuntimeError(done.stderr.strip())
