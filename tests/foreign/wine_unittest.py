@@ -41,21 +41,23 @@ class ProfilingTimer:
     def __init__(self):
         self.cancelled = threading.Event()
 
-    def set(self, timer, seconds):
+    def set(self, timer, seconds, interval=0):
         if timer != signal.ITIMER_PROF:
             return
         self.cancelled.set()
         self.cancelled = threading.Event()
         if seconds > 0:
             deadline = time.process_time() + seconds
-            threading.Thread(target=self.wait, args=(deadline, self.cancelled)).start()
+            threading.Thread(target=self.wait, args=(deadline, interval, self.cancelled)).start()
 
     @staticmethod
-    def wait(deadline, cancelled):
+    def wait(deadline, interval, cancelled):
         while not cancelled.wait(0.005):
             if time.process_time() >= deadline:
                 signal.raise_signal(signal.SIGPROF)
-                return
+                if not interval:
+                    return
+                deadline = time.process_time() + interval
 
 
 def imitate_posix():

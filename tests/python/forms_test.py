@@ -4,6 +4,7 @@ import itertools
 import os
 import unittest
 import warnings
+from fractions import Fraction
 
 import hillsweep as hs
 import numpy as np
@@ -362,7 +363,7 @@ class LongRuns(unittest.TestCase):
         plan = hs.plan(f"x' = cos({u}*t)^3*sin({w}*t)*x/8", start={"x": 1}, t=1)
         with warnings.catch_warnings(action="ignore"):  # the tolerance is out of reach
             curve = plan.curve(t=[0, t])
-        rates = np.longdouble(w) + np.longdouble(u) * np.array([3, -3, 1, -1])
+        rates = np.array([float(Fraction(w) + k * Fraction(u)) for k in (3, -3, 1, -1)])
         exact = np.exp(np.dot([1, 1, 3, 3], np.sin(rates * t / 2) ** 2 / rates) / 32)
         self.assertLess(abs(curve["x"][-1] - exact), curve.errors["x"][-1])
         self.assertLess(curve.errors["x"][-1], 1e-2)

@@ -43,6 +43,7 @@ class Removable(unittest.TestCase):
         assert_array_equal(chart.status, 1)
         assert_array_less(abs(chart[name] - true).ravel(), chart.error[name].ravel() + slack)
 
+    @unittest.skipIf(np.finfo(np.longdouble).nmant < 63, "the reference needs a wider long double")
     def test_rates_reductions_and_derivatives(self):
         """The solution starts at x = 0. Two values keep c a parameter of the model."""
         for function in FUNCTIONS:
