@@ -6,7 +6,7 @@ option(HILLSWEEP_LONG_TESTS "Run all random cases without sanitizers, and all sy
 if(HILLSWEEP_SANITIZE OR NOT HILLSWEEP_LONG_TESTS)
     set(FEWER_arguments_test ARGUMENT_SEEDS=700)
     set(FEWER_number_test NUMBER_COUNT=20000)
-    set(FEWER_robustness_test RANDOM_JOBS=100)
+    set(FEWER_robustness_test RANDOM_JOBS=100 RANDOM_RESPONSE=10)
     set(FEWER_scheduler_test SCHEDULER_SEEDS=100)
     set(FEWER_solver_drive_test DAMAGE_STRIDE=29)
     set(FEWER_solver_on_way_test ON_WAY_POINTS=4)

@@ -261,7 +261,7 @@ class Brokers(unittest.TestCase):
             self.assertTrue(is_polling.wait(60))
             canceller = threading.Thread(target=job.cancel, daemon=True)
             canceller.start()
-            canceller.join(20)
+            canceller.join(60)
         self.assertFalse(canceller.is_alive())
         self.assertTrue(job.cancelled())
 

@@ -24,7 +24,7 @@ import random_jobs
 import random_systems
 
 MEMORY_BYTES = 2 << 30  # in addition to what the interpreter has mapped
-RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # the timeout for answering a signal
+RESPONSE_S = float(os.environ.get("RANDOM_RESPONSE", 1))  # of processor time, to answer a signal
 BLOCKED_S = 300  # of wall time, for a call that hangs without using the processor
 FAULTS = ("abort", "hang", "foreign exception")
 

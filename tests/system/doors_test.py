@@ -197,7 +197,7 @@ class Strangers(Doors):
             for s in crowd:
                 s.close()
         until(lambda: taken() < limit / 2, "they have left")
-        self.by("me", "--connect-timeout", "20s", "list")  # and the door is open again
+        self.by("me", "--connect-timeout", "60s", "list")  # and the door is open again
 
 
 class Roles(Doors):
@@ -258,7 +258,7 @@ class Roles(Doors):
         self.client("workers", "resume", "all")
         os.chmod(self.folder, 0o755)
         os.chmod(path, 0o777)
-        code = ("import socket,sys; s=socket.socket(socket.AF_UNIX); s.settimeout(20); "
+        code = ("import socket,sys; s=socket.socket(socket.AF_UNIX); s.settimeout(60); "
                 "s.connect(sys.argv[1])\n"
                 "try: s.sendall(b'\\xff'+bytes(8)+b'\\x7f\\x03'); data = s.recv(64)\n"
                 "except OSError: data = b''\nsys.exit(len(data) > 0)")

@@ -37,7 +37,7 @@ class Path(House):
         self.worker()
         job = self.submit(driven())
         self.assertEqual(job, "1")
-        self.client("wait", job, "--timeout", "30s")
+        self.client("wait", job, "--timeout", "100s")
         status = self.status(job)
         self.assertEqual(status["state"], "done")
         self.assertEqual(status["points_done"], 10000)

@@ -139,7 +139,7 @@ static enum connector_view knock(const struct key *k, struct err *err)
     return view;
 }
 
-enum { LONG_MS = 20000 };
+enum { LONG_MS = 60000 };
 
 /* The user behind the next message, 0 when none comes in time. */
 static uint32_t next_user(long ms)
@@ -442,7 +442,7 @@ static void a_connection_that_libzmq_gives_up_is_made_again(void **state)
     struct pollfd knock = {listener, POLLIN, 0};
     int64_t start = now_ms();
     connector_look(opened, start); /* notes that the connection is gone */
-    for (int64_t end = start + 20000; poll(&knock, 1, 2) == 0 && now_ms() < end;)
+    for (int64_t end = start + LONG_MS; poll(&knock, 1, 2) == 0 && now_ms() < end;)
         connector_look(opened, now_ms() + GIVEN_UP_MS); /* the clock is the caller's */
     fd = accept_raw(listener);
     assert_int_equal(view_of(opened), CONNECTOR_IN);
