@@ -1,12 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(hillsweep VERSION 0.3.19 LANGUAGES C
-        DESCRIPTION "Sweeps a parametric oscillator over a grid of two parameters")
+        DESCRIPTION "Solves ordinary differential equations over parameter grids")
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/library/embed.cmake)
     return()
 endif()
 
-# One static library per folder holds everything but main.c, so that the tests link all of it.
+# One static library per folder holds everything but main.c, so that the tests can link it.
 # Includes carry the path from here; tests/system/layers says which folder may include which.
 
 set(CMAKE_C_STANDARD 17)
@@ -20,6 +20,8 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 option(HILLSWEEP_PROGRAMS "Build the programs, not only the library (Linux only)" ${LINUX})
 option(HILLSWEEP_TESTS "Build the tests" ${HILLSWEEP_PROGRAMS})
+option(HILLSWEEP_EXTENDED_TESTS "Enable the suites of tests/extended.cmake, and build the benchmarks" OFF)
+option(HILLSWEEP_NATIVE "Optimise the kernels only for this processor, which builds sooner" OFF)
 set(HILLSWEEP_SANITIZE "" CACHE STRING "Value of -fsanitize=, e.g. address,undefined or thread")
 option(HILLSWEEP_COVERAGE "Count executed lines" OFF)
 option(HILLSWEEP_FUZZ "Build the fuzzers (clang)" OFF)
@@ -62,6 +64,13 @@ if(HILLSWEEP_FUZZ)
     target_compile_options(house INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
+# Code without numerical inner loops gains nothing from -O3, which takes a quarter longer to compile than -O2.
+function(optimise_moderately)
+    list(TRANSFORM ARGN APPEND /*.c OUTPUT_VARIABLE patterns)
+    file(GLOB sources ${patterns})
+    set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
+endfunction()
+
 find_package(Threads REQUIRED)
 if(HILLSWEEP_PYTHON_HEADERS) # deploy/packages/wheel
     include(deploy/packages/cross/python.cmake)
@@ -86,17 +95,7 @@ if(NOT HILLSWEEP_PROGRAMS) # the library needs no other one, and is built for pr
     return()
 endif()
 
-find_package(PkgConfig REQUIRED)
-# CMake orders the -isystem flags of a cached answer differently, which would compile much of the tree again.
-unset(ZMQ_FOUND CACHE)
-pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq>=4.3.3)
-pkg_check_modules(GSL REQUIRED IMPORTED_TARGET gsl)
-pkg_check_modules(CJSON REQUIRED IMPORTED_TARGET libcjson>=1.7.13)
-pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
-pkg_check_modules(CAIRO REQUIRED IMPORTED_TARGET cairo cairo-pdf cairo-svg)
-pkg_check_modules(NETCDF REQUIRED netcdf)
-pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
-
+include(common/dependencies.cmake)
 add_subdirectory(common)
 add_subdirectory(broker)
 add_subdirectory(worker)

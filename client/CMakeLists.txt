@@ -9,6 +9,7 @@ if(Python_Development.Module_FOUND)
 endif()
 add_library(client_lib STATIC ${CLIENT_SOURCES})
 target_link_libraries(client_lib PUBLIC library reference common_net common_message page m PRIVATE PkgConfig::CAIRO)
+optimise_moderately(advice commands connection local terminal)
 # NetCDF is loaded when it is first needed (netcdf.h): its header is enough.
 target_include_directories(client_lib PRIVATE ${NETCDF_INCLUDE_DIRS})
 

@@ -26,6 +26,8 @@ set_source_files_properties(expr/enclosure.c expr/op.c numeric/lu.c numeric/real
     COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 # A sine is one long chain of dependent operations. GCC interleaves two of them only on request.
 set_property(SOURCE simd/trig.c APPEND PROPERTY COMPILE_OPTIONS "$<$<C_COMPILER_ID:GNU>:-fschedule-insns;-fsched-pressure>")
+optimise_moderately(cli job json model)
+set_source_files_properties(model/evaluator.c model/table_value.c PROPERTIES COMPILE_OPTIONS "") # run at each point
 target_link_libraries(common PUBLIC house m)
 
 if(HILLSWEEP_PROGRAMS)
@@ -39,26 +41,7 @@ if(HILLSWEEP_PROGRAMS)
     target_link_libraries(common_message PUBLIC common PkgConfig::CJSON)
 endif()
 
-# isa_variants(ARCHIVE SOURCE...): compiles the sources again for each instruction set beyond the portable
-# one (simd/isa.h). fma stays off, because the stored numbers may not depend on the machine.
-function(isa_variants archive)
-    if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
-        return()
-    endif()
-    set(avx2_flags -mavx2 -mno-fma)
-    set(avx2_bytes 32)
-    set(avx512_flags -mavx512f -mavx512dq ${HILLSWEEP_AVX512_FLAGS})
-    set(avx512_bytes 64)
-    foreach(isa avx2 avx512)
-        string(TOUPPER ISA_${isa} constant)
-        add_library(${archive}_${isa} OBJECT ${ARGN})
-        target_link_libraries(${archive}_${isa} PRIVATE house own_math)
-        target_compile_options(${archive}_${isa} PRIVATE ${${isa}_flags})
-        target_compile_definitions(${archive}_${isa} PRIVATE
-            ISA_SUFFIX=${isa} ISA_COMPILED=${constant} VECTOR_BYTES=${${isa}_bytes})
-        target_sources(${archive} PRIVATE $<TARGET_OBJECTS:${archive}_${isa}>)
-    endforeach()
-endfunction()
+include(simd/variants.cmake)
 isa_variants(common expr/enclosure.c simd/exponential.c simd/trig.c)
 
 # What a leaf of a chart is expanded by, and what outputs ask for: a pure archive (no sockets, no

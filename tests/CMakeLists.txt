@@ -1,6 +1,4 @@
-# One program per tests/unit/*_test.c, linked with every library of the house.
-pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
-
+# Every *_test.c in unit/ and every *_test.py in python/ and system/ is a suite (README.md).
 set(TRUTH ${CMAKE_CURRENT_SOURCE_DIR}/truth)
 set(UNDER_TSAN OFF)
 if(HILLSWEEP_SANITIZE MATCHES thread)
@@ -8,6 +6,7 @@ if(HILLSWEEP_SANITIZE MATCHES thread)
 endif()
 
 include(suites.cmake)
+include(libraries.cmake)
 include(fewer.cmake)
 if(HILLSWEEP_SANITIZE AND NOT HILLSWEEP_FUZZ)
     include(unoptimised.cmake)
@@ -28,16 +27,16 @@ set(LEAKS "LSAN_OPTIONS=suppressions='${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp':pri
 
 set(CORPUS ${CMAKE_CURRENT_BINARY_DIR}/corpus)
 add_custom_command(OUTPUT ${CORPUS}.made
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/make_corpus ${CORPUS}
+    COMMAND ${HILLSWEEP_TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/make_corpus ${CORPUS}
     COMMAND ${CMAKE_COMMAND} -E touch ${CORPUS}.made
-    DEPENDS fuzz/make_corpus fuzz/JSONTestSuite.tar.xz system/house.py system/peer.py)
+    DEPENDS fuzz/make_corpus fuzz/JSONTestSuite.tar.xz system/house.py system/peer.py VERBATIM)
 add_custom_target(corpus ALL DEPENDS ${CORPUS}.made)
 
 file(GLOB_RECURSE UNIT_TESTS CONFIGURE_DEPENDS unit/*_test.c)
 file(GLOB_RECURSE UNIT_HELPERS CONFIGURE_DEPENDS unit/*.c)
 list(FILTER UNIT_HELPERS EXCLUDE REGEX "_test\\.c$")
 add_library(unit_helpers STATIC ${UNIT_HELPERS})
-target_link_libraries(unit_helpers PUBLIC broker_lib worker_lib client_lib library leaf)
+target_link_libraries(unit_helpers PUBLIC common PkgConfig::CMOCKA)
 # The reference solvers are no part of the product, and would take most of the sanitizers' time.
 set_source_files_properties(unit/common/solver/judge/formula.c unit/common/solver/judge/trajectory.c
     PROPERTIES COMPILE_OPTIONS "-O2;-fno-sanitize=all")
@@ -49,13 +48,12 @@ foreach(source ${UNIT_TESTS})
         continue()
     endif()
     add_executable(${name} ${source})
-    target_link_libraries(${name} PRIVATE unit_helpers PkgConfig::CMOCKA
-                          PkgConfig::CAIRO PkgConfig::GSL PkgConfig::SQLITE m)
+    link_tested_libraries(${name} ${source})
     target_compile_definitions(${name} PRIVATE TRUTH_FOLDER="${TRUTH}"
         CORPUS_FOLDER="${CORPUS}")
     add_cmocka_suite(unit.${name} ${name})
-    set_tests_properties(unit.${name} PROPERTIES TIMEOUT 240
-        ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+    set_tests_properties(unit.${name} PROPERTIES
+        ENVIRONMENT "${LEAKS};HILLSWEEP_TEST_PYTHON=${HILLSWEEP_TEST_PYTHON}")
     set_property(TEST unit.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
     if(NOT name MATCHES ${OPTIMISED_TESTS})
         target_compile_options(${name} PRIVATE $<IF:$<C_COMPILER_ID:Clang>,-O0,-O1>)
@@ -78,10 +76,8 @@ if(NOT UNDER_TSAN)
     add_cmocka_suite(unit.abi_test abi_test)
 endif()
 
-add_executable(foreground bench/foreground.c)
-target_link_libraries(foreground PRIVATE house Threads::Threads)
-
-add_test(NAME system.layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/layers ${CMAKE_BINARY_DIR})
+add_test(NAME system.layers
+         COMMAND ${HILLSWEEP_TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/system/layers ${CMAKE_BINARY_DIR})
 
 # The real programs. Under sanitizers everything is slower; under TSan the kills alone are left out
 # of the jobs' full length by a larger --limit.
@@ -110,7 +106,7 @@ foreach(source ${PYTHON_TESTS})
         continue()
     endif()
     add_python_suite(system.python.${name} ${source})
-    set_tests_properties(system.python.${name} PROPERTIES TIMEOUT 300 ENVIRONMENT
+    set_tests_properties(system.python.${name} PROPERTIES ENVIRONMENT
         "PYTHONPATH=${CMAKE_BINARY_DIR}/python;HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
     set_property(TEST system.python.${name} APPEND PROPERTY ENVIRONMENT ${FEWER_${name}})
 endforeach()
@@ -140,22 +136,16 @@ foreach(source ${SYSTEM_TESTS})
         set(cost 100)
     endif()
     add_python_suite(system.${name} ${source})
-    set_tests_properties(system.${name} PROPERTIES TIMEOUT 900 COST ${cost}
+    set_tests_properties(system.${name} PROPERTIES COST ${cost}
         ENVIRONMENT "${LEAKS};HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};HILLSWEEP_SLOW=${SLOW}")
     set_property(TEST system.${name} APPEND PROPERTY ENVIRONMENT ${fewer})
 endforeach()
 
-get_property(all_tests DIRECTORY PROPERTY TESTS)
-foreach(name ${all_tests})
-    if(name MATCHES "^unit")
-        set_tests_properties(${name} PROPERTIES LABELS unit)
-    else()
-        set_tests_properties(${name} PROPERTIES LABELS system)
-    endif()
-endforeach()
-
 # Speed, one program per bench/*.c: build/release/bin/text_bench. Not run as tests.
-if(NOT HILLSWEEP_SANITIZE)
+if(HILLSWEEP_EXTENDED_TESTS AND NOT HILLSWEEP_SANITIZE)
+    add_executable(foreground bench/foreground.c)
+    target_link_libraries(foreground PRIVATE house Threads::Threads)
+
     file(GLOB BENCHES CONFIGURE_DEPENDS bench/*.c)
     list(FILTER BENCHES EXCLUDE REGEX "foreground") # a helper of others, above
     foreach(source ${BENCHES})
@@ -164,8 +154,8 @@ if(NOT HILLSWEEP_SANITIZE)
         target_link_libraries(${name}_bench PRIVATE client_lib worker_lib)
     endforeach()
 
-    target_link_libraries(general_bench PRIVATE unit_helpers) # for the reference
-    target_link_libraries(backgrounds_bench PRIVATE unit_helpers)
+    target_link_libraries(general_bench PRIVATE unit_helpers problem) # for the reference
+    target_link_libraries(backgrounds_bench PRIVATE unit_helpers problem)
     target_link_libraries(on_way_bench PRIVATE PkgConfig::CMOCKA)
 
     # What the broker costs: simulated workers against the real program.
@@ -188,10 +178,7 @@ foreach(source ${FUZZERS})
         set(runs 100)
     endif()
     add_executable(${name} ${source})
-    target_link_libraries(${name} PRIVATE broker_lib client_lib leaf PkgConfig::CMOCKA)
-    if(target STREQUAL model)
-        target_sources(${name} PRIVATE unit/common/model/rig.c)
-    endif()
+    link_tested_libraries(${name} ${source})
     if(HILLSWEEP_FUZZ)
         target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     else()
@@ -199,7 +186,7 @@ foreach(source ${FUZZERS})
         add_test(NAME fuzz.${target}
                  COMMAND ${name} -runs=${runs} -large ${CORPUS}/${target})
         # Strict checks call strlen for every token, which takes quadratic time on large inputs.
-        set_tests_properties(fuzz.${target} PROPERTIES TIMEOUT 240 LABELS unit
+        set_tests_properties(fuzz.${target} PROPERTIES
             ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::strict_string_checks=0")
     endif()
 endforeach()
@@ -229,12 +216,22 @@ if(NOT UNDER_TSAN)
     target_link_libraries(sharing PRIVATE queue m)
     add_test(NAME unit.sharing COMMAND sharing ${SHARING_SEEDS})
     add_test(NAME unit.sharing_steep COMMAND sharing steep 400)
-    set_tests_properties(unit.sim unit.sim_figures unit.model unit.sharing unit.sharing_steep
-                         PROPERTIES TIMEOUT 240 LABELS unit)
 endif()
 if(NOT HILLSWEEP_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL GNU)
     add_test(NAME system.sim_mutants
-             COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim/mutants_test.py)
-    set_tests_properties(system.sim_mutants PROPERTIES TIMEOUT 600 LABELS system
+             COMMAND ${HILLSWEEP_TEST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/sim/mutants_test.py)
+    set_tests_properties(system.sim_mutants PROPERTIES
         ENVIRONMENT "HILLSWEEP_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endif()
+
+get_property(suites DIRECTORY PROPERTY TESTS)
+foreach(suite ${suites})
+    set(label unit)
+    if(suite MATCHES "^system")
+        set(label system)
+    endif()
+    set_tests_properties(${suite} PROPERTIES LABELS ${label} TIMEOUT 900) # only detects hangs
+    # Importing NumPy starts OpenBLAS's threads, which spin while they wait.
+    set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT OPENBLAS_NUM_THREADS=1)
+endforeach()
+include(extended.cmake)

@@ -18,7 +18,7 @@ function(name_test result source all_sources)
 endfunction()
 
 function(add_python_suite name source)
-    add_test(NAME ${name} COMMAND ${RUN_UNITTEST} ${source})
+    add_test(NAME ${name} COMMAND ${HILLSWEEP_TEST_PYTHON} ${RUN_UNITTEST} ${source})
     set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 

@@ -38,6 +38,7 @@ if(LINUX)
     set_source_files_properties(${OBJECT} PROPERTIES EXTERNAL_OBJECT TRUE GENERATED TRUE)
     add_library(hillsweep_shared SHARED ${OBJECT})
     add_library(hillsweep_static STATIC ${OBJECT})
+    add_dependencies(hillsweep_shared hillsweep_static) # else make -j writes the object twice at once
     target_link_libraries(hillsweep_shared PRIVATE m Threads::Threads ${CMAKE_DL_LIBS})
     target_link_libraries(hillsweep_static INTERFACE m Threads::Threads ${CMAKE_DL_LIBS})
     set(LIBRARIES hillsweep_shared hillsweep_static)

@@ -39,6 +39,12 @@ static unsigned detect_features(void)
     if (__get_cpuid(0x8000001a, &a, &b, &c, &d) && (a & AMD_FP128))
         features |= SPLITS_VECTORS;
 #endif
+#ifdef ISA_OMITS_AVX512
+    features &= ~(1U << ISA_AVX512);
+#endif
+#ifdef ISA_PORTABLE_IS_SLOW
+    features &= ~(unsigned)SPLITS_VECTORS;
+#endif
     return features;
 }
 

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 
 /* Instruction-set dispatch. A kernel is a source file that is compiled once for each instruction
- * set (isa_variants in common/CMakeLists.txt) and exports a table of functions. All variants use
+ * set (isa_variants in variants.cmake) and exports a table of functions. All variants use
  * elementwise IEEE operations in a fixed order, without fused multiply-add, so they give the same
  * bits.
  *
@@ -45,7 +45,9 @@ enum isa isa_default(void);
 #define ISA_TABLE(table)  ISA_EXPAND(table, ISA_SUFFIX)
 #define ISA_DEFINE(table) const struct table ISA_TABLE(table)
 
-#ifdef __x86_64__
+#if defined(ISA_OMITS_AVX512)
+#define ISA_SELECT(table, isa) ((isa) == ISA_PORTABLE ? &table##_portable : &table##_avx2)
+#elif defined(__x86_64__)
 #define ISA_SELECT(table, isa)                                                                     \
     ((isa) == ISA_AVX512 ? &table##_avx512 : (isa) == ISA_AVX2 ? &table##_avx2 : &table##_portable)
 #else

@@ -231,7 +231,7 @@ def inspect(trial):
 def build_reference(trial):
     """Build this machine's programs and Python module."""
     if not (RELEASE / "build.ninja").exists():
-        trial.run("cmake", "--preset", "release")
+        trial.run("cmake", "--preset", "release", "-D", "HILLSWEEP_TESTS=OFF")
     targets = ["hillsweep", "hillsweep-broker", "hillsweep-worker", "python_core"]
     trial.run("cmake", "--build", RELEASE, "--target", *targets)
 

@@ -96,6 +96,15 @@ MUTANTS = {
 }
 
 
+def read_link_command():
+    """The command that links the simulator, and the folder in which it runs."""
+    if os.path.exists(os.path.join(BUILD, "build.ninja")):
+        commands = subprocess.check_output(["ninja", "-C", BUILD, "-t", "commands", "bin/sim"], text=True)
+        return commands.splitlines()[-1], BUILD
+    with open(os.path.join(BUILD, "tests/CMakeFiles/sim.dir/link.txt")) as f:
+        return f.read(), os.path.join(BUILD, "tests")
+
+
 def mutate(folder, name):
     """A simulator with the bug; its path."""
     path, old, new = MUTANTS[name]
@@ -112,12 +121,11 @@ def mutate(folder, name):
     command = re.sub(r" -o \S+", f" -o {obj}", entry["command"]).replace(source, changed)
     command = re.sub(r" -M[DFT]+( \S+)?(?= )", "", command) + " -w"
     subprocess.run(command, shell=True, check=True, cwd=entry["directory"])
-    link = subprocess.run(["ninja", "-C", BUILD, "-t", "commands", "bin/sim"], check=True,
-                          capture_output=True, text=True).stdout.splitlines()[-1]
+    link, directory = read_link_command()
     sim = os.path.join(folder, "sim")
-    link = link.replace("-o bin/sim", f"-o {sim} {obj}")
+    link = re.sub(r"-o \S*bin/sim", f"-o {sim} {obj}", link)
     link = link.replace(" && :", "").replace(": && ", "")
-    subprocess.run(link, shell=True, check=True, cwd=BUILD)
+    subprocess.run(link, shell=True, check=True, cwd=directory)
     return sim
 
 

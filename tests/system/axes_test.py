@@ -4,7 +4,6 @@ what programs are told."""
 
 import json
 import runpy
-import subprocess
 import unittest
 
 import numpy
@@ -59,10 +58,9 @@ class Axes(House):
         self.assertTrue((loaded["mu"] == data["mu"]).all())
         script = ("run('out/load.m'); printf('%.17g ', size(data.mu), data.mu(4, 2, 9), "
                   "data.eps(9))")
-        told = subprocess.run(["octave-cli", "--no-gui", "--no-init-file", "-q", "--eval", script],
-                              cwd=self.folder, capture_output=True, text=True, check=True).stdout
-        self.assertEqual([float(x) for x in told.split()],
-                         [*SHAPE, data["mu"][3, 1, 8], data["eps"][8]])
+        with self.subTest("load.m"):
+            self.assertEqual([float(x) for x in self.octave(script).split()],
+                             [*SHAPE, data["mu"][3, 1, 8], data["eps"][8]])
         self.client("results", "out", "-o", "all.nc", broker=False)
         import xarray
         with xarray.open_dataset(self.path("all.nc")) as file:

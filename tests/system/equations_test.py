@@ -3,8 +3,6 @@
 
 import json
 import runpy
-import shutil
-import subprocess
 import unittest
 
 import jsonschema
@@ -138,10 +136,9 @@ class Dynamics(Case):
         rows = self.client("results", "out", "-f", "few", "--format", "csv", broker=False).stdout.splitlines()
         self.assertEqual((rows[0], len(rows)), ("r,crossing,few", 601))
         self.assertEqual([float(x) for x in rows[3].split(",")], [1, 2, data["few"][0, 2]])
-        if shutil.which("octave-cli"):
+        with self.subTest("load.m"):
             script = "run('out/load.m'); printf('%d %d %.6f', size(data.few), data.few(200, 1))"
-            said = subprocess.run(["octave-cli", "-qf", "--eval", script], cwd=self.folder, capture_output=True)
-            self.assertEqual(said.stdout, b"200 3 -2.000000")
+            self.assertEqual(self.octave(script), "200 3 -2.000000")
 
         answer = self.ask("plot", "out", "-o", "diagram.png")
         self.assertAlmostEqual(answer["greatest"], 2, 6)

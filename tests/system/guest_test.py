@@ -124,7 +124,7 @@ class Guest(House):
 
     def loops(self):
         """One on each core, of sessions of their own."""
-        return [self.start("/usr/bin/python3", "-c", "while True: pass", start_new_session=True)
+        return [self.start("sh", "-c", "while :; do :; done", start_new_session=True)
                 for _ in os.sched_getaffinity(0)]
 
     def worker_of(self, run):

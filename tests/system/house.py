@@ -210,6 +210,13 @@ class House(unittest.TestCase):
                               capture_output=True, cwd=self.folder, timeout=timeout * SLOW,
                               env=dict(self.env, **(env or {})))
 
+    def octave(self, script):
+        """Returns what a script prints. Skips the test, or the subtest, if Octave is missing."""
+        if not shutil.which("octave-cli"):
+            self.skipTest("Octave is not installed")
+        return subprocess.run(["octave-cli", "--no-gui", "--no-init-file", "-q", "--eval", script],
+                              cwd=self.folder, capture_output=True, text=True, check=True).stdout
+
     def submit(self, job, name="job.json"):
         out = self.client("submit", self.write_job(job, name)).stdout
         self.assertRegex(out, r"\A\d+\n\Z")

@@ -75,9 +75,7 @@ class Series(House):
         with open(self.path("run/load.py")) as f:
             self.assertIn('data["t"][0, j, k]', f.readline())
         script = "run('run/load.m'); printf('%.17g ', size(data.t), data.t(1, 2, 3), data.z(2, 3, 2))"
-        told = subprocess.run(["octave-cli", "--no-gui", "--no-init-file", "-q", "--eval", script],
-                              cwd=self.folder, capture_output=True, text=True, check=True).stdout
-        self.assertEqual([float(x) for x in told.split()],
+        self.assertEqual([float(x) for x in self.octave(script).split()],
                          [1, 3, 3, 5, numpy.load(self.path("run/z.npy"))[1, 2, 1]])
 
     @unittest.skipIf(SLOW > 1, "sanitizers reserve more memory than may be had")

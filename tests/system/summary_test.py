@@ -2,6 +2,7 @@
 """Skipped suites and cases reach the summary of tests/run with their reasons, through a real CTest."""
 
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -39,19 +40,22 @@ SUITES = {
     "fails.c": C.format(first="fail()"),
 }
 EXPECTED = """\
-suites: 2 passed, 5 failed, 2 skipped; cases skipped in other suites: 4
-  FAILED   absent
-  FAILED   empty.py
-  FAILED   fails.c
-  FAILED   fails.py
-  FAILED   forgotten.py
-  skipped  all.c: needs IPv6
-  skipped  all.c: no reason given
-  skipped  all.py: needs root
-  skipped  fails.c, second: needs IPv6
-  skipped  fails.py, Cases.test_second: needs root
-  skipped  some.c, second: needs IPv6
-  skipped  some.py, Cases.test_second: needs root
+skipped  all.c: needs IPv6
+skipped  all.c: no reason given
+skipped  all.py: needs root
+skipped  fails.c, second: needs IPv6
+skipped  fails.py, Cases.test_second: needs root
+skipped  some.c, second: needs IPv6
+skipped  some.py, Cases.test_second: needs root
+skipped  long: left to tests/run --all
+FAILED   lint
+FAILED   absent
+FAILED   empty.py
+FAILED   fails.c
+FAILED   fails.py
+FAILED   forgotten.py
+FAILED   lost.xml has no suites
+suites: 2 passed, 7 failed, 3 skipped
 """
 
 
@@ -59,7 +63,9 @@ class Summary(unittest.TestCase):
     def test_every_outcome(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hs summary é")))
         project = ["cmake_minimum_required(VERSION 3.25)", "project(suites NONE)", "enable_testing()",
-                   f"include([[{ROOT}/tests/suites.cmake]])", "add_cmocka_suite(absent ./absent)"]
+                   f"include([[{ROOT}/tests/suites.cmake]])", "add_cmocka_suite(absent ./absent)",
+                   "add_cmocka_suite(long ./long)", "set_tests_properties(long PROPERTIES DISABLED TRUE)",
+                   f"set(HILLSWEEP_TEST_PYTHON [[{sys.executable}]])"]
         for name, text in SUITES.items():
             (folder / name).write_text(text)
             if name.endswith(".c"):
@@ -73,7 +79,8 @@ class Summary(unittest.TestCase):
                                cwd=folder, capture_output=True, text=True)
         self.assertRegex(ctest.stdout, r"all\.py \.+\*+Skipped")
         self.assertRegex(ctest.stdout, r"all\.c \.+\*+Skipped")
-        summary = subprocess.run([ROOT / "tests/summary", folder / "junit.xml"], capture_output=True, text=True)
+        summary = subprocess.run([sys.executable, ROOT / "tests/summary", "junit.xml", "--failed", "lint", "lost.xml"],
+                                 cwd=folder, capture_output=True, text=True)
         self.assertEqual((summary.stdout, summary.returncode), (EXPECTED, 1), summary.stderr)
 
 

@@ -53,7 +53,7 @@ static int try_period(const struct shared *s, struct err *err)
     if (!is_grid || !(p->terms.has_background || p->is_period_unverified))
         return 0;
     struct fundamental_work w;
-    fundamental_work_init(&w, &s->fundamental, ISA_PORTABLE);
+    fundamental_work_init(&w, &s->fundamental, isa_default());
     for (size_t k = 0; k < 3 && (k == 0 || w.failure[0] != NULL); k++) {
         for (size_t j = 0; j < parameters; j++)
             w.point[j] = p->source.axis[j].value[(p->source.axis[j].count - 1) * k / 2];

@@ -174,10 +174,12 @@ static void test_only_tall_tiles_wait_longer_for_their_band(void **state)
     assert_int_equal(find_patience_ms(*state, 2, 500, 64), 0);
 }
 
+#define PYTHON "\"${HILLSWEEP_TEST_PYTHON:-/usr/bin/python3}\""
+
 static void test_numpy_reads_all(void **state)
 {
     struct rig *r = *state;
-    if (system("/usr/bin/python3 -c 'import numpy' 2>/dev/null") != 0)
+    if (system(PYTHON " -c 'import numpy' 2>/dev/null") != 0)
         skip_because("numpy is not installed");
     struct content c = {.salt = 1};
     struct job *job = make_job(5, 9, 1, true, 1e6);
@@ -192,7 +194,7 @@ static void test_numpy_reads_all(void **state)
     rig_settle(r, 1);
     char command[1200];
     snprintf(command, sizeof command,
-             "cd %s/jobs/1 && /usr/bin/python3 -c \"\n"
+             "cd %s/jobs/1 && " PYTHON " -c \"\n"
              "import numpy as np\n"
              "f = np.load('field_0.partial.npy', mmap_mode='r')\n"
              "e = np.load('field_0.error.npy'); s = np.load('status.npy'); w = np.load('w.npy')\n"

@@ -1,0 +1,75 @@
+# Finds the libraries of the programs and what the tests need. One message names all that is missing.
+set(missing "")
+set(report "")
+
+# find_module(PREFIX PACKAGE MODULE...) defines the target PkgConfig::PREFIX. PACKAGE is Debian's.
+macro(find_module prefix package)
+    pkg_check_modules(${prefix} QUIET IMPORTED_TARGET ${ARGN})
+    if(NOT ${prefix}_FOUND)
+        string(APPEND missing "  ${ARGV2} (package ${package})\n")
+    endif()
+endmacro()
+
+# Sets result to a line for each module that the tests import and this interpreter lacks.
+function(list_missing_modules result python)
+    execute_process(COMMAND ${python} -c [[
+import importlib.util, sys
+assert sys.version_info >= (3, 11)
+for name in sys.argv[1:]:
+    if not importlib.util.find_spec(name):
+        print(f"  the Python module {name} (package python3-{name.lower()})")
+]] jsonschema matplotlib netCDF4 numpy pandas pyte scipy sympy xarray yaml zmq
+        OUTPUT_VARIABLE lines RESULT_VARIABLE failed ERROR_QUIET)
+    if(failed)
+        set(lines "  Python 3.11 or later (package python3)\n")
+    endif()
+    set(${result} "${lines}" PARENT_SCOPE)
+endfunction()
+
+function(validate_test_python result python)
+    list_missing_modules(lines ${python})
+    if(lines)
+        set(${result} FALSE PARENT_SCOPE)
+    endif()
+endfunction()
+
+find_package(PkgConfig)
+if(NOT PKG_CONFIG_FOUND)
+    message(FATAL_ERROR "pkg-config is missing (Debian's package pkgconf).")
+endif()
+# CMake orders the -isystem flags of a cached answer differently, which would compile much of the tree again.
+unset(ZMQ_FOUND CACHE)
+find_module(ZMQ libzmq3-dev libzmq>=4.3.3)
+find_module(GSL libgsl-dev gsl)
+find_module(CJSON libcjson-dev libcjson>=1.7.13)
+find_module(UV libuv1-dev libuv)
+find_module(CAIRO libcairo2-dev cairo cairo-pdf cairo-svg)
+find_module(NETCDF libnetcdf-dev netcdf)
+find_module(SQLITE libsqlite3-dev sqlite3)
+if(missing)
+    set(report "The programs need:\n${missing}")
+endif()
+
+if(HILLSWEEP_TESTS)
+    set(missing "")
+    find_module(CMOCKA libcmocka-dev cmocka)
+    if(NOT Python_Development.Module_FOUND AND NOT CMAKE_CROSSCOMPILING)
+        string(APPEND missing "  the headers of Python 3.11 or later (package python3-dev)\n")
+    endif()
+    # The extension has the stable ABI, so any interpreter with the modules can test it.
+    find_program(HILLSWEEP_TEST_PYTHON NAMES ${Python_EXECUTABLE} python3 VALIDATOR validate_test_python
+                 DOC "The interpreter that runs the tests")
+    if(NOT HILLSWEEP_TEST_PYTHON)
+        find_program(python NAMES ${Python_EXECUTABLE} python3 NO_CACHE)
+        list_missing_modules(lines ${python})
+        string(APPEND missing "${lines}")
+    endif()
+    if(missing)
+        string(APPEND report "The tests, which -D HILLSWEEP_TESTS=OFF omits, need:\n${missing}")
+    endif()
+endif()
+
+if(report)
+    message(FATAL_ERROR "Dependencies are missing.\n${report}"
+                        "The packages are those of Debian and Ubuntu; deploy/install-deps --test installs them.")
+endif()

@@ -1,0 +1,47 @@
+# The suites that tests/run leaves to tests/run --all. They get the label "extended". Every other suite is quick.
+set(EXTENDED_SUITES
+    # These need root, browsers, linters, cluster engines, Octave or other shells.
+    system.deploy_test
+    system.explorer_test
+    system.lint_test
+    system.page_test
+    system.requirements_test
+    system.results_test
+    system.shells_test
+    system.slow.hosts_test
+    system.slow.htcondor_test
+    system.slow.slurm_test
+    system.slow.ssh_test
+    system.slow.systemd_test
+    # This one measures how workers share otherwise idle cores.
+    system.guest_test
+    # These take long.
+    system.bits_test
+    system.chaos_test
+    system.faults_test
+    system.python.arguments_test
+    system.python.judge_test
+    system.python.robustness_test
+    system.sim_mutants
+    unit.floquet_judge_test
+    unit.model
+    unit.sharing
+    unit.sharing_steep
+    unit.sim_figures
+    unit.slices_judge_test
+    unit.solver_judge_test
+    unit.storage_crash_test
+)
+
+foreach(suite ${EXTENDED_SUITES})
+    if(NOT TEST ${suite}) # builds with sanitizers have fewer suites
+        continue()
+    endif()
+    set_property(TEST ${suite} APPEND PROPERTY LABELS extended)
+    if(NOT HILLSWEEP_EXTENDED_TESTS)
+        set_tests_properties(${suite} PROPERTIES DISABLED TRUE)
+        if(suite MATCHES "^unit\\.(.*_test)$")
+            set_target_properties(${CMAKE_MATCH_1} PROPERTIES EXCLUDE_FROM_ALL TRUE)
+        endif()
+    endif()
+endforeach()
