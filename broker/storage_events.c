@@ -37,18 +37,6 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     scheduler_job_add(s->queue, s->now_ms, &q);
 }
 
-static void note_table(struct server *s, uint32_t id)
-{
-    struct catalogue_job *job = catalogue_get(s->catalogue, id);
-    if (!job || job->table.len > 0)
-        return;
-    job->table = job->table_pending;
-    job->table_pending = (struct buf){0};
-    for (size_t i = 0; i < job->table_waiter_count; i++)
-        documents_send_table(s, job->table_waiters[i], job, 0);
-    job->table_waiter_count = 0;
-}
-
 static void note_submitted(struct server *s, const struct storage_event *e)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, e->job);
@@ -110,7 +98,7 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         note_submitted(s, e);
         break;
     case STORAGE_TABLE:
-        note_table(s, e->job);
+        documents_note_table(s, e->job);
         break;
     case STORAGE_DURABLE:
         scheduler_tile_durable(s->queue, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
@@ -183,7 +171,9 @@ void storage_events_recover(struct server *s)
         job->submitted_s = known->submitted_s;
         job->finished_s = known->finished_s;
         job->stage = CATALOGUE_READY;
-        job->table = (struct buf){known->table, known->table_bytes, known->table_bytes};
+        job->table_bytes = known->table_bytes;
+        job->table_is_durable = known->table_bytes > 0;
+        free(known->table);
         known->table = NULL;
         job->failure = known->failure;
         known->failure = NULL;

@@ -94,7 +94,7 @@ static int create_plan(const struct known *k, struct slice_plan **out, struct er
         .output_count = 1,
         .tolerance = tolerance,
     };
-    int rc = slice_plan_create(&spec, NULL, out, err);
+    int rc = slice_plan_create(&spec, out, err);
     formula_destroy(w);
     formula_destroy(z);
     return rc;

@@ -22,8 +22,6 @@ static void destroy_entry(struct catalogue_job *e)
     free(e->failure);
     job_destroy(e->job);
     buf_fini(&e->document);
-    buf_fini(&e->table);
-    buf_fini(&e->table_pending);
     free(e->table_waiters);
     free(e);
 }

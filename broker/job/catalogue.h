@@ -8,8 +8,8 @@
 #include "common/job/job.h"
 #include "common/results/point_failure.h"
 
-/* The broker's jobs, beside the state that the queue has of them: the checked job, its document and
- * drive table as bytes to send, its owner and times. In the order of their numbers. */
+/* The broker's jobs, beside the state that the queue has of them: the checked job, its document
+ * as bytes to send, its owner and times. In the order of their numbers. */
 
 enum catalogue_stage {
     CATALOGUE_SUBMITTED, /* submitted, not yet durable */
@@ -26,13 +26,12 @@ struct catalogue_job {
     int64_t submitted_s, finished_s;
     struct buf document; /* empty until a worker asks */
     size_t document_bytes;
-    struct buf table;         /* empty until one is durable */
-    struct buf table_pending; /* given to storage */
-    bool table_ordered;       /* given to storage, not yet durable */
+    size_t table_bytes; /* of the drive table that storage was given; 0: none */
+    bool table_is_durable;
     uint32_t table_sender;    /* the worker that may send the table, until its turn is over */
     int64_t table_turn_ms;
     enum catalogue_stage stage;
-    uint32_t *table_waiters; /* workers to be sent the table when it is durable */
+    uint32_t *table_waiters; /* workers to be told when the table is durable */
     size_t table_waiter_count;
     struct point_failure *failure; /* of the first failed point; owned; NULL: none is known */
     struct assembly_shape shape;   /* tile_points is set per tile */

@@ -44,7 +44,7 @@ static int check_quota(struct request *r, const struct job *job)
     size_t count = 0;
     const struct catalogue_job *e;
     for (; (e = catalogue_at(r->s->catalogue, count)); count++)
-        bytes += e->document_bytes + e->table.len;
+        bytes += e->document_bytes + e->table_bytes;
     if (count < JOBS_MAX && bytes < documents_max)
         return 0;
     err_set(&r->err, ERR_JOB_REFUSED,

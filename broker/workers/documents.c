@@ -6,38 +6,44 @@
 #include "common/base/log.h"
 #include <string.h>
 
-/* Sends one part of a blob from offset on, in a message of the given type. */
-static void send_part(struct server *s, uint32_t worker, enum wire_type type, uint32_t job,
-                      const struct buf *blob, uint32_t offset)
-{
-    struct wire_msg m = {.type = type};
-    m.part.job = job;
-    m.part.total = blob ? (uint32_t)blob->len : 0;
-    m.part.offset = offset < m.part.total ? offset : m.part.total;
-    size_t left = m.part.total - m.part.offset;
-    m.part.data.data = blob && blob->data ? blob->data + m.part.offset : NULL;
-    m.part.data.len = left < WIRE_PART_MAX ? left : WIRE_PART_MAX;
-    send_to_worker(s, worker, &m);
-}
-
 void documents_get_job(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, msg->get.job);
-    send_part(s, worker, WIRE_JOB_PART, msg->get.job, job ? catalogue_document(job) : NULL,
-              msg->get.offset);
+    struct wire_msg m = {.type = WIRE_JOB_PART, .part.job = msg->get.job};
+    if (job) {
+        const struct buf *document = catalogue_document(job);
+        m.part.total = (uint32_t)document->len;
+        m.part.offset = msg->get.offset < m.part.total ? msg->get.offset : m.part.total;
+        const size_t left = m.part.total - m.part.offset;
+        m.part.data.data = document->data + m.part.offset;
+        m.part.data.len = left < WIRE_PART_MAX ? left : WIRE_PART_MAX;
+    }
+    send_to_worker(s, worker, &m);
 }
 
-void documents_send_table(struct server *s, uint32_t worker, const struct catalogue_job *job,
-                          uint32_t offset)
+static void report_table(struct server *s, uint32_t worker, const struct catalogue_job *job)
 {
-    send_part(s, worker, WIRE_TABLE_PART, job->id, &job->table, offset);
+    struct wire_msg m = {.type = WIRE_TABLE_PART, .part.job = job->id};
+    m.part.total = job->table_is_durable ? (uint32_t)job->table_bytes : 0;
+    send_to_worker(s, worker, &m);
+}
+
+void documents_note_table(struct server *s, uint32_t id)
+{
+    struct catalogue_job *job = catalogue_get(s->catalogue, id);
+    if (!job)
+        return;
+    job->table_is_durable = true;
+    for (size_t i = 0; i < job->table_waiter_count; i++)
+        report_table(s, job->table_waiters[i], job);
+    job->table_waiter_count = 0;
 }
 
 void documents_get_table(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, msg->get.job);
     if (job)
-        documents_send_table(s, worker, job, msg->get.offset);
+        report_table(s, worker, job);
 }
 
 static void wait_for_table(struct catalogue_job *job, uint32_t worker)
@@ -50,7 +56,7 @@ static void wait_for_table(struct catalogue_job *job, uint32_t worker)
     job->table_waiters[job->table_waiter_count++] = worker;
 }
 
-/* Whether the samples of a drive table fit its length; workers check the rest. */
+/* Whether the samples of a drive table fit its length. */
 static bool table_is_sound(const unsigned char *table, size_t len)
 {
     uint32_t samples;
@@ -82,11 +88,11 @@ void documents_put_table(struct server *s, uint32_t worker, const struct wire_ms
     struct catalogue_job *job = catalogue_get(s->catalogue, msg->part.job);
     if (!job || job->stage != CATALOGUE_READY)
         return;
-    if (job->table.len > 0) { /* another worker was first: its table is the job's */
-        documents_send_table(s, worker, job, 0);
+    if (job->table_is_durable) { /* another worker was first: its table is the job's */
+        report_table(s, worker, job);
         return;
     }
-    if (job->table_ordered || is_sent_by_another(s, job, worker)) {
+    if (job->table_bytes > 0 || is_sent_by_another(s, job, worker)) {
         wait_for_table(job, worker);
         return;
     }
@@ -107,9 +113,7 @@ void documents_put_table(struct server *s, uint32_t worker, const struct wire_ms
     const void *table = uploads_get(s->uploads, key, &len);
     wait_for_table(job, worker);
     if (table_is_sound(table, len)) {
-        job->table_ordered = true;
-        buf_clear(&job->table_pending);
-        buf_add(&job->table_pending, table, len);
+        job->table_bytes = len;
         storage_set_table(s->storage, job->id, table, len);
     }
     uploads_remove(s->uploads, key);

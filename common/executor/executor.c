@@ -110,7 +110,7 @@ static struct cached_slice *create_cached(const struct plan *plan, const double 
     if (plan->shared != NULL && has_outer_values(&plan->slices, plan->shared->at, point))
         c->slice = plan->shared;
     else
-        slice_create(plan->slices.job, c->at, plan->reference, NULL, &c->slice, &c->refusal);
+        slice_create(plan->slices.job, c->at, plan->reference, &c->slice, &c->refusal);
     return c;
 }
 

@@ -24,8 +24,7 @@ static int create_slice(const struct plan_request *r, size_t number, struct slic
 {
     double at[JOB_AXES_MAX];
     slices_values(&r->result->slices, number, at);
-    return slice_create(r->result->slices.job, at, r->result->reference, r->options.table, out,
-                        err);
+    return slice_create(r->result->slices.job, at, r->result->reference, out, err);
 }
 
 /* If every trial is refused, the error is that of the first slice. */
@@ -228,9 +227,8 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 {
     struct plan *plan = r->result;
     struct slice *slice;
-    /* A stored drive table shows that slices have accepted the job: the fault is the table's. */
-    bool may_replace = r->options.table == NULL && plan->reference == NULL &&
-                       (!plan->slicing.is_requested || plan->sliced.hill != NULL);
+    bool may_replace =
+        plan->reference == NULL && (!plan->slicing.is_requested || plan->sliced.hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
     if (route_expects_fast_reducer(&plan->slicing) && !slice_plan_has_fast_reducer(slice->grid)) {

@@ -43,7 +43,6 @@ struct plan_report {
 /* Every member may be NULL. */
 struct plan_options {
     const struct method *reference;  /* for "solver": "gsl", which is refused without it */
-    const struct drive_table *table; /* as in slice_plan_create; needs a job of one slice */
     struct plan_report *report;      /* is filled in */
 };
 
@@ -80,13 +79,6 @@ static inline bool plan_sorts_points(const struct plan *plan)
 static inline bool plan_shares_drive(const struct plan *plan)
 {
     return plan->shared != NULL && plan->sliced.job == plan->job;
-}
-
-/* Whether workers exchange that drive as a table. A long one may not fit in a message, so each
- * worker keeps its own. */
-static inline bool plan_has_drive_table(const struct plan *plan)
-{
-    return plan_shares_drive(plan) && !slice_plan_has_long_drive(plan->shared->grid);
 }
 
 /* Whether the grid is one slice, with outputs that are derived from its monodromy matrix. */

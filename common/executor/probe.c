@@ -484,8 +484,7 @@ int probe_run(const struct job *job, unsigned threads, double cores,
     struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
     s.clock = clock != NULL ? *clock : system_clock;
     int64_t start = s.clock.cpu_ns();
-    if (plan_create(job, &(struct plan_options){&reference_method, NULL, &s.planned}, &s.plan,
-                    err) != 0)
+    if (plan_create(job, &(struct plan_options){&reference_method, &s.planned}, &s.plan, err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)

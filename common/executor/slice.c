@@ -20,8 +20,7 @@ struct range_plan {
 };
 
 int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
-                 const struct method *reference, const struct drive_table *table,
-                 struct slice **out, struct err *err)
+                 const struct method *reference, struct slice **out, struct err *err)
 {
     struct slice *s = mem_alloc(1, sizeof *s);
     *out = NULL;
@@ -30,7 +29,7 @@ int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
     s->problem.spec.reference = reference;
     if (rc == 0)
         s->problem.spec.segments_max = planner_limit_segments(&s->problem.spec);
-    if (rc != 0 || slice_plan_create_shortcut(&s->problem.spec, table, &s->grid, err) != 0) {
+    if (rc != 0 || slice_plan_create_shortcut(&s->problem.spec, &s->grid, err) != 0) {
         slice_destroy(s);
         return -1;
     }
@@ -116,7 +115,7 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     own.q_blocks = own.a_blocks = 1;
     if (is_whole)
         return slice_plan_create_whole(&own, out, err);
-    return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, NULL, out, err);
+    return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, out, err);
 }
 
 /* A forced equation on a small grid would go to the Taylor method, which takes only few times. */
@@ -132,7 +131,7 @@ int slice_create_point_plan(const struct sweep_spec *spec, const double value[2]
     own.q_count = own.a_count = spec_is_forced(spec) ? RANGE_AXIS_SIZE : 1;
     own.method = SWEEP_POINT;
     own.q_blocks = own.a_blocks = 1;
-    return slice_plan_create(&own, NULL, out, err);
+    return slice_plan_create(&own, out, err);
 }
 
 struct range_request {

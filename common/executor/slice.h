@@ -24,11 +24,9 @@ struct slice {
     _Atomic(struct range_plan *) ranges;
 };
 
-/* Borrows the job. `reference` is that of struct sweep_spec, `table` that of slice_plan_create.
- * *out is returned owned. */
+/* Borrows the job. `reference` is that of struct sweep_spec. *out is returned owned. */
 int slice_create(const struct job *job, const double at[JOB_AXES_MAX],
-                 const struct method *reference, const struct drive_table *table,
-                 struct slice **out, struct err *err);
+                 const struct method *reference, struct slice **out, struct err *err);
 void slice_destroy(struct slice *s);
 
 /* Writes the range number of `count` points with the parameter values (q, a). `room` holds 2 count

@@ -105,7 +105,7 @@ static void measure(const struct grid *g, double tolerance)
         struct slice_plan *sweep;
         struct err err;
         double begun = now_us();
-        if (text_plan_create(&spec, NULL, &sweep, &err) != 0) {
+        if (text_plan_create(&spec, &sweep, &err) != 0) {
             fprintf(stderr, "general_bench: %s\n", err.text);
             exit(1);
         }

@@ -69,7 +69,7 @@ static void time_chart(struct chart *c, double ns[2])
     solve_chart(c);
     ns[0] = now_ns() - start;
     start = now_ns();
-    text_plan_create(&c->job.spec, NULL, &sweep, NULL);
+    text_plan_create(&c->job.spec, &sweep, NULL);
     struct solver *solver = solver_create(sweep, isa_default());
     solver_destroy(solver);
     slice_plan_destroy(sweep);

@@ -80,7 +80,7 @@ static double solve(const struct text_spec *spec, const struct room *room, size_
     double start = now_ns();
     struct slice_plan *sweep;
     struct err err;
-    if (text_plan_create(spec, NULL, &sweep, &err) != 0) {
+    if (text_plan_create(spec, &sweep, &err) != 0) {
         fprintf(stderr, "periods_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }

@@ -147,18 +147,6 @@ void house_settle(struct sim *s)
     judge_step(s);
 }
 
-static void table_durable(struct sim *s, uint32_t id)
-{
-    struct catalogue_job *job = catalogue_get(s->house.s.catalogue, id);
-    if (!job || job->table.len > 0)
-        return;
-    job->table = job->table_pending;
-    job->table_pending = (struct buf){0};
-    for (size_t i = 0; i < job->table_waiter_count; i++)
-        documents_send_table(&s->house.s, job->table_waiters[i], job, 0);
-    job->table_waiter_count = 0;
-}
-
 static void storage_event(struct sim *s, const struct storage_event *e)
 {
     struct queue *q = s->house.s.queue;
@@ -169,7 +157,7 @@ static void storage_event(struct sim *s, const struct storage_event *e)
         queue_add(s, &s->jobs[e->job], NULL);
         break;
     case STORAGE_TABLE:
-        table_durable(s, e->job);
+        documents_note_table(&s->house.s, e->job);
         break;
     case STORAGE_DURABLE:
         scheduler_tile_durable(q, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
@@ -324,7 +312,8 @@ void house_boot(struct sim *s)
         if (d->state == JOB_RUNNING && dice_below(s, 8) == 0)
             d->state = JOB_QUEUED; /* rebuilt from an older copy */
         struct catalogue_job *c = catalogue_put(s, &s->jobs[id]);
-        buf_add(&c->table, d->table.data, d->table.len);
+        c->table_bytes = d->table.len;
+        c->table_is_durable = d->table.len > 0;
         queue_add(s, &s->jobs[id], d);
     }
     house_settle(s);

@@ -182,7 +182,7 @@ struct sim_worker {
     uint32_t threads;
     uint32_t slow;                          /* so many times */
     uint32_t lie_ppm, hang_ppm, garble_ppm; /* of each tile */
-    bool odd;                               /* its w differs from everybody else's */
+    bool odd;                               /* fails to build any job */
     bool weak;                              /* fails the self-test */
     uint32_t starved;                       /* gets 1/starved of a processor; 0, 1: all */
     uint32_t life;                          /* 0: was never started */

@@ -78,7 +78,7 @@ const struct buf *job_solver_table(const struct job_solver *p)
     return &p->table;
 }
 
-/* No samples, then who made it and of what. */
+/* The table has no samples, but names its job. */
 static void build(struct job_solver *p, struct task *t)
 {
     static const char key[] = "\"job "; /* its name */
@@ -91,20 +91,10 @@ static void build(struct job_solver *p, struct task *t)
     p->job = &now_sim->jobs[id];
     if (p->job->refused)
         t->failed = err_set(&t->err, ERR_JOB_REFUSED, "f(t) has no solution");
+    else if (now_sim->workers[now_worker].odd)
+        t->failed = err_set(&t->err, ERR_OTHER, "this machine cannot build the job");
     buf_add(&p->table, &none, sizeof none);
-    buf_add(&p->table, &now_worker, sizeof now_worker);
     buf_add(&p->table, &id, sizeof id);
-}
-
-static void adopt(const struct job_solver *p, struct task *t)
-{
-    uint32_t word[3] = {0};
-    if (t->table.len == sizeof word)
-        memcpy(word, t->table.data, sizeof word);
-    if (t->table.len != sizeof word || word[2] != p->job->id)
-        sim_fail(now_sim, "job %u: another job's table", p->job->id);
-    if (now_sim->workers[now_worker].odd && word[1] != now_worker)
-        t->failed = err_set(&t->err, ERR_OTHER, "w(t) differs from the job's own");
 }
 
 /* --- tasks ----------------------------------------------------------------------------------- */
@@ -197,8 +187,6 @@ static void finish(struct pool *c, struct thread *th)
         t->failed = -1;
     else if (t->kind == TASK_BUILD)
         build(t->solver, t);
-    else if (t->kind == TASK_ADOPT)
-        adopt(t->solver, t);
     else
         fill(c->s, w, t, t->solver->job->point_us * t->count * w->slow);
     if (t->kind == TASK_SOLVE && !t->failed) {

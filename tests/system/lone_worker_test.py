@@ -3,23 +3,12 @@
 worker cannot do the job."""
 
 import shutil
-import struct
 import unittest
 from pathlib import Path
 
 from house import HANGS_S, House, driven, program, said_by
-from peer import crc32c
 
 SMALL = driven(grid__q__count=5, grid__a__count=5)
-TRUNCATED = "the stored table of the drive w(t) is truncated"
-
-
-def truncate_table(copy):
-    """Shortens the drive table in DATA/copies, and gives the file valid checksums."""
-    data = copy.read_bytes()
-    body = data[16:100]
-    head = data[:4] + struct.pack("<II", len(body), crc32c(body))
-    copy.write_bytes(head + struct.pack("<I", crc32c(head)) + body)
 
 
 class LoneWorker(House):
@@ -33,16 +22,6 @@ class LoneWorker(House):
         Path(self.path("hillsweep-worker")).symlink_to(worker)
         client = shutil.copy(program("hillsweep"), self.folder)
         return client, "run", self.write_job(SMALL), "--full", "-j", "1"
-
-    def test_a_truncated_drive_table(self):
-        run = self.run_with(program("hillsweep-worker"))
-        self.assert_ends(run, 0, "25 points")
-        truncate_table(Path(self.path("job/.hillsweep/copies/1.drive")))
-        with Path(self.path("job/F.npy")).open("r+b") as f:
-            f.seek(-8, 2)
-            f.write(bytes(8))
-        self.assert_ends([program("hillsweep"), "verify", "job"], 11, "cannot be recomputed")
-        self.assert_ends(run, 1, TRUNCATED)
 
     def test_a_worker_that_exits_with_code_1(self):
         script = Path(self.path("exits"))

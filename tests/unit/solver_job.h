@@ -67,7 +67,7 @@ static inline void job_init(struct solver_job *j, double q0, double q1, size_t q
 static inline void job_create(struct solver_job *j)
 {
     struct err err;
-    if (text_plan_create(&j->spec, NULL, &j->sweep, &err) != 0) {
+    if (text_plan_create(&j->spec, &j->sweep, &err) != 0) {
         char text[1024];
         fail_msg("%s", err_format(&err, text, sizeof text));
     }
@@ -78,27 +78,6 @@ static inline void job_create(struct solver_job *j)
         j->error[k] = malloc(values * sizeof(float));
     }
     j->status = malloc(n);
-}
-
-/* Returns the drive table, owned. */
-static inline unsigned char *job_encode_drive(const struct solver_job *j, size_t *len)
-{
-    struct buf table = {0};
-    slice_plan_encode_drive(j->sweep, &table);
-    *len = table.len;
-    return table.data;
-}
-
-/* Plans the job again with a drive table. A refusal keeps the old plan. */
-static inline int job_adopt_drive(struct solver_job *j, const unsigned char *table, size_t len,
-                                  struct err *err)
-{
-    struct slice_plan *plan;
-    if (text_plan_create(&j->spec, &(struct drive_table){table, len}, &plan, err) != 0)
-        return -1;
-    slice_plan_destroy(j->sweep);
-    j->sweep = plan;
-    return 0;
 }
 
 /* Solves the whole grid with the given instruction set. */

@@ -135,12 +135,12 @@ static inline void parsed_spec_fini(struct parsed_spec *p)
 }
 
 /* As slice_plan_create. */
-static inline int text_plan_create(const struct text_spec *t, const struct drive_table *table,
-                                   struct slice_plan **out, struct err *err)
+static inline int text_plan_create(const struct text_spec *t, struct slice_plan **out,
+                                   struct err *err)
 {
     struct parsed_spec p;
     *out = NULL;
-    int rc = parsed_spec_init(&p, t, err) == 0 ? slice_plan_create(&p.spec, table, out, err) : -1;
+    int rc = parsed_spec_init(&p, t, err) == 0 ? slice_plan_create(&p.spec, out, err) : -1;
     parsed_spec_fini(&p);
     return rc;
 }

@@ -43,12 +43,13 @@ void job_solver_destroy(struct job_solver *s)
     mem_free(s);
 }
 
-/* u32 sample_count, the samples (t, w), the solver's bytes. A job of several slices has no drive
- * that all points share: no samples, no bytes. */
+/* u32 sample_count, then the samples (t, w). A job of several slices has no drive that all points
+ * share, and so no samples. */
 static int make_table(void *arg, struct err *err)
 {
     struct job_solver *s = arg;
     size_t max = SAMPLES_MIN;
+    (void)err;
     if (max < s->job->knots)
         max = s->job->knots;
     if (max < s->job->table_count)
@@ -64,29 +65,6 @@ static int make_table(void *arg, struct err *err)
     }
     mem_free(t);
     mem_free(w);
-    if (plan_has_drive_table(s->plan))
-        slice_plan_encode_drive(s->plan->shared->grid, &s->table);
-    if (s->table.len <= WIRE_BLOB_MAX)
-        return 0;
-    err_set(err, ERR_JOB_REFUSED,
-            "the sampled table of the drive w(t) takes %zu bytes, but the limit is %u",
-            s->table.len, WIRE_BLOB_MAX);
-    return err_hint(err, "reduce \"knots\", or use \"interpolation\": \"exact\"");
-}
-
-/* Replaces the plan, before any thread has solved with it. A refusal keeps the old one. */
-static int make_plan(struct job_solver *s, const struct drive_table *table, struct err *err)
-{
-    struct plan *plan;
-    if (plan_create(s->job, &(struct plan_options){&reference_method, table, NULL}, &plan, err) !=
-        0)
-        return -1;
-    for (unsigned i = 0; i < s->threads; i++) {
-        executor_fini(&s->executors[i]);
-        executor_init(&s->executors[i], plan);
-    }
-    plan_destroy(s->plan);
-    s->plan = plan;
     return 0;
 }
 
@@ -106,8 +84,10 @@ int job_solver_build(struct job_solver *s, struct err *err)
     }
     arena_release(&arena);
     buf_fini(&s->document);
-    if (make_plan(s, NULL, err) != 0)
+    if (plan_create(s->job, &(struct plan_options){.reference = &reference_method}, &s->plan, err))
         return -1;
+    for (unsigned i = 0; i < s->threads; i++)
+        executor_init(&s->executors[i], s->plan);
     if (arena_run(&arena, make_table, s, err) != 0) {
         s->table = (struct buf){0};
         return -1;
@@ -129,25 +109,6 @@ bool job_solver_uses_monodromy(const struct job_solver *s)
 const struct buf *job_solver_table(const struct job_solver *s)
 {
     return &s->table;
-}
-
-int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct err *err)
-{
-    const unsigned char *bytes = table;
-    uint32_t count;
-    if (len < sizeof count)
-        return err_set(err, ERR_OTHER, "the stored table of the drive w(t) is truncated");
-    memcpy(&count, bytes, sizeof count);
-    size_t start = sizeof count + (size_t)count * 2 * sizeof(double);
-    if (start > len)
-        return err_set(err, ERR_OTHER, "the stored table of the drive w(t) is truncated");
-    if (!plan_has_drive_table(s->plan))
-        return 0;
-    struct err misfit = {0};
-    if (make_plan(s, &(struct drive_table){bytes + start, len - start}, &misfit) == 0 ||
-        (misfit.code != ERR_NO_MEMORY && misfit.code != ERR_CANCELLED))
-        return 0;
-    return err_set(err, misfit.code, "%s", misfit.text);
 }
 
 /* A piece that begins or ends within a row of its tile is up to three rectangles. */

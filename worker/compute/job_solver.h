@@ -11,10 +11,9 @@
 /* One job made ready for solving: its document, the job in it, its plan with the drive
  * table, and one executor for each solver thread. It knows nothing of the broker.
  *
- * Life: create (I/O thread), build, then adopt if the job's table is another one (on any one
- * thread, while no other uses it), then solve from many threads at once, then destroy when no
- * thread is in it any more. The calling thread's cancel scope (common/base/arena.h) can stop build,
- * adopt and solve; after that, or ERR_NO_MEMORY, in build or adopt only destroy may follow. */
+ * Life: create (I/O thread), build (on any one thread), then solve from many threads at once, then
+ * destroy when no thread is in it any more. The calling thread's cancel scope (common/base/arena.h)
+ * can stop build and solve; after a build that has failed, only destroy may follow. */
 
 struct job_solver;
 
@@ -30,11 +29,6 @@ const struct job *job_solver_job(const struct job_solver *s); /* NULL before it 
 bool job_solver_uses_monodromy(const struct job_solver *s);   /* as plan_uses_monodromy */
 const struct buf *
 job_solver_table(const struct job_solver *s); /* the drive table of PROTOCOL.md, section 7 */
-
-/* Takes the drive from the job's stored table. A table that does not fit this plan is ignored: an
- * earlier release may have written the equation in another form, and all workers of one release
- * compute the same drive. Returns -1 if the table is truncated (ERR_OTHER). */
-int job_solver_adopt(struct job_solver *s, const void *table, size_t len, struct err *err);
 
 enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
 

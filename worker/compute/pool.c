@@ -171,8 +171,6 @@ static void call_solver(void *arg)
     struct task *t = s->task;
     if (t->kind == TASK_BUILD)
         t->failed = job_solver_build(t->solver, &t->err);
-    else if (t->kind == TASK_ADOPT)
-        t->failed = job_solver_adopt(t->solver, t->table.data, t->table.len, &t->err);
     else
         solve_piece(s);
 }

@@ -15,6 +15,5 @@ void task_destroy(struct task *t)
     if (!t)
         return;
     tile_result_destroy(t->result);
-    buf_fini(&t->table);
     free(t);
 }

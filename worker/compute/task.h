@@ -12,13 +12,12 @@
 /* What a solver thread does in one go (pool.h). The I/O thread makes it, a solver thread has it
  * until it is collected, except for what is atomic. */
 
-enum task_kind { TASK_BUILD, TASK_ADOPT, TASK_SOLVE };
+enum task_kind { TASK_BUILD, TASK_SOLVE };
 
 struct task {
     enum task_kind kind;
     uint32_t job;
     struct job_solver *solver; /* borrowed until the task is collected */
-    struct buf table;          /* ADOPT: the job's table; owned */
     uint64_t id;               /* SOLVE: the piece, see leases.h */
     uint32_t tile, first, count;
     struct tile_result *result;     /* SOLVE: the answer, coded unless failed; owned */

@@ -11,31 +11,32 @@ enum entry_state {
     ENTRY_FETCHING,
     ENTRY_BUILDING,
     ENTRY_TABLING,
-    ENTRY_ADOPTING,
     ENTRY_READY,
     ENTRY_FAILED,
     ENTRY_GONE,
 };
 
 static const char *const state_names[] = {
-    "fetching", "building", "waiting for its table", "adopting its table", "ready",
-    "failed",   "gone",
+    "fetching", "building", "waiting for its table", "ready", "failed", "gone",
 };
 
 /* Something that arrives in parts. */
 struct blob {
     struct buf bytes;
-    uint32_t total; /* 0: not known yet, or there is none */
-    bool none;      /* the broker said that there is none */
+    uint32_t total; /* 0: not known yet */
     int64_t ask_ms; /* when to ask next */
 };
+
+/* What the broker has said about the job's drive table. */
+enum table_state { TABLE_UNKNOWN, TABLE_MISSING, TABLE_STORED };
 
 struct entry {
     uint32_t job;
     enum entry_state state;
-    bool report; /* the state is to be returned: BUILD, ADOPT, READY, FAILED, GONE */
-    struct blob document, table;
-    int64_t put_ms;
+    bool report; /* the state is to be returned: BUILD, READY, FAILED, GONE */
+    struct blob document;
+    enum table_state table;
+    int64_t table_ms; /* when to ask about the table, or to send it */
     struct job_solver *solver;
     unsigned lent;
     bool retired;  /* not to be found; freed when nothing is lent */
@@ -66,7 +67,6 @@ static void destroy_entry(struct entry *e)
     assert(e->lent == 0);
     job_solver_destroy(e->solver);
     buf_fini(&e->document.bytes);
-    buf_fini(&e->table.bytes);
     free(e);
 }
 
@@ -192,11 +192,10 @@ static void add_part(struct blob *blob, const struct jobs_part *part)
         part->len > part->total - part->offset || is_whole(blob))
         return;
     if (blob->total != part->total && blob->bytes.len > 0) {
-        buf_clear(&blob->bytes); /* another table than the one begun */
+        buf_clear(&blob->bytes); /* another blob than the one begun */
         return;
     }
     blob->total = part->total;
-    blob->none = false;
     buf_add(&blob->bytes, part->data, part->len);
     blob->ask_ms = 0;
 }
@@ -217,30 +216,16 @@ void jobs_document_part(struct jobs *s, const struct jobs_part *part)
     set_state(e, ENTRY_BUILDING);
 }
 
-/* Once the solver is built and the job's table is here: the same bytes need no adoption. */
-static void compare_tables(struct entry *e)
-{
-    if (e->state != ENTRY_TABLING || !is_whole(&e->table))
-        return;
-    const struct buf *own = job_solver_table(e->solver);
-    bool same =
-        own->len == e->table.bytes.len && memcmp(own->data, e->table.bytes.data, own->len) == 0;
-    set_state(e, same ? ENTRY_READY : ENTRY_ADOPTING);
-    if (same)
-        buf_fini(&e->table.bytes);
-}
-
 void jobs_table_part(struct jobs *s, const struct jobs_part *part)
 {
     struct entry *e = find_entry(s, part->job);
-    if (!e || e->state > ENTRY_TABLING)
+    const enum table_state table = part->total > 0 ? TABLE_STORED : TABLE_MISSING;
+    if (!e || table <= e->table)
         return;
-    if (part->total == 0) {
-        e->table.none = e->table.bytes.len == 0;
-        return;
-    }
-    add_part(&e->table, part);
-    compare_tables(e);
+    e->table = table;
+    e->table_ms = 0;
+    if (e->state == ENTRY_TABLING && table == TABLE_STORED)
+        set_state(e, ENTRY_READY);
 }
 
 /* --- tasks ---------------------------------------------------------------------------------- */
@@ -273,20 +258,7 @@ void jobs_built(struct jobs *s, struct job_solver *solver, const struct err *fai
         set_failed(e, failure);
         return;
     }
-    set_state(e, ENTRY_TABLING);
-    e->put_ms = 0;
-    compare_tables(e);
-}
-
-void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *failure)
-{
-    struct entry *e = find_lent(s, solver);
-    if (e->state != ENTRY_ADOPTING)
-        return;
-    if (failure)
-        set_failed(e, failure);
-    else
-        set_state(e, ENTRY_READY);
+    set_state(e, e->table == TABLE_STORED ? ENTRY_READY : ENTRY_TABLING);
 }
 
 _Atomic uint64_t *jobs_first_failed(struct jobs *s, const struct job_solver *solver)
@@ -328,7 +300,7 @@ void jobs_ask_at_once(struct jobs *s)
 {
     for (size_t i = 0; i < s->count; i++) {
         struct entry *e = s->entries[i];
-        e->document.ask_ms = e->table.ask_ms = e->put_ms = 0;
+        e->document.ask_ms = e->table_ms = 0;
         e->failure_sent = false;
     }
 }
@@ -338,35 +310,25 @@ static int64_t document_deadline(const struct entry *e)
     return e->state == ENTRY_FETCHING ? e->document.ask_ms : INT64_MAX;
 }
 
-/* While the broker has no table and ours is not made, it is not asked again: putting ours will be
- * answered with the job's own. */
 static int64_t table_deadline(const struct entry *e)
 {
-    if (e->state > ENTRY_TABLING || is_whole(&e->table) || e->table.none)
-        return INT64_MAX;
-    return e->table.ask_ms;
-}
-
-static int64_t put_deadline(const struct entry *e)
-{
-    return e->state == ENTRY_TABLING && e->table.none ? e->put_ms : INT64_MAX;
+    const bool asks = e->state < ENTRY_TABLING && e->table == TABLE_UNKNOWN;
+    return asks || e->state == ENTRY_TABLING ? e->table_ms : INT64_MAX;
 }
 
 /* Returns a state as an action, once. */
 static void report_state(struct entry *e, struct jobs_action *out)
 {
     static const enum jobs_action_type types[] = {
-        [ENTRY_BUILDING] = JOBS_BUILD, [ENTRY_ADOPTING] = JOBS_ADOPT, [ENTRY_READY] = JOBS_READY,
-        [ENTRY_FAILED] = JOBS_FAILED,  [ENTRY_GONE] = JOBS_GONE,
+        [ENTRY_BUILDING] = JOBS_BUILD,
+        [ENTRY_READY] = JOBS_READY,
+        [ENTRY_FAILED] = JOBS_FAILED,
+        [ENTRY_GONE] = JOBS_GONE,
     };
     e->report = false;
     out->type = types[e->state];
     if (e->state == ENTRY_FAILED)
         out->err = e->err;
-    if (e->state == ENTRY_ADOPTING) {
-        out->table = e->table.bytes;
-        e->table.bytes = (struct buf){0};
-    }
 }
 
 static bool next_action(struct entry *e, int64_t now_ms, struct jobs_action *out)
@@ -383,12 +345,8 @@ static bool next_action(struct entry *e, int64_t now_ms, struct jobs_action *out
         out->offset = (uint32_t)e->document.bytes.len;
         e->document.ask_ms = now_ms + JOBS_AGAIN_MS;
     } else if (table_deadline(e) <= now_ms) {
-        out->type = JOBS_ASK_TABLE;
-        out->offset = (uint32_t)e->table.bytes.len;
-        e->table.ask_ms = now_ms + JOBS_AGAIN_MS;
-    } else if (put_deadline(e) <= now_ms) {
-        out->type = JOBS_PUT_TABLE;
-        e->put_ms = now_ms + JOBS_AGAIN_MS;
+        out->type = e->table == TABLE_MISSING ? JOBS_PUT_TABLE : JOBS_ASK_TABLE;
+        e->table_ms = now_ms + JOBS_AGAIN_MS;
     } else {
         return false;
     }
@@ -410,8 +368,8 @@ int64_t jobs_deadline(const struct jobs *s)
         const struct entry *e = s->entries[i];
         if (e->retired)
             continue;
-        int64_t due[] = {document_deadline(e), table_deadline(e), put_deadline(e)};
-        for (size_t k = 0; k < 3; k++)
+        int64_t due[] = {document_deadline(e), table_deadline(e)};
+        for (size_t k = 0; k < 2; k++)
             if (due[k] < at)
                 at = due[k];
     }

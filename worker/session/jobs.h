@@ -14,11 +14,12 @@
  * ready. Pure logic: state, event, now -> things to do, which jobs_next returns. It owns the
  * solvers; one that a task is using is freed when the task has come back.
  *
- *   FETCHING --document whole--> BUILDING --built--> TABLING --job's table--> ADOPTING --> READY
- *                                   |                   |  (the same bytes) -------------> READY
- *                                   +---- failed -------+--------- differs --------------> FAILED
+ *   FETCHING --document whole--> BUILDING --built--> TABLING --the broker has a table--> READY
+ *                                   +--> FAILED
  *
- * The table is asked for along with the document, to save a round trip. */
+ * The broker writes w.npy from the drive table of the first worker. No tile is solved before that,
+ * so a finished job always has the file. To save a round trip, the worker asks whether the broker
+ * has a table when it asks for the document. */
 
 #define JOBS_KEPT     6    /* solvers kept while no lease needs them, the latest used */
 #define JOBS_AGAIN_MS 1000 /* a question is asked again after this long */
@@ -49,12 +50,11 @@ struct jobs_part {
 void jobs_document_part(struct jobs *s, const struct jobs_part *part);
 void jobs_table_part(struct jobs *s, const struct jobs_part *part);
 
-/* A solver is lent to a task (build, adopt, solve) and comes back from it. */
+/* A solver is lent to a task (build, solve) and comes back from it. */
 void jobs_lend(struct jobs *s, struct job_solver *solver);
 void jobs_return(struct jobs *s, struct job_solver *solver);
 void jobs_built(struct jobs *s, struct job_solver *solver,
                 const struct err *failure); /* NULL: built */
-void jobs_adopted(struct jobs *s, struct job_solver *solver, const struct err *failure);
 
 /* The lowest index of a failed point that solver threads have met in the job of a lent solver;
  * UINT64_MAX at first. Borrowed like the solver. */
@@ -75,21 +75,19 @@ void jobs_ask_at_once(struct jobs *s);
 
 enum jobs_action_type {
     JOBS_ASK_DOCUMENT, /* send GET_JOB offset */
-    JOBS_ASK_TABLE,    /* send GET_TABLE offset */
+    JOBS_ASK_TABLE,    /* send GET_TABLE */
     JOBS_PUT_TABLE,    /* send job_solver_table as PUT_TABLE parts */
     JOBS_BUILD,        /* job_solver_build on a solver thread, then jobs_built */
-    JOBS_ADOPT,  /* job_solver_adopt of table (to be taken) on a solver thread, then jobs_adopted */
-    JOBS_READY,  /* leases of the job may be solved with `solver` */
-    JOBS_FAILED, /* send JOB_FAIL and forget the leases */
-    JOBS_EXPLAIN, /* send POINT_FAIL */
-    JOBS_GONE,    /* the broker has no such job: forget the leases */
+    JOBS_READY,        /* leases of the job may be solved with `solver` */
+    JOBS_FAILED,       /* send JOB_FAIL and forget the leases */
+    JOBS_EXPLAIN,      /* send POINT_FAIL */
+    JOBS_GONE,         /* the broker has no such job: forget the leases */
 };
 
 struct jobs_action {
     enum jobs_action_type type;
     uint32_t job, offset;
     struct job_solver *solver;
-    struct buf table;                    /* ADOPT: owned by the receiver */
     struct err err;                      /* FAILED */
     const struct point_failure *failure; /* EXPLAIN: borrowed until the next call */
 };

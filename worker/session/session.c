@@ -323,8 +323,6 @@ static void collect_tasks(struct session *s)
             drop_cancelled_build(s, task);
         else if (task->kind == TASK_BUILD)
             jobs_built(s->jobs, task->solver, failure);
-        else if (task->kind == TASK_ADOPT)
-            jobs_adopted(s->jobs, task->solver, failure);
         else if (!task->failed) {
             tile_result_trim(task->result);
             leases_put(s->leases, task->id, task->result, (uint32_t)cpu_us);
@@ -355,7 +353,6 @@ static void open_job(struct session *s, uint32_t job, const struct job_solver *s
 
 static void perform_action(struct session *s, struct jobs_action *a)
 {
-    struct task *task;
     switch (a->type) {
     case JOBS_ASK_DOCUMENT:
         send_get(s, WIRE_GET_JOB, a->job, a->offset);
@@ -368,11 +365,6 @@ static void perform_action(struct session *s, struct jobs_action *a)
         break;
     case JOBS_BUILD:
         submit_task(s, a->job, task_create(TASK_BUILD, a->solver));
-        break;
-    case JOBS_ADOPT:
-        task = task_create(TASK_ADOPT, a->solver);
-        task->table = a->table;
-        submit_task(s, a->job, task);
         break;
     case JOBS_READY:
         open_job(s, a->job, a->solver);

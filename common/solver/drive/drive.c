@@ -242,8 +242,7 @@ static int measure_stretch(struct drive *d, struct function *f, const struct gau
 }
 
 /* What interpolation costs over each interval; in several stretches where knots are few, so that
- * what lies between them does not go unseen. It is rounded up to a float, for that is how it
- * travels to other machines (drive_table.c). */
+ * what lies between them does not go unseen. It is rounded up to a float. */
 static int measure_interpolation(struct drive *d, struct function *f, struct err *err)
 {
     struct gauss g;
@@ -439,11 +438,6 @@ int drive_is_forced(const struct drive *d)
     for (int i = 0; i < FORCES; i++)
         any |= d->force[i].count > 0;
     return any;
-}
-
-bool drive_is_long(const struct drive *d)
-{
-    return count_adaptive_segments(d) > CURVE_SEGMENTS_MAX;
 }
 
 int drive_is_exact(const struct drive *d)

@@ -5,7 +5,7 @@
 #include "common/solver/drive/spec.h"
 
 /* The coefficients of the equation as functions of time: w, u, v, the damping and the forces, each
- * a curve over w.t = [t0, t1]. Immutable once made, but for drive_adopt. */
+ * a curve over w.t = [t0, t1]. Immutable once made. */
 
 struct drive {
     double t0, t1;
@@ -27,21 +27,8 @@ void drive_destroy(struct drive *d);
 /* Whether there is any force, also one that is zero. */
 int drive_is_forced(const struct drive *d);
 
-/* Whether its formulas took more than CURVE_SEGMENTS_MAX segments in all. */
-bool drive_is_long(const struct drive *d);
-
 /* Whether w is known but for roundings: as a formula, or where a table has all that there is. */
 int drive_is_exact(const struct drive *d);
-
-/* An encoded drive; borrowed. */
-struct drive_table {
-    const unsigned char *bytes;
-    size_t length;
-};
-
-/* See slice_plan_encode_drive and slice_plan_create. adopt returns 1 when the drive has changed. */
-unsigned char *drive_encode(struct drive *d, size_t *len);
-int drive_adopt(struct drive *d, const unsigned char *table, size_t len, struct err *err);
 
 /* Samples w over [from, to], or at its knots. Outside [t0, t1] the drive repeats. */
 size_t drive_samples(const struct drive *d, double from, double to, size_t max, double *t,

@@ -280,16 +280,6 @@ struct ivp ivp_cut(const struct ivp *p, size_t k)
     return piece;
 }
 
-int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err)
-{
-    int changed = drive_adopt(p->drive, table->bytes, table->length, err);
-    if (changed > 0) {
-        cycle_measure(&p->cycle, p->drive);
-        measure_bounds(p);
-    }
-    return changed;
-}
-
 double ivp_omega(const struct ivp *p, double a, double q)
 {
     return fmax(p->slowest, sqrt(p->u_bound + fabs(a) * p->v_bound + fabs(q) * p->w_bound));

@@ -61,9 +61,6 @@ void ivp_fini(struct ivp *p);
  */
 struct ivp ivp_cut(const struct ivp *p, size_t k);
 
-/* Replaces the drive by a table from another machine. Returns as drive_adopt does. */
-int ivp_adopt_drive(struct ivp *p, const struct drive_table *table, struct err *err);
-
 /* Returns omega of the error contract (README.md) at a point. */
 double ivp_omega(const struct ivp *p, double a, double q);
 

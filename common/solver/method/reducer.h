@@ -22,7 +22,6 @@ struct reduction_batch {
 struct reducer_problem {
     const struct ivp *ivp;             /* borrowed for the life of the reducer */
     const struct sweep_spec *spec;     /* borrowed during setup */
-    const struct drive_table *adopted; /* the table that replaced the drive, or NULL */
     bool is_first;                     /* in the chain, so that it receives every point */
 };
 

@@ -137,7 +137,7 @@ static int create_nodes(const struct reducer_problem *problem, struct legs *l, s
     nodes.outputs = outputs;
     nodes.output_count = 2;
     nodes.method = SWEEP_POINT;
-    int rc = slice_plan_create(&nodes, problem->adopted, &l->nodes, err);
+    int rc = slice_plan_create(&nodes, &l->nodes, err);
     formula_destroy(z);
     formula_destroy(dz);
     return rc;

@@ -3,35 +3,14 @@
 
 #include "common/solver/drive/period_find.h"
 #include <math.h>
-#include <string.h>
 
-/* Release 0.2.0 stored one copy of the table for every 64 times of a series, each preceded by its
- * length as a u32. */
-static struct drive_table unwrap_table(struct drive_table table)
+static int set_up(struct slice_plan *plan, const struct sweep_spec *spec, struct err *err)
 {
-    static const char magic[] = {'H', 'S', 'W', 'D'};
-    uint32_t length;
-    if (table.length < sizeof length + sizeof magic ||
-        memcmp(table.bytes + sizeof length, magic, sizeof magic) != 0)
-        return table;
-    memcpy(&length, table.bytes, sizeof length);
-    size_t left = table.length - sizeof length;
-    return (struct drive_table){table.bytes + sizeof length, length < left ? length : left};
-}
-
-static int set_up(struct slice_plan *plan, const struct sweep_spec *spec,
-                  const struct drive_table *table, struct err *err)
-{
-    const struct drive_table own = table != NULL ? unwrap_table(*table) : (struct drive_table){0};
     if (ivp_init(&plan->ivp, spec, err) != 0)
-        return -1;
-    int changed = own.bytes != NULL ? ivp_adopt_drive(&plan->ivp, &own, err) : 0;
-    if (changed < 0)
         return -1;
     plan->choice = planner_choose(&plan->ivp, spec->reference);
     const struct estimate *estimate = &plan->choice.estimate[plan->choice.chosen];
-    const struct reducer_problem problem = {
-        .ivp = &plan->ivp, .spec = spec, .adopted = changed ? &own : NULL};
+    const struct reducer_problem problem = {.ivp = &plan->ivp, .spec = spec};
     plan->method = estimate->method;
     if (plan->ivp.outputs.reduction_count > 0 && !plan->method->computes_reductions &&
         planner_add_reducers(&problem, &plan->reducers, err) != 0)
@@ -41,21 +20,20 @@ static int set_up(struct slice_plan *plan, const struct sweep_spec *spec,
 
 /* Returns the plan of one formulation of spec, or NULL. */
 static struct slice_plan *create_plan(const struct sweep_spec *spec,
-                                      const struct sweep_spec *formulation,
-                                      const struct drive_table *table, struct err *err)
+                                      const struct sweep_spec *formulation, struct err *err)
 {
     struct slice_plan *plan = mem_alloc(1, sizeof *plan);
     plan->w_from = spec->w_from;
     plan->w_to = spec->w_to;
-    if (set_up(plan, formulation, table, err) == 0)
+    if (set_up(plan, formulation, err) == 0)
         return plan;
     slice_plan_destroy(plan);
     return NULL;
 }
 
 /* If no formulation can be set up, the error is that of the caller's own. */
-static int create_first(const struct sweep_spec *wanted, const struct drive_table *table,
-                        bool allows_period, struct slice_plan **out, struct err *err)
+static int create_first(const struct sweep_spec *wanted, bool allows_period,
+                        struct slice_plan **out, struct err *err)
 {
     struct sweep_spec spec = *wanted, formulations[PLANNER_FORMULATIONS];
     *out = NULL;
@@ -66,35 +44,33 @@ static int create_first(const struct sweep_spec *wanted, const struct drive_tabl
         if (formulations[i].period_is_unstated && !allows_period)
             break;
         bool is_own = formulations[i].ddz == spec.ddz && !formulations[i].period_is_unstated;
-        *out = create_plan(&spec, &formulations[i], table, is_own ? err : NULL);
+        *out = create_plan(&spec, &formulations[i], is_own ? err : NULL);
     }
     return *out != NULL ? 0 : -1;
 }
 
-int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
-                      struct slice_plan **out, struct err *err)
+int slice_plan_create(const struct sweep_spec *wanted, struct slice_plan **out, struct err *err)
 {
-    return create_first(wanted, table, true, out, err);
+    return create_first(wanted, true, out, err);
 }
 
 int slice_plan_create_whole(const struct sweep_spec *wanted, struct slice_plan **out,
                             struct err *err)
 {
-    return create_first(wanted, NULL, false, out, err);
+    return create_first(wanted, false, out, err);
 }
 
-int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
-                               struct slice_plan **out, struct err *err)
+int slice_plan_create_shortcut(const struct sweep_spec *wanted, struct slice_plan **out,
+                               struct err *err)
 {
     struct sweep_spec other;
     bool is_shortcut = planner_prefers_period(wanted, &other);
-    *out = is_shortcut || planner_prefers_span(wanted, &other)
-               ? create_plan(wanted, &other, table, NULL)
-               : NULL;
-    if (*out == NULL && slice_plan_create(wanted, table, out, err) == 0)
+    *out = is_shortcut || planner_prefers_span(wanted, &other) ? create_plan(wanted, &other, NULL)
+                                                               : NULL;
+    if (*out == NULL && slice_plan_create(wanted, out, err) == 0)
         return 0;
     if (*out == NULL && planner_has_late_orbit(wanted, &other)) {
-        *out = create_plan(wanted, &other, table, NULL);
+        *out = create_plan(wanted, &other, NULL);
         is_shortcut = true;
     }
     if (*out == NULL)
@@ -123,19 +99,6 @@ void slice_plan_destroy(struct slice_plan *plan)
     reducer_chain_fini(&plan->reducers);
     ivp_fini(&plan->ivp);
     mem_free(plan);
-}
-
-void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out)
-{
-    size_t length;
-    unsigned char *table = drive_encode(plan->ivp.drive, &length);
-    buf_add(out, table, length);
-    mem_free(table);
-}
-
-bool slice_plan_has_long_drive(const struct slice_plan *plan)
-{
-    return drive_is_long(plan->ivp.drive);
 }
 
 size_t slice_plan_drive_samples(const struct slice_plan *plan, size_t max, double *t, double *w)

@@ -15,15 +15,10 @@
 
 struct slice_plan;
 
-/* Takes milliseconds as a rule. Errors are ERR_JOB_REFUSED, with the path of the offending key.
- *
- * `table` may be NULL. Otherwise it is the result of slice_plan_encode_drive on another machine,
- * and replaces the drive so that both machines compute the same bits. A table that is damaged, or
- * differs from this machine's drive by more than its error, gives ERR_OTHER. */
-int slice_plan_create(const struct sweep_spec *wanted, const struct drive_table *table,
-                      struct slice_plan **out, struct err *err);
+/* Takes milliseconds as a rule. Errors are ERR_JOB_REFUSED, with the path of the offending key. */
+int slice_plan_create(const struct sweep_spec *wanted, struct slice_plan **out, struct err *err);
 
-/* The same without a table. It refuses a span that is too long without an unstated period. */
+/* The same, but it refuses a span that is too long without an unstated period. */
 int slice_plan_create_whole(const struct sweep_spec *wanted, struct slice_plan **out,
                             struct err *err);
 
@@ -32,8 +27,8 @@ int slice_plan_create_whole(const struct sweep_spec *wanted, struct slice_plan *
  * boundaries, so the caller must solve the `limited` points of a shortcut again without it.
  * Conversely, a short span is integrated in full although the job states a period; that is no
  * shortcut. */
-int slice_plan_create_shortcut(const struct sweep_spec *wanted, const struct drive_table *table,
-                               struct slice_plan **out, struct err *err);
+int slice_plan_create_shortcut(const struct sweep_spec *wanted, struct slice_plan **out,
+                               struct err *err);
 bool slice_plan_is_shortcut(const struct slice_plan *plan);
 
 /* Whether the shortcut is the period of a nonlinear background. The error of such a background
@@ -41,12 +36,6 @@ bool slice_plan_is_shortcut(const struct slice_plan *plan);
 bool slice_plan_has_orbit(const struct slice_plan *plan);
 
 void slice_plan_destroy(struct slice_plan *plan);
-
-/* Appends the drive table: little-endian, a few kilobytes. */
-void slice_plan_encode_drive(const struct slice_plan *plan, struct buf *out);
-
-/* Whether that table would take megabytes. */
-bool slice_plan_has_long_drive(const struct slice_plan *plan);
 
 /* Writes up to `max` samples (t, w) of the drive: its knots if it has any, else equidistant ones.
  * Returns their number. */

@@ -139,7 +139,7 @@ static struct result solve_once(const struct job *job, struct arrays *to)
     struct err err;
     double start = now_ns();
     problem_init(&p, job, NULL, &err);
-    if (slice_plan_create(&p.spec, NULL, &sweep, &err) != 0) {
+    if (slice_plan_create(&p.spec, &sweep, &err) != 0) {
         fprintf(stderr, "sweep_bench: %s: %s\n", err.path, err.text);
         exit(1);
     }

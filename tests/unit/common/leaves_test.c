@@ -40,7 +40,7 @@ static void begin(struct bench *b, const char *text)
     if (job_parse(text, strlen(text), NULL, &b->job, &err) != 0)
         fail_msg("%s: %s", err.path, err.text);
     assert_int_equal(problem_init(&b->problem, b->job, NULL, &err), 0);
-    assert_int_equal(slice_plan_create(&b->problem.spec, NULL, &b->sweep, &err), 0);
+    assert_int_equal(slice_plan_create(&b->problem.spec, &b->sweep, &err), 0);
     assert_true(b->job->output_count <= FIELDS);
     for (int i = 0; i < 2; i++) {
         for (size_t k = 0; k < FIELDS; k++) {

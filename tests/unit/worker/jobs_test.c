@@ -108,7 +108,7 @@ static void the_first_worker_puts_the_table(void **state)
     assert_int_equal(jobs_deadline(b->jobs), 10 + JOBS_AGAIN_MS);
     expect_nothing(b, 9 + JOBS_AGAIN_MS);
     expect(b, 10 + JOBS_AGAIN_MS, JOBS_PUT_TABLE);     /* unanswered */
-    give_table(b, job_solver_table(b->action.solver)); /* its own bytes: no adoption */
+    give_table(b, job_solver_table(b->action.solver));
     expect(b, 1011, JOBS_READY);
     expect_nothing(b, 99999);
     assert_int_equal(jobs_deadline(b->jobs), INT64_MAX);
@@ -117,35 +117,14 @@ static void the_first_worker_puts_the_table(void **state)
     expect(b, 1012, JOBS_READY);
 }
 
-static void a_later_worker_adopts_the_table(void **state)
+static void a_later_worker_sends_no_table(void **state)
 {
     struct bench *b = *state;
-    struct err err;
     begin(b);
+    jobs_table_part(b->jobs, &(struct jobs_part){.job = JOB, .total = 4});
     build(b, 0);
-    struct job_solver *solver = b->action.solver;
-    struct buf table = {0};
-    buf_add(&table, job_solver_table(solver)->data, job_solver_table(solver)->len);
-    table.data[4] ^= 1; /* a sample; only workers' segments matter */
-    for (size_t at = 0, n; at < table.len; at += n) {
-        n = table.len - at < 5000 ? table.len - at : 5000;
-        struct jobs_part part = slice(&table, (uint32_t)at, n);
-        if (at > 0) {
-            expect(b, 1, JOBS_ASK_TABLE);
-            assert_int_equal(b->action.offset, at);
-        }
-        jobs_table_part(b->jobs, &part);
-    }
-    expect(b, 1, JOBS_ADOPT);
-    assert_int_equal(b->action.table.len, table.len);
-    assert_int_equal(job_solver_adopt(solver, b->action.table.data, b->action.table.len, &err), 0);
-    assert_int_not_equal(job_solver_adopt(solver, b->action.table.data, 3, &err), 0);
-    assert_int_not_equal(job_solver_adopt(solver, "\377\377\377\377", 4, &err), 0);
-    buf_fini(&b->action.table);
-    assert_null(jobs_solver(b->jobs, JOB));
-    jobs_adopted(b->jobs, solver, NULL);
-    expect(b, 1, JOBS_READY);
-    buf_fini(&table);
+    expect(b, 0, JOBS_READY);
+    expect_nothing(b, 99999);
 }
 
 static void questions_are_repeated_from_where_they_are(void **state)
@@ -249,7 +228,7 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(the_first_worker_puts_the_table),
-        TEST(a_later_worker_adopts_the_table),
+        TEST(a_later_worker_sends_no_table),
         TEST(questions_are_repeated_from_where_they_are),
         TEST(a_failure_is_told_for_each_lease),
         TEST(a_job_that_is_gone_may_come_again),

@@ -278,46 +278,6 @@ static void a_broker_of_another_version(void **state)
     assert_int_equal(await_end(b), ERR_VERSION);
 }
 
-static void lease_and_take_table(struct bench *b, struct buf *table)
-{
-    expect(b, WIRE_HELLO);
-    welcome(b, store, wide);
-    lease(b, 0, 1, token);
-    serve_job(b);
-    say(b, &(struct wire_msg){.type = WIRE_TABLE_PART, .part = {JOB, 0, 0, {"", 0}}});
-    take_table(b, table);
-}
-
-static void a_table_that_does_not_fit_is_ignored(void **state)
-{
-    struct bench *b = *state;
-    struct buf table = {0};
-    struct answer a;
-    lease_and_take_table(b, &table);
-    for (size_t i = table.len / 2; i < table.len; i++) /* past the samples: segments */
-        table.data[i] ^= 0x55;
-    part(b, WIRE_TABLE_PART, &table, 0, WIRE_PART_MAX);
-    buf_fini(&table);
-    collect(b, &a, 1);
-    check_answer(b, 0, &a);
-    forget(&a);
-}
-
-static void a_truncated_table_is_an_alarm(void **state)
-{
-    struct bench *b = *state;
-    struct buf table = {0};
-    lease_and_take_table(b, &table);
-    table.len = 8;
-    part(b, WIRE_TABLE_PART, &table, 0, WIRE_PART_MAX);
-    buf_fini(&table);
-    expect(b, WIRE_JOB_FAIL);
-    assert_int_equal(b->msg.job_fail.job, JOB);
-    assert_int_equal(b->msg.job_fail.code, ERR_OTHER);
-    lease(b, 0, 1, token); /* leased again: it says so again */
-    expect(b, WIRE_JOB_FAIL);
-}
-
 static void a_job_that_cannot_be_built(void **state)
 {
     struct bench *b = *state;
@@ -394,8 +354,6 @@ int main(void)
         SLOW_TEST(a_pause_is_obeyed),
         TEST(refused_for_a_while_and_for_good),
         TEST(a_broker_of_another_version),
-        TEST(a_table_that_does_not_fit_is_ignored),
-        TEST(a_truncated_table_is_an_alarm),
         TEST(a_job_that_cannot_be_built),
         TEST(questions_are_repeated),
         TEST(a_piece_is_some_points_of_a_tile),

@@ -107,8 +107,6 @@ static void finish(struct bench *b, size_t n)
             continue;
         if (t->kind == TASK_BUILD)
             t->failed = job_solver_build(t->solver, &t->err);
-        else if (t->kind == TASK_ADOPT)
-            t->failed = job_solver_adopt(t->solver, t->table.data, t->table.len, &t->err);
         else {
             memset(tile_result_field(t->result, 0), 0, t->count * sizeof(double));
             memset(tile_result_errors(t->result, 0), 0, t->count * sizeof(float));
@@ -185,8 +183,6 @@ static void work(struct bench *b, uint32_t tiles, uint32_t count)
     m.part.total = (uint32_t)b->table.len;
     m.part.data = (struct wire_span){b->table.data, b->table.len};
     say(b, &m);
-    session_tick(b->session, b->now_ms);
-    finish(b, b->pool.count && b->pool.out[0]->kind == TASK_ADOPT);
     session_tick(b->session, b->now_ms);
     assert_int_equal(b->pool.count, tiles);
     assert_int_equal(b->pool.out[0]->kind, TASK_SOLVE);

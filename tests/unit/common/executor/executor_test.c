@@ -132,7 +132,7 @@ static int set_up_slice(void *job, struct err *err)
 {
     static const double at[JOB_AXES_MAX];
     struct slice *slice;
-    return slice_create(job, at, NULL, NULL, &slice, err);
+    return slice_create(job, at, NULL, &slice, err);
 }
 
 /* A periodic drive is repeated for the Taylor reducer only as far as a point can get. */

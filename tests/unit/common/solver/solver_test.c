@@ -435,7 +435,7 @@ static void refused(const struct solver_job *j, const char *path)
 {
     struct slice_plan *s;
     struct err err;
-    assert_int_equal(text_plan_create(&j->spec, NULL, &s, &err), -1);
+    assert_int_equal(text_plan_create(&j->spec, &s, &err), -1);
     assert_int_equal(err.code, ERR_JOB_REFUSED);
     assert_string_equal(err.path, path);
     assert_true(err.text[0] != '\0');

@@ -229,35 +229,10 @@ static void poles_have_errors_in_any_unit(void **state)
     }
 }
 
-/* The table of a machine whose libm rounds otherwise, over a long time. */
-static void backgrounds_travel(void **state)
-{
-    static const char *const rates[] = {"-s", "y"};
-    struct solver_job here, there;
-    double times[2][2];
-    struct err err;
-    size_t len;
-    (void)state;
-    start_beside_cosine(&here, rates, "y^2 + s^2", times[0], 200);
-    start_beside_cosine(&there, rates, "y^2 + s^2", times[1], 200);
-    struct curve *u = &there.sweep->ivp.drive->u;
-    for (size_t i = 0; i < u->coef_count; i += 3)
-        u->coef[i] = nextafter(u->coef[i], 9);
-    unsigned char *table = job_encode_drive(&there, &len);
-    assert_int_equal(job_adopt_drive(&here, table, len, &err), 0);
-    job_solve_with(&here, isa_default());
-    job_solve_with(&there, isa_default());
-    job_check_apart(&here, &there, 0, 0);
-    free(table);
-    job_fini(&here);
-    job_fini(&there);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(backgrounds_may_be_fast),
                                        cmocka_unit_test(poles_have_errors_in_any_unit),
-                                       cmocka_unit_test(backgrounds_travel),
                                        cmocka_unit_test(turns_are_those_of_the_whole_course),
                                        cmocka_unit_test(turns_suffice_for_an_ion_trap),
                                        cmocka_unit_test(turns_suffice_for_a_long_span),

@@ -422,103 +422,6 @@ static void test_spike_between_knots(void **state)
     job_fini(&knots);
 }
 
-/* A job of each kind whose drive libm has a hand in. */
-static void travelling_job(struct solver_job *j, enum sweep_interpolation kind)
-{
-    job_init(j, 0, 4, 4, -2, 7, 33);
-    j->spec.f = "1 + 0.3*cos(1.7*t)";
-    j->spec.y_to = 20;
-    j->spec.y_start[0] = 1;
-    j->spec.w = "y";
-    j->spec.u = "0.1*sin(t)";
-    j->spec.interpolation = kind;
-    j->spec.knots = 300;
-}
-
-/* The bytes of another machine: the last bit of some numbers differs. */
-static void flip_low_bits(struct solver_job *other)
-{
-    struct drive *d = other->sweep->ivp.drive;
-    if (d->knot_count != 0)
-        for (size_t i = 0; i < d->knot_count; i += 3)
-            d->knot_w[i] = nextafter(d->knot_w[i], 9);
-    for (size_t i = 0; i < d->w.count; i += 2) /* they were measured with another w */
-        d->w.segments[i].error = (double)nextafterf((float)d->w.segments[i].error, 9);
-    for (size_t i = 0; i < d->w.coef_count; i += 3)
-        d->w.coef[i] = nextafter(d->w.coef[i], 9);
-    for (size_t i = 0; i < d->u.coef_count; i += 3)
-        d->u.coef[i] = nextafter(d->u.coef[i], 9);
-}
-
-static void test_adopt(void **state)
-{
-    (void)state;
-    static const enum sweep_interpolation kinds[] = {SWEEP_EXACT, SWEEP_CSPLINE};
-    for (int k = 0; k < 2; k++) {
-        struct solver_job one, two;
-        struct err err;
-        size_t len, again;
-        travelling_job(&one, kinds[k]);
-        travelling_job(&two, kinds[k]);
-        job_create(&one);
-        job_create(&two);
-        flip_low_bits(&two);
-        unsigned char *table = job_encode_drive(&two, &len);
-        assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
-        unsigned char *same = job_encode_drive(&one, &again);
-        assert_int_equal(len, again);
-        assert_memory_equal(table, same, len);
-        /* What is solved is what was adopted: a third that adopts it gives the same bits, and the
-         * machine that made the table gets there by adopting its own. */
-        struct solver_job three;
-        travelling_job(&three, kinds[k]);
-        job_create(&three);
-        assert_int_equal(job_adopt_drive(&three, same, len, &err), 0);
-        job_solve_with(&one, isa_default());
-        job_solve_with(&three, ISA_PORTABLE);
-        assert_memory_equal(one.field[0], three.field[0], 4 * 33 * sizeof(double));
-        assert_memory_equal(one.error[0], three.error[0], 4 * 33 * sizeof(float));
-        free(table);
-        free(same);
-        job_fini(&one);
-        job_fini(&two);
-        job_fini(&three);
-    }
-}
-
-static void test_adopt_refuses(void **state)
-{
-    (void)state;
-    static const enum sweep_interpolation kinds[] = {SWEEP_EXACT, SWEEP_CSPLINE};
-    for (int k = 0; k < 2; k++) {
-        struct solver_job one, two;
-        struct err err;
-        size_t len, other_len;
-        travelling_job(&one, kinds[k]);
-        travelling_job(&two, kinds[k]);
-        two.spec.w = "y + 1e-9";
-        job_create(&one);
-        job_create(&two);
-        unsigned char *table = job_encode_drive(&one, &len);
-        unsigned char *other = job_encode_drive(&two, &other_len);
-        assert_int_equal(job_adopt_drive(&one, other, other_len, &err), -1);
-        assert_non_null(strstr(err.text, "w at t = "));
-        /* Damaged in any byte, or cut anywhere: refused or harmless, never believed blindly. */
-        for (size_t i = 0; i < len; i += (size_t)setting("DAMAGE_STRIDE", 7)) {
-            assert_int_equal(job_adopt_drive(&one, table, i, &err), -1);
-            table[i] ^= 0x40;
-            (void)job_adopt_drive(&one, table, len, &err);
-            table[i] ^= 0x40;
-        }
-        assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
-        job_solve_with(&one, isa_default());
-        free(table);
-        free(other);
-        job_fini(&one);
-        job_fini(&two);
-    }
-}
-
 /* What no integral goes across is refused with its time; 1/sqrt(|t - 5|) has one. */
 static void test_poles(void **state)
 {
@@ -534,68 +437,10 @@ static void test_poles(void **state)
         j.spec.y_to = 12;
         j.spec.y_start[0] = 1;
         j.spec.w = poles[i].w;
-        assert_int_equal(text_plan_create(&j.spec, NULL, &j.sweep, &err), -1);
+        assert_int_equal(text_plan_create(&j.spec, &j.sweep, &err), -1);
         assert_int_equal(err.code, ERR_JOB_REFUSED);
         assert_non_null(strstr(err.text, "t = 5"));
         job_fini(&j);
-    }
-}
-
-/* A job that was begun where kinks went unseen, or a force was no curve, goes on with the drive as
- * it is. */
-static void adopt_blind(const char *force)
-{
-    struct solver_job one, two;
-    struct err err;
-    size_t len, own_len;
-    travelling_job(&one, SWEEP_EXACT);
-    travelling_job(&two, SWEEP_EXACT);
-    one.spec.force[FORCE_ALONE] = force;
-    two.spec.w = "y + 1e-9";
-    job_create(&one);
-    job_create(&two);
-    unsigned char *own = job_encode_drive(&one, &own_len);
-    unsigned char *table = job_encode_drive(&two, &len);
-    table[4] = 2; /* the version */
-    assert_int_equal(job_adopt_drive(&one, table, len, &err), 0);
-    free(table);
-    table = job_encode_drive(&one, &len);
-    assert_int_equal(len, own_len);
-    assert_memory_equal(table, own, len);
-    free(table);
-    free(own);
-    job_fini(&one);
-    job_fini(&two);
-}
-
-static void test_adopt_blind(void **state)
-{
-    (void)state;
-    adopt_blind(NULL);
-    adopt_blind("cos(t)");
-}
-
-/* A force travels as w does. */
-static void test_adopt_force(void **state)
-{
-    static const char *const forces[] = {"cos(t)", "cos(t + 1e-16)", "cos(t + 1e-9)"};
-    struct err err;
-    (void)state;
-    for (int i = 0; i < 3; i++) {
-        struct solver_job one, two;
-        size_t len;
-        travelling_job(&one, SWEEP_EXACT);
-        travelling_job(&two, SWEEP_EXACT);
-        one.spec.force[FORCE_BY_Q] = forces[0];
-        two.spec.force[FORCE_BY_Q] = forces[i];
-        job_create(&one);
-        job_create(&two);
-        unsigned char *table = job_encode_drive(&two, &len);
-        assert_int_equal(job_adopt_drive(&one, table, len, &err), i < 2 ? 0 : -1);
-        assert_true(i < 2 || strstr(err.text, "the forcing term"));
-        free(table);
-        job_fini(&one);
-        job_fini(&two);
     }
 }
 
@@ -606,8 +451,6 @@ int main(void)
         cmocka_unit_test(test_table),       cmocka_unit_test(test_long_source),
         cmocka_unit_test(test_samples),     cmocka_unit_test(test_spikes),
         cmocka_unit_test(test_spike_of_f),  cmocka_unit_test(test_ends),
-        cmocka_unit_test(test_adopt),       cmocka_unit_test(test_adopt_refuses),
-        cmocka_unit_test(test_adopt_blind), cmocka_unit_test(test_adopt_force),
         cmocka_unit_test(test_poles),       cmocka_unit_test(test_spike_between_knots),
         cmocka_unit_test(test_rough_table), cmocka_unit_test(test_square_wave),
     };

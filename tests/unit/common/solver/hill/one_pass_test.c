@@ -306,28 +306,6 @@ static void test_a_long_span_takes_little_memory(void **state)
     job_fini(&j);
 }
 
-/* Release 0.2.0 stored the table once for every 64 times, each copy preceded by its length. */
-static void test_a_drive_table_of_0_2_0_is_read(void **state)
-{
-    (void)state;
-    struct solver_job j;
-    struct buf stored = {0};
-    struct err err;
-    size_t length;
-    init(&j, &kinds[0]);
-    job_create(&j);
-    unsigned char *table = job_encode_drive(&j, &length);
-    for (int copy = 0; copy < 4; copy++) {
-        buf_add(&stored, &(uint32_t){(uint32_t)length}, sizeof(uint32_t));
-        buf_add(&stored, table, length);
-    }
-    assert_int_equal(job_adopt_drive(&j, stored.data, stored.len, &err), 0);
-    assert_int_equal(job_adopt_drive(&j, stored.data, length, &err), -1);
-    mem_free(table);
-    buf_fini(&stored);
-    job_fini(&j);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,7 +316,6 @@ int main(void)
         cmocka_unit_test(test_the_longest_series),
         cmocka_unit_test(test_a_long_series_takes_little_memory),
         cmocka_unit_test(test_a_long_span_takes_little_memory),
-        cmocka_unit_test(test_a_drive_table_of_0_2_0_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,7 +57,7 @@ static void test_what_repeats_itself(void **state)
         j.spec.times = times;
         j.spec.time_count = 2;
         j.outputs[0].text = "z(1)";
-        int rc = text_plan_create(&j.spec, NULL, &j.sweep, &err);
+        int rc = text_plan_create(&j.spec, &j.sweep, &err);
         if ((rc == 0) != (periods[i].says == NULL) ||
             (rc != 0 && (strstr(err.text, periods[i].says) == NULL ||
                          strcmp(err.path, "w.period") != 0 || err.code != ERR_JOB_REFUSED)))
@@ -88,7 +88,7 @@ static void test_tables_that_repeat_themselves(void **state)
         j.spec.w_to = 10;
         j.spec.interpolation = SWEEP_CSPLINE;
         j.spec.period = wrong ? 3.0 : M_PI;
-        assert_int_equal(text_plan_create(&j.spec, NULL, &j.sweep, &err), -wrong);
+        assert_int_equal(text_plan_create(&j.spec, &j.sweep, &err), -wrong);
         if (wrong)
             j.sweep = NULL;
         free(t);

@@ -74,7 +74,7 @@ static void check_table(const char *name, const struct truth *truth, double tole
     assert_int_equal(job_parse(text, (size_t)len, NULL, &job, &err), 0);
     assert_int_equal(problem_init(&p, job, NULL, &err), 0);
     p.spec.method = SWEEP_PHASE;
-    assert_int_equal(slice_plan_create(&p.spec, NULL, &sweep, &err), 0);
+    assert_int_equal(slice_plan_create(&p.spec, &sweep, &err), 0);
     struct solver *solver = solver_create(sweep, isa_default());
     for (size_t n = 0; n < truth->count; n++) {
         const struct truth_row *r = &truth->row[n];

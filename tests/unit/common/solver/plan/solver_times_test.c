@@ -162,23 +162,6 @@ static void test_a_late_time_may_fail(void **state)
     job_fini(&j);
 }
 
-static void test_a_truncated_table_is_refused(void **state)
-{
-    (void)state;
-    struct solver_job j;
-    struct err err;
-    size_t len;
-    job_init(&j, 0, 4, SIDE, -2, 7, SIDE);
-    j.outputs[0].text = "z";
-    job_create(&j);
-    unsigned char *table = job_encode_drive(&j, &len);
-    assert_int_equal(job_adopt_drive(&j, table, len, &err), 0);
-    assert_int_equal(job_adopt_drive(&j, table, len - 1, &err), -1);
-    assert_int_equal(job_adopt_drive(&j, table, 2, &err), -1);
-    free(table);
-    job_fini(&j);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,7 +169,6 @@ int main(void)
         cmocka_unit_test(test_a_long_series_reports_progress),
         cmocka_unit_test(test_a_drive_repeats_itself),
         cmocka_unit_test(test_a_late_time_may_fail),
-        cmocka_unit_test(test_a_truncated_table_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -430,11 +430,11 @@ static void test_refusals(void **state)
     struct err err;
     job_init(&j, 0, 1, 2, 0, 1, 2);
     j.spec.ddz = "-y";
-    assert_int_equal(text_plan_create(&j.spec, NULL, &s, &err), -1);
+    assert_int_equal(text_plan_create(&j.spec, &s, &err), -1);
     assert_string_equal(err.path, "z.ddz");
     j.spec.ddz = "-z";
     j.outputs[0].text = "z1(3)";
-    assert_int_equal(text_plan_create(&j.spec, NULL, &s, &err), -1);
+    assert_int_equal(text_plan_create(&j.spec, &s, &err), -1);
     assert_string_equal(err.path, "output");
     job_fini(&j);
 }
