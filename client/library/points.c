@@ -74,7 +74,7 @@ static int solve_pieces(struct request *r, struct executor *e, unsigned thread, 
     struct point_set piece;
     size_t total;
     while (take_piece(r, &piece, &total)) {
-        struct progress progress = {tally_yield, &counter, 0};
+        struct progress progress = {.yield = tally_yield, .arg = &counter};
         if (solve_piece(r, e, &piece, total, &progress, err) != 0)
             return -1;
         tally_end(&counter, point_set_index(&piece, 0), piece.count, e->reason);

@@ -37,8 +37,8 @@ static int solve_piece(struct worker *w, size_t piece, struct err *err)
                          width * column / s->columns, width * (column + 1) / s->columns};
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (executor_block(w->executor, &b, &to, NULL, &(struct progress){tally_yield, &w->piece, 0},
-                       err) != 0)
+    if (executor_block(w->executor, &b, &to, NULL,
+                       &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
         arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);

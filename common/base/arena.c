@@ -236,7 +236,7 @@ void arena_cleanup_pop(struct arena_cleanup *cleanup)
 
 void cancel_begin(struct cancel_scope *scope, bool (*requested)(void *arg), void *arg)
 {
-    *scope = (struct cancel_scope){requested, arg, thread.scope, thread.guard, NULL, 0};
+    *scope = (struct cancel_scope){requested, arg, thread.scope, thread.guard, NULL};
     thread.scope = scope;
     thread.guard = NULL;
 }
@@ -252,12 +252,6 @@ void cancel_poll(void)
     const struct cancel_scope *scope = thread.scope;
     if (thread.guard && scope && scope->requested && scope->requested(scope->arg))
         unwind(ERR_CANCELLED);
-}
-
-void cancel_note_milestone(void)
-{
-    if (thread.scope)
-        thread.scope->milestones++;
 }
 
 void cancel_interrupt(void)

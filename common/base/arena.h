@@ -65,7 +65,6 @@ struct cancel_scope {
     /* Optional, set after cancel_begin: false refuses a block as if memory had run out. held_bytes
      * is the size of the arenas of all enclosing guards. */
     bool (*may_allocate)(void *arg, size_t held_bytes, size_t more_bytes);
-    size_t milestones; /* calls of cancel_note_milestone so far */
 };
 
 void cancel_begin(struct cancel_scope *scope, bool (*requested)(void *arg), void *arg);
@@ -74,10 +73,6 @@ void cancel_end(struct cancel_scope *scope);
 /* Unwinds with ERR_CANCELLED if cancellation is requested. Every loop whose length depends on the
  * job calls it, at intervals between some microseconds and some milliseconds. */
 void cancel_poll(void);
-
-/* Tells the scope's owner that a trajectory is complete which is not one of the job's points, such
- * as a node of an interpolation. Work that passes milestones is not stuck. */
-void cancel_note_milestone(void);
 
 /* Unwinds with ERR_CANCELLED from a signal handler, for a loop that fails to poll. The interrupted
  * code must not be in the C library. Does nothing outside a guard or inside this module. */

@@ -27,7 +27,7 @@ static const struct model *plan_model(struct executor *e)
     return executor_find_model(e)->model;
 }
 
-static const struct progress polling = {executor_poll, NULL, 0};
+static const struct progress polling = {.yield = executor_poll};
 
 static void load_point(struct point_table *t, const double *coordinates)
 {

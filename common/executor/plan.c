@@ -118,7 +118,7 @@ static bool solves_corners(const struct plan *plan)
     arrays_init(&out, job, 1, false);
     for (size_t i = 0; is_solved && i < (job_points(job) > 1 ? 2 : 1); i++)
         is_solved = executor_block(&e, &corner[i], &out, NULL,
-                                   &(struct progress){executor_poll, NULL, 0}, &err) == 0 &&
+                                   &(struct progress){.yield = executor_poll}, &err) == 0 &&
                     (out.status[0] == POINT_DONE || out.status[0] == POINT_LIMITED);
     arrays_fini(&out);
     executor_fini(&e);

@@ -154,7 +154,7 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole, 
     s->sample_end_ns = end_ns;
     s->try_points = 0;
     bool solved = executor_block(&s->executor, b, &out, tile_result_leaves(result),
-                                 &(struct progress){on_yield, s, 0}, &err) == 0;
+                                 &(struct progress){.yield = on_yield, .arg = s}, &err) == 0;
     note_cost(s, solved ? points : s->try_points, s->clock.cpu_ns() - start);
     if (solved) {
         s->points += points;
@@ -265,7 +265,8 @@ static void time_scattered_points(struct estimate *s)
     int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
     s->try_points = 0;
-    if (executor_points(&s->executor, &points, &out, &(struct progress){on_yield, s, 0}, &err) == 0)
+    if (executor_points(&s->executor, &points, &out,
+                        &(struct progress){.yield = on_yield, .arg = s}, &err) == 0)
         s->try_points = count;
     const double ns = (double)(s->clock.cpu_ns() - start);
     if (s->try_points >= POINTS_MIN)
@@ -283,7 +284,7 @@ static double prepare_slices(struct estimate *s)
     struct err err;
     int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = start + (int64_t)BUDGET_MS * CLOCK_MS_NS;
-    executor_prepare_slices(&s->executor, &(struct progress){on_yield, s, 0}, &err);
+    executor_prepare_slices(&s->executor, &(struct progress){.yield = on_yield, .arg = s}, &err);
     return (double)(s->clock.cpu_ns() - start) * 1e-6;
 }
 

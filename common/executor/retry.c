@@ -83,7 +83,7 @@ static int solve_again(struct executor *e, const struct solved_points *s, const 
 {
     const struct job *job = e->plan->job;
     const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
-    struct progress waiting = {yield_without_progress, progress, 0};
+    struct progress waiting = {.yield = yield_without_progress, .arg = progress};
     struct arrays again;
     int failed = 0;
     arrays_init(&again, job, f->count, s->out->error[0] != NULL);
@@ -274,7 +274,7 @@ static int keep_solved_points(struct executor *e, const struct failures *f, bool
                               const struct arrays *out, struct progress *progress)
 {
     const struct point_set points = {(const double *const *)f->coordinate, NULL, 0, f->count};
-    struct progress waiting = {yield_without_progress, progress, 0};
+    struct progress waiting = {.yield = yield_without_progress, .arg = progress};
     char reason[sizeof e->reason];
     struct arrays again;
     struct err err;

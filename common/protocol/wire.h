@@ -87,7 +87,7 @@ struct wire_holding {
 struct wire_progress {
     struct token token;
     uint32_t points_done;
-    uint32_t milestones; /* of the running tasks: auxiliary trajectories, modulo 2^32 */
+    uint32_t milestones; /* changes while the solvers of the running tasks advance */
     uint32_t cpu_ms;
 };
 

@@ -230,6 +230,9 @@ static int solve_point(struct integration *w, const struct progress *progress)
                 return 0;
             }
             cancel_poll();
+            if (progress->partial != NULL)
+                *progress->partial =
+                    (d->distance - fabs(d->t - w->t)) / w->demand[w->demand_count - 1].distance;
             if (progress->yield != NULL &&
                 progress->yield(progress->arg, progress->done + w->point) != 0)
                 return -1;

@@ -54,7 +54,8 @@ static int solve(struct job_solver *solver, struct slices *s)
             uint32_t points = (uint32_t)job_tile_points(job_solver_job(solver), tile);
             struct tile_result *result = tile_result_create(job_solver_job(solver), points);
             s->last_s = now_s();
-            if (job_solver_solve(solver, 0, tile, 0, points, result, note, s) == 0) {
+            if (job_solver_solve(solver, 0, tile, 0, points, result,
+                                 (struct progress){.yield = note, .arg = s}) == 0) {
                 note(s, points);
                 tile_result_code(result, 0);
                 note(s, points);

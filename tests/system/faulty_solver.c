@@ -54,11 +54,11 @@ int faulty_build(struct job_solver *s, struct err *err)
 }
 
 int faulty_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
-                 uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg)
+                 uint32_t count, struct tile_result *out, struct progress progress)
 {
     struct err err;
     if (run_phase(s, "-solve", &err) == 0)
-        return real_solve(s, thread, tile, first, count, out, yield, arg);
+        return real_solve(s, thread, tile, first, count, out, progress);
     return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
 }
 

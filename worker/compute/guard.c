@@ -158,11 +158,6 @@ void guard_note_progress(void)
     guard.stalled_ms = guard.overdue_ms = 0;
 }
 
-size_t guard_count_milestones(void)
-{
-    return guard.scope.milestones;
-}
-
 int guard_explain_memory(struct err *err)
 {
     err_set(err, ERR_NO_MEMORY, "the worker has run out of memory; its limit is %.0f MB",

@@ -27,9 +27,6 @@ int guard_run(void (*work)(void *arg), void *arg, const atomic_bool *cancel, str
 
 void guard_note_progress(void);
 
-/* The milestones (common/base/arena.h) that the work of the current guard_run has passed. */
-size_t guard_count_milestones(void);
-
 /* Sets the error of a job that has run out of memory; returns -1. */
 int guard_explain_memory(struct err *err);
 

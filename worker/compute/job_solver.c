@@ -113,12 +113,11 @@ const struct buf *job_solver_table(const struct job_solver *s)
 
 /* A piece that begins or ends within a row of its tile is up to three rectangles. */
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
-                     uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg)
+                     uint32_t count, struct tile_result *out, struct progress progress)
 {
     assert(thread < s->threads && tile_result_points(out) == count);
     const struct job_tile t = job_tile(s->job, tile);
     const struct arrays all = tile_result_arrays(out, s->job);
-    struct progress progress = {yield, arg, 0};
     struct err err;
     size_t width = t.column1 - t.column0;
     while (progress.done < count) {

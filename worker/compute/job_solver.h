@@ -37,6 +37,6 @@ enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
  * or the cancel scope) or JOB_SOLVER_NO_MEMORY. A result that may come as leaves is that of a whole
  * tile. */
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
-                     uint32_t count, struct tile_result *out, solver_yield_fn *yield, void *arg);
+                     uint32_t count, struct tile_result *out, struct progress progress);
 
 #endif

@@ -10,6 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "worker/compute/explain.h"
+#include "worker/compute/milestone.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "common/host/load.h"
@@ -17,6 +18,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
@@ -130,18 +132,22 @@ struct running {
     struct member *member;
     struct task *task;
     int64_t cpu_start_ns;
+    double partial; /* written by the solver; NaN: not since the last yield */
+    struct milestone_counter milestones;
 };
 
 static int on_yield(void *arg, size_t points_done)
 {
-    const struct running *s = arg;
+    struct running *s = arg;
     guard_note_progress();
+    milestone_note_yield(&s->milestones, points_done, s->partial);
+    s->partial = NAN;
     int64_t now = clock_now_ns();
     atomic_store_explicit(&s->task->points_done, points_done, memory_order_relaxed);
     if (now >= s->member->look_ns) {
         int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
         atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
-        atomic_store_explicit(&s->task->milestones, guard_count_milestones(), memory_order_relaxed);
+        atomic_store_explicit(&s->task->milestones, s->milestones.count, memory_order_relaxed);
         yield_core(s->member, s->task);
         keep_limit(s->member, s->task);
         s->member->look_ns = clock_now_ns() + LOOK_NS;
@@ -152,8 +158,9 @@ static int on_yield(void *arg, size_t points_done)
 static void solve_piece(struct running *s)
 {
     struct task *t = s->task;
-    t->failed = job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count,
-                                 t->result, on_yield, s);
+    t->failed =
+        job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count, t->result,
+                         (struct progress){.yield = on_yield, .arg = s, .partial = &s->partial});
     if (t->failed == JOB_SOLVER_NO_MEMORY)
         t->err.code = ERR_NO_MEMORY;
     if (t->failed)
@@ -180,7 +187,7 @@ static void perform_task(struct member *m, struct task *t)
     t->failed = -1;
     if (must_end(m, t))
         return;
-    struct running s = {m, t, clock_cpu_ns()};
+    struct running s = {.member = m, .task = t, .cpu_start_ns = clock_cpu_ns(), .partial = NAN};
     if (guard_run(call_solver, &s, &t->cancel, &t->err))
         t->failed = -1;
     else if (t->failed && t->err.code == ERR_NO_MEMORY)

@@ -102,23 +102,8 @@ void derived_work_fini(struct derived_work *w)
     *w = (struct derived_work){0};
 }
 
-struct relay {
-    const struct progress *outer;
-    size_t done; /* points of the derived model */
-};
-
-static int relay_progress(void *arg, size_t points_done)
-{
-    struct relay *r = arg;
-    if (points_done != r->done)
-        cancel_note_milestone();
-    r->done = points_done;
-    return r->outer->yield != NULL ? r->outer->yield(r->outer->arg, r->outer->done) : 0;
-}
-
 int derived_solve(struct derived_work *w, const struct progress *progress)
 {
-    const struct progress inner = {relay_progress, &(struct relay){progress, 0}, 0};
-    cancel_note_milestone();
+    const struct progress inner = progress_waiting(progress);
     return w->derived->problem.integrator->solve(w->workspace, &w->table, &inner);
 }

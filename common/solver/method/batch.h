@@ -24,6 +24,9 @@ struct progress {
     solver_yield_fn *yield; /* may be NULL */
     void *arg;
     size_t done; /* completed points of the batch */
+    /* May be NULL. Before it yields, an integrator stores here how far its unfinished points are:
+     * the sum of the integrated fractions of their time spans. */
+    double *partial;
 };
 
 #endif

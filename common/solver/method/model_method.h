@@ -57,7 +57,7 @@ static inline int progress_repeat(void *arg, size_t points_done)
  */
 static inline struct progress progress_waiting(const struct progress *progress)
 {
-    return (struct progress){progress_repeat, (void *)progress, 0};
+    return (struct progress){.yield = progress_repeat, .arg = (void *)progress};
 }
 
 #endif

@@ -103,7 +103,7 @@ static int solve_piece(struct piece *p, size_t number, const struct batch *batch
     for (size_t first = 0; first < batch->count;) {
         struct block row;
         const struct batch some = take_points(batch, first, &row);
-        struct progress own = {yield_for_batch, progress, 0};
+        struct progress own = {.yield = yield_for_batch, .arg = progress};
         progress->done = (number * batch->count + first) / p->ivp.pieces.count;
         if (p->method->solve(p->workspace, &some, &results, &own) != 0)
             return -1;

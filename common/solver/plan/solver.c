@@ -56,7 +56,7 @@ int solver_tile(struct solver *s, const struct block *b, const struct target *to
     return solve_batch(
         s, &batch,
         (struct results){.target = *to, .leaves = layout_is_strided(&to->layout) ? NULL : leaves},
-        (struct progress){yield, arg, 0});
+        (struct progress){.yield = yield, .arg = arg});
 }
 
 int solver_points(struct solver *s, size_t count, const double *q, const double *a,
@@ -65,7 +65,8 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 {
     const struct batch batch = {.count = count, .q = q, .a = a};
     const struct target to = {.fields = fields, .errors = errors, .status = status};
-    return solve_batch(s, &batch, (struct results){.target = to}, (struct progress){yield, arg, 0});
+    return solve_batch(s, &batch, (struct results){.target = to},
+                       (struct progress){.yield = yield, .arg = arg});
 }
 
 const char *solver_reason(const struct solver *s)

@@ -145,7 +145,7 @@ static struct integrator_workspace *solve_trial_points(const struct integrator *
         w->batch->q[i] = ivp->q_parameter.taken[at / ivp->a_count];
         w->batch->a[i] = ivp->a_parameter.taken[at % ivp->a_count];
     }
-    solve_batch(w, count, &(struct progress){stop_long_trial, &yields, 0});
+    solve_batch(w, count, &(struct progress){.yield = stop_long_trial, .arg = &yields});
     return w;
 }
 

@@ -94,7 +94,8 @@ static void compare_tile(struct job_solver *r, uint32_t tile, const struct chart
     uint32_t count = (uint32_t)((t.row1 - t.row0) * width),
              outputs = (uint32_t)c->layout->output_count;
     struct tile_result *p = tile_result_create(job_solver_job(r), count);
-    assert_int_equal(job_solver_solve(r, 0, tile, 0, count, p, never, NULL), 0);
+    assert_int_equal(job_solver_solve(r, 0, tile, 0, count, p, (struct progress){.yield = never}),
+                     0);
     for (size_t q = t.row0; q < t.row1; q++) {
         size_t at = (q - t.row0) * width, offset = q * columns + t.column0;
         for (uint32_t k = 0; k < outputs; k++) {

@@ -345,7 +345,8 @@ static inline void check_answer(struct bench *b, uint32_t tile, const struct ans
     assert_int_equal(job_solver_build(solver, &err), 0);
     uint32_t points = (uint32_t)job_tile_points(b->job, tile);
     struct tile_result *result = tile_result_create(b->job, points);
-    assert_int_equal(job_solver_solve(solver, 0, tile, 0, points, result, never, NULL), 0);
+    assert_int_equal(
+        job_solver_solve(solver, 0, tile, 0, points, result, (struct progress){.yield = never}), 0);
     assert_int_equal(a->total[0], points * 8);
     assert_memory_equal(a->bytes[0], tile_result_field(result, 0), points * 8);
     assert_memory_equal(a->bytes[1], tile_result_errors(result, 0), a->total[1]);

@@ -47,7 +47,8 @@ static struct tile_result *solve(struct job_solver *r, unsigned thread, uint32_t
                                  uint32_t first, uint32_t count)
 {
     struct tile_result *p = tile_result_create(job_solver_job(r), count);
-    assert_int_equal(job_solver_solve(r, thread, tile, first, count, p, never, NULL), 0);
+    assert_int_equal(
+        job_solver_solve(r, thread, tile, first, count, p, (struct progress){.yield = never}), 0);
     return p;
 }
 

@@ -1,5 +1,8 @@
 /* A worker tells the broker about work that precedes the first point of a tile. */
 #include "tests/unit/worker/fake_broker.h"
+#include "worker/compute/milestone.h"
+
+#include <math.h>
 
 /* A chart that is interpolated from hundreds of nodes. */
 static const char chart_text[] =
@@ -30,10 +33,32 @@ static void nodes_are_reported_as_milestones(void **state)
     }
 }
 
+/* Returns the milestones of 5,000 yields that follow as many others. */
+static uint64_t count_late_milestones(double partial, double step)
+{
+    struct milestone_counter counter = {0};
+    uint64_t early = 0;
+    for (int i = 0; i < 10000; i++) {
+        early = i == 5000 ? counter.count : early;
+        milestone_note_yield(&counter, 0, partial + i * step);
+    }
+    return counter.count - early;
+}
+
+static void only_a_constant_time_is_no_progress(void **state)
+{
+    (void)state;
+    assert_int_equal(count_late_milestones(0.5, 1e-12), 5000);
+    assert_int_equal(count_late_milestones(NAN, 0), 5000);
+    assert_int_equal(count_late_milestones(0.5, 0), 0);
+    assert_int_equal(count_late_milestones(0, 0), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(nodes_are_reported_as_milestones, setup_chart, teardown),
+        cmocka_unit_test(only_a_constant_time_is_no_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -88,9 +88,9 @@ static int solve_points(void *workspace, struct point_table *points,
         w->resting.system = w->resting_system = system_create(first->system->observers.model, true);
     struct system_work *second = find_integrator(&w->resting, w->isa, points->count - solved);
     second->is_selected = w->is_deferred;
-    return system_work_solve(
-        second, points,
-        &(struct progress){progress->yield, progress->arg, progress->done + solved});
+    struct progress rest = *progress;
+    rest.done += solved;
+    return system_work_solve(second, points, &rest);
 }
 
 /* ---- cost ---- */
@@ -140,7 +140,7 @@ static double predict_cost_ns(const void *shared)
     point_table_init(&points, m, values < 20000 ? TRIAL_POINTS : 1);
     point_table_reset(&points, points.capacity);
     choose_trial_points(s, &points);
-    system_work_solve(w, &points, &(struct progress){limit_trial, &yields, 0});
+    system_work_solve(w, &points, &(struct progress){.yield = limit_trial, .arg = &yields});
     double steps = w->lane_steps, finished = (double)w->finished_points;
     FOR_LANES (k, w->live) {
         steps += w->steps[k];

@@ -211,6 +211,14 @@ void system_work_select_lanes(struct system_work *w, uint32_t live)
     tape_select_lanes(w->program.tape, live);
 }
 
+static double sum_integrated_fractions(const struct system_work *w)
+{
+    double sum = 0;
+    FOR_LANES (k, w->live)
+        sum += fmin(fabs(w->program.time[k] - w->lane[k].initial_time) / w->span[k], 1);
+    return sum;
+}
+
 int system_work_solve(struct system_work *w, struct point_table *points,
                       const struct progress *progress)
 {
@@ -226,6 +234,8 @@ int system_work_solve(struct system_work *w, struct point_table *points,
     for (size_t left = interval; w->live != 0; left--) {
         if (left == 0) {
             cancel_poll();
+            if (progress->partial != NULL)
+                *progress->partial = sum_integrated_fractions(w);
             if (progress->yield != NULL &&
                 progress->yield(progress->arg, progress->done + w->finished_points) != 0)
                 return -1;

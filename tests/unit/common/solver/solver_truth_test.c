@@ -72,7 +72,9 @@ static void solve_table(struct solved *s, const struct truth *truth, double tole
     for (uint32_t t = 0; t < job_tile_count(s->job); t++) {
         uint32_t points = (uint32_t)job_tile_points(s->job, t);
         s->tile[t] = tile_result_create(s->job, points);
-        assert_int_equal(job_solver_solve(s->solver, 0, t, 0, points, s->tile[t], never, NULL), 0);
+        assert_int_equal(job_solver_solve(s->solver, 0, t, 0, points, s->tile[t],
+                                          (struct progress){.yield = never}),
+                         0);
     }
 }
 

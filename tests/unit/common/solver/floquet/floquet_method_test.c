@@ -44,7 +44,7 @@ static void check(const char *line, double truth)
         t.is_on_grid = true;
         t.grid_index[0] = SIDE * SIDE - 1;
         t.parameter[0][0] = t.parameter[1][0] = 1;
-        const struct progress progress = {stop_once, &countdown, 0};
+        const struct progress progress = {.yield = stop_once, .arg = &countdown};
         assert_int_equal(floquet_method.solve(workspace, &t, &progress), status);
     }
     const struct observed *o = &t.observed[m->observable_count - 1];
