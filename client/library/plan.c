@@ -1,6 +1,7 @@
 #include "client/library/internal.h"
 
 #include "client/library/entry.h"
+#include "client/library/plan.h"
 #include "common/base/buf.h"
 #include <stdlib.h>
 
@@ -36,7 +37,7 @@ static void fill_layout(struct hillsweep_plan *p)
 /* The text of a job, and what is read from it. */
 struct reading {
     const char *text, *folder;
-    size_t length;
+    size_t length, steps_max;
     struct job *job;
     double *times;
 };
@@ -46,6 +47,8 @@ static int read_job(void *arg, struct err *err)
     struct reading *r = arg;
     if (problem_read_plan(r->text, r->length, r->folder, &r->job, err) != 0)
         return -1;
+    if (r->steps_max != 0 && r->job->model != NULL)
+        r->job->model->steps_max = r->steps_max;
     if (r->job->series) {
         r->times = mem_alloc(job_times_count(r->job), sizeof(double));
         job_times_write(r->job, r->times);
@@ -66,12 +69,13 @@ static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct e
     return p->executors ? plan_create(p->job, NULL, &p->core, err) : arena_no_memory(err);
 }
 
-int hillsweep_plan_create(const char *job, size_t length, const char *folder,
-                          struct hillsweep_plan **plan, struct hillsweep_error *error)
+int plan_create_limited(const char *job, size_t length, const char *folder, size_t steps_max,
+                        struct hillsweep_plan **plan, struct hillsweep_error *error)
 {
     struct err err = {0};
     struct entry entry;
-    struct reading reading = {.text = job, .folder = folder, .length = length};
+    struct reading reading = {
+        .text = job, .folder = folder, .length = length, .steps_max = steps_max};
     entry_begin(&entry, NULL, NULL);
     struct hillsweep_plan *p = calloc(1, sizeof *p);
     int rc = p ? fill_plan(p, &reading, &err) : arena_no_memory(&err);
@@ -82,6 +86,12 @@ int hillsweep_plan_create(const char *job, size_t length, const char *folder,
     }
     *plan = p;
     return result_give(rc, &err, error);
+}
+
+int hillsweep_plan_create(const char *job, size_t length, const char *folder,
+                          struct hillsweep_plan **plan, struct hillsweep_error *error)
+{
+    return plan_create_limited(job, length, folder, 0, plan, error);
 }
 
 void hillsweep_plan_destroy(struct hillsweep_plan *plan)

@@ -1,6 +1,7 @@
 /* See core.h: plans, which solve into the memory of arrays. */
 #include "client/python/core.h"
 
+#include "client/library/plan.h"
 #include <string.h>
 
 enum { OUTPUTS_MAX = 64, PARAMETERS_MAX = 32, VARIABLES_MAX = 64 };
@@ -154,16 +155,16 @@ static PyObject *list_parameters(const struct hillsweep_layout *l)
 static PyObject *plan_new(PyTypeObject *type, PyObject *args, PyObject *kwargs)
 {
     const char *job, *folder = NULL;
-    Py_ssize_t length;
+    Py_ssize_t length, steps_max = 0;
     struct hillsweep_plan *plan;
     struct hillsweep_error error;
     int rc;
     (void)kwargs;
-    if (!PyArg_ParseTuple(args, "s#|z", &job, &length, &folder))
+    if (!PyArg_ParseTuple(args, "s#|zn", &job, &length, &folder, &steps_max))
         return NULL;
     struct listener listener;
     begin_call(&listener);
-    rc = hillsweep_plan_create(job, (size_t)length, folder, &plan, &error);
+    rc = plan_create_limited(job, (size_t)length, folder, (size_t)steps_max, &plan, &error);
     end_call(&listener);
     if (rc != 0)
         return raise_plan_error(&error);

@@ -183,7 +183,7 @@ static struct model_trajectory *derive(struct executor *e, const struct trajecto
     struct model_trajectory *d = mem_alloc(1, sizeof *d);
     struct model *m = d->model = model_copy(problem->model);
     drop_observables(m);
-    m->steps_max = 0;
+    m->steps_max = e->plan->job->model != NULL ? e->plan->job->model->steps_max : 0;
     complete_initial_conditions(m);
     d->span[0] = start;
     d->span[1] = r->t[r->count - 1];

@@ -33,12 +33,13 @@ class Source:
         self.has_end_time = False  # t= was a single number or expression
         self.options: dict[str, Any] = {}  # keywords for the caller; see _job.read
 
-    def create(self) -> Plan:
+    def create(self, steps_max: int = 0) -> Plan:
+        """The job's plan. A positive `steps_max` limits the steps of each point."""
         prepared, self.prepared = self.prepared, None
         if prepared is not None and prepared[0] == self.text:
             return prepared[1]
         with self.explaining():
-            return Plan(self.text, self.folder)
+            return Plan(self.text, self.folder, steps_max)
 
     def find_causes(self, outputs: int) -> str:
         """Name the possible causes of infinite errors in the outputs with these bits."""
