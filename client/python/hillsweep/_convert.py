@@ -11,7 +11,8 @@ import numbers
 import operator
 import os
 import re
-from collections.abc import Collection, Mapping
+import unicodedata
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 import numpy as np
@@ -21,8 +22,6 @@ from hillsweep._errors import JobTypeError, job_error, type_error
 from hillsweep._job_text import check_size
 
 _DEPTH_MAX = 16  # of nested lists and dictionaries: the job format's limit
-_SYMPY_NAMES = {"Abs": "abs", "E": "e", "Heaviside": "step", "Max": "max", "Min": "min"}
-_SYMPY_NAMES |= {"Mod": "mod", "ceiling": "ceil"}
 
 
 def is_symbolic(value: object) -> bool:
@@ -36,6 +35,8 @@ def is_function(value: object) -> bool:
 
 def is_array(value: Any) -> bool:
     """Whether the value is an ordered collection with at least one dimension."""
+    if type(value) in (list, tuple):  # a shortcut for loops
+        return True
     if isinstance(value, str | bytes | Mapping | set | frozenset):
         return False
     if hasattr(value, "__array__"):
@@ -61,7 +62,7 @@ def to_floats(path: str, value: Any) -> NDArray[np.float64]:
     try:
         is_iterable = is_array(value) and not hasattr(value, "__array__")
         array = np.asarray(list(value) if is_iterable else value)
-        if not np.iscomplexobj(array):
+        if array.dtype.kind != "c":
             if value is None:
                 raise TypeError
             floats = array.astype(np.float64, copy=False)
@@ -97,7 +98,9 @@ def _has_text(values: Any) -> bool:
 def _from_sympy(path: str, value: Any) -> float | str:
     if value.is_number:
         return float(to_finite_floats(path, complex(value)))
-    return re.sub(r"\w+", lambda word: _SYMPY_NAMES.get(word[0], word[0]), str(value))
+    from hillsweep._sympy import write_expression
+
+    return write_expression(path, value)
 
 
 def to_json(path: str, value: Any, depth: int = 0) -> Any:
@@ -181,6 +184,16 @@ def to_dict(path: str, value: object) -> dict[str, Any]:
     if not isinstance(value, Mapping):
         raise type_error(path, "a dictionary", value)
     return {str(key): x for key, x in value.items()}
+
+
+def respell(keywords: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]:
+    """The keywords, spelled as in `names`.
+
+    Python normalises identifiers (PEP 3131): the micro sign, for example, arrives as a Greek mu.
+    """
+    names = set(names)
+    spellings = {unicodedata.normalize("NFKC", x): x for x in sorted(names - keywords.keys())}
+    return {key if key in names else spellings.get(key, key): x for key, x in keywords.items()}
 
 
 def to_number(path: str, value: Any) -> float:

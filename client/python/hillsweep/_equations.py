@@ -7,7 +7,7 @@ import json
 import os
 import re
 from collections.abc import Mapping
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -16,6 +16,7 @@ from hillsweep._convert import (
     is_array,
     is_function,
     is_symbolic,
+    respell,
     to_dict,
     to_json,
     to_values,
@@ -31,8 +32,12 @@ from hillsweep._trace.sampling import Span
 from hillsweep._trace.text import format_number
 from hillsweep._writer import Writer, find_names
 
-# These are parameters instead if the equations use their names.
+if TYPE_CHECKING:
+    from hillsweep._sympy import Translator
+
 _BRACKET = re.compile(r"[][()]")
+_CONSTANTS = {"e": "sympy.E", "i": "sympy.I"}  # that a symbol of this name must not become
+# These are parameters instead if the equations use their names.
 _KEYS = ("name", "tolerance", "atol", "period", "solver", "errors", "tiles", "data", "events")
 _DATA_KEYS = {"interpolation": '"linear"', "breaks": "[...]", "columns": "[...]", "step": "0.01"}
 _RELEASED_KEYS = {"ddz": "equations", "z": "start and t", "w": "data", "y": "equations"}
@@ -91,7 +96,7 @@ class EquationsWriter(Writer):
     def __init__(self, job: dict[str, Any], source: Source, free: bool) -> None:
         super().__init__(job, source, free)
         self.function: RightHandSide | None = None
-        self.name_variable: Any = str  # converts a key of `start`
+        self.translator: Translator | None = None  # if the equations are SymPy's
         self.data: dict[str, Any] = {}  # the tabulated functions, as they were given
 
     def write(self, keywords: dict[str, Any], options: tuple[str, ...]) -> None:
@@ -101,7 +106,8 @@ class EquationsWriter(Writer):
                 self.grid[name] = to_values(f"grid.{name}", axis)
         keywords = to_dict("grid", keywords.pop("grid", {})) | keywords
         self._write_equations(keywords.pop("equations", self.job.get("equations")), keywords)
-        self._write_start(keywords.pop("start", None))
+        start = keywords.pop("start", None)
+        self._write_start(start)
         self._write_times(self.job, keywords.pop("t", None))
         self._write_output(keywords.pop("output", None))
         self.let = {name: _write_complex(f"let.{name}", x) for name, x in self.let.items()}
@@ -109,9 +115,13 @@ class EquationsWriter(Writer):
         for key in _KEYS:
             if key in keywords and key not in defined and (value := keywords.pop(key)) is not None:
                 self.job[key] = value
+        keywords = respell(keywords, defined)
         self.data = to_dict("data", self.job.pop("data", {})) | self._take_data(keywords)
         constants = self.function.take_constants(keywords) if self.function else {}
         self._write_names({key: _write_complex(key, x) for key, x in keywords.items()}, options)
+        if self.translator is not None:
+            self._check_symbols(self.translator)
+            self._check_initial_time(self.translator, start)
         if self.data:
             self.job["data"] = {name: self._convert_data(name, x) for name, x in self.data.items()}
         if self.function is not None:
@@ -181,14 +191,15 @@ class EquationsWriter(Writer):
         if any(map(is_symbolic, elements)):
             from hillsweep._sympy import Translator
 
-            translator = Translator(elements)
-            equations, self.name_variable = translator.write_equations(), translator.write_name
+            self.translator = Translator(elements)
+            equations = self.translator.write_equations()
         self.job["equations"] = equations
 
     def _write_start(self, start: Any) -> None:
         if isinstance(start, Mapping):
             earlier = self.job.get("start")
-            named = {self.name_variable(key): x for key, x in start.items()}
+            write_name = self.translator.write_name if self.translator else str
+            named = {write_name(key): x for key, x in start.items()}
             self.job["start"] = (earlier if isinstance(earlier, dict) else {}) | named
         elif self.function is not None:
             if start is None or isinstance(start, str):
@@ -205,6 +216,25 @@ class EquationsWriter(Writer):
             self.job["start"] = start
         elif start is not None:
             raise type_error("start", "a dictionary", start, 'write start={"x": 1, "x\'": 0}')
+
+    def _check_symbols(self, translator: Translator) -> None:
+        for name in sorted(_CONSTANTS.keys() & translator.parameters - {*self.let, *self.grid}):
+            if not self.free:
+                hint = f"pass a value, as in {name}=1; for the constant, write {_CONSTANTS[name]}"
+                raise job_error("equations", f"the symbol {name} has no value", hint)
+            self.grid[name] = [1]
+
+    def _check_initial_time(self, translator: Translator, start: Any) -> None:
+        """Refuses a condition such as x(1), unless the integration begins at that time."""
+        t = to_json("t", self.job.get("t"))
+        first = t.get("from", 0) if isinstance(t, dict) else t[0] if t and is_array(t) else 0
+        for key in start if isinstance(start, Mapping) else ():
+            time = to_json("start", translator.find_time(key))
+            if time in (None, first) or self._evaluate("start", f"{time} - ({first})") == (0, 0):
+                continue
+            text = f"{key} is a condition at t = {time}, but the integration begins at t = {first}"
+            hint = f"give all conditions at one time, and begin there, as in t=[{time}, ...]"
+            raise job_error("start", text, hint)
 
     def _make_trivial_job(self) -> dict[str, Any]:
         return {"equations": "state_' = 0", "start": {"state_": 0}, "t": 1}

@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from hillsweep import _core
-from hillsweep._convert import check_signature, is_array, to_floats, to_integer, to_key
+from hillsweep._convert import check_signature, is_array, respell, to_floats, to_integer, to_key
 from hillsweep._curve import Curve as Curve  # curves pickled by 0.2.0 name it here
 from hillsweep._curve import CurveSolver, order_times
 from hillsweep._errors import JobTypeError, job_error, memory_error, type_error, warn
@@ -231,7 +231,9 @@ class Plan:
             if len(parameters) == len(self.parameters):
                 return tuple(map(parameters.__getitem__, self.parameters))
         except KeyError:
-            pass
+            respelled = respell(parameters, self.parameters)
+            if respelled.keys() != parameters.keys():
+                return self._order(respelled)
         wanted = ", ".join(self.parameters) or "none"
         unknown = [name for name in parameters if name not in self.parameters]
         missing = [name for name in self.parameters if name not in parameters]

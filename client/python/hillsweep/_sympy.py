@@ -1,4 +1,4 @@
-"""SymPy's equations as text. This module imports SymPy, so it is loaded only for them."""
+"""SymPy's expressions as text. This module imports SymPy, so it is loaded only for them."""
 
 from __future__ import annotations
 
@@ -21,8 +21,9 @@ def _clean(name: str) -> str:
 class _Printer(sympy.StrPrinter):  # type: ignore[misc]
     """SymPy calls the method that is named after the class of an expression."""
 
-    def __init__(self, time: Any, variables: set[Any]) -> None:
+    def __init__(self, path: str, time: str, variables: set[Any]) -> None:
         super().__init__()
+        self._path = path
         self._time = time
         self._variables = variables
 
@@ -40,12 +41,12 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
 
     def _print_special(self, x: Any) -> str | None:
         if isinstance(x, sympy.Symbol):
-            return "t" if x == self._time else _clean(x.name)
+            return self._print_name(x.name)
         if isinstance(x, sympy.Float):
             return repr(float(x))
         if x is sympy.I or x is sympy.E:
             return "1j" if x is sympy.I else "exp(1)"
-        if isinstance(x, sympy.Derivative):
+        if isinstance(x, sympy.Derivative) and {v.name for v in x.variables} == {self._time}:
             name, primes = _clean(x.expr.func.__name__), "'" * int(x.derivative_count)
             return name + primes
         if isinstance(x, AppliedUndef) and x in self._variables:
@@ -53,17 +54,38 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
         if isinstance(x, sympy.Piecewise):
             return self._print_pieces(x.args)
         if isinstance(x, sympy.Heaviside):
-            return f"step({self._print(x.args[0])})"
+            return self._print_step(*x.args)
         if isinstance(x, sympy.Max | sympy.Min):
             return self._nest(type(x).__name__.lower(), x.args)
         if isinstance(x, sympy.Function) and type(x).__name__ in _FUNCTIONS:
             return f"{_FUNCTIONS[type(x).__name__]}({self.stringify(x.args, ', ')})"
         return None
 
+    def _print_name(self, name: str) -> str:
+        if name == self._time:
+            return "t"
+        if _clean(name) == "t":
+            text = (
+                f"the name t is reserved for the independent variable, which here is {self._time}"
+            )
+            raise job_error(self._path, text, "rename the symbol t")
+        if not re.fullmatch(r"\w+'*", _clean(name)):
+            text = f"the symbol {name} would be read as an expression"
+            raise job_error(self._path, text, "use only letters, digits and _ in its name")
+        return _clean(name)
+
+    def _print_step(self, argument: Any, at_zero: Any = sympy.S.Half) -> str:
+        x = self._print(argument)
+        if at_zero in (0, 1):
+            return f"step({x})" if at_zero else f"({x} > 0)"
+        if at_zero == sympy.S.Half:
+            return f"((1 + sign({x}))/2)"
+        return f"(({x} > 0) + ({self._print(at_zero)})*(1 - ({x} > 0) - ({x} < 0)))"
+
     def _print_pieces(self, pieces: Any) -> str:
         if not pieces:
             raise job_error(
-                "equations",
+                self._path,
                 "a SymPy Piecewise expression does not cover all cases",
                 "add a default case, such as (0, True)",
             )
@@ -73,6 +95,11 @@ class _Printer(sympy.StrPrinter):  # type: ignore[misc]
         return (
             f"where({self._print(condition)}, {self._print(value)}, {self._print_pieces(others)})"
         )
+
+
+def write_expression(path: str, expression: Any) -> str:
+    """The value of a keyword, in which the symbol t is the time."""
+    return str(_Printer(path, "t", set()).doprint(sympy.sympify(expression).doit()))
 
 
 class Translator:
@@ -89,7 +116,10 @@ class Translator:
                 "to the same variable"
             )
             raise job_error("equations", text, "write them like Eq(x(t).diff(t, 2), -x(t))")
-        self._printer = _Printer(times.pop(), {d.expr for d in derivatives})
+        self._time = times.pop()
+        self._printer = _Printer("equations", self._time.name, {d.expr for d in derivatives})
+        names = {symbol.name for x in symbolic for symbol in x.free_symbols} - {self._time.name}
+        self.parameters = set(map(_clean, names))
 
     def write_equations(self) -> list[Any]:
         """An expression that is no equation is set to zero, as in dsolve."""
@@ -101,6 +131,12 @@ class Translator:
                 x = f"{self._printer.doprint(x)} = 0"
             texts.append(x)
         return texts
+
+    def find_time(self, key: Any) -> Any:
+        """The time in a key of the initial conditions, such as 0 in x(0); None if it has none."""
+        if isinstance(key, sympy.Subs):
+            return key.point[0]
+        return key.args[0] if isinstance(key, AppliedUndef) and key.args[0] != self._time else None
 
     def write_name(self, key: Any) -> str:
         """The name of a variable from x, x(t), x(0), or a derivative, which may be at a time."""

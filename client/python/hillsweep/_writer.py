@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 
 from hillsweep import _hints
-from hillsweep._convert import is_array, to_dict, to_json, to_number, to_values
+from hillsweep._convert import is_array, respell, to_dict, to_json, to_number, to_values
 from hillsweep._core import JobError, Plan
 from hillsweep._errors import job_error
 from hillsweep._job_text import format_job
@@ -97,6 +97,7 @@ class Writer(abc.ABC):
         if not given:
             return
         used = self._find_used()
+        given = respell(given, [*used, *find_names([x for x in given.values() if type(x) is str])])
         converted: dict[str, Any] = {}
         while names := sorted(used & (given.keys() - converted.keys())):
             for name in names:
