@@ -68,7 +68,9 @@ class BranchCut(unittest.TestCase):
 
     def test_negative_zero_of_a_product_is_refused(self):
         with self.assertRaisesRegex(Exception, "do not match"):
-            hs.odeint(lambda y, t: [np.sqrt((t + 0j) * (t + 0j) - 4).imag], [0], [-1, 1])
+            hs.odeint(
+                lambda y, t: [np.sqrt((t + 0j) * (t + 0j) - 4).imag], [0], [-1, 1], fallback=False
+            )
 
     def test_root_that_must_be_real(self):
         equations = ["x' = sqrt(t + 2 + 0j)", "S' = im(sqrt(t + 3 + 0j))"]

@@ -139,9 +139,9 @@ class Text(unittest.TestCase):
         for rate in f, lambda t: np.interp(t, f.x, f.y):
             assert_allclose(hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 4])[-1], 4)
             with self.assertRaisesRegex(hs.JobError, "the data of .* contain NaN"):
-                hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 14])
+                hs.odeint(lambda y, t, g=rate: g(t), 0, [0, 14], fallback=False)
             with self.assertRaisesRegex(hs.JobError, "(?s)contain NaN.*hint: remove those samples"):
-                hs.odeint(lambda y, t, g=rate: g(y[0]), 0, [0, 14])
+                hs.odeint(lambda y, t, g=rate: g(y[0]), 0, [0, 14], fallback=False)
 
 
 class Symbolic(unittest.TestCase):

@@ -45,7 +45,7 @@ class Idioms(unittest.TestCase):
     def test_they_agree_with_scipy(self):
         for name, (function, start) in trace_idioms.IDIOMS.items():
             with self.subTest(name):
-                ours = hs.odeint(function, start, T)
+                ours = hs.odeint(function, start, T, fallback=False)
                 theirs = scipy.integrate.solve_ivp(
                     lambda t, y, f=function: np.array(f(y, t)).ravel(),
                     (0, 3),
@@ -113,7 +113,7 @@ class Odeint(unittest.TestCase):
 
         for memory in [0.0], np.zeros(1), {0: 0.0}:
             with self.assertRaisesRegex(hs.TraceError, "result depends"):
-                hs.odeint(peak, 1, T, (memory,))
+                hs.odeint(peak, 1, T, (memory,), fallback=False)
 
     def test_the_functions_own_errors(self):
         with self.assertRaisesRegex(IndexError, "out of bounds"):
@@ -123,9 +123,9 @@ class Odeint(unittest.TestCase):
         with self.assertRaisesRegex(hs.JobError, r"^func: .*accept the arguments \(y, t\)"):
             hs.odeint(lambda y, t, k: y, [1], T)
         with self.assertRaisesRegex(hs.TraceError, "initial conditions are real"):
-            hs.odeint(lambda y, t: 1j * y, [1], T)
+            hs.odeint(lambda y, t: 1j * y, [1], T, fallback=False)
         with self.assertRaisesRegex(hs.TraceError, "33 real variables"):
-            hs.odeint(lambda y, t: -y, np.ones(33), T)
+            hs.odeint(lambda y, t: -y, np.ones(33), T, fallback=False)
 
     def test_an_equality_that_holds_only_at_the_start(self):
         assert_allclose(hs.odeint(lambda y, t: 5 if t == 0 else 1, 0, T)[-1], 3)
@@ -207,7 +207,7 @@ class Loops(unittest.TestCase):
             fine = np.linspace(times[0], times[-1], 10301)
             values = record(rate(fine))
             self.assertAlmostEqual(y[-1, 0], np.sum((values[1:] + values[:-1]) / 2 * np.diff(fine)))
-            return len(create.call_args.args[0])
+            return len(create.call_args_list[0].args[0])
 
         for times in t, t[::-1], t - 500, 1500 - t:
             self.assertLess(integrate(lambda t: t, times), 2000)
@@ -308,7 +308,9 @@ class SolveIvp(unittest.TestCase):
 
         for function in bounce, wrap, clamp:
             with self.subTest(function), self.assertRaisesRegex(hs.TraceError, "assigns to y"):
-                hs.solve_ivp(function, (0, 2), [1.0, 0.0], vectorized=function is wrap)
+                hs.solve_ivp(
+                    function, (0, 2), [1.0, 0.0], vectorized=function is wrap, fallback=False
+                )
         copied = hs.solve_ivp(lambda t, y: clamp(t, y.copy()), (0, 2), [1.0, 0.0], **TIGHT)
         assert_allclose(copied.y[:, -1], [math.exp(-2), 0])
         assert_allclose(hs.odeint(clamp, [1.0, 0.0], [0, 2], tfirst=True)[-1], copied.y[:, -1])
@@ -352,7 +354,7 @@ class SolveIvp(unittest.TestCase):
         self.assertFalse(diverging.success)
         assert_allclose(diverging.t[-1], 20, rtol=1e-3)
         with self.assertRaisesRegex(hs.JobError, "limit is 10,000,000"):
-            hs.odeint(lambda y, t: -y, 1, np.arange(10_000_001.0))
+            hs.odeint(lambda y, t: -y, 1, np.arange(10_000_001.0), fallback=False)
 
     def test_dense_output_before_its_short_first_step(self):
         drive = scipy.integrate.solve_ivp(
@@ -458,9 +460,9 @@ class SolveIvp(unittest.TestCase):
         self.assertRegex(message, r"^the solution cannot be continued beyond t = [\d.]+; it may")
 
     def test_a_fast_initial_transient_takes_few_passes(self):
-        original = problem.Problem.solve_series
+        original = problem.Problem.solve_trajectory
         with mock.patch.object(
-            problem.Problem, "solve_series", autospec=True, side_effect=original
+            problem.Problem, "solve_trajectory", autospec=True, side_effect=original
         ) as solve:
             result = hs.solve_ivp(decaying, (0, 1e12), [1], dense_output=True, rtol=1e-6)
         assert_allclose(result.sol(T)[0], np.exp(-T), atol=1e-5)
@@ -490,7 +492,7 @@ class SolveIvp(unittest.TestCase):
                 for k in range(times.size - 1):
                     y = hs.odeint(oscillator, y, times[k : k + 2], **TIGHT)[-1]
             assert_allclose(y, [math.cos(times[-1]), -math.sin(times[-1])], atol=1e-9)
-            self.assertLessEqual(create.call_count, 1)
+            self.assertLessEqual(create.call_count, 2)  # one is for the first comparison
 
     def test_events_with_axes(self):
         ground = event(lambda t, y, g: y[0], terminal=True, direction=-1)
@@ -511,6 +513,64 @@ class SolveIvp(unittest.TestCase):
         hs.solve_ivp(falling, (0, 1), [0, 1], "BDF", jac=None, first_step=0.1)
         with self.assertWarnsRegex(hs.JobWarning, "no option tol"):
             hs.solve_ivp(falling, (0, 1), [0, 1], tol=1)
+
+
+class OneTrajectory(unittest.TestCase):
+    def test_a_long_chaotic_series_is_continuous(self):
+        t = np.linspace(0, 150, 150_001)
+        for x in 1, axis([1, 2]):
+            with self.assertWarnsRegex(hs.PointsWarning, "infinite error"):
+                y, _ = hs.odeint(lorenz, [x, 1, 1], t, full_output=True)
+            self.assertLess(abs(np.diff(y, axis=-2)).max(), 0.5)
+
+    def test_chaotic_events_series_and_dense_output_agree(self):
+        events = event(lambda t, y: y[2] - 27, terminal=100, direction=1), lambda t, y: y[0]
+        for t_eval in None, np.linspace(0, 300, 999):
+            with self.assertWarns(hs.PointsWarning):
+                result = hs.solve_ivp(
+                    lambda t, y: lorenz(y, t), (0, 500), [1, 1, 1], "RK45", t_eval, True, events
+                )
+            assert_allclose(result.sol(result.sol.t_max)[2], 27)
+            assert_allclose(result.sol(result.t), result.y, atol=0.1)
+            for t, y in zip(result.t_events, result.y_events, strict=True):
+                assert_allclose(result.sol(t), y.T, atol=0.1)
+
+    def test_dense_output_has_the_pulses_of_the_solution(self):
+        for pulse, t_eval in (lambda t: 333 < t < 334, None), (lambda t: t // 1 == 333, [333.9]):
+            result = hs.solve_ivp(
+                lambda t, y, f=pulse: 5 * (f(t) - y), (0, 1000), [0], "RK45", t_eval, True
+            )
+            assert_allclose(result.sol(333.9), 1 - math.exp(-4.5), 1e-3)
+
+
+class EdgeCases(unittest.TestCase):
+    def test_a_huge_span_with_a_terminal_event(self):
+        ground = event(lambda t, y: y[0], terminal=True)
+        result = hs.solve_ivp(
+            lambda t, y: [y[1], y[1] ** 2 - 1], (0, 1e99), [1, 0], events=ground, fallback=False
+        )
+        assert_allclose(result.t[-1], math.acosh(math.e), 1e-3)
+
+    def test_dense_output_beyond_the_ends(self):
+        solution = hs.solve_ivp(falling, (0, 1), [0, 5], dense_output=True).sol
+        assert_allclose(solution([-2, 3]), [[-30, -30], [25, -25]])
+
+    def test_empty_spans_times_and_states(self):
+        result = hs.solve_ivp(decaying, (1, 1), [7], dense_output=True, events=lambda t, y: y[0])
+        assert_array_equal(result.sol([1, 2]), [[7, 7]])
+        self.assertEqual(result.t_events[0].size, 0)
+        self.assertFalse(hs.solve_ivp(decaying, (0, 1), [7], t_eval=[]).t)
+        self.assertEqual(hs.odeint(oscillator, [1, 2], []).shape, (0, 2))
+        self.assertEqual(len(hs.solve_ivp(decaying, (0, 1), []).y), 0)
+
+    def test_a_small_max_step(self):
+        result = hs.solve_ivp(decaying, (0, 90), [1], max_step=1e-3, fallback=False)
+        self.assertLessEqual(np.diff(result.t).max(), 1e-3)
+
+    def test_exceptions_have_scipys_types(self):
+        self.assertRaises(RuntimeError, hs.odeint, oscillator, [1, 0, 0], T)
+        with self.assertRaisesRegex(ValueError, "whole number"):
+            hs.solve_ivp(decaying, (0, 1), [1], events=event(lambda t, y: y[0], terminal=3.5))
 
 
 if __name__ == "__main__":

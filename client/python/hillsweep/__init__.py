@@ -18,6 +18,7 @@ from hillsweep._core import JobError
 from hillsweep._core import version as __version__
 from hillsweep._errors import JobWarning
 from hillsweep._ivp.arguments import axis
+from hillsweep._ivp.fallback import FallbackWarning
 from hillsweep._ivp.interface import odeint, solve_ivp
 from hillsweep._plan import Curve, Plan, Points, PointsWarning, plan
 from hillsweep._trace.errors import TraceError
@@ -27,6 +28,7 @@ __all__ = [
     "Broker",
     "Chart",
     "Curve",
+    "FallbackWarning",
     "Job",
     "JobError",
     "JobWarning",

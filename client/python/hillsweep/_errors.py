@@ -17,6 +17,10 @@ class JobTypeError(JobError, TypeError):
     """An argument has a type that a job cannot hold."""
 
 
+class JobRuntimeError(JobError, RuntimeError):
+    """A Python function returns the wrong number of values."""
+
+
 class JobWarning(UserWarning):
     """The job is valid, but probably not what was intended."""
 
@@ -46,9 +50,14 @@ def _is_own(frame: FrameType) -> bool:
     return str(frame.f_globals.get("__package__")).partition(".")[0] == __package__
 
 
-def warn(text: str, category: type[Warning] = JobWarning) -> None:
-    """Issue a warning that points at the first caller outside this package."""
-    frame, level = inspect.currentframe(), 1
+def find_caller() -> tuple[FrameType | None, int]:
+    """The first frame outside this package, and its stack level as seen from the caller."""
+    frame, level = inspect.currentframe(), 0
     while frame is not None and _is_own(frame):
         frame, level = frame.f_back, level + 1
-    warnings.warn(text, category, stacklevel=level)
+    return frame, level
+
+
+def warn(text: str, category: type[Warning] = JobWarning) -> None:
+    """Issue a warning that points at the first caller outside this package."""
+    warnings.warn(text, category, stacklevel=find_caller()[1])

@@ -52,6 +52,7 @@ def _write(trace: tracer.Trace, taken: Collection[str]) -> dict[str, Any]:
     keys = trace.write(taken)[0]
     if "data" in keys:
         keys["data"] = {name: function.to_json() for name, function in keys["data"].items()}
+    trace.warn_of_recording()
     return keys
 
 

@@ -4,6 +4,10 @@
 | --- | --- |
 | interface | odeint and solve_ivp |
 | arguments | axis; which arguments become parameters of the job |
-| problem | the traced function and its plans, cached for loops |
+| call | one call, and how its functions are invoked |
+| cache, model | traces that later calls reuse; their equations and plans |
+| problem, data | solves a call by a plan; the tables of its job |
+| check | compares the trace with the function along the solution |
 | dense, events | dense output; event times |
+| fallback | passes a call to SciPy |
 """

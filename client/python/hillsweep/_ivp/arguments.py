@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, NoReturn
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from hillsweep._convert import is_array, to_finite_floats
+from hillsweep._convert import is_array, to_finite_floats, to_floats
 from hillsweep._errors import JobTypeError, job_error
 from hillsweep._trace.symbol import Symbol, has_symbols, to_objects, to_traced
 
@@ -103,7 +103,7 @@ class _Packed(NamedTuple):
 
 _KINDS = {tuple: "tuple", list: "list", dict: "dict", np.ndarray: "array"}
 _FLOATS = (float, np.float64)
-_REALS = (int, *_FLOATS)
+_REALS = frozenset({int, *_FLOATS})
 
 
 def lift(arguments: Any, level: Lift, values: list[Any], depth: int = 0) -> tuple[Any, ...]:
@@ -171,13 +171,13 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
         y0 = [y0]
     axes = {}
     if isinstance(y0, list | tuple):
-        if y0 and all(type(x) in _REALS and abs(x) < 1e308 for x in y0):
+        if y0 and _REALS.issuperset(map(type, y0)) and max(map(abs, y0)) < 1e308:
             return list(y0), False  # a shortcut for loops
         axes = {k: x for k, x in enumerate(y0) if type(x) is Axis}
         y0 = [axes[k].values[0] if k in axes else _to_element(x) for k, x in enumerate(y0)]
     parts = _find_parts(y0)
-    columns = [np.atleast_1d(to_finite_floats("y0", part)) for part in parts]
-    if columns[0].ndim != 1 or columns[0].size == 0:
+    columns = [np.atleast_1d(to_floats("y0", part)) for part in parts]
+    if columns[0].ndim != 1:
         text = (
             "the initial conditions must be a number or a one-dimensional array, but have "
             f"shape {columns[0].shape}"

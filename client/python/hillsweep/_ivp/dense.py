@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
 from typing import Any
 
 import numpy as np
@@ -10,17 +11,22 @@ from numpy.polynomial import chebyshev
 from numpy.typing import ArrayLike, NDArray
 
 from hillsweep._convert import to_floats
-from hillsweep._errors import job_error, warn
-from hillsweep._ivp.problem import JOB_TIMES_MAX, Floats, Problem, Results
+from hillsweep._errors import warn
+from hillsweep._ivp.call import argument_error
+from hillsweep._ivp.problem import TIMES_MAX, Floats, Problem, Results
+from hillsweep._trace import graph
 
 _DEGREE = 12
 _NODES = -np.cos(np.pi * np.arange(_DEGREE + 1) / _DEGREE)
 _TO_SERIES = np.linalg.inv(chebyshev.chebvander(_NODES, _DEGREE))
-_INTERVALS_MAX = (JOB_TIMES_MAX - 1) // _DEGREE
+_WIDEST_GAP = np.diff(_NODES).max() / 2  # between nodes, relative to the interval
+_ADDED_MAX = 40_000  # intervals that refinement may add
 _FIRST_INTERVALS = 7
 _SHORTEST = 1e-9  # of an interval, relative to the times; reached at a jump or a singularity
 _TRANSIENT = 1e-3  # of the time span
 _GRADING = 3.0 ** np.arange(-10, 0)
+
+Solve = Callable[[Floats], Results]
 
 
 class DenseSolution:
@@ -43,9 +49,22 @@ class DenseSolution:
         """The variables at one time, or an array of shape (variables, times)."""
         times = to_floats("t", t)
         piece = np.searchsorted(self.ts[1:-1], times, side="right")
-        x = 2 * (times - self.ts[piece]) / (self.ts[piece + 1] - self.ts[piece]) - 1
-        terms = np.moveaxis(self.series[:, piece], -1, 0)
-        return np.asarray(chebyshev.chebval(x, terms, tensor=False))
+        width = self.ts[piece + 1] - self.ts[piece]
+        x = 2 * (times - self.ts[piece]) / np.where(width > 0, width, 1) - 1
+        terms, inside = np.moveaxis(self.series[:, piece], -1, 0), np.clip(x, -1, 1)
+        values = chebyshev.chebval(inside, terms, tensor=False)
+        if (x != inside).any():
+            terms = _drop_noise(terms)
+            far, near = (chebyshev.chebval(z, terms, tensor=False) for z in (x, inside))
+            values = values + (far - near)
+        return np.asarray(values)
+
+
+def _drop_noise(terms: NDArray[Any]) -> NDArray[Any]:
+    """Removes the terms that are hardly larger than the last, which extrapolation would amplify."""
+    sizes = np.abs(terms)
+    noise = np.maximum(10 * sizes[-2:].max(axis=0), 1e-14 * sizes.max(axis=0))
+    return np.where(sizes > noise, terms, 0)
 
 
 def _place_nodes(ends: Floats) -> Floats:
@@ -55,14 +74,14 @@ def _place_nodes(ends: Floats) -> Floats:
 
 def _by_interval(values: NDArray[Any]) -> NDArray[Any]:
     """From (variables, times) to (variables, intervals, nodes)."""
-    windows = np.lib.stride_tricks.sliding_window_view(values, _DEGREE + 1, axis=1)
-    return np.asarray(windows[:, ::_DEGREE])
+    firsts = np.arange(0, values.shape[1] - 1, _DEGREE)
+    return values[:, firsts[:, None] + np.arange(_DEGREE + 1)]
 
 
-def _count_parts(problem: Problem, results: Results, ends: Floats) -> NDArray[np.intp]:
+def _count_parts(problem: Problem, results: Results, ends: Floats, misfit: Any) -> NDArray[np.intp]:
     """Into how many parts to split each interval; 1 if its series has converged."""
     values = _by_interval(results.values)
-    tail = np.abs((values @ _TO_SERIES.T)[..., -2:]).sum(axis=2)
+    tail = np.maximum(np.abs(values @ _TO_SERIES[-2:].T).sum(axis=2), misfit)
     size = np.abs(values).max(axis=2)
     # The solver's own error is smooth within a step, so only part of it appears as noise.
     noise = np.minimum(_by_interval(results.errors).max(axis=2), 1e-3 * size)
@@ -87,29 +106,81 @@ def _split(ends: Floats, parts: NDArray[np.intp]) -> Floats:
     return np.insert(split, 1, graded[abs(graded - first) > _SHORTEST * abs(first)])
 
 
-def resolve(problem: Problem, first: float, last: float, max_step: float) -> tuple[Floats, Results]:
-    """The solution at times that resolve it to the tolerance, at most `max_step` apart."""
-    widest_gap = np.diff(_NODES).max() / 2
-    count = max(_FIRST_INTERVALS, math.ceil(abs(last - first) * widest_gap / max_step))
+def _find_switches(problem: Problem) -> list[float]:
+    """The times at which conditions such as t > 5 change. A pulse could hide between nodes."""
+    model = problem.model
+    if not model.time_conditions:
+        return []
+    parameters = dict(zip(model.parameters, problem.binding.parameters, strict=True))
+    first, last = problem.call.times
+    nodes = graph.sort(model.time_conditions)
+    values = graph.evaluate(nodes, {"t": np.array([first, last]), **parameters})
+    gaps = [values[x.operands[0]] - values[x.operands[1]] for x in model.time_conditions]
+    return [first + (last - first) * (a / (a - b)) for a, b in gaps if min(a, b) < 0 < max(a, b)]
+
+
+def _choose_first_ends(problem: Problem, first: float, last: float, max_step: float) -> Floats:
     if abs(last - first) < 1e4 * math.ulp(first):
-        count = 1
-    if count > _INTERVALS_MAX:
-        text = f"a step of {max_step:g} would give more than {JOB_TIMES_MAX:,} output times"
-        raise job_error("max_step", text, "omit max_step; it does not affect the accuracy")
-    ends = np.linspace(first, last, count + 1)
+        return np.array([first, last])
+    count = max(_FIRST_INTERVALS, abs(last - first) * _WIDEST_GAP / max_step)
+    if count * _DEGREE > TIMES_MAX:
+        text = f"a step of {max_step:g} would give more than {TIMES_MAX:,} output times"
+        raise argument_error("max_step", text, "use a larger step")
+    ends = np.linspace(min(first, last), max(first, last), math.ceil(count) + 1)
+    for t in _find_switches(problem):
+        if ends[0] < t < ends[-1] and np.abs(ends - t).min() > _SHORTEST * abs(t):
+            ends = np.insert(ends, ends.searchsorted(t), t)
+    return ends if first < last else ends[::-1]
+
+
+def _solve_together(solve: Solve, nodes: Floats, others: Floats) -> tuple[Results, Results]:
+    """The results at the nodes and at other times, from one integration."""
+    sign = math.copysign(1, nodes[-1] - nodes[0])
+    times, index = np.unique(sign * np.append(nodes, others), return_inverse=True)
+    results = solve(sign * times)
+    return results.select(index[: nodes.size]), results.select(index[nodes.size :])
+
+
+def _measure_misfit(nodes: Floats, results: Results, times: Floats, values: NDArray[Any]) -> Floats:
+    """For each variable and interval, the interpolant's largest deviation from the values."""
+    sign, ends = math.copysign(1, nodes[-1] - nodes[0]), nodes[::_DEGREE]
+    misfit = np.zeros((ends.size - 1, len(values)))
+    deviations = np.abs(make_solution(nodes, results)(times) - values)
+    np.fmax.at(misfit, np.searchsorted(sign * ends[1:-1], sign * times), deviations.T)
+    return misfit.T
+
+
+def resolve(
+    problem: Problem,
+    solve: Solve,
+    span: tuple[float, float],
+    max_step: float,
+    t_eval: Floats | None,
+) -> tuple[Floats, Results, Results]:
+    """Chooses times that resolve the solution to the tolerance, at most `max_step` apart.
+
+    Returns these times, the solution there, and the solution at t_eval (by default the same).
+    """
+    ends = _choose_first_ends(problem, *span, max_step)
+    most = ends.size + _ADDED_MAX
     while True:
-        times = _place_nodes(ends)
-        results = problem.solve_series(times)
+        nodes = _place_nodes(ends)
+        misfit: Any = 0
         with np.errstate(all="ignore"):
-            parts = _count_parts(problem, results, ends)
-        if parts.sum() > _INTERVALS_MAX:
+            if t_eval is None:
+                results = requested = solve(nodes)
+            else:
+                results, requested = _solve_together(solve, nodes, t_eval)
+                misfit = _measure_misfit(nodes, results, t_eval, requested.values)
+            parts = _count_parts(problem, results, ends, misfit)
+        count = parts.sum()
+        if count > most:
             warn(
-                "the solution varies too fast to be resolved with the maximum of "
-                f"{JOB_TIMES_MAX:,} output times; "
+                f"the solution varies too fast to be resolved with {nodes.size:,} output times; "
                 "shorten t_span, or use t_eval"
             )
-        if not len(parts) < parts.sum() <= _INTERVALS_MAX:
-            return times, results
+        if not len(parts) < count <= most:
+            return nodes, results, requested
         ends = _split(ends, parts)
 
 
@@ -118,3 +189,10 @@ def make_solution(times: Floats, results: Results) -> DenseSolution:
     forward = slice(None, None, 1 if times[-1] > times[0] else -1)
     series = _by_interval(results.values[:, forward]) @ _TO_SERIES.T
     return DenseSolution(times[forward][::_DEGREE].copy(), series)
+
+
+def make_line(span: tuple[float, float], values: NDArray[Any]) -> DenseSolution:
+    """The interpolant of the values at the ends of a span that is too short for nodes."""
+    early, late = values.T[:: 1 if span[0] < span[1] else -1]
+    series = np.stack([early + late, late - early], axis=-1)[:, None] / 2
+    return DenseSolution(np.sort(span), series)

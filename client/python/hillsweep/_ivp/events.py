@@ -2,21 +2,28 @@
 
 A job's stop condition ends a point if it holds at the start, whereas SciPy waits for a change of
 sign. So crossings increase a counter, and the job stops when that reaches its limit.
+
+The numbers of events, their times and the time series need separate passes. All passes integrate
+the same equations with the same events over the same span, so that they follow one trajectory even
+if the motion is chaotic.
 """
 
 from __future__ import annotations
 
+import math
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep._convert import to_integer, to_number
+from hillsweep._errors import job_error
 from hillsweep._ivp.problem import FAILED, Floats, Problem, Results
 
 # SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
 # is beyond 0 at all times but the first, and below the smallest number that a variable can hold.
 NEAR_ZERO = "1e-275*((t - t[0])/(t[-1] - t[0]))^2"
+_ROUNDED_MAX = 4000  # crossings
 
 
 class Event(NamedTuple):
@@ -29,7 +36,10 @@ class Event(NamedTuple):
 def describe(function: Any) -> Event:
     terminal = getattr(function, "terminal", None)
     if terminal is None or isinstance(terminal, np.bool_ | float):
-        terminal = int(to_number("events.terminal", terminal or 0))
+        number = to_number("events.terminal", terminal or 0)
+        if number % 1:
+            raise job_error("events.terminal", "the value must be True, False or a whole number")
+        terminal = int(number)
     direction = to_number("events.direction", getattr(function, "direction", 0))
     return Event(direction, to_integer("events.terminal", terminal, 0, 2**31))
 
@@ -37,7 +47,9 @@ def describe(function: Any) -> Event:
 class Survey(NamedTuple):
     """What a first solution shows of the events at each point."""
 
+    span: tuple[float, float]
     end: Floats
+    final: Results  # the variables at that time
     is_stopped: NDArray[np.bool_]
     has_failed: NDArray[np.bool_]
     is_undecided: bool  # somewhere, an event function comes within its error of zero
@@ -52,7 +64,7 @@ class EventSolver:
         self._crossings: list[list[str]] = []  # for each event, the names of the job's events
         self._changes: dict[str, Any] = {"equations": [], "start": {}, "events": {}}
         self._stops: list[str] = []
-        for k, (event, expression) in enumerate(zip(events, problem.events, strict=True)):
+        for k, (event, expression) in enumerate(zip(events, problem.model.events, strict=True)):
             self._add(k, event, expression)
 
     def _add(self, k: int, event: Event, expression: str) -> None:
@@ -70,31 +82,46 @@ class EventSolver:
             events[f"stop{k}"] = {"when": f"{counter} > {event.terminal - 0.5}", "stop": True}
             self._stops.append(f"count(stop{k})")
 
-    def _solve(self, times: Floats, outputs: list[str]) -> list[Results]:
-        return self._problem.solve(times, outputs, self._changes)
+    def solve_series(self, survey: Survey, times: Floats) -> Results:
+        """The variables at the times. In a sweep, they are NaN after a terminal event."""
+        count, last = times.size, survey.span[1]
+        padded = (
+            np.append(times, last) if (last - times[-1]) * (times[-1] - times[0]) > 0 else times
+        )
+        values, errors, status, reason = self._problem.solve_series(padded, self._changes)
+        values, errors = values[..., :count], errors[..., :count]
+        if not self._problem.shape and survey.is_stopped and status not in FAILED:
+            is_final = (times == survey.end) | np.isnan(values[0])
+            values[:, is_final], errors[:, is_final] = survey.final[:2]
+        return Results(values, errors, status, reason)
 
-    def _stack_states(self, parts: list[Results]) -> Results:
-        values = np.concatenate([x.values for x in parts])
-        errors = np.concatenate([x.errors for x in parts])
-        return self._problem.join_states(parts[0]._replace(values=values, errors=errors))
+    def _solve(
+        self, span: tuple[float, float], outputs: list[str], pattern: str
+    ) -> tuple[Results, Results]:
+        """The outputs, and the pattern applied to the variables."""
+        problem, count = self._problem, len(outputs)
+        values, errors, status, reason = problem.solve(
+            span, outputs + problem.list_states(pattern), self._changes
+        )
+        states = problem.join_states(Results(values[count:], errors[count:], status, reason))
+        return Results(values[:count], errors[:count], status, reason), states
 
-    def solve_series(self, times: Floats) -> Results:
-        """The variables at the times; NaN after a terminal event."""
-        return self._stack_states(self._solve(times, self._problem.list_states()))
-
-    def _survey_once(self, span: Floats) -> Survey:
+    def _survey_once(self, span: tuple[float, float]) -> Survey:
         names = [name for crossings in self._crossings for name in crossings]
         outputs = ["end", " + ".join(self._stops) or "0", *(f"count({name})" for name in names)]
-        end, stops, *counts = self._solve(span, outputs)
+        results, final = self._solve(span, outputs, "{part}({name}(end))")
+        end, stops, *counts = results.values[..., 0]
         return Survey(
-            end.values[0, ..., 0],
-            stops.values[0, ..., 0] > 0,
-            np.isin(end.status, FAILED),
-            any((x.errors > 0).any() for x in counts),
-            {x: int(np.nan_to_num(n.values).max()) for x, n in zip(names, counts, strict=True)},
+            span,
+            end,
+            final,
+            stops > 0,
+            results.has_failed,
+            bool((results.errors[2:] > 0).any()),
+            {x: int(np.fmax(n, 0).max()) for x, n in zip(names, counts, strict=True)},
         )
 
-    def survey(self, span: Floats) -> Survey:
+    def survey(self, span: tuple[float, float]) -> Survey:
         """A variable below atol has no reliable sign, so undecided events are tried without it."""
         survey = self._survey_once(span)
         if not survey.is_undecided or "atol" in self._changes or not any(self._problem.form.atol):
@@ -106,20 +133,21 @@ class EventSolver:
         del self._changes["atol"]
         return survey
 
-    def find_crossings(self, span: Floats, most: dict[str, int]) -> tuple[list[Any], list[Any]]:
+    def find_crossings(self, survey: Survey) -> tuple[list[Any], list[Any]]:
         """SciPy's t_events and y_events. With axes, they are padded with NaN at the end."""
-        problem = self._problem
+        problem, span, most = self._problem, survey.span, survey.most
         t_events, y_events = [], []
         for names in self._crossings:
             times = [np.empty((*problem.shape, 0))]
             states = [np.empty((problem.form.size, *problem.shape, 0))]
             for name in filter(most.get, names):
-                pattern = f"section({{}}, {name}, {most[name]})"
-                time, *parts = self._solve(
-                    span, [pattern.format("t"), *problem.list_states(pattern)]
-                )
+                # A length that is rounded up lets the calls of a loop share a plan.
+                is_exact = problem.shape or most[name] > _ROUNDED_MAX
+                room = most[name] if is_exact else 16 ** math.ceil(math.log(most[name] + 1, 16))
+                pattern = f"section({{part}}({{name}}), {name}, {room})"
+                time, state = self._solve(span, [f"section(t, {name}, {room})"], pattern)
                 times.append(time.values[0])
-                states.append(self._stack_states(parts).values)
+                states.append(state.values)
             t, y = np.concatenate(times, axis=-1), np.concatenate(states, axis=-1)
             length = np.isfinite(t).sum(axis=-1).max()
             order = np.argsort(t * np.sign(span[1] - span[0]), axis=-1)[..., :length]

@@ -6,26 +6,40 @@ import functools
 import math
 import re
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from hillsweep._convert import is_array, to_finite_floats, to_floats, to_number
 from hillsweep._errors import job_error, type_error, warn
-from hillsweep._ivp import dense
+from hillsweep._ivp import cache, dense
 from hillsweep._ivp.arguments import to_args, to_start
-from hillsweep._ivp.events import EventSolver, Survey, describe
-from hillsweep._ivp.problem import FAILED, Floats, Form, Problem, Results, solve_in_parts
+from hillsweep._ivp.call import Call, Form, argument_error
+from hillsweep._ivp.check import check_solution
+from hillsweep._ivp.events import Event, EventSolver, Survey, describe
+from hillsweep._ivp.fallback import (
+    SciPyCall,
+    call_odeint,
+    call_solve_ivp,
+    delegate,
+    is_possible,
+    report,
+    rescue,
+)
+from hillsweep._ivp.problem import DONE, TIMES_MAX, Floats, Problem, Results
 from hillsweep._plan import PointsWarning, to_threads, warn_of_points
+from hillsweep._trace.errors import TraceError, find_definition, is_library, trace_error
+from hillsweep._trace.stores import preserving
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
+_IVP_DEFAULTS = {"rtol": 1e-3, "atol": 1e-6, "max_step": math.inf}
 _TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
 _SAMPLING_GAP = 1 / 20_000  # of the time span; see _sample.py
-_STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband")  # have no effect
-_TIMES_MAX = 10_000_000
-_HORIZONS = (1e-6, 1e6, 1e18, 1e24)  # time spans that are tried in place of an infinite one
+_STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband")  # only for SciPy
+_HORIZONS = (1e-6, 1e6, 1e18, 1e24)  # time spans that are tried before a longer one
 _POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the caller never gave
+_REALS = (int, float, np.integer)
 _OVERFLOW = "the solution is too large for double precision"
 _UNDECIDED = (
     "an event function came within its numerical error of zero, so an event may be spurious or "
@@ -68,7 +82,7 @@ def _to_step(path: str, value: Any) -> float:
 def _find_breaks(first: float, last: float, step: float) -> tuple[float, ...]:
     """Ends of pieces that make the sampling of a function at least as fine as the step."""
     length = abs(last - first)
-    if step >= _SAMPLING_GAP * length:
+    if not step < _SAMPLING_GAP * length < math.inf:
         return ()
     count = min(math.ceil(length / step / 8), 1_000_000)  # 16 samples per piece
     return tuple(np.linspace(first, last, count + 1).tolist())
@@ -89,21 +103,14 @@ def _make_form(
 _recall_form = functools.lru_cache(maxsize=8)(_make_form)  # for loops
 
 
-def _make_problem(
-    functions: tuple[Any, ...],
-    y0: Any,
-    args: Any,
-    times: tuple[float, float],
-    calling: tuple[str, bool, bool],
-    rtol: Any,
-    atol: Any,
-    breaks: tuple[float, ...],
-) -> Problem:
+def _describe_system(
+    y0: Any, calling: tuple[str, bool, bool], rtol: Any, atol: Any, breaks: tuple[float, ...]
+) -> tuple[Form, list[Any]]:
+    """The form of a call, and its real initial values."""
     start, is_complex = to_start(y0)
     count = len(start) // 2 if is_complex else len(start)
     make = _recall_form if type(rtol) is type(atol) is float else _make_form
-    form = make(calling, is_complex, count, rtol, atol, breaks)
-    return Problem(form, functions, start, to_args(args), times)
+    return make(calling, is_complex, count, rtol, atol, breaks), start
 
 
 def _to_times(path: str, t: Any) -> Floats:
@@ -115,36 +122,85 @@ def _to_times(path: str, t: Any) -> Floats:
     return times
 
 
-def _solve_at(
-    path: str, solve: Callable[[Floats], Results], times: Floats, first: float
-) -> Results:
-    """Solves from `first`, at monotonic times that may repeat and need not include it."""
-    to_finite_floats(path, times)
-    if 1 < times.size <= _TIMES_MAX and times[0] == first and (times[:-1] < times[1:]).all():
-        return solve(times)
-    all_times = np.append(first, times)
-    steps = np.diff(all_times)
+def _check_order(path: str, times: Floats, first: float) -> Floats:
+    """Returns the differences of the times, beginning with `first`."""
+    steps = np.diff(to_finite_floats(path, times), prepend=first)
     if (steps > 0).any() and (steps < 0).any():
         raise job_error(path, "the times must be in increasing or in decreasing order", "sort them")
-    distinct = all_times[np.append(True, steps != 0)]
+    return steps
+
+
+# ---- solving ----
+
+
+def _solve_at(path: str, solve: dense.Solve, times: Floats, first: float) -> Results:
+    """Solves from `first`, at monotonic times that may repeat and need not include it."""
+    is_increasing = np.count_nonzero(times[:-1] < times[1:]) == times.size - 1
+    if is_increasing and 1 < times.size <= TIMES_MAX and times.item(0) == first:
+        return solve(times)
+    is_new = _check_order(path, times, first) != 0
+    distinct = np.append(first, times[is_new])
+    if distinct.size > TIMES_MAX:
+        text = f"there are {distinct.size:,} times, but the limit is {TIMES_MAX:,}"
+        raise argument_error(path, text, "use fewer times")
+    if distinct.size == times.size > 1 and not is_new[0]:
+        return solve(distinct)
     if distinct.size == 1:  # a job needs a time span
         distinct = np.append(distinct, first + 64 * math.ulp(max(abs(first), 1e-100)))
-    if distinct.size > _TIMES_MAX:
-        text = f"there are {distinct.size:,} times, but the limit is {_TIMES_MAX:,}"
-        raise job_error(path, text, "use fewer times")
-    results = solve(distinct)
-    if distinct.size == times.size and steps[0] == 0 and steps[1:].all():
-        return results
-    index = np.cumsum(steps != 0)
-    errors = results.errors[..., index] if results.errors.size else results.errors
-    return results._replace(values=results.values[..., index], errors=errors)
+    return solve(distinct).select(np.cumsum(is_new))
+
+
+class _Solution(NamedTuple):
+    times: Floats
+    results: Results
+    finish: Callable[[Floats, Results], Any]  # issues the warnings, and returns the call's result
+
+
+def _solve_and_check(
+    call: Call, solve: Callable[[Problem], _Solution]
+) -> tuple[Problem, _Solution]:
+    problem = Problem(call)
+    solution = solve(problem)
+    try:
+        check_solution(problem, solution.times, solution.results)
+    except TraceError:
+        cache.forget(problem.binding.entry)
+        if not problem.binding.is_reused:
+            raise
+        return _solve_and_check(
+            call, solve
+        )  # the function has changed in a way that is not visible
+    return problem, solution
+
+
+def _run(call: Call, solve: Callable[[Problem], _Solution], call_scipy: SciPyCall) -> Any:
+    """The result of a call: hillsweep's if possible, and otherwise SciPy's."""
+    cause = None
+    try:
+        call.check_numbers()
+        problem, (times, results, finish) = _solve_and_check(call, solve)
+    except TraceError as error:
+        if not is_possible(call):
+            raise
+        cause = error
+    if cause is not None:
+        return delegate(call, call_scipy, cause)
+    if results.reason and is_possible(call):
+        with preserving(problem.binding.written):
+            answer = rescue(call, call_scipy)
+        if answer is not None:
+            text = f"hillsweep's integration failed: {_POINT_NAMES.sub('', results.reason)}"
+            hint = "check the result, because SciPy may have stepped over a singularity"
+            report(trace_error(text, hint, find_definition(call.functions[0])))
+            return answer
+    return finish(times, results)
 
 
 # ---- odeint ----
 
 
 def _make_infodict(results: Results, times: Floats) -> dict[str, Any]:
-    steps = times.size - 1
+    steps = max(times.size - 1, 0)
     return {
         "error": np.moveaxis(results.errors, 0, -1),
         "status": results.status,
@@ -157,10 +213,28 @@ def _make_infodict(results: Results, times: Floats) -> dict[str, Any]:
 
 
 def _warn_of_results(results: Results, *, has_events: bool) -> None:
+    if type(results.status) is int and results.status == DONE:
+        return
     causes = "possible cause: chaotic or very abrupt motion"
     if has_events:
         causes += ", or a solution that grazes the threshold of an event"
     warn_of_points(results.reason, [results.errors], lambda _: causes, results.status)
+
+
+def _solve_odeint(times: Floats, full_output: bool, problem: Problem) -> _Solution:
+    def solve(distinct: Floats) -> Results:
+        has_errors = (
+            full_output or not problem.shape
+        )  # the warning needs them, but a sweep has many
+        return problem.solve_series(distinct, {}, has_errors)
+
+    def finish(times: Floats, results: Results) -> Any:
+        _warn_of_results(results, has_events=False)
+        y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
+        return (y, _make_infodict(results, times)) if full_output else y
+
+    results = problem.solve_again(times) or _solve_at("t", solve, times, problem.call.times[0])
+    return _Solution(times, results, finish)
 
 
 def odeint(
@@ -188,6 +262,7 @@ def odeint(
     tfirst: bool = False,
     *,
     threads: int = 0,
+    fallback: bool = True,
 ) -> Any:
     """Integrate a system of ordinary differential equations, like `scipy.integrate.odeint`.
 
@@ -212,8 +287,13 @@ def odeint(
         samples.
     threads : int
         For a call with axes. The default, 0, uses every core.
-    Dfun, col_deriv, ml, mu, h0, hmin, ixpr, mxstep, mxhnil, mxordn, mxords, printmessg
-        These steer SciPy's method, and have no effect.
+    fallback : bool
+        Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
+    mxstep : int
+        If positive, a solution fails after so many steps for each interval of `t`, but not before
+        about two seconds of work.
+    Dfun, col_deriv, ml, mu, h0, hmin, ixpr, mxhnil, mxordn, mxords, printmessg
+        These apply only if SciPy solves the call.
 
     Returns
     -------
@@ -226,7 +306,7 @@ def odeint(
     Raises
     ------
     TraceError
-        If `func` cannot be traced.
+        If `func` cannot be traced, and the call cannot be passed to SciPy.
 
     Examples
     --------
@@ -241,25 +321,26 @@ def odeint(
     (50, 101, 2)
     """
     times = _to_times("t", t)
-    first, last = (times.item(0), times.item(-1)) if times.size else (math.nan, math.nan)
-    if not math.isfinite(first + last):
-        raise job_error("t", "the times must be one or more finite numbers")
+    first, last = (times.item(0), times.item(-1)) if times.size else (0.0, 0.0)
     breaks = _find_breaks(first, last, _to_step("hmax", hmax))
     if tcrit is not None:
         breaks += tuple(to_finite_floats("tcrit", tcrit).ravel().tolist())
     rtol = _ODEINT_TOLERANCE if rtol is None else rtol
     atol = _ODEINT_TOLERANCE if atol is None else atol
     calling = "func", _to_flag("tfirst", tfirst), False
-    problem = _make_problem((func,), y0, args, (first, last), calling, rtol, atol, breaks)
-    problem.threads = to_threads(threads)
+    form, start = _describe_system(y0, calling, rtol, atol, breaks)
+    threads, fallback = to_threads(threads), _to_flag("fallback", fallback)
+    call = Call(form, (func,), start, to_args(args), (first, last), threads, fallback)
+    if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
+        call.steps_max = int(mxstep) * (times.size - 1)
     full_output = _to_flag("full_output", full_output)
-    has_errors = full_output or not problem.shape  # the warning needs them, but a sweep has many
-    results = problem.solve_again(times)
-    if results is None:
-        results = _solve_at("t", lambda x: problem.solve_series(x, has_errors), times, first)
-    _warn_of_results(results, has_events=False)
-    y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
-    return (y, _make_infodict(results, times)) if full_output else y
+
+    def call_scipy(function: Any) -> Any:
+        steering = ml, mu, rtol, atol, tcrit, h0, hmax, hmin, ixpr, mxstep, mxhnil, mxordn, mxords
+        problem = function, start, times, call.args, Dfun, col_deriv
+        return call_odeint(*problem, full_output, *steering, printmessg, tfirst)
+
+    return _run(call, functools.partial(_solve_odeint, times, full_output), call_scipy)
 
 
 # ---- solve_ivp ----
@@ -282,6 +363,13 @@ class OdeResult(dict[str, Any]):
         return list(self)
 
 
+class _EmptyArray(np.ndarray[Any, Any]):
+    """Is false, like the empty lists that SciPy returns if it reaches none of the times."""
+
+    def __bool__(self) -> bool:
+        return self.size > 0 and super().__bool__()
+
+
 def _to_span(t_span: Any) -> tuple[float, float]:
     span = to_floats("t_span", t_span)
     if span.size != 2 or not np.isfinite(span.flat[0]) or np.isnan(span.flat[1]):
@@ -293,10 +381,12 @@ def _to_span(t_span: Any) -> tuple[float, float]:
 
 
 def _list_ends(first: float, last: float) -> list[float]:
-    """The final time, or ever later ones if it is infinite."""
-    if math.isfinite(last):
+    """The final time. Earlier ones precede it if the span is so long that an event must end it."""
+    if abs(last - first) <= _HORIZONS[-1]:
         return [last]
-    return [first + math.copysign(max(x, 1e-3 * abs(first)), last) for x in _HORIZONS]
+    lengths = [max(x, 1e-3 * abs(first)) for x in _HORIZONS]
+    ends = [first + math.copysign(x, last - first) for x in lengths if x < abs(last - first)]
+    return ends if math.isinf(last) else [*ends, last]
 
 
 def _to_functions(events: Any) -> tuple[Any, ...]:
@@ -313,42 +403,106 @@ def _check_options(options: dict[str, Any]) -> None:
         warn(f"solve_ivp has no option {', '.join(unknown)}; it is ignored")
 
 
+class _Request(NamedTuple):
+    """What a call of solve_ivp asks for, besides its problem."""
+
+    ends: list[float]  # final times, which are tried in turn until an event stops the integration
+    is_infinite: bool
+    t_eval: Floats | None
+    dense_output: bool
+    max_step: float
+    events: list[Event]
+    options: dict[str, Any]
+
+
 def _find_events(
-    problem: Problem, solver: EventSolver, first: float, ends: list[float], result: OdeResult
+    problem: Problem, solver: EventSolver, ends: list[float], result: OdeResult
 ) -> Survey:
-    """Fills in the events. The survey has the final time of a point that no event stops."""
+    """Fills in the events."""
     for last in ends:
-        span = np.array([first, last])
-        survey = solver.survey(span)
+        survey = solver.survey((problem.call.times[0], last))
         if (survey.is_stopped | survey.has_failed).all():
             break
-    else:
-        if len(ends) > 1:
-            warn(f"no terminal event occurred, so the integration ended at t = {last:g}")
-    result.t_events, result.y_events = solver.find_crossings(span, survey.most)
+    result.t_events, result.y_events = solver.find_crossings(survey)
     if not problem.shape:  # SciPy's shape for an event that never occurs
         result.y_events = [y if y.size else np.empty(0) for y in result.y_events]
-    return survey._replace(end=np.where(survey.is_stopped, survey.end, last))
+    return survey
 
 
-def _fill_in(result: OdeResult, times: Floats, results: Results, is_stopped: Any) -> None:
-    has_failed = np.isin(results.status, FAILED)
-    status = np.where(has_failed, -1, np.where(is_stopped, 1, 0))
-    y, error = (np.moveaxis(x, 0, -2) for x in results[:2])
-    if status.ndim > 0:
-        _warn_of_results(results, has_events=result.t_events is not None)
-    elif has_failed:
-        results = results._replace(reason=_POINT_NAMES.sub("", results.reason or _OVERFLOW))
+def _warn_of_events(request: _Request, survey: Survey, results: Results) -> None:
+    if request.is_infinite and not (survey.is_stopped | survey.has_failed).all():
+        warn(f"no terminal event occurred, so the integration ended at t = {survey.span[1]:g}")
+    if survey.is_undecided and not results.has_failed.any() and not np.isinf(results.errors).any():
+        warn(_UNDECIDED, PointsWarning)
+
+
+def _fill_in(
+    result: OdeResult, request: _Request, survey: Survey | None, times: Floats, results: Results
+) -> OdeResult:
+    has_failed, is_stopped = results.has_failed, survey.is_stopped if survey else np.False_
+    status = np.where(has_failed, -1, is_stopped)
+    y, error, _, reason = results
+    _check_options(request.options)
+    if survey is not None:
+        _warn_of_events(request, survey, results)
+    if status.ndim == 0 and has_failed:
+        reason = _POINT_NAMES.sub("", reason or _OVERFLOW)
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
-        _warn_of_results(results, has_events=result.t_events is not None)
+        _warn_of_results(results, has_events=survey is not None)
+    if status.ndim > 0:
+        y, error = np.moveaxis(y, 0, -2), np.moveaxis(error, 0, -2)
+    if times.size == 0:
+        times, y = times.view(_EmptyArray), y.view(_EmptyArray)
     reached = "The solver successfully reached the end of the integration interval."
-    message = "A termination event occurred." if np.any(is_stopped) else reached
+    message = "A termination event occurred." if is_stopped.any() else reached
     result.update(t=times, y=y, error=error, status=status if status.ndim else int(status))
-    result.update(
-        success=not has_failed.any(), message=results.reason if has_failed.any() else message
-    )
+    result.success = not has_failed.any()
+    result.message = message if result.success else reason
+    return result
+
+
+def _solve_ivp(request: _Request, problem: Problem) -> _Solution:
+    result = OdeResult(sol=None, t_events=None, y_events=None, nfev=0, njev=0, nlu=0)
+    (first, last), times, survey = problem.call.times, request.t_eval, None
+    is_dense = times is None or request.dense_output
+    method: Any = problem.solve_trajectory if is_dense else problem.solve_series
+    solve: dense.Solve = functools.partial(method, changes={})
+    if request.events and first == last:
+        result.t_events, result.y_events = ([np.empty(0) for _ in request.events] for _ in "ty")
+    elif request.events:
+        solver = EventSolver(problem, request.events)
+        survey = _find_events(problem, solver, request.ends, result)
+        solve = functools.partial(solver.solve_series, survey)
+        if not problem.shape:
+            last = float(survey.end) if survey.is_stopped else survey.span[1]
+            times = None if times is None else times[np.abs(times - first) <= abs(last - first)]
+    if is_dense and abs(last - first) > 1e3 * math.ulp(first):
+        nodes, at_nodes, results = dense.resolve(
+            problem, solve, (first, last), request.max_step, times
+        )
+        result.sol = dense.make_solution(nodes, at_nodes) if request.dense_output else None
+        times = nodes if times is None else times
+    else:
+        span = np.array([first, last])
+        times = span if times is None else times
+        results = _solve_at("t_eval", solve, times, first)
+        if request.dense_output:
+            result.sol = dense.make_line(
+                (first, last), _solve_at("t_span", solve, span, first).values
+            )
+    return _Solution(times, results, functools.partial(_fill_in, result, request, survey))
+
+
+def _to_t_eval(t_eval: Any, first: float, last: float) -> Floats | None:
+    if t_eval is None:
+        return None
+    times = _to_times("t_eval", t_eval).copy()
+    if not ((min(first, last) <= times) & (times <= max(first, last))).all():
+        raise job_error("t_eval", "the times must be within t_span")
+    _check_order("t_eval", times, first)
+    return times
 
 
 def solve_ivp(
@@ -366,6 +520,7 @@ def solve_ivp(
     atol: ArrayLike = 1e-6,
     max_step: float = math.inf,
     threads: int = 0,
+    fallback: bool = True,
     **options: Any,
 ) -> OdeResult:
     """Solve an initial value problem, like `scipy.integrate.solve_ivp`.
@@ -395,8 +550,10 @@ def solve_ivp(
         Limits of the error of the whole integration, not of one step.
     threads : int
         For a call with axes. The default, 0, uses every core.
+    fallback : bool
+        Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
     method, first_step, min_step, jac, jac_sparsity, lband, uband
-        These steer SciPy's methods, and have no effect.
+        These apply only if SciPy solves the call, as it does if `method` is your own class.
 
     Returns
     -------
@@ -415,48 +572,37 @@ def solve_ivp(
     >>> result.t_events[0].round(9)
     array([3.])
     """
-    _check_options(options)
     first, last = _to_span(t_span)
     step = _to_step("max_step", max_step)
     functions = _to_functions(events)
-    if math.isinf(last) and not any(describe(function).terminal for function in functions):
+    described = [describe(function) for function in functions]
+    ends = _list_ends(first, last) if any(x.terminal for x in described) else [last]
+    calling = "fun", True, _to_flag("vectorized", vectorized)
+    form, start = _describe_system(y0, calling, rtol, atol, _find_breaks(first, ends[-1], step))
+    if math.isinf(ends[-1]) and start:
         text = "an infinite time span needs a terminal event"
         raise job_error("t_span", text, "pass a finite final time")
-    ends = _list_ends(first, last)
-    last = ends[-1]
-    calling = "fun", True, _to_flag("vectorized", vectorized)
-    breaks = _find_breaks(first, last, step)
-    problem = _make_problem((fun, *functions), y0, args, (first, last), calling, rtol, atol, breaks)
-    problem.threads = to_threads(threads)
+    threads, fallback = to_threads(threads), _to_flag("fallback", fallback)
+    call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), threads, fallback)
     dense_output = _to_flag("dense_output", dense_output)
-    if problem.shape and (t_eval is None or dense_output):
+    if (t_eval is None or dense_output) and call.has_axes():
         text = "a sweep with hs.axis requires t_eval, and does not support dense_output"
         raise job_error("t_eval", text, "pass t_eval=np.linspace(*t_span, 200)")
-    times = np.array([first, last]) if t_eval is None else _to_times("t_eval", t_eval).copy()
-    if not ((min(first, last) <= times) & (times <= max(first, last))).all():
-        raise job_error("t_eval", "the times must be within t_span")
-    result = OdeResult(sol=None, t_events=None, y_events=None, nfev=0, njev=0, nlu=0)
-    solve: Callable[[Floats], Results] = problem.solve_series
-    is_stopped: Any = False
-    is_undecided = False
-    if functions and first != last:
-        solver = EventSolver(problem, [describe(function) for function in functions])
-        end, is_stopped, _, is_undecided, _ = _find_events(problem, solver, first, ends, result)
-        if problem.shape:
-            solve = functools.partial(solve_in_parts, solver.solve_series)
-        else:
-            times = times[np.abs(times - first) <= abs(end - first)]
-            last = float(end)
-    is_resolved = (t_eval is None or dense_output) and abs(last - first) > 1e3 * math.ulp(first)
-    if is_resolved:
-        nodes, results = dense.resolve(problem, first, last, step)
-        result.sol = dense.make_solution(nodes, results) if dense_output else None
-    if is_resolved and t_eval is None:
-        times = nodes
-    else:
-        times = np.array([first, last]) if t_eval is None else times
-        results = _solve_at("t_eval", solve, times, first)
-    _fill_in(result, times, results, is_stopped)
-    if is_undecided and result.success and not np.isinf(results.errors).any():
-        warn(_UNDECIDED, PointsWarning)
+    times = _to_t_eval(t_eval, first, ends[-1])
+    request = _Request(ends, math.isinf(last), times, dense_output, step, described, options)
+
+    def solve(problem: Problem) -> _Solution:
+        if isinstance(method, type) and not is_library(method.__module__) and is_possible(call):
+            raise argument_error("method", f"only SciPy can run the method {method.__name__}")
+        return _solve_ivp(request, problem)
+
+    def call_scipy(function: Any) -> Any:
+        limits = {"rtol": rtol, "atol": atol, "max_step": step}
+        given = {
+            key: x for key, x in limits.items() if type(x) is not float or x != _IVP_DEFAULTS[key]
+        }
+        problem = function, (first, last), call.initial_state, method, times, dense_output, events
+        return call_solve_ivp(*problem, vectorized, call.args or None, **given, **options)
+
+    result: OdeResult = _run(call, solve, call_scipy)
     return result

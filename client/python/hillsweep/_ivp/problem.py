@@ -1,58 +1,38 @@
-"""A traced function with its initial conditions and arguments.
-
-Traces and their plans are cached, so that a loop of calls prepares the problem once.
-"""
+"""Solves a traced call. The plans for a single point are cached in its model."""
 
 from __future__ import annotations
 
-import collections
-import functools
+import copy
 import math
-import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep import _core
-from hillsweep._convert import check_signature, to_values
-from hillsweep._errors import memory_error, type_error
-from hillsweep._ivp.arguments import Axis, ImaginaryAxis, Lift, fill, is_unchanged, lift
-from hillsweep._ivp.data import DataText
+from hillsweep._convert import to_values
+from hillsweep._errors import memory_error
+from hillsweep._ivp import cache
+from hillsweep._ivp.arguments import Axis, ImaginaryAxis
+from hillsweep._ivp.call import Call, find_middle
+from hillsweep._ivp.model import FREE_MAX
 from hillsweep._job_text import format_job
 from hillsweep._source import Source
-from hillsweep._trace import tracer
-from hillsweep._trace.errors import TraceError, find_definition, trace_error
-from hillsweep._trace.sampling import Span
-from hillsweep._trace.symbol import has_symbols
+from hillsweep._trace.errors import find_definition, trace_error
 
 Floats = NDArray[np.float64]
+Changes = Mapping[str, Any]  # of a job: more "equations" and "start"; "events"; another "atol"
 
-_PARAMETERS_MAX = 32  # of a plan
-JOB_TIMES_MAX = 131_072
-_DONE, FAILED = 1, (2, 3)  # statuses of a point
-_CACHED_MODELS = 8
-_CACHED_PLANS = 4  # of each model
-_CACHED_BYTES = 8 * JOB_TIMES_MAX  # of their times together; a plan may take 50 times as much
-
-
-class Form(NamedTuple):
-    """How a function is called, and what else determines its job."""
-
-    argument: str  # the function's name in the caller's signature
-    is_time_first: bool
-    is_vectorized: bool
-    is_complex: bool
-    size: int  # the number of variables
-    tolerance: float
-    atol: tuple[float, ...]  # one number, or one per variable
-    breaks: tuple[float, ...]
-
-    @property
-    def keeps_assignments(self) -> bool:
-        """Whether SciPy continues from a y that the function has changed. Its odeint does not."""
-        return self.argument == "fun"
+TIMES_MAX = 10_000_000  # of a call
+_JOB_TIMES_MAX = 131_072
+DONE, FAILED, _LIMITED = 1, (2, 3), 4  # statuses of a point
+_EAGER_PLANS = 5  # after so many plans, times get their own only if two calls in a row have them
+_TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
+_STEPS_MAX = 20_000_000  # the integrator's own limit
+_WORK_MIN = 60_000_000  # steps times operations that mxstep always allows: about two seconds
+_STEP_OPERATIONS = 30  # the fixed cost of a step, in operations
+_PREVIEW_STEPS = 2000
 
 
 class Results(NamedTuple):
@@ -63,49 +43,14 @@ class Results(NamedTuple):
     status: Any
     reason: str | None  # why points failed
 
+    def select(self, index: Any) -> Results:
+        """The results at these indices of the last dimension."""
+        errors = self.errors[..., index] if self.errors.size else self.errors
+        return Results(self.values[..., index], errors, self.status, self.reason)
 
-def _invoke(
-    form: Form, function: Any, t: Any, y: Any, template: Any, parameters: Mapping[str, Any]
-) -> Any:
-    arguments = [fill(x, parameters) for x in template]
-    y = y[:, None] if form.is_vectorized else y
-    state = np.asarray(y).copy() if form.keeps_assignments and has_symbols(t) else None
-    result = function(t, y, *arguments) if form.is_time_first else function(y, t, *arguments)
-    if state is not None and any(map(operator.is_not, state.flat, np.asarray(y).flat)):
-        raise trace_error(
-            "the function assigns to y, which changes the solution in SciPy's solve_ivp",
-            "to change the solution, use an event; otherwise begin the function with y = y.copy()",
-            find_definition(None),
-        )
-    pairs = zip(arguments, template, strict=True)
-    if has_symbols(t) and not all(is_unchanged(*pair, parameters) for pair in pairs):
-        hint = "copy the argument before changing it"
-        raise trace_error(
-            "the function must not modify the objects passed to it in args",
-            hint,
-            find_definition(None),
-        )
-    return result
-
-
-class _Model:
-    """A trace, the conditions under which it can be reused, and its most recent plans."""
-
-    def __init__(self, form: Form, level: Lift, trace: tracer.Trace, span: Span) -> None:
-        self.form = form
-        self.level = level
-        self.guards = trace.guards
-        self.span = span if trace.depends_on_span else None
-        self.names = trace.names
-        keys, self.events = trace.write(())
-        self.equations = keys.pop("equations")
-        self.let = keys.pop("let", {})
-        expressions = [*self.equations, *self.events, *self.let.values()]
-        self.data = DataText(keys["data"], expressions) if keys else None
-        self.plans: dict[Any, _core.Plan] = {}
-
-
-_models: collections.deque[_Model] = collections.deque(maxlen=_CACHED_MODELS)
+    @property
+    def has_failed(self) -> Any:
+        return np.logical_or(self.status == FAILED[0], self.status == FAILED[1])
 
 
 def _allocate(
@@ -118,147 +63,75 @@ def _allocate(
         raise memory_error(math.prod(shape)) from None
 
 
-def solve_in_parts(solve: Callable[[Floats], Results], times: Floats) -> Results:
-    """Solves for more times than one job may have.
-
-    Each part is integrated from the initial time, so its errors include those of all earlier steps.
-    """
-    whole = solve(times[:JOB_TIMES_MAX])
-    if times.size <= JOB_TIMES_MAX:
-        return whole
-    values, errors, status, reason = [whole.values], [whole.errors], whole.status, whole.reason
-    for begin in range(JOB_TIMES_MAX, times.size, JOB_TIMES_MAX - 1):
-        part = solve(np.append(times[0], times[begin : begin + JOB_TIMES_MAX - 1]))
-        values.append(part.values[..., 1:])
-        errors.append(part.errors[..., 1:])
-        status = np.where(np.isin(status, FAILED) | (part.status == _DONE), status, part.status)
-        reason = reason or part.reason
-    return Results(np.concatenate(values, -1), np.concatenate(errors, -1), status[()], reason)
+def _is_range(times: Floats) -> bool:
+    """Whether the times are exactly those of np.linspace, which takes longer to call."""
+    first, intervals = times.item(0), times.size - 1
+    step = (times.item(-1) - first) / intervals
+    return (np.arange(0.0, intervals) * step + first).tobytes() == times[:-1].tobytes()
 
 
 class Problem:
-    """One call of odeint or solve_ivp.
+    """A call with its trace. Its coordinates are the real initial values, then the parameters."""
 
-    `functions` are the right-hand side and the event functions; `start` is a result of to_start.
-    """
+    def __init__(self, call: Call) -> None:
+        self.call = call
+        self.form = call.form
+        self.binding = cache.bind(call)
+        self.model = self.binding.entry.model
+        self._steps_max = 0
+        if call.steps_max > 0:
+            generous = _WORK_MIN // (self.model.operation_count + _STEP_OPERATIONS)
+            self._steps_max = min(max(call.steps_max, generous), _STEPS_MAX)
+        self._set_coordinates((*call.start, *self.binding.parameters))
 
-    def __init__(
-        self,
-        form: Form,
-        functions: tuple[Any, ...],
-        start: list[Any],
-        args: tuple[Any, ...],
-        times: tuple[float, float],
-    ) -> None:
-        self.form = form
-        self.threads = 0
-        self._start = start
-        self._values: list[Any] = []  # of the parameters p0, p1, ...
-        self._model = self._recall(functions, args, times) or self._trace(functions, args, times)
-        self.names = self._model.names
-        self.events = self._model.events  # their expressions
-        self._coordinates = (*start, *self._values)
-        self.shape = tuple([x.values.size for x in self._coordinates if type(x) is Axis])
+    # ---- points ----
 
-    def _recall(self, functions: Any, args: Any, times: tuple[float, float]) -> _Model | None:
-        for model in tuple(_models):
-            if model.form == self.form:
-                self._values = []
-                if model.guards.match((functions, lift(args, model.level, self._values))):
-                    span = model.span
-                    if span is None or (span.first, span.last) == (min(times), max(times)):
-                        return model
-        return None
+    def _set_coordinates(self, coordinates: tuple[Any, ...]) -> None:
+        """Also divides them into the free parameters of a plan, and constants of its job."""
+        self._coordinates = self._point = coordinates
+        self._free: Sequence[int] = range(len(coordinates))
+        self._fixed: tuple[Any, ...] = ()
+        self.shape: tuple[int, ...] = ()
+        if Axis in map(type, coordinates):
+            self.shape = tuple(x.values.size for x in coordinates if type(x) is Axis)
+            self._free = ()
+        elif len(coordinates) > FREE_MAX:
+            self._free = self.model.choose_free(coordinates)
+            self._point = tuple(coordinates[k] for k in self._free)
+            self._fixed = tuple(x for x in enumerate(coordinates) if x[0] not in self._free)
 
-    def _trace(self, functions: Any, args: Any, times: tuple[float, float]) -> _Model:
-        """Makes as many arguments parameters as possible: the function may need some as numbers."""
-        form = self.form
-        names = ("t", "y") if form.is_time_first else ("y", "t")
-        for k, function in enumerate(functions):
-            path = "events" if k else form.argument
-            if not callable(function):
-                raise type_error(path, "a function", function)
-            check_signature(path, function, *names, *(f"args[{i}]" for i in range(len(args))))
-        span = Span(min(times), max(times), form.tolerance, form.breaks)
-        counts = []
-        for level in reversed(Lift):
-            self._values = []
-            template = lift(args, level, self._values)
-            counts.append(len(self._values))
-            if level > Lift.NONE and (counts[-1] > _PARAMETERS_MAX or counts[-1] in counts[:-1]):
-                continue
-            try:
-                trace = tracer.trace(self._make_system(functions, template, times, span))
-                model = _Model(form, level, trace, span)
-                break
-            except TraceError:
-                if level == Lift.NONE or all(isinstance(x, Axis) for x in self._values):
-                    raise
-        if model.guards.is_complete:
-            _models.appendleft(model)
-        return model
+    def find_coordinates(self, points: Any) -> list[Any]:
+        """The coordinates, with each axis replaced by its values at these flat indices."""
+        indices = np.unravel_index(points, self.shape or (1,))
+        coordinates, dimension = [], -1
+        for x in self._coordinates:
+            dimension += type(x) is Axis
+            coordinates.append(x.values[indices[dimension]] if isinstance(x, Axis) else x)
+        return coordinates
 
-    def _make_system(
-        self, functions: Any, template: Any, times: tuple[float, float], span: Span
-    ) -> tracer.System:
-        start, values = (
-            [x.values[x.values.size // 2] if isinstance(x, Axis) else x for x in numbers]
-            for numbers in (self._start, self._values)
-        )
-        system = tracer.System(
-            argument=self.form.argument,
-            functions=functions,
-            invoke=functools.partial(_invoke, self.form),
-            constants=template,
-            parameters={f"p{k}": x for k, x in enumerate(values)},
-            names=[f"y{k}" for k in range(self.form.size)],
-            start=np.array(start, float).view(complex if self.form.is_complex else float),
-            times=times,
-            span=span,
-        )
-        with np.errstate(all="ignore"):
-            system(times[0], system.start.copy())  # the function's own errors surface unchanged
-        return system
+    def _select(self, coordinates: list[Any]) -> Problem:
+        point = copy.copy(self)
+        point._set_coordinates(tuple(coordinates))
+        return point
 
-    # ---- jobs ----
-
-    def _find_coordinates(self) -> dict[str, Any]:
-        """The initial values and arguments by their names in the job."""
-        start = {f"x{k}": x for k, x in enumerate(self._start)}
-        return start | {f"p{k}": x for k, x in enumerate(self._values)}
+    def select_middle(self) -> Problem:
+        """The problem for the point in the middle of the grid."""
+        return self._select(find_middle(self._coordinates))
 
     def _is_scattered(self) -> bool:
         """Whether the points form no grid, because the two parts of an axis vary together."""
         return ImaginaryAxis in map(type, self._coordinates)
 
-    def _list_points(self) -> tuple[Floats, ...]:
-        """The value of each real axis at all points."""
-        points, dimension = [], -1
-        for x in self._coordinates:
-            if isinstance(x, Axis):
-                dimension += type(x) is Axis
-                column = x.values.reshape(-1, *[1] * (len(self.shape) - 1 - dimension))
-                points.append(np.broadcast_to(column, self.shape).ravel())
-        return tuple(points)
+    # ---- plans ----
 
-    def _sweep(self, plan: _core.Plan, values: Any, errors: Any) -> tuple[Any, str | None]:
-        """Fills an array for each output. Returns the status, and why points failed."""
-        status = np.empty(self.shape, np.uint8)
-        if self._is_scattered():
-            points = self._list_points()
-            return status, plan.points(points, values, errors, status.ravel(), self.threads, None)
-        return status, plan.solve(values, errors, status, self.threads, None)
-
-    def _create_plan(
-        self, times: Floats, outputs: list[str], changes: Mapping[str, Any], free: list[str]
-    ) -> _core.Plan:
-        """A plan with the axes, and with the coordinates in `free` as parameters."""
-        model, form = self._model, self.form
+    def _write_job(self, t: Any, outputs: list[str], changes: Changes) -> dict[str, Any]:
+        model, form = self.model, self.form
         let, grid, is_scattered = dict(model.let), {}, self._is_scattered()
-        for name, x in self._find_coordinates().items():
+        names = [*(f"x{k}" for k in range(len(self.call.start))), *model.parameters]
+        for k, (name, x) in enumerate(zip(names, self._coordinates, strict=True)):
             if isinstance(x, Axis):
                 grid[name] = to_values("axis", x.values[:1] if is_scattered else x.values)
-            elif name in free:
+            elif k in self._free:
                 grid[name] = [float(x)]
             else:
                 let[name] = float(x)
@@ -267,35 +140,60 @@ class Problem:
         ]
         job = {
             "equations": model.equations + changes.get("equations", []),
-            "start": dict(zip(self.names, start, strict=True)) | changes.get("start", {}),
-            "t": changes.get("t") or to_values("t", times),
+            "start": dict(zip(model.names, start, strict=True)) | changes.get("start", {}),
+            "t": t,
             "let": let,
-            "grid": grid | changes.get("grid", {}),
+            "grid": grid,
             "output": {f"out{k}": text for k, text in enumerate(outputs)},
             "tolerance": form.tolerance,
         }
         if "events" in changes:
             job["events"] = changes["events"]
         if any(atol := changes.get("atol", form.atol)):
-            job["atol"] = atol[0] if len(atol) == 1 else dict(zip(self.names, atol, strict=True))
-        text = format_job(job)
-        if model.data is not None:
-            text = f'{text[:-1]}, "data": {{{model.data.format(times[0], times[-1])}}}}}'
-        return Source(text, ".", "").create()
+            job["atol"] = atol[0] if len(atol) == 1 else dict(zip(model.names, atol, strict=True))
+        return job
 
-    def solve(self, times: Floats, outputs: list[str], changes: Mapping[str, Any]) -> list[Results]:
-        """Returns the outputs of the job with added equations, initial conditions and events."""
-        plan = self._create_plan(times, outputs, changes, [])
-        values, errors = zip(*(_allocate((*self.shape, n)) for n in plan.values), strict=True)
-        status, reason = self._sweep(plan, values, errors)
-        return [
-            Results(x[None], e[None], status, reason) for x, e in zip(values, errors, strict=True)
-        ]
+    def _create_plan(self, job: dict[str, Any], tables: Any) -> _core.Plan:
+        """`tables` is a result of DataText.select."""
+        try:
+            text = format_job(job)
+            if self.model.data is not None:
+                text = f'{text[:-1]}, "data": {{{self.model.data.format(tables)}}}}}'
+            return Source(text, ".", "").create(self._steps_max)
+        except _core.JobError as error:
+            if self.shape or isinstance(error, MemoryError):
+                raise
+            place = find_definition(self.call.functions[0])
+            raise trace_error(error.text, error.hint, place) from None
 
-    def list_states(self, pattern: str = "{}") -> list[str]:
-        """An expression for each real variable; `pattern` is applied to each."""
-        parts = ("re({})", "im({})") if self.form.is_complex else ("{}",)
-        return [pattern.format(part.format(name)) for name in self.names for part in parts]
+    def _create_fixed_plan(self, times: Floats, outputs: list[str], changes: Changes) -> _core.Plan:
+        job = self._write_job(to_values("t", times), outputs, changes)
+        return self._create_plan(job, self.model.data and self.model.data.select(*times[[0, -1]]))
+
+    def _get_span_plan(
+        self, span: tuple[float, float], count: int, outputs: Sequence[str], changes: Changes
+    ) -> _core.Plan:
+        """A plan for evenly spaced times, whose ends are two further parameters.
+
+        The outputs are the variables by default.
+        """
+        model, (first, last) = self.model, span
+        tables = model.data and model.data.select(first, last, _TABLE_BLOCK)
+        key = first < last, count, tables, self._fixed, self._steps_max, repr(changes), *outputs
+        plan = model.plans.get(key)
+        if plan is None:
+            t = {"from": "t0", "to": "t1", "count": count} if count > 2 else ["t0", "t1"]
+            job = self._write_job(t, list(outputs) or self.list_states(), changes)
+            job["grid"] |= {"t0": [first], "t1": [last]}
+            plan = model.add_plan(key, self._create_plan(job, tables))
+        return plan
+
+    # ---- solving ----
+
+    def list_states(self, pattern: str = "{part}({name})") -> list[str]:
+        """The pattern for each real variable. Its part is "re", "im" or empty."""
+        parts = ("re", "im") if self.form.is_complex else ("",)
+        return [pattern.format(part=part, name=x) for x in self.model.names for part in parts]
 
     def join_states(self, results: Results) -> Results:
         """The results for `list_states`, as those of the variables."""
@@ -306,66 +204,99 @@ class Problem:
             values=x[::2] + 1j * x[1::2], errors=np.hypot(errors[::2], errors[1::2])
         )
 
-    def solve_series(self, times: Floats, has_errors: bool = True) -> Results:
+    def _sweep(self, plan: _core.Plan, values: Any, errors: Any) -> tuple[Any, str | None]:
+        """Fills an array for each output. Returns the status, and why points failed."""
+        status, threads = np.empty(self.shape, np.uint8), self.call.threads
+        if self._is_scattered():
+            points = tuple(filter(np.ndim, self.find_coordinates(np.arange(status.size))))
+            return status, plan.points(points, values, errors, status.ravel(), threads, None)
+        return status, plan.solve(values, errors, status, threads, None)
+
+    def solve(self, span: tuple[float, float], outputs: list[str], changes: Changes) -> Results:
+        """Outputs of equal length that are not time series."""
+        if not self.shape:
+            plan = self._get_span_plan(span, 2, outputs, changes)
+            return self._solve_point(plan, (len(outputs), plan.values[0]), span)
+        plan = self._create_fixed_plan(np.array(span), outputs, changes)
+        values, errors = _allocate((len(outputs), *self.shape, plan.values[0]))
+        return Results(values, errors, *self._sweep(plan, tuple(values), tuple(errors)))
+
+    def _solve_point(self, plan: _core.Plan, shape: tuple[int, int], span: Any = ()) -> Results:
+        values, errors = np.empty(shape), np.empty(shape, np.float32)
+        return Results(values, errors, *plan.point_series(self._point + span, values, errors))
+
+    def solve_series(self, times: Floats, changes: Changes, has_errors: bool = True) -> Results:
         """All variables at two or more strictly monotonic times, starting with the initial one."""
-        is_point = not self.shape and len(self._coordinates) <= _PARAMETERS_MAX
-        if times.size > JOB_TIMES_MAX:
-            curve = self._solve_curve(times) if is_point else None
-            return curve or solve_in_parts(lambda x: self.solve_series(x, has_errors), times)
-        if is_point and times.size == 2 and self._may_vary_span():
-            return self._solve_point(self._get_span_plan(times), 2, *times.tolist())
-        if is_point:
-            return self._solve_point(self._get_plan(times), times.size)
-        values, errors = _allocate((len(self._start), *self.shape, times.size), has_errors)
-        plan = self._create_plan(times, self.list_states(), {}, [])
-        status, reason = self._sweep(plan, tuple(values), tuple(errors) if has_errors else None)
+        if not self.shape:
+            if changes or times.size > _JOB_TIMES_MAX:
+                return self.solve_trajectory(times, changes)
+            return self.solve_again(times) or self._solve_new_times(times)
+        values, errors = _allocate((len(self.call.start), *self.shape, times.size), has_errors)
+        if times.size > _JOB_TIMES_MAX:
+            status, reason = self._sweep_trajectories(times, changes, values, errors)
+        else:
+            plan = self._create_fixed_plan(times, self.list_states(), changes)
+            status, reason = self._sweep(plan, tuple(values), tuple(errors) if has_errors else None)
         return self.join_states(Results(values, errors, status, reason))
 
     def solve_again(self, times: Floats) -> Results | None:
         """As solve_series, if an earlier call has left a plan for these times; otherwise None."""
-        plan = None if self.shape else self._model.plans.get(times.tobytes())
-        return None if plan is None else self._solve_point(plan, times.size)
-
-    def _solve_point(self, plan: _core.Plan, count: int, *span: float) -> Results:
-        shape = len(self._start), count
-        values, errors = np.empty(shape), np.empty(shape, np.float32)
-        status, reason = plan.point_series(self._coordinates + span, values, errors)
-        return self.join_states(Results(values, errors, status, reason))
-
-    def _solve_curve(self, times: Floats) -> Results | None:
-        """One pass over any number of times. It has no status, so it must meet the tolerance."""
-        plan = self._get_plan(times[[0, -1]])
-        values, errors = _allocate((len(self._start), times.size))
-        try:
-            if plan.trajectory(self._coordinates, np.ascontiguousarray(times), values, errors):
-                return None
-        except _core.JobError:  # only the methods for Hill's equation accept the job
+        if self.shape or times.size > _JOB_TIMES_MAX:
             return None
-        results = self.join_states(Results(values, errors, _DONE, None))
-        sizes = np.array([abs(x).max() for x in results.values])
-        excess = results.errors.max(axis=1) - self.form.tolerance * sizes
-        return results if np.isfinite(sizes).all() and (excess <= self.form.atol).all() else None
-
-    def _may_vary_span(self) -> bool:
-        return self._model.data is None and len(self._coordinates) + 2 <= _PARAMETERS_MAX
-
-    def _get_span_plan(self, span: Floats) -> _core.Plan:
-        """A plan whose two times are parameters, for loops that advance by one interval a call."""
-        plans, (first, last) = self._model.plans, span.tolist()
-        key = b"forward" if first < last else b"backward"
-        plan = plans.get(key)
+        plan = self.model.plans.get((times.tobytes(), self._fixed, self._steps_max))
         if plan is None:
-            changes = {"t": ["t0", "t1"], "grid": {"t0": [first], "t1": [last]}}
-            free = list(self._find_coordinates())
-            plan = plans[key] = self._create_plan(span, self.list_states(), changes, free)
-        return plan
+            return None
+        return self.join_states(self._solve_point(plan, (len(self.call.start), times.size)))
 
-    def _get_plan(self, times: Floats) -> _core.Plan:
-        plans, key = self._model.plans, times.tobytes()
-        plan = plans.get(key)
-        if plan is None:
-            if len(plans) >= _CACHED_PLANS or sum(map(len, plans)) + len(key) > _CACHED_BYTES:
-                plans.clear()
-            free = list(self._find_coordinates())
-            plan = plans[key] = self._create_plan(times, self.list_states(), {}, free)
-        return plan
+    def _solve_new_times(self, times: Floats) -> Results:
+        """A plan for fixed times may use faster methods, but takes a millisecond to prepare."""
+        model, shape = self.model, (len(self.call.start), times.size)
+        key, latest = times.tobytes(), model.latest_times
+        model.latest_times = key
+        if (times.size > 2 or model.data) and (model.created_plans < _EAGER_PLANS or key == latest):
+            plan = self._create_fixed_plan(times, self.list_states(), {})
+            model.add_plan((key, self._fixed, self._steps_max), plan)
+            return self.join_states(self._solve_point(plan, shape))
+        if times.size == 2 or (len(key) == len(latest) and _is_range(times)):
+            span = times.item(0), times.item(-1)
+            plan = self._get_span_plan(span, times.size, (), {})
+            return self.join_states(self._solve_point(plan, shape, span))
+        return self.solve_trajectory(times, {})
+
+    def _integrate(self, times: Floats, changes: Changes) -> Results:
+        """The real variables at any number of times, in one pass."""
+        span, count = (times.item(0), times.item(-1)), len(self.call.start)
+        plan = self._get_span_plan(span, 2, (), changes)
+        values, errors = _allocate((count + len(changes.get("start", ())), times.size))
+        reason = plan.trajectory(self._point + span, np.ascontiguousarray(times), values, errors)
+        values, errors = values[:count], errors[:count]
+        sizes = np.fmax(np.fmax.reduce(values, 1), -np.fmin.reduce(values, 1))
+        if reason or np.inf in sizes:
+            return Results(values, errors, FAILED[0 if reason else 1], reason)
+        sizes, worst = (x.reshape(self.form.size, -1).max(1) for x in (sizes, errors))
+        is_accurate = (worst <= self.form.tolerance * sizes + self.form.atol).all()
+        return Results(values, errors, DONE if is_accurate else _LIMITED, None)
+
+    def solve_trajectory(self, times: Floats, changes: Changes) -> Results:
+        """As solve_series for one point, without preparing a plan for these times."""
+        return self.join_states(self._integrate(times, changes))
+
+    def _sweep_trajectories(
+        self, times: Floats, changes: Changes, values: Floats, errors: NDArray[np.float32]
+    ) -> tuple[Any, str | None]:
+        """As _sweep, for more times than a job may have."""
+        status, reason = np.empty(self.shape, np.uint8), None
+        for k, index in enumerate(np.ndindex(self.shape)):
+            point = self._select(self.find_coordinates(k))._integrate(times, changes)
+            values[:, *index], status[index] = point.values, point.status
+            if errors.size:
+                errors[:, *index] = point.errors
+            reason = reason or point.reason
+        count = f"{np.count_nonzero(status == FAILED[0])} of {status.size}"
+        return status, reason and reason.replace("1 of 1", count, 1)
+
+    def preview(self, times: Floats) -> Results:
+        """As solve_trajectory, but the values are NaN after a few milliseconds of work."""
+        limited = copy.copy(self)
+        limited._steps_max = _PREVIEW_STEPS
+        return limited.solve_trajectory(times, {})

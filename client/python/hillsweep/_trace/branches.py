@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dis
 import math
-import traceback
 from collections.abc import Callable
 from typing import NoReturn
 
@@ -12,7 +11,7 @@ from hillsweep._core import JobError
 from hillsweep._trace.errors import (
     USE_OPERATORS,
     TraceError,
-    find_raising_place,
+    explain_exception,
     find_running_place,
     is_library,
     trace_error,
@@ -61,10 +60,19 @@ class Recorder:
         self.is_hopeless |= is_hopeless
         raise self.failure
 
+    def note_exception(self, error: Exception) -> None:
+        """Fails the path for an exception that symbols caused, even if the function handles it."""
+        self.failure = self.failure or explain_exception(error)
+
+    def raise_failure(self) -> None:
+        """Raises the failure of this path again, if it has one."""
+        if self.failure is not None:
+            raise self.failure.with_traceback(None) from None
+
     def check_size(self) -> None:
         if len(self.graph) > _NODES_MAX:
             text = f"the function performs more than {_NODES_MAX:,} operations"
-            self.fail(text, "simplify it, or use SciPy's solver")
+            self.fail(text, "simplify it")
 
     def count_decisions(self) -> int:
         """The number of conditions so far on this path."""
@@ -130,7 +138,7 @@ class Recorder:
         results = self._explore(run, [])
         if results is None:
             assert self._rejection is not None
-            raise self._explain(self._rejection) from self._rejection
+            raise explain_exception(self._rejection) from self._rejection
         return results
 
     def _explore(self, run: Callable[[], list[Node]], prescribed: list[bool]) -> Results:
@@ -154,10 +162,9 @@ class Recorder:
             if isinstance(error, JobError) and self.failure is None:
                 raise
             if self.failure is None and not _is_deliberate(error):
-                raise self._explain(error) from error
+                raise explain_exception(error) from error
             self._rejection = error
-        if self.failure is not None:
-            raise self.failure.with_traceback(None) from None
+        self.raise_failure()
         return results
 
     def _join(self, condition: Node, first: Results, second: Results) -> Results:
@@ -166,12 +173,3 @@ class Recorder:
         undefined = [self.graph.constant(math.nan)] * len(first or second or ())
         pairs = zip(first or undefined, second or undefined, strict=True)
         return [self.graph.apply("where", condition, x, y) for x, y in pairs]
-
-    @staticmethod
-    def _explain(error: Exception) -> TraceError:
-        cause = traceback.format_exception_only(error)[-1].strip()
-        text = (
-            "hillsweep analyses your function by calling it with symbols instead of numbers, "
-            f"and this line then fails ({cause})"
-        )
-        return trace_error(text, USE_OPERATORS, find_raising_place(error))

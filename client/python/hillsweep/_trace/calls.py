@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import functools
+import os
 from collections.abc import Callable
 from typing import Any
 
 import numpy as np
 
 from hillsweep._trace import tables
-from hillsweep._trace.errors import is_library
 from hillsweep._trace.functions import Conversion, find_replacement, get_package
-from hillsweep._trace.guards import Guards, is_plain_function, summarise_array
-from hillsweep._trace.sampling import FILL_GAPS, SamplingRecorder, depends_on_time_alone
+from hillsweep._trace.guards import Guards, is_plain_function
+from hillsweep._trace.sampling import (
+    FILL_GAPS,
+    INTERPOLATE,
+    SamplingRecorder,
+    depends_on_time_alone,
+)
 from hillsweep._trace.symbol import elementwise, has_symbols, to_numbers
 
 Function = Callable[..., Any]
@@ -65,6 +70,18 @@ def _describe(function: Any) -> str:
     return getattr(function, "__name__", None) or type(function).__name__
 
 
+def _is_pure(function: Any, arguments: Any) -> bool:
+    """Whether the result depends on the arguments alone, and not on a file or on hidden state."""
+    if tables.find_conversion(function) is not None:
+        return True
+    is_closure = "<locals>" in getattr(function, "__qualname__", "")
+    calls_python = _describe(function).endswith("(vectorized)")  # made by np.frompyfunc
+    names_file = any(type(x) is str and os.path.isfile(x) for x in arguments)
+    if is_closure or calls_python or names_file or _describe(function) == "loadmat":
+        return False
+    return is_plain_function(function) and get_package(function) in _PURE
+
+
 class Library:
     """Calls functions whose code is not copied."""
 
@@ -79,17 +96,14 @@ class Library:
                 f"{_describe(function)} returns a different value at every call, so the "
                 "equations are not deterministic"
             )
-            hint = "compute the values beforehand, and interpolate them"
-            self._recorder.fail(text, hint, is_hopeless=True)
-        is_pure = is_plain_function(function) and get_package(function) in _PURE
-        if not is_pure and tables.find_conversion(function) is None:
-            self._guards.is_complete = False
+            self._recorder.fail(text, INTERPOLATE, is_hopeless=True)
+        self._guards.is_complete &= _is_pure(function, (*arguments, *options.values()))
         if function is np.fromiter:
             arguments = (list(arguments[0]), *arguments[1:])
         if not has_symbols((arguments, options)):
             return self._call_on_numbers(function, arguments, options)
         replacement = self._find_interpolation(function) or find_replacement(function)
-        return self.call_or_sample(function, replacement, arguments, options)
+        return self._replace_or_sample(function, replacement, arguments, options)
 
     def _unwrap(self, value: Any) -> Any:
         found: list[Any] = []
@@ -111,41 +125,50 @@ class Library:
                 array[...] = copy
         return result
 
-    def call_or_sample(
-        self,
-        function: Any,
-        replacement: Function | None,
-        arguments: tuple[Any, ...],
-        options: dict[str, Any],
-    ) -> Any:
-        """Calls the replacement. If it fails for arguments of time alone, samples `function`."""
-        recorder = self._recorder
-        has_gaps = False  # sampling still succeeds if the gaps lie outside the time span
-        code, decisions = getattr(function, "__code__", None), recorder.count_decisions()
-        if code in recorder.opaque and depends_on_time_alone((arguments, options)):
-            replacement = None
-            self._guards.is_complete = False
-        if replacement is not None:
-            try:
-                result = replacement(*arguments, **options)
-                has_branched = code is not None and recorder.count_decisions() > decisions
-                if has_branched and depends_on_time_alone((arguments, options)):
-                    recorder.branching.add(code)
-                return result
-            except Exception as error:
-                has_gaps = isinstance(error, tables.NotFiniteError)
-                if has_gaps and not depends_on_time_alone((arguments, options)):
-                    recorder.fail(str(error), FILL_GAPS)
-                is_user_code = not is_library(getattr(function, "__module__", None) or "numpy")
-                if recorder.is_hopeless or not depends_on_time_alone((arguments, options)):
-                    raise
-                if is_user_code and recorder.failure is None and not isinstance(error, TypeError):
-                    raise
-                recorder.failure = None
-                self._guards.is_complete &= not is_user_code
+    def _sample(self, function: Any, arguments: Any, options: Any, has_gaps: bool = False) -> Any:
         plain, plain_options = self._unwrap((arguments, options))
         identity = _describe(function), function
-        return recorder.sample(function, plain, plain_options, identity, has_gaps)
+        return self._recorder.sample(function, plain, plain_options, identity, has_gaps)
+
+    def _replace_or_sample(
+        self, function: Any, replacement: Function | None, arguments: Any, options: Any
+    ) -> Any:
+        """Calls the replacement. If it fails for arguments of time alone, samples `function`."""
+        if replacement is None:
+            return self._sample(function, arguments, options)
+        recorder, earlier = self._recorder, self._recorder.failure
+        try:
+            return replacement(*arguments, **options)
+        except Exception as error:
+            has_gaps = isinstance(error, tables.NotFiniteError)  # they may lie outside the span
+            if recorder.is_hopeless or not depends_on_time_alone((arguments, options)):
+                if has_gaps:
+                    recorder.fail(str(error), FILL_GAPS)
+                recorder.note_exception(error)
+                raise
+        recorder.failure = earlier
+        return self._sample(function, arguments, options, has_gaps)
+
+    def trace_or_sample(self, function: Any, copy: Function, arguments: Any, options: Any) -> Any:
+        """Calls the copy of a user's function, or samples the function if that fails for a time."""
+        recorder = self._recorder
+        if recorder.failure is not None or not depends_on_time_alone((arguments, options)):
+            return copy(*arguments, **options)
+        code, decisions = getattr(function, "__code__", None), recorder.count_decisions()
+        if code not in recorder.opaque:
+            try:
+                result = copy(*arguments, **options)
+                recorder.raise_failure()
+            except Exception as error:
+                if recorder.is_hopeless or not (recorder.failure or isinstance(error, TypeError)):
+                    raise
+                recorder.failure = None
+            else:
+                if code is not None and recorder.count_decisions() > decisions:
+                    recorder.branching.add(code)
+                return result
+        self._guards.is_complete = False  # the function itself runs unobserved
+        return self._sample(function, arguments, options)
 
     # ---- interpolants ----
 
@@ -154,8 +177,7 @@ class Library:
             raise tables.NotFiniteError("the data of the interpolant contain NaN or infinity")
         if not table.is_valid():
             raise ValueError("the interpolant is not a piecewise polynomial of degree 15 or less")
-        key = summarise_array(table.breakpoints), summarise_array(table.coefficients), table.outside
-        return self._tables.setdefault((*key, table.closed_ends), table)
+        return self._tables.setdefault(table.summarise(), table)
 
     def _apply_table(self, table: tables.Table, x: Any) -> Any:
         """Avoids the condition of a one-sided table if possible: it rules out the Hill methods."""

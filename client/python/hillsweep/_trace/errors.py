@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import linecache
+import os
 import sys
 import traceback
 from collections.abc import Iterable
@@ -12,12 +14,9 @@ from types import FrameType
 from hillsweep._core import JobError
 
 _LIBRARIES = {"hillsweep", "numpy", "scipy", "pandas", "xarray", "sympy", "mpmath", "numba"}
-_LIBRARIES |= {"jax", "jaxlib", "torch", "astropy", "pint", *sys.stdlib_module_names}
+_LIBRARIES |= {"jax", "jaxlib", "torch", "astropy", "pint"}
 
-USE_OPERATORS = (
-    "rewrite the code with arithmetic and the elementary functions of NumPy or math, or use "
-    "SciPy's solver"
-)
+USE_OPERATORS = "rewrite the code with arithmetic and the elementary functions of NumPy or math"
 
 
 class TraceError(JobError):
@@ -31,9 +30,35 @@ class TraceError(JobError):
     file = ""
 
 
+def _is_standard(package: str) -> bool:
+    """Whether this is the standard library's module. A user's wave.py, for example, hides it."""
+    if package not in sys.stdlib_module_names:
+        return False
+    file = getattr(sys.modules.get(package), "__file__", None) or ""
+    return not file.endswith(".py") or file.startswith(os.path.dirname(inspect.__file__))
+
+
+@functools.lru_cache(maxsize=1024)
+def _is_library_name(module: str) -> bool:
+    package, *parts = module.split(".")
+    return (package in _LIBRARIES or _is_standard(package)) and "tests" not in parts
+
+
 def is_library(module: object) -> bool:
     """Whether the name is that of a module whose code is called as it is, instead of copied."""
-    return isinstance(module, str) and module.partition(".")[0] in _LIBRARIES
+    return isinstance(module, str) and _is_library_name(module)
+
+
+def find_user_methods(kind: type) -> set[str]:
+    """The names of the methods and properties that a class has from code outside the libraries."""
+    return {
+        name
+        for base in kind.__mro__
+        if not is_library(base.__module__)
+        for name, member in vars(base).items()
+        if isinstance(member, property)
+        or (inspect.isfunction(member) and not is_library(member.__module__))
+    }
 
 
 def trace_error(text: str, hint: str, place: tuple[str, int]) -> TraceError:
@@ -58,10 +83,15 @@ def find_running_place() -> tuple[str, int]:
     return _find_place(traceback.walk_stack(inspect.currentframe())) or ("", 0)
 
 
-def find_raising_place(error: BaseException) -> tuple[str, int]:
-    """The file and line in the user's code from which an exception came."""
+def explain_exception(error: Exception) -> TraceError:
+    """The refusal for an exception during tracing, at the line of the user's code that raised."""
+    cause = traceback.format_exception_only(error)[-1].strip()
+    text = (
+        "hillsweep analyses your function by calling it with symbols instead of numbers, "
+        f"and this line then fails ({cause})"
+    )
     frames = list(traceback.walk_tb(error.__traceback__))
-    return _find_place(reversed(frames)) or find_running_place()
+    return trace_error(text, USE_OPERATORS, _find_place(reversed(frames)) or find_running_place())
 
 
 def find_definition(function: object) -> tuple[str, int]:

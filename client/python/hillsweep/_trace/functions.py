@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import math
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -14,11 +15,13 @@ from hillsweep._trace.symbol import (
     UFUNCS,
     Symbol,
     apply,
+    check_dtype,
     elementwise,
     find_symbols,
     has_symbols,
     to_numbers,
     to_objects,
+    to_python,
     to_traced,
     where,
 )
@@ -43,7 +46,8 @@ class Conversion(type):
     def __call__(cls, *arguments: Any, **options: Any) -> Any:
         arguments = tuple(map(_to_scalar, arguments))
         if any(isinstance(x, Symbol) for x in arguments):
-            return cls.on_symbols(*arguments)
+            result = cls.on_symbols(*arguments)
+            return result if issubclass(cls.original, np.generic) else to_python(result)
         return cls.original(*arguments, **options)
 
     def __instancecheck__(cls, x: object) -> bool:
@@ -84,13 +88,18 @@ def _extremum(builtin: Function) -> Function:
     return replacement
 
 
+def _print(*_: Any, file: Any = None, **__: Any) -> None:
+    if file not in (None, sys.stdout, sys.stderr):
+        raise NotImplementedError("printing to a file is not supported")
+
+
 BUILTINS: dict[str, Any] = {
     "float": _conversion(float, lambda x: x.real),
     "int": _conversion(int, UFUNCS["trunc"]),
     "complex": _conversion(complex, lambda x, y=0: x + 1j * y),
     "min": _extremum(min),
     "max": _extremum(max),
-    "print": lambda *_, **__: None,
+    "print": _print,
 }
 
 # ---- math and cmath ----
@@ -146,13 +155,15 @@ def _determinant(matrix: Any) -> Any:
     return minor(tuple(range(len(rows))))
 
 
-def _inverse(matrix: Any, **_: Any) -> Any:
+def _inverse(matrix: Any) -> Any:
     return _solve(matrix, np.eye(len(matrix)))
 
 
-def _solve(matrix: Any, right: Any, **options: Any) -> Any:
+def _solve(matrix: Any, right: Any, transposed: bool = False, assume_a: str = "gen") -> Any:
     matrix, right = to_objects(matrix), to_objects(right)
-    if options.get("transposed"):
+    if assume_a[:3] not in ("gen", "sym", "her", "pos"):
+        raise NotImplementedError(f"assume_a={assume_a!r} is not supported")
+    if transposed:
         matrix = matrix.T
     if not has_symbols(matrix):
         return np.linalg.inv(to_numbers(matrix)).astype(object) @ right
@@ -193,7 +204,7 @@ def _norm(x: Any, ord: Any = None, axis: Any = None, keepdims: bool = False) -> 
 # ---- other functions of NumPy and SciPy ----
 
 
-def _array(values: Any, dtype: Any = None, *, ndmin: int = 0, **_: Any) -> Any:
+def _array(values: Any, dtype: Any = None, *, ndmin: int = 0, order: Any = None) -> Any:
     """Like np.array; as there, an element may be an array of one number."""
     array = np.array(to_objects(values), ndmin=ndmin)
     for index in np.ndindex(array.shape):
@@ -201,18 +212,23 @@ def _array(values: Any, dtype: Any = None, *, ndmin: int = 0, **_: Any) -> Any:
     return to_traced(array) if dtype is None else to_traced(array).astype(dtype)
 
 
-def _as_array(values: Any, dtype: Any = None, **options: Any) -> Any:
+def _as_array(values: Any, dtype: Any = None, order: Any = None) -> Any:
     return values if isinstance(values, np.ndarray) and dtype is None else _array(values, dtype)
 
 
 def _filled_like(value: float) -> Function:
-    def replacement(x: Any, dtype: Any = None, shape: Any = None, **_: Any) -> Any:
+    def replacement(x: Any, dtype: Any = None, order: Any = None, shape: Any = None) -> Any:
         return np.full(np.shape(x) if shape is None else shape, value, dtype)
 
     return replacement
 
 
-def _clip(x: Any, a_min: Any = None, a_max: Any = None) -> Any:
+def _full(shape: Any, fill_value: Any, dtype: Any = None) -> Any:
+    return _array(np.zeros(shape) + fill_value, dtype)
+
+
+def _clip(x: Any, a_min: Any = None, a_max: Any = None, *, min: Any = None, max: Any = None) -> Any:
+    a_min, a_max = (min, max) if a_min is a_max is None else (a_min, a_max)
     x = x if a_min is None else elementwise(UFUNCS["maximum"], x, a_min)
     return x if a_max is None else elementwise(UFUNCS["minimum"], x, a_max)
 
@@ -246,9 +262,11 @@ _FUNCTIONS: dict[str, Function] = {
     **dict.fromkeys(("nan_to_num", "real_if_close"), lambda x, **_: x),
     **dict.fromkeys(("zeros_like", "empty_like"), _filled_like(0.0)),
     "ones_like": _filled_like(1.0),
-    "full": lambda shape, fill_value, dtype=None: np.zeros(shape) + fill_value,
-    "full_like": lambda x, fill_value, dtype=None: np.zeros(np.shape(x)) + fill_value,
-    "fromiter": lambda values, dtype, count=-1: _array(list(values)),
+    "full": _full,
+    "full_like": lambda x, fill_value, dtype=None: _full(np.shape(x), fill_value, dtype),
+    "fromiter": lambda values, dtype, count=-1: _array(
+        values[: None if count < 0 else count], dtype
+    ),
     "where": lambda x, *values: elementwise(where, x, *values) if values else np.nonzero(x),
     "isclose": lambda a, b, rtol=1e-5, atol=1e-8: abs(a - b) <= atol + rtol * abs(b),
     "clip": _clip,
@@ -272,7 +290,8 @@ _FUNCTIONS: dict[str, Function] = {
 
 
 # These would branch, or be wrong, on the plain array of objects that they make of a list.
-_NEED_ARRAYS = ("max", "min", "amax", "amin", "any", "all", "real", "imag")
+_NEED_ARRAYS = ("max", "min", "amax", "amin", "any", "all", "real", "imag", "sum", "mean", "cumsum")
+_WITHOUT_EFFECT = ("copy", "subok", "check_finite", "overwrite_a", "overwrite_b")  # keywords
 _BETTER_SAMPLED = ("searchsorted", "digitize")  # than traced with a path for each interval
 
 
@@ -289,20 +308,25 @@ def _call_numpy(function: Function, *arguments: Any, **options: Any) -> Any:
         arguments = tuple(
             _array(x) if isinstance(x, list | tuple) and has_symbols(x) else x for x in arguments
         )
-    options.pop("dtype", None)
+    check_dtype(options.pop("dtype", None))
     return function(*arguments, **options)
+
+
+def _call_replacement(function: Function, *arguments: Any, **options: Any) -> Any:
+    """Any keyword that the replacement does not know raises a TypeError."""
+    return function(*arguments, **{k: x for k, x in options.items() if k not in _WITHOUT_EFFECT})
 
 
 def find_replacement(function: Any) -> Function | None:
     """What to call with symbols in place of a library's function, if anything."""
     package, name = get_package(function), getattr(function, "__name__", "")
     if package == "math" and name in _MATH:
-        return lambda *x, **options: _MATH[name](*map(_to_scalar, x), **options)
+        return lambda *x, **options: to_python(_MATH[name](*map(_to_scalar, x), **options))
     if package == "cmath" and name in _MATH:
         return lambda *x: _MATH[name](*(x if name == "rect" else (x[0] + 0j, *x[1:])))
     is_function = not isinstance(function, np.ufunc) and not hasattr(function, "__func__")
     if package in ("numpy", "scipy") and is_function and name in _FUNCTIONS:
-        return _FUNCTIONS[name]
+        return functools.partial(_call_replacement, _FUNCTIONS[name])
     if name in _BETTER_SAMPLED:
         return None
     if package == "numpy" or name in ("block_diag", "kron"):

@@ -104,6 +104,7 @@ class Graph:
 
     def __init__(self) -> None:
         self._nodes: dict[Any, Node] = {}
+        self._results: dict[Any, Node] = {}  # of `apply`; paths repeat most of their operations
 
     def __len__(self) -> int:
         return len(self._nodes)
@@ -116,7 +117,7 @@ class Graph:
         return node
 
     def constant(self, number: Any) -> Node:
-        is_complex = isinstance(number, complex | np.complexfloating)
+        is_complex = isinstance(number, (complex, np.complexfloating))
         return self._intern("constant", value=complex(number) if is_complex else float(number))
 
     def variable(self, name: str, depends: int, is_complex: bool = False) -> Node:
@@ -128,6 +129,12 @@ class Graph:
         return self._intern("data", (argument,), function)
 
     def apply(self, op: str, *operands: Node) -> Node:
+        node = self._results.get((op, operands))
+        if node is None:
+            node = self._results[op, operands] = self._derive(op, operands)
+        return node
+
+    def _derive(self, op: str, operands: tuple[Node, ...]) -> Node:
         if all(x.op == "constant" for x in operands):
             return self.constant(np.asarray(OPERATIONS[op](*(x.value for x in operands))).item())
         if has_cut(op, operands) and operands[0].is_mirrored():

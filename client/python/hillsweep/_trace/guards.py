@@ -3,11 +3,15 @@
 Tracing notes every value that it reads, as a step from an earlier one: a global of the function, an
 attribute of that object, an element of that list. Repeating the steps from another function and its
 arguments compares contents, not identities, so a new lambda with the same code and values matches.
+
+Numbers that have changed between calls can be released from this comparison. They are then symbols
+in the trace, and each call reads their current values.
 """
 
 from __future__ import annotations
 
 import enum
+import math
 import operator
 import types
 from collections.abc import Callable
@@ -19,6 +23,12 @@ from hillsweep._trace.errors import is_library
 
 Getter = Callable[[Any, Any], Any]
 Summary = Callable[[Any], Any]
+Path = tuple[Any, ...]  # the keys of the steps to a value, which identify it in another tracing
+
+_REALS = frozenset({float, np.float64, int, np.int64})
+_DATA = _REALS | {complex, np.complex128, np.float32, np.int32, list, tuple, np.ndarray}
+_RELEASED_MAX = 1024  # elements; a longer list or array is data rather than parameters
+_get_code = operator.attrgetter("__code__")
 
 SCALARS = (int, float, complex, str, bytes, range, slice, np.generic, np.dtype, types.NoneType)
 
@@ -74,15 +84,33 @@ def _choose_summary(value: Any) -> Summary | None:
         return frozenset
     if isinstance(value, enum.Enum):
         return _itself
-    return operator.attrgetter("__code__") if isinstance(value, types.FunctionType) else None
+    return _get_code if isinstance(value, types.FunctionType) else None
+
+
+def _find_layout(value: Any) -> Any:
+    """The type and shape of finite numbers that can become parameters; None for other values."""
+    kind = type(value)
+    if kind in _REALS:
+        return float if abs(value) < 1e308 else None
+    if kind is np.ndarray and value.dtype == np.float64 and 0 < value.size <= _RELEASED_MAX:
+        return value.shape if all(map(math.isfinite, value.ravel().tolist())) else None
+    if (kind is list or isinstance(value, tuple)) and 0 < len(value) <= _RELEASED_MAX:
+        is_numeric = all(type(x) in _REALS and abs(x) < 1e308 for x in value)
+        return (kind, len(value)) if is_numeric else None
+    return None
 
 
 class Guards:
-    """The steps by which tracing reached its values, and what it found."""
+    """The steps by which tracing reached its values, and what it found.
 
-    def __init__(self) -> None:
+    `varying` are the paths of the numbers that `release` may exempt from the comparison.
+    """
+
+    def __init__(self, varying: frozenset[Path] = frozenset()) -> None:
+        self.varying = varying
+        self._paths: list[Path] = [()]
         self.is_complete = True  # False if the function uses an object whose state is not visible
-        self._steps: list[tuple[int, Getter, Any, type, Summary | None, Any]] = []
+        self._steps: list[tuple[int, Getter, Any, type | None, Summary | None, Any]] = []
         self._aliases: list[tuple[int, int]] = []
 
     def read(self, parent: Read, getter: Getter, key: Any, is_opaque: bool = False) -> Read:
@@ -93,7 +121,19 @@ class Guards:
         summary = None if is_opaque else _choose_summary(value)
         expected = summary(value) if summary else None
         self._steps.append((parent.position, getter, key, type(value), summary, expected))
+        name = key if isinstance(key, (str, int)) else None
+        self._paths.append((*self._paths[parent.position], name))
         return Read(value, len(self._steps))
+
+    def release(self, source: Read) -> bool:
+        """If the value consists of varying numbers, compares only its layout and returns True."""
+        if not source.position or self._paths[source.position] not in self.varying:
+            return False
+        if (layout := _find_layout(source.value)) is None:
+            return False
+        index = source.position - 1
+        self._steps[index] = (*self._steps[index][:3], None, _find_layout, layout)
+        return True
 
     def add_constant(self, value: Any) -> Read:
         """Makes an object, such as an imported module, the origin of further steps."""
@@ -104,20 +144,57 @@ class Guards:
         if first.position is not None and second.position is not None:
             self._aliases.append((first.position, second.position))
 
-    def match(self, root: Any) -> bool:
-        """Whether the steps from this root, the value at position 0, find the same as before."""
+    def match(self, root: Any) -> list[Any] | None:
+        """The values by position, if the steps from this root find the same as before."""
+        if not self.is_complete:
+            return None
         values = [root]
         try:
             for parent, getter, key, kind, summary, expected in self._steps:
                 value = getter(values[parent], key)
-                if type(value) is not kind:
-                    return False
+                if type(value) is not kind and kind is not None:
+                    return None
                 if summary and value is not expected and summary(value) != expected:
-                    return False
+                    return None
                 values.append(value)
         except (LookupError, AttributeError, ValueError):
-            return False
+            return None
         for first, second in self._aliases:
             if values[first] is not values[second]:
-                return False
-        return self.is_complete
+                return None
+        return values
+
+    def _follow(self, root: Any) -> list[Any] | None:
+        """Like `match`, but numbers, arrays and sequences may differ."""
+        values = [root]
+        try:
+            for parent, getter, key, kind, summary, expected in self._steps:
+                value = getter(values[parent], key)
+                if kind is None or kind in _DATA:
+                    if kind is not None and type(value) not in _DATA:
+                        return None
+                elif type(value) is not kind or (
+                    summary and not isinstance(value, tuple) and summary(value) != expected
+                ):
+                    return None
+                values.append(value)
+        except (LookupError, AttributeError, ValueError, TypeError):
+            return None
+        return values
+
+    def has_same_code(self, root: Any) -> bool:
+        """Whether at most numbers, arrays and sequences have changed."""
+        return self._follow(root) is not None
+
+    def find_changes(self, root: Any) -> set[Path] | None:
+        """The paths of the changed numbers that could be released; None unless `has_same_code`."""
+        values = self._follow(root)
+        if values is None:
+            return None
+        steps = zip(self._steps, self._paths[1:], values[1:], strict=True)
+        return {
+            path
+            for (_, _, _, kind, summary, expected), path, value in steps
+            if kind and summary and _find_layout(value) is not None
+            if type(value) is not kind or summary(value) != expected
+        }

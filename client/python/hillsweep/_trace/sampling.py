@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import bisect
+import functools
+import itertools
 import math
 from collections.abc import Callable, Collection, Hashable, Iterator
 from contextlib import contextmanager
@@ -13,11 +16,14 @@ import numpy as np
 from hillsweep import _drive
 from hillsweep._convert import to_json
 from hillsweep._core import JobError
-from hillsweep._trace import graph
+from hillsweep._trace import graph, staircase
 from hillsweep._trace.branches import Recorder
 from hillsweep._trace.errors import find_running_place, trace_error
-from hillsweep._trace.symbol import Symbol, find_symbols, to_traced
+from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, to_traced
+from hillsweep._trace.tables import Table
 
+_SEARCHES = (np.searchsorted, np.digitize, bisect.bisect_left, bisect.bisect_right)
+INTERPOLATE = "compute the values beforehand, and interpolate them"
 FILL_GAPS = "remove those samples, or replace them with finite numbers"
 
 
@@ -33,7 +39,7 @@ class Span:
 
 def depends_on_time_alone(value: Any) -> bool:
     """Whether there are symbols in the value, and none depends on anything but time."""
-    return {symbol.node.depends for symbol in find_symbols(value)} == {graph.TIME}
+    return has_symbols(value) and all(x.node.depends == graph.TIME for x in find_symbols(value))
 
 
 def _substitute(value: Any, values: dict[graph.Node, Any]) -> Any:
@@ -61,15 +67,32 @@ def _make_key(value: Any) -> Hashable:
     return value if isinstance(value, int | float | complex | str | bytes) else repr(value)
 
 
+def _find_jumps(function: Any, arguments: Any, options: dict[str, Any], span: Span) -> Any:
+    """The times between which the result of a call is constant, if they are known."""
+    ends = np.array([span.first, span.last])
+    nodes = [symbol.node for symbol in find_symbols((arguments, options))]
+    if any(function is x for x in _SEARCHES) and len(nodes) == 1 and len(arguments) > 1:
+        for x, levels in itertools.permutations(arguments[:2]):
+            if isinstance(x, Symbol) and "key" not in options:
+                return staircase.find_crossings(x.node, np.asarray(levels, float), ends)
+    return staircase.find_jumps(nodes, ends)
+
+
+def _describe_failure(name: str, cause: str) -> str:
+    return f"the function {name} can neither be converted to a formula nor sampled: {cause}"
+
+
 class Sampled:
     """One real component of a function of time, on the interval in which it is called.
 
-    `has_gaps` means that the function interpolates a table with NaN or infinity.
+    `has_gaps` means that the function interpolates a table with NaN or infinity. If there are
+    `jumps`, the function is constant between them.
     """
 
     def __init__(
-        self, function: Callable[[Any], Any], span: Span, name: str, has_gaps: bool
+        self, function: Callable[[Any], Any], span: Span, name: str, has_gaps: bool, jumps: Any
     ) -> None:
+        self.jumps = jumps
         self._function = function
         self._span = span
         self._name = name
@@ -82,17 +105,26 @@ class Sampled:
             yield
         except Exception as e:
             cause = e.text if isinstance(e, JobError) else f"{type(e).__name__}: {e}"
-            text = (
-                f"the function {self._name} can neither be converted to a formula nor sampled: "
-                f"{cause}"
-            )
-            hint = "compute its values beforehand, and interpolate them"
+            text, hint = _describe_failure(self._name, cause), INTERPOLATE
             if self._has_gaps:
                 text = f"the data of {self._name} contain NaN or infinity: {cause}"
                 hint = FILL_GAPS
             raise trace_error(text, hint, self._place) from e
 
+    @functools.cached_property
+    def _staircase(self) -> Table:
+        first, last = self._span.first, self._span.last
+        rounding = 8 * math.ulp(abs(first) + abs(last))
+        inner = np.unique(self.jumps[(first < self.jumps) & (self.jumps < last - rounding)])
+        ends = np.concatenate([[first], inner[np.diff(inner, prepend=first) > rounding], [last]])
+        with self._explaining():
+            values = _drive.Function(self._function, first, last)((ends[:-1] + ends[1:]) / 2)
+        is_new = np.append(True, values[1:] != values[:-1])
+        return Table(ends[np.append(is_new, True)], values[is_new, None], "constant")
+
     def __call__(self, t: Any) -> Any:
+        if self.jumps is not None:
+            return self._staircase(t) if np.ndim(t) else self._staircase.evaluate_scalar(t)
         first, last = self._span.first, self._span.last
         margin = 4 * math.ulp(abs(first) + abs(last))
         inside = np.clip(t, first + margin, last - margin)
@@ -102,6 +134,8 @@ class Sampled:
             return _drive.Function(self._function, first, last)(inside)
 
     def to_json(self) -> dict[str, Any]:
+        if self.jumps is not None:
+            return self._staircase.to_json()
         span = self._span
         drive = {"is": self._function, "breaks": span.breaks}
         with self._explaining():
@@ -172,16 +206,22 @@ class SamplingRecorder(Recorder):
             return np.asarray(result) + 0.0
 
         if key not in self._sampled:
-            self._sampled[key] = self._tabulate(call, span, name, has_gaps)
+            jumps = _find_jumps(function, arguments, options, span)
+            self._sampled[key] = self._tabulate(call, span, name, has_gaps, jumps)
         result = self._sampled[key]
         return to_traced(result.copy()) if result.ndim else result.item()
 
-    def _tabulate(self, call: Callable[[Any], Any], span: Span, name: str, has_gaps: bool) -> Any:
+    def _tabulate(
+        self, call: Callable[[Any], Any], span: Span, name: str, has_gaps: bool, jumps: Any
+    ) -> Any:
         def add(index: tuple[int, ...], part: Callable[[Any], Any]) -> Symbol:
-            component = Sampled(lambda t: part(call(t)[index]), span, name, has_gaps)
-            return Symbol(self, self.graph.data(component, self.time))
+            component = Sampled(lambda t: part(call(t)[index]), span, name, has_gaps, jumps)
+            return Symbol(self, self.graph.data(component, self.time), is_numpy=True)
 
-        example = call(span.first + (span.last - span.first) / math.e)
+        try:
+            example = call(span.first + (span.last - span.first) / math.e)
+        except Exception as error:  # a handler in the function must not apply this to all times
+            self.fail(_describe_failure(name, f"{type(error).__name__}: {error}"), INTERPOLATE)
         symbols = np.empty(example.shape, object)
         for index in np.ndindex(example.shape):
             imaginary = 1j * add(index, np.imag) if np.iscomplexobj(example) else 0

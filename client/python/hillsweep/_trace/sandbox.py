@@ -14,20 +14,23 @@ import operator
 import sys
 import types
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
-from hillsweep._trace import calls, tables
-from hillsweep._trace.errors import is_library
+from hillsweep._trace import calls, graph, tables
+from hillsweep._trace.errors import find_user_methods, is_library
 from hillsweep._trace.functions import BUILTINS, SCALAR_TYPES
-from hillsweep._trace.guards import SCALARS, Guards, Read, is_flat
-from hillsweep._trace.sampling import SamplingRecorder
-from hillsweep._trace.stores import Store
+from hillsweep._trace.guards import SCALARS, Guards, Read, is_flat, is_plain_function
+from hillsweep._trace.sampling import INTERPOLATE, SamplingRecorder
+from hillsweep._trace.stores import DO_NOT_RECORD, Store
 from hillsweep._trace.symbol import Symbol, has_symbols, look_up, to_traced
 
 _MISSING = types.SimpleNamespace()
 _SPARSE_MAX = 4096  # elements of a sparse matrix that is made dense
+# Methods of library objects that change them. Such objects cannot be copied or restored.
+_MODIFYING = {"append", "appendleft", "extend", "insert", "pop", "popleft", "put", "update"}
+_WRITING = {"write", "writelines", "writerow", "save", "savetxt"}
 _OPERATORS = ("add", "sub", "mul", "truediv", "matmul", "pow")
 _SPECIAL_METHODS = [
     f"__{name}__"
@@ -76,7 +79,7 @@ def _get_contents(cell: types.CellType, _: None) -> Any:
 
 def _refuse_iterator(recorder: SamplingRecorder, name: str) -> Iterator[None]:
     text = f"the function's result depends on earlier calls, through the iterator {name}"
-    recorder.fail(text, "compute the values beforehand, and interpolate them", is_hopeless=True)
+    recorder.fail(text, INTERPOLATE, is_hopeless=True)
     yield
 
 
@@ -88,6 +91,14 @@ def _make_dense(sparse: Any) -> Any:
 
 def _is_users(function: object) -> bool:
     return isinstance(function, types.FunctionType) and not is_library(function.__module__)
+
+
+class Input(NamedTuple):
+    """A number outside the function that is a parameter of its trace."""
+
+    position: int  # among the guarded values
+    element: Any  # its index in that value, or None
+    value: float  # during tracing
 
 
 class _List(list[Any]):
@@ -121,7 +132,11 @@ class Proxy(calls.Wrapper):
         return self._attributes.container[name]
 
     def __setattr__(self, name: str, value: Any) -> None:
-        self._attributes.container[name] = value
+        descriptor = getattr(type(self._original), name, None)
+        if isinstance(descriptor, property) and _is_users(descriptor.fset):
+            self._sandbox.get_method(self._source, name, "fset")(self, value)
+        else:
+            self._attributes.container[name] = value
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:  # for isinstance
@@ -158,9 +173,10 @@ def _make_proxy_type(kind: type) -> type[Proxy]:
 class Sandbox:
     """The copies for one tracing."""
 
-    def __init__(self, recorder: SamplingRecorder) -> None:
+    def __init__(self, recorder: SamplingRecorder, guards: Guards) -> None:
         self.recorder = recorder
-        self.guards = Guards()
+        self.guards = guards
+        self.inputs: dict[str, Input] = {}  # by the name of the parameter
         self.stores: list[Store] = []
         self._library = calls.Library(recorder, self.guards)
         self._copies: dict[tuple[str, int], tuple[Read, Any]] = {}  # by the id of the original
@@ -172,7 +188,7 @@ class Sandbox:
 
     def watch(self, container: Any, name: str | None, source: Read) -> Store:
         """Registers the copy of a container, unless the traced call itself created the original."""
-        store = Store(container, name)
+        store = Store(container, name, source)
         if source.position is not None:
             self.stores.append(store)
         return store
@@ -208,8 +224,12 @@ class Sandbox:
     def convert(self, source: Read, name: str = "an argument") -> Any:
         """The value as the traced function sees it. `name` is for messages."""
         value = source.value
-        if type(value).__module__.startswith("hillsweep._trace") or isinstance(value, SCALARS):
+        if self.guards.release(source):
+            return self._convert_varying(source, name)
+        if isinstance(value, SCALARS) or str(type(value).__module__).startswith(__package__):
             return value
+        if isinstance(value, enum.Enum | tuple | np.ndarray) and find_user_methods(type(value)):
+            self.guards.is_complete = False  # these get no proxy, so their methods run unobserved
         if isinstance(value, type) and issubclass(value, BaseException | np.ndarray):
             return value
         if isinstance(value, type) and value in SCALAR_TYPES:
@@ -235,6 +255,33 @@ class Sandbox:
         self._guard_interpolant(source)
         kind: Any = type(value)
         return self._remember("value", source, _make_proxy_type(kind)(self, source))
+
+    def _add_input(self, source: Read, element: Any) -> Symbol:
+        assert source.position is not None
+        name = f"g{len(self.inputs)}"
+        value = source.value if element is None else source.value[element]
+        self.inputs[name] = Input(source.position, element, value)
+        node = self.recorder.graph.variable(name, graph.PARAMETER)
+        return Symbol(self.recorder, node, isinstance(value, np.generic))
+
+    def _convert_varying(self, source: Read, name: str) -> Any:
+        """A number, or a sequence or array of numbers, as new parameters."""
+        value = source.value
+        if isinstance(value, SCALARS):
+            return self._add_input(source, None)
+        if isinstance(value, tuple):
+            self.guards.is_complete &= not find_user_methods(type(value))
+            symbols = [self._add_input(source, k) for k in range(len(value))]
+            return getattr(value, "_make", tuple)(symbols)
+        copy = self._recall("value", source)
+        if copy is None:
+            is_list = isinstance(value, list)
+            copy = _List(value) if is_list else to_traced(value)
+            indices: Any = range(len(value)) if is_list else np.ndindex(value.shape)
+            for index in indices:
+                copy[index] = self._add_input(source, index)
+            self.watch(self._remember("value", source, copy), name, source)
+        return copy
 
     def _convert_array(self, source: Read, name: str) -> Any:
         array = source.value
@@ -316,6 +363,8 @@ class Sandbox:
 
     def _copy_globals(self, function: Read) -> dict[str, Any]:
         source = self.guards.read(function, getattr, "__globals__", is_opaque=True)
+        if source.position is None and source.value.get("__builtins__") is not self._builtins:
+            self.guards.is_complete = False  # a library returned this function
         store: Store | None = self._recall("globals", source)
         if store is None:
             namespace = {name: source.value.get(name) for name in ("__name__", "__package__")}
@@ -350,10 +399,19 @@ class Sandbox:
             return functools.partial(self.get_method(source, "__call__"), self.convert(source))
         return None
 
+    def _check_effects(self, source: Read) -> None:
+        """Refuses a library's function that writes to a file or to an object outside the call."""
+        name = getattr(source.value, "__name__", None)
+        is_outer_method = source.position is not None and not is_plain_function(source.value)
+        if name in _WRITING or (name in _MODIFYING and is_outer_method):
+            text = f"the function changes an object or a file by calling {name}"
+            self.recorder.fail(text, DO_NOT_RECORD, is_hopeless=True)
+
     def call(self, source: Read, arguments: tuple[Any, ...], options: dict[str, Any]) -> Any:
         target = self._recall("target", source)
         if target is None:
             target = self._remember("target", source, self._resolve(source))
         if target is None:
+            self._check_effects(source)
             return self.convert(Read(self._library.call(source.value, arguments, options), None))
-        return self._library.call_or_sample(source.value, target, arguments, options)
+        return self._library.trace_or_sample(source.value, target, arguments, options)

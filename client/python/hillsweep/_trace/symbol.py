@@ -21,16 +21,30 @@ _WRITABLE_MAX = 4096  # elements; a larger array of numbers cannot be assigned s
 
 def apply(op: str, *operands: Any) -> Any:
     """An operation of the graph on symbols and numbers."""
-    operands = tuple(x.item() if isinstance(x, np.ndarray) else x for x in operands)
-    recorder = next((x.recorder for x in operands if isinstance(x, Symbol)), None)
+    recorder, is_numpy = None, False
+    for x in operands:
+        if type(x) is Symbol:
+            recorder, is_numpy = x.recorder, is_numpy or x.is_numpy
+        elif isinstance(x, np.ndarray):
+            return apply(op, *(y.item() if isinstance(y, np.ndarray) else y for y in operands))
+        elif isinstance(x, np.generic):
+            is_numpy = True
     if recorder is None:
         return np.asarray(OPERATIONS[op](*(x + 0.0 for x in operands))).item()
     recorder.check_size()
-    return to_symbol(recorder, recorder.graph.apply(op, *(to_node(recorder, x) for x in operands)))
+    node = recorder.graph.apply(op, *[to_node(recorder, x) for x in operands])
+    if node.op == "constant":
+        return node.value
+    return Symbol(recorder, node, is_numpy, op in CONDITIONS)
 
 
-def to_symbol(recorder: Recorder, node: Node) -> Any:
-    return node.value if node.op == "constant" else Symbol(recorder, node)
+def to_python(x: Any) -> Any:
+    """A symbol as one for a Python number; any other value as it is."""
+    return Symbol(x.recorder, x.node) if isinstance(x, Symbol) else x
+
+
+def _to_numpy(x: Any) -> Any:
+    return Symbol(x.recorder, x.node, True, x.is_boolean) if isinstance(x, Symbol) else x
 
 
 def to_node(recorder: Recorder, x: Any) -> Node:
@@ -52,16 +66,51 @@ def _operation(op: str) -> Callable[..., Any]:
     return lambda *operands: apply(op, *operands)
 
 
+def _is_boolean(x: Any) -> bool:
+    return x.is_boolean if type(x) is Symbol else type(x) in (bool, np.bool_)
+
+
+def _arithmetic(op: str, logical_op: str) -> Callable[..., Any]:
+    """For NumPy's Booleans, + means "or" and * means "and". Python's count as integers."""
+
+    def operation(x: Any, y: Any) -> Any:
+        is_logical = (
+            _is_boolean(x)
+            and _is_boolean(y)
+            and any(z.is_numpy if type(z) is Symbol else type(z) is np.bool_ for z in (x, y))
+        )
+        return apply(logical_op if is_logical else op, x, y)
+
+    return operation
+
+
+def _bitwise(logical: Callable[..., Any]) -> Callable[..., Any]:
+    """A bitwise operation, which equals the logical one only for the values 0 and 1."""
+
+    def is_bit(node: Node) -> bool:
+        if node.op in ("where", "mul"):
+            return all(map(is_bit, node.operands[-2:]))
+        return node.op in CONDITIONS or (node.op == "constant" and node.value in (0, 1))
+
+    def operation(*operands: Any) -> Any:
+        for symbol in find_symbols(operands):
+            if not all(is_bit(to_node(symbol.recorder, x)) for x in operands):
+                symbol.recorder.fail("the operators &, |, ^ and ~ can be traced only on conditions")
+        return logical(*operands)
+
+    return operation
+
+
 def _truncate(x: Any) -> Any:
     if isinstance(x, Symbol) and x.node.op in {*CONDITIONS, "floor", "ceil", "round", "sign"}:
-        return x
+        return x + 0
     return where(x < 0, apply("ceil", x), apply("floor", x))
 
 
 _SAME_NAMES = ["sin", "cos", "tan", "sinh", "cosh", "tanh", "exp", "exp2", "expm1", "sqrt", "cbrt"]
 _SAME_NAMES += ["log", "log2", "log10", "log1p", "hypot", "sign", "floor", "ceil", "erf", "erfc"]
 _OTHER_NAMES = {
-    **{"add": "add", "subtract": "sub", "multiply": "mul", "divide": "div", "true_divide": "div"},
+    **{"subtract": "sub", "divide": "div", "true_divide": "div"},
     **{"power": "pow", "float_power": "pow", "negative": "neg", "remainder": "mod"},
     **{"absolute": "abs", "fabs": "abs", "conjugate": "conj", "rint": "round"},
     **{"minimum": "min", "fmin": "min", "maximum": "max", "fmax": "max"},
@@ -73,6 +122,8 @@ _OTHER_NAMES = {
 UFUNCS: dict[str, Callable[..., Any]] = {
     **{name: _operation(name) for name in _SAME_NAMES},
     **{name: _operation(op) for name, op in _OTHER_NAMES.items()},
+    "add": _arithmetic("add", "or"),
+    "multiply": _arithmetic("mul", "and"),
     "greater": lambda x, y: apply("lt", y, x),
     "less_equal": lambda x, y: apply("not", apply("lt", y, x)),
     "greater_equal": lambda x, y: apply("not", apply("lt", x, y)),
@@ -98,8 +149,8 @@ UFUNCS: dict[str, Callable[..., Any]] = {
     **dict.fromkeys(("isnan", "isinf"), lambda x: False),
     "isfinite": lambda x: True,
 }
-UFUNCS |= {f"bitwise_{name}": UFUNCS[f"logical_{name}"] for name in ("and", "or", "xor")}
-UFUNCS["invert"] = UFUNCS["logical_not"]
+UFUNCS |= {f"bitwise_{name}": _bitwise(UFUNCS[f"logical_{name}"]) for name in ("and", "or", "xor")}
+UFUNCS["invert"] = _bitwise(UFUNCS["logical_not"])
 
 
 def find_symbols(value: Any) -> Iterator[Symbol]:
@@ -147,28 +198,57 @@ def elementwise(function: Callable[..., Any], *arguments: Any) -> Any:
     return to_traced(np.frompyfunc(function, len(arguments), 1)(*map(to_objects, arguments)))
 
 
+def check_dtype(dtype: Any) -> None:
+    """Raises an exception for a type that would truncate the values of symbols."""
+    if dtype is not None and np.dtype(dtype).kind not in "fcO":
+        raise NotImplementedError(f"dtype={np.dtype(dtype)} is not supported")
+
+
+_PRODUCTS: dict[str, Callable[..., Any]] = {
+    "matmul": np.matmul,
+    "matvec": lambda x, y: np.matmul(x, y[..., None])[..., 0],
+    "vecdot": lambda x, y: (np.conj(to_traced(x)) * y).sum(-1),
+}
+
+
+def _trace_ufunc(ufunc: np.ufunc, method: str, inputs: Any, options: dict[str, Any]) -> Any:
+    name, recorder = ufunc.__name__, next(find_symbols(inputs)).recorder
+    dtype = options.pop("dtype", None)
+    if not name.startswith("logical"):
+        check_dtype(dtype)
+    if options.get("where") is True:
+        del options["where"]
+    known = () if name in _PRODUCTS else ("axis", "keepdims", "initial")
+    for key in sorted(options.keys() - {"casting", "order", "subok", *known}):
+        recorder.fail(f"the keyword {key} of NumPy's {name} cannot be converted to a formula")
+    if name in _PRODUCTS:
+        return _PRODUCTS[name](*map(to_objects, inputs))
+    if name not in UFUNCS:
+        recorder.fail(f"the function {name} cannot be converted to a formula")
+    is_sum = name == "add" and method not in ("__call__", "outer")  # a sum counts Booleans
+    operation = _operation("add") if is_sum else UFUNCS[name]
+    function = np.frompyfunc(
+        lambda *x: _to_numpy(operation(*x)), ufunc.nin, 1, identity=ufunc.identity
+    )
+    return getattr(function, method)(*map(to_objects, inputs), **options)
+
+
 def _call_ufunc(ufunc: np.ufunc, method: str, *inputs: Any, **options: Any) -> Any:
     out = options.pop("out", None)
     if method == "at":
         np.frompyfunc(UFUNCS[ufunc.__name__], ufunc.nin, 1).at(np.asarray(inputs[0]), *inputs[1:])
         return None
-    if not has_symbols(inputs):
-        plain = [to_numbers(x) if isinstance(x, np.ndarray) else x for x in inputs]
-        options.pop("dtype", None)
-        result = getattr(ufunc, method)(*plain, **options)
-    elif ufunc is np.matmul:
-        result = np.matmul(*map(to_objects, inputs))
-    elif ufunc.__name__ in UFUNCS and (out is None or options.get("where", True) is True):
-        function = np.frompyfunc(UFUNCS[ufunc.__name__], ufunc.nin, 1, identity=ufunc.identity)
-        kept = {key: options[key] for key in ("axis", "keepdims", "initial") if key in options}
-        result = getattr(function, method)(*map(to_objects, inputs), **kept)
+    mask = options.pop("where", True) if method == "__call__" else True
+    if has_symbols(inputs):
+        result = _trace_ufunc(ufunc, method, inputs, options)
     else:
-        next(find_symbols(inputs)).recorder.fail(
-            f"the function {ufunc.__name__} cannot be converted to a formula"
-        )
+        plain = [to_numbers(x) if isinstance(x, np.ndarray) else x for x in inputs]
+        if options.get("dtype") == np.dtype(object):
+            del options["dtype"]
+        result = getattr(ufunc, method)(*plain, **options)
     if out is None:
         return to_traced(result)
-    out[0][...] = result
+    out[0][...] = result if mask is True else elementwise(where, mask, result, out[0])
     return out[0]
 
 
@@ -177,7 +257,7 @@ def _operator(name: str, reflected: bool = False) -> Callable[..., Any]:
 
     def method(self: Symbol, *others: Any) -> Any:
         operands = (*others, self) if reflected else (self, *others)
-        if not others or isinstance(others[0], (Symbol, *NUMBERS)):
+        if not others or type(others[0]) is Symbol or isinstance(others[0], NUMBERS):
             return function(*operands)
         if isinstance(others[0], np.ndarray | list | tuple) and not isinstance(
             others[0], np.matrix
@@ -189,13 +269,20 @@ def _operator(name: str, reflected: bool = False) -> Callable[..., Any]:
 
 
 class Symbol:
-    """A number whose value is not known: the time, a state, a parameter, or a function of them."""
+    """A number whose value is not known: the time, a state, a parameter, or a function of them.
 
-    __slots__ = ("node", "recorder")
+    `is_numpy` and `is_boolean` describe the type that the number has outside tracing.
+    """
 
-    def __init__(self, recorder: Recorder, node: Node) -> None:
+    __slots__ = ("is_boolean", "is_numpy", "node", "recorder")
+
+    def __init__(
+        self, recorder: Recorder, node: Node, is_numpy: bool = False, is_boolean: bool = False
+    ) -> None:
         self.recorder = recorder
         self.node = node
+        self.is_numpy = is_numpy
+        self.is_boolean = is_boolean
 
     __add__, __radd__ = _operator("add"), _operator("add", True)
     __sub__, __rsub__ = _operator("subtract"), _operator("subtract", True)
@@ -204,14 +291,14 @@ class Symbol:
     __floordiv__, __rfloordiv__ = _operator("floor_divide"), _operator("floor_divide", True)
     __mod__, __rmod__ = _operator("remainder"), _operator("remainder", True)
     __pow__, __rpow__ = _operator("power"), _operator("power", True)
-    __and__ = __rand__ = _operator("logical_and")
-    __or__ = __ror__ = _operator("logical_or")
-    __xor__ = __rxor__ = _operator("logical_xor")
+    __and__ = __rand__ = _operator("bitwise_and")
+    __or__ = __ror__ = _operator("bitwise_or")
+    __xor__ = __rxor__ = _operator("bitwise_xor")
     __lt__, __le__ = _operator("less"), _operator("less_equal")
     __gt__, __ge__ = _operator("greater"), _operator("greater_equal")
     __eq__, __ne__ = _operator("equal"), _operator("not_equal")
     __neg__, __pos__, __abs__ = _operator("negative"), _operator("positive"), _operator("absolute")
-    __invert__ = _operator("logical_not")
+    __invert__ = _operator("invert")
     __floor__, __ceil__, __trunc__ = _operator("floor"), _operator("ceil"), _operator("trunc")
     __array_priority__ = 100
 
@@ -294,6 +381,8 @@ class SymbolArray(np.ndarray[Any, Any]):
         return all(x.node.op in CONDITIONS for x in find_symbols(index))
 
     def __getitem__(self, index: Any) -> Any:
+        if type(index) is int:
+            return super().__getitem__(index)
         if self._is_mask(index):
             return super().__getitem__(np.asarray(index).astype(bool))
         return look_up(self, index) if has_symbols(index) else super().__getitem__(index)
@@ -301,6 +390,8 @@ class SymbolArray(np.ndarray[Any, Any]):
     def __setitem__(self, index: Any, value: Any) -> None:
         if isinstance(value, np.ndarray) and isinstance(index, int | tuple) and value.size == 1:
             value = value.item()  # an array of objects would store the array itself
+        if any(x.is_boolean for x in find_symbols(value)) and not _is_boolean(self.flat[0]):
+            value = to_objects(value) + 0
         if not self._is_mask(index):
             super().__setitem__(index, value)
         elif index.shape == self.shape and np.ndim(value) == 0:

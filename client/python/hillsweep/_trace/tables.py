@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import functools
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Hashable, Iterable
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep._trace.errors import find_user_methods
 from hillsweep._trace.symbol import Symbol, apply, elementwise, to_traced, where
 
 Floats = NDArray[np.float64]
@@ -43,6 +44,11 @@ class Table:
         self.outside = outside
         self.closed_ends = frozenset(closed_ends)
         self._parts: dict[Any, Table] = {}
+
+    def summarise(self) -> Hashable:
+        """A key that is equal for tables with equal contents."""
+        numbers = self.breakpoints.tobytes(), self.coefficients.tobytes()
+        return *numbers, self.coefficients.shape, self.outside, self.closed_ends
 
     def is_finite(self) -> bool:
         return bool(np.isfinite(self.breakpoints).all() and np.isfinite(self.coefficients).all())
@@ -106,6 +112,16 @@ class Table:
             value = value * (x - self.breakpoints[piece]) + coefficients[piece]
         return np.where(x == inside, value, np.nan) if self.outside == "error" else value
 
+    def evaluate_scalar(self, x: float) -> float:
+        """The same as a call, but faster for one number within the table."""
+        piece = int(self.breakpoints.searchsorted(x, "right")) - 1
+        if not 0 <= piece < len(self.coefficients):
+            return float(self(x))
+        value, offset = 0.0, x - self.breakpoints.item(piece)
+        for coefficient in self.coefficients[piece, ::-1].tolist():
+            value = value * offset + coefficient
+        return value
+
     def to_json(self) -> dict[str, Any]:
         return {
             "breakpoints": self.breakpoints.tolist(),
@@ -161,7 +177,7 @@ class Table:
         if not isinstance(x, Symbol):
             return float(self(x))
         if x.node.is_affine_in_time():
-            return Symbol(x.recorder, x.recorder.graph.data(self, x.node))
+            return Symbol(x.recorder, x.recorder.graph.data(self, x.node), is_numpy=True)
         if len(self.coefficients) > _EXPANDED_MAX:
             text = (
                 f"an interpolant with more than {_EXPANDED_MAX} pieces can be called only with "
@@ -300,8 +316,12 @@ _INTERPOLANTS: dict[str, tuple[Callable[[Any], Table], tuple[str, ...]]] = {
 
 
 def find_conversion(value: object) -> tuple[Callable[[Any], Table], tuple[str, ...]] | None:
-    """If the value is a known interpolant: its conversion, and the attributes that define it."""
+    """If the value is a known interpolant: its conversion, and the attributes that define it.
+
+    A subclass that overrides more than the constructor may have other values, so it is unknown.
+    """
     for kind in type(value).__mro__:
         if kind.__name__ in _INTERPOLANTS and kind.__module__.startswith(("scipy.", "hillsweep.")):
-            return _INTERPOLANTS[kind.__name__]
+            methods = find_user_methods(type(value)) - {"__init__", "__repr__", "__str__"}
+            return _INTERPOLANTS[kind.__name__] if methods.isdisjoint(dir(kind)) else None
     return None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import operator
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
@@ -10,13 +11,14 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep._errors import JobTypeError, job_error
+from hillsweep._errors import JobRuntimeError, JobTypeError, job_error, warn
 from hillsweep._trace import graph, text, verify
-from hillsweep._trace.errors import USE_OPERATORS, TraceError, find_definition, trace_error
+from hillsweep._trace.errors import TraceError, find_definition, trace_error
 from hillsweep._trace.graph import Node
 from hillsweep._trace.guards import Guards, Read
 from hillsweep._trace.sampling import Sampled, SamplingRecorder, Span
-from hillsweep._trace.sandbox import Sandbox
+from hillsweep._trace.sandbox import Input, Sandbox
+from hillsweep._trace.stores import DO_NOT_RECORD, exists, preserving
 from hillsweep._trace.symbol import NUMBERS, Symbol, to_node, to_traced
 
 STATES_MAX = 32  # real ones; the job format's limit
@@ -43,6 +45,14 @@ class System:
     def __call__(self, t: float, y: NDArray[Any]) -> NDArray[Any]:
         return np.array(self.evaluate(self.functions, t, y, self.constants, self.parameters))
 
+    def call_at_start(self, written: list[tuple[Any, Any]]) -> None:
+        """Lets the function raise its own errors, and create the variables that it assigns.
+
+        The places in `written` that exist already keep their values.
+        """
+        with preserving(filter(exists, written)), np.errstate(all="ignore"):
+            self(self.times[0], self.start)
+
     def evaluate(
         self, functions: Any, t: Any, y: Any, constants: Any, parameters: Any
     ) -> list[Any]:
@@ -66,16 +76,19 @@ def _check_result(path: str, result: Any, count: int) -> list[Any]:
     if len(values) == 1 and isinstance(result, (Symbol, *NUMBERS)):
         return values * count
     if len(values) != count:
-        raise job_error(path, f"the function returns {len(values)} values instead of {count}")
+        message = f"the function returns {len(values)} values instead of {count}"
+        raise job_error(path, message, kind=JobRuntimeError)
     return values
 
 
 def _flatten(value: Any) -> list[Any]:
-    if not isinstance(value, (Symbol, *NUMBERS)) and hasattr(value, "__array__"):
+    if type(value) is Symbol or isinstance(value, NUMBERS):
+        return [value]
+    if hasattr(value, "__array__"):
         value = np.asarray(value).ravel().tolist()
     if isinstance(value, list | tuple):
         return [x for element in value for x in _flatten(element)]
-    return [float(value) if getattr(value, "is_Number", False) is True else value]
+    return [float(value) if hasattr(type(value), "__float__") else value]
 
 
 @dataclass
@@ -86,6 +99,10 @@ class Trace:
     results: list[Node]
     guards: Guards
     has_used_range: bool
+    inputs: dict[str, Input]  # the further parameters, for varying numbers that the results use
+    written: list[tuple[Read, Any]]  # the outside values that the function assigns: owner and key
+    recorded: list[str]  # their names, except for that of a preallocated result
+    gap: str | None = None  # describes a state at which only the function has a value
 
     @property
     def depends_on_span(self) -> bool:
@@ -95,6 +112,19 @@ class Trace:
     @property
     def is_sampled(self) -> bool:
         return any(isinstance(node.value, Sampled) for node in graph.sort(self.results))
+
+    @property
+    def places(self) -> list[tuple[Any, Any]]:
+        """The owners and keys in `written`, as they were found during tracing."""
+        return [(owner.value, key) for owner, key in self.written]
+
+    def warn_of_recording(self) -> None:
+        if self.recorded:
+            warn(
+                f"the function assigns to {', '.join(self.recorded)}, but hillsweep does not call "
+                "it during the integration, so these values do not follow the solution; if you "
+                "need them, compute them afterwards"
+            )
 
     def write(self, taken: Collection[str]) -> tuple[dict[str, Any], list[str]]:
         """The keys "equations", "let" and "data" of a job, and the event functions.
@@ -108,33 +138,39 @@ class Trace:
 
 
 class _Tracer:
-    def __init__(self, system: System, opaque: Collection[Any] = ()) -> None:
+    def __init__(self, system: System, guards: Guards, opaque: Collection[Any] = ()) -> None:
         self.system = system
         self.recorder = SamplingRecorder(system.span, opaque)
-        self.sandbox = Sandbox(self.recorder)
+        self.sandbox = Sandbox(self.recorder, guards)
         root = Read((system.functions, system.constants), 0)
         self.functions, self.constants = (
             self.sandbox.convert(self.sandbox.guards.read(root, operator.getitem, k))
             for k in (0, 1)
         )
+        self.state = to_traced(np.empty(len(system.names), object))
+        for k, name in enumerate(system.names):
+            self.state.flat[k] = self.make_symbol(name, graph.STATE, system.start[k])
+        self.parameters = {
+            name: self.make_symbol(name, graph.PARAMETER, x.real)
+            for name, x in system.parameters.items()
+        }
 
-    def make_symbol(self, name: str, depends: int, is_complex: bool = False) -> Symbol:
-        return Symbol(self.recorder, self.recorder.graph.variable(name, depends, is_complex))
+    def make_symbol(self, name: str, depends: int, example: Any = 0.0) -> Symbol:
+        """A variable with the type of the example."""
+        node = self.recorder.graph.variable(name, depends, isinstance(example, complex))
+        return Symbol(self.recorder, node, isinstance(example, np.generic))
 
     def refuse(self, message: str, hint: str) -> TraceError:
         return trace_error(message, hint, find_definition(self.system.functions[0]))
 
     def run_path(self) -> list[Node]:
-        system = self.system
-        state = np.empty(len(system.names), object)
-        for k, name in enumerate(system.names):
-            state[k] = self.make_symbol(name, graph.STATE, np.iscomplexobj(system.start))
-        parameters = {name: self.make_symbol(name, graph.PARAMETER) for name in system.parameters}
         t = Symbol(self.recorder, self.recorder.time)
         try:
-            results = system.evaluate(
-                self.functions, t, to_traced(state), self.constants, parameters
+            results = self.system.evaluate(
+                self.functions, t, self.state, self.constants, self.parameters
             )
+            for store in self.sandbox.stores:
+                store.note_result(results[: self.state.size])
             return [to_node(self.recorder, x) for x in results]
         finally:
             self.reset_stores()
@@ -143,11 +179,7 @@ class _Tracer:
         for store in self.sandbox.stores:
             if store.has_changed_length():
                 message = f"the function changes the length of the list {store.name}"
-                hint = (
-                    "do not record values in the function, which is not called during the "
-                    "integration; compute them from the solution afterwards"
-                )
-                raise self.refuse(message, hint)
+                raise self.refuse(message, DO_NOT_RECORD)
             store.reset()
 
     def check_state(self, results: list[Node]) -> None:
@@ -191,28 +223,67 @@ class _Tracer:
             raise self.refuse(
                 message, "use complex initial conditions like [1 + 0j, 0], or return real values"
             )
-        samples = verify.draw_samples(system.start, *system.times)
-        mismatch = verify.find_mismatch(system, results, system.names, samples, system.parameters)
-        if mismatch is not None:
-            hint = (
-                "remove random numbers, values kept between calls, and type checks; "
-                f"{USE_OPERATORS}"
-            )
-            raise self.refuse(mismatch, hint)
-        return Trace(system.names, results, self.sandbox.guards, self.recorder.has_used_range)
+        used = {node.value for node in graph.sort(results) if node.op == "variable"}
+        written = [(store, key) for store in self.sandbox.stores for key in store.written]
+        return Trace(
+            system.names,
+            results,
+            self.sandbox.guards,
+            self.recorder.has_used_range,
+            inputs={name: x for name, x in self.sandbox.inputs.items() if name in used},
+            written=[(store.source, key) for store, key in written],
+            recorded=sorted({x.name or str(key) for x, key in written if not x.holds_result}),
+        )
 
 
-def trace(system: System) -> Trace:
-    """Traces and verifies a function. Raises TraceError if that is not possible."""
+def mismatch_error(function: Any, description: str) -> TraceError:
+    hint = "remove random numbers, values kept between calls, type checks and exception handlers"
+    return trace_error(description, hint, find_definition(function))
+
+
+def record(system: System, guards: Guards) -> Trace:
+    """Traces a function, without calling it with numbers. Raises TraceError if that fails.
+
+    What the function reads is added to `guards`, even after a failure.
+    """
     count = len(system.names) * (2 if np.iscomplexobj(system.start) else 1)
     if count > STATES_MAX:
         message = f"the system has {count} real variables, but the limit is {STATES_MAX}"
-        raise trace_error(message, "use SciPy's solver", find_definition(system.functions[0]))
+        raise trace_error(message, "use fewer variables", find_definition(system.functions[0]))
     with np.errstate(all="ignore"):
-        tracer = _Tracer(system)
+        tracer = _Tracer(system, guards)
         try:
             return tracer.trace()
         except TraceError:
             if not (tracer.recorder.has_too_many_paths and tracer.recorder.branching):
                 raise
-        return _Tracer(system, tracer.recorder.branching).trace()
+        return _Tracer(system, guards, tracer.recorder.branching).trace()
+
+
+def compare(system: System, traced: Trace) -> None:
+    """Raises TraceError if the trace differs from the function near the initial state.
+
+    Where only the function has a value, as in an exception handler, a solution fails instead of
+    being wrong. That is merely noted in `traced.gap`.
+    """
+    times, states = verify.draw_samples(system.start, *system.times)
+    parameters = {**system.parameters, **{name: x.value for name, x in traced.inputs.items()}}
+    reference = verify.Reference(lambda _, t, y: system(t, y), system.names, parameters)
+    with preserving(traced.places), np.errstate(all="ignore"):
+        mismatches = verify.compare_near_start(reference, traced.results, times, states)
+    for mismatch in mismatches:
+        if mismatch.sample == 0 or not mismatch.is_gap:
+            raise mismatch_error(system.functions[0], mismatch.text)
+        traced.gap = traced.gap or mismatch.text
+
+
+def trace(system: System) -> Trace:
+    """Records and compares a function whose solutions will not be checked afterwards."""
+    traced = record(system, Guards())
+    compare(system, traced)
+    if traced.gap is not None:
+        raise mismatch_error(system.functions[0], traced.gap)
+    if traced.written:
+        with contextlib.suppress(Exception):  # the initial state may only be a typical one
+            system.call_at_start(traced.places)
+    return traced

@@ -1,10 +1,11 @@
-"""Compares a trace with the function itself, at the initial state and at random ones near it."""
+"""Compares a trace with the function itself, near the initial state and along a solution."""
 
 from __future__ import annotations
 
+import contextlib
 import functools
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -14,8 +15,24 @@ from hillsweep._trace.graph import Node
 
 _SAMPLES = 12
 _TOLERANCE = 1e-6  # relative to the terms of a sum; allows for arrays of single precision
+_UNDERFLOW = 1e-290  # smaller numbers may have lost digits
+_DISPLACEMENT = 1e-4  # relative; moves a state off a discontinuity or an equilibrium
 
 Array = NDArray[Any]
+
+
+class Reference(NamedTuple):
+    """The function with which a trace is compared."""
+
+    function: Callable[[int, float, Array], Array]  # of the index of a sample, its time and state
+    names: Sequence[str]  # of the variables
+    parameters: Mapping[str, Any]  # numbers, or arrays with an element for each sample
+
+
+class Mismatch(NamedTuple):
+    sample: int
+    is_gap: bool  # the trace has no finite value
+    text: str
 
 
 @functools.cache
@@ -59,47 +76,78 @@ def _measure_terms(nodes: list[Node], values: dict[Node, Any]) -> dict[Node, Any
     return sizes
 
 
-def _call(function: Callable[[float, Array], Array], t: float, state: Array, count: int) -> Array:
-    try:
-        return function(t, state.copy()) + 0j
-    except Exception:  # a random state may be outside the function's domain
-        return np.full(count, np.nan)
+def _call(reference: Reference, times: Array, states: Array, count: int) -> Array:
+    """The function's values, with a column for each sample."""
+    values = np.full((count, times.size), np.nan, complex)
+    for i, t in enumerate(times.tolist()):
+        with contextlib.suppress(Exception):  # the state may be outside the function's domain
+            values[:, i] = reference.function(i, t, states[:, i].copy())
+    return values
 
 
-def find_mismatch(
-    function: Callable[[float, Array], Array],
-    results: list[Node],
-    names: Sequence[str],
-    samples: tuple[Array, Array],
-    parameters: Mapping[str, Any],
-) -> str | None:
-    """Describes the first difference between the function and its traced results, if any."""
-    times, states = samples
+def _compare(
+    reference: Reference, results: list[Node], times: Array, states: Array
+) -> list[Mismatch]:
+    """The first differing component of each sample at which the function has a value."""
     nodes = graph.sort(results)
-    values = graph.evaluate(
-        nodes, {"t": times, **dict(zip(names, states, strict=True)), **parameters}
-    )
-    with np.errstate(all="ignore"):
-        sizes = _measure_terms(nodes, values)
-        calls = [
-            _call(function, t, y, len(results))
-            for t, y in zip(times.tolist(), states.T, strict=True)
-        ]
-        again = _call(function, float(times[0]), states[:, 0], len(results))
-        if not np.array_equal(calls[0], again, equal_nan=True):
-            return "the function returns different values for the same arguments"
-        for k, (node, true) in enumerate(zip(results, np.transpose(calls), strict=True)):
-            traced = np.broadcast_to(values[node], true.shape)
-            agrees = (traced == true) | (np.abs(traced - true) <= _TOLERANCE * sizes[node])
-            # Python's negative**fraction is complex, where NumPy's and the job's are NaN.
-            is_undefined = ~np.isfinite(true) | (np.isnan(traced) & (true.imag != 0))
-            # Data may jump at the initial time, and the initial state may lie on a branch cut.
-            is_undefined[0] |= any(x.op == "data" or graph.has_cut(x.op, x.operands) for x in nodes)
-            for i in np.flatnonzero(~(agrees | is_undefined))[:1]:
-                found = true[i] if true[i].imag else true[i].real
-                return (
-                    "the equations that hillsweep derived from your function do not match it: "
-                    f"at t = {times[i]:.6g} and y = {states[:, i].tolist()}, component {k} is "
-                    f"{found:.9g} in your function, but {traced[i]:.9g} in the equations"
-                )
-    return None
+    variables = dict(zip(reference.names, states, strict=True), t=times)
+    values = graph.evaluate(nodes, {**variables, **reference.parameters})
+    sizes = _measure_terms(nodes, values)
+    true = _call(reference, times, states, len(results))
+    traced, allowed = np.empty_like(true), np.empty(true.shape)
+    for k, node in enumerate(results):
+        traced[k], allowed[k] = values[node], _TOLERANCE * sizes[node] + _UNDERFLOW
+    agrees = (traced == true) | (np.isfinite(traced) & (np.abs(traced - true) <= allowed))
+    # Python's negative**fraction is complex, where NumPy's and the job's are NaN.
+    differs = ~agrees & np.isfinite(true) & ~(np.isnan(traced) & (true.imag != 0))
+    mismatches = []
+    for i in np.flatnonzero(differs.any(axis=0)).tolist():
+        k = int(differs[:, i].argmax())
+        expected, found = (x if x.imag else x.real for x in (true[k, i], traced[k, i]))
+        text = (
+            "the equations that hillsweep derived from your function do not match it: "
+            f"at t = {times[i]:.6g} and y = {states[:, i].tolist()}, component {k} is "
+            f"{expected:.9g} in your function, but {found:.9g} in the equations"
+        )
+        mismatches.append(Mismatch(i, not np.isfinite(traced[:, i]).all(), text))
+    return mismatches
+
+
+def compare_near_start(
+    reference: Reference, results: list[Node], times: Array, states: Array
+) -> list[Mismatch]:
+    """The differences at the result of `draw_samples`."""
+    before = _call(reference, times[:1], states, len(results))
+    mismatches = _compare(reference, results, times, states)
+    after = _call(reference, times[:1], states, len(results))
+    if not np.array_equal(before, after, equal_nan=True):
+        return [Mismatch(0, False, "the function returns different values for the same arguments")]
+    # Data may jump at the initial time, and the initial state may lie on a branch cut.
+    may_jump = any(x.op == "data" or graph.has_cut(x.op, x.operands) for x in graph.sort(results))
+    return [x for x in mismatches if x.sample > 0 or not may_jump]
+
+
+@functools.cache
+def _make_displacements(count: int) -> Array:
+    return 1 + _DISPLACEMENT * _draw_uniform(count)[:, 0]
+
+
+def displace(times: Any, states: Array, span: Sequence[float]) -> tuple[Any, Array]:
+    """Nearby times within the span, and nearby states; also for a single sample."""
+    inside = span[0] + (span[1] - span[0]) / np.e
+    times = times + (inside - times) * _DISPLACEMENT**2
+    return times, (states.T * _make_displacements(len(states))).T
+
+
+def compare_along_solution(
+    reference: Reference, results: list[Node], times: Array, states: Array, span: Sequence[float]
+) -> list[Mismatch]:
+    """The differences that persist when the samples are displaced slightly.
+
+    Unlike random states, those of a solution often lie where rounding decides the value.
+    """
+    mismatches = _compare(reference, results, times, states)
+    if not mismatches:
+        return []
+    persistent = {x.sample for x in _compare(reference, results, *displace(times, states, span))}
+    return [x for x in mismatches if x.sample in persistent]

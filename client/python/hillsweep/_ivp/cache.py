@@ -1,0 +1,206 @@
+"""Finds the trace for a call, so that a loop of calls repeats as little work as possible.
+
+1. If the guards of an earlier trace match, that trace is used again.
+2. If only numbers have changed, the function is traced again, with those numbers as parameters.
+3. If that is impossible, it is traced at each call, but equal graphs share a model and its plans.
+4. A function that was refused is traced ever more rarely, provided that SciPy can solve the call.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from hillsweep._core import JobError
+from hillsweep._ivp import fallback
+from hillsweep._ivp.arguments import Lift, lift
+from hillsweep._ivp.call import Call, Form
+from hillsweep._ivp.model import Model, find_pattern
+from hillsweep._trace import tracer
+from hillsweep._trace.errors import TraceError, explain_exception
+from hillsweep._trace.guards import Guards, Path
+from hillsweep._trace.sampling import Span
+
+_CACHED = 8
+_ARGUMENTS_MAX = 256  # floats in args that become parameters before they have changed
+_RETRY_FACTOR = 16  # between the numbers of the calls at which a refused function is traced again
+
+
+@dataclass(eq=False)
+class Entry:
+    form: Form
+    level: Lift
+    trace: tracer.Trace
+    span: Span | None  # if the trace is valid only there
+    model: Model
+    constants: list[float]  # the values of the model's varying constants
+    fixed: frozenset[Path] = frozenset()  # numbers that change, but failed as parameters
+
+
+@dataclass(eq=False)
+class _Refusal:
+    form: Form
+    guards: Guards
+    error: TraceError
+    calls: int = 1
+    next_attempt: int = 2
+
+
+class Binding(NamedTuple):
+    """A trace, applied to one call."""
+
+    entry: Entry
+    parameters: list[Any]  # numbers and axes, in the order of Model.parameters
+    written: list[tuple[Any, Any]]  # what the function assigns: owner and key
+    is_reused: bool
+
+
+_entries: collections.deque[Entry] = collections.deque(maxlen=_CACHED)
+_refusals: collections.deque[_Refusal] = collections.deque(maxlen=_CACHED)
+
+
+def _discard(items: collections.deque[Any], item: Any) -> None:
+    with contextlib.suppress(ValueError):
+        items.remove(item)
+
+
+def forget(entry: Entry) -> None:
+    _discard(_entries, entry)
+
+
+def _recall(call: Call) -> Binding | None:
+    for entry in tuple(_entries):
+        if entry.form != call.form or (entry.span is not None and entry.span != call.span):
+            continue
+        trace = entry.trace
+        parameters: list[Any] = []
+        values = trace.guards.match((call.functions, lift(call.args, entry.level, parameters)))
+        if values is not None:
+            for position, element, _ in trace.inputs.values():
+                value = values[position]
+                parameters.append(value if element is None else value[element])
+            written = trace.written and [(values[x.position or 0], key) for x, key in trace.written]
+            return Binding(entry, parameters + entry.constants, written, True)
+    return None
+
+
+def _find_predecessor(call: Call) -> tuple[Entry | None, set[Path]]:
+    """The latest entry for the same code with other data, and the numbers that have changed."""
+    for entry in tuple(_entries):
+        if entry.form == call.form:
+            guards = entry.trace.guards
+            changes = guards.find_changes((call.functions, lift(call.args, entry.level, [])))
+            if changes is not None:
+                return entry, changes - entry.fixed
+    return None, set()
+
+
+def _make_model(
+    system: tracer.System, trace: tracer.Trace, earlier: Model | None
+) -> tuple[Model, list[float]]:
+    """A model for the trace, and the values of its varying constants."""
+    arguments = list(system.parameters)
+    pattern = find_pattern(trace, arguments)
+    varying = earlier.find_varying(pattern) if earlier else None
+    constants = [pattern.constants[k].value for k in varying or ()]
+    if earlier and varying == earlier.varying:
+        return earlier, constants
+    tracer.compare(system, trace)
+    model = Model(trace, arguments, pattern, varying or [])
+    model.checks = earlier.checks if earlier else 0
+    return model, constants
+
+
+def _make_entry(call: Call, level: Lift, guards: Guards, earlier: Entry | None) -> Entry:
+    system = call.make_system(level)
+    try:
+        trace = tracer.record(system, guards)
+        model, constants = _make_model(system, trace, earlier.model if earlier else None)
+    except (JobError, MemoryError):
+        raise
+    except Exception as error:  # the function uses an object that cannot be inspected
+        raise explain_exception(error) from error
+    span = system.span if trace.depends_on_span else None
+    return Entry(call.form, level, trace, span, model, constants)
+
+
+def _list_attempts(
+    call: Call, earlier: Entry | None, changes: set[Path]
+) -> Iterator[tuple[Lift, Guards]]:
+    """Choices of parameters, the largest first: the function may need some of them as numbers."""
+    if earlier is not None and earlier.trace.guards.is_complete:
+        varying = earlier.trace.guards.varying
+        for paths in filter(None, dict.fromkeys((varying | changes, varying))):
+            yield earlier.level, Guards(paths)
+    levels: dict[int, Lift] = {}  # the lowest for each number of parameters
+    for level in Lift:
+        values: list[Any] = []
+        lift(call.args, level, values)
+        if len(values) <= _ARGUMENTS_MAX and (earlier is None or level <= earlier.level):
+            levels.setdefault(len(values), level)
+    for level in reversed(list(levels.values())[1:]):
+        yield level, Guards()
+
+
+def _trace(call: Call, guards: Guards) -> Entry:
+    """`guards` are for the last attempt, in which only axes are parameters."""
+    earlier, changes = (None, set()) if call.has_axes() else _find_predecessor(call)
+    if earlier is None:
+        call.check_functions()
+    for attempt in _list_attempts(call, earlier, changes):
+        with contextlib.suppress(JobError):
+            entry = _make_entry(call, *attempt, earlier)
+            if entry.trace.guards.is_complete or not entry.trace.guards.varying:
+                break
+    else:
+        entry = _make_entry(call, Lift.NONE, guards, earlier)
+    if earlier is not None:
+        varying = entry.trace.guards.varying
+        entry.fixed = (earlier.fixed | changes) - varying
+        if varying > earlier.trace.guards.varying or not earlier.trace.guards.is_complete:
+            _discard(_entries, earlier)
+    if earlier is None or earlier.trace.recorded != entry.trace.recorded:
+        entry.trace.warn_of_recording()
+    _entries.appendleft(entry)
+    return entry
+
+
+def _find_refusal(call: Call) -> _Refusal | None:
+    root = call.functions, call.args
+    matches = (x for x in tuple(_refusals) if x.form == call.form and x.guards.has_same_code(root))
+    return next(matches, None)
+
+
+def _trace_unless_refused(call: Call) -> Entry:
+    """A refusal may depend on the numbers or on the time span, so it is not final."""
+    refusal, guards = _find_refusal(call), Guards()
+    if refusal is not None and fallback.is_possible(call):
+        refusal.calls += 1
+        if refusal.calls < refusal.next_attempt:
+            raise refusal.error.with_traceback(None)
+        refusal.next_attempt *= _RETRY_FACTOR
+    try:
+        entry = _trace(call, guards)
+    except TraceError as error:
+        if not fallback.is_possible(call):
+            call.make_system(Lift.NONE).call_at_start([])  # its own errors take precedence
+        elif refusal is None:
+            _refusals.appendleft(_Refusal(call.form, guards, error))
+        raise
+    _discard(_refusals, refusal)
+    return entry
+
+
+def bind(call: Call) -> Binding:
+    """Raises TraceError if the call's functions cannot be traced."""
+    binding = _recall(call)
+    if binding is not None:
+        return binding
+    entry = _trace_unless_refused(call)
+    parameters: list[Any] = []
+    lift(call.args, entry.level, parameters)
+    parameters += [x.value for x in entry.trace.inputs.values()] + entry.constants
+    return Binding(entry, parameters, entry.trace.places, False)

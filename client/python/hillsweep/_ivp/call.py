@@ -1,0 +1,134 @@
+"""One call of odeint or solve_ivp, and how its functions are invoked."""
+
+from __future__ import annotations
+
+import functools
+import math
+import operator
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep._convert import check_signature
+from hillsweep._errors import job_error, type_error
+from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
+from hillsweep._trace import tracer
+from hillsweep._trace.errors import TraceError, find_definition, trace_error
+from hillsweep._trace.sampling import Span
+from hillsweep._trace.symbol import Symbol
+
+
+class Form(NamedTuple):
+    """How a function is called, and what else determines its job."""
+
+    argument: str  # the function's name in the caller's signature
+    is_time_first: bool
+    is_vectorized: bool
+    is_complex: bool
+    size: int  # the number of variables
+    tolerance: float
+    atol: tuple[float, ...]  # one number, or one per variable
+    breaks: tuple[float, ...]
+
+    @property
+    def is_odeint(self) -> bool:
+        return self.argument == "func"
+
+
+def _invoke(
+    form: Form, function: Any, t: Any, y: Any, template: Any, parameters: Mapping[str, Any]
+) -> Any:
+    arguments = [fill(x, parameters) for x in template]
+    y = y[:, None] if form.is_vectorized else y
+    # Unlike odeint, SciPy's solve_ivp continues from a y that the function has changed.
+    state = np.asarray(y).copy() if not form.is_odeint and type(t) is Symbol else None
+    result = function(t, y, *arguments) if form.is_time_first else function(y, t, *arguments)
+    if state is not None and any(map(operator.is_not, state.flat, np.asarray(y).flat)):
+        raise trace_error(
+            "the function assigns to y, which changes the solution in SciPy's solve_ivp",
+            "to change the solution, use an event; otherwise begin the function with y = y.copy()",
+            find_definition(None),
+        )
+    pairs = zip(arguments, template, strict=True)
+    if type(t) is Symbol and not all(is_unchanged(*pair, parameters) for pair in pairs):
+        hint = "copy the argument before changing it"
+        raise trace_error(
+            "the function must not modify the objects passed to it in args",
+            hint,
+            find_definition(None),
+        )
+    return result
+
+
+def argument_error(path: str, text: str, hint: str = "") -> Exception:
+    """The error for an argument that SciPy may accept, unlike hillsweep."""
+    return job_error(path, text, hint, TraceError)
+
+
+def find_middle(numbers: Any) -> list[Any]:
+    """The numbers, with the middle value of each axis."""
+    return [x.values[x.values.size // 2] if isinstance(x, Axis) else x for x in numbers]
+
+
+@dataclass(slots=True)
+class Call:
+    form: Form
+    functions: tuple[Any, ...]  # the right-hand side, then any event functions
+    start: list[Any]  # a result of to_start
+    args: tuple[Any, ...]
+    times: tuple[float, float]  # the initial and the final time
+    threads: int
+    allows_fallback: bool
+    steps_max: int = 0  # the number of steps that SciPy may take; 0: no limit was given
+
+    @property
+    def span(self) -> Span:
+        return Span(min(self.times), max(self.times), self.form.tolerance, self.form.breaks)
+
+    @property
+    def initial_state(self) -> NDArray[Any]:
+        """In a sweep, that of the middle point."""
+        return np.array(find_middle(self.start), float).view(
+            complex if self.form.is_complex else float
+        )
+
+    def has_axes(self) -> bool:
+        numbers = list(self.start)
+        lift(self.args, Lift.NONE, numbers)
+        return Axis in map(type, numbers)
+
+    def check_numbers(self) -> None:
+        """Raises TraceError for initial conditions and times that only SciPy accepts."""
+        for x in self.start or [math.nan]:
+            if not (isinstance(x, Axis) or math.isfinite(x)):
+                raise argument_error(
+                    "y0", "the initial conditions must be one or more finite numbers"
+                )
+        if not math.isfinite(self.times[1] - self.times[0]):
+            raise argument_error("t", "the times must be finite numbers")
+
+    def check_functions(self) -> None:
+        names = ("t", "y") if self.form.is_time_first else ("y", "t")
+        for k, function in enumerate(self.functions):
+            path = "events" if k else self.form.argument
+            if not callable(function):
+                raise type_error(path, "a function", function)
+            check_signature(path, function, *names, *(f"args[{i}]" for i in range(len(self.args))))
+
+    def make_system(self, level: Lift) -> tracer.System:
+        values: list[Any] = []
+        form, template = self.form, lift(self.args, level, values)
+        return tracer.System(
+            argument=form.argument,
+            functions=self.functions,
+            invoke=functools.partial(_invoke, form),
+            constants=template,
+            parameters={f"p{k}": x for k, x in enumerate(find_middle(values))},
+            names=[f"y{k}" for k in range(form.size)],
+            start=self.initial_state,
+            times=self.times,
+            span=self.span,
+        )

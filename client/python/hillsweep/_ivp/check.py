@@ -1,0 +1,112 @@
+"""Compares the trace with the function itself at states of the computed solution.
+
+A first solution, a sweep and a failure get a thorough comparison. Further calls in a loop compare
+one state each, at changing times.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep._ivp.problem import FAILED, Floats, Problem, Results
+from hillsweep._trace import tracer, verify
+from hillsweep._trace.stores import exists, preserving
+
+_SAMPLES = 24
+_GOLDEN = 0.6180339887498949  # its multiples are spread evenly modulo 1
+_QUICK_TOLERANCE = 1e-7
+
+
+def _agrees_quickly(problem: Problem, times: Floats, results: Results) -> bool:
+    """Compares one state in microseconds. False decides nothing: it may be due to rounding."""
+    call, model = problem.call, problem.model
+    index = -1 - int(model.checks * _GOLDEN % 1 * (times.size - 1))
+    t, y = verify.displace(times.item(index), results.values[:, index], call.times)
+    true: list[Any] = []
+    try:
+        traced = model.evaluate([t, *y.tolist(), *problem.binding.parameters])
+        y = y[:, None] if call.form.is_vectorized else y
+        for f in call.functions:
+            value = f(t, y, *call.args) if call.form.is_time_first else f(y, t, *call.args)
+            true += value if type(value) is list else np.asarray(value).ravel().tolist()
+        for found, expected in zip(traced, true, strict=True):
+            if not abs(found - expected) <= _QUICK_TOLERANCE * abs(expected):
+                return False
+    except Exception:
+        return False
+    return True
+
+
+def _compare(problem: Problem, times: Floats, states: NDArray[Any], points: Any) -> None:
+    """`points` are the flat indices of the grid points to which the states belong."""
+    call, model = problem.call, problem.model
+    system = call.make_system(problem.binding.entry.level)
+    values = problem.find_coordinates(points)[len(call.start) :]
+    parameters = dict(zip(model.parameters, values, strict=True))
+
+    def evaluate(i: int, t: float, y: NDArray[Any]) -> NDArray[Any]:
+        own = {name: x[i] if type(x) is np.ndarray else x for name, x in parameters.items()}
+        return np.array(system.evaluate(call.functions, t, y, system.constants, own))
+
+    reference = verify.Reference(evaluate, model.names, parameters)
+    for x in verify.compare_along_solution(reference, model.results, times, states, call.times):
+        raise tracer.mismatch_error(call.functions[0], x.text)
+
+
+def _compare_samples(problem: Problem, times: Floats, values: NDArray[Any]) -> None:
+    values = values.reshape(len(values), -1, times.size)
+    count = min(_SAMPLES, values[0].size)
+    indices = np.linspace(0, times.size - 1, count).round().astype(int)
+    points = (np.arange(count) * _GOLDEN % 1 * values.shape[1]).astype(int)
+    points[-2:] = (0, values.shape[1] - 1)[-count:]  # the corners have the extreme parameters
+    states = values[:, points, indices]
+    is_finite = np.isfinite(states).all(axis=0)
+    _compare(problem, times[indices[is_finite]], states[:, is_finite], points[is_finite])
+
+
+def _compare_at_failure(problem: Problem, times: Floats, results: Results) -> None:
+    """Looks for values that only the function has, as from an exception handler."""
+    failed = np.flatnonzero(np.ravel(results.status) == FAILED[0])[:1]
+    if failed.size == 0:
+        return
+    if problem.model.gap is not None:
+        raise tracer.mismatch_error(problem.call.functions[0], problem.model.gap)
+    values = results.values.reshape(len(results.values), -1, times.size)[:, failed[0]]
+    end = int(np.isfinite(values).all(axis=0).argmin())
+    if end > 0:
+        extrapolated = 3 * values[:, end - 1] - 2 * values[:, max(end - 2, 0)]
+        _compare(problem, times[[end]], extrapolated[:, None], failed)
+
+
+def _check(problem: Problem, times: Floats, results: Results) -> None:
+    is_first = problem.model.checks == 0
+    is_routine = not (is_first or problem.shape or results.status in FAILED)
+    if times.size == 0 or (is_routine and _agrees_quickly(problem, times, results)):
+        return
+    with np.errstate(all="ignore"):
+        _compare_samples(problem, times, results.values)
+        _compare_at_failure(problem, times, results)
+        if is_first and times.size < _SAMPLES // 2:
+            point, between = (
+                problem.select_middle(),
+                np.linspace(problem.call.times[0], times[-1], _SAMPLES),
+            )
+            if np.diff(between).all():
+                _compare_samples(point, between, point.preview(between).values)
+
+
+def check_solution(problem: Problem, times: Floats, results: Results) -> None:
+    """Raises TraceError if the function differs from its trace."""
+    binding = problem.binding
+    is_doubtful = problem.model.checks == 0 or (results.reason and not problem.shape)
+    if is_doubtful or not all(map(exists, binding.written)):
+        problem.call.make_system(binding.entry.level).call_at_start(binding.written)
+    if binding.written:
+        with preserving(binding.written):
+            _check(problem, times, results)
+    else:
+        _check(problem, times, results)
+    problem.model.checks += 1

@@ -1,0 +1,127 @@
+"""Passes a call to SciPy if hillsweep cannot reproduce it."""
+
+from __future__ import annotations
+
+import importlib
+import sys
+import threading
+import traceback
+import warnings
+from collections.abc import Callable
+from typing import Any
+
+import numpy as np
+
+from hillsweep._core import JobError
+from hillsweep._errors import (
+    JobRuntimeError,
+    JobTypeError,
+    JobWarning,
+    find_caller,
+    job_error,
+    warn,
+)
+from hillsweep._ivp.call import Call
+from hillsweep._trace.errors import TraceError, is_library
+
+_DEFINING_MODULES = {"odeint": "_odepack_py", "solve_ivp": "_ivp.ivp"}
+_JOB_ERRORS = {ValueError: JobError, TypeError: JobTypeError, RuntimeError: JobRuntimeError}
+_RESCUE_EVALUATIONS = 200_000  # a few seconds; solve_ivp has no limit of its own
+
+# Makes the original call of SciPy with this right-hand side.
+SciPyCall = Callable[[Callable[..., Any]], Any]
+
+_reported: set[tuple[Any, ...]] = set()
+_rescue_lock = threading.RLock()  # neither older versions of odeint nor filters are thread-safe
+
+
+class FallbackWarning(JobWarning):
+    """A call of `odeint` or `solve_ivp` was solved by SciPy, and has no error estimates."""
+
+    __module__ = "hillsweep"
+
+
+def _find_solver(name: str) -> Any:
+    package = sys.modules.get("scipy.integrate") or importlib.import_module("scipy.integrate")
+    solver = getattr(package, name)
+    if str(solver.__module__).startswith("scipy."):
+        return solver
+    # The script has replaced SciPy's function, probably by hillsweep's.
+    return getattr(importlib.import_module(f"scipy.integrate.{_DEFINING_MODULES[name]}"), name)
+
+
+def is_possible(call: Call) -> bool:
+    is_complex_odeint = call.form.is_complex and call.form.is_odeint
+    if not call.allows_fallback or is_complex_odeint or call.has_axes():
+        return False
+    try:
+        import scipy.integrate  # noqa: F401
+    except ImportError:
+        return False
+    return True
+
+
+def call_odeint(*arguments: Any) -> Any:
+    result = _find_solver("odeint")(*arguments)
+    if isinstance(result, tuple):
+        y, info = result
+        is_done = info["message"].startswith(("Integration successful", "Nothing was done"))
+        info.update(error=np.full(y.shape, np.nan, np.float32), status=1 if is_done else 2)
+    return result
+
+
+def call_solve_ivp(*arguments: Any, **options: Any) -> Any:
+    result = _find_solver("solve_ivp")(*arguments, **options)
+    result.error = np.full(np.shape(result.y), np.nan, np.float32)
+    return result
+
+
+def report(cause: TraceError) -> None:
+    """Warns once for each call site and cause."""
+    caller = find_caller()[0]
+    site = caller and (caller.f_code.co_filename, caller.f_lineno)
+    key = site, cause.file, cause.line, cause.hint
+    if key not in _reported:
+        warn(f"SciPy solved this call, without error estimates: {cause}", FallbackWarning)
+        _reported.add(key)
+
+
+def delegate(call: Call, call_scipy: SciPyCall, cause: TraceError) -> Any:
+    """SciPy's result. If SciPy itself refuses the call, its exception also becomes a JobError."""
+    try:
+        result = call_scipy(call.functions[0])
+    except (ValueError, TypeError, RuntimeError) as error:
+        frames = traceback.walk_tb(error.__traceback__)
+        is_scipys = all(is_library(x.f_globals.get("__name__")) for x, _ in frames)
+        if not is_scipys or type(error) not in _JOB_ERRORS:
+            raise
+        hint = f"hillsweep passed this call to SciPy, because {cause.text}"
+        raise job_error("", str(error), hint, _JOB_ERRORS[type(error)]) from error
+    if call.start:  # a system without variables has no error estimates to lose
+        report(cause)
+    return result
+
+
+def rescue(call: Call, call_scipy: SciPyCall) -> Any:
+    """SciPy's result for a call whose integration has failed; None if SciPy fails too."""
+    function, evaluations = call.functions[0], 0
+
+    def limited(*arguments: Any) -> Any:
+        nonlocal evaluations
+        evaluations += 1
+        value = function(*arguments)
+        # The methods of solve_ivp can recover from an undefined value by a shorter step.
+        is_undefined = np.isnan(value if call.form.is_odeint else arguments[0]).any()
+        if evaluations > _RESCUE_EVALUATIONS or is_undefined:
+            raise RuntimeError("SciPy makes no progress")
+        return value
+
+    with _rescue_lock, warnings.catch_warnings(action="ignore"):
+        warnings.filterwarnings("error", ".*full_output")  # how odeint reports a failure
+        try:
+            result = call_scipy(limited)
+        except Exception:  # the caller reports the original failure
+            return None
+    return (
+        result if call.form.is_odeint or (result.success and np.isfinite(result.y).all()) else None
+    )

@@ -1,0 +1,107 @@
+"""The equations of a trace, and the plans that have been prepared for them.
+
+Traces that differ only in some constants share a model, in which those constants are parameters.
+"""
+
+from __future__ import annotations
+
+import functools
+import math
+from collections.abc import Hashable, Sequence
+from typing import Any, NamedTuple
+
+from hillsweep import _core
+from hillsweep._ivp.data import DataText
+from hillsweep._trace import graph
+from hillsweep._trace.scalar import ScalarFunction
+from hillsweep._trace.tables import Table
+from hillsweep._trace.tracer import Trace
+
+FREE_MAX = 30  # a plan has up to 32 parameters, two of which may be the time span
+_CACHED_PLANS = 8
+_CACHED_TIMES = 131_072  # in all plans of a model; each time may take 400 bytes
+
+
+class Pattern(NamedTuple):
+    """A graph, separated into its real constants and everything else."""
+
+    structure: list[Any]
+    constants: list[graph.Node]
+
+
+def find_pattern(trace: Trace, arguments: Sequence[str]) -> Pattern:
+    nodes = graph.sort(trace.results)
+    places = {node: k for k, node in enumerate(nodes)}
+    pattern = Pattern([*arguments, [places[x] for x in trace.results]], [])
+    for node in nodes:
+        if type(node.value) is float and math.isfinite(node.value):
+            pattern.constants.append(node)
+            pattern.structure.append(None)
+        else:
+            value = node.value.summarise() if isinstance(node.value, Table) else node.value
+            value = repr(value) if node.op == "constant" else value  # NaN differs from itself
+            pattern.structure.append((node.op, value, [places[x] for x in node.operands]))
+    return pattern
+
+
+class Model:
+    """Takes the graph of the trace.
+
+    The parameters are the `arguments`, the inputs of the trace, and those constants of the pattern
+    whose indices are in `varying`.
+    """
+
+    def __init__(
+        self, trace: Trace, arguments: Sequence[str], pattern: Pattern, varying: list[int]
+    ) -> None:
+        self.names, self.results, self.gap = trace.names, trace.results, trace.gap
+        self.varying = varying
+        self.parameters = [*arguments, *trace.inputs, *(f"c{k}" for k in varying)]
+        self._structure = pattern.structure
+        self._constants = [node.value for node in pattern.constants]
+        for k in varying:
+            pattern.constants[k].op, pattern.constants[k].value = "variable", f"c{k}"
+        keys, self.events = trace.write(())
+        self.equations = keys.pop("equations")
+        self.let = keys.pop("let", {})
+        expressions = [*self.equations, *self.events, *self.let.values()]
+        self.data = DataText(keys["data"], expressions) if keys else None
+        self.operation_count = len(pattern.structure)
+        self.plans: dict[Hashable, _core.Plan] = {}
+        self.created_plans = 0
+        self.latest_times = b""  # that had no plan of their own
+        self.checks = 0  # solutions along which the function has been compared
+        self._first: Sequence[float] = ()
+        self._free: set[int] = set()
+
+    @functools.cached_property
+    def evaluate(self) -> ScalarFunction:
+        """The results, given a list of the time, the variables and the parameters."""
+        return ScalarFunction(self.results, ["t", *self.names, *self.parameters])
+
+    @functools.cached_property
+    def time_conditions(self) -> list[graph.Node]:
+        """The inequalities whose sides are affine functions of time."""
+        nodes = (x for x in graph.sort(self.results) if x.op == "lt" and x.depends & graph.TIME)
+        return [x for x in nodes if all(side.is_affine_in_time() for side in x.operands)]
+
+    def find_varying(self, pattern: Pattern) -> list[int] | None:
+        """The constants that must vary to cover this pattern too; None for another structure."""
+        if pattern.structure != self._structure:
+            return None
+        changed = {k for k, x in enumerate(pattern.constants) if x.value != self._constants[k]}
+        return sorted(changed.union(self.varying))
+
+    def choose_free(self, coordinates: Sequence[float]) -> list[int]:
+        """Of more coordinates than a plan can vary, the indices of those that have changed."""
+        self._first = self._first or coordinates
+        self._free = self._free | {k for k, x in enumerate(coordinates) if x != self._first[k]}
+        return sorted(self._free)[:FREE_MAX]
+
+    def add_plan(self, key: Hashable, plan: _core.Plan) -> _core.Plan:
+        plans = [plan, *self.plans.values()]
+        if len(plans) > _CACHED_PLANS or sum(x.values[0] for x in plans) > _CACHED_TIMES:
+            self.plans.clear()
+        self.plans[key] = plan
+        self.created_plans += 1
+        return plan

@@ -1,0 +1,63 @@
+"""Finds the jumps of functions of time that are piecewise constant, such as u[int(t/dt)].
+
+One value for each piece describes such a function exactly, so it needs no adaptive sampling.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep._trace import graph
+from hillsweep._trace.graph import Node
+
+Floats = NDArray[np.float64]
+
+_JUMPS_MAX = 20_000  # in a longer table, sampling may still find few actual jumps
+_OFFSETS = {"floor": 0.0, "ceil": 0.0, "round": 0.5}  # of their jumps from the integers
+
+
+def _evaluate(node: Node, span: Floats) -> Floats:
+    return np.full(2, graph.evaluate(graph.sort([node]), {"t": span})[node])
+
+
+def _solve_affine(ends: Floats, levels: Floats, span: Floats) -> Floats:
+    levels = levels[(ends.min() < levels) & (levels < ends.max())]
+    return np.asarray(span[0] + (levels - ends[0]) * (np.diff(span) / np.diff(ends)))
+
+
+def find_crossings(node: Node, levels: Floats, span: Floats) -> Floats | None:
+    """The times at which a function of time alone passes the levels; None unless it is affine."""
+    if not node.is_affine_in_time() or levels.size > _JUMPS_MAX:
+        return None
+    return _solve_affine(_evaluate(node, span), levels, span)
+
+
+def _find_own_jumps(node: Node, span: Floats) -> Floats | None:
+    """The jumps of an operation that makes a staircase of continuous operands."""
+    if node.op == "data":
+        return getattr(node.value, "jumps", None)
+    if node.op not in ("lt", *_OFFSETS) or not all(x.is_affine_in_time() for x in node.operands):
+        return None
+    ends = _evaluate(node.operands[0], span)
+    if node.op == "lt":
+        return _solve_affine(ends - _evaluate(node.operands[1], span), np.zeros(1), span)
+    if not np.ptp(ends) < _JUMPS_MAX:
+        return None
+    return _solve_affine(
+        ends, np.arange(np.floor(ends.min()), ends.max()) + _OFFSETS[node.op], span
+    )
+
+
+def find_jumps(roots: list[Node], span: Floats) -> Floats | None:
+    """Times between which these functions of time alone are constant; None if there are none."""
+    jumps = [np.empty(0)]
+    continuous: set[Node] = set()
+    for node in graph.sort(roots):
+        if node.op == "variable" or not continuous.isdisjoint(node.operands):
+            own = _find_own_jumps(node, span)
+            if own is None:
+                continuous.add(node)
+            else:
+                jumps.append(own)
+    return np.unique(np.concatenate(jumps)) if continuous.isdisjoint(roots) else None

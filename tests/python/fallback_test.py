@@ -1,0 +1,193 @@
+"""odeint and solve_ivp either trace a function exactly, or pass the call to SciPy."""
+
+import collections
+import contextlib
+import io
+import math
+import sys
+import types
+import unittest
+import warnings
+from unittest import mock
+
+import hillsweep as hs
+import numpy as np
+import sympy
+from hillsweep._ivp import problem
+from hillsweep._trace import tracer
+from numpy.testing import assert_allclose, assert_array_equal
+from scipy import integrate, interpolate, special
+
+T = np.linspace(0, 4, 41)
+RAIN = [0, 5.0]
+RAMP = interpolate.interp1d([0, 3.99], [1.0, 2.0])
+
+
+def handling(function, kind):
+    def handled(y, t):
+        try:
+            return function(y, t)
+        except kind:
+            return 0
+
+    return handled
+
+
+def pushed(force):
+    """An oscillator that moves far beyond the states at which a new trace is compared."""
+    return lambda y, t: [y[1], 10 - y[0] + force(y, t)]
+
+
+class LogInterpolant(interpolate.interp1d):
+    def __call__(self, t):
+        return np.exp(super().__call__(t))
+
+
+LOGARITHMIC = LogInterpolant([0, 5], [0, 2])
+SYMBOLIC = {"state": sympy.Function("x")(sympy.Symbol("t")), "rate": 2.0}
+TRACED = {
+    "numpy's booleans": lambda y, t: -3 * ((y[0] > 6) + (y[1] > 6)),
+    "python's booleans": lambda y, t: (t > 1) + (t > 2) - ((float(y[0]) > 6) + (float(y[1]) > 6)),
+    "counted booleans": lambda y, t: np.sum(y > 6) + sum(y > 5) + np.sum([y[0] > 6, y[1] > 6]),
+    "scaled booleans": lambda y, t: 1 * (y[0] > 6) + 1 * (y[1] > 6),
+    "masked ufunc": lambda y, t: np.divide(1, y, out=np.zeros(2), where=y > 6)[0],
+    "unused handler": handling(lambda y, t: math.sqrt(y[0]), ValueError),
+    "overridden method": lambda y, t: LOGARITHMIC(t),
+    "sympy's objects": lambda y, t: SYMBOLIC["rate"],
+}
+PASSED_ON = {
+    "index handler": handling(lambda y, t: RAIN[int(20 * t)], IndexError),
+    "range handler": handling(lambda y, t: RAMP(t), ValueError),
+    "domain handler": handling(lambda y, t: math.log(12 - y[0]) * (12 - y[0]), ValueError),
+    "handler of symbols": handling(lambda y, t: np.linalg.eigvalsh(np.diag(y))[0], Exception),
+    "nan_to_num": lambda y, t: np.nan_to_num(np.sqrt(12 - y[0])),
+    "masked sum": lambda y, t: 0.1 * np.sum(y, where=y < 12),
+    "bits": lambda y, t: int(y[0] / 6) & 1,
+    "special function": lambda y, t: special.j0(y[0]),
+    "type check": lambda y, t: 1 if 12 < y[0] < 15 and type(y) is np.ndarray else 0,
+}
+
+
+@contextlib.contextmanager
+def recording_warnings():
+    with warnings.catch_warnings(record=True, action="always") as caught, np.errstate(all="ignore"):
+        yield caught
+
+
+class Faithfulness(unittest.TestCase):
+    def test_traced_functions_agree_with_scipy(self):
+        for name, force in TRACED.items():
+            with self.subTest(name):
+                true = integrate.odeint(pushed(force), [1, 0], T, rtol=1e-11, atol=1e-11)
+                assert_allclose(hs.odeint(pushed(force), [1, 0], T, fallback=False), true, 0, 1e-6)
+
+    def test_other_functions_get_scipys_result(self):
+        for name, force in PASSED_ON.items():
+            with self.subTest(name), recording_warnings():
+                y, info = hs.odeint(pushed(force), [1, 0], T[::10], full_output=True)
+                assert_array_equal(y, integrate.odeint(pushed(force), [1, 0], T[::10]))
+                self.assertTrue(np.isnan(info["error"]).all())
+
+    def test_they_are_refused_without_fallback(self):
+        for name, force in PASSED_ON.items():
+            for start, fallback in (1, False), (hs.axis([1, 2]), True):
+                with self.subTest(name, start=start), self.assertRaises(hs.TraceError):
+                    hs.odeint(pushed(force), [start, 0], T, fallback=fallback)
+
+    def test_stored_values_stay_untouched(self):
+        peak, log, spring = 0.0, np.zeros(3), types.SimpleNamespace(is_far=False)
+
+        def f(y, t):
+            nonlocal peak
+            peak, log[1], spring.force = max(peak, y[0]), t, 1 - y[0]
+            if y[0] > 0.5:
+                spring.is_far = True
+            return [y[1], -y[0]]
+
+        with self.assertWarnsRegex(hs.JobWarning, "assigns to force, is_far, log, peak"):
+            for _ in range(3):
+                y, info = hs.odeint(f, [0, 1], T, full_output=True)
+        assert_allclose(y[:, 0], np.sin(T), atol=1e-7)
+        self.assertLess(info["error"].max(), 1e-7)
+        self.assertEqual((peak, log[1], vars(spring)), (0, 0, {"is_far": False, "force": 1}))
+
+    def test_a_preallocated_result_needs_no_warning(self):
+        def f(y, t, result):
+            result[:] = y[1], -y[0]
+            return result
+
+        with warnings.catch_warnings(action="error"):
+            assert_allclose(hs.odeint(f, [1, 0], T, (np.zeros(2),))[:, 0], np.cos(T), atol=1e-7)
+
+    def test_an_exception_at_the_initial_state_is_raised(self):
+        with self.assertRaises(ZeroDivisionError):
+            hs.odeint(lambda y, t: 1 / t, 0, T)
+
+
+class Fallback(unittest.TestCase):
+    def test_a_loop_warns_once_and_is_rarely_traced(self):
+        spy = mock.patch.object(tracer, "record", wraps=tracer.record)
+        with recording_warnings() as caught, spy as record:
+            for k in range(30):
+                hs.odeint(lambda y, t, k=k: k * special.j0(y), 1, [0, 0.1])
+        (warning,) = caught
+        self.assertEqual((warning.category, warning.filename), (hs.FallbackWarning, __file__))
+        self.assertIn(f"{__file__}:{warning.lineno}: the function j0", str(warning.message))
+        self.assertEqual(record.call_count, 2)
+
+    def test_side_effects_are_those_of_scipy(self):
+        def run(module):
+            times, queue, file = [], collections.deque(), io.StringIO()
+            chance = np.random.default_rng(0)
+            for effect in (
+                lambda t: times.append(t),
+                lambda t: queue.append(t),
+                lambda t: file.write(f"{t}"),
+                lambda t: print(t, file=file),
+                lambda t: chance.random(),
+            ):
+                module.solve_ivp(lambda t, y, g: (g(t), -y)[1], (0, 1), [1], args=(effect,))
+            return times, queue, file.getvalue(), chance.random()
+
+        with recording_warnings():
+            self.assertEqual(run(hs), run(integrate))
+
+    def test_options_reach_scipy(self):
+        call = lambda t, y, k: np.roll(y, 1) - k * y, (0, 4), np.arange(300), "RK23", T, True
+        options = {"events": lambda t, y, k: y[9] - 1, "args": (2,), "rtol": 1e-5, "first_step": 1}
+        with self.assertWarnsRegex(hs.FallbackWarning, "300 real variables"):
+            ours = hs.solve_ivp(*call, **options)
+        theirs = integrate.solve_ivp(*call, **options)
+        for key in "y", "t_events", "nfev":
+            assert_array_equal(ours[key], theirs[key])
+        self.assertEqual(np.isnan(ours.error).sum(), ours.y.size)
+
+    def test_the_users_own_method(self):
+        class Own(integrate.RK23):
+            pass
+
+        with self.assertWarnsRegex(hs.FallbackWarning, "method Own"):
+            self.assertGreater(hs.solve_ivp(lambda t, y: -y, (0, 1), [1], Own).nfev, 0)
+
+    def test_scipys_function_may_be_replaced(self):
+        with mock.patch.object(integrate, "odeint", hs.odeint), recording_warnings():
+            assert_allclose(integrate.odeint(lambda y, t: -y, [1] * 300, T)[10], 1 / math.e, 1e-6)
+
+    def test_without_scipy(self):
+        with mock.patch.dict(sys.modules, {"scipy.integrate": None}):
+            self.assertRaises(hs.TraceError, hs.odeint, lambda y, t: -y, np.ones(300), T)
+
+    def test_mxstep_limits_the_work(self):
+        def pendulum(y, t, k):
+            return [y[1], -k * np.sin(y[0])]
+
+        self.assertTrue(np.isfinite(hs.odeint(pendulum, [1, 0], T, (1e6,), mxstep=1)).all())
+        self.enterContext(mock.patch.object(problem, "_WORK_MIN", 0))
+        for k in 1e6, hs.axis([1, 1e6]):
+            with self.assertWarnsRegex(hs.PointsWarning, "more than 400 steps"):
+                y = hs.odeint(pendulum, [1, 0], T, (k,), mxstep=10)
+        assert_array_equal(np.isnan(y[:, -1, 0]), [False, True])
+
+
+if __name__ == "__main__":
+    unittest.main()
