@@ -10,6 +10,8 @@
 /* In a list an output is called what it is: ["mu"] is {"mu": "mu"}. */
 static const char *field_name(const struct json *v)
 {
+    if (json_parent(json_parent(v)) == NULL) /* "output": "mu", or "output": "x(10)" */
+        return job_is_name(json_string(v)) ? json_string(v) : "F";
     return json_key(v) ? json_key(v) : json_string(v) ? json_string(v) : "";
 }
 
@@ -289,6 +291,10 @@ static int read_fields(struct job_reader *r, const struct json *v,
                        int (*read)(struct job_reader *r, const struct json *field))
 {
     struct job *job = r->job;
+    if (json_type(v) == JSON_STRING) {
+        job->outputs = mem_alloc(1, sizeof *job->outputs);
+        return read(r, v);
+    }
     if (json_length(v) > JOB_OUTPUTS_MAX) {
         job_refuse(r, v, "the job has %zu outputs; the limit is %d", json_length(v),
                    JOB_OUTPUTS_MAX);

@@ -190,7 +190,7 @@ static const struct job_key system_keys[] = {
      "\"grid\": {\"a\": {\"from\": 0, \"to\": 4, \"count\": 100}}", false},
     {"tolerance", JOB_EXPRESSION, read_tolerance, "\"tolerance\": 1e-9", false},
     {"atol", JOB_TYPE(OBJECT) | JOB_EXPRESSION, job_read_atol, "\"atol\": 1e-12", false},
-    {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY), job_read_system_output,
+    {"output", JOB_TYPE(OBJECT) | JOB_TYPE(ARRAY) | JOB_TYPE(STRING), job_read_system_output,
      "\"output\": {\"F\": \"max(abs(x))\"}", true},
     {"solver", JOB_TYPE(STRING), read_solver, "\"solver\": \"auto\"", false},
     {"errors", JOB_TYPE(BOOL), read_errors, "\"errors\": true", false},
@@ -200,15 +200,11 @@ static const struct job_key system_keys[] = {
 static const struct job_level job_level = JOB_LEVEL("", job_keys),
                               system_level = JOB_LEVEL("", system_keys);
 
-/* A misspelt "equations" counts if the job has none of the keys of the other form. */
+/* A job without the keys of the other form is told that it lacks "equations". */
 static bool has_equations(const struct json *root)
 {
-    static const char *const names[] = {"equations", NULL};
-    bool is_misspelt = false;
-    for (const struct json *v = json_first(root); v; v = json_next(v))
-        is_misspelt |= json_type(v) != JSON_OBJECT && expr_nearest(json_key(v), names) != NULL;
     return json_get(root, "equations") ||
-           (is_misspelt && !json_get(root, "z") && !json_get(root, "w"));
+           (!json_get(root, "y") && !json_get(root, "w") && !json_get(root, "z"));
 }
 
 static int check_one_form(struct job_reader *r, const struct json *root)

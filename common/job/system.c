@@ -226,7 +226,8 @@ static int build_model(struct job_reader *r, const struct json *output)
 {
     struct job *job = r->job;
     const struct job_system *s = job->system;
-    const struct json *root = json_parent(output), *v = skip_comments(json_first(output));
+    const struct json *root = json_parent(output);
+    const struct json *v = json_string(output) ? output : skip_comments(json_first(output));
     const struct model_text *faulty = NULL;
     const char *parameters[JOB_AXES_MAX];
     char numbers[JOB_AXES_MAX][NUMBER_TEXT];

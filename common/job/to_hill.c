@@ -5,6 +5,7 @@
 #include "common/job/instance.h"
 #include "common/job/internal.h"
 #include "common/job/oscillator_formula.h"
+#include "common/model/structure.h"
 #include <float.h>
 #include <math.h>
 #include <stdio.h>
@@ -321,6 +322,11 @@ static struct job *write_job(struct writer *w, const struct job *from, const cha
     *why_not = "those methods do not support this job's outputs, times, tables or tolerances";
     if (complete_job(w, from, why_not))
         return job;
+    struct structure structure;
+    structure_init(&structure, w->model);
+    if (structure.count == 0)
+        *why_not = "the equation is nonlinear";
+    structure_fini(&structure);
     job_destroy(job);
     return NULL;
 }

@@ -44,6 +44,7 @@ export function spellOut(job) {
   return {
     ...axesOf(job).length === 2 ? job : withTwoAxes(job), ...typeof w === "string" && { w: { is: w } },
     ...typeof equations === "string" && { equations: [equations] },
+    ...typeof output === "string" && { output: { [/^[\p{L}\d_]+$/u.test(output) ? output : "F"]: output } },
     ...Array.isArray(output) && { output: Object.fromEntries(output.map(text => [text, text])) },
   };
 }

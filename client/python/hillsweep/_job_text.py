@@ -70,7 +70,14 @@ def _parse_float(text: str) -> float:
 
 
 def parse_job(text: str | bytes) -> dict[str, Any]:
-    """Return the result of json.loads."""
+    """Return the result of json.loads, with a single output written as a list or a dictionary."""
     is_long = len(text) > _SHORT_TEXT
     job: dict[str, Any] = json.loads(text, parse_float=_parse_float if is_long else None)
+    if isinstance(job, dict) and isinstance(job.get("output"), str):
+        job["output"] = expand_output(job["output"])
     return job
+
+
+def expand_output(text: str) -> list[str] | dict[str, str]:
+    """Return the outputs that a single name or expression stands for."""
+    return [text] if text.isidentifier() else {"F": text}

@@ -13,7 +13,7 @@ from hillsweep import _hints
 from hillsweep._convert import is_array, respell, to_dict, to_json, to_number, to_values
 from hillsweep._core import JobError, Plan
 from hillsweep._errors import job_error
-from hillsweep._job_text import format_job
+from hillsweep._job_text import expand_output, format_job
 from hillsweep._source import Source
 
 _NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns", "data")
@@ -73,7 +73,7 @@ class Writer(abc.ABC):
     def _write_output(self, output: Any) -> None:
         output = to_json("output", output)
         if isinstance(output, str):
-            output = [output] if output.isidentifier() else {"F": output}
+            output = expand_output(output)
         if output is not None:
             self.job["output"] = output
         elif self.free:
