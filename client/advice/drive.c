@@ -2,6 +2,7 @@
 #include "client/advice/drive.h"
 
 #include "client/terminal/text.h"
+#include "common/job/system.h"
 
 #include <math.h>
 
@@ -34,7 +35,8 @@ static double measure_coarseness(const struct job *job)
     size_t points = job->interpolation == JOB_LINEAR ? 2 : 4, back = points - 1;
     double most = NAN, q = 0;
     for (size_t i = back; i + back < job->table_count; i++)
-        if (job->table_t[i] >= job->w_from && job->table_t[i] <= job->w_to)
+        if (job->w_from == job->w_to || /* a function in "data" has no span of its own */
+            (job->table_t[i] >= job->w_from && job->table_t[i] <= job->w_to))
             most =
                 fmax(most, fabs(interpolate_drive(job->table_t + i - back, job->table_w + i - back,
                                                   points, job->table_t[i]) -
@@ -45,21 +47,32 @@ static double measure_coarseness(const struct job *job)
     return job->ddz || axis < 0 ? most : q * most;
 }
 
-void drive_say(const struct session *s, const struct job *job)
+/* `job` holds the table of the function `name`. `affected` is what measure_coarseness measures. */
+static void say_table(const struct session *s, const struct job *job, const char *label,
+                      const char *name, const char *affected)
 {
     char rows[TEXT_MAX];
-    if (!job->table_t)
-        return;
     if (job->drive_file)
-        session_say(s, "drive: %s", job->drive_file);
+        session_say(s, "%s: %s", label, job->drive_file);
     double coarse = job->interpolation == JOB_PIECEWISE ? 0 : measure_coarseness(job);
-    session_say(s, "drive: between the %s rows of the table, w is %s, %s",
-                count_format(job->table_count, rows), CURVES[job->interpolation],
+    session_say(s, "%s: between the %s rows of the table, %s is %s, %s", label,
+                count_format(job->table_count, rows), name, CURVES[job->interpolation],
                 job->table_error ? "whose error is taken from the table"
                                  : "which is treated as exact");
     if (coarse > 0)
         session_say(s,
-                    "drive: as a test of the sampling rate, dropping every second sample changes "
+                    "%s: as a test of the sampling rate, dropping every second sample changes "
                     "%s by up to %.2g",
-                    job->ddz ? "w" : "the coefficient a + q w", coarse);
+                    label, affected, coarse);
+}
+
+void drive_say(const struct session *s, const struct job *job)
+{
+    if (job->table_t)
+        say_table(s, job, "drive", "w", job->ddz ? "w" : "the coefficient a + q w");
+    for (size_t i = 0; job->system && i < job->system->data_count; i++) {
+        const struct job_data *data = &job->system->data[i];
+        if (data->rows)
+            say_table(s, data->rows, data->name, data->name, data->name);
+    }
 }

@@ -398,6 +398,8 @@ static int choose_columns(struct table_reader *r)
         return -1;
     if (c.count == 1)
         return choose_alone(r, c.all[0]);
+    if (l->labview_lines > 0 && c.all[0] > 0) /* X_Value is empty, so all are channels */
+        return ask_for_step(r, &c);
     if (r->request->step > 0)
         return propose_time(l, &c) == COLUMN_NONE
                    ? ask_for_step(r, &c)
@@ -407,6 +409,7 @@ static int choose_columns(struct table_reader *r)
                          "\"step\" is given, but the file seems to have a column of times");
     if (c.count == 2) {
         bool second = time == c.all[1] && !l->columns[time].wanders; /* not of "# in real time" */
+        second |= l->columns[c.all[1]].moments > 0 && l->columns[c.all[0]].moments == 0;
         l->t = c.all[second];
         l->w = c.all[0] == l->t ? c.all[1] : c.all[0];
     } else if (time != COLUMN_NONE && drive != COLUMN_NONE) {

@@ -19,6 +19,9 @@
  *   column.c    which column is t, which is w
  *   selector.c  columns that the job selects
  *   first.c     a first row that may be none
+ *   labview.c   the header of LabVIEW files
+ *   compact_dates.c   times such as 20240131
+ *   empty_lines.c     empty lines between evenly spaced samples
  *   rows.c      all rows
  *   series.c    rows to a table in order
  */
@@ -184,6 +187,7 @@ struct layout {
     bool ambiguous;     /* they could be meant by name or by position */
     bool named;         /* the head names both columns */
     struct steps steps; /* t counts steps */
+    size_t labview_lines; /* of the header of a LabVIEW file; 0 for other files */
     struct column_use *columns;
     size_t column_count;
 };
@@ -202,7 +206,7 @@ struct table_reader {
 int table_refuse(struct table_reader *r, size_t line, const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Sets the table's warning to "NAME: text". */
+/* Adds "NAME: text" to the table's warning. */
 void table_warn(struct table_reader *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 int layout_find(struct table_reader *r);
@@ -256,6 +260,25 @@ int format_check(struct table_reader *r);
 /* Finds rows above the first whole one, and passes over a first row that is none, or refuses it
  * with both readings. */
 int first_check(struct table_reader *r);
+
+/* ---- labview.c ---- */
+
+/* Returns the number of header lines and sets the separator; returns 0 for other formats. */
+size_t labview_header_lines(const struct sample *s, enum separator *separator);
+/* If only the column of w has been chosen, selects the times of that channel. */
+int labview_choose_times(struct table_reader *r);
+/* Refuses a line below the first row that begins another header. */
+int labview_check_row(struct table_reader *r, const struct line *line);
+
+/* ---- compact_dates.c ---- */
+
+/* Decides whether the numbers in the column of t are dates, and warns if that is uncertain. */
+void compact_dates_detect(struct table_reader *r);
+
+/* ---- empty_lines.c ---- */
+
+/* Warns of an empty line among samples that have no times. */
+void empty_lines_warn(struct table_reader *r, size_t first_line, size_t last_line);
 
 /* ---- series.c ---- */
 

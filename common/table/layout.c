@@ -101,6 +101,11 @@ static size_t find_best(const struct sample *s, enum rule rule, enum separator *
 /* A column of decimal commas has a few lines with two whole numbers, but more with one number. */
 static enum rule choose_separator(struct table_reader *r)
 {
+    size_t header = r->layout.labview_lines;
+    if (header > 0) { /* the separator is known */
+        struct sample rows = {.lines = r->sample.lines + header, .count = r->sample.count - header};
+        return count_points(&rows, r->layout.separator, RULE_BESIDE) ? RULE_BESIDE : RULE_NONE;
+    }
     enum separator one = SEPARATOR_BLANK, two = SEPARATOR_BLANK;
     size_t ones = find_best(&r->sample, RULE_ALONE, &one);
     size_t twos = find_best(&r->sample, RULE_PAIR, &two);
@@ -168,7 +173,7 @@ static void find_first(struct table_reader *r, enum rule rule)
     struct cells cells;
     bool columns[CELLS_MAX] = {false};
     uint64_t *patterns = mem_alloc(2 * s->count, sizeof *patterns);
-    for (size_t i = 0; i < s->count; i++) {
+    for (size_t i = r->layout.labview_lines; i < s->count; i++) {
         cells_cut(&s->lines[i], r->layout.separator, &cells);
         patterns[i] = patterns[s->count + i] = pattern_of(&cells, rule);
     }
@@ -181,7 +186,7 @@ static void find_first(struct table_reader *r, enum rule rule)
     size_t count = cells.count;
     for (size_t c = 0; c < count; c++)
         columns[c] = is_value(cell_kind(&cells.all[c]));
-    for (i = 0;; i++) {
+    for (i = r->layout.labview_lines;; i++) {
         cells_cut(&s->lines[i], r->layout.separator, &cells);
         if (has_values(&cells, columns, count, rule))
             break;
@@ -365,7 +370,10 @@ int layout_find(struct table_reader *r)
         return -1;
     count_columns(r);
     head_read(r);
-    return column_choose(r);
+    if (column_choose(r) || labview_choose_times(r))
+        return -1;
+    compact_dates_detect(r);
+    return 0;
 }
 
 void layout_fini(struct table_reader *r)

@@ -1,5 +1,5 @@
 /* See internal.h: dates and times of day. 2024-01-31T12:00:00.5+01:00, 31.01.2024 12:00, 1/31/2024
- * 12:00:00 PM, 31-Jan-2024, 12:00:00.5, 59:59.5 */
+ * 12:00:00 PM, 31-Jan-2024, 2024-01, 20240131, 20240131T1200, 12:00:00.5, 59:59.5 */
 #include "common/table/internal.h"
 
 #include <string.h>
@@ -67,6 +67,10 @@ static bool take_date(struct scan *s, struct moment *m)
         b = month;
     else if (mark == ' ' || take_integer(s, 2, &b) == 0)
         return false;
+    if (digits == 4 && mark != '.' && s->at == s->end) { /* a month stands for its first day */
+        *m = (struct moment){.date = true, .year = a, .first = b, .second = 1};
+        return b >= 1 && b <= 12;
+    }
     if (!take_char(s, mark))
         return false;
     int last = take_integer(s, 4, &c);
@@ -161,12 +165,40 @@ static bool take_clock(struct scan *s, struct moment *m)
     return true;
 }
 
+/* YYYYMM[DD[[T]hh[mm[ss]]]][Z]. Digits alone are also a number; compact_dates.c decides. */
+static bool read_compact(struct scan s, struct moment *m)
+{
+    enum { CENTURY, YEAR, MONTH, DAY, HOUR, MINUTE, SECOND, FIELDS };
+    static const int least[FIELDS] = {17, 0, 1, 1}, most[FIELDS] = {21, 99, 12, 31, 24, 59, 60};
+    int field[FIELDS] = {[DAY] = 1}, n = 0;
+    for (; n < FIELDS && s.end - s.at >= 2 && is_digit(s.at[0]) && is_digit(s.at[1]); n++) {
+        field[n] = 10 * (s.at[0] - '0') + s.at[1] - '0';
+        s.at += 2;
+        if (field[n] < least[n] || field[n] > most[n])
+            return false;
+        if (n == DAY)
+            take_char(&s, 'T');
+    }
+    take_char(&s, 'Z');
+    if (n <= MONTH || s.at != s.end)
+        return false;
+    *m = (struct moment){.date = true,
+                         .clock = n > HOUR,
+                         .year = 100 * field[CENTURY] + field[YEAR],
+                         .first = field[MONTH],
+                         .second = field[DAY],
+                         .seconds = 3600 * field[HOUR] + 60 * field[MINUTE] + field[SECOND]};
+    return true;
+}
+
 bool moment_read(const struct cell *c, struct moment *out)
 {
     struct scan s = {c->at, c->at + c->len}, start = s;
     *out = (struct moment){0};
     if (c->len < 4 || !is_digit(*s.at))
         return false;
+    if (read_compact(s, out))
+        return true;
     if (take_clock(&s, out))
         return s.at == s.end;
     *out = (struct moment){0};

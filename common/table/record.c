@@ -136,6 +136,8 @@ static int check_values(const struct record *x)
                             "start header lines with #",
                             "this line has %zu values, but line %zu has %zu", s->odd_width,
                             s->first_line, s->width);
+    if (x->header.count == 0) /* a count would show that no sample is missing */
+        empty_lines_warn(x->reader, s->first_line, s->last_line);
     return 0;
 }
 
@@ -154,18 +156,21 @@ static bool has_names(const struct record *x)
     return false;
 }
 
-/* pandas writes the header 0 above a column without a name, and a decimal point in every value. */
-static bool may_have_label(const struct record_survey *s)
+/* pandas writes the header 0 above a column without a name. Its values are either all integers, or
+ * all have a decimal point. */
+static bool may_have_label(const struct record *x)
 {
-    return s->first_line == 1 && s->widest == 1 && s->sequence.first == 0 && s->fractional &&
-           s->last_bare_line == 1;
+    const struct record_survey *s = &x->survey;
+    if (s->first_line != 1 || s->widest != 1 || s->sequence.first != 0)
+        return false;
+    return s->last_bare_line == 1 || (!s->fractional && x->reader->sample.lines[0].len == 1);
 }
 
 /* Without a header, full lines of several values may be consecutive samples or columns. */
 static int check_columns(const struct record *x)
 {
     const struct record_survey *s = &x->survey;
-    if (x->header.format == RECORD_PLAIN && may_have_label(s))
+    if (x->header.format == RECORD_PLAIN && may_have_label(x))
         table_warn(x->reader,
                    "the 0 on line 1 was read as a sample, but may be a header written by "
                    "pandas; remove the line, or write 0.0 if it is a sample");

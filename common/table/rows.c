@@ -186,6 +186,9 @@ static int take_other(struct reading *x, const struct line *line, const struct c
     if (!has_t && (kt == CELL_EMPTY || kt == CELL_MISSING))
         return table_refuse(x->reader, line->number, "fill in the value, or remove the row",
                             "this row has no time");
+    if (!has_t && l->t != COLUMN_NONE && l->columns[l->t].moments > 0 && kt == CELL_NUMBER)
+        return table_refuse(x->reader, line->number, "correct the value, or remove the row",
+                            "\"%.*s\" is not a valid date or time of day", CELL_SHOW(t));
     if (!has_t)
         return refuse_cell(x, line, t);
     if (l->w >= cells->count)
@@ -301,7 +304,7 @@ static void write_remarks(struct reading *x)
                    x->series.repeated == 1 ? "" : "s");
     if (x->elsewhere > 0)
         buf_printf(out, "; %zu rows have no w", x->elsewhere);
-    if (x->elsewhere > 0 && x->reader->out->warning.len == 0)
+    if (x->elsewhere > 0)
         table_warn(x->reader,
                    "rows that have no value in the selected column were skipped (%zu in total)",
                    x->elsewhere);
@@ -338,8 +341,10 @@ int rows_read(struct table_reader *r)
     int rc = 0;
     while (rc == 0 && lines_next(&lines, &line))
         if (line.number >= r->layout.first_line)
-            rc = take_line(&x, &line, &cells);
+            rc = labview_check_row(r, &line) ? -1 : take_line(&x, &line, &cells);
     lines_close(&lines);
+    if (rc == 0 && r->layout.t == COLUMN_NONE)
+        empty_lines_warn(r, r->layout.first_line, x.series.last_line);
     write_remarks(&x);
     return rc || series_finish(&x.series) ? -1 : 0;
 }

@@ -27,7 +27,8 @@ void table_warn(struct table_reader *r, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    buf_clear(&r->out->warning);
+    if (r->out->warning.len > 0)
+        buf_str(&r->out->warning, ". ");
     buf_printf(&r->out->warning, "%s: %s", r->request->name, text);
 }
 
@@ -52,7 +53,8 @@ static int read_text(struct table_reader *r)
     if (format_check(r))
         return -1;
     sample_take(&r->sample, r->source, SAMPLE_BYTES);
-    return record_read(r, read_columns);
+    r->layout.labview_lines = labview_header_lines(&r->sample, &r->layout.separator);
+    return r->layout.labview_lines > 0 ? read_columns(r) : record_read(r, read_columns);
 }
 
 int table_read(const struct table_source *source, const struct table_request *request,
