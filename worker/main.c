@@ -106,7 +106,7 @@ static const struct option_spec OPTIONS[] = {
      "the broker's address: tcp://host:port or ipc://path (default $HILLSWEEP_BROKER)"},
     {"keys", 0, "FILE|DIR",
      "this worker's key file (default $HILLSWEEP_KEYS, else /etc/hillsweep/keys)"},
-    {"threads", 0, "N",
+    {"threads", 'j', "N",
      "the number of solver threads (default: one per core; on a desktop computer, one core is left "
      "free)"},
     {"limit", 0, "P%", "use at most this percentage of each core's time (default 100%)"},

@@ -6,6 +6,7 @@
 #include "client/terminal/shell_word.h"
 #include "client/connection/status.h"
 #include "client/commands/command.h"
+#include "client/commands/overrides.h"
 #include "common/results/folder_size.h"
 #include "common/message/job_shape.h"
 #include "client/terminal/config.h"
@@ -33,6 +34,8 @@
 #define START_S      0.03 /* to start and to stop the broker and the worker of `run` */
 #define LONG_RUN_S   1800.0
 #define SHORT_RUN_S  1.0 /* below it nobody asks where it is solved */
+#define SLOW_RUN_S   10.0 /* from here on, faster methods and other machines are worth a line */
+#define MUCH_MEMORY_BYTES 1e9
 
 enum { BROKER_MS = 300 }; /* check is not about the broker: it waits no longer for one */
 
@@ -248,7 +251,7 @@ static void print_fields(const struct job *job)
 static void print_time(const struct check *c)
 {
     static const char *const units[] = {"ns", "us", "ms", "s"};
-    char a[TEXT_MAX], b[TEXT_MAX];
+    char a[TEXT_MAX];
     double cost = c->point_ns;
     size_t unit = 0;
     for (; cost >= 999.5 && unit < 3; unit++)
@@ -256,8 +259,6 @@ static void print_time(const struct check *c)
     line("time", "about %s on this machine with %lld thread%s (%.3g %s per point, %s)",
          duration_format(c->seconds, a), (long long)c->probe.threads,
          c->probe.threads == 1 ? "" : "s", cost, units[unit], c->probe.isa);
-    line("bottleneck", "the %s (sending the results over gigabit Ethernet would take %s)", c->binds,
-         duration_format(wire_s(c), b));
 }
 
 /* "10,000 (100 q x 100 a)" */
@@ -328,14 +329,14 @@ static void print_equation(const struct job *job)
 }
 
 /* The planner's choice, and why it took no faster method. */
-static void print_method(const struct plan_summary *plan)
+static void print_method(const struct plan_summary *plan, bool explains)
 {
     line("method", "%s%s%s", plan->method,
          plan->reducer ? "; maxima, means and other reductions are computed by " : "",
          plan->reducer ? plan->reducer : "");
     if (plan->integrator)
         line("", "trajectories are computed by %s", plan->integrator);
-    for (size_t i = 0; i < plan->rejected_count; i++) {
+    for (size_t i = 0; explains && i < plan->rejected_count; i++) {
         const char *reason = plan->rejected[i].reason;
         char names[256];
         int length = snprintf(names, sizeof names, "%s", plan->rejected[i].method);
@@ -363,31 +364,45 @@ static void print_memory(const struct check *c)
          bytes_format((double)c->probe.thread_bytes, thread));
 }
 
+static bool needs_much_memory(const struct check *c)
+{
+    double threads = (double)c->probe.threads * (double)c->probe.thread_bytes;
+    return fmax(count_memory(c), (double)c->probe.worker_bytes + threads) > MUCH_MEMORY_BYTES;
+}
+
 static void print_plain(const struct session *s, const struct check *c)
 {
     char a[TEXT_MAX], b[TEXT_MAX];
     const struct job *job = c->job;
+    bool verbose = args_has(s->args, "verbose"), is_slow = c->seconds > SLOW_RUN_S;
     drive_say(s, job);
     struct direction d = direction_of(job->name, stdout);
     if (*job->name)
         line("job", "%s%s%s", d.before, job->name, d.after);
     print_equation(job);
-    print_method(&c->probe.plan);
+    print_method(&c->probe.plan, verbose || is_slow);
     print_points(c);
-    line("tiles", "%u", job_tile_count(job));
+    if (verbose)
+        line("tiles", "%u", job_tile_count(job));
     print_fields(job);
     print_error(c);
     bool known = c->free_bytes >= 0;
     line("on disk", "%s%s%s%s", bytes_format(c->file_bytes, a), known ? " of " : "",
          known ? bytes_format(c->free_bytes, b) : "", known ? " free here" : "");
-    print_memory(c);
+    if (verbose || needs_much_memory(c))
+        print_memory(c);
     print_time(c);
-    print_fleet(&c->fleet);
+    if (verbose || disk_s(c) > fmax(c->seconds, SLOW_RUN_S))
+        line("bottleneck", "the %s (sending the results over gigabit Ethernet would take %s)",
+             c->binds, duration_format(wire_s(c), a));
+    if (verbose || is_slow || c->fleet.asked || args_has(s->args, "broker"))
+        print_fleet(&c->fleet);
     for (size_t i = 0; i < c->advice.count; i++)
         line(i ? "" : "advice", "%s", c->advice.items[i].text);
-    const char *file = SHELL_WORD(s->file);
+    const char *file = OVERRIDES_FORMAT(s->args);
     session_say(s, "to solve the job on this machine: hillsweep run %s", file);
-    session_say(s, "to queue it at a broker: hillsweep submit %s", file);
+    if (is_slow || c->fleet.asked)
+        session_say(s, "to queue it at a broker: hillsweep submit %s", file);
 }
 
 static void put_lists(cJSON *out, const struct check *c)
@@ -461,7 +476,7 @@ int command_check(struct session *s, struct err *err)
 {
     struct job_file file;
     s->file = s->args->words[0];
-    if (job_file_load(s->file, &file, err))
+    if (overrides_load_job(s->args, &file, err))
         return -1;
     struct check c = {.job = file.job};
     double ignored;

@@ -41,6 +41,7 @@ command_fn command_delete;
 command_fn command_explore;
 command_fn command_keys;
 command_fn command_list;
+command_fn command_new;
 command_fn command_pause;
 command_fn command_plot;
 command_fn command_priority;

@@ -36,6 +36,11 @@ static const struct option_spec RUN[] = {
     {NULL, 0, NULL, NULL},
 };
 
+static const struct option_spec CHECK[] = {
+    {"verbose", 'v', NULL, "also show the methods that do not apply, the memory and the bottleneck"},
+    {NULL, 0, NULL, NULL},
+};
+
 static const struct option_spec SUBMIT[] = {
     {"wait", 'w', NULL, "wait until the job ends; the exit code reports its outcome"},
     {"watch", 0, NULL, "wait until the job ends, and show a live chart meanwhile"},
@@ -106,7 +111,8 @@ static const struct option_spec RESULTS[] = {
     {"format", 0, "FORMAT",
      "the file format: npy, csv, txt, dat or nc (default: from the file extension, else txt)"},
     {"field", 'f', "NAME",
-     "export only this output; repeat the option for several outputs (a .npy file holds only one)"},
+     "export only this output, or its errors as NAME.error; repeat the option for several "
+     "outputs (a .npy file holds only one)"},
     {"partial", 0, NULL,
      "export at once, even if the job is unfinished; unsolved points are written as nan"},
     {NULL, 0, NULL, NULL},
@@ -116,7 +122,8 @@ static const struct option_spec PLOT[] = {
     {"output", 'o', "FILE",
      "the file to write: .png, .svg or .pdf (default chart.png), or - for standard output"},
     {"field", 'f', "NAME",
-     "the output to draw (default: the first); repeat the option for several panels"},
+     "the output to draw (default: the first), or its errors as NAME.error; repeat the option for "
+     "several panels"},
     {"log", 0, NULL,
      "use a logarithmic scale for the colour bar, or for the vertical axis of a curve or section"},
     {"linear", 0, NULL, "use a linear scale (by default, the scale is chosen from the values)"},
@@ -168,8 +175,9 @@ static const struct option_spec CURVE[] = {
      "the file to write: .csv, .nc, .json, .txt, .png, .svg or .pdf (default: standard output)"},
     {"t", 't', "FROM:TO:COUNT", "the output times (default: those of the job)"},
     {"variable", 0, "NAME",
-     "show only this variable (for jobs with \"equations\"); repeat the option for several "
-     "variables"},
+     "show only this variable; repeat the option for several variables"},
+    {"log", 0, NULL, "use a logarithmic vertical axis in a figure"},
+    {"linear", 0, NULL, "use a linear vertical axis (the default)"},
     {"format", 0, "FORMAT",
      "the file format: csv, nc, json, txt, png, svg or pdf (default: from the file extension)"},
     {NULL, 0, NULL, NULL},
@@ -188,33 +196,43 @@ static const struct option_spec KEYS[] = {
 #define CHANGE_JOBS                                                                                \
     SELECT_JOBS "If the command fails for one job, it still processes the others, and exits with " \
                 "the code of the first failure.\n"
+#define SET_PARAMETERS                                                                             \
+    "NAME=VALUES replaces the values of an axis or a constant of the job. VALUES is a range "      \
+    "FROM:TO:COUNT, a list such as 1,2,4, or one number.\n"
 
 static const struct command COMMANDS[] = {
-    {"run", "JOB.json", "solve a job locally and store the results in a folder",
-     "  hillsweep run driven.json                 store the results in driven/\n  hillsweep run "
-     "driven.json -o out -j 2     store them in out/; use two solver threads\n  hillsweep run "
-     "driven.json --limit 20%     use at most 20% of each core\n",
+    {"new", "JOB.json", "write a starter job to edit", "  hillsweep new job.json\n",
+     "The job computes a stability chart, and has comments that explain its keys. An existing file "
+     "is never overwritten. The name - means standard output.\n",
+     NULL, 1, 1, command_new},
+    {"run", "JOB.json [NAME=VALUES ...]", "solve a job locally and store the results in a folder",
+     "  hillsweep run job.json                    store the results in job/\n"
+     "  hillsweep run job.json q=0:5:50           sweep 50 values of q from 0 to 5 instead\n"
+     "  hillsweep run job.json -o out -j 2        store them in out/; use two solver threads\n"
+     "  hillsweep run job.json --limit 20%        use at most 20% of each core\n",
      "This command starts a broker and a worker on this machine, shows the progress, and stops "
      "both at the end. Ctrl-C stops the job, and repeating the command resumes it. If the job "
      "file's folder is not writable, the results go into the current folder.\n\nRunning a changed "
      "job replaces the old results. In a terminal, the command first asks for confirmation if the "
      "old results took more than a minute to compute. Without a terminal, as in a script, "
-     "replacing results requires --force. Other files in the folder are kept.\n",
-     RUN, 1, 1, command_run},
-    {"check", "JOB.json", "validate a job and estimate its run time and disk space",
-     "  hillsweep check driven.json\n"
-     "  hillsweep check driven.json --json\n",
+     "replacing results requires --force. Other files in the folder are kept.\n\n" SET_PARAMETERS,
+     RUN, 1, ARGS_WORDS_MAX, command_run},
+    {"check", "JOB.json [NAME=VALUES ...]", "validate a job and estimate its run time and disk space",
+     "  hillsweep check job.json\n"
+     "  hillsweep check job.json --json\n",
      "This command does not run or queue the job. It estimates the run time by solving a few grid "
-     "points.\n",
-     NULL, 1, 1, command_check},
-    {"submit", "JOB.json", "queue a job and print its number",
-     "  hillsweep submit driven.json\n"
-     "  hillsweep submit driven.json --wait && hillsweep results last -o F.npy\n",
-     "The job's number is printed on a line of its own once the broker has stored the job.\n",
-     SUBMIT, 1, 1, command_submit},
-    {"status", "[JOB]", "show the progress of a job (by default, the newest)",
+     "points.\n\n" SET_PARAMETERS,
+     CHECK, 1, ARGS_WORDS_MAX, command_check},
+    {"submit", "JOB.json [NAME=VALUES ...]", "queue a job and print its number",
+     "  hillsweep submit job.json\n"
+     "  hillsweep submit job.json --wait && hillsweep results last -o F.npy\n",
+     "The job's number is printed on a line of its own once the broker has stored the job.\n"
+     "\n" SET_PARAMETERS,
+     SUBMIT, 1, ARGS_WORDS_MAX, command_submit},
+    {"status", "[JOB|./DIR]", "show the progress of a job (by default, the newest)",
      "  hillsweep status\n"
      "  hillsweep status 7 --json\n"
+     "  hillsweep status ./out                    show the progress of the run in the folder out\n"
      "  hillsweep status --metrics -o /var/lib/prometheus/node-exporter/hillsweep.prom\n",
      "JOB is a job's number, its name or the beginning of it, or the word last for the newest job. "
      "If several jobs match, your own is selected.\n\n--metrics describes the whole broker in the "
@@ -287,24 +305,25 @@ static const struct command COMMANDS[] = {
      "The priority N is an integer from -1000 to 1000. Jobs of higher priority run first, and jobs "
      "of equal priority share the workers.\n\n" CHANGE_JOBS,
      ALL_UNFINISHED, 2, ARGS_WORDS_MAX, command_priority},
-    {"results", "JOB|DIR|JOB.json", "export results as .npy, .csv, .txt, .dat or .nc",
+    {"results", "JOB|DIR|JOB.json [NAME=NUMBER ...]", "export results as .npy, .csv, .txt, .dat or .nc",
      "  hillsweep results 7 -o F.npy              write the output F of job 7 for NumPy\n  "
      "hillsweep results 7 -o F.error.npy        write its errors; also status.npy\n  "
      "hillsweep results out -o chart.nc         export the folder out as NetCDF, for xarray\n  "
      "hillsweep results out -o F.dat            write a table for gnuplot's splot\n  hillsweep "
-     "results last | head             print a table, even while the job runs\n",
+     "results last | head             print a table, even while the job runs\n"
+     "  hillsweep results out q=1 a=1             print the grid point nearest to q = 1, a = 1\n",
      "Numbers are written without loss of precision. Failed points are written as nan. If a "
      "folder's name could be mistaken for a job number, write it as a path, such as ./7.\n\nAn "
      "interrupted download leaves a file FILE.XXXXXXXX.part; repeat the command to resume it.\n",
-     RESULTS, 1, 2, command_results},
+     RESULTS, 1, 1 + JOB_GRID_AXES_MAX, command_results},
     {"plot", "JOB|DIR|JOB.json [NAME=NUMBER ...]", "draw a chart as .png, .svg or .pdf",
-     "  hillsweep plot driven -o chart.png        draw the results in the folder driven\n  "
+     "  hillsweep plot out -o chart.png           draw the results in the folder out\n  "
      "hillsweep plot 7 -f F --range -2:2        draw the output F with colours from -2 to 2\n  "
      "hillsweep plot last -o chart.pdf          draw the newest job, even if unfinished\n  "
-     "hillsweep plot driven --size 85x64mm      fit the figure to one column of a paper\n  "
-     "hillsweep plot driven q=1.2               fix q, and draw a curve against a\n  hillsweep "
+     "hillsweep plot out --size 85x64mm         fit the figure to one column of a paper\n  "
+     "hillsweep plot out q=1.2                  fix q, and draw a curve against a\n  hillsweep "
      "plot beats t=30                 draw a time series at t = 30\n",
-     "For a grid of q and a, the horizontal axis is q and the vertical axis is a. If the grid has "
+     "The first parameter of the grid is drawn horizontally, the second vertically. If the grid has "
      "more than two parameters, the two with the most values are drawn. Each other parameter is "
      "held at the value that you give as NAME=NUMBER, or else at its first value. A pixel shows "
      "the mean of the points that it covers. Unsolved points are hatched and failed points are "
@@ -316,9 +335,9 @@ static const struct command COMMANDS[] = {
      "figure for print, with an 8-point font and no title unless --title is given. --title '' "
      "removes the title from any figure.\n",
      PLOT, 1, 1 + JOB_GRID_AXES_MAX, command_plot},
-    {"explore", "JOB.json", "write an interactive web page that solves the job in a browser",
+    {"explore", "JOB.json|DIR", "write an interactive web page that solves the job in a browser",
      "  hillsweep explore strutt.json             write strutt.html and open it\n  hillsweep "
-     "explore driven.json -o page.html --no-open\n",
+     "explore job.json -o page.html --no-open\n",
      "The page is a single file that contains the solver. It needs no server and no network, so it "
      "can be sent by mail or published with a paper. Pan and zoom the chart, edit the equation, or "
      "click a point to see its solution over time.\n",
@@ -334,22 +353,21 @@ static const struct command COMMANDS[] = {
      "about 14 digits, each with its error. Only the parts within the grid's range of a are "
      "written, and an empty line separates the parts.\n\nIf the coefficients are even functions "
      "about some time, the curves are called a_m (even solution) and b_m (odd solution), where m "
-     "is the number of zeros of the solution in one period. This follows DLMF 28.2; Mathieu's "
-     "equation has w = -2*cos(2*t). Otherwise the curves lower_m and upper_m enclose the m-th "
+     "is the number of zeros of the solution in one period. This follows DLMF 28.2. "
+     "Otherwise the curves lower_m and upper_m enclose the m-th "
      "instability tongue. The solution is periodic for even m and antiperiodic for odd m.\n\nWith "
      "damping, the boundaries lie where the larger Floquet multiplier is 1 or -1.\n",
      BOUNDARIES, 1, 1 + JOB_GRID_AXES_MAX, command_boundaries},
-    {"curve", "JOB.json|JOB|DIR [q=NUMBER] [a=NUMBER]",
+    {"curve", "JOB.json|JOB|DIR [NAME=NUMBER ...]",
      "show the solution over time at one grid point, with its error",
-     "  hillsweep curve driven.json q=1.2 a=3     draw z(t); if piped, print a table\n  hillsweep "
-     "curve driven.json q=1.2 a=3 -o z.png\n  hillsweep curve 7 a=3 --t 0:50:500        solve job "
+     "  hillsweep curve job.json q=1.2 a=3        draw z(t); if piped, print a table\n  hillsweep "
+     "curve job.json q=1.2 a=3 -o z.png\n  hillsweep curve 7 a=3 --t 0:50:500        solve job "
      "7's equation at 500 times\n",
      "The parameter values need not be on the grid, and the job need not have been run. A "
      "parameter that you do not give takes the first value of its axis. The output times are those "
      "of the job. If the job gives only a first and a last time, enough times for a smooth curve "
-     "are added.\n\nFor a job with \"equations\", a row has the time, the variables, and then "
-     "their errors. A figure shows the first variable. For other jobs, the error column refers to "
-     "z; .nc and .json files also contain the error of dz.\n",
+     "are added.\n\nA row of a table has the time, the variables, and then their errors. A figure "
+     "shows the first variable that the job's first output mentions, or else the first variable.\n",
      CURVE, 1, ARGS_WORDS_MAX, command_curve},
     {"verify", "JOB|DIR|JOB.json", "check stored results and repair damage",
      "  hillsweep verify last\n  hillsweep verify out/                     check the results in "
@@ -420,6 +438,7 @@ static const struct {
     {"save", "results"},   {"draw", "plot"},       {"show", "plot"},        {"picture", "plot"},
     {"chart", "plot"},     {"open", "explore"},    {"browse", "explore"},   {"edges", "boundaries"},
     {"trace", "curve"},    {"point", "curve"},     {"du", "usage"},         {"df", "usage"},
+    {"init", "new"},       {"create", "new"},
 };
 
 static const char *translate(const char *name)
@@ -461,9 +480,10 @@ static const struct manual *manual(void)
         .program = "hillsweep",
         .summary = "solves ordinary differential equations over a grid of parameters",
         .usage = "COMMAND [ARGUMENTS] [OPTIONS]",
-        .examples = "  hillsweep run driven.json                 solve the job on this machine\n  "
-                    "hillsweep check driven.json               validate it and estimate its cost\n "
-                    " hillsweep submit driven.json              queue it at a broker\n  hillsweep "
+        .examples = "  hillsweep new job.json                    write a starter job\n"
+                    "  hillsweep run job.json                    solve the job on this machine\n  "
+                    "hillsweep check job.json                  validate it and estimate its cost\n "
+                    " hillsweep submit job.json                 queue it at a broker\n  hillsweep "
                     "results last -o F.npy           download the results\n",
         .about = "hillsweep solves a system of ordinary differential equations over a grid of up "
                  "to six parameters. It computes Floquet exponents, Lyapunov exponents or any "

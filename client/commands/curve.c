@@ -3,6 +3,7 @@
 #include "client/commands/range.h"
 #include "client/library/hillsweep.h"
 #include "client/plot/line_text.h"
+#include "client/plot/variable.h"
 #include "client/results/form.h"
 #include "client/results/netcdf.h"
 #include "client/results/output_file.h"
@@ -128,7 +129,14 @@ static int choose_variable(struct curve *c, const char *wanted, struct err *err)
     return name ? 0 : -1;
 }
 
-/* Those of --variable, else all. */
+/* On a terminal, unless rows are asked for. */
+static bool wants_screen(const struct curve *c)
+{
+    return c->form == FORM_TEXT && strcmp(c->file, "-") == 0 && isatty(STDOUT_FILENO) &&
+           !args_has(c->session->args, "format");
+}
+
+/* Those of --variable, else one for a figure and all for a table. */
 static int choose_variables(struct curve *c, struct err *err)
 {
     const struct args *args = c->session->args;
@@ -140,6 +148,11 @@ static int choose_variables(struct curve *c, struct err *err)
                                   "--variable works only for jobs that use the key \"equations\"; "
                                   "remove the option")
                         : 0;
+    }
+    if (!is_named && (c->form <= FORM_PDF || wants_screen(c))) {
+        size_t shown = variable_choose(c->plan, c->job->outputs[0].text);
+        add_variable(c, shown, hillsweep_variable_name(c->plan, shown));
+        return 0;
     }
     for (size_t i = 0; !is_named && hillsweep_variable_name(c->plan, i); i++)
         add_variable(c, i, hillsweep_variable_name(c->plan, i));
@@ -368,14 +381,15 @@ static void write_json(const struct curve *c, struct buf *out)
 
 static struct line make_line(const struct curve *c)
 {
-    static const struct shade_wish NONE = {0};
+    const struct shade_wish wish = {
+        .has_scale = true, .scale = args_has(c->session->args, "log") ? SCALE_LOG : SCALE_LINEAR};
     double first = c->t.values[0], last = c->t.values[c->t.count - 1];
     double from = fmin(first, last), to = fmax(first, last);
     struct line line = {.count = c->t.count, .x = c->t.values, .y = c->values, .error = c->error};
     struct shade shade;
     line.x_scale =
         (struct scale){.kind = SCALE_LINEAR, .lo = from, .hi = to > from ? to : from + 1};
-    line_fit(&line, &NONE, &shade);
+    line_fit(&line, &wish, &shade);
     return line;
 }
 
@@ -395,13 +409,6 @@ static int write_picture(const struct curve *c, struct buf *out, struct err *err
     int rc = canvas_finish(canvas, err);
     canvas_close(canvas);
     return rc;
-}
-
-/* On a terminal, unless rows are asked for. */
-static bool wants_screen(const struct curve *c)
-{
-    return c->form == FORM_TEXT && strcmp(c->file, "-") == 0 && isatty(STDOUT_FILENO) &&
-           !args_has(c->session->args, "format");
 }
 
 static void write_screen(const struct curve *c, struct buf *out)
@@ -474,6 +481,8 @@ int command_curve(struct session *s, struct err *err)
 {
     struct curve c = {.session = s};
     struct job *job;
+    if (args_has(s->args, "log") && args_has(s->args, "linear"))
+        return err_set(err, ERR_USAGE, "--log and --linear cannot be combined");
     if (form_choose(s, FORMS, &c.file, &c.form, err) ||
         source_find_job(s, s->args->words[0], &job, err))
         return -1;

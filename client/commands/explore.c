@@ -6,6 +6,8 @@
 #include "client/results/job_file.h"
 #include "client/results/output_file.h"
 #include "client/results/run_folder.h"
+#include "client/results/source.h"
+#include "common/results/file_names.h"
 #include "common/message/message.h"
 #include "common/executor/plan.h"
 
@@ -56,6 +58,16 @@ static int write_page(const struct session *s, const char *path, const struct bu
     return rc;
 }
 
+/* The page of a folder is named after it, and lies beside it. */
+static void name_after_folder(const char *folder, char stem[RUN_FOLDER_PATH_MAX])
+{
+    int length = (int)strlen(folder);
+    while (length > 1 && folder[length - 1] == '/')
+        length--;
+    bool has_no_name = length == 0 || folder[length - 1] == '.';
+    snprintf(stem, RUN_FOLDER_PATH_MAX, "%.*s%s", length, folder, has_no_name ? "/job" : "");
+}
+
 /* Beside the job, or in the current folder where nobody may write there. */
 static int choose_path(const struct session *s, char path[RUN_FOLDER_PATH_MAX + 8], struct err *err)
 {
@@ -66,7 +78,9 @@ static int choose_path(const struct session *s, char path[RUN_FOLDER_PATH_MAX + 
                 "the page has no default file name, because the job was read from standard input");
         return err_hint(err, "name the file, for example with -o page.html");
     }
-    if (!given)
+    if (source_is_folder(word))
+        name_after_folder(word, stem);
+    else
         run_folder_default(word, stem);
     snprintf(path, RUN_FOLDER_PATH_MAX + 8, "%s%s", given ? given : stem, given ? "" : ".html");
     return 0;
@@ -123,12 +137,15 @@ static int check_parameters(const struct job *job, struct err *err)
 int command_explore(struct session *s, struct err *err)
 {
     struct job_file file;
-    char path[RUN_FOLDER_PATH_MAX + 8];
+    char path[RUN_FOLDER_PATH_MAX + 8], stored[RUN_FOLDER_PATH_MAX];
     if (choose_path(s, path, err))
         return -1;
     s->file = s->args->words[0];
-    if (job_file_load(s->file, &file, err))
+    snprintf(stored, sizeof stored, "%s/" FILE_NAME_JOB, s->file);
+    if (job_file_load(source_is_folder(s->file) ? stored : s->file, &file, err))
         return -1;
+    if (file.job->drive_warning)
+        session_say(s, "warning: %s", file.job->drive_warning);
     int rc = check_parameters(file.job, err) || plan_check(file.job, err) ? -1 : 0;
     if (rc == 0)
         rc = write_page(s, path, choose_text(&file), err);

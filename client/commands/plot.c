@@ -32,6 +32,7 @@ struct panel {
     struct section_figure section; /* if the field is one */
     struct raster raster;
     struct criterion criterion;
+    struct shade_wish wish;
     struct shade shade;
     struct buf title, subtitle;
     char names[3][LABEL_NAME_MAX]; /* typeset: of the two axes and of the output */
@@ -129,7 +130,7 @@ static int read_field(struct plot *p, size_t k, uint64_t first, size_t count, co
 {
     struct panel *panel = &p->panels[k];
     size_t each = p->points.values[k], all = count * each;
-    bool has_errors = p->source.job->errors;
+    bool has_errors = p->source.job->errors && !p->points.is_error[k];
     if (points_values(&p->points, k, first, count, status, values, err) ||
         (has_errors && points_errors(&p->points, k, first, count, status, errors, err)))
         return -1;
@@ -166,7 +167,7 @@ static int read_sections(struct plot *p, struct err *err)
         struct panel *panel = &p->panels[k];
         if (!is_section(p, k))
             continue;
-        if (section_read(&panel->section, &p->view, &p->points, k, &p->wish, &panel->page,
+        if (section_read(&panel->section, &p->view, &p->points, k, &panel->wish, &panel->page,
                          canvas_sharpness(p->canvas), err))
             return -1;
         panel->raster.low = panel->section.low;
@@ -201,7 +202,7 @@ static void make_line(const struct plot *p, struct panel *panel)
                                 .error = errors,
                                 .x_scale = axis->scale,
                                 .transposed = p->view.transposed};
-    line_fit(&panel->line, &p->wish, &panel->shade);
+    line_fit(&panel->line, &panel->wish, &panel->shade);
 }
 
 static void choose_shade(const struct plot *p, struct panel *panel)
@@ -215,7 +216,7 @@ static void choose_shade(const struct plot *p, struct panel *panel)
     for (size_t x = 0; x < r->width; x++)
         for (size_t y = 0; y < r->height; y++)
             raster_pixel(r, x, y, &means[x * r->height + y]);
-    struct shade_wish wish = p->wish;
+    struct shade_wish wish = panel->wish;
     wish.criterion = panel->criterion;
     shade_choose(means, r->width * r->height, &wish, &panel->shade);
     free(means);
@@ -257,7 +258,7 @@ static void write_subtitle(const struct plot *p, size_t k)
                  (unsigned long long)panel->raster.points[RASTER_FAILED]);
     bool at_time = !p->view.over_time && !is_section(p, k) && points_series(&p->points) >> k & 1;
     char time[48];
-    buf_str(&panel->subtitle, output->name);
+    buf_printf(&panel->subtitle, "%s%s", p->points.is_error[k] ? "error of " : "", output->name);
     if (strcmp(output->name, output->text) != 0 && strlen(output->text) <= FORMULA_MAX)
         buf_printf(&panel->subtitle, " = %s", output->text);
     if (at_time)
@@ -291,17 +292,27 @@ static size_t count_lines(const struct plot *p)
     return title && !*title ? 0 : 2;
 }
 
+static const char *name_field(const struct plot *p, size_t k, char out[LABEL_NAME_MAX])
+{
+    char name[LABEL_NAME_MAX];
+    if (!p->points.is_error[k])
+        return label_of_name(points_name(&p->points, k), out);
+    snprintf(out, LABEL_NAME_MAX, "error of %.*s", LABEL_NAME_MAX - 10,
+             label_of_name(points_name(&p->points, k), name));
+    return out;
+}
+
 static const char *name_output(const struct plot *p, size_t k)
 {
-    return label_of_name(points_name(&p->points, k), p->panels[k].names[2]);
+    return name_field(p, k, p->panels[k].names[2]);
 }
 
 /* Of a Poincaré map, or of a return map. */
 static void name_map_axes(const struct plot *p, struct panel *panel, const char **x, const char **y)
 {
-    *x = label_of_name(points_name(&p->points, 0), panel->names[0]);
+    *x = name_field(p, 0, panel->names[0]);
     if (p->view.is_poincare_map) {
-        *y = label_of_name(points_name(&p->points, 1), panel->names[1]);
+        *y = name_field(p, 1, panel->names[1]);
         return;
     }
     snprintf(panel->names[1], sizeof panel->names[1], "next %.*s", LABEL_NAME_MAX - 6, *x);
@@ -356,7 +367,7 @@ static void put_field(const struct plot *p, size_t k, cJSON *out)
 {
     static const char *const SCALES[] = {"linear", "log", "symlog"};
     const struct panel *panel = &p->panels[k];
-    message_put_string(out, "field", points_name(&p->points, k));
+    message_put_string(out, "field", POINTS_LABEL(&p->points, k));
     message_put_number(out, "least", panel->raster.low); /* null when there is none */
     message_put_number(out, "greatest", panel->raster.high);
     const struct scale *scale = is_section(p, k) ? &panel->section.scale : &panel->shade.scale;
@@ -386,7 +397,7 @@ static void say_what(const struct plot *p)
     uint64_t all = view_count(&p->view), open = p->panels[0].raster.points[RASTER_NOT_DONE];
     struct buf names = {0};
     for (size_t k = 0; k < p->points.count; k++)
-        buf_printf(&names, "%s%s", k ? ", " : "", points_name(&p->points, k));
+        buf_printf(&names, "%s%s", k ? ", " : "", POINTS_LABEL(&p->points, k));
     if (open > 0)
         snprintf(done, sizeof done, "%s of ", count_format(all - open, points));
     session_say(p->session, "wrote %s: %s of %s, %s%s points", p->file, buf_text(&names),
@@ -444,7 +455,13 @@ static void open_panel(struct plot *p, size_t k)
     bool transposed = p->view.transposed;
     panel->page = figure_page(&p->figure, k);
     panel->page.lines = count_lines(p);
-    panel->criterion = criterion_of_output(p->source.job, p->points.fields[k]);
+    panel->wish = p->wish;
+    if (!p->points.is_error[k]) {
+        panel->criterion = criterion_of_output(p->source.job, p->points.fields[k]);
+    } else if (!p->wish.has_scale) {
+        panel->wish.has_scale = true;
+        panel->wish.scale = SCALE_LOG;
+    }
     bool has_bar = panel->criterion.kind != CRITERION_FLAG ||
                    (p->wish.has_map && p->wish.map != COLOUR_STABILITY);
     struct frame_rect area = chart_area(&panel->page, transposed ? q : a, has_bar);
@@ -453,7 +470,7 @@ static void open_panel(struct plot *p, size_t k)
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
     if (view_only_axis(&p->view))
         panel->values = mem_alloc(view_count(&p->view), sizeof *panel->values);
-    if (panel->values && p->source.job->errors)
+    if (panel->values && p->source.job->errors && !p->points.is_error[k])
         panel->errors = mem_alloc(view_count(&p->view), sizeof *panel->errors);
 }
 

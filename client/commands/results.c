@@ -12,6 +12,7 @@
 #include "client/local/signals.h"
 #include "client/results/points.h"
 #include "client/results/resume.h"
+#include "client/results/subgrid.h"
 #include "client/terminal/text.h"
 
 #include <errno.h>
@@ -47,8 +48,20 @@ struct export
     bool resumable; /* cut short it can be carried on */
     struct points points;
     struct netcdf *nc;
-    uint64_t done, failed; /* points */
+    struct subgrid grid;   /* the points to export */
+    uint64_t done, failed; /* of these */
 };
+
+/* Returns the number in the whole grid of the next point to export. */
+static uint64_t next_point(const struct export *x)
+{
+    return subgrid_point(&x->grid, x->done);
+}
+
+static bool is_whole_grid(const struct export *x)
+{
+    return x->grid.rank == x->source.job->axis_count;
+}
 
 /* A broker's points are durable a moment before status.npy says so: then *known is those before. */
 static int read_status(struct export *x, uint64_t first, size_t count, struct buf *out,
@@ -90,7 +103,7 @@ static int write_text(struct export *x, struct batch *b, size_t count, struct er
         for (size_t k = 0; k < x->points.count; k++)
             fields[k] = (const double *)b->fields[k].data + i * x->points.values[k];
         buf_clear(&b->text);
-        row_writer_points(&b->writer, x->done + i, n, fields, b->status.data + i, &b->text);
+        row_writer_points(&b->writer, next_point(x) + i, n, fields, b->status.data + i, &b->text);
         if (output_file_write(&x->save, b->text.data, b->text.len, err))
             return -1;
     }
@@ -113,7 +126,7 @@ static int write_nc(struct export *x, struct batch *b, size_t count, struct err 
 
 static int write_errors(struct export *x, struct batch *b, size_t count, struct err *err)
 {
-    if (points_errors(&x->points, 0, x->done, count, b->status.data, &b->errors[0], err))
+    if (points_errors(&x->points, 0, next_point(x), count, b->status.data, &b->errors[0], err))
         return -1;
     return output_file_write(&x->save, b->errors[0].data, b->errors[0].len, err);
 }
@@ -122,7 +135,7 @@ static int write_errors(struct export *x, struct batch *b, size_t count, struct 
 static int write_batch(struct export *x, struct batch *b, size_t most, size_t *count,
                        struct err *err)
 {
-    if (read_status(x, x->done, most, &b->status, count, err))
+    if (read_status(x, next_point(x), most, &b->status, count, err))
         return -1;
     if (*count == 0)
         return 0;
@@ -131,7 +144,7 @@ static int write_batch(struct export *x, struct batch *b, size_t most, size_t *c
     if (x->array == ARRAY_ERRORS)
         return write_errors(x, b, *count, err);
     for (size_t k = 0; k < x->points.count; k++)
-        if (points_values(&x->points, k, x->done, *count, b->status.data, &b->fields[k], err))
+        if (points_values(&x->points, k, next_point(x), *count, b->status.data, &b->fields[k], err))
             return -1;
     if (x->format == FORMAT_NC)
         return write_nc(x, b, *count, err);
@@ -143,9 +156,11 @@ static int write_batch(struct export *x, struct batch *b, size_t most, size_t *c
 static int write_points(struct export *x, struct batch *b, uint64_t end, struct err *err)
 {
     size_t most = points_batch(&x->points), count = 1;
-    while (x->done < end && count > 0) {
+    while (x->done < x->grid.points && next_point(x) < end && count > 0) {
+        uint64_t run = subgrid_run_length(&x->grid, x->done), ready = end - next_point(x);
+        run = run < ready ? run : ready;
         if (signals_interrupt(&x->signals, err) ||
-            write_batch(x, b, end - x->done < most ? (size_t)(end - x->done) : most, &count, err))
+            write_batch(x, b, run < most ? (size_t)run : most, &count, err))
             return -1;
         x->done += count;
     }
@@ -178,9 +193,9 @@ static int write_body(struct export *x, struct batch *b, struct err *err)
         uint64_t durable = x->source.rows_done * job_columns(x->source.job);
         if (write_points(x, b, x->partial ? all : durable, err))
             return -1;
-        if (x->done == all)
+        if (x->done == x->grid.points)
             return 0;
-        bool late = x->done < durable; /* only status.npy is missing */
+        bool late = next_point(x) < durable; /* only status.npy is missing */
         if (late && x->source.final && ++lates > LATES_MAX) {
             err_set(err, ERR_STORAGE,
                     "the file status.npy of %s is damaged: it marks solved points as unsolved",
@@ -263,28 +278,29 @@ static int carry_on(struct export *x, struct batch *b, struct err *err)
     return count_failed(x, b, err);
 }
 
-/* Appends the header of an array other than values. */
 static void begin_npy(const struct export *x, struct buf *out)
 {
+    static const char *const TYPES[] = {"<f8", "<f4", "|u1"};
     uint64_t shape[JOB_AXES_MAX + 1];
-    unsigned rank = job_shape(x->source.job, shape);
-    if (x->array == ARRAY_ERRORS && x->points.values[0] > 1)
+    unsigned rank = x->grid.rank;
+    memcpy(shape, x->grid.shape, sizeof x->grid.shape);
+    if (x->array != ARRAY_STATUS && x->points.values[0] > 1)
         shape[rank++] = x->points.values[0];
-    npy_format_head(buf_grow(out, NPY_HEAD_BYTES), x->array == ARRAY_ERRORS ? "<f4" : "|u1", rank,
-                    shape);
+    npy_format_head(buf_grow(out, NPY_HEAD_BYTES), TYPES[x->array], rank, shape);
 }
 
 static int write_head(struct export *x, struct batch *b, struct err *err)
 {
     const char *names[JOB_OUTPUTS_MAX];
-    bool has_stored_head = x->format == FORMAT_NPY && x->array == ARRAY_VALUES;
+    char labels[JOB_OUTPUTS_MAX][POINTS_LABEL_MAX];
+    bool has_stored_head = x->format == FORMAT_NPY && x->array == ARRAY_VALUES && is_whole_grid(x);
     int rc = points_open(&x->points, has_stored_head ? &b->text : NULL, err);
-    if (x->array != ARRAY_VALUES)
+    if (x->format == FORMAT_NPY && !has_stored_head)
         begin_npy(x, &b->text);
     if (rc == 0 && x->format == FORMAT_NC)
         return begin_nc(x, err);
     for (size_t k = 0; k < x->points.count; k++)
-        names[k] = points_name(&x->points, k);
+        names[k] = points_label(&x->points, k, labels[k]);
     if (rc == 0 && x->format != FORMAT_NPY)
         row_writer_head(&b->writer, names, &b->text);
     if (rc == 0 && x->resumable)
@@ -329,6 +345,10 @@ static int export(struct export *x, struct err *err)
                                  points_series(&x->points), points_lines(&x->points));
     else if (is_text)
         row_writer_init(&b.writer, x->format, job, x->points.count, points_series(&x->points));
+    if (x->grid.rank > 0) {
+        b.writer.inner_stride = x->grid.stride[x->grid.rank - 1];
+        b.writer.inner_length = x->grid.shape[x->grid.rank - 1];
+    }
     int rc = watch_ends(x, err);
     if (rc == 0)
         rc = write_head(x, &b, err);
@@ -369,7 +389,8 @@ static int choose_array(struct export *x, const char *to, struct err *err)
     const struct job *job = x->source.job;
     const char *slash = strrchr(to, '/'), *name = slash ? slash + 1 : to;
     char stored[FILE_NAME_ROOM];
-    if (strcmp(name, file_name_output(job, x->points.fields[0], FILE_NAME_ERRORS, stored)) == 0) {
+    if (x->points.is_error[0] ||
+        strcmp(name, file_name_output(job, x->points.fields[0], FILE_NAME_ERRORS, stored)) == 0) {
         x->array = ARRAY_ERRORS;
         if (job->errors)
             return 0;
@@ -397,10 +418,34 @@ static int choose_fields(struct export *x, const char *to, struct err *err)
     if (x->points.count > 1 && x->format == FORMAT_NPY)
         return err_set(err, ERR_USAGE,
                        "a .npy file can hold only one output; select one with --field");
+    if (x->format == FORMAT_NC && points_has_error_field(&x->points))
+        return err_set(err, ERR_USAGE,
+                       "a .nc file always includes the errors; name the output without .error");
     if (x->format != FORMAT_NPY)
         return x->format == FORMAT_NC ? 0 : points_check_lines(&x->points, err);
     points_choose_as_file(&x->points, x->session->args, to);
     return choose_array(x, to, err);
+}
+
+/* The argument after the job may name the file instead of fixing a parameter. */
+static bool has_file_argument(const struct args *args)
+{
+    return args->word_count == 2 && !subgrid_is_argument(args->words[1]);
+}
+
+static int choose_points(struct export *x, const char *to, struct err *err)
+{
+    const struct args *args = x->session->args;
+    if (!has_file_argument(args) && x->format != FORMAT_NC)
+        return subgrid_parse(&x->grid, x->session, x->source.job, err);
+    subgrid_init(&x->grid, x->source.job, NULL);
+    for (size_t i = 1; i < args->word_count; i++)
+        if (args->words[i] != to)
+            session_say(
+                x->session,
+                "the argument \"%s\" is ignored; `hillsweep results` writes the whole grid to %s",
+                args->words[i], to);
+    return 0;
 }
 
 static int choose_format(const struct session *s, const char *to, enum format *format,
@@ -445,7 +490,8 @@ static int open_file(struct export *x, const char *to, struct err *err)
 {
     struct stat st;
     bool plain = strcmp(to, "-") != 0 && (stat(to, &st) != 0 || S_ISREG(st.st_mode));
-    x->resumable = plain && !x->partial && x->format != FORMAT_NC && x->array == ARRAY_VALUES;
+    x->resumable = plain && !x->partial && x->format != FORMAT_NC && x->array == ARRAY_VALUES &&
+                   is_whole_grid(x) && !points_has_error_field(&x->points);
     if (x->resumable &&
         output_file_resume(&x->save, to, resume_identity(&x->points, x->format), err))
         return -1;
@@ -464,7 +510,8 @@ static int results(struct session *s, struct export *x, const char *to, struct e
     session_progress(s, &x->progress);
     if (!x->partial && source_outlast_broker(&x->source))
         connection_on_silence(x->source.connection, progress_silence, &x->progress);
-    if (choose_format(s, to, &x->format, err) || choose_fields(x, to, err) || open_file(x, to, err))
+    if (choose_format(s, to, &x->format, err) || choose_fields(x, to, err) ||
+        choose_points(x, to, err) || open_file(x, to, err))
         return -1;
     if (x->format == FORMAT_NC && netcdf_check(&x->save, err)) {
         output_file_abort(&x->save);
@@ -480,11 +527,7 @@ int command_results(struct session *s, struct err *err)
 {
     const char *word = s->args->words[0], *to = args_value(s->args, "output");
     if (!to)
-        to = s->args->word_count > 1 ? s->args->words[1] : "-";
-    else if (s->args->word_count > 1)
-        session_say(
-            s, "the argument \"%s\" is ignored; `hillsweep results` writes the whole grid to %s",
-            s->args->words[1], to);
+        to = has_file_argument(s->args) ? s->args->words[1] : "-";
     struct connection *connection = NULL;
     struct export *x = mem_alloc(1, sizeof *x);
     int rc = source_open(s, word, &x->source, &connection, err);

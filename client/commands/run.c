@@ -3,6 +3,7 @@
 #include "common/base/clock.h"
 #include "client/advice/advice.h"
 #include "client/commands/command.h"
+#include "client/commands/overrides.h"
 #include "client/advice/drive.h"
 #include "client/local/processes.h"
 #include "client/connection/change.h"
@@ -384,7 +385,7 @@ static void say_how_to_carry_on(const struct run *run, struct err *err)
     err_set(err, ERR_INTERRUPTED,
             "the run was interrupted at %d%%; the results so far are saved in %s",
             total > 0 ? (int)(100.0 * (double)run->view.points_done / total) : 0, run->folder.path);
-    err_hint(err, "to resume, run: hillsweep run %s%s%s", SHELL_WORD(run->session->args->words[0]),
+    err_hint(err, "to resume, run: hillsweep run %s%s%s", OVERRIDES_FORMAT(run->session->args),
              to ? " -o " : "", to ? SHELL_WORD(to) : "");
 }
 
@@ -494,7 +495,7 @@ int command_run(struct session *s, struct err *err)
     run->started_ms = clock_now_ms();
     int rc = read_options(run, err);
     if (rc == 0)
-        rc = job_file_load(file, &run->job, err);
+        rc = overrides_load_job(s->args, &run->job, err);
     if (rc == 0) {
         s->file = NULL;
         say_job(s, run->job.job);

@@ -7,7 +7,9 @@
 #include "common/message/message.h"
 #include "client/connection/metrics.h"
 #include "common/cli/wrap.h"
+#include "client/results/folder_status.h"
 #include "client/results/output_file.h"
+#include "client/results/source.h"
 #include "client/terminal/direction.h"
 #include "client/terminal/text.h"
 
@@ -119,6 +121,20 @@ static void say_next(const struct session *s, const struct job_status *view)
         session_say(s, "to follow the job's progress: hillsweep watch %u", view->id);
 }
 
+static int print_folder(const struct session *s, const char *folder, struct err *err)
+{
+    struct job_status view;
+    struct buf json = {0};
+    if (folder_status_read(folder, &view, &json, err))
+        return -1;
+    if (s->json)
+        session_print_json(&json);
+    else
+        print_status(&view);
+    buf_fini(&json);
+    return 0;
+}
+
 int command_status(struct session *s, struct err *err)
 {
     struct connection *connection;
@@ -129,10 +145,15 @@ int command_status(struct session *s, struct err *err)
     if (args_has(s->args, "output"))
         return err_set(err, ERR_USAGE,
                        "`hillsweep status` accepts -o only together with --metrics");
+    const char *word = s->args->word_count ? s->args->words[0] : "last";
+    if (strchr(word, '/') && source_is_folder(word))
+        return print_folder(s, word, err);
     if (session_link(s, &connection, err))
         return -1;
-    const char *word = s->args->word_count ? s->args->words[0] : "last";
     int rc = follow_find_job(connection, word, &view, &json, err);
+    if (rc && (err->code == ERR_UNREACHABLE || err->code == ERR_NO_SUCH_JOB) &&
+        source_is_folder(word))
+        err_hint(err, "to see the status of the folder, write its path: ./%s", word);
     if (rc == 0 && s->json)
         session_print_json(&json);
     else if (rc == 0)

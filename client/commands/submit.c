@@ -1,5 +1,7 @@
 /* submit: see the table in commands.c. */
+#include "client/advice/drive.h"
 #include "client/commands/command.h"
+#include "client/commands/overrides.h"
 #include "client/connection/submission.h"
 #include "client/results/job_file.h"
 #include "common/base/random.h"
@@ -45,8 +47,9 @@ int command_submit(struct session *s, struct err *err)
     struct job_file job;
     struct connection *connection;
     s->file = s->args->words[0];
-    if (job_file_load(s->file, &job, err))
+    if (overrides_load_job(s->args, &job, err))
         return -1;
+    drive_say(s, job.job);
     if (job.job->drive_warning)
         session_say(s, "warning: %s", job.job->drive_warning);
     int rc = session_link(s, &connection, err);

@@ -23,7 +23,7 @@ endif()
 # The library and what it is made of. What else programs share needs a system. In the library alone.c stands
 # in for threads and the host.
 file(GLOB sources CONFIGURE_DEPENDS module/*.c)
-foreach(name plot/colour plot/criterion plot/label plot/scale plot/shade library/alone)
+foreach(name plot/colour plot/criterion plot/label plot/scale plot/shade plot/variable library/alone)
     list(APPEND sources ${CMAKE_SOURCE_DIR}/client/${name}.c)
 endforeach()
 set(pure "/client/library/|/common/(executor|expr|job|json|leaf|model|numeric|outputs|problem|simd|solver)/|/base/(arena|buf|err|number|shortest)\\.c")

@@ -141,9 +141,13 @@ static struct legend make_legend(const struct chart *c)
 {
     const struct raster *r = c->raster;
     struct legend l = {0};
-    if (c->shade->criterion.kind != CRITERION_NONE) {
+    if (c->shade->criterion.kind != CRITERION_NONE)
         legend_add(&l, LEGEND_COLOUR, COLOUR_STABLE, "stable");
-        legend_add(&l, LEGEND_COLOUR, shade_unstable(), "unstable");
+    if (c->shade->criterion.kind == CRITERION_TRACE) {
+        legend_add(&l, LEGEND_COLOUR, colour_of_unstable(true), "unstable (−)");
+        legend_add(&l, LEGEND_COLOUR, colour_of_unstable(false), "unstable (+)");
+    } else if (c->shade->criterion.kind != CRITERION_NONE) {
+        legend_add(&l, LEGEND_COLOUR, colour_of_unstable(false), "unstable");
     }
     if (c->shade->criterion.kind == CRITERION_FLAG)
         legend_add_counted(&l, LEGEND_COLOUR, shade_at(c->shade, 0), "undecided", r->zeros);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define COLOURS 256
+#define DEEP    0.85 /* how far blues-reds darkens; darker hues are hard to tell apart */
 #define PALE    0.25 /* how far the chaos map's blues darken, relative to its reds */
 
 /* clang-format off */
@@ -96,22 +97,12 @@ static struct rgb of_oklab(double light, double a, double b)
     };
 }
 
-/* Lightness falls linearly from end to end. The chroma rises steeply from the neutral middle, so
- * that small values show their sign, and falls toward the ends to stay inside sRGB. */
-static struct rgb blues_reds(double x)
-{
-    const double pi = 3.14159265358979323846, lightest = 0.92, darkest = 0.3, rise = 0.15;
-    double side = 2 * x - 1, s = fabs(side);
-    double chroma = tanh(s / rise) * (side < 0 ? 0.13 - 0.09 * s * s : 0.16 - 0.06 * s);
-    double hue = (side < 0 ? 240 : 36) * pi / 180;
-    return of_oklab(lightest + (darkest - lightest) * x, chroma * cos(hue), chroma * sin(hue));
-}
-
-/* Pale blues below the middle, darkening reds above. The chroma is a cubic inside sRGB. */
-static struct rgb chaos(double x)
+/* Nearly white at 0, and darkening linearly to blue at -1 and red at 1. The chroma is a cubic
+ * inside sRGB. */
+static struct rgb diverging(double side)
 {
     const double pi = 3.14159265358979323846, middle = 0.97, end = 0.32;
-    double side = 2 * x - 1, s = side < 0 ? -PALE * side : side;
+    double s = fabs(side);
     double chroma = s * (0.36 + s * (0.018 - 0.284 * s));
     double hue = (side < 0 ? 255 : 36) * pi / 180;
     return of_oklab(middle + (end - middle) * s, chroma * cos(hue), chroma * sin(hue));
@@ -132,9 +123,14 @@ static uint8_t blend(uint8_t from, uint8_t to, double x)
     return (uint8_t)lround(from + (to - from) * x);
 }
 
+struct rgb colour_of_unstable(bool is_negative)
+{
+    return stability(is_negative ? 0.35 : 0.65);
+}
+
 struct rgb colour_of_flag(double x)
 {
-    struct rgb dark = stability(0.65), light = COLOUR_STABLE;
+    struct rgb dark = colour_of_unstable(false), light = COLOUR_STABLE;
     return (struct rgb){blend(dark.r, light.r, x), blend(dark.g, light.g, x),
                         blend(dark.b, light.b, x)};
 }
@@ -145,9 +141,9 @@ struct rgb colour_at(enum colour_map map, double x)
         return COLOUR_NOT_DONE;
     x = fmin(fmax(x, 0), 1);
     if (map == COLOUR_BLUES_REDS)
-        return blues_reds(x);
+        return diverging(DEEP * (2 * x - 1));
     if (map == COLOUR_CHAOS)
-        return chaos(x);
+        return diverging((x < 0.5 ? PALE : 1) * (2 * x - 1));
     if (map == COLOUR_STABILITY)
         return stability(x);
     uint32_t c = (map == COLOUR_CIVIDIS ? CIVIDIS : VIRIDIS)[(int)(x * (COLOURS - 1) + 0.5)];

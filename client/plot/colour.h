@@ -2,15 +2,15 @@
 #define CLIENT_PLOT_COLOUR_H
 
 #include "common/base/err.h"
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Colours for numbers: perceptually even and safe for colour-blind eyes. Pure.
  *
  * viridis (van der Walt and Smith 2015) and cividis (Nunez, Anderton and Renslow 2018, PLoS ONE 13
  * e0199239) are matplotlib's tables (CC0), for values of one sign. blues-reds is for values about a
- * middle: it runs from a light blue through a neutral grey to a dark red, hues that every kind of
- * colour vision tells apart. Its lightness falls linearly (Oklab, Ottosson 2020), so the sign of a
- * value survives in greyscale.
+ * middle: it runs from blue through nearly white to red, hues that every kind of colour vision
+ * tells apart. Its lightness falls linearly on both sides (Oklab, Ottosson 2020).
  *
  * The stability map colours unstable points. It is blue below its middle and red above, and each
  * of its colours has a luminance contrast of at least 3:1 with COLOUR_STABLE.
@@ -38,6 +38,9 @@ struct rgb {
 
 /* The colour at x in [0, 1] (clamped; 0.5 is the middle of blues-reds); NaN gives NOT_DONE. */
 struct rgb colour_at(enum colour_map map, double x);
+
+/* The colour that represents unstable points in a legend. Only a trace has negative ones. */
+struct rgb colour_of_unstable(bool is_negative);
 
 /* The colour of the output `stable` at x in [0, 1]: unstable at 0, undecided at 0.5, stable at 1.
  */

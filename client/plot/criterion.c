@@ -3,6 +3,7 @@
 
 #include "common/job/formulas.h"
 #include "common/job/job.h"
+#include "common/model/structure.h"
 
 #include <string.h>
 
@@ -57,16 +58,40 @@ struct criterion criterion_of(const char *expression, bool damped)
     return c;
 }
 
-struct criterion criterion_of_output(const struct job *job, size_t output)
+static bool is_zero(const struct model *m, node_id n)
 {
+    return m->graph.node[n].op == NODE_CONSTANT && m->graph.node[n].value == 0;
+}
+
+/* By Liouville's formula, det M = 1 if the 2 x 2 matrix of the equations has a zero diagonal. */
+static bool is_undamped_oscillator(const struct model *model)
+{
+    struct model *m = model_copy(model);
+    struct structure s;
+    structure_init(&s, m);
+    bool is = s.count == 2 && !s.is_complex && is_zero(m, s.matrix[0]) && is_zero(m, s.matrix[3]);
+    structure_fini(&s);
+    model_destroy(m);
+    return is;
+}
+
+bool criterion_trace_decides(const struct job *job)
+{
+    if (job_has_equations(job))
+        return is_undamped_oscillator(job->model);
     const struct formula *damping = job->form       ? job->form->damping
                                     : job->formulas ? job->formulas->damping
                                                     : NULL;
-    bool is_damped = damping && formula_evaluate(damping, (struct formula_bindings){0}) != 0;
-    struct criterion c = criterion_of(job->outputs[output].text, is_damped);
-    if (job_has_equations(job) && c.kind == CRITERION_TRACE)
-        return (struct criterion){.kind = CRITERION_NONE}; /* it decides nothing for a system */
-    return c;
+    return !damping || formula_evaluate(damping, (struct formula_bindings){0}) == 0;
+}
+
+struct criterion criterion_of_output(const struct job *job, size_t output)
+{
+    struct criterion c = criterion_of(job->outputs[output].text, false);
+    if (c.kind != CRITERION_TRACE || criterion_trace_decides(job))
+        return c;
+    c.decisive = false;
+    return job_has_equations(job) ? (struct criterion){.kind = CRITERION_NONE} : c;
 }
 
 /* Lower is better. A trace is smooth, so its contour can be interpolated between grid points. */

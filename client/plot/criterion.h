@@ -32,6 +32,9 @@ struct job;
 /* The same for an output of a job. */
 struct criterion criterion_of_output(const struct job *job, size_t output);
 
+/* Whether the job is one undamped linear oscillator, which is stable where |trace| < 2. */
+bool criterion_trace_decides(const struct job *job);
+
 /* Returns the index of the criterion that gives the most accurate boundary, or `count` if none
  * gives one. */
 size_t criterion_choose(const struct criterion *criteria, size_t count);

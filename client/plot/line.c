@@ -64,6 +64,10 @@ void line_trace(const struct line *l, size_t columns, struct contour *out)
             pen = NULL;
             continue;
         }
+        if (l->is_dotted) {
+            contour_add_piece(out, p[i], p[i]);
+            continue;
+        }
         end = end_of_column(p, i, l->count, (double)columns, &low, &high);
         size_t outline[] = {i, low < high ? low : high, low < high ? high : low, end - 1};
         for (size_t k = 0; k < 4; k++) {

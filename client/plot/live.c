@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/expr/expr.h"
 #include "client/connection/call.h"
+#include "client/plot/live_sweep.h"
 #include "client/terminal/text.h"
 
 #include <math.h>
@@ -16,6 +17,7 @@ enum {
     AROUND_LINES = 5,  /* title, axis, bar, progress, and the prompt's line before */
     LINES_MIN = 4,
     COLUMNS_MIN = 16, /* below that a picture shows nothing */
+    SWEEP_WIDTH_MIN = 32, /* a sweep of one parameter also needs room for its labels */
     LINES_MAX = 48,
     LABEL = 16,
 };
@@ -251,13 +253,20 @@ static int draw(struct live_picture *w, const struct job_status *view, struct er
     terminal_measure(&w->terminal, 2);
     int rc = 0;
     lines = 0;
-    if (room(w, &columns, &lines)) {
+    bool has_room = room(w, &columns, &lines), is_sweep = live_sweep_axis(w->job) != NULL;
+    if (has_room && is_sweep && w->terminal.width >= SWEEP_WIDTH_MIN) {
+        if (live_sweep_draw(w, view->id, lines, &frame, err) == 0)
+            rc = 1;
+        else if (!connection_answered(w->connection))
+            rc = -1;
+        lines += LIVE_SWEEP_EXTRA_LINES;
+    } else if (has_room && !is_sweep) {
         rc = fetch(w, view->id, columns, lines, err);
         lines = 0;
         if (rc > 0)
             live_frame(w, view, &frame, &lines);
-        w->shown |= rc > 0;
     }
+    w->shown |= rc > 0;
     if (rc > 0 || (rc == 0 && w->drawn_lines == 0))
         show(w, &frame, rc > 0 ? lines : 0, view);
     buf_fini(&frame);

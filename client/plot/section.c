@@ -148,6 +148,7 @@ int section_read(struct section_figure *f, const struct view *view, const struct
     *f = (struct section_figure){.view = view, .points = {.source = points->source}};
     for (size_t i = k; i <= k + view->is_poincare_map; i++) {
         f->points.fields[f->points.count] = points->fields[i];
+        f->points.is_error[f->points.count] = points->is_error[i];
         f->points.values[f->points.count++] =
             job_output_values(points->source->job, points->fields[i]);
     }

@@ -159,11 +159,6 @@ struct rgb shade_at(const struct shade *shade, double value)
     return shade->colours[(int)(fmin(fmax(at, 0), 1) * (SHADE_COLOURS - 1) + 0.5)];
 }
 
-struct rgb shade_unstable(void)
-{
-    return colour_of_flag(0);
-}
-
 bool shade_is_unreliable(double value, float error)
 {
     return isinf(error) && fabs(value) < (double)FLT_MAX;

@@ -37,9 +37,6 @@ void shade_fill(struct shade *shade);
 
 struct rgb shade_at(const struct shade *shade, double value); /* NaN: COLOUR_NOT_DONE */
 
-/* Returns the colour that represents unstable points in a legend. */
-struct rgb shade_unstable(void);
-
 /* Whether a value is to be marked because its error is infinite. Errors are stored as floats, so
  * the error of a value beyond their range overflows although the value may be accurate. */
 bool shade_is_unreliable(double value, float error);

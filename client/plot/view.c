@@ -13,20 +13,6 @@ static void add_value(struct buf *out, const char *name, double value)
     buf_printf(out, "%s%s = %.6g", out->len ? ", " : "", name, value);
 }
 
-static size_t find_nearest(const struct job_values *v, double x)
-{
-    size_t found = 0;
-    for (size_t i = 1; i < v->count; i++)
-        if (fabs(v->values[i] - x) < fabs(v->values[found] - x))
-            found = i;
-    return found;
-}
-
-static bool is_other(double x, double typed)
-{
-    return !(fabs(x - typed) <= 1e-9 * fabs(typed));
-}
-
 /* --- which axes ------------------------------------------------------------------------------ */
 
 static size_t count_values(const struct job *job, size_t axis)
@@ -52,7 +38,7 @@ static void say_place(const struct session *s, const struct job *job, const doub
     struct buf first = {0}, nearest = {0};
     for (size_t i = 0; i < job->axis_count; i++) {
         double x = index[i] == SIZE_MAX ? 0 : job->axis[i].values.values[index[i]];
-        if (index[i] != SIZE_MAX && is_other(x, named[i]))
+        if (index[i] != SIZE_MAX && place_differs(x, named[i]))
             add_value(isnan(named[i]) ? &first : &nearest, job->axis[i].name, x);
     }
     if (nearest.len)
@@ -95,7 +81,7 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     for (size_t i = 0; i < axes; i++) {
         if (index[i] == SIZE_MAX)
             continue;
-        index[i] = isnan(named[i]) ? 0 : find_nearest(&job->axis[i].values, named[i]);
+        index[i] = isnan(named[i]) ? 0 : place_nearest(&job->axis[i].values, named[i]);
         add_value(&place, names[i], job->axis[i].values.values[index[i]]);
     }
     snprintf(v->place, sizeof v->place, "%s", buf_text(&place));
@@ -128,7 +114,7 @@ static void choose_time(const struct session *s, struct points *points, double v
     else if (job->time_axes)
         points_choose_time(points, (size_t)fmin(fmax(round(value), 0), (double)last));
     else
-        points_choose_time(points, find_nearest(t, value));
+        points_choose_time(points, place_nearest(t, value));
     view_time(points, text);
     if (isnan(value))
         session_say(s,
@@ -140,7 +126,7 @@ static void choose_time(const struct session *s, struct points *points, double v
                     "each grid point has its own output times, so your value of t is read as an "
                     "index into the list of times; drawing %s",
                     text);
-    else if (is_other(t->values[points->time], value))
+    else if (place_differs(t->values[points->time], value))
         session_say(s, "the time that you gave is not stored; using the nearest stored time, %s",
                     text);
 }

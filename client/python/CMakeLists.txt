@@ -9,7 +9,7 @@ if(WIN32 AND TARGET Python::SABIModule)
 else()
     set(PYTHON Python::Module)
 endif()
-add_library(python_core MODULE broker.c core.c figure.c infinite_error.c page.c plan.c pyzmq.c)
+add_library(python_core MODULE broker.c core.c figure.c job_queries.c page.c plan.c pyzmq.c)
 # Chart.plot shares the parts of `hillsweep plot` that do not draw.
 add_library(python_plot STATIC ../plot/axis.c ../plot/colour.c ../plot/contour.c ../plot/criterion.c
             ../plot/label.c ../plot/scale.c ../plot/shade.c)

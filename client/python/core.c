@@ -89,7 +89,7 @@ PyMODINIT_FUNC PyInit__core(void)
         PyExc_ValueError, NULL);
     if (!m || !job_error || add_type(m, "Plan", &plan_spec) != 0 ||
         add_type(m, "Broker", &broker_spec) != 0 ||
-        PyModule_AddFunctions(m, infinite_error_methods) != 0 ||
+        PyModule_AddFunctions(m, job_query_methods) != 0 ||
         PyModule_AddFunctions(m, page_methods) != 0 ||
         PyModule_AddFunctions(m, pyzmq_methods) != 0 ||
         PyModule_AddObjectRef(m, "JobError", job_error) != 0 ||

@@ -19,6 +19,6 @@ PyObject *raise_error(const struct hillsweep_error *e);
 PyMODINIT_FUNC PyInit__core(void);
 
 extern PyType_Spec plan_spec, broker_spec;
-extern PyMethodDef figure_methods[], infinite_error_methods[], page_methods[], pyzmq_methods[];
+extern PyMethodDef figure_methods[], job_query_methods[], page_methods[], pyzmq_methods[];
 
 #endif

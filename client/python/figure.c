@@ -74,8 +74,9 @@ static PyObject *choose_shade(PyObject *Py_UNUSED(module), PyObject *args)
 
 static PyObject *get_colours(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(args))
 {
-    return Py_BuildValue("{sNsNsNsNsN}", "stable", build_colour(COLOUR_STABLE), "unstable",
-                         build_colour(shade_unstable()), "undecided",
+    return Py_BuildValue("{sNsNsNsNsNsN}", "stable", build_colour(COLOUR_STABLE), "unstable",
+                         build_colour(colour_of_unstable(false)), "negative",
+                         build_colour(colour_of_unstable(true)), "undecided",
                          build_colour(colour_of_flag(0.5)), "failed", build_colour(COLOUR_FAILED),
                          "no value", build_colour(COLOUR_NOT_DONE));
 }

@@ -45,7 +45,7 @@ static int refuse_missing(const char *path, struct err *err)
     if (near)
         err_hint(err, "did you mean %s?", near);
     else
-        err_hint(err, "give the path of a job file such as driven.json");
+        err_hint(err, "give the path of a job file, or create one with `hillsweep new job.json`");
     free(near);
     return -1;
 }
@@ -77,25 +77,33 @@ static bool is_table(const char *path, const char *text)
     return ending && strcmp(ending, "json") != 0 && *text && *text != '{';
 }
 
+int job_file_parse(struct job_file *f, const char *path, struct err *err)
+{
+    const char *slash = strrchr(path, '/');
+    char *folder = slash ? mem_strndup(path, (size_t)(slash - path) + 1) : mem_strdup(".");
+    job_destroy(f->job);
+    f->job = NULL;
+    buf_clear(&f->canonical);
+    int rc = job_parse(buf_text(&f->text), f->text.len, folder, &f->job, err);
+    free(folder);
+    if (rc == 0)
+        job_format(f->job, &f->canonical);
+    return rc;
+}
+
 int job_file_load(const char *path, struct job_file *out, struct err *err)
 {
     memset(out, 0, sizeof *out);
+    if (read_file(path, &out->text, err) == 0 && job_file_parse(out, path, err) == 0)
+        return 0;
     const char *slash = strrchr(path, '/');
-    char *folder = slash ? mem_strndup(path, (size_t)(slash - path) + 1) : mem_strdup(".");
-    int rc = read_file(path, &out->text, err);
-    if (rc == 0)
-        rc = job_parse(buf_text(&out->text), out->text.len, folder, &out->job, err);
-    free(folder);
-    if (rc && is_table(path, buf_text(&out->text)))
+    if (is_table(path, buf_text(&out->text)))
         err_hint(err,
-                 "if this is a data file for the drive, write a job file that refers to it: \"w\": "
-                 "{\"file\": \"%.100s\"}",
+                 "if this is a data file, write a job file that refers to it: \"data\": {\"W\": "
+                 "{\"file\": \"%.100s\"}}",
                  slash ? slash + 1 : path);
-    if (rc == 0)
-        job_format(out->job, &out->canonical);
-    else
-        job_file_fini(out);
-    return rc;
+    job_file_fini(out);
+    return -1;
 }
 
 static void copy_tiles(struct job *to, const struct job *from)

@@ -49,6 +49,20 @@ int place_read(const struct args *args, const char *const *names, size_t count, 
     return 0;
 }
 
+size_t place_nearest(const struct job_values *v, double x)
+{
+    size_t found = 0;
+    for (size_t i = 1; i < v->count; i++)
+        if (fabs(v->values[i] - x) < fabs(v->values[found] - x))
+            found = i;
+    return found;
+}
+
+bool place_differs(double x, double typed)
+{
+    return !(fabs(x - typed) <= 1e-9 * fabs(typed));
+}
+
 void place_add(struct buf *out, const char *name, double value)
 {
     char number[NUMBER_TEXT];

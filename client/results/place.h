@@ -16,6 +16,12 @@ int place_find(const char *word, const char *const *names, size_t count, size_t 
 int place_read(const struct args *args, const char *const *names, size_t count, double *at,
                struct err *err);
 
+/* Returns the index of the value nearest to x. */
+size_t place_nearest(const struct job_values *v, double x);
+
+/* Whether x differs from a typed value by more than rounding. */
+bool place_differs(double x, double typed);
+
 /* Appends "eps = 0.3", and a comma where there is something already. */
 void place_add(struct buf *out, const char *name, double value);
 

@@ -13,6 +13,17 @@ const char *points_name(const struct points *p, size_t k)
     return p->source->job->outputs[p->fields[k]].name;
 }
 
+const char *points_label(const struct points *p, size_t k, char out[POINTS_LABEL_MAX])
+{
+    snprintf(out, POINTS_LABEL_MAX, "%s%s", points_name(p, k), p->is_error[k] ? ".error" : "");
+    return out;
+}
+
+bool points_has_error_field(const struct points *p)
+{
+    return memchr(p->is_error, true, p->count) != NULL;
+}
+
 /* In the files. */
 static size_t count_values(const struct points *p, size_t k)
 {
@@ -87,7 +98,15 @@ static int choose_field(struct points *p, const char *name, struct err *err)
     const char *names[JOB_OUTPUTS_MAX + 1];
     for (size_t i = 0; i < job->output_count; i++) {
         names[i] = job->outputs[i].name;
-        if (strcmp(names[i], name) == 0) {
+        size_t length = strlen(names[i]);
+        bool is_error =
+            strncmp(names[i], name, length) == 0 && strcmp(name + length, ".error") == 0;
+        if (is_error && !job->errors) {
+            err_set(err, ERR_USAGE, "%s has no stored errors", p->source->label);
+            return err_hint(err, "remove \"errors\": false from the job, and solve it again");
+        }
+        if (is_error || strcmp(names[i], name) == 0) {
+            p->is_error[p->count] = is_error;
             p->fields[p->count++] = i;
             return 0;
         }
@@ -219,7 +238,16 @@ int points_values(const struct points *p, size_t k, uint64_t first, size_t count
                   const uint8_t *status, struct buf *out, struct err *err)
 {
     const double nothing = (double)NAN;
-    return read_field(p, k, false, sizeof nothing, &nothing, first, count, status, out, err);
+    if (!p->is_error[k])
+        return read_field(p, k, false, sizeof nothing, &nothing, first, count, status, out, err);
+    struct buf errors = {0};
+    int rc = points_errors(p, k, first, count, status, &errors, err);
+    const float *error = (const void *)errors.data;
+    buf_clear(out);
+    for (size_t i = 0; i < errors.len / sizeof *error; i++)
+        buf_add(out, &(double){(double)error[i]}, sizeof(double));
+    buf_fini(&errors);
+    return rc;
 }
 
 int points_errors(const struct points *p, size_t k, uint64_t first, size_t count,

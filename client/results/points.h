@@ -15,6 +15,7 @@ struct points {
     size_t count;
     size_t fields[JOB_OUTPUTS_MAX]; /* indices of the job's outputs */
     size_t values[JOB_OUTPUTS_MAX]; /* to read of a point: 1, or the times of a series */
+    bool is_error[JOB_OUTPUTS_MAX]; /* the field is "NAME.error", the errors of that output */
     size_t time;                    /* the one that is read of series where values is 1 */
     uint64_t offsets[JOB_OUTPUTS_MAX], error_offsets[JOB_OUTPUTS_MAX], status_offset;
 };
@@ -27,7 +28,14 @@ int points_choose(struct points *p, struct source *source, const struct args *ar
 /* The output alone that a file is called after, "out/mu.npy", if --field names none. */
 void points_choose_as_file(struct points *p, const struct args *args, const char *file);
 
-const char *points_name(const struct points *p, size_t k);
+const char *points_name(const struct points *p, size_t k); /* of the output */
+
+/* Returns the field's name as --field gives it: "mu" or "mu.error". */
+enum { POINTS_LABEL_MAX = JOB_FIELD_MAX + sizeof ".error" };
+const char *points_label(const struct points *p, size_t k, char out[POINTS_LABEL_MAX]);
+#define POINTS_LABEL(p, k) points_label(p, k, (char[POINTS_LABEL_MAX]){0})
+
+bool points_has_error_field(const struct points *p);
 
 /* Which of them are series or sections: bits. */
 uint64_t points_series(const struct points *p);

@@ -52,6 +52,8 @@ void row_writer_init(struct row_writer *w, enum format format, const struct job 
         .format = format, .job = job, .field_count = field_count, .series = series};
     w->columns = job->axis_count > 0 ? write_texts(&job->axis[job->axis_count - 1].values)
                                      : mem_alloc(1, sizeof *w->columns);
+    w->inner_stride = 1;
+    w->inner_length = job_columns(job);
     w->lines = series ? job->times.count : 1;
     if (series && job->time_axes) {
         w->table = mem_alloc(job_times_count(job), sizeof *w->table);
@@ -190,7 +192,8 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             to = put_values(w, fields, i, j, status[i] != POINT_OPEN, put_time(w, table, j, to));
             *to++ = '\n';
         }
-        if (w->format == FORMAT_DAT && (w->series || column + 1 == width))
+        if (w->format == FORMAT_DAT &&
+            (w->series || ((first + i) / w->inner_stride + 1) % w->inner_length == 0))
             *to++ = '\n';
     }
     out->len -= room - (size_t)(to - start);

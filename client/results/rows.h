@@ -37,6 +37,7 @@ struct row_writer {
     uint64_t series; /* bits: fields that are series; then a point has a line for each time */
     size_t lines;    /* of a point */
     bool are_sections; /* then the lines are numbered from 0, in place of the times */
+    uint64_t inner_stride, inner_length; /* of the axis after whose end DAT has an empty line */
     struct row_text *times;
     double *table; /* instead, where they depend on axes (job_times_write) */
 };

@@ -111,8 +111,8 @@ int source_read(struct source *s, const char *file, uint64_t offset, size_t leng
                    s->label, length - (out->len - start), (unsigned long long)offset);
 }
 
-static int pick_pieces(struct source *s, const char *file, uint64_t offset, uint64_t apart,
-                       size_t length, size_t count, struct buf *out, struct err *err)
+int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t apart, size_t length,
+                size_t count, struct buf *out, struct err *err)
 {
     struct buf answer = {0};
     cJSON *args = call_args_for_job(s->view.id);
@@ -152,7 +152,7 @@ int source_read_apart(struct source *s, const char *file, uint64_t offset, uint6
         bool is_pick = s->connection && !s->is_old && picks > near;
         size_t most = is_pick ? picks : near;
         n = count - i < most ? count - i : most;
-        if ((is_pick ? pick_pieces : read_between)(s, file, offset + i * apart, apart, length, n,
+        if ((is_pick ? source_pick : read_between)(s, file, offset + i * apart, apart, length, n,
                                                    out, &last) == 0)
             continue;
         s->is_old = is_pick && last.code == ERR_VERSION;
@@ -287,8 +287,7 @@ int source_open_folder(const char *folder, struct source *out, struct err *err)
     return rc;
 }
 
-/* Whether a folder has results, whatever its name is. */
-static bool is_results(const char *path)
+bool source_is_folder(const char *path)
 {
     struct buf job = {0};
     buf_printf(&job, "%s/" FILE_NAME_JOB, path);
@@ -299,7 +298,7 @@ static bool is_results(const char *path)
 
 static bool is_folder(const char *word)
 {
-    return strchr(word, '/') || (word[strspn(word, "0123456789")] && is_results(word));
+    return strchr(word, '/') || (word[strspn(word, "0123456789")] && source_is_folder(word));
 }
 
 static bool is_job_file(const char *word)
@@ -347,7 +346,7 @@ void source_explain(const char *word, struct err *err)
          err->code != ERR_NO_SUCH_JOB))
         return;
     bool is_job = is_job_file(word);
-    char *near = is_job ? NULL : nearest_path(word, is_results);
+    char *near = is_job ? NULL : nearest_path(word, source_is_folder);
     snprintf(why, sizeof why, "%s", err->text);
     if (err->code != ERR_NO_SUCH_JOB)
         snprintf(err->text, sizeof err->text, "%.60s %s, and %.400s", word,
@@ -402,6 +401,8 @@ int source_find_job(struct session *session, const char *word, struct job **job,
         session->file = word;
         if (job_file_load(word, &file, err))
             return -1;
+        if (file.job->drive_warning)
+            session_say(session, "warning: %s", file.job->drive_warning);
         *job = file.job;
         file.job = NULL;
         job_file_fini(&file);

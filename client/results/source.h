@@ -51,6 +51,9 @@ int source_open(struct session *session, const char *word, struct source *out,
  * results as above. *job is returned owned. */
 int source_find_job(struct session *session, const char *word, struct job **job, struct err *err);
 
+/* Whether the path is a folder of results. */
+bool source_is_folder(const char *path);
+
 /* Whether the word is the file of a job that has results where `run` puts them: in that folder. */
 bool source_has_results(const char *word, char folder[RUN_FOLDER_PATH_MAX]);
 
@@ -85,6 +88,10 @@ int source_read(struct source *s, const char *file, uint64_t offset, size_t leng
  * between is read, too, where that is faster. */
 int source_read_apart(struct source *s, const char *file, uint64_t offset, uint64_t apart,
                       size_t length, size_t count, struct buf *out, struct err *err);
+
+/* The same in one request to a broker, within the limits of "pick" (PROTOCOL, section 5). */
+int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t apart, size_t length,
+                size_t count, struct buf *out, struct err *err);
 
 /* Reads and checks the head of a grid file: the job's shape, that kind and size of items, and so
  * many of them for a point. Appends the head's bytes to head (may be NULL). *data_offset is where

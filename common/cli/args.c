@@ -34,11 +34,22 @@ static const struct option_spec *find(const struct parser *p, const char *name, 
     return spec ? spec : find_in(p->global, name, len, letter);
 }
 
+/* Other spellings of options, which are accepted but not listed. */
+static const struct option_spec *find_alias(const struct parser *p, const char *name, size_t len)
+{
+    static const char *const ALIASES[][2] = {
+        {"threads", "jobs"}, {"jobs", "threads"}, {"colors", "colours"}};
+    for (size_t i = 0; i < sizeof ALIASES / sizeof *ALIASES; i++)
+        if (strlen(ALIASES[i][0]) == len && strncmp(ALIASES[i][0], name, len) == 0)
+            return find(p, ALIASES[i][1], strlen(ALIASES[i][1]), '\0');
+    return NULL;
+}
+
 /* How other programs, and others of ours, call it. */
 static const struct {
     const char *theirs, *ours;
 } SYNONYMS[] = {
-    {"threads", "jobs"},    {"cores", "jobs"},   {"jobs", "threads"},    {"j", "threads"},
+    {"cores", "jobs"},
     {"cores", "threads"},   {"port", "listen"},  {"address", "listen"},  {"host", "broker"},
     {"server", "broker"},   {"url", "broker"},   {"out", "output"},      {"dir", "output"},
     {"dir", "data"},        {"folder", "data"},  {"verbose", "log"},     {"v", "log"},
@@ -90,6 +101,7 @@ static int parse_long(const struct parser *p, const char *text, const char *next
 {
     size_t len = strcspn(text, "=");
     const struct option_spec *spec = len ? find(p, text, len, '\0') : NULL;
+    spec = spec ? spec : find_alias(p, text, len);
     if (!spec)
         return refuse_unknown(p, "--", text, len);
     if (!spec->value) {

@@ -49,9 +49,17 @@ class Plot(unittest.TestCase):
                 with self.subTest(output, damped=chart is damped):
                     ax = chart.plot(output, size="800x700")
                     self.assertGreaterEqual(pixels.contrast(crop(ax), chart["stable"]), 3)
-                    self.assertEqual(legend(ax)[:2], ["stable", "unstable"])
+                    signs = [" (\N{MINUS SIGN})", " (+)"] if output == "trace" else [""]
+                    expected = ["stable", *(f"unstable{sign}" for sign in signs)]
+                    self.assertEqual(legend(ax)[: len(expected)], expected)
                     self.assertEqual(len(ax.figure.axes), 1 if output == "stable" else 2)
         self.assertEqual(legend(damped.plot("trace")), ["stability boundary"])
+
+    def test_the_trace_of_equations_decides_only_without_damping(self):
+        grid = {"q": np.linspace(0, 2, 9), "a": np.linspace(0, 3, 9)}
+        for c in 0, 0.3:
+            chart = hs.solve("x'' + c*x' + (a + q*cos(2*t))*x = 0", c=c, output="trace", **grid)
+            self.assertEqual("stable" in legend(chart.plot()), c == 0)
 
     def test_colours_are_those_of_the_command(self):
         chart = hs.solve(pixels.mathieu(), output={"mu": "mu", "trace": "trace", "F": "z(9)"})

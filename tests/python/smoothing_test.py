@@ -24,7 +24,7 @@ def make_job(table, tolerance, equation=PENDULUM, **changes):
 
 
 def is_smoothed(chart):
-    command = [BIN / "hillsweep", "check", "-", "--broker", "ipc:///nonexistent/broker"]
+    command = [BIN / "hillsweep", "check", "-v", "-", "--broker", "ipc:///nonexistent/broker"]
     text = json.dumps(chart.job)
     report = subprocess.run(command, input=text, capture_output=True, text=True, check=True)
     return "smoothed" in report.stdout

@@ -69,7 +69,8 @@ class Drawing(Page):
                 self.choose(output)
                 self.assertGreaterEqual(pixels.contrast(pixels.find_plot(self.chart()), stable), 3)
                 written = {text["text"] for text in self.browser.run("return texts.splice(0)")}
-                self.assertLessEqual({"stable", "unstable", label}, written)
+                signs = [" (\N{MINUS SIGN})", " (+)"] if output == "trace" else [""]
+                self.assertLessEqual({"stable", label, *(f"unstable{x}" for x in signs)}, written)
         self.assertIn("automatic (stability)", self.text("map"))
 
     def test_a_section_is_a_bifurcation_diagram(self):
@@ -88,6 +89,27 @@ class Drawing(Page):
         drawn = 1.08 * (1 - 2 * (rows + 0.5) / height)
         np.testing.assert_allclose(abs(drawn), (columns + 0.5) / width, atol=0.04)
         self.assertGreater(min(len(set(columns[drawn > 0])), len(set(columns[drawn < 0]))), 0.9 * width)
+
+    def test_a_phase_portrait(self):
+        system = {"equations": ["y' = 1", "z'' = -k*z"], "start": {"y": 0, "z": 1, "z'": 0}}
+        for job, velocity in (
+            (system | {"t": 200, "output": "z(7)"}, "z'"),
+            ({"z": {"ddz": "-k*z", "t": 7}, "output": {"F": "z(7)"}}, "dz"),
+        ):
+            self.browser.open("about:blank")
+            self.explore(job | {"grid": {"k": [4, 5]}}, 420, 800)
+            label = "document.querySelector('#below canvas').ariaLabel"
+            self.wait_for(f"{label}.startsWith('z over time')")
+            for menu, name in ("variable", velocity), ("against", "z"):
+                self.browser.run(
+                    f'const m = document.getElementById("{menu}"); m.value = "{name}"; m.onchange()'
+                )
+            self.wait_for(f'{label}.startsWith("{velocity} against z")')
+            top = int(self.place(0, 1)[1])
+            plot = pixels.find_plot(self.screenshot()[top : top + 280])
+            y, x = np.nonzero(plot[..., 2] - plot[..., 0] > 100)
+            radii = np.hypot(*(2 * (v - v.min()) / np.ptp(v) - 1 for v in (x, y)))
+            np.testing.assert_allclose(radii, 1, atol=0.04)
 
     def test_one_parameter_gives_a_curve_or_a_series(self):
         job = {

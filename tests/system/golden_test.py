@@ -45,10 +45,10 @@ hillsweep run a.json b.json
 hillsweep run missing.json
 hillsweep run godo.json
 hillsweep solve good.json
-hillsweep run good.json --threads 2
+hillsweep run good.json --cores 2
 hillsweep run good.json -jobs 2
 hillsweep -json list
-hillsweep-worker -j 2
+hillsweep-worker --cores 2
 hillsweep-broker --port 7117
 hillsweep --connect-timeout 20ms --broker ipc:///nonexistent/socket plot slved
 hillsweep run empty

@@ -155,7 +155,9 @@ class Json(House):
         self.ask("results", "1", "-o", self.path("F.npy"))
         self.ask("plot", "1", "-o", self.path("F.png"))
         self.ask("plot", "1", "-f", "F", "-f", "F", "-o", self.path("F.png"))
+        self.ask("new", self.path("starter.json"))
         self.ask("run", path)
+        self.ask("status", path.removesuffix(".json"))
         self.ask("run", path)  # done already
         keys = self.path("keys")
         self.ask("keys", "new", "client", "me", "--keys", keys, broker=False)

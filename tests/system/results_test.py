@@ -329,7 +329,7 @@ class Results(House):
             self.assertIn(text, p.stderr)
             self.assertEqual(p.stdout, "")
 
-        self.assertIn('"q=2" is ignored', self.client("results", "out", "q=2", "-o", "all.csv", broker=False).stderr)
+        self.assertIn('"q=2" is ignored', self.client("results", "out", "q=2", "-o", "all.nc", broker=False).stderr)
         refused(["results", "out", "-o", "x.nd"], "did you mean nc?")
         refused(["results", "out", "--format", "nc"], "the NetCDF format cannot be written to standard output or to a pipe")
         refused(["results", "out", "-o", "x.npy", "-f", "F", "-f", "slope"], "one output")

@@ -197,9 +197,9 @@ class Terminals(House):
 
     def test_check_is_as_wide_as_the_terminal(self):
         path = self.write_job(SMALL)
-        piped = self.client("check", path, broker=False).stdout.splitlines()
+        piped = self.client("check", "-v", path, broker=False).stdout.splitlines()
         for columns in (60, 120):
-            t = self.run_in("16", "check", path, columns=columns, lines=40)
+            t = self.run_in("16", "check", "-v", path, columns=columns, lines=40)
             self.assertEqual(t.finish(), 0)
             lines = t.raw().replace("\r", "").splitlines()
             self.assertEqual([line for line in lines[:-1] if len(line) > columns], [])

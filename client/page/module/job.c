@@ -1,6 +1,8 @@
 /* The job of the page: what it is, where its edges of stability are, why it is refused. */
 #include "client/page/module/page.h"
 
+#include "client/plot/variable.h"
+#include "common/job/convert.h"
 #include "common/problem/boundaries.h"
 #include "common/problem/problem.h"
 
@@ -69,8 +71,7 @@ static void put_axis(struct json_out *axes, const struct hillsweep_axis *axis)
     json_put_number(o, "to", high);
 }
 
-/* Where z begins, the latest time that the job names, and the period of the drive. Edges of
- * stability take long where each value of an axis has a drive of its own. */
+/* Where z begins, the latest time that the job names, and the period of the drive. */
 static void put_times(struct json_out *o, const struct job *job)
 {
     double last = job->times.values[job->times.count - 1];
@@ -79,8 +80,6 @@ static void put_times(struct json_out *o, const struct job *job)
     json_put_number(o, "last", last);
     json_put_number(o, "period", job->period);
     json_put_bool(o, "system", job_has_equations(job));
-    json_put_bool(o, "edges",
-                  job_has_period(job) && job->slot[0].axis == 0 && job->slot[1].axis == 1);
 }
 
 /* For each output: how it decides stability, whether it is a series at fixed, increasing times,
@@ -105,6 +104,35 @@ static void put_outputs(struct json_out *o, const struct job *job)
     json_put_bool(o, "linear", !job_has_equations(job) && (!job->ddz || job->form));
 }
 
+/* Whether stability boundaries are drawn. They take too long where each value of an axis has a drive
+ * of its own. */
+static void put_edges(struct json_out *o, const struct job *job)
+{
+    bool has_equations = job_has_equations(job), decides_stability = false;
+    for (size_t k = 0; k < job->output_count; k++)
+        decides_stability |= criterion_of_output(job, k).decisive;
+    struct job *derived = has_equations && decides_stability ? job_to_hill_chart(job) : NULL;
+    const struct job *hill = has_equations ? derived : job;
+    json_put_bool(o, "edges",
+                  hill != NULL && job_has_period(hill) && hill->slot[0].axis == 0 &&
+                      hill->slot[1].axis == 1);
+    job_destroy(derived);
+}
+
+/* The names of the variables, and the one that is drawn at first. */
+static void put_variables(struct json_out *o, const struct hillsweep_plan *plan,
+                          const struct job *job)
+{
+    struct json_out *names = json_put_array(o, "variables");
+    for (size_t i = 0; hillsweep_variable_name(plan, i) != NULL; i++)
+        json_add_string(names, hillsweep_variable_name(plan, i));
+    if (!job_has_equations(job)) {
+        json_add_string(names, "z");
+        json_add_string(names, "dz");
+    }
+    json_put_integer(o, "variable", (int64_t)variable_choose(plan, job->outputs[0].text));
+}
+
 /* Takes another job; the one before stays when it is refused. */
 EXPORT const char *page_set_job(struct page *p, const char *job, size_t length)
 {
@@ -122,8 +150,8 @@ EXPORT const char *page_set_job(struct page *p, const char *job, size_t length)
     struct json_out *axes = json_put_array(o, "axes");
     for (size_t i = 0; i < layout->axis_count; i++)
         put_axis(axes, &layout->axes[i]);
-    json_put_string(o, "variable",
-                    job_has_equations(parsed) ? hillsweep_variable_name(plan, 0) : "z");
+    put_variables(o, plan, parsed);
+    put_edges(o, parsed);
     put_times(o, parsed);
     put_outputs(o, parsed);
     job_destroy(parsed);

@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* The points (q[i], a[i]): of each output `count` values, of a series those of the last time, then
  * as many errors; at the end a status for each point. */
@@ -54,23 +55,40 @@ EXPORT const double *page_section(struct page *p, size_t count, const double *q)
  * (engine.h). */
 enum { PART = 48 };
 
-/* z at `count` equidistant times, then the errors. */
+/* Solves one part of page_curve. errors has room for 2 n numbers, and receives those of the first
+ * variable. A job without "equations" has the variables z and dz. */
+static int solve_part(struct page *p, const double *point, size_t n, const double *t,
+                      const size_t variables[2], double *const values[2], float *errors)
+{
+    if (hillsweep_variable_name(p->job, 0) != NULL)
+        return hillsweep_trajectory(p->job, point, n, t, variables[0] == variables[1] ? 1 : 2,
+                                    variables, values, (float *[]){errors, errors + n}, &p->error);
+    size_t first = variables[0];
+    int rc =
+        hillsweep_curve(p->job, point, n, t, values[first], values[1 - first], errors, &p->error);
+    memmove(errors, errors + first * n, n * sizeof *errors);
+    return rc;
+}
+
+/* A variable at `count` equidistant times, then its errors, and then the other variable, if that is
+ * a different one. */
 EXPORT const double *page_curve(struct page *p, double q, double a, double from, double to,
-                                size_t count)
+                                size_t count, size_t variable, size_t other)
 {
     const double point[] = {q, a};
     size_t part = hillsweep_variable_name(p->job, 0) != NULL ? count : PART;
     double *t = mem_alloc(part, sizeof *t);
     float *error = mem_alloc(2 * part, sizeof *error);
     int rc = 0;
-    p->answer = mem_resize(p->answer, 2 * count, sizeof *p->answer);
+    p->answer = mem_resize(p->answer, 3 * count, sizeof *p->answer);
     for (size_t at = 0, n; at < count && rc == 0; at += n) {
         n = count - at < part ? count - at : part;
         for (size_t i = 0; i < n; i++)
             t[i] = at + i == count - 1
                        ? to
                        : from + (to - from) * (double)(at + i) / (double)(count - 1);
-        rc = hillsweep_curve(p->job, point, n, t, p->answer + at, NULL, error, &p->error);
+        rc = solve_part(p, point, n, t, (size_t[]){variable, other},
+                        (double *[]){p->answer + at, p->answer + 2 * count + at}, error);
         for (size_t i = 0; i < n; i++)
             p->answer[count + at + i] = (double)error[i];
     }

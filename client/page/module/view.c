@@ -108,7 +108,8 @@ EXPORT const char *page_choose_shade(struct page *p, size_t columns, int map, in
     json_put_integer(o, "criterion", s.criterion.kind);
     json_put_number(o, "level", s.criterion.level);
     put_colour(o, "stable", COLOUR_STABLE);
-    put_colour(o, "unstable", shade_unstable());
+    put_colour(o, "unstable", colour_of_unstable(false));
+    put_colour(o, "negative", colour_of_unstable(true));
     return page_print(p, o);
 }
 

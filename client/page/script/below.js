@@ -2,7 +2,7 @@ import { placeOn } from "./axis.js";
 import { drawFrame, drawName, fit, FONT, inks, marginOf } from "./frame.js";
 import { errorText, placeText } from "./numbers.js";
 
-/** What stands below the chart: z(t) at the point, or an output along the line. */
+/** Below the chart: the solution at the point, over time or as a phase portrait, or an output along the line. */
 export class Below {
   /** @param {HTMLCanvasElement} canvas @param {Solver} solver @param {Chart} chart */
   constructor(canvas, solver, chart) {
@@ -25,7 +25,7 @@ export class Below {
     else if (s.curve) this.drawCurve(pen, s, s.curve, box);
   }
 
-  /** @param {Pen} pen @param {State} s @param {Curve} curve @param {Box} box */
+  /** @param {Pen} pen @param {State} s @param {Curve & Projection} curve @param {Box} box */
   drawCurve(pen, s, curve, box) {
     const { solver } = this, v = s.view, worst = curve.error.reduce((x, y) => Math.max(x, y), 0);
     const [x, y] = s.facts.axes, q = placeText(solver, curve.q, v.q0, v.q1, s.log.q, box.w);
@@ -33,11 +33,20 @@ export class Below {
     const error = worst > 0 && isFinite(worst) ? `error below ${errorText(solver, worst).slice(2)}` : "error unknown";
     const where = `at ${x.name} = ${q}${y ? `, ${y.name} = ${a}` : ""}`;
     const unknown = curve.z.every(z => isNaN(z)) ? "no solution" : error;
-    this.drawHead(pen, box, `${s.facts.variable}(t)`, box.w > 400 ? `${where}    ${unknown}` : where, "t");
-    const times = { kind: 0, lo: Math.min(curve.from, curve.to), hi: Math.max(curve.from, curve.to) };
-    this.drawLine(pen, box, curve.to < curve.from ? curve.z.slice().reverse() : curve.z, times, scaleOf(curve.z));
+    const { variable, against, other } = curve, caption = box.w > 400 ? `${where}    ${unknown}` : where;
+    if (other) {
+      const portrait = { ...box, w: Math.min(box.w, 2 * box.h) };
+      this.drawHead(pen, portrait, variable, caption, against);
+      this.drawLine(pen, portrait, curve.z, extentOf(other), extentOf(curve.z), other);
+    } else {
+      const times = { kind: 0, lo: Math.min(curve.from, curve.to), hi: Math.max(curve.from, curve.to) };
+      const up = curve.tail < 1 ? extentOf(curve.z) : scaleOf(curve.z);
+      this.drawHead(pen, box, `${variable}(t)`, caption, "t");
+      this.drawLine(pen, box, curve.to < curve.from ? curve.z.slice().reverse() : curve.z, times, up);
+    }
     const [from, to] = [curve.from, curve.to].map(t => solver.label(t));
-    this.canvas.setAttribute("aria-label", `${s.facts.variable} over time ${where}, from ${from} to ${to}`);
+    const what = other ? `${variable} against ${against}` : `${variable} over time`;
+    this.canvas.setAttribute("aria-label", `${what} ${where}, from ${from} to ${to}`);
   }
 
   /** @param {Pen} pen @param {State} s @param {Scan} scan @param {Box} box */
@@ -87,7 +96,7 @@ export class Below {
     pen.beginPath();
     let on = false;
     values.forEach((v, i) => {
-      const x = box.x + box.w * (xs ? placeOn(across, xs[i]) : i / (values.length - 1)), is = isFinite(y(v));
+      const x = box.x + box.w * (xs ? placeOn(across, xs[i]) : i / (values.length - 1)), is = isFinite(x + y(v));
       if (on && is) pen.lineTo(x, y(v));
       else if (is) pen.moveTo(x, y(v));
       on = is;
@@ -95,6 +104,15 @@ export class Below {
     pen.stroke();
     pen.restore();
   }
+}
+
+/** A linear scale that just covers the values. Rounding errors of a constant are not magnified.
+ * @param {Float64Array} values @returns {Scale} */
+function extentOf(values) {
+  const known = values.filter(v => isFinite(v));
+  const [lo, hi] = known.length ? [Math.min(...known), Math.max(...known)] : [0, 0];
+  const pad = Math.max(0.06 * (hi - lo), 1e-6 * Math.abs(hi)) || 1;
+  return { kind: 0, lo: lo - pad, hi: hi + pad };
 }
 
 /** A scale on which all values are to be seen, and 0.

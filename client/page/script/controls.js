@@ -67,6 +67,10 @@ export function listen(page) {
     page.solve();
     page.askPoint();
   };
+  $("variable").onchange = $("against").onchange = $("tail").onchange = () => {
+    page.project({ variable: $("variable").value, against: $("against").value, tail: Number($("tail").value) });
+    page.askPoint();
+  };
   $("map").onchange = () => { s.map = Number($("map").value); page.solve(); };
   $("scale").onchange = () => { s.scale = Number($("scale").value); page.solve(); };
   $("copy-command").onclick = () => copyCommand(page.job(), page.text());

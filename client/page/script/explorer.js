@@ -22,6 +22,7 @@ function begin(job, facts) {
   return {
     job, facts, mode, fitted: true, home, view: { ...home }, log, output: 0, map: -1, scale: -1, point: { q, a },
     kept: false, picked: false, answer: null, curve: null, slope: null, scan: null, edges: null, frame: null,
+    projection: { variable: "", against: "t", tail: facts.sections[0] ? 0.05 : 1 }, // a section omits the transient
   };
 }
 
@@ -46,6 +47,7 @@ export class Explorer {
     this.askPoint = newest(() => this.answerPoint(), fail, () => this.clerk.restart());
     this.askEdges = newest(() => this.answerEdges(), fail);
     this.askScan = newest(() => this.answerScan(), fail);
+    this.project(this.state.projection);
   }
 
   // ---- solving
@@ -73,6 +75,20 @@ export class Explorer {
     s.point = { ...s.point, a: (s.home.a0 + s.home.a1) / 2 };
     s.fitted = true;
     this.trail.views = [];
+  }
+
+  /** Selects what is drawn of the solution, and updates the menus. An edit may have removed a variable.
+   * @param {Projection} wanted */
+  project(wanted) {
+    const { variables, variable: usual } = this.state.facts, { tail } = wanted;
+    const variable = variables.includes(wanted.variable) ? wanted.variable : variables[usual];
+    const others = ["t", ...variables.filter(name => name !== variable)];
+    const against = others.includes(wanted.against) ? wanted.against : "t";
+    this.state.projection = { variable, against, tail };
+    $("variable").replaceChildren(...variables.map(name => new Option(name, name, false, name === variable)));
+    $("against").replaceChildren(...others.map(name => new Option(name, name, false, name === against)));
+    $("tail").value = String(tail);
+    $("charts").classList.toggle("portrait", against !== "t");
   }
 
   /** Fits the vertical axis to a curve, unless the reader has moved the view. */
@@ -113,6 +129,7 @@ export class Explorer {
     this.equation.mark(null);
     this.state.job = job;
     this.state.edges = null;
+    this.project(this.state.projection);
     if (this.state.mode !== modeOf(job, this.state.facts, this.state.output)) this.select(this.state.output);
     this.state.view = confine(this.state, this.state.view);
     this.solve();
@@ -121,10 +138,10 @@ export class Explorer {
   }
 
   async answerPoint() {
-    const s = this.state, { point } = s;
+    const s = this.state;
     s.answer = await askOutputs(this.clerk, s);
     tellPoint(s, this.solver, this.chart.box);
-    s.curve = await askCurve(this.clerk, s.facts, point);
+    s.curve = await askCurve(this.clerk, s);
     this.draw();
   }
 

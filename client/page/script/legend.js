@@ -1,4 +1,5 @@
 import { FONT } from "./frame.js";
+import { CRITERION } from "./mode.js";
 import { sheet } from "./picture.js";
 
 /** The legend below the chart. */
@@ -20,7 +21,10 @@ export function stipple(pen) {
  * @param {State} s @param {Picture} picture @returns {LegendEntry[]} */
 export function legendOf(s, { shade, unreliable }) {
   if (!shade) return [];
-  const stability = [{ text: "stable", colour: shade.stable }, { text: "unstable", colour: shade.unstable }];
+  const unstable = shade.criterion === CRITERION.TRACE
+    ? [{ text: "unstable (−)", colour: shade.negative }, { text: "unstable (+)", colour: shade.unstable }]
+    : [{ text: "unstable", colour: shade.unstable }];
+  const stability = [{ text: "stable", colour: shade.stable }, ...unstable];
   return [
     ...shade.criterion ? stability : [],
     ...s.edges && s.edges.curves.length ? [{ text: "stability boundary" }] : [],

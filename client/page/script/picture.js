@@ -14,6 +14,9 @@ export function sheet(w, h) {
   return canvas;
 }
 
+/** @param {Wish} wish */
+const showsFloquet = ({ facts, output }) => facts.criteria[facts.outputs.indexOf(output)].kind > 0;
+
 /** The chart as pixels. All hands solve the newest wish, coarsely at first; while one moves, the picture that is there
  * stays to be drawn where it now belongs. */
 export class Picture {
@@ -108,7 +111,7 @@ export class Picture {
     await this.pass(wish, step, true);
     this.noteCoarse(start);
     while (step > 1) {
-      step = nextStep(step, whole());
+      step = nextStep(step, whole(), showsFloquet(wish));
       if (!await this.pass(wish, step, false)) return;
     }
     this.clock = { ...this.clock, fine: performance.now() - start, w: wish.w, h: wish.h };
@@ -121,7 +124,8 @@ export class Picture {
   async pass(wish, step, first) {
     const w = Math.max(2, Math.round(wish.w / step)), h = Math.max(2, Math.round(wish.h / step));
     const hands = this.hands.length, least = Math.max(Math.ceil(w * h / TILE), Math.ceil(w / TILE_COLUMNS));
-    const parts = Math.min(w, Math.max(least, hands * stripsOf(this.each, w * h / hands, first && step > 1)));
+    const strips = stripsOf(this.each, w * h / hands, first && step > 1, showsFloquet(wish));
+    const parts = Math.min(w, Math.max(least, hands * strips));
     const job = jobOfPicture(wish, w, h, parts);
     const canvas = this.nextSheet(step, w, h);
     const pen = /** @type {Pen} */ (canvas.getContext("2d"));

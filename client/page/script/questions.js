@@ -4,7 +4,7 @@ import { modeOf } from "./mode.js";
 
 /** What the clerk is asked: one solver beside the others, so that answers never wait for a picture. */
 
-const TIMES = 384, PERIODS = 12;
+const TIMES = 384, TIMES_MAX = 16 * TIMES, PERIODS = 12;
 const FADED = 300; // a curve that grows more than that hides how it began
 
 /** @param {Hand} clerk @param {Point} p @returns {Promise<Answer>} */
@@ -28,23 +28,41 @@ export async function askOutputs(clerk, { job, facts, mode, point }) {
   return answer;
 }
 
-/** z over the job's times; for a periodic drive over some periods, fewer where z grows much.
- * @param {Hand} clerk @param {Facts} facts @param {Point} p @returns {Promise<Curve>} */
-export async function askCurve(clerk, facts, p) {
-  if (facts.system && facts.to !== facts.from) {
-    const [first, last] = await clerk.call("span", p);
-    return clerk.call("curve", p, first, last, TIMES);
+/** The job's time span, and whether that stands for PERIODS periods because the job has no final time.
+ * @param {Hand} clerk @param {Facts} facts @param {Point} p @returns {Promise<[number, number, boolean]>} */
+async function askSpan(clerk, { system, from, to, period }, p) {
+  if (!system && period > 0) return [from, from + PERIODS * period, true];
+  if (!system && to > from) return [from, to, false];
+  const [first, last] = await clerk.call("span", p); // it may differ from point to point
+  return [first, last, to === from];
+}
+
+/** Whether straight lines between the samples follow the curve.
+ * @param {Float64Array | null} values */
+function isResolved(values) {
+  const BEND = 0.02; // the largest second difference, relative to the range of the values
+  if (!values) return true;
+  const range = Math.max(...values) - Math.min(...values);
+  return !values.some((v, i) => Math.abs(values[i - 1] - 2 * v + values[i + 1]) > BEND * range);
+}
+
+/** The solution over the job's times; for a periodic drive over some periods, fewer where it grows much.
+ * @param {Hand} clerk @param {State} s @returns {Promise<Curve & Projection>} */
+export async function askCurve(clerk, { facts, point, projection }) {
+  const { variable, against, tail } = projection, [from, last, isPeriodic] = await askSpan(clerk, facts, point);
+  const indices = [variable, against === "t" ? variable : against].map(name => facts.variables.indexOf(name));
+  /** @type {(to: number, count: number) => Promise<Curve>} */
+  const solve = (to, count) => clerk.call("curve", point, from + (1 - tail) * (to - from), to, count, ...indices);
+  let curve = await solve(last, TIMES);
+  if (isPeriodic && tail === 1) {
+    const size = curve.z.map(Math.abs), first = Math.ceil(TIMES / PERIODS);
+    const begin = Math.max(...size.slice(0, first)), large = size.findIndex(z => !(z <= FADED * begin));
+    if (large >= 0) curve = await solve(from + (last - from) / PERIODS * Math.max(2, Math.ceil(large / first)), TIMES);
   }
-  const { from, to } = facts, isFound = facts.period === 0 && to <= from; // it may differ from point to point
-  const period = isFound ? ((await clerk.call("span", p))[1] - from) / PERIODS : facts.period;
-  const end = period > 0 ? from + PERIODS * period : to;
-  /** @type {Curve} */
-  const curve = await clerk.call("curve", p, from, end, TIMES);
-  if (!(period > 0)) return curve;
-  const size = curve.z.map(Math.abs), first = Math.ceil(TIMES / PERIODS);
-  const begin = Math.max(...size.slice(0, first)), last = size.findIndex(z => !(z <= FADED * begin));
-  if (last < 0) return curve;
-  return clerk.call("curve", p, from, from + period * Math.max(2, Math.ceil(last / first)), TIMES);
+  // Without "equations", every part of a curve is integrated from the start, so more times would be slow.
+  while (facts.system && curve.z.length < TIMES_MAX && ![curve.z, curve.other].every(isResolved))
+    curve = await solve(curve.to, 4 * curve.z.length);
+  return { ...curve, ...projection };
 }
 
 /** The output of the chart where the line is in view.

@@ -146,10 +146,13 @@ export class Solver {
       this.doubles(this.need(this.x.page_section(this.page, q.length, at)), q.length * length)));
   }
 
-  /** @param {Point} p @param {number} from @param {number} to @param {number} count @returns {Curve} */
-  curve(p, from, to, count) {
-    const all = this.doubles(this.need(this.x.page_curve(this.page, p.q, p.a, from, to, count)), 2 * count);
-    return { ...p, from, to, z: all.slice(0, count), error: all.slice(count) };
+  /** @param {Point} p @param {number} from @param {number} to @param {number} count
+   * @param {number} variable @param {number} second the same index if only one variable is wanted
+   * @returns {Curve} */
+  curve(p, from, to, count, variable, second) {
+    const at = this.need(this.x.page_curve(this.page, p.q, p.a, from, to, count, variable, second));
+    const [z, error, other] = [0, 1, 2].map(k => this.doubles(at + 8 * k * count, count));
+    return { ...p, from, to, z, error, other: second === variable ? null : other };
   }
 
   /** The first and the last time of a curve.

@@ -59,8 +59,9 @@ interface Facts {
   sections: number[];
   /** Whether the job has "equations". */
   system: boolean;
-  /** The name of the variable that is drawn over time. */
-  variable: string;
+  variables: string[];
+  /** The index of the variable that is drawn at first. */
+  variable: number;
   /** Whether the equation is known to be linear. */
   linear: boolean;
   axes: Axis[];
@@ -90,6 +91,7 @@ interface Shade {
   /** CSS colours for the legend. */
   stable: string;
   unstable: string;
+  negative: string;
 }
 
 /** 0 linear, 1 logarithmic, 2 logarithmic on both sides of 0. */
@@ -123,11 +125,22 @@ interface Answer extends Point {
   failed: boolean;
 }
 
-/** z over time. */
+/** What is drawn of the solution at the point. */
+interface Projection {
+  variable: string;
+  /** The horizontal axis: "t", or a second variable for a phase portrait. */
+  against: string;
+  /** The final fraction of the time span that is drawn. */
+  tail: number;
+}
+
+/** A variable at equidistant times. */
 interface Curve extends Point {
   from: number;
   to: number;
   z: Float64Array;
+  /** The second variable of a phase portrait. */
+  other: Float64Array | null;
   error: Float64Array;
 }
 
@@ -203,7 +216,8 @@ interface State {
   /** Whether the reader has chosen a point. */
   picked: boolean;
   answer: Answer | null;
-  curve: Curve | null;
+  projection: Projection;
+  curve: (Curve & Projection) | null;
   /** Of the line a = slope q; null: none. */
   slope: number | null;
   scan: Scan | null;

@@ -107,6 +107,9 @@ def use_pyzmq(call: Callable[..., tuple[int, int, bytes]], /) -> None:
 def format_canonical(job: str, folder: str, /) -> str:
     """Check a job and return its canonical text, in which data files are replaced by tables."""
 
+def trace_decides(job: str, /) -> bool:
+    """Return whether the job is one undamped oscillator, which is stable where |trace| < 2."""
+
 def explain_infinite_errors(job: str, folder: str, outputs: int, /) -> str:
     """Name the possible causes for the outputs with these bits, or for the solution if 0.
 

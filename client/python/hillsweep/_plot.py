@@ -7,6 +7,7 @@ Colours, scales, boundaries and the typesetting of names come from the command's
 from __future__ import annotations
 
 import dataclasses
+import json
 import re
 from typing import TYPE_CHECKING, Any
 
@@ -204,10 +205,7 @@ def _get_expression(chart: Chart, name: str) -> str:
 
 
 def _may_be_damped(chart: Chart) -> bool:
-    z = chart.job.get("z", {})
-    texts = [z.get("ddz", ""), *chart.job.get("let", {}).values()]
-    has_velocity = any(re.search(r"\b(dz\b|z')", str(text)) for text in texts)
-    return has_velocity or str(z.get("damping", "0")) != "0"
+    return not _core.trace_decides(json.dumps(chart._complete_job()))
 
 
 def _is_logarithmic(chart: Chart, name: str, values: Array) -> bool:
@@ -367,8 +365,8 @@ class _Map:
         x, y, means = _take_means(self.x, self.y, self.orient(array), cells)
         return _find_edges(x, self.ax.get_xscale()), _find_edges(y, self.ax.get_yscale()), means.T
 
-    def add_entry(self, kind: str, count: int | None = None) -> None:
-        label = kind if count is None else f"{kind}: {count:,}"
+    def add_entry(self, kind: str, count: int | None = None, label: str = "") -> None:
+        label = label or (kind if count is None else f"{kind}: {count:,}")
         if count != 0:
             self.handles.append(Patch(facecolor=LEGEND[kind], edgecolor="0.4", lw=0.6, label=label))
 
@@ -403,6 +401,10 @@ class _Map:
         self.criterion = shade.criterion if shade else None
         if self.criterion:
             self.add_entry("stable")
+        if self.criterion == "trace":
+            self.add_entry("negative", label="unstable (\N{MINUS SIGN})")
+            self.add_entry("unstable", label="unstable (+)")
+        elif self.criterion:
             self.add_entry("unstable")
         if self.criterion == "flag":
             self.add_entry("undecided", int((values == 0).sum()))

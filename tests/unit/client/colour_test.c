@@ -50,17 +50,15 @@ static void sequential_maps_rise_evenly(void **state)
     }
 }
 
-static void the_diverging_map_keeps_the_sign_in_grey(void **state)
+static void the_diverging_map_has_a_light_centre(void **state)
 {
     (void)state;
     struct rgb neutral = colour_at(COLOUR_BLUES_REDS, 0.5);
-    assert_true(neutral.r == neutral.g && neutral.g == neutral.b);
-    double first = light_at(COLOUR_BLUES_REDS, 0), all = first - light_at(COLOUR_BLUES_REDS, 1);
-    assert_true(all > 60);
-    for (int i = 1; i <= 32; i++) {
+    assert_true(neutral.r == neutral.g && neutral.g == neutral.b && neutral.r > 240);
+    for (int i = 0; i < 16; i++) {
         double light = light_at(COLOUR_BLUES_REDS, i / 32.0);
-        assert_true(light < light_at(COLOUR_BLUES_REDS, (i - 1) / 32.0));
-        assert_true(fabs(light - (first - all * i / 32)) < 5);
+        assert_true(light + 3 < light_at(COLOUR_BLUES_REDS, (i + 1) / 32.0));
+        assert_true(fabs(light - light_at(COLOUR_BLUES_REDS, 1 - i / 32.0)) < 5);
     }
 }
 
@@ -125,7 +123,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sequential_maps_rise_evenly),
-        cmocka_unit_test(the_diverging_map_keeps_the_sign_in_grey),
+        cmocka_unit_test(the_diverging_map_has_a_light_centre),
         cmocka_unit_test(both_signs_differ_for_every_vision),
         cmocka_unit_test(ends_and_what_is_no_number),
         cmocka_unit_test(names),

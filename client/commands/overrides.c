@@ -1,0 +1,144 @@
+/* See overrides.h. The job's JSON text is edited and parsed again, so that the new values pass the
+ * same checks as those in a file. */
+#include "client/commands/overrides.h"
+
+#include "client/terminal/text.h"
+#include "common/message/message.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Splits the text into an owned array of numbers and expressions. Returns NULL if one is empty. */
+static cJSON *split_values(const char *text, const char *separator)
+{
+    cJSON *values = cJSON_CreateArray();
+    for (size_t length; (length = strcspn(text, separator)) > 0; text += length + 1) {
+        char *item = mem_strndup(text, length);
+        double number;
+        if (real_parse(item, length, &number))
+            message_add_number(values, number);
+        else
+            message_add_string(values, item);
+        free(item);
+        if (text[length] == '\0')
+            return values;
+    }
+    cJSON_Delete(values);
+    return NULL;
+}
+
+/* Returns the owned range or list that replaces an axis, or NULL if the text is malformed. */
+static cJSON *parse_values(const char *text, const cJSON *old_axis)
+{
+    if (strchr(text, ':') == NULL)
+        return split_values(text, ",");
+    cJSON *parts = split_values(text, ":"), *range = NULL;
+    if (cJSON_GetArraySize(parts) == 3) {
+        range = cJSON_CreateObject();
+        message_put(range, "from", cJSON_DetachItemFromArray(parts, 0));
+        message_put(range, "to", cJSON_DetachItemFromArray(parts, 0));
+        message_put(range, "count", cJSON_DetachItemFromArray(parts, 0));
+        message_put_string(range, "scale", message_get_string(old_axis, "scale", "linear"));
+    }
+    cJSON_Delete(parts);
+    return range;
+}
+
+static int refuse_name(const struct job *job, const char *name, struct err *err)
+{
+    struct buf names = {0};
+    for (size_t i = 0; i < job->axis_count; i++)
+        buf_printf(&names, ", %s", job->axis[i].name);
+    for (size_t i = 0; i < job->names.count; i++)
+        buf_printf(&names, ", %s", job->names.list[i].name);
+    err_set(err, ERR_USAGE, "the job has no parameter \"%.40s\"", name);
+    err_hint(err, "the names in \"grid\" and \"let\" are: %.200s",
+             names.len > 0 ? buf_text(&names) + 2 : "none");
+    buf_fini(&names);
+    return -1;
+}
+
+static int set_parameter(cJSON *root, const struct job *job, const char *name, const char *text,
+                         struct err *err)
+{
+    cJSON *grid = message_get(root, "grid"), *let = message_get(root, "let");
+    const cJSON *axis = message_get(grid, name);
+    if (axis == NULL && message_get(let, name) == NULL)
+        return refuse_name(job, name, err);
+    cJSON *values = parse_values(text, axis);
+    if (values == NULL) {
+        err_set(err, ERR_USAGE, "\"%.60s\" is not a valid range, list or value for %s", text, name);
+        return err_hint(err, "write FROM:TO:COUNT as in %s=0:5:50, a list as in %s=1,2,4, or %s=1",
+                        name, name, name);
+    }
+    if (axis != NULL) {
+        cJSON_ReplaceItemInObjectCaseSensitive(grid, name, values);
+    } else if (cJSON_GetArraySize(values) == 1) {
+        cJSON_ReplaceItemInObjectCaseSensitive(let, name, cJSON_DetachItemFromArray(values, 0));
+        cJSON_Delete(values);
+    } else {
+        cJSON_DeleteItemFromObjectCaseSensitive(let, name);
+        message_put(grid != NULL ? grid : message_put_object(root, "grid"), name, values);
+    }
+    return 0;
+}
+
+static int check_arguments(const struct args *args, struct err *err)
+{
+    for (size_t i = 1; i < args->word_count; i++) {
+        const char *word = args->words[i];
+        size_t length = strcspn(word, "=");
+        if (word[length] == '\0') {
+            err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", word);
+            return err_hint(err, "only options and parameters such as q=0:5:50 may follow the job");
+        }
+        for (size_t k = 1; k < i; k++)
+            if (strncmp(args->words[k], word, length + 1) == 0)
+                return err_set(err, ERR_USAGE, "the parameter %.*s is given twice", (int)length,
+                               word);
+    }
+    return 0;
+}
+
+static int edit_text(const struct args *args, struct job_file *file, struct err *err)
+{
+    static const struct json_limits limits = {JOB_DATA_MAX + JOB_JSON_MAX,
+                                              JOB_JSON_VALUES_MAX + JOB_LISTED_MAX, JOB_LISTED_MAX};
+    const char *text = strchr(buf_text(&file->text), '{'); /* skips a byte order mark */
+    cJSON *root;
+    if (message_parse(text, strlen(text), &limits, &root, err) != 0)
+        return -1;
+    cJSON_DeleteItemFromObjectCaseSensitive(root, "tiles"); /* they may not fit the new grid */
+    int rc = 0;
+    for (size_t i = 1; i < args->word_count && rc == 0; i++) {
+        size_t length = strcspn(args->words[i], "=");
+        char *name = mem_strndup(args->words[i], length);
+        rc = set_parameter(root, file->job, name, args->words[i] + length + 1, err);
+        free(name);
+    }
+    buf_clear(&file->text);
+    message_print(root, &file->text);
+    return rc;
+}
+
+int overrides_load_job(const struct args *args, struct job_file *out, struct err *err)
+{
+    const char *path = args->words[0];
+    if (check_arguments(args, err) != 0 || job_file_load(path, out, err) != 0)
+        return -1;
+    if (args->word_count == 1 ||
+        (edit_text(args, out, err) == 0 && job_file_parse(out, path, err) == 0))
+        return 0;
+    err->line = err->column = 0; /* the user does not see the edited text */
+    job_file_fini(out);
+    return -1;
+}
+
+const char *overrides_format(const struct args *args, char out[SHELL_WORD_MAX])
+{
+    for (size_t i = 0, length = 0; i < args->word_count && length < SHELL_WORD_MAX; i++)
+        length += (size_t)snprintf(out + length, SHELL_WORD_MAX - length, "%s%s", i > 0 ? " " : "",
+                                   SHELL_WORD(args->words[i]));
+    return out;
+}

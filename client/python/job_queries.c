@@ -1,0 +1,79 @@
+/* See core.h: properties of a job that warnings and figures need. */
+#include "client/python/core.h"
+
+#include "client/library/entry.h"
+#include "client/plot/criterion.h"
+#include "common/base/buf.h"
+#include "common/job/infinite_error.h"
+
+struct query {
+    const char *job, *folder;
+    Py_ssize_t length;
+    unsigned long long outputs;
+    void (*answer)(struct query *q, const struct job *job);
+    struct arena arena; /* holds the text */
+    struct buf text;
+    bool trace_decides;
+};
+
+static int parse_and_answer(void *arg, struct err *err)
+{
+    struct query *q = arg;
+    struct job *job;
+    if (job_parse_plan(q->job, (size_t)q->length, q->folder, &job, err) != 0)
+        return -1;
+    q->answer(q, job);
+    job_destroy(job);
+    return 0;
+}
+
+/* Returns whether the query was answered. An exception such as KeyboardInterrupt may be set. */
+static bool run_query(struct query *q)
+{
+    struct entry entry;
+    struct err err = {0};
+    PyThreadState *state = PyEval_SaveThread();
+    entry_begin(&entry, NULL, NULL);
+    int rc = arena_run(&q->arena, parse_and_answer, q, &err);
+    entry_end(&entry);
+    PyEval_RestoreThread(state);
+    return rc == 0;
+}
+
+static void answer_infinite_errors(struct query *q, const struct job *job)
+{
+    infinite_error_explain(job, q->outputs, &q->text);
+}
+
+static PyObject *explain_infinite_errors(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer = answer_infinite_errors};
+    if (!PyArg_ParseTuple(args, "s#sK", &q.job, &q.length, &q.folder, &q.outputs))
+        return NULL;
+    const char *causes = run_query(&q) ? buf_text(&q.text) : "";
+    PyObject *text = PyErr_Occurred() == NULL ? PyUnicode_FromString(causes) : NULL;
+    arena_fini(&q.arena);
+    return text;
+}
+
+static void answer_trace(struct query *q, const struct job *job)
+{
+    q->trace_decides = criterion_trace_decides(job);
+}
+
+static PyObject *trace_decides(PyObject *Py_UNUSED(module), PyObject *args)
+{
+    struct query q = {.answer = answer_trace, .folder = "."};
+    if (!PyArg_ParseTuple(args, "s#", &q.job, &q.length))
+        return NULL;
+    bool decides = run_query(&q) && q.trace_decides;
+    arena_fini(&q.arena);
+    return PyErr_Occurred() == NULL ? PyBool_FromLong(decides) : NULL;
+}
+
+/* _core.pyi documents them. */
+PyMethodDef job_query_methods[] = {
+    {"explain_infinite_errors", explain_infinite_errors, METH_VARARGS, NULL},
+    {"trace_decides", trace_decides, METH_VARARGS, NULL},
+    {NULL, NULL, 0, NULL},
+};

@@ -1,0 +1,77 @@
+/* See folder_status.h. */
+#include "client/results/folder_status.h"
+
+#include "client/results/points.h"
+#include "common/executor/failure.h"
+#include "common/message/job_shape.h"
+#include "common/message/message.h"
+
+#include <stdio.h>
+
+/* Counts the solved and the failed points, and explains the first failure. */
+static int count_points(struct source *source, struct job_status *status, struct err *err)
+{
+    struct points points = {.source = source};
+    struct buf batch = {0};
+    int rc = points_open(&points, NULL, err);
+    for (uint64_t first = 0; first < status->points_total && rc == 0; first += POINTS_BATCH) {
+        uint64_t left = status->points_total - first;
+        rc = points_status(&points, first, left < POINTS_BATCH ? left : POINTS_BATCH, &batch, err);
+        for (size_t i = 0; i < batch.len; i++) {
+            status->points_done += batch.data[i] != POINT_OPEN;
+            if (batch.data[i] == POINT_FAILED && status->points_failed++ == 0)
+                failure_explain(source->job, first + i, status->first_failure,
+                                sizeof status->first_failure);
+        }
+    }
+    buf_fini(&batch);
+    return rc;
+}
+
+static void format_status(const struct job_status *status, const struct source *source,
+                          struct buf *json)
+{
+    cJSON *out = cJSON_CreateObject();
+    message_put_integer(out, "id", status->id);
+    message_put_string(out, "name", status->name);
+    message_put_string(out, "state", job_state_name(status->state));
+    message_put_integer(out, "points_total", (int64_t)status->points_total);
+    message_put_integer(out, "points_done", (int64_t)status->points_done);
+    message_put_integer(out, "points_failed", (int64_t)status->points_failed);
+    if (*status->first_failure != '\0')
+        message_put_string(out, "first_failure", status->first_failure);
+    message_put_integer(out, "rows_done", (int64_t)status->rows_done);
+    message_put_number(out, "rate", 0);
+    message_put_null(out, "eta_s");
+    message_put_integer(out, "workers", status->workers);
+    message_put_string(out, "reason", status->reason);
+    message_put_string(out, "folder", source->folder);
+    job_shape_put(out, source->job);
+    message_print(out, json);
+}
+
+int folder_status_read(const char *folder, struct job_status *out, struct buf *json,
+                       struct err *err)
+{
+    struct source source;
+    if (source_open_folder(folder, &source, err) != 0)
+        return -1;
+    *out = (struct job_status){.id = 1,
+                               .state = source.view.state,
+                               .points_total = source.view.points_total,
+                               .rows_done = source.rows_done,
+                               .eta_s = -1,
+                               .workers = source.view.state == JOB_RUNNING};
+    snprintf(out->name, sizeof out->name, "%s", source.job->name);
+    snprintf(out->folder, sizeof out->folder, "%s", folder);
+    if (out->state == JOB_FAILED) {
+        out->state = JOB_PAUSED;
+        snprintf(out->reason, sizeof out->reason,
+                 "the run has stopped; repeat the command `hillsweep run` to resume it");
+    }
+    int rc = count_points(&source, out, err);
+    if (rc == 0 && json != NULL)
+        format_status(out, &source, json);
+    source_close(&source);
+    return rc;
+}
