@@ -51,7 +51,7 @@ add_custom_target(packed ALL DEPENDS ${PACKED} ${page}.gz)
 
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/examples
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hillsweep COMPONENT hillsweep
-        FILES_MATCHING PATTERN "*.json" PATTERN "*.txt" PATTERN "*.md" PATTERN "*.png")
+        FILES_MATCHING PATTERN "*.json" PATTERN "*.txt" PATTERN "*.csv" PATTERN "*.md" PATTERN "*.png")
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/client/docs
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/hillsweep COMPONENT hillsweep)
 install(FILES ${CMAKE_SOURCE_DIR}/client/schema.json

@@ -17,8 +17,11 @@ from house import BIN, HANGS_S, ROOT, House, driven, program, said_by, until
 # A program, the command of hillsweep, and what follows.
 COMMAND = re.compile(r"(?<![\w/.-])(?<!-[unt] )(hillsweep(?:-broker|-worker)?)(?: ([a-z]+))?((?: [^\n&|;#]*)?)(?![\w.:/-])")
 
-# The README's SciPy loop and its replacement compute the same array.
-AGREEMENT = "np.testing.assert_allclose(values, F, rtol=1e-4, atol=1e-4)"
+# The README's replacement of odeint agrees with SciPy's.
+AGREEMENT = """
+import scipy.integrate
+expected = scipy.integrate.odeint(fun, [1, 0], [0, 10], args=(7, 4))
+np.testing.assert_allclose(y[-1, -1], expected, atol=1e-5)"""
 
 # Reference chapters whose later blocks are fragments, or need a broker or a compiler. test_jobs, package_test and
 # library_test run them.
@@ -49,18 +52,18 @@ def anchors(text):
 
 
 class Pages(House):
-    """Examples run in one folder, in which those of client/examples lie, too. Their addresses become the
+    """Examples run in one folder, in which the gallery's jobs lie, too. Their addresses become the
     test's own, and solving does not stand back for other tests."""
 
     def test_examples(self):
         """Every block of the README and the manual, and the first block of each other page."""
-        for path in glob.glob(ROOT + "/client/examples/*.*"):
+        for path in [ROOT + "/client/examples/two_stage.json", *glob.glob(ROOT + "/client/examples/oscillators/*.*")]:
             shutil.copy(path, self.folder)
         os.symlink(ROOT + "/client", self.path("client"))
         with open(self.path("scope.csv"), "w") as f:
             f.write("Time,CH1,CH2\n" + "".join(f"{t},1,{t % 3}.5\n" for t in range(13)))
         texts, env = pages(), self.env
-        self.client("run", "driven.json", "--full", broker=False)  # reference pages begin with its results
+        self.client("run", "two_stage.json", "--full", broker=False)  # reference pages begin with its results
         for page in sorted(texts):
             self.env = dict(env)
             whole = page == "README.md" or page.startswith("client/docs/") and page not in FRAGMENTARY

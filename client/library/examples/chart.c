@@ -7,7 +7,8 @@
 #include <string.h>
 
 static const char job[] =
-    "{\"w\": {\"is\": \"cos(2*t)\", \"t\": [0, 10]}, \"z\": {\"start\": [1, 0], \"t\": [0, 10]},"
+    "{\"equations\": \"z'' + (a + q*cos(2*t))*z = 0\","
+    " \"start\": {\"z\": 1, \"z'\": 0}, \"t\": 10,"
     " \"grid\": {\"q\": {\"from\": 0, \"to\": 4, \"count\": 400},"
     "            \"a\": {\"from\": -2, \"to\": 7, \"count\": 300}},"
     " \"output\": {\"F\": \"1 + z(10)\"}}";

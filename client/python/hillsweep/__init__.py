@@ -1,10 +1,14 @@
-"""Solves Hill's equation, z'' + [a + q w(t)] z = 0, or any other equation z'' = f, over grids of
-parameters, with an error bound or estimate for every number.
+"""Solves systems of ordinary differential equations over grids of parameters, with an error bound
+or estimate for every number.
+
+`solve` sweeps a grid, and `plan` prepares equations for fits and scattered points. `odeint` and
+`solve_ivp` replace SciPy's functions, and sweep each argument that is wrapped in `axis`. `connect`
+submits jobs to other machines, and `load` reads stored results.
 
 >>> import numpy as np
 >>> import hillsweep as hs
->>> chart = hs.solve(w="cos(2*t)", q=np.linspace(0, 4, 50), a=np.linspace(-2, 7, 60), t=10,
-...                  output={"F": "1 + z(10)"})
+>>> chart = hs.solve("x'' + (a + q*cos(2*t))*x = 0", start={"x": 1, "x'": 0}, t=10,
+...                  q=np.linspace(0, 4, 50), a=np.linspace(-2, 7, 60), output={"F": "x(10)"})
 >>> chart["F"].shape
 (50, 60)
 >>> bool(chart.error["F"].max() < 1e-6)

@@ -78,7 +78,7 @@ def boundaries(job: JobLike = None, /, *args: object, **keywords: Any) -> Bounda
     values of the other axis.
 
     >>> import hillsweep as hs
-    >>> curves = hs.boundaries(ddz="-(a - 2*q*cos(2*t))*z", q=[0.5, 1, 1.5], a=[-2, 3])
+    >>> curves = hs.boundaries("z'' + (a - 2*q*cos(2*t))*z = 0", q=[0.5, 1, 1.5], a=[-2, 3])
     >>> curves
     <Boundaries a(q): a_0, b_1, a_1>
     >>> curves["a_1"].round(6)

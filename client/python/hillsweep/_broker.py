@@ -461,7 +461,7 @@ def connect(endpoint: str | None = None, keys: str | os.PathLike[str] | None = N
     ::
 
         with hs.connect("tcp://broker:7117", keys="me.key") as broker:
-            jobs = [broker.submit("driven.json", tolerance=t) for t in (1e-6, 1e-9)]
+            jobs = [broker.submit("job.json", tolerance=t) for t in (1e-6, 1e-9)]
             for job in concurrent.futures.as_completed(jobs):
                 print(job.id, job.result()["F"].max())
     """

@@ -217,7 +217,8 @@ class Chart(Points):
 
         >>> import tempfile
         >>> import hillsweep as hs
-        >>> chart = hs.solve(w="cos(2*t)", q=[0, 1], a=[2, 3], t=10, output={"F": "z(10)"})
+        >>> chart = hs.solve("z'' + (a + q*cos(2*t))*z = 0", start={"z": 1, "z'": 0}, t=10,
+        ...                  q=[0, 1], a=[2, 3], output={"F": "z(10)"})
         >>> with tempfile.TemporaryDirectory() as folder:
         ...     chart.save(folder + "/driven")
         ...     bool((hs.load(folder + "/driven")["F"] == chart["F"]).all())
@@ -249,11 +250,10 @@ def solve(
     progress : callable or True, optional
         Called periodically with the numbers of finished points and of all points. True prints them.
     **keywords
-        Keys of the job (``equations``, ``start``, ``t``, ``output``, ``tolerance``, ...), of its
-        ``z`` (``ddz``, ...) and of its ``w`` (``period``, ``interpolation``, ...). ``w``, and each
-        entry of ``data``, is a pair of arrays (t, w), a file path, or a function of t; ``w`` may
-        also be a formula. A feature of a function that is narrower than 1/20,000 of the time span
-        can be missed unless ``breaks`` lists its edges.
+        Keys of the job (``equations``, ``start``, ``t``, ``output``, ``tolerance``, ...). A
+        function in the equations, such as ``W`` for ``W(t)``, is a pair of arrays (t, values), a
+        file path, or a function of t. A feature of a function that is narrower than 1/20,000 of
+        the time span can be missed unless ``breaks`` lists its edges.
         Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
         expression a constant.
 
@@ -261,15 +261,15 @@ def solve(
     --------
     >>> import numpy as np
     >>> import hillsweep as hs
-    >>> chart = hs.solve(ddz="-c*dz - k*z", start=[1, 0], t=50, output={"x": "z(50)"},
-    ...                  k=np.linspace(1, 4, 7), c=0.1)
+    >>> chart = hs.solve("z'' + c*z' + k*z = 0", start={"z": 1, "z'": 0}, t=50,
+    ...                  output={"x": "z(50)"}, k=np.linspace(1, 4, 7), c=0.1)
     >>> chart
     <Chart: x over k = 1 .. 4 (7)>
     >>> def spring(y, t, k):
     ...     return [y[1], -k * y[0]]
     >>> hs.solve(spring, start={"x": 1, "v": 0}, t=np.pi, k=[1, 4], output="x(pi)")["F"].round(6)
     array([-1.,  1.])
-    >>> hs.solve(w="cos(2*t)", q=1, a=2, t=10, output={"F": "z(10"})
+    >>> hs.solve("z' = -z", start={"z": 1}, t=10, output={"F": "z(10"})
     Traceback (most recent call last):
         ...
     hillsweep.JobError: output.F: this "(" is never closed
@@ -308,7 +308,7 @@ def solve(
 def load(path: str | os.PathLike[str]) -> Chart:
     """Read a chart from a folder of `hillsweep run`, or from a NetCDF file of `results`.
 
-    ``driven.json`` means the results that `run` stored beside that file. The arrays of a folder are
+    ``job.json`` means the results that `run` stored beside that file. The arrays of a folder are
     memory-mapped.
 
     >>> import tempfile

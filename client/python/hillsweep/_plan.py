@@ -248,7 +248,8 @@ class Plan:
         """Solve at any parameters: numbers, or arrays that broadcast like those of numpy.
 
         >>> import hillsweep as hs
-        >>> swing = hs.plan(ddz="-c*dz - k*z", start=[1, 0], t=50, output={"x": "z(50)"})
+        >>> swing = hs.plan("z'' + c*z' + k*z = 0", start={"z": 1, "z'": 0}, t=50,
+        ...                 output={"x": "z(50)"})
         >>> round(swing(c=0.1, k=4)["x"], 6)
         0.068356
         >>> swing(c=[[0.1], [0.2]], k=[1, 2, 4])["x"].shape
@@ -285,8 +286,8 @@ class Plan:
 
         >>> import numpy as np
         >>> import hillsweep as hs
-        >>> swing = hs.plan(ddz="-k*z", start=[1, 0], t=np.linspace(0, 3, 4), output="z(3)")
-        >>> swing.curve(k=1).z.round(6)
+        >>> swing = hs.plan("z'' + k*z = 0", start={"z": 1, "z'": 0}, t=np.linspace(0, 3, 4))
+        >>> swing.curve(k=1)["z"].round(6)
         array([ 1.      ,  0.540302, -0.416147, -0.989992])
         """
         wrt = None if "wrt" in self.parameters else parameters.pop("wrt", None)
@@ -323,11 +324,11 @@ def plan(job: JobLike = None, /, *args: object, **keywords: Any) -> Plan:
     """Prepare a job, to be solved at any parameters.
 
     Takes the same keywords as `solve`. The plan's parameters are the names in the equation that
-    have no value, and the axes of the job; those of Hill's equation are q and a. The default
-    output is z, or every variable of the equations, at all times.
+    have no value, and the axes of the job. The default output is every variable at all times.
 
     >>> import hillsweep as hs
-    >>> mathieu = hs.plan(w="cos(2*t)", t=10, output={"F": "1 + z(10)"})
+    >>> mathieu = hs.plan("z'' + (a + q*cos(2*t))*z = 0", start={"z": 1, "z'": 0}, t=10,
+    ...                   output={"F": "1 + z(10)"})
     >>> round(mathieu(q=1.2, a=3.0)["F"], 6)
     1.083523
     """

@@ -1,0 +1,41 @@
+"""The gallery: its jobs agree with their counterparts in the y/w/z form, and all are shown."""
+
+import json
+import tempfile
+import unittest
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+
+EXAMPLES = Path(__file__).parents[2] / "client/examples"
+
+
+class Gallery(unittest.TestCase):
+    def test_both_forms_agree(self):
+        pairs = {job: EXAMPLES / job.name for job in EXAMPLES.glob("oscillators/*.json")}
+        pairs[EXAMPLES / "two_stage.json"] = EXAMPLES / "driven.json"
+        for job, counterpart in pairs.items():
+            axes = json.loads(job.read_text())["grid"].items()
+            grid = {name: np.linspace(x["from"], x["to"], 6)[1:-1] for name, x in axes}
+            chart, expected = hs.solve(job, grid=grid), hs.solve(counterpart, grid=grid)
+            # measured.csv is a part of measured.txt, so the splines differ at its ends.
+            tolerance = 1e-3 if job.stem == "measured" else 1e-6
+            for name in chart:
+                with self.subTest(job.name, output=name):
+                    np.testing.assert_allclose(chart[name], expected[name], tolerance, tolerance)
+
+    def test_every_job_is_shown(self):
+        page = (EXAMPLES / "README.md").read_text()
+        for job in [*EXAMPLES.glob("oscillators/*.json"), *EXAMPLES.glob("systems/*.json")]:
+            self.assertIn(f"({job.parent.name}/{job.stem}.png)", page)
+
+    def test_a_single_output_in_a_file_survives_saving(self):
+        job = {"equations": "x' = k", "start": {"x": 0}, "t": 2, "grid": {"k": [1, 2]}}
+        with tempfile.TemporaryDirectory() as folder:
+            hs.solve(json.dumps(job | {"output": "x(2)"})).save(Path(folder) / "out")
+            np.testing.assert_allclose(np.array(hs.load(Path(folder) / "out")["F"]), [2, 4])
+
+
+if __name__ == "__main__":
+    unittest.main()
