@@ -5,9 +5,11 @@ import contextlib
 import io
 import math
 import sys
+import tempfile
 import types
 import unittest
 import warnings
+from pathlib import Path
 from unittest import mock
 
 import hillsweep as hs
@@ -119,6 +121,12 @@ class Faithfulness(unittest.TestCase):
         with warnings.catch_warnings(action="error"):
             assert_allclose(hs.odeint(f, [1, 0], T, (np.zeros(2),))[:, 0], np.cos(T), atol=1e-7)
 
+    def test_rounding_is_no_difference(self):
+        def f(y, t):
+            return [1e16 * (t < 1), math.sin(math.fsum([y[0], 1, 1, 1])) if t > 2 else 0]
+
+        assert_allclose(hs.odeint(f, [0, 0], T, fallback=False)[-1, 0], 1e16)
+
     def test_an_exception_at_the_initial_state_is_raised(self):
         with self.assertRaises(ZeroDivisionError):
             hs.odeint(lambda y, t: 1 / t, 0, T)
@@ -138,19 +146,32 @@ class Fallback(unittest.TestCase):
     def test_side_effects_are_those_of_scipy(self):
         def run(module):
             times, queue, file = [], collections.deque(), io.StringIO()
+            log = collections.defaultdict(list)
             chance = np.random.default_rng(0)
             for effect in (
                 lambda t: times.append(t),
+                lambda t: log["t"].append(t),
                 lambda t: queue.append(t),
                 lambda t: file.write(f"{t}"),
                 lambda t: print(t, file=file),
                 lambda t: chance.random(),
             ):
                 module.solve_ivp(lambda t, y, g: (g(t), -y)[1], (0, 1), [1], args=(effect,))
-            return times, queue, file.getvalue(), chance.random()
+            return times, log, queue, file.getvalue(), chance.random()
 
         with recording_warnings():
             self.assertEqual(run(hs), run(integrate))
+
+    def test_a_file_that_the_function_opens_gets_only_numbers(self):
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "times.txt")
+
+        def f(t, y):
+            with open(path, "a") as file:
+                file.write(f"{t}\n")
+            return -y
+
+        with self.assertWarnsRegex(hs.FallbackWarning, "calling open"):
+            self.assertEqual(hs.solve_ivp(f, (0, 1), [1]).nfev, np.loadtxt(path).size)
 
     def test_options_reach_scipy(self):
         call = lambda t, y, k: np.roll(y, 1) - k * y, (0, 4), np.arange(300), "RK23", T, True

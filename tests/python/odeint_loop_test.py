@@ -58,6 +58,7 @@ class Loops(unittest.TestCase):
             "attribute": (lambda k: types.SimpleNamespace(k=k), lambda x: x.k),
             "array": (lambda k: np.full((9, 9), k), lambda x: x[2, 3]),
             "list": (lambda k: {"k": [0, k]}, lambda x: x["k"][1]),
+            "item": (lambda k: collections.OrderedDict(k=k), lambda x: x["k"]),
             "integer": (lambda k: int(k * 1e12), lambda n: n / 1e12),
             "condition": (lambda k: (k if k < 2 else -k,), lambda x: x[0] if x[0] > 0 else -x[0]),
         }.items():

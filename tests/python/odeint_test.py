@@ -421,9 +421,10 @@ class SolveIvp(unittest.TestCase):
             assert_allclose([result.t[-1], result.y[0, -1]], [end, 1])
 
     def test_an_overflow_has_a_message(self):
-        result = hs.solve_ivp(lambda t, y: y, (0, 1000), [1])
-        self.assertEqual(result.status, -1)
-        self.assertIn("too large", result.message)
+        for events in None, lambda t, y: y[0] - 2:
+            result = hs.solve_ivp(lambda t, y: y, (0, 1000), [1], events=events)
+            self.assertEqual(result.status, -1)
+            self.assertIn("too large", result.message)
 
     def test_an_infinite_span_needs_a_terminal_event(self):
         with self.assertRaisesRegex(hs.JobError, "needs a terminal event"):
@@ -562,6 +563,10 @@ class EdgeCases(unittest.TestCase):
         self.assertFalse(hs.solve_ivp(decaying, (0, 1), [7], t_eval=[]).t)
         self.assertEqual(hs.odeint(oscillator, [1, 2], []).shape, (0, 2))
         self.assertEqual(len(hs.solve_ivp(decaying, (0, 1), []).y), 0)
+
+    def test_infinite_options(self):
+        y = hs.odeint(oscillator, [1, 0], T, atol=[0, np.inf], tcrit=[np.inf], fallback=False)
+        assert_allclose(y[:, 0], np.cos(T), atol=1e-7)
 
     def test_a_small_max_step(self):
         result = hs.solve_ivp(decaying, (0, 90), [1], max_step=1e-3, fallback=False)

@@ -2,7 +2,8 @@
 
 | module | purpose |
 | --- | --- |
-| interface | odeint and solve_ivp |
+| interface, options | odeint and solve_ivp; their times and tolerances |
+| driver | runs the steps below for one call |
 | arguments | axis; which arguments become parameters of the job |
 | call | one call, and how its functions are invoked |
 | cache, model | traces that later calls reuse; their equations and plans |

@@ -20,7 +20,13 @@ from hillsweep._ivp.arguments import Lift, lift
 from hillsweep._ivp.call import Call, Form
 from hillsweep._ivp.model import Model, find_pattern
 from hillsweep._trace import tracer
-from hillsweep._trace.errors import TraceError, explain_exception
+from hillsweep._trace.errors import (
+    USE_OPERATORS,
+    TraceError,
+    explain_exception,
+    find_definition,
+    trace_error,
+)
 from hillsweep._trace.guards import Guards, Path
 from hillsweep._trace.sampling import Span
 
@@ -110,7 +116,7 @@ def _make_model(
         return earlier, constants
     tracer.compare(system, trace)
     model = Model(trace, arguments, pattern, varying or [])
-    model.checks = earlier.checks if earlier else 0
+    model.checks = earlier.checks if earlier and varying else 0
     return model, constants
 
 
@@ -119,8 +125,11 @@ def _make_entry(call: Call, level: Lift, guards: Guards, earlier: Entry | None) 
     try:
         trace = tracer.record(system, guards)
         model, constants = _make_model(system, trace, earlier.model if earlier else None)
-    except (JobError, MemoryError):
+    except (TraceError, MemoryError):
         raise
+    except JobError as error:  # an invalid result, possibly on a path that is never taken
+        system.call_at_start([])
+        raise trace_error(error.text, USE_OPERATORS, find_definition(call.functions[0])) from None
     except Exception as error:  # the function uses an object that cannot be inspected
         raise explain_exception(error) from error
     span = system.span if trace.depends_on_span else None
@@ -151,7 +160,7 @@ def _trace(call: Call, guards: Guards) -> Entry:
     if earlier is None:
         call.check_functions()
     for attempt in _list_attempts(call, earlier, changes):
-        with contextlib.suppress(JobError):
+        with contextlib.suppress(TraceError):
             entry = _make_entry(call, *attempt, earlier)
             if entry.trace.guards.is_complete or not entry.trace.guards.varying:
                 break
@@ -176,6 +185,7 @@ def _find_refusal(call: Call) -> _Refusal | None:
 
 def _trace_unless_refused(call: Call) -> Entry:
     """A refusal may depend on the numbers or on the time span, so it is not final."""
+    tracer.check_size(call.functions[0], len(call.start))
     refusal, guards = _find_refusal(call), Guards()
     if refusal is not None and fallback.is_possible(call):
         refusal.calls += 1

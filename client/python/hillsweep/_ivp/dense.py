@@ -18,6 +18,7 @@ from hillsweep._trace import graph
 
 _DEGREE = 12
 _NODES = -np.cos(np.pi * np.arange(_DEGREE + 1) / _DEGREE)
+_FRACTIONS = (1 + _NODES[:-1]) / 2
 _TO_SERIES = np.linalg.inv(chebyshev.chebvander(_NODES, _DEGREE))
 _WIDEST_GAP = np.diff(_NODES).max() / 2  # between nodes, relative to the interval
 _ADDED_MAX = 40_000  # intervals that refinement may add
@@ -68,8 +69,8 @@ def _drop_noise(terms: NDArray[Any]) -> NDArray[Any]:
 
 
 def _place_nodes(ends: Floats) -> Floats:
-    inner = ends[:-1, None] + np.diff(ends)[:, None] * (1 + _NODES[:-1]) / 2
-    return np.append(inner, ends[-1])
+    inner = ends[:-1, None] + (ends[1:] - ends[:-1])[:, None] * _FRACTIONS
+    return np.concatenate([inner.ravel(), ends[-1:]])
 
 
 def _by_interval(values: NDArray[Any]) -> NDArray[Any]:
@@ -89,6 +90,8 @@ def _count_parts(problem: Problem, results: Results, ends: Floats, misfit: Any) 
         max(problem.form.tolerance, 1e-14) * size + np.array(problem.form.atol)[:, None] + noise
     )
     is_open = (tail > allowed).any(axis=0)
+    if not is_open.any():
+        return np.ones(is_open.size, np.intp)
     is_open &= np.abs(np.diff(ends)) > _SHORTEST * np.abs(ends[1:]) + 1e-30 * abs(
         ends[-1] - ends[0]
     )

@@ -4,196 +4,49 @@ from __future__ import annotations
 
 import functools
 import math
-import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike
 
-from hillsweep._convert import is_array, to_finite_floats, to_floats, to_number
-from hillsweep._errors import job_error, type_error, warn
-from hillsweep._ivp import cache, dense
-from hillsweep._ivp.arguments import to_args, to_start
-from hillsweep._ivp.call import Call, Form, argument_error
-from hillsweep._ivp.check import check_solution
+from hillsweep._convert import to_floats
+from hillsweep._errors import job_error, warn
+from hillsweep._ivp import dense
+from hillsweep._ivp.arguments import to_args
+from hillsweep._ivp.call import Call, argument_error
+from hillsweep._ivp.driver import POINT_NAMES, Solution, run, solve_at
 from hillsweep._ivp.events import Event, EventSolver, Survey, describe
 from hillsweep._ivp.fallback import (
-    SciPyCall,
     call_odeint,
     call_solve_ivp,
-    delegate,
     is_possible,
-    report,
-    rescue,
 )
-from hillsweep._ivp.problem import DONE, TIMES_MAX, Floats, Problem, Results
+from hillsweep._ivp.options import (
+    check_order,
+    describe_system,
+    find_breaks,
+    to_flag,
+    to_functions,
+    to_span,
+    to_step,
+    to_t_eval,
+    to_times,
+)
+from hillsweep._ivp.problem import DONE, Floats, Problem, Results
 from hillsweep._plan import PointsWarning, to_threads, warn_of_points
-from hillsweep._trace.errors import TraceError, find_definition, is_library, trace_error
-from hillsweep._trace.stores import preserving
+from hillsweep._trace.errors import is_library
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
 _IVP_DEFAULTS = {"rtol": 1e-3, "atol": 1e-6, "max_step": math.inf}
-_TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
-_SAMPLING_GAP = 1 / 20_000  # of the time span; see _sample.py
 _STEERING = ("first_step", "min_step", "jac", "jac_sparsity", "lband", "uband")  # only for SciPy
 _HORIZONS = (1e-6, 1e6, 1e18, 1e24)  # time spans that are tried before a longer one
-_POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the caller never gave
 _REALS = (int, float, np.integer)
 _OVERFLOW = "the solution is too large for double precision"
 _UNDECIDED = (
     "an event function came within its numerical error of zero, so an event may be spurious or "
     "missing; if the solution only approaches that level, move the level, as in y[0] - 1e-6"
 )
-
-
-# ---- arguments ----
-
-
-def _to_tolerances(path: str, value: Any, count: int) -> tuple[float, ...]:
-    if type(value) is float and 0 <= value < math.inf:
-        return (value,)
-    array = to_finite_floats(path, value)
-    if array.shape not in ((), (1,), (count,)) or array.min() < 0:
-        text = (
-            f"the tolerance must be one non-negative number, or one for each of the {count} "
-            "variables"
-        )
-        raise job_error(path, text)
-    return tuple(array.ravel().tolist())
-
-
-def _to_flag(path: str, value: Any) -> bool:
-    if not isinstance(value, int) and is_array(value):
-        raise type_error(path, "True or False", value)
-    return bool(value)
-
-
-def _to_step(path: str, value: Any) -> float:
-    """The largest step; as in odeint, 0 means no limit."""
-    if type(value) is float and value in (0, math.inf):
-        return math.inf
-    step = to_number(path, value)
-    if step < 0:
-        raise job_error(path, f"the step size must not be negative, but is {step:g}")
-    return step or math.inf
-
-
-def _find_breaks(first: float, last: float, step: float) -> tuple[float, ...]:
-    """Ends of pieces that make the sampling of a function at least as fine as the step."""
-    length = abs(last - first)
-    if not step < _SAMPLING_GAP * length < math.inf:
-        return ()
-    count = min(math.ceil(length / step / 8), 1_000_000)  # 16 samples per piece
-    return tuple(np.linspace(first, last, count + 1).tolist())
-
-
-def _make_form(
-    calling: tuple[str, bool, bool],
-    is_complex: bool,
-    count: int,
-    rtol: Any,
-    atol: Any,
-    breaks: tuple[float, ...],
-) -> Form:
-    tolerance = min(max(min(_to_tolerances("rtol", rtol, count)), _TOLERANCE_MIN), _TOLERANCE_MAX)
-    return Form(*calling, is_complex, count, tolerance, _to_tolerances("atol", atol, count), breaks)
-
-
-_recall_form = functools.lru_cache(maxsize=8)(_make_form)  # for loops
-
-
-def _describe_system(
-    y0: Any, calling: tuple[str, bool, bool], rtol: Any, atol: Any, breaks: tuple[float, ...]
-) -> tuple[Form, list[Any]]:
-    """The form of a call, and its real initial values."""
-    start, is_complex = to_start(y0)
-    count = len(start) // 2 if is_complex else len(start)
-    make = _recall_form if type(rtol) is type(atol) is float else _make_form
-    return make(calling, is_complex, count, rtol, atol, breaks), start
-
-
-def _to_times(path: str, t: Any) -> Floats:
-    times = to_floats(path, t)
-    if times.ndim != 1:
-        raise job_error(
-            path, f"the times must be a one-dimensional array, but have shape {times.shape}"
-        )
-    return times
-
-
-def _check_order(path: str, times: Floats, first: float) -> Floats:
-    """Returns the differences of the times, beginning with `first`."""
-    steps = np.diff(to_finite_floats(path, times), prepend=first)
-    if (steps > 0).any() and (steps < 0).any():
-        raise job_error(path, "the times must be in increasing or in decreasing order", "sort them")
-    return steps
-
-
-# ---- solving ----
-
-
-def _solve_at(path: str, solve: dense.Solve, times: Floats, first: float) -> Results:
-    """Solves from `first`, at monotonic times that may repeat and need not include it."""
-    is_increasing = np.count_nonzero(times[:-1] < times[1:]) == times.size - 1
-    if is_increasing and 1 < times.size <= TIMES_MAX and times.item(0) == first:
-        return solve(times)
-    is_new = _check_order(path, times, first) != 0
-    distinct = np.append(first, times[is_new])
-    if distinct.size > TIMES_MAX:
-        text = f"there are {distinct.size:,} times, but the limit is {TIMES_MAX:,}"
-        raise argument_error(path, text, "use fewer times")
-    if distinct.size == times.size > 1 and not is_new[0]:
-        return solve(distinct)
-    if distinct.size == 1:  # a job needs a time span
-        distinct = np.append(distinct, first + 64 * math.ulp(max(abs(first), 1e-100)))
-    return solve(distinct).select(np.cumsum(is_new))
-
-
-class _Solution(NamedTuple):
-    times: Floats
-    results: Results
-    finish: Callable[[Floats, Results], Any]  # issues the warnings, and returns the call's result
-
-
-def _solve_and_check(
-    call: Call, solve: Callable[[Problem], _Solution]
-) -> tuple[Problem, _Solution]:
-    problem = Problem(call)
-    solution = solve(problem)
-    try:
-        check_solution(problem, solution.times, solution.results)
-    except TraceError:
-        cache.forget(problem.binding.entry)
-        if not problem.binding.is_reused:
-            raise
-        return _solve_and_check(
-            call, solve
-        )  # the function has changed in a way that is not visible
-    return problem, solution
-
-
-def _run(call: Call, solve: Callable[[Problem], _Solution], call_scipy: SciPyCall) -> Any:
-    """The result of a call: hillsweep's if possible, and otherwise SciPy's."""
-    cause = None
-    try:
-        call.check_numbers()
-        problem, (times, results, finish) = _solve_and_check(call, solve)
-    except TraceError as error:
-        if not is_possible(call):
-            raise
-        cause = error
-    if cause is not None:
-        return delegate(call, call_scipy, cause)
-    if results.reason and is_possible(call):
-        with preserving(problem.binding.written):
-            answer = rescue(call, call_scipy)
-        if answer is not None:
-            text = f"hillsweep's integration failed: {_POINT_NAMES.sub('', results.reason)}"
-            hint = "check the result, because SciPy may have stepped over a singularity"
-            report(trace_error(text, hint, find_definition(call.functions[0])))
-            return answer
-    return finish(times, results)
 
 
 # ---- odeint ----
@@ -221,11 +74,10 @@ def _warn_of_results(results: Results, *, has_events: bool) -> None:
     warn_of_points(results.reason, [results.errors], lambda _: causes, results.status)
 
 
-def _solve_odeint(times: Floats, full_output: bool, problem: Problem) -> _Solution:
+def _solve_odeint(times: Floats, full_output: bool, problem: Problem) -> Solution:
     def solve(distinct: Floats) -> Results:
-        has_errors = (
-            full_output or not problem.shape
-        )  # the warning needs them, but a sweep has many
+        # The warning needs the errors, but a sweep has many.
+        has_errors = full_output or not problem.shape
         return problem.solve_series(distinct, {}, has_errors)
 
     def finish(times: Floats, results: Results) -> Any:
@@ -233,8 +85,8 @@ def _solve_odeint(times: Floats, full_output: bool, problem: Problem) -> _Soluti
         y = np.moveaxis(results.values, 0, -1) if problem.shape else results.values.T.copy()
         return (y, _make_infodict(results, times)) if full_output else y
 
-    results = problem.solve_again(times) or _solve_at("t", solve, times, problem.call.times[0])
-    return _Solution(times, results, finish)
+    results = problem.solve_again(times) or solve_at("t", solve, times, problem.call.times[0])
+    return Solution(times, results, finish)
 
 
 def odeint(
@@ -320,27 +172,27 @@ def odeint(
     >>> odeint(pendulum, [3, 0], t, args=(axis(np.linspace(0, 1, 50)),)).shape
     (50, 101, 2)
     """
-    times = _to_times("t", t)
+    times = to_times("t", t)
     first, last = (times.item(0), times.item(-1)) if times.size else (0.0, 0.0)
-    breaks = _find_breaks(first, last, _to_step("hmax", hmax))
+    breaks = find_breaks(first, last, to_step("hmax", hmax))
     if tcrit is not None:
-        breaks += tuple(to_finite_floats("tcrit", tcrit).ravel().tolist())
+        breaks += tuple(filter(math.isfinite, to_floats("tcrit", tcrit).ravel().tolist()))
     rtol = _ODEINT_TOLERANCE if rtol is None else rtol
     atol = _ODEINT_TOLERANCE if atol is None else atol
-    calling = "func", _to_flag("tfirst", tfirst), False
-    form, start = _describe_system(y0, calling, rtol, atol, breaks)
-    threads, fallback = to_threads(threads), _to_flag("fallback", fallback)
+    calling = "func", to_flag("tfirst", tfirst), False
+    form, start = describe_system(y0, calling, rtol, atol, breaks)
+    threads, fallback = to_threads(threads), to_flag("fallback", fallback)
     call = Call(form, (func,), start, to_args(args), (first, last), threads, fallback)
     if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
         call.steps_max = int(mxstep) * (times.size - 1)
-    full_output = _to_flag("full_output", full_output)
+    full_output = to_flag("full_output", full_output)
 
     def call_scipy(function: Any) -> Any:
         steering = ml, mu, rtol, atol, tcrit, h0, hmax, hmin, ixpr, mxstep, mxhnil, mxordn, mxords
         problem = function, start, times, call.args, Dfun, col_deriv
         return call_odeint(*problem, full_output, *steering, printmessg, tfirst)
 
-    return _run(call, functools.partial(_solve_odeint, times, full_output), call_scipy)
+    return run(call, functools.partial(_solve_odeint, times, full_output), call_scipy)
 
 
 # ---- solve_ivp ----
@@ -370,16 +222,6 @@ class _EmptyArray(np.ndarray[Any, Any]):
         return self.size > 0 and super().__bool__()
 
 
-def _to_span(t_span: Any) -> tuple[float, float]:
-    span = to_floats("t_span", t_span)
-    if span.size != 2 or not np.isfinite(span.flat[0]) or np.isnan(span.flat[1]):
-        raise job_error(
-            "t_span", "the time span must be two numbers, the initial and the final time"
-        )
-    first, last = span.ravel().tolist()
-    return first, last
-
-
 def _list_ends(first: float, last: float) -> list[float]:
     """The final time. Earlier ones precede it if the span is so long that an event must end it."""
     if abs(last - first) <= _HORIZONS[-1]:
@@ -387,14 +229,6 @@ def _list_ends(first: float, last: float) -> list[float]:
     lengths = [max(x, 1e-3 * abs(first)) for x in _HORIZONS]
     ends = [first + math.copysign(x, last - first) for x in lengths if x < abs(last - first)]
     return ends if math.isinf(last) else [*ends, last]
-
-
-def _to_functions(events: Any) -> tuple[Any, ...]:
-    if events is None or callable(events):
-        return () if events is None else (events,)
-    if not is_array(events):
-        raise type_error("events", "a function, or a list of functions", events)
-    return tuple(events)
 
 
 def _check_options(options: dict[str, Any]) -> None:
@@ -446,7 +280,7 @@ def _fill_in(
     if survey is not None:
         _warn_of_events(request, survey, results)
     if status.ndim == 0 and has_failed:
-        reason = _POINT_NAMES.sub("", reason or _OVERFLOW)
+        reason = POINT_NAMES.sub("", reason or _OVERFLOW)
         count = int(np.isfinite(y).all(axis=0).cumprod().sum())
         times, y, error = times[:count], y[:, :count], error[:, :count]
     else:
@@ -463,7 +297,7 @@ def _fill_in(
     return result
 
 
-def _solve_ivp(request: _Request, problem: Problem) -> _Solution:
+def _solve_ivp(request: _Request, problem: Problem) -> Solution:
     result = OdeResult(sol=None, t_events=None, y_events=None, nfev=0, njev=0, nlu=0)
     (first, last), times, survey = problem.call.times, request.t_eval, None
     is_dense = times is None or request.dense_output
@@ -487,22 +321,12 @@ def _solve_ivp(request: _Request, problem: Problem) -> _Solution:
     else:
         span = np.array([first, last])
         times = span if times is None else times
-        results = _solve_at("t_eval", solve, times, first)
+        results = solve_at("t_eval", solve, times, first)
         if request.dense_output:
             result.sol = dense.make_line(
-                (first, last), _solve_at("t_span", solve, span, first).values
+                (first, last), solve_at("t_span", solve, span, first).values
             )
-    return _Solution(times, results, functools.partial(_fill_in, result, request, survey))
-
-
-def _to_t_eval(t_eval: Any, first: float, last: float) -> Floats | None:
-    if t_eval is None:
-        return None
-    times = _to_times("t_eval", t_eval).copy()
-    if not ((min(first, last) <= times) & (times <= max(first, last))).all():
-        raise job_error("t_eval", "the times must be within t_span")
-    _check_order("t_eval", times, first)
-    return times
+    return Solution(times, results, functools.partial(_fill_in, result, request, survey))
 
 
 def solve_ivp(
@@ -572,26 +396,28 @@ def solve_ivp(
     >>> result.t_events[0].round(9)
     array([3.])
     """
-    first, last = _to_span(t_span)
-    step = _to_step("max_step", max_step)
-    functions = _to_functions(events)
+    first, last = to_span(t_span)
+    step = to_step("max_step", max_step)
+    functions = to_functions(events)
     described = [describe(function) for function in functions]
     ends = _list_ends(first, last) if any(x.terminal for x in described) else [last]
-    calling = "fun", True, _to_flag("vectorized", vectorized)
-    form, start = _describe_system(y0, calling, rtol, atol, _find_breaks(first, ends[-1], step))
+    calling = "fun", True, to_flag("vectorized", vectorized)
+    form, start = describe_system(y0, calling, rtol, atol, find_breaks(first, ends[-1], step))
     if math.isinf(ends[-1]) and start:
         text = "an infinite time span needs a terminal event"
         raise job_error("t_span", text, "pass a finite final time")
-    threads, fallback = to_threads(threads), _to_flag("fallback", fallback)
+    threads, fallback = to_threads(threads), to_flag("fallback", fallback)
     call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), threads, fallback)
-    dense_output = _to_flag("dense_output", dense_output)
+    dense_output = to_flag("dense_output", dense_output)
     if (t_eval is None or dense_output) and call.has_axes():
         text = "a sweep with hs.axis requires t_eval, and does not support dense_output"
         raise job_error("t_eval", text, "pass t_eval=np.linspace(*t_span, 200)")
-    times = _to_t_eval(t_eval, first, ends[-1])
+    times = to_t_eval(t_eval, first, ends[-1])
+    if dense_output and times is not None:
+        check_order("t_eval", times, first)
     request = _Request(ends, math.isinf(last), times, dense_output, step, described, options)
 
-    def solve(problem: Problem) -> _Solution:
+    def solve(problem: Problem) -> Solution:
         if isinstance(method, type) and not is_library(method.__module__) and is_possible(call):
             raise argument_error("method", f"only SciPy can run the method {method.__name__}")
         return _solve_ivp(request, problem)
@@ -604,5 +430,5 @@ def solve_ivp(
         problem = function, (first, last), call.initial_state, method, times, dense_output, events
         return call_solve_ivp(*problem, vectorized, call.args or None, **given, **options)
 
-    result: OdeResult = _run(call, solve, call_scipy)
+    result: OdeResult = run(call, solve, call_scipy)
     return result

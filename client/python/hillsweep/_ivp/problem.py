@@ -270,6 +270,8 @@ class Problem:
         values, errors = _allocate((count + len(changes.get("start", ())), times.size))
         reason = plan.trajectory(self._point + span, np.ascontiguousarray(times), values, errors)
         values, errors = values[:count], errors[:count]
+        if not reason and errors.max() <= min(self.form.atol):  # a shortcut for loops
+            return Results(values, errors, DONE, None)
         sizes = np.fmax(np.fmax.reduce(values, 1), -np.fmin.reduce(values, 1))
         if reason or np.inf in sizes:
             return Results(values, errors, FAILED[0 if reason else 1], reason)

@@ -6,7 +6,8 @@
 | sandbox, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
-| verify | compares the trace with the function |
+| staircase | finds the jumps of piecewise constant functions of time |
+| verify, scalar | compare the trace with the function; evaluate it quickly at one point |
 | text | writes the job's expressions |
 | guards | decide whether a later call can reuse the trace |
 """

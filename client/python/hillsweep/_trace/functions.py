@@ -291,7 +291,16 @@ _FUNCTIONS: dict[str, Function] = {
 
 # These would branch, or be wrong, on the plain array of objects that they make of a list.
 _NEED_ARRAYS = ("max", "min", "amax", "amin", "any", "all", "real", "imag", "sum", "mean", "cumsum")
-_WITHOUT_EFFECT = ("copy", "subok", "check_finite", "overwrite_a", "overwrite_b")  # keywords
+# Keywords that do not change the result; the last two are for symmetric matrices.
+_WITHOUT_EFFECT = {
+    "copy",
+    "subok",
+    "check_finite",
+    "overwrite_a",
+    "overwrite_b",
+    "lower",
+    "sym_pos",
+}
 _BETTER_SAMPLED = ("searchsorted", "digitize")  # than traced with a path for each interval
 
 
@@ -308,7 +317,7 @@ def _call_numpy(function: Function, *arguments: Any, **options: Any) -> Any:
         arguments = tuple(
             _array(x) if isinstance(x, list | tuple) and has_symbols(x) else x for x in arguments
         )
-    check_dtype(options.pop("dtype", None))
+    check_dtype(options.pop("dtype", None), arguments)
     return function(*arguments, **options)
 
 

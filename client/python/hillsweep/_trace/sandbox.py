@@ -155,6 +155,9 @@ def _forward(name: str) -> Any:
     def method(self: Proxy, /, *arguments: Any, **options: Any) -> Any:
         if name == "__call__":
             return self._sandbox.call(self._source, arguments, options)
+        is_item = name == "__getitem__" and type(arguments[0]) in (str, int)
+        if is_item and not _is_users(type(self._original).__getitem__):
+            return self._sandbox.convert_item(self._source, arguments[0])
         if name in ("__eq__", "__ne__") and not hasattr(self._original, "__array__"):
             return getattr(operator, name)(self._original, calls.unwrap(arguments[0]))
         return self.__getattr__(name)(*arguments)
@@ -329,6 +332,14 @@ class Sandbox:
             raise AttributeError(f"{owner.value!r} has no attribute {name!r}")
         return self.convert(source, name)
 
+    def convert_item(self, owner: Read, key: str | int) -> Any:
+        """An element of a library's container, such as an OrderedDict or a row of pandas."""
+        try:
+            return self.convert(self.guards.read(owner, operator.getitem, key), str(key))
+        except LookupError:
+            self.guards.is_complete = False  # a later call may find it
+            raise
+
     def get_method(self, owner: Read, name: str, part: str | None = None) -> Any:
         """A function that the object's class defines, or that part of one of its properties."""
         source = self.guards.read(self.guards.add_constant(type(owner.value)), getattr, name)
@@ -399,11 +410,13 @@ class Sandbox:
             return functools.partial(self.get_method(source, "__call__"), self.convert(source))
         return None
 
-    def _check_effects(self, source: Read) -> None:
+    def _check_effects(self, source: Read, arguments: Any, options: dict[str, Any]) -> None:
         """Refuses a library's function that writes to a file or to an object outside the call."""
         name = getattr(source.value, "__name__", None)
         is_outer_method = source.position is not None and not is_plain_function(source.value)
-        if name in _WRITING or (name in _MODIFYING and is_outer_method):
+        modes = (x for x in (*arguments, *options.values()) if type(x) is str)
+        opens_output = name == "open" and any(x.strip("bt+") in ("w", "a", "x") for x in modes)
+        if opens_output or name in _WRITING or (name in _MODIFYING and is_outer_method):
             text = f"the function changes an object or a file by calling {name}"
             self.recorder.fail(text, DO_NOT_RECORD, is_hopeless=True)
 
@@ -412,6 +425,6 @@ class Sandbox:
         if target is None:
             target = self._remember("target", source, self._resolve(source))
         if target is None:
-            self._check_effects(source)
+            self._check_effects(source, arguments, options)
             return self.convert(Read(self._library.call(source.value, arguments, options), None))
         return self._library.trace_or_sample(source.value, target, arguments, options)

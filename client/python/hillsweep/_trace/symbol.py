@@ -157,7 +157,7 @@ def find_symbols(value: Any) -> Iterator[Symbol]:
     """The symbols in nested lists, dictionaries and arrays."""
     if isinstance(value, Symbol):
         yield value
-    elif isinstance(value, list | tuple | dict):
+    elif issubclass(type(value), (list, tuple, dict)):  # isinstance would include their proxies
         for element in value.values() if isinstance(value, dict) else value:
             if type(element) is not float:
                 yield from find_symbols(element)
@@ -198,9 +198,10 @@ def elementwise(function: Callable[..., Any], *arguments: Any) -> Any:
     return to_traced(np.frompyfunc(function, len(arguments), 1)(*map(to_objects, arguments)))
 
 
-def check_dtype(dtype: Any) -> None:
+def check_dtype(dtype: Any, values: Any) -> None:
     """Raises an exception for a type that would truncate the values of symbols."""
-    if dtype is not None and np.dtype(dtype).kind not in "fcO":
+    kinds = "fcOiu" if all(x.node.op in CONDITIONS for x in find_symbols(values)) else "fcO"
+    if dtype is not None and np.dtype(dtype).kind not in kinds:
         raise NotImplementedError(f"dtype={np.dtype(dtype)} is not supported")
 
 
@@ -215,7 +216,7 @@ def _trace_ufunc(ufunc: np.ufunc, method: str, inputs: Any, options: dict[str, A
     name, recorder = ufunc.__name__, next(find_symbols(inputs)).recorder
     dtype = options.pop("dtype", None)
     if not name.startswith("logical"):
-        check_dtype(dtype)
+        check_dtype(dtype, inputs)
     if options.get("where") is True:
         del options["where"]
     known = () if name in _PRODUCTS else ("axis", "keepdims", "initial")

@@ -73,7 +73,7 @@ def _check_result(path: str, result: Any, count: int) -> list[Any]:
         if not isinstance(x, (Symbol, *NUMBERS)):
             message = f"the function must return numbers, but returns {type(x).__name__}"
             raise job_error(path, message, kind=JobTypeError)
-    if len(values) == 1 and isinstance(result, (Symbol, *NUMBERS)):
+    if len(values) == 1 and (path == "fun" or isinstance(result, (Symbol, *NUMBERS))):
         return values * count
     if len(values) != count:
         message = f"the function returns {len(values)} values instead of {count}"
@@ -241,15 +241,18 @@ def mismatch_error(function: Any, description: str) -> TraceError:
     return trace_error(description, hint, find_definition(function))
 
 
+def check_size(function: Any, count: int) -> None:
+    """Refuses more real variables than a job may have."""
+    if count > STATES_MAX:
+        message = f"the system has {count} real variables, but the limit is {STATES_MAX}"
+        raise trace_error(message, "use fewer variables", find_definition(function))
+
+
 def record(system: System, guards: Guards) -> Trace:
     """Traces a function, without calling it with numbers. Raises TraceError if that fails.
 
     What the function reads is added to `guards`, even after a failure.
     """
-    count = len(system.names) * (2 if np.iscomplexobj(system.start) else 1)
-    if count > STATES_MAX:
-        message = f"the system has {count} real variables, but the limit is {STATES_MAX}"
-        raise trace_error(message, "use fewer variables", find_definition(system.functions[0]))
     with np.errstate(all="ignore"):
         tracer = _Tracer(system, guards)
         try:
@@ -279,6 +282,7 @@ def compare(system: System, traced: Trace) -> None:
 
 def trace(system: System) -> Trace:
     """Records and compares a function whose solutions will not be checked afterwards."""
+    check_size(system.functions[0], len(system.names) * (2 if np.iscomplexobj(system.start) else 1))
     traced = record(system, Guards())
     compare(system, traced)
     if traced.gap is not None:

@@ -15,6 +15,7 @@ from hillsweep._trace.graph import Node
 
 _SAMPLES = 12
 _TOLERANCE = 1e-6  # relative to the terms of a sum; allows for arrays of single precision
+_ROUNDING = 1e-13  # relative; NumPy may add the terms of a sum in another order
 _UNDERFLOW = 1e-290  # smaller numbers may have lost digits
 _DISPLACEMENT = 1e-4  # relative; moves a state off a discontinuity or an equilibrium
 
@@ -100,6 +101,11 @@ def _compare(
     agrees = (traced == true) | (np.isfinite(traced) & (np.abs(traced - true) <= allowed))
     # Python's negative**fraction is complex, where NumPy's and the job's are NaN.
     differs = ~agrees & np.isfinite(true) & ~(np.isnan(traced) & (true.imag != 0))
+    if differs.any():
+        variables |= zip(reference.names, states * (1 + _ROUNDING), strict=True)
+        rounded = graph.evaluate(nodes, {**variables, **reference.parameters})
+        for k, node in enumerate(results):  # an ill-conditioned value, such as sin(1e15*y)
+            differs[k] &= ~(np.abs(traced[k] - true[k]) < 100 * np.abs(rounded[node] - traced[k]))
     mismatches = []
     for i in np.flatnonzero(differs.any(axis=0)).tolist():
         k = int(differs[:, i].argmax())

@@ -1,0 +1,94 @@
+"""The course of a call: trace, solve, compare, and fall back to SciPy if any of these fails."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from hillsweep._ivp import cache, dense
+from hillsweep._ivp.call import Call, argument_error
+from hillsweep._ivp.check import check_solution
+from hillsweep._ivp.fallback import (
+    SciPyCall,
+    delegate,
+    is_possible,
+    report,
+    rescue,
+)
+from hillsweep._ivp.options import check_order
+from hillsweep._ivp.problem import TIMES_MAX, Floats, Problem, Results
+from hillsweep._trace.errors import TraceError, find_definition, trace_error
+from hillsweep._trace.stores import preserving
+
+POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the caller never gave
+
+
+def _is_increasing(times: Floats) -> bool:
+    if times.size == 2:  # a shortcut for loops that advance by one interval
+        return times.item(0) < times.item(1)
+    return bool(np.count_nonzero(times[:-1] < times[1:]) == times.size - 1)
+
+
+def solve_at(path: str, solve: dense.Solve, times: Floats, first: float) -> Results:
+    """Solves from `first`, at monotonic times that may repeat and need not include it."""
+    if 0 < times.size < TIMES_MAX and _is_increasing(times) and times.item(0) >= first:
+        if times.item(0) > first:
+            return solve(np.concatenate([[first], times])).select(np.arange(1, times.size + 1))
+        if times.size > 1:
+            return solve(times)
+    is_new = check_order(path, times, first) != 0
+    distinct = np.append(first, times[is_new])
+    if distinct.size > TIMES_MAX:
+        text = f"there are {distinct.size:,} times, but the limit is {TIMES_MAX:,}"
+        raise argument_error(path, text, "use fewer times")
+    if distinct.size == times.size > 1 and not is_new[0]:
+        return solve(distinct)
+    if distinct.size == 1:  # a job needs a time span
+        distinct = np.append(distinct, first + 64 * math.ulp(max(abs(first), 1e-100)))
+    return solve(distinct).select(np.cumsum(is_new))
+
+
+class Solution(NamedTuple):
+    times: Floats
+    results: Results
+    finish: Callable[[Floats, Results], Any]  # issues the warnings, and returns the call's result
+
+
+def _solve_and_check(call: Call, solve: Callable[[Problem], Solution]) -> tuple[Problem, Solution]:
+    problem = Problem(call)
+    solution = solve(problem)
+    try:
+        check_solution(problem, solution.times, solution.results)
+    except TraceError:
+        cache.forget(problem.binding.entry)
+        if not problem.binding.is_reused:
+            raise
+        return _solve_and_check(call, solve)  # the guards have missed a change
+    return problem, solution
+
+
+def run(call: Call, solve: Callable[[Problem], Solution], call_scipy: SciPyCall) -> Any:
+    """The result of a call: hillsweep's if possible, and otherwise SciPy's."""
+    cause = None
+    try:
+        call.check_numbers()
+        problem, (times, results, finish) = _solve_and_check(call, solve)
+    except TraceError as error:
+        if not is_possible(call):
+            raise
+        cause = error
+    if cause is not None:
+        return delegate(call, call_scipy, cause)
+    if results.reason and is_possible(call):
+        with preserving(problem.binding.written):
+            answer = rescue(call, call_scipy)
+        if answer is not None:
+            text = f"hillsweep's integration failed: {POINT_NAMES.sub('', results.reason)}"
+            hint = "check the result, because SciPy may have stepped over a singularity"
+            report(trace_error(text, hint, find_definition(call.functions[0])))
+            return answer
+    return finish(times, results)

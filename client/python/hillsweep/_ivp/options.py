@@ -1,0 +1,126 @@
+"""Checks and converts the times, tolerances and other options of odeint and solve_ivp."""
+
+from __future__ import annotations
+
+import functools
+import math
+from typing import Any
+
+import numpy as np
+
+from hillsweep._convert import is_array, to_finite_floats, to_floats, to_number
+from hillsweep._errors import job_error, type_error
+from hillsweep._ivp.arguments import to_start
+from hillsweep._ivp.call import Form
+from hillsweep._ivp.problem import Floats
+
+_TOLERANCE_MIN, _TOLERANCE_MAX = 1e-14, 0.1  # of a job
+_UNLIMITED = 1e100  # stands for an infinite tolerance
+_SAMPLING_GAP = 1 / 20_000  # of the time span; see _sample.py
+
+
+def _to_tolerances(path: str, value: Any, count: int) -> tuple[float, ...]:
+    if type(value) is float and 0 <= value < math.inf:
+        return (value,)
+    array = to_finite_floats(path, np.minimum(to_floats(path, value), _UNLIMITED))
+    if array.shape not in ((), (1,), (count,)) or array.min() < 0:
+        text = (
+            f"the tolerance must be one non-negative number, or one for each of the {count} "
+            "variables"
+        )
+        raise job_error(path, text)
+    return tuple(array.ravel().tolist())
+
+
+def to_flag(path: str, value: Any) -> bool:
+    if not isinstance(value, int) and is_array(value):
+        raise type_error(path, "True or False", value)
+    return bool(value)
+
+
+def to_step(path: str, value: Any) -> float:
+    """The largest step; as in odeint, 0 means no limit."""
+    if isinstance(value, float) and value in (0, math.inf):
+        return math.inf
+    step = to_number(path, value)
+    if step < 0:
+        raise job_error(path, f"the step size must not be negative, but is {step:g}")
+    return step or math.inf
+
+
+def find_breaks(first: float, last: float, step: float) -> tuple[float, ...]:
+    """Ends of pieces that make the sampling of a function at least as fine as the step."""
+    length = abs(last - first)
+    if not step < _SAMPLING_GAP * length < math.inf:
+        return ()
+    count = min(math.ceil(length / step / 8), 1_000_000)  # 16 samples per piece
+    return tuple(np.linspace(first, last, count + 1).tolist())
+
+
+def _make_form(
+    calling: tuple[str, bool, bool],
+    is_complex: bool,
+    count: int,
+    rtol: Any,
+    atol: Any,
+    breaks: tuple[float, ...],
+) -> Form:
+    tolerance = min(max(min(_to_tolerances("rtol", rtol, count)), _TOLERANCE_MIN), _TOLERANCE_MAX)
+    return Form(*calling, is_complex, count, tolerance, _to_tolerances("atol", atol, count), breaks)
+
+
+_recall_form = functools.lru_cache(maxsize=8)(_make_form)  # for loops
+
+
+def describe_system(
+    y0: Any, calling: tuple[str, bool, bool], rtol: Any, atol: Any, breaks: tuple[float, ...]
+) -> tuple[Form, list[Any]]:
+    """The form of a call, and its real initial values."""
+    start, is_complex = to_start(y0)
+    count = len(start) // 2 if is_complex else len(start)
+    make = _recall_form if type(rtol) is type(atol) is float else _make_form
+    return make(calling, is_complex, count, rtol, atol, breaks), start
+
+
+def to_times(path: str, t: Any) -> Floats:
+    times = to_floats(path, t)
+    if times.ndim != 1:
+        raise job_error(
+            path, f"the times must be a one-dimensional array, but have shape {times.shape}"
+        )
+    return times
+
+
+def check_order(path: str, times: Floats, first: float) -> Floats:
+    """Returns the differences of the times, beginning with `first`."""
+    steps = np.diff(to_finite_floats(path, times), prepend=first)
+    if (steps > 0).any() and (steps < 0).any():
+        raise job_error(path, "the times must be in increasing or in decreasing order", "sort them")
+    return steps
+
+
+def to_span(t_span: Any) -> tuple[float, float]:
+    span = to_floats("t_span", t_span)
+    if span.size != 2 or not np.isfinite(span.flat[0]) or np.isnan(span.flat[1]):
+        raise job_error(
+            "t_span", "the time span must be two numbers, the initial and the final time"
+        )
+    first, last = span.ravel().tolist()
+    return first, last
+
+
+def to_functions(events: Any) -> tuple[Any, ...]:
+    if events is None or callable(events):
+        return () if events is None else (events,)
+    if not is_array(events):
+        raise type_error("events", "a function, or a list of functions", events)
+    return tuple(events)
+
+
+def to_t_eval(t_eval: Any, first: float, last: float) -> Floats | None:
+    if t_eval is None:
+        return None
+    times = to_times("t_eval", t_eval).copy()
+    if not ((min(first, last) <= times) & (times <= max(first, last))).all():
+        raise job_error("t_eval", "the times must be within t_span")
+    return times
