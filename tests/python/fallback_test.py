@@ -54,6 +54,7 @@ TRACED = {
     "scaled booleans": lambda y, t: 1 * (y[0] > 6) + 1 * (y[1] > 6),
     "masked ufunc": lambda y, t: np.divide(1, y, out=np.zeros(2), where=y > 6)[0],
     "unused handler": handling(lambda y, t: math.sqrt(y[0]), ValueError),
+    "handler for all types": handling(lambda y, t: len(t), TypeError),
     "overridden method": lambda y, t: LOGARITHMIC(t),
     "sympy's objects": lambda y, t: SYMBOLIC["rate"],
 }
@@ -62,6 +63,8 @@ PASSED_ON = {
     "range handler": handling(lambda y, t: RAMP(t), ValueError),
     "domain handler": handling(lambda y, t: math.log(12 - y[0]) * (12 - y[0]), ValueError),
     "handler of symbols": handling(lambda y, t: np.linalg.eigvalsh(np.diag(y))[0], Exception),
+    "handler of an operator": handling(lambda y, t: (t == 9) << 1, TypeError),
+    "comparison with NaN": lambda y, t: 1 if np.sqrt(12 - y[0]) < 9 else 0,
     "nan_to_num": lambda y, t: np.nan_to_num(np.sqrt(12 - y[0])),
     "masked sum": lambda y, t: 0.1 * np.sum(y, where=y < 12),
     "bits": lambda y, t: int(y[0] / 6) & 1,
@@ -130,6 +133,14 @@ class Faithfulness(unittest.TestCase):
     def test_an_exception_at_the_initial_state_is_raised(self):
         with self.assertRaises(ZeroDivisionError):
             hs.odeint(lambda y, t: 1 / t, 0, T)
+
+    def test_the_function_may_end_the_integration_by_raising(self):
+        def f(t, y):
+            if y[0] > 2:
+                raise EOFError
+            return 1
+
+        self.assertRaises(EOFError, hs.solve_ivp, f, (0, 4), [0])
 
 
 class Fallback(unittest.TestCase):

@@ -116,7 +116,8 @@ def _make_model(
         return earlier, constants
     tracer.compare(system, trace)
     model = Model(trace, arguments, pattern, varying or [])
-    model.checks = earlier.checks if earlier and varying else 0
+    if earlier and (varying or model.data):  # presumably only numbers differ
+        model.checks = earlier.checks
     return model, constants
 
 

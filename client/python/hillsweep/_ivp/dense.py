@@ -44,6 +44,7 @@ class DenseSolution:
     def __init__(self, ts: Floats, series: NDArray[Any]) -> None:
         self.ts = ts
         self.series = series  # (variables, intervals, terms)
+        self.n_segments = ts.size - 1
         self.t_min, self.t_max = float(ts[0]), float(ts[-1])
 
     def __call__(self, t: ArrayLike) -> NDArray[Any]:

@@ -22,7 +22,7 @@ from hillsweep._errors import (
     warn,
 )
 from hillsweep._ivp.call import Call
-from hillsweep._trace.errors import TraceError, is_library
+from hillsweep._trace.errors import TraceError, is_library, is_raised_by_user
 
 _DEFINING_MODULES = {"odeint": "_odepack_py", "solve_ivp": "_ivp.ivp"}
 _JOB_ERRORS = {ValueError: JobError, TypeError: JobTypeError, RuntimeError: JobRuntimeError}
@@ -120,7 +120,9 @@ def rescue(call: Call, call_scipy: SciPyCall) -> Any:
         warnings.filterwarnings("error", ".*full_output")  # how odeint reports a failure
         try:
             result = call_scipy(limited)
-        except Exception:  # the caller reports the original failure
+        except Exception as error:
+            if is_raised_by_user(error):  # a script may end the integration in this way
+                raise
             return None
     return (
         result if call.form.is_odeint or (result.success and np.isfinite(result.y).all()) else None

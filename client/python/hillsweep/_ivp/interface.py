@@ -303,9 +303,7 @@ def _solve_ivp(request: _Request, problem: Problem) -> Solution:
     is_dense = times is None or request.dense_output
     method: Any = problem.solve_trajectory if is_dense else problem.solve_series
     solve: dense.Solve = functools.partial(method, changes={})
-    if request.events and first == last:
-        result.t_events, result.y_events = ([np.empty(0) for _ in request.events] for _ in "ty")
-    elif request.events:
+    if request.events and first != last:
         solver = EventSolver(problem, request.events)
         survey = _find_events(problem, solver, request.ends, result)
         solve = functools.partial(solver.solve_series, survey)
@@ -431,4 +429,7 @@ def solve_ivp(
         return call_solve_ivp(*problem, vectorized, call.args or None, **given, **options)
 
     result: OdeResult = run(call, solve, call_scipy)
+    if events is not None and result.t_events is None:  # no functions, or an empty span
+        result.t_events = [np.empty(0) for _ in functions]
+        result.y_events = [np.empty(0) for _ in functions]
     return result

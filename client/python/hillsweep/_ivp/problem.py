@@ -31,7 +31,7 @@ _EAGER_PLANS = 5  # after so many plans, times get their own only if two calls i
 _TABLE_BLOCK = 256  # pieces of a table that a plan keeps for nearby time spans
 _STEPS_MAX = 20_000_000  # the integrator's own limit
 _WORK_MIN = 60_000_000  # steps times operations that mxstep always allows: about two seconds
-_STEP_OPERATIONS = 30  # the fixed cost of a step, in operations
+_VARIABLE_OPERATIONS = 15  # the cost of a variable and its error in a step
 _PREVIEW_STEPS = 2000
 
 
@@ -80,8 +80,8 @@ class Problem:
         self.model = self.binding.entry.model
         self._steps_max = 0
         if call.steps_max > 0:
-            generous = _WORK_MIN // (self.model.operation_count + _STEP_OPERATIONS)
-            self._steps_max = min(max(call.steps_max, generous), _STEPS_MAX)
+            operations = self.model.operation_count + _VARIABLE_OPERATIONS * len(call.start)
+            self._steps_max = min(max(call.steps_max, _WORK_MIN // operations), _STEPS_MAX)
         self._set_coordinates((*call.start, *self.binding.parameters))
 
     # ---- points ----

@@ -6,6 +6,7 @@
 | sandbox, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
+| handlers | detects exceptions that only symbols cause |
 | staircase | finds the jumps of piecewise constant functions of time |
 | verify, scalar | compare the trace with the function; evaluate it quickly at one point |
 | text | writes the job's expressions |

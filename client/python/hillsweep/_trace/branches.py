@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dis
 import math
 from collections.abc import Callable
 from typing import NoReturn
@@ -13,7 +12,7 @@ from hillsweep._trace.errors import (
     TraceError,
     explain_exception,
     find_running_place,
-    is_library,
+    is_deliberate,
     trace_error,
 )
 from hillsweep._trace.graph import TIME, Graph, Node
@@ -22,18 +21,6 @@ PATHS_MAX = 256  # eight independent conditions
 _NODES_MAX = 200_000
 
 Results = list[Node] | None  # None: the function rejects these arguments by raising an exception
-
-
-def _is_deliberate(error: Exception) -> bool:
-    """Whether numbers that take the same path would also raise this exception."""
-    if isinstance(error, UnboundLocalError | ZeroDivisionError | LookupError):
-        return True
-    last = error.__traceback__
-    while last is not None and last.tb_next is not None:
-        last = last.tb_next
-    if last is None or is_library(last.tb_frame.f_globals.get("__name__")):
-        return False
-    return dis.opname[last.tb_frame.f_code.co_code[last.tb_lasti]] == "RAISE_VARARGS"
 
 
 class Recorder:
@@ -161,7 +148,7 @@ class Recorder:
         except Exception as error:
             if isinstance(error, JobError) and self.failure is None:
                 raise
-            if self.failure is None and not _is_deliberate(error):
+            if self.failure is None and not is_deliberate(error):
                 raise explain_exception(error) from error
             self._rejection = error
         self.raise_failure()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dis
 import functools
 import inspect
 import linecache
@@ -59,6 +60,23 @@ def find_user_methods(kind: type) -> set[str]:
         if isinstance(member, property)
         or (inspect.isfunction(member) and not is_library(member.__module__))
     }
+
+
+def is_raised_by_user(error: Exception) -> bool:
+    """Whether the exception comes from a raise or assert statement in the user's code."""
+    last = error.__traceback__
+    while last is not None and last.tb_next is not None:
+        last = last.tb_next
+    if last is None or is_library(last.tb_frame.f_globals.get("__name__")):
+        return False
+    code = last.tb_frame.f_code.co_code  # that of a compiled function may be empty
+    return code[last.tb_lasti :][:1] == bytes([dis.opmap["RAISE_VARARGS"]])
+
+
+def is_deliberate(error: Exception) -> bool:
+    """Whether numbers that take the same path as the symbols would also raise this exception."""
+    is_of_values = isinstance(error, UnboundLocalError | ZeroDivisionError | LookupError)
+    return is_of_values or is_raised_by_user(error)
 
 
 def trace_error(text: str, hint: str, place: tuple[str, int]) -> TraceError:

@@ -213,7 +213,9 @@ def sort(roots: Iterable[Node]) -> list[Node]:
     return sorted(found, key=lambda node: node.index)
 
 
-def evaluate(nodes: list[Node], variables: Mapping[str, Any]) -> dict[Node, Any]:
+def evaluate(
+    nodes: list[Node], variables: Mapping[str, Any], operations: Mapping[str, Any] = OPERATIONS
+) -> dict[Node, Any]:
     """The values of sorted nodes. The variables are numbers, or arrays that broadcast."""
     values: dict[Node, Any] = {}
     with np.errstate(all="ignore"):
@@ -223,7 +225,7 @@ def evaluate(nodes: list[Node], variables: Mapping[str, Any]) -> dict[Node, Any]
             elif node.op == "variable":
                 values[node] = variables[node.value]
             else:
-                function = node.value if node.op == "data" else OPERATIONS[node.op]
+                function = node.value if node.op == "data" else operations[node.op]
                 operands = [values[x] for x in node.operands]
                 if has_cut(node.op, node.operands):
                     operands[0] = operands[0] + 0j  # as in the job, which has no -0

@@ -22,6 +22,7 @@ from hillsweep._trace import calls, graph, tables
 from hillsweep._trace.errors import find_user_methods, is_library
 from hillsweep._trace.functions import BUILTINS, SCALAR_TYPES
 from hillsweep._trace.guards import SCALARS, Guards, Read, is_flat, is_plain_function
+from hillsweep._trace.handlers import find_handlers
 from hillsweep._trace.sampling import INTERPOLATE, SamplingRecorder
 from hillsweep._trace.stores import DO_NOT_RECORD, Store
 from hillsweep._trace.symbol import Symbol, has_symbols, look_up, to_traced
@@ -180,6 +181,7 @@ class Sandbox:
         self.recorder = recorder
         self.guards = guards
         self.inputs: dict[str, Input] = {}  # by the name of the parameter
+        self.handlers: set[types.CodeType] = set()  # the functions that can catch exceptions
         self.stores: list[Store] = []
         self._library = calls.Library(recorder, self.guards)
         self._copies: dict[tuple[str, int], tuple[Read, Any]] = {}  # by the id of the original
@@ -352,6 +354,7 @@ class Sandbox:
         copy: types.FunctionType | None = self._recall("function", source)
         if copy is not None:
             return copy
+        self.handlers |= find_handlers(function.__code__)
         cells = tuple(
             self._copy_cell(self.guards.read(source, _get_cell, index), name)
             for index, name in enumerate(function.__code__.co_freevars)

@@ -11,9 +11,11 @@ from hillsweep._trace import graph
 from hillsweep._trace.graph import Node
 
 _ARITHMETIC: dict[str, Callable[..., Any]] = {
-    **{name: getattr(operator, name) for name in ("add", "sub", "mul", "neg", "mod", "lt", "eq")},
+    **{name: getattr(operator, name) for name in ("add", "sub", "mul", "neg", "mod", "eq")},
     **{"div": operator.truediv, "abs": abs, "min": min, "max": max},
-    **{"and": operator.mul, "or": max, "where": lambda condition, x, y: x if condition else y},
+    **{"and": operator.mul, "or": max},
+    "lt": lambda x, y: 1 if x < y else 0 if x >= y else math.nan,
+    "where": lambda test, x, y: x if test == 1 else y if test == 0 else math.nan,
 }
 
 

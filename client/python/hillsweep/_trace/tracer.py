@@ -12,8 +12,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep._errors import JobRuntimeError, JobTypeError, job_error, warn
-from hillsweep._trace import graph, text, verify
-from hillsweep._trace.errors import TraceError, find_definition, trace_error
+from hillsweep._trace import graph, handlers, text, verify
+from hillsweep._trace.errors import TraceError, explain_exception, find_definition, trace_error
 from hillsweep._trace.graph import Node
 from hillsweep._trace.guards import Guards, Read
 from hillsweep._trace.sampling import Sampled, SamplingRecorder, Span
@@ -102,6 +102,7 @@ class Trace:
     inputs: dict[str, Input]  # the further parameters, for varying numbers that the results use
     written: list[tuple[Read, Any]]  # the outside values that the function assigns: owner and key
     recorded: list[str]  # their names, except for that of a preallocated result
+    caught: handlers.Caught  # exceptions that the function has handled during tracing
     gap: str | None = None  # describes a state at which only the function has a value
 
     @property
@@ -217,6 +218,9 @@ class _Tracer:
     def trace(self) -> Trace:
         system = self.system
         results = self.recorder.explore(self.run_path)
+        with handlers.observing(self.sandbox.handlers) as caught:
+            if self.sandbox.handlers:
+                self.recorder.explore(self.run_path)
         self.check_state(results)
         if not np.iscomplexobj(system.start) and any(x.is_complex for x in results):
             message = "the function returns complex values, but the initial conditions are real"
@@ -233,6 +237,7 @@ class _Tracer:
             inputs={name: x for name, x in self.sandbox.inputs.items() if name in used},
             written=[(store.source, key) for store, key in written],
             recorded=sorted({x.name or str(key) for x, key in written if not x.holds_result}),
+            caught=caught,
         )
 
 
@@ -272,8 +277,12 @@ def compare(system: System, traced: Trace) -> None:
     times, states = verify.draw_samples(system.start, *system.times)
     parameters = {**system.parameters, **{name: x.value for name, x in traced.inputs.items()}}
     reference = verify.Reference(lambda _, t, y: system(t, y), system.names, parameters)
-    with preserving(traced.places), np.errstate(all="ignore"):
+    observer = handlers.observing({code for code, _ in traced.caught})
+    with preserving(traced.places), np.errstate(all="ignore"), observer as caught:
         mismatches = verify.compare_near_start(reference, traced.results, times, states)
+    for line, error in traced.caught.items():
+        if line not in caught:
+            raise explain_exception(error)
     for mismatch in mismatches:
         if mismatch.sample == 0 or not mismatch.is_gap:
             raise mismatch_error(system.functions[0], mismatch.text)

@@ -19,6 +19,15 @@ _ROUNDING = 1e-13  # relative; NumPy may add the terms of a sum in another order
 _UNDERFLOW = 1e-290  # smaller numbers may have lost digits
 _DISPLACEMENT = 1e-4  # relative; moves a state off a discontinuity or an equilibrium
 
+# NumPy's comparisons with NaN are false, whereas the solver may keep their last result. Along a
+# solution they count as undefined, unless the outcome does not matter.
+_STRICT_OPERATIONS = graph.OPERATIONS | {
+    "lt": lambda x, y: np.where(np.isnan(x) | np.isnan(y), np.nan, np.less(x, y)),
+    "and": lambda x, y: np.where((x == 0) | (y == 0), 0, x * y),
+    "or": lambda x, y: np.where((x == 1) | (y == 1), 1, x + y),
+    "where": lambda test, x, y: np.where(np.isnan(test), np.nan, np.where(test, x, y)),
+}
+
 Array = NDArray[Any]
 
 
@@ -28,6 +37,7 @@ class Reference(NamedTuple):
     function: Callable[[int, float, Array], Array]  # of the index of a sample, its time and state
     names: Sequence[str]  # of the variables
     parameters: Mapping[str, Any]  # numbers, or arrays with an element for each sample
+    operations: Mapping[str, Any] = graph.OPERATIONS  # with which the trace is evaluated
 
 
 class Mismatch(NamedTuple):
@@ -92,7 +102,7 @@ def _compare(
     """The first differing component of each sample at which the function has a value."""
     nodes = graph.sort(results)
     variables = dict(zip(reference.names, states, strict=True), t=times)
-    values = graph.evaluate(nodes, {**variables, **reference.parameters})
+    values = graph.evaluate(nodes, {**variables, **reference.parameters}, reference.operations)
     sizes = _measure_terms(nodes, values)
     true = _call(reference, times, states, len(results))
     traced, allowed = np.empty_like(true), np.empty(true.shape)
@@ -152,6 +162,7 @@ def compare_along_solution(
 
     Unlike random states, those of a solution often lie where rounding decides the value.
     """
+    reference = reference._replace(operations=_STRICT_OPERATIONS)
     mismatches = _compare(reference, results, times, states)
     if not mismatches:
         return []
