@@ -52,8 +52,9 @@ def _compare(problem: Problem, times: Floats, states: NDArray[Any], points: Any)
         return np.array(system.evaluate(call.functions, t, y, system.constants, own))
 
     reference = verify.Reference(evaluate, model.names, parameters)
-    for x in verify.compare_along_solution(reference, model.results, times, states, call.times):
-        raise tracer.mismatch_error(call.functions[0], x.text)
+    mismatches = verify.compare_along_solution(reference, model.results, times, states, call.times)
+    if mismatches:
+        raise tracer.mismatch_error(call.functions[0], mismatches[0].text)
 
 
 def _compare_samples(problem: Problem, times: Floats, values: NDArray[Any]) -> None:
@@ -81,6 +82,15 @@ def _compare_at_failure(problem: Problem, times: Floats, results: Results) -> No
         _compare(problem, times[[end]], extrapolated[:, None], failed)
 
 
+def _compare_between(problem: Problem, last: float) -> None:
+    """Integrates one point again, because the solution has too few output times."""
+    times = np.linspace(problem.call.times[0], last, _SAMPLES)
+    may_stop_earlier = problem.shape and problem.model.events
+    if np.diff(times).all() and not may_stop_earlier:
+        point = problem.select_middle()
+        _compare_samples(point, times, point.preview(times).values)
+
+
 def _check(problem: Problem, times: Floats, results: Results) -> None:
     is_first = problem.model.checks == 0
     is_routine = not (is_first or problem.shape or results.status in FAILED)
@@ -90,12 +100,7 @@ def _check(problem: Problem, times: Floats, results: Results) -> None:
         _compare_samples(problem, times, results.values)
         _compare_at_failure(problem, times, results)
         if is_first and times.size < _SAMPLES // 2:
-            point, between = (
-                problem.select_middle(),
-                np.linspace(problem.call.times[0], times[-1], _SAMPLES),
-            )
-            if np.diff(between).all():
-                _compare_samples(point, between, point.preview(between).values)
+            _compare_between(problem, times[-1])
 
 
 def check_solution(problem: Problem, times: Floats, results: Results) -> None:
