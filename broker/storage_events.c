@@ -17,6 +17,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
 {
     const struct job *j = job->job;
     struct queue_job q = {.id = job->id, .priority = job->priority, .state = JOB_QUEUED};
+    q.uid = job->key;
     q.owner = job->owner;
     q.row_count = (uint32_t)job_rows(j);
     q.column_count = (uint32_t)job_columns(j);

@@ -59,7 +59,10 @@ static int dispatch(struct session *s, const struct command *command, struct arg
         puts("hillsweep " HILLSWEEP_VERSION);
         return 0;
     }
-    return check_words(command, args, err) ? -1 : command->run(s, err);
+    const int rc = check_words(command, args, err) ? -1 : command->run(s, err);
+    if (rc >= 0)
+        session_note_unused_options(s);
+    return rc;
 }
 
 static int run(struct session *s, int argc, char **argv, struct err *err)

@@ -82,6 +82,12 @@ struct catalogue_job *catalogue_get(const struct catalogue *c, uint32_t id)
     return at < c->count && c->jobs[at]->id == id ? c->jobs[at] : NULL;
 }
 
+struct catalogue_job *catalogue_get_exact(const struct catalogue *c, uint32_t id, uint64_t uid)
+{
+    struct catalogue_job *job = catalogue_get(c, id);
+    return job && job->key == uid ? job : NULL;
+}
+
 struct catalogue_job *catalogue_get_by_key(const struct catalogue *c, uint64_t key)
 {
     for (size_t i = c->count; i > 0; i--)

@@ -20,7 +20,7 @@ enum catalogue_stage {
 struct catalogue_job {
     uint32_t id;
     struct job *job; /* owned */
-    uint64_t key;
+    uint64_t key;    /* of its submission, and so random; it is the uid of the job */
     int32_t priority; /* as submitted */
     char owner[64];
     int64_t submitted_s, finished_s;
@@ -51,6 +51,8 @@ void catalogue_end(struct catalogue_job *job); /* frees what only workers ask fo
 void catalogue_remove(struct catalogue *c, uint32_t id);
 
 struct catalogue_job *catalogue_get(const struct catalogue *c, uint32_t id); /* NULL: none */
+/* Returns the job only if it has this uid: a restored data folder gives numbers out again. */
+struct catalogue_job *catalogue_get_exact(const struct catalogue *c, uint32_t id, uint64_t uid);
 struct catalogue_job *catalogue_get_by_key(const struct catalogue *c,
                                            uint64_t key);                /* NULL: none */
 struct catalogue_job *catalogue_at(const struct catalogue *c, size_t i); /* NULL: past the end */

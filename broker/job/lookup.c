@@ -168,12 +168,25 @@ static struct catalogue_job *find_by_name(const struct catalogue *c, const struc
     return find_by_prefix(c, l, err);
 }
 
+static struct catalogue_job *check_uid(struct catalogue_job *job, const struct lookup *l,
+                                       struct err *err)
+{
+    if (!job || l->uid == 0 || job->key == l->uid)
+        return job;
+    err_set(err, ERR_NO_SUCH_JOB,
+            "the job that had the number %u no longer exists: the broker's data folder was "
+            "restored or replaced, and another job now has that number",
+            job->id);
+    err_hint(err, "submit the job again");
+    return NULL;
+}
+
 struct catalogue_job *lookup_job(const struct catalogue *c, const struct lookup *lookup,
                                  struct err *err)
 {
     const char *word = lookup->word;
     if (word[strspn(word, "0123456789")] == '\0') /* the empty word is number 0, which no job has */
-        return find_by_number(c, lookup, err);
+        return check_uid(find_by_number(c, lookup, err), lookup, err);
     return strcmp(word, "last") == 0 ? find_last(c, lookup, err) : find_by_name(c, lookup, err);
 }
 

@@ -10,6 +10,7 @@ struct lookup {
     const char *word; /* a job's number, "last", a name, or a prefix of a name */
     const char *user; /* the caller, whose own jobs are preferred */
     bool to_change;   /* the caller is about to change the job, not only to read it */
+    uint64_t uid;     /* that a job found by its number must have; 0: any */
 };
 
 /* Returns a READY job, borrowed; or NULL with ERR_NO_SUCH_JOB and a suggestion. */

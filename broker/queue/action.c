@@ -75,6 +75,13 @@ void action_drop(struct queue *q, const struct worker *w, uint32_t job, uint32_t
     add_run(q, ACTION_DROP, w, job, tile, count);
 }
 
+void action_release(struct queue *q, const struct worker *w, struct token token)
+{
+    struct queue_action *a = action_add(q, ACTION_RELEASE);
+    a->worker = w->number;
+    a->token = token;
+}
+
 struct queue_action *action_pong(struct queue *q, const struct worker *w, uint64_t window)
 {
     struct queue_action *a = action_add(q, ACTION_PONG);

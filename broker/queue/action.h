@@ -13,6 +13,7 @@ struct queue_action *action_ack(struct queue *q, const struct worker *w, uint32_
                                 uint32_t tile, uint32_t count, uint64_t window);
 void action_drop(struct queue *q, const struct worker *w, uint32_t job, uint32_t tile,
                  uint32_t count);
+void action_release(struct queue *q, const struct worker *w, struct token token);
 struct queue_action *action_pong(struct queue *q, const struct worker *w, uint64_t window);
 void action_note(struct queue *q, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void action_alarm(struct queue *q, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -15,6 +15,9 @@ struct host {
     uint32_t quarantines; /* how many it has had */
     uint32_t next;        /* number of the next one in its bucket; 0: none */
     int64_t seen_ms;      /* when a worker of it last came or went */
+    bool is_refused;      /* refusal.h */
+    char refused_version[32];
+    int64_t refused_ms;
 };
 
 struct host *host_find(const struct queue *q, uint32_t number); /* from 1; NULL: none */

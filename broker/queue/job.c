@@ -50,6 +50,7 @@ struct job_entry *job_add(struct queue *q, const struct queue_job *spec)
     assert(!job_find(q, spec->id));
     struct job_entry *j = mem_alloc(1, sizeof *j);
     j->id = spec->id;
+    j->uid = spec->uid;
     share_join(q, j, spec->owner ? spec->owner : "", spec->priority);
     j->state = spec->state;
     j->row_count = spec->row_count;

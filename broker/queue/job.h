@@ -10,6 +10,7 @@
 
 struct job_entry {
     uint32_t id;
+    uint64_t uid;
     int32_t priority;
     enum job_state state;
     char reason[256];

@@ -137,14 +137,6 @@ struct lease *lease_add(struct queue *q, struct token token, struct worker *w, s
     return l;
 }
 
-static struct token make_token(struct queue *q)
-{
-    struct token t;
-    t.hi = q->config.random(q->config.random_arg);
-    t.lo = q->config.random(q->config.random_arg);
-    return t;
-}
-
 /* Leaves time without work out of the worker's rate. */
 static void count_busy(struct queue *q, struct worker *w)
 {
@@ -161,7 +153,8 @@ struct lease *lease_begin(struct queue *q, struct worker *w, struct job_entry *j
                           uint32_t first_tile, uint32_t tile_count)
 {
     count_busy(q, w);
-    return lease_add(q, make_token(q), w, j, first_tile, tile_count);
+    const struct token token = {j->uid, q->config.random(q->config.random_arg)};
+    return lease_add(q, token, w, j, first_tile, tile_count);
 }
 
 struct lease *lease_begin_apart(struct queue *q, struct worker *w, struct job_entry *j,

@@ -49,6 +49,7 @@ enum { QUEUE_OWNER_MAX = 64 };
 
 struct queue_job {
     uint32_t id;
+    uint64_t uid;      /* unlike the number, it is never given to another job */
     const char *owner; /* NULL: the same as ""; copied */
     int32_t priority;  /* larger first; equal ones share */
     enum job_state state;
@@ -87,6 +88,7 @@ enum action_type {
     ACTION_LEASE,     /* send LEASE to worker */
     ACTION_ACK,       /* send ACK(tiles, window) to worker */
     ACTION_DROP,      /* send DROP(tiles) to worker */
+    ACTION_RELEASE,   /* send RELEASE(token) to worker */
     ACTION_PONG,      /* send PONG(window, paused, limit_percent) to worker */
     ACTION_PROBE,     /* send PONG too, to see whether the worker's connection lives */
     ACTION_WHO,       /* send WHO to worker: some of its parts were lost, all are to come again */
@@ -111,7 +113,7 @@ struct queue_action {
     struct wire_tiles also[QUEUE_ALSO_MAX]; /* ACK: further runs */
     uint32_t also_count;
     uint32_t first, count; /* LEASE of a piece */
-    struct token token;    /* LEASE */
+    struct token token;    /* LEASE, RELEASE */
     uint16_t flags;        /* LEASE: WIRE_LEASE_* */
     uint64_t window;       /* ACK, PONG, PROBE */
     bool paused;           /* PONG, PROBE */
@@ -137,10 +139,11 @@ struct queue_job_info {
 };
 
 struct queue_worker_info {
-    uint32_t worker;   /* 0: a host in quarantine */
+    uint32_t worker;   /* 0: a host in quarantine, or one whose worker was refused */
     const char *state; /* "idle", "working", "paused" (by the admin), "resting" (by itself),
-                          "silent", "lost" (vanished within a day), "set aside" (in quarantine) */
-    bool lost;
+                          "silent", "lost" (vanished within a day), "set aside" (in quarantine),
+                          "refused" (for its version, within a day) */
+    bool lost;         /* or refused */
     char host[64], version[32], isa[16], reason[256];
     int64_t quarantine_ms; /* how long it still is in quarantine; 0: it is not */
     bool paused;           /* by the admin; it may have work in hand for a moment longer */
@@ -168,6 +171,8 @@ struct queue_why {
     uint32_t workers_without_window; /*   have results that wait: the disk is slower than they */
     uint32_t workers_queued;         /*   are here, but still solve other jobs' tiles first */
     char ban_reason[256];
+    uint32_t hosts_refused;              /* whose workers were refused for their version; */
+    char refused_host[64], refusal[256]; /*   one of them, and the reason */
     char rest_reason[128];        /* of a worker that rests by its own rules */
     uint32_t workers_sharing;     /* of those with a lease: other programs want their cores, too; */
     char sharing[128];            /*   what one of them says of it */

@@ -4,7 +4,9 @@
 
 #include "common/results/folder_size.h"
 #include "common/message/job_shape.h"
+#include <inttypes.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -26,7 +28,8 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     int rc = scheduler_job_info(s->queue, s->now_ms, job->id, &info);
     if (rc)
         memset(&info, 0, sizeof info);
-    char folder[PATH_MAX];
+    char folder[PATH_MAX], uid[24];
+    snprintf(uid, sizeof uid, "%016" PRIx64, job->key);
     storage_folder(s->storage, job->id, folder, sizeof folder);
     message_put_integer(o, "id", job->id);
     message_put_string(o, "name", job->job->name);
@@ -47,6 +50,7 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     message_put_integer(o, "priority", info.priority);
     message_put_string(o, "folder", folder);
     message_put_string(o, "owner", job->owner);
+    message_put_string(o, "uid", uid);
     job_shape_put(o, job->job);
     put_time(o, "submitted", job->submitted_s);
     put_time(o, "finished", job->finished_s);
@@ -74,6 +78,9 @@ static void put_why_workers(cJSON *o, const struct queue_why *why)
     message_put_number(w, "cpu_threads", why->cpu_threads);
     message_put_integer(w, "sharing", why->workers_sharing);
     message_put_string(w, "sharing_reason", why->sharing);
+    message_put_integer(w, "refused", why->hosts_refused);
+    message_put_string(w, "refused_host", why->refused_host);
+    message_put_string(w, "refusal", why->refusal);
 }
 
 cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)

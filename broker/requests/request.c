@@ -4,6 +4,7 @@
 #include "broker/job/lookup.h"
 #include "broker/requests/verify.h"
 #include "common/base/log.h"
+#include "common/protocol/revision.h"
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -42,7 +43,8 @@ static struct catalogue_job *find_job(struct request *r, bool to_change)
     }
     char user[KEY_NAME_MAX + 1];
     auth_name(r->s->auth, r->from->user, user);
-    return lookup_job(r->s->catalogue, &(struct lookup){word, user, to_change}, &r->err);
+    const uint64_t uid = strtoull(message_get_string(r->args, "uid", "0"), NULL, 16);
+    return lookup_job(r->s->catalogue, &(struct lookup){word, user, to_change, uid}, &r->err);
 }
 
 /* Returns the job for reading. A client that looks it up in order to change it says so. */
@@ -76,6 +78,7 @@ static int op_ping(struct request *r)
     cJSON *o = cJSON_CreateObject();
     char id[24];
     message_put_string(o, "version", HILLSWEEP_VERSION);
+    message_put_string(o, "revisions", REVISION_TAG);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->boot);
     message_put_string(o, "boot", id);
     snprintf(id, sizeof id, "%016" PRIx64, r->s->store);
@@ -127,7 +130,7 @@ static int op_name_in_use(struct request *r)
 /* Returns the most that a status takes of a message, but for texts full of quotation marks. */
 static size_t estimate_bytes(const struct catalogue_job *job)
 {
-    enum { KEYS_AND_NUMBERS = 512, FIELD = 36, REASON = 256 };
+    enum { KEYS_AND_NUMBERS = 576, FIELD = 36, REASON = 256 };
     return KEYS_AND_NUMBERS + REASON + FIELD * job->job->output_count + strlen(job->job->name) +
            strlen(job->owner) + (job->failure ? strlen(job->failure->reason) : 0);
 }

@@ -7,6 +7,7 @@
 #include "common/base/npy.h"
 #include "common/results/loaders.h"
 #include "common/base/log.h"
+#include "common/results/revisions.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -122,20 +123,30 @@ static int make_slot(struct making *m, unsigned slot, struct err *err)
     return make_file(m, name, head, head_bytes, folder_slot_bytes(job, slot), err);
 }
 
-/* Adds the scripts. A file of such a name that is there already is the user's own and stays. */
-static int make_loaders(struct making *m, struct err *err)
+/* Takes the text. A file of that name that is there already is the user's own and stays. */
+static int make_unless_present(struct making *m, const char *name, struct buf *text,
+                               struct err *err)
 {
-    int rc = 0;
-    for (unsigned i = 0; i < LOADERS && rc == 0; i++) {
-        char path[PATH_MAX];
-        struct buf text = {0};
-        folder_path(m->f, loader_name(i), path);
-        loader_text(i, m->f->job, &text);
-        if (access(path, F_OK) != 0)
-            rc = make_file(m, loader_name(i), text.data, text.len, text.len, err);
-        buf_fini(&text);
-    }
+    char path[PATH_MAX];
+    folder_path(m->f, name, path);
+    int rc =
+        access(path, F_OK) == 0 ? 0 : make_file(m, name, text->data, text->len, text->len, err);
+    buf_fini(text);
     return rc;
+}
+
+/* Adds the scripts and the list of solver revisions. */
+static int make_texts(struct making *m, struct err *err)
+{
+    for (unsigned i = 0; i < LOADERS; i++) {
+        struct buf script = {0};
+        loader_text(i, m->f->job, &script);
+        if (make_unless_present(m, loader_name(i), &script, err) != 0)
+            return -1;
+    }
+    struct buf revisions = {0};
+    provenance_format_new(&revisions);
+    return make_unless_present(m, REVISIONS_FILE, &revisions, err);
 }
 
 /* A search for another file of the job whose name differs from `name` only in case. */
@@ -200,7 +211,7 @@ static int make_all(struct making *m, struct err *err)
     for (unsigned slot = 0; slot < folder_slot_count(job); slot++)
         if (folder_has_slot(job, slot) && make_slot(m, slot, err) != 0)
             return -1;
-    if (make_loaders(m, err) != 0)
+    if (make_texts(m, err) != 0)
         return -1;
     for (size_t i = 0; i < m->count; i++)
         if (m->f->disk->fsync(m->files[i].fd) != 0)
@@ -239,7 +250,7 @@ int create_files(struct result_folder *f, struct err *err)
         rmdir(f->path);
         return -1;
     }
-    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS;
+    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS + 1;
     struct making m = {.f = f, .files = mem_alloc(most, sizeof *m.files)};
     int rc = make_all(&m, err);
     for (size_t i = 0; i < m.count; i++) {

@@ -1,6 +1,7 @@
 #ifndef BROKER_RESULTS_FOLDER_H
 #define BROKER_RESULTS_FOLDER_H
 
+#include "common/base/buf.h"
 #include "common/base/disk.h"
 #include "common/results/file_names.h"
 #include "common/job/job.h"
@@ -19,6 +20,7 @@ struct result_folder {
     int *fds;              /* by slot, -1: closed */
     int *direct;           /* the same with O_DIRECT, -2: not to be had */
     bool lost;             /* a file was found missing, too short or replaced: an error said so */
+    bool has_revision;     /* the solver revision of this broker is known to be recorded */
 };
 
 void folder_init(struct result_folder *f, const struct disk *disk, const char *path,
@@ -65,6 +67,12 @@ int folder_read_records(struct result_folder *f, uint32_t first, uint32_t count,
 void folder_drop_cache(struct result_folder *f);
 void folder_close_files(struct result_folder *f);
 bool folder_has_open_files(const struct result_folder *f);
+
+/* The file of common/results/revisions.h: its text for a new job; the durable addition of this
+ * broker's solver revision, before results are committed; and its removal. */
+void provenance_format_new(struct buf *out);
+int provenance_record(struct result_folder *f, bool has_results, struct err *err);
+void provenance_remove(const struct result_folder *f);
 
 /* Writes w.npy from a drive table (PROTOCOL.md, section 7). */
 int folder_write_drive(struct result_folder *f, const void *table, size_t bytes, struct err *err);

@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/results/loaders.h"
+#include "common/results/revisions.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -82,6 +83,15 @@ static void remove_script(const struct removal *r, unsigned loader)
     buf_fini(&text);
 }
 
+static void remove_revisions(const struct removal *r)
+{
+    struct buf text = {0};
+    provenance_format_new(&text);
+    remove_if_expected(r, &(struct expected_file){REVISIONS_FILE, text.data, text.len, text.len});
+    buf_fini(&text);
+    provenance_remove(r->folder);
+}
+
 static void remove_slot(const struct removal *r, unsigned slot, enum folder_names names)
 {
     const struct job *job = r->folder->job;
@@ -126,6 +136,7 @@ void folder_remove(struct result_folder *f, enum folder_stage stage)
         remove_constant(&r, which);
     for (unsigned loader = 0; loader < LOADERS; loader++)
         remove_script(&r, loader);
+    remove_revisions(&r);
     if (rmdir(f->path) != 0 && access(f->path, F_OK) == 0)
         log_info("the job's folder is kept, because it has files that someone added or changed "
                  "folder=\"%s\"",

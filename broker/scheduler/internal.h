@@ -9,6 +9,7 @@
 #include "broker/queue/lease.h"
 #include "broker/queue/piece.h"
 #include "broker/queue/ready.h"
+#include "broker/queue/refusal.h"
 #include "broker/queue/timer.h"
 #include "broker/queue/verify_list.h"
 #include "broker/queue/window.h"

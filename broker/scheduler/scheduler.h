@@ -34,6 +34,10 @@ void scheduler_frontier_durable(struct queue *q, int64_t now_ms, uint32_t job, u
 
 /* --- workers --------------------------------------------------------------------------------- */
 
+/* Returns -1 with ERR_VERSION if the worker of this HELLO has other revisions than the broker. Its
+ * host is then logged and listed as refused. */
+int scheduler_worker_check_version(struct queue *q, int64_t now_ms, const struct wire_msg *hello,
+                                   struct err *err);
 /* HELLO. Returns the worker's number (the same for the same session), or 0 with err when it is
  * refused (its host is in quarantine: err says why; *retry_ms how long). Adopts its holdings:
  * leases of tiles that are open or held; what is not wanted comes out as ACTION_DROP. */
@@ -132,7 +136,7 @@ int scheduler_job_info(const struct queue *q, int64_t now_ms, uint32_t job,
 int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queue_why *why);
 
 /* The first worker at *place of the table or behind it (0: the first of all), then hosts that are
- * in quarantine; *place is moved behind it. False past the end. */
+ * in quarantine or refused; *place is moved behind it. False past the end. */
 bool scheduler_worker_next(struct queue *q, int64_t now_ms, uint64_t *place,
                            struct queue_worker_info *info);
 

@@ -118,6 +118,10 @@ static bool claim_tile(struct queue *q, struct worker *w, const struct wire_hold
 static void take_holding(struct queue *q, struct worker *w, const struct wire_holding *h)
 {
     struct job_entry *j = job_find(q, h->job);
+    if (j && j->uid != h->token.hi) {
+        action_release(q, w, h->token);
+        return;
+    }
     if (!j || job_state_is_over(j->state) || h->tile_count == 0 ||
         h->tile_count > LEASE_TILES_MAX || h->first_tile >= j->tiles.count ||
         h->tile_count > j->tiles.count - h->first_tile) {
@@ -179,6 +183,16 @@ static bool is_host_sound(struct queue *q, const struct wire_msg *hello, uint32_
     return false;
 }
 
+int scheduler_worker_check_version(struct queue *q, int64_t now_ms, const struct wire_msg *hello,
+                                   struct err *err)
+{
+    struct queue_worker_info worker;
+    q->now_ms = now_ms;
+    copy_text(worker.host, sizeof worker.host, &hello->hello.host);
+    copy_text(worker.version, sizeof worker.version, &hello->hello.version);
+    return refusal_check(q, worker.host, worker.version, err);
+}
+
 bool scheduler_worker_greeted(const struct queue *q, uint64_t session, uint64_t tag,
                               uint32_t *worker)
 {
@@ -215,6 +229,7 @@ static void read_identity(struct queue *q, struct worker *w, const struct wire_m
     copy_text(w->host, sizeof w->host, &hello->hello.host);
     w->host_id = host_number(q, w->host);
     copy_text(w->version, sizeof w->version, &hello->hello.version);
+    w->version[strcspn(w->version, "+")] = '\0'; /* its revisions are those of the broker */
     copy_text(w->isa, sizeof w->isa, &hello->hello.isa);
     w->threads = hello->hello.threads ? hello->hello.threads : 1;
     w->pid = hello->hello.pid;
@@ -241,8 +256,10 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
     read_identity(q, w, hello);
     w->rest_reason[0] = w->sharing[0] = '\0';
     w->lost = false;
-    if (is_new)
+    if (is_new) {
         replace_lost(q, w);
+        refusal_clear(q, w->host_id);
+    }
     w->hello_tag = hello->tag;
     w->who_ms = 0;
     w->heard_ms = w->probed_ms = now_ms;

@@ -164,6 +164,16 @@ static void show_host(const struct queue *q, const struct host *h, struct queue_
     memcpy(info->reason, h->reason, sizeof info->reason);
 }
 
+static void show_refusal(const struct queue *q, const struct host *h,
+                         struct queue_worker_info *info)
+{
+    *info = (struct queue_worker_info){.state = "refused", .lost = true, .limit_percent = 100};
+    info->heard_ms_ago = q->now_ms - h->refused_ms;
+    memcpy(info->host, h->name, sizeof info->host);
+    memcpy(info->version, h->refused_version, sizeof info->version);
+    refusal_explain(h->refused_version, info->reason, sizeof info->reason);
+}
+
 /* Places of hosts in the list; workers have those below. */
 #define HOSTS_FROM ((uint64_t)1 << 32)
 
@@ -183,9 +193,12 @@ bool scheduler_worker_next(struct queue *q, int64_t now_ms, uint64_t *place,
         *place = HOSTS_FROM;
     for (; *place - HOSTS_FROM < q->host_count; ++*place) {
         const struct host *h = &q->hosts[*place - HOSTS_FROM];
-        if (h->quarantine_until_ms <= now_ms)
+        if (h->quarantine_until_ms > now_ms)
+            show_host(q, h, info);
+        else if (refusal_is_shown(q, h))
+            show_refusal(q, h, info);
+        else
             continue;
-        show_host(q, h, info);
         ++*place;
         return true;
     }
@@ -256,6 +269,17 @@ static void count_worker(const struct queue *q, const struct job_entry *j, const
     count_leases(q, j, w, why);
 }
 
+static void count_refusals(const struct queue *q, struct queue_why *why)
+{
+    for (size_t i = 0; i < q->host_count; i++) {
+        const struct host *h = &q->hosts[i];
+        if (!refusal_is_shown(q, h) || why->hosts_refused++ > 0)
+            continue;
+        memcpy(why->refused_host, h->name, sizeof why->refused_host);
+        refusal_explain(h->refused_version, why->refusal, sizeof why->refusal);
+    }
+}
+
 static bool wants_workers(const struct job_entry *j)
 {
     return job_is_live(j) && j->tiles.in_state[TILE_DONE] < j->tiles.count;
@@ -304,6 +328,7 @@ int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queu
         q->config.storage_bytes ? (double)q->granted_sum / (double)q->config.storage_bytes : 0;
     for (size_t i = 0; i < q->worker_count; i++)
         count_worker(q, j, q->workers[i], why);
+    count_refusals(q, why);
     count_jobs(q, j, why);
     return 0;
 }

@@ -70,6 +70,7 @@ struct storage_job {
     bool deleted; /* its files are removed, its rows will be; jobs_find passes it over */
     bool touched; /* files written in this attempt */
     bool has_table;
+    bool has_pieces;     /* the database has or had pieces of its tiles */
     bool from_backup;    /* at the start: it has a backup, but no row */
     bool record_changed; /* and is not yet in the backup (at the start: in the database) */
     bool was_corrected;  /* some of its last result broke the rules of tile.h */
@@ -236,6 +237,9 @@ void jobs_end(struct storage_job *j);
 /* Ends jobs whose files were found missing, because of err; whether there were any. */
 bool jobs_end_lost(struct storage *s, const struct err *err);
 bool jobs_is_active(int state); /* queued or running, which backups do not tell apart */
+/* Records with the results of a job that the solver revision of this broker contributes. */
+int jobs_record_revision(struct storage_job *j, struct err *err);
+
 /* Writes the row, and the drive table (bytes 0: none). */
 int jobs_write_row(struct storage *s, const struct storage_job *j, uint32_t frontier,
                    const void *table, size_t bytes, struct err *err);

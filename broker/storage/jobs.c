@@ -90,6 +90,12 @@ bool jobs_is_active(int state)
     return state == JOB_QUEUED || state == JOB_RUNNING;
 }
 
+int jobs_record_revision(struct storage_job *j, struct err *err)
+{
+    const bool has_results = j->has_pieces || j->open_tiles < job_tile_count(j->spec);
+    return provenance_record(&j->folder, has_results, err);
+}
+
 /* --- its row and its copy -------------------------------------------------------------------- */
 
 /* Returns the job's row; row.document borrows from *document. */

@@ -204,5 +204,8 @@ int plan_write(struct storage *s, struct group *g, struct err *err)
     } while (end == RUN_UNFIT);
     if (end == RUN_FAILED || compare_entries(s, g, err) != 0)
         return -1;
+    for (size_t i = 0; i < g->entry_count; i++)
+        if (g->entries[i].fate == FATE_STORE && jobs_record_revision(g->entries[i].job, err) != 0)
+            return -1;
     return write_records(s, g, err);
 }

@@ -8,8 +8,8 @@
 
 void documents_get_job(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
-    struct catalogue_job *job = catalogue_get(s->catalogue, msg->get.job);
-    struct wire_msg m = {.type = WIRE_JOB_PART, .part.job = msg->get.job};
+    struct catalogue_job *job = catalogue_get_exact(s->catalogue, msg->get.job, msg->tag);
+    struct wire_msg m = {.type = WIRE_JOB_PART, .tag = msg->tag, .part.job = msg->get.job};
     if (job) {
         const struct buf *document = catalogue_document(job);
         m.part.total = (uint32_t)document->len;
@@ -23,7 +23,7 @@ void documents_get_job(struct server *s, uint32_t worker, const struct wire_msg 
 
 static void report_table(struct server *s, uint32_t worker, const struct catalogue_job *job)
 {
-    struct wire_msg m = {.type = WIRE_TABLE_PART, .part.job = job->id};
+    struct wire_msg m = {.type = WIRE_TABLE_PART, .tag = job->key, .part.job = job->id};
     m.part.total = job->table_is_durable ? (uint32_t)job->table_bytes : 0;
     send_to_worker(s, worker, &m);
 }
@@ -41,7 +41,7 @@ void documents_note_table(struct server *s, uint32_t id)
 
 void documents_get_table(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
-    struct catalogue_job *job = catalogue_get(s->catalogue, msg->get.job);
+    struct catalogue_job *job = catalogue_get_exact(s->catalogue, msg->get.job, msg->tag);
     if (job)
         report_table(s, worker, job);
 }
@@ -85,7 +85,7 @@ static uint64_t table_key(uint32_t worker, uint32_t job)
 
 void documents_put_table(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
-    struct catalogue_job *job = catalogue_get(s->catalogue, msg->part.job);
+    struct catalogue_job *job = catalogue_get_exact(s->catalogue, msg->part.job, msg->tag);
     if (!job || job->stage != CATALOGUE_READY)
         return;
     if (job->table_is_durable) { /* another worker was first: its table is the job's */

@@ -15,12 +15,6 @@
 
 enum { HEARTBEAT_MS = 1000 };
 
-static bool same_version(const struct wire_span *version)
-{
-    return version->len == strlen(HILLSWEEP_VERSION) &&
-           memcmp(version->data, HILLSWEEP_VERSION, version->len) == 0;
-}
-
 static bool is_far(const struct wire_span *host)
 {
     char own[64] = "";
@@ -45,13 +39,7 @@ static void welcome_worker(struct server *s, const struct route *from, const str
 static void on_hello(struct server *s, const struct route *from, const struct wire_msg *msg)
 {
     struct err err = {0};
-    if (!same_version(&msg->hello.version)) {
-        err_set(&err, ERR_VERSION,
-                "the versions do not match: the broker is hillsweep %s, but the worker is "
-                "hillsweep %.*s",
-                HILLSWEEP_VERSION, (int)msg->hello.version.len,
-                (const char *)msg->hello.version.data);
-        err_hint(&err, "install the same version of hillsweep on both machines");
+    if (scheduler_worker_check_version(s->queue, s->now_ms, msg, &err) != 0) {
         reply_refused(s, from, 0, &err, 0);
         return;
     }
@@ -80,6 +68,8 @@ static void on_hello(struct server *s, const struct route *from, const struct wi
 /* The private broker of a run gets no other worker, so there the failure is the job's. */
 static void on_job_fail(struct server *s, uint32_t worker, const struct wire_msg *msg)
 {
+    if (!catalogue_get_exact(s->catalogue, msg->job_fail.job, msg->tag))
+        return;
     struct wire_msg failure = *msg;
     if (s->config->results && failure.job_fail.code != ERR_NO_MEMORY)
         failure.job_fail.code = ERR_JOB_REFUSED;
@@ -239,6 +229,7 @@ void receive_message(struct server *s, const struct route *from, const struct wi
         documents_get_table(s, worker, msg);
     else if (msg->type == WIRE_PUT_TABLE)
         documents_put_table(s, worker, msg);
-    else if (msg->type == WIRE_POINT_FAIL)
+    else if (msg->type == WIRE_POINT_FAIL &&
+             catalogue_get_exact(s->catalogue, msg->point_fail.job, msg->tag))
         failures_note(s, msg->point_fail.job, msg->point_fail.point, msg->point_fail.text);
 }

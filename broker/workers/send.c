@@ -102,6 +102,9 @@ void send_action(struct server *s, const struct queue_action *a)
     case ACTION_DROP:
         send_tiles(s, a, WIRE_DROP);
         break;
+    case ACTION_RELEASE:
+        send_to_worker(s, a->worker, &(struct wire_msg){.type = WIRE_RELEASE, .release = a->token});
+        break;
     case ACTION_PONG:
     case ACTION_PROBE:
         send_pong(s, a);

@@ -441,6 +441,7 @@ static void print_json(const struct session *s, const struct check *c)
         free(system);
     }
     message_put_integer(out, "tiles", job_tile_count(c->job));
+    message_put_string(out, "checksum", job_file_checksum(c->job, (char[JOB_CHECKSUM_ROOM]){0}));
     message_put_number(out, "tolerance", c->job->tolerance);
     message_put_number(out, "disk_bytes", c->file_bytes);
     message_put_number(out, "disk_free_bytes", c->free_bytes >= 0 ? c->free_bytes : (double)NAN);

@@ -19,7 +19,7 @@ struct control {
 static int change_job(struct connection *connection, const struct control *c, struct batch_job *job)
 {
     struct buf request = {0}, answer = {0};
-    cJSON *args = call_args_for_job(job->view.id);
+    cJSON *args = status_request_args(&job->view);
     if (c->priority)
         message_put_integer(args, "priority", *c->priority);
     message_print(args, &request);

@@ -134,6 +134,10 @@ static const struct {
 int command_keys(struct session *s, struct err *err)
 {
     const char *place = args_value(s->args, "keys"), *word = s->args->words[0];
+    s->is_link_settled = true; /* --keys has another meaning here */
+    if (args_has(s->args, "broker") || args_has(s->args, "connect-timeout"))
+        session_say(s,
+                    "warning: `keys` works on files, and ignores --broker and --connect-timeout");
     for (size_t i = 0; i < sizeof ACTIONS / sizeof *ACTIONS; i++) {
         if (strcmp(word, ACTIONS[i].word) != 0)
             continue;

@@ -238,6 +238,8 @@ static int begin_nc(struct export *x, struct err *err)
     };
     int rc = source_version(&x->source, version, err);
     if (rc == 0)
+        rc = source_revisions(&x->source, &about.revisions, err);
+    if (rc == 0)
         rc = source_drive(&x->source, &drive, err);
     about.drive = (const double *)(const void *)drive.data;
     about.drive_count = drive.len / (2 * sizeof(double));

@@ -151,7 +151,6 @@ static int solve_over(struct run *run, struct connection *connection, struct err
                     percent);
     }
     struct follow follow = {.connection = connection,
-                            .job = run->view.id,
                             .progress = &run->progress,
                             .seen = on_status,
                             .silent = on_silence,
@@ -498,6 +497,11 @@ int command_run(struct session *s, struct err *err)
         rc = overrides_load_job(s->args, &run->job, err);
     if (rc == 0) {
         s->file = NULL;
+        if (session_note_unused_options(s))
+            session_say(
+                s,
+                "  `run` solves on this machine; to use a broker, run: hillsweep submit %s --wait",
+                SHELL_WORD(file));
         say_job(s, run->job.job);
         run_folder_default(file, path);
         rc = run_in_folder(run, to ? to : path, err);

@@ -30,7 +30,7 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
             printf("%u\n", view.id);
             fflush(stdout);
         }
-        rc = wait_for_job(s, connection, view.id, CONNECTION_FOREVER, watch ? &show : NULL, err);
+        rc = wait_for_job(s, connection, &view, CONNECTION_FOREVER, watch ? &show : NULL, err);
     } else if (rc == 0 && s->json) {
         session_print_json(&json);
     } else if (rc == 0) {

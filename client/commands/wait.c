@@ -69,7 +69,6 @@ static int follow_to_end(struct session *s, struct connection *connection, int64
     struct progress progress;
     struct live_picture watch = {0};
     struct follow f = {.connection = connection,
-                       .job = view->id,
                        .progress = &progress,
                        .seen_arg = &watch,
                        .until_ms = until_ms,
@@ -90,10 +89,10 @@ static int follow_to_end(struct session *s, struct connection *connection, int64
     return rc;
 }
 
-int wait_for_job(struct session *s, struct connection *connection, uint32_t job, int64_t until_ms,
-                 const struct wait_show *show, struct err *err)
+int wait_for_job(struct session *s, struct connection *connection, const struct job_status *job,
+                 int64_t until_ms, const struct wait_show *show, struct err *err)
 {
-    struct job_status view = {.id = job};
+    struct job_status view = *job;
     struct buf json = {0};
     int rc = follow_to_end(s, connection, until_ms, show, &view, &json, err);
     if (rc == 0) {
@@ -173,7 +172,7 @@ int command_watch(struct session *s, struct err *err)
         source_open_job(connection, s->args->word_count ? s->args->words[0] : "last", &source, err);
     if (rc == 0) {
         struct wait_show show = {source.job, args_value(s->args, "field")};
-        rc = wait_for_job(s, connection, source.view.id, timeout ? start + ms : CONNECTION_FOREVER,
+        rc = wait_for_job(s, connection, &source.view, timeout ? start + ms : CONNECTION_FOREVER,
                           &show, err);
         source_close(&source);
     }

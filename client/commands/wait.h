@@ -13,7 +13,7 @@ struct wait_show {
  * returns the exit code of wait: 0 done, 3 with failed points, 10 cancelled, 1 failed. until_ms:
  * monotonic or CONNECTION_FOREVER. -1: ERR_TIMED_OUT, ERR_INTERRUPTED (the job goes on), or the
  * connection's error. show: NULL for the line alone. */
-int wait_for_job(struct session *s, struct connection *connection, uint32_t job, int64_t until_ms,
-                 const struct wait_show *show, struct err *err);
+int wait_for_job(struct session *s, struct connection *connection, const struct job_status *job,
+                 int64_t until_ms, const struct wait_show *show, struct err *err);
 
 #endif

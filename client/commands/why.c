@@ -110,6 +110,19 @@ static void judge_resting(const struct facts *f)
                "hillsweep workers");
 }
 
+static void judge_refused(const struct facts *f)
+{
+    const long long others = worker_fact(f, "refused") - 1;
+    char more[64] = "";
+    if (others > 0)
+        snprintf(more, sizeof more, " and on %lld other machine%s", others, plural(others));
+    if (others >= 0)
+        advise(find(f, "refused", "a worker was refused on %s%s: %s",
+                    message_get_string(f->workers, "refused_host", ""), more,
+                    message_get_string(f->workers, "refusal", "")),
+               "hillsweep workers");
+}
+
 /* What keeps workers away. */
 static void judge_workers(const struct facts *f)
 {
@@ -119,6 +132,7 @@ static void judge_workers(const struct facts *f)
     if (worker_fact(f, "connected") == 0)
         advise(find(f, "no_workers", "no worker is connected"), "hillsweep-worker --broker %s",
                f->endpoint);
+    judge_refused(f);
     if (banned > 0)
         advise(find(f, "banned", "%s no longer receive%s work from this job: %s",
                     workers(banned, text), banned == 1 ? "s" : "",

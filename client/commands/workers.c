@@ -61,7 +61,8 @@ static void print_workers(struct session *s, const cJSON *root)
     const cJSON *list = message_get(root, "workers"), *lost = message_get(root, "lost");
     struct table *table = table_create(COLUMNS, sizeof COLUMNS / sizeof *COLUMNS);
     if (!message_first(list))
-        say_none(s, message_first(lost) != NULL);
+        say_none(s,
+                 message_first(lost) && message_get_integer(message_first(lost), "worker", 0) > 0);
     for (const cJSON *w = message_first(list); w; w = w->next)
         add_row(table, w);
     for (const cJSON *w = message_first(lost); w; w = w->next)

@@ -107,6 +107,11 @@ bool connection_repeated(const struct connection *connection)
     return connection->answered && connection->sent > 1;
 }
 
+unsigned connection_count_boots(const struct connection *connection)
+{
+    return connection->boot_count;
+}
+
 void connection_on_silence(struct connection *connection, connection_silence_fn *fn, void *arg)
 {
     connection->silence = fn;
@@ -258,6 +263,8 @@ int connection_receive(struct connection *connection, int64_t until, struct wire
             return -1;
         }
         note_life(connection);
+        connection->boot_count += msg->sender != connection->boot;
+        connection->boot = msg->sender;
         if (msg->type == WIRE_REFUSED) {
             err_set(err, (enum err_code)msg->refused.code, "%.*s", (int)msg->refused.text.len,
                     (const char *)msg->refused.text.data);

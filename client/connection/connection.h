@@ -55,6 +55,9 @@ bool connection_answered(const struct connection *connection);
 /* Whether that answer may be one to a repetition: the call was sent more than once. */
 bool connection_repeated(const struct connection *connection);
 
+/* Returns a number that grows whenever the broker is found to have been restarted. */
+unsigned connection_count_boots(const struct connection *connection);
+
 /* As connection_call with op "submit", with the document uploaded under key. */
 int connection_submit(struct connection *connection, uint64_t key, const void *document, size_t len,
                       const char *json, struct buf *answer, struct err *err);

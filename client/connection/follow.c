@@ -15,7 +15,7 @@ static int take_view(const struct follow *f, const struct buf *json, struct job_
     struct job_status news;
     if (status_parse(json, &news, err))
         return -1;
-    if (news.id == f->job) {
+    if (news.id == view->id) {
         *view = news;
         progress_show(f->progress, view, clock_now_ms());
         if (f->seen)
@@ -49,14 +49,14 @@ static int follow(const struct follow *f, struct job_status *view, struct buf *j
         if (watch)
             next_watch = now + WATCH_MS;
         connection_set_end(f->connection, f->until_ms);
-        if (call_send(f->connection, watch ? "watch" : "status", call_args_for_job(f->job), json,
+        if (call_send(f->connection, watch ? "watch" : "status", status_request_args(view), json,
                       err) ||
             take_view(f, json, view, err))
             return -1;
         now = clock_now_ms();
         if (!status_ended(view) && now >= f->until_ms)
             return err_set(err, ERR_TIMED_OUT, "the time limit expired while job %u was still %s",
-                           f->job, job_state_name(view->state));
+                           view->id, job_state_name(view->state));
         int64_t until = now + f->again_ms;
         if (listen_until(f, until < f->until_ms ? until : f->until_ms, view, json, err))
             return -1;
@@ -97,7 +97,7 @@ int follow_job(const struct follow *f, struct job_status *view, struct buf *json
         return err_set(err, ERR_TIMED_OUT,
                        "the time limit expired while the broker was unreachable; at the last "
                        "contact, job %u was %s",
-                       f->job, job_state_name(view->state));
+                       view->id, job_state_name(view->state));
     return rc;
 }
 

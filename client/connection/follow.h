@@ -11,7 +11,6 @@
 
 struct follow {
     struct connection *connection;
-    uint32_t job;
     struct progress *progress;
     int (*seen)(void *arg, const struct job_status *view, const struct buf *json,
                 struct err *err); /* each status that comes; -1 ends it. NULL: nothing more */
@@ -22,7 +21,8 @@ struct follow {
     int64_t again_ms;
 };
 
-/* 0: *view is of a job that has ended and *json its status as it came. -1: ERR_TIMED_OUT, the
+/* Follows the job that *view identifies.
+ * 0: *view is of a job that has ended and *json its status as it came. -1: ERR_TIMED_OUT, the
  * watcher's error, or the connection's; *view is then the last one known. */
 int follow_job(const struct follow *f, struct job_status *view, struct buf *json, struct err *err);
 

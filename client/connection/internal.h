@@ -15,6 +15,8 @@ struct connection {
     struct connector *connector;
     char *endpoint, *from;
     uint64_t sender, next_tag;
+    uint64_t boot; /* of the broker that was last heard */
+    unsigned boot_count;
     int64_t connect_ms;
     int64_t until_ms;   /* how long a broker that is away is waited for; 0: not for long */
     int64_t strange_ms; /* since when the broker looks like another one; 0: it does not */

@@ -133,7 +133,8 @@ static void count_workers(const cJSON *list, size_t lost, struct buf *out)
     static const char *const states[] = {"idle", "working", "paused", "resting", "silent"};
     char labels[LABELS];
     double threads = 0;
-    head(out, "workers", "gauge", "Workers by state; lost: disconnected within the last day.");
+    head(out, "workers", "gauge",
+         "Workers by state; lost: disconnected or refused within the last day.");
     for (size_t k = 0; k < sizeof states / sizeof *states; k++) {
         unsigned n = 0;
         for (const cJSON *w = message_first(list); w; w = w->next)

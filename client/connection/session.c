@@ -23,6 +23,7 @@ int session_link(struct session *s, struct connection **connection, struct err *
 {
     struct config config;
     int64_t connect_ms = CONNECTION_CONNECT_MS;
+    s->is_link_settled = true;
     const char *timeout = args_value(s->args, "connect-timeout");
     if (timeout && duration_parse(timeout, &connect_ms, err))
         return -1;
@@ -46,6 +47,21 @@ int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX
         snprintf(out, SESSION_OPTIONS_MAX, "%s%s", config.broker, have ? " --keys WORKER.key" : "");
     key_wipe(&key);
     return rc;
+}
+
+bool session_note_unused_options(struct session *s)
+{
+    static const char *const options[] = {"broker", "keys", "connect-timeout"};
+    struct buf unused = {0};
+    for (size_t i = 0; !s->is_link_settled && i < sizeof options / sizeof *options; i++)
+        if (args_has(s->args, options[i]))
+            buf_printf(&unused, "%s--%s", unused.len > 0 ? " and " : "", options[i]);
+    const bool warns = unused.len > 0;
+    if (warns)
+        session_say(s, "warning: ignoring %s, because no broker is contacted", buf_text(&unused));
+    s->is_link_settled = true;
+    buf_fini(&unused);
+    return warns;
 }
 
 void session_say(const struct session *s, const char *fmt, ...)

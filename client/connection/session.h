@@ -18,6 +18,7 @@ struct session {
     const char *file;         /* the job file that an error is about, or NULL; borrowed */
     uint32_t job;             /* the broker's job that the answer is about; 0: none */
     char owner[64];           /* of that job */
+    bool is_link_settled;     /* the options for a broker were used, or reported as unused */
 };
 
 /* Opens the connection to the broker that flags, environment and files name. *connection is
@@ -28,6 +29,10 @@ int session_link(struct session *s, struct connection **connection, struct err *
  * behind --broker. */
 enum { SESSION_OPTIONS_MAX = 300 };
 int session_worker_options(const struct session *s, char out[SESSION_OPTIONS_MAX], struct err *err);
+
+/* Warns once if options for a broker were given but session_link has not been called. Returns
+ * whether it has warned. */
+bool session_note_unused_options(struct session *s);
 
 /* Talk: one line on standard error, unless quiet or JSON is wanted. */
 void session_say(const struct session *s, const char *fmt, ...)

@@ -23,6 +23,7 @@ static void read_view(const cJSON *v, struct job_status *out)
 {
     memset(out, 0, sizeof *out);
     out->id = get_small(v, "id");
+    snprintf(out->uid, sizeof out->uid, "%s", message_get_string(v, "uid", ""));
     snprintf(out->name, sizeof out->name, "%s", message_get_string(v, "name", ""));
     out->state = job_state_parse(message_get_string(v, "state", ""));
     out->points_total = get_count(v, "points_total");
@@ -75,6 +76,14 @@ struct job_status *status_read_list(const cJSON *list, size_t *count)
     for (const cJSON *v = message_first(jobs); v; v = v->next)
         read_view(v, &views[(*count)++]);
     return views;
+}
+
+cJSON *status_request_args(const struct job_status *view)
+{
+    cJSON *args = call_args_for_job(view->id);
+    if (*view->uid)
+        message_put_string(args, "uid", view->uid);
+    return args;
 }
 
 bool status_has_owner(const struct job_status *view)

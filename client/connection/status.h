@@ -17,6 +17,7 @@ struct cJSON;
 /* A status object (PROTOCOL, section 5). */
 struct job_status {
     uint32_t id;
+    char uid[24]; /* "" from a broker before release 0.4 */
     char name[JOB_NAME_MAX + 1];
     enum job_state state;
     uint64_t points_total, points_done, points_failed, rows_done;
@@ -41,6 +42,9 @@ int status_read(const struct cJSON *status, struct job_status *out, struct err *
 
 /* Reads the list of lists_fetch_jobs. Returns *count statuses, owned. */
 struct job_status *status_read_list(const struct cJSON *list, size_t *count);
+
+/* Returns the arguments of a request about exactly this job, owned. */
+struct cJSON *status_request_args(const struct job_status *view);
 
 /* Writes "job 7 of alice", or "job 7" at a broker without keys, which has one user. Returns out. */
 enum { STATUS_LABEL_MAX = 96 };

@@ -6,6 +6,7 @@
 #include "client/results/tile_checksums.h"
 #include "common/base/npy.h"
 #include "common/results/loaders.h"
+#include "common/results/revisions.h"
 #include "common/results/tile_record.h"
 
 #include <stdio.h>
@@ -169,9 +170,19 @@ static void survey_script(struct survey *s, unsigned loader)
     buf_fini(&start);
 }
 
+static void survey_revisions(struct survey *s)
+{
+    struct buf text = {0};
+    if (folder_path_read(s->inventory->folder, REVISIONS_FILE, REVISIONS_BYTES_MAX, &text) &&
+        revisions_parse(buf_text(&text), &(struct revisions){0}))
+        add_file(s->inventory, REVISIONS_FILE, FILE_OURS);
+    buf_fini(&text);
+}
+
 static void survey_run(struct survey *s)
 {
     file_name_each(s->job, survey_run_file, s);
+    survey_revisions(s);
     for (unsigned i = 0; i < LOADERS; i++)
         survey_script(s, i);
 }

@@ -3,9 +3,11 @@
 
 #include "client/results/nearest.h"
 #include "client/results/output_file.h"
+#include "common/base/crc32c.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -127,6 +129,17 @@ bool job_file_matches(struct job_file *f, const struct job *stored)
     }
     buf_fini(&text);
     return same;
+}
+
+const char *job_file_checksum(const struct job *job, char out[JOB_CHECKSUM_ROOM])
+{
+    struct job untiled = *job; /* borrows all that it points to */
+    struct buf text = {0};
+    untiled.row_blocks = untiled.column_blocks = 0;
+    job_format(&untiled, &text);
+    snprintf(out, JOB_CHECKSUM_ROOM, "%08x", crc32c(0, text.data, text.len));
+    buf_fini(&text);
+    return out;
 }
 
 void job_file_fini(struct job_file *f)

@@ -22,4 +22,8 @@ void job_file_fini(struct job_file *f);
  * of the stored job, which another version may have cut otherwise. */
 bool job_file_matches(struct job_file *f, const struct job *stored);
 
+/* Writes a checksum that changes with anything in the job except its tiles. Returns out. */
+enum { JOB_CHECKSUM_ROOM = 9 };
+const char *job_file_checksum(const struct job *job, char out[JOB_CHECKSUM_ROOM]);
+
 #endif

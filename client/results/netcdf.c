@@ -277,6 +277,14 @@ static void define_drive(struct netcdf *f)
     put_text(f, f->drive[1], "units", "1");
 }
 
+static void put_revisions(struct netcdf *f)
+{
+    struct buf text = {0};
+    revisions_format_list(&f->about.revisions, &text);
+    put_text(f, NC_GLOBAL, "solver_revisions", buf_text(&text));
+    buf_fini(&text);
+}
+
 static void define_about(struct netcdf *f, const char *comment)
 {
     const struct job *job = f->about.job;
@@ -297,6 +305,8 @@ static void define_about(struct netcdf *f, const char *comment)
     put_text(f, NC_GLOBAL, "comment", comment);
     if (*f->about.broker)
         put_text(f, NC_GLOBAL, "broker_version", f->about.broker);
+    if (f->about.revisions.count > 0)
+        put_revisions(f);
     DO(f, put_att_double, NC_GLOBAL, "tolerance", NC_DOUBLE, 1, &job->tolerance);
     put_text(f, NC_GLOBAL, "complete", f->about.final ? "yes" : "no");
     put_text(f, NC_GLOBAL, "job", buf_text(&json));

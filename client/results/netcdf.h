@@ -4,6 +4,7 @@
 #include "common/base/err.h"
 #include "common/job/job.h"
 #include "client/results/output_file.h"
+#include "common/results/revisions.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,6 +23,7 @@ struct netcdf_about {
     size_t field_count;
     bool final;          /* all points are there */
     const char *broker;  /* version of the broker that the results come from; "": unknown */
+    struct revisions revisions;
     const double *drive; /* pairs t, w; may be NULL */
     size_t drive_count;
 };

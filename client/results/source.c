@@ -89,12 +89,27 @@ static int read_folder(const struct source *s, const char *file, uint64_t offset
     return rc;
 }
 
+/* Pages are fetched by the job's number, which another job may have after a restart. */
+static int check_identity(struct source *s, struct err *err)
+{
+    if (s->boot_count == connection_count_boots(s->connection))
+        return 0;
+    struct buf json = {0};
+    int rc = call_send(s->connection, "status", status_request_args(&s->view), &json, err);
+    if (rc == 0)
+        s->boot_count = connection_count_boots(s->connection);
+    buf_fini(&json);
+    return rc;
+}
+
 static int read_some(struct source *s, const char *file, uint64_t offset, size_t length,
                      struct buf *out, struct connection_page *page, struct err *err)
 {
-    if (s->connection)
-        return connection_fetch(s->connection, s->view.id, file, offset, length, out, page, err);
-    return read_folder(s, file, offset, length, out, err);
+    if (!s->connection)
+        return read_folder(s, file, offset, length, out, err);
+    if (connection_fetch(s->connection, s->view.id, file, offset, length, out, page, err))
+        return -1;
+    return check_identity(s, err);
 }
 
 int source_read(struct source *s, const char *file, uint64_t offset, size_t length, struct buf *out,
@@ -115,7 +130,7 @@ int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t ap
                 size_t count, struct buf *out, struct err *err)
 {
     struct buf answer = {0};
-    cJSON *args = call_args_for_job(s->view.id);
+    cJSON *args = status_request_args(&s->view);
     message_put_string(args, "file", file);
     message_put_integer(args, "offset", (int64_t)offset);
     message_put_integer(args, "length", (int64_t)length);
@@ -212,6 +227,21 @@ int source_version(struct source *s, char out[32], struct err *err)
     return rc;
 }
 
+int source_revisions(struct source *s, struct revisions *out, struct err *err)
+{
+    struct buf text = {0};
+    struct connection_page page;
+    struct err why = {0};
+    int rc = read_some(s, REVISIONS_FILE, 0, REVISIONS_BYTES_MAX, &text, &page, &why);
+    revisions_parse(buf_text(&text), out);
+    buf_fini(&text);
+    if (rc == 0 || why.code == ERR_STORAGE || why.code == ERR_USAGE) /* there is no such file */
+        return 0;
+    if (err)
+        *err = why;
+    return -1;
+}
+
 int source_drive(struct source *s, struct buf *out, struct err *err)
 {
     struct buf head = {0};
@@ -262,6 +292,7 @@ int source_open_job(struct connection *connection, const char *word, struct sour
     *out = (struct source){.connection = connection, .watch_fd = -1};
     int rc = follow_find_job(connection, word, &out->view, &json, err);
     buf_fini(&json);
+    out->boot_count = connection_count_boots(connection);
     status_label(&out->view, out->label);
     if (rc == 0)
         rc = read_job(out, err);
@@ -454,10 +485,10 @@ void source_close(struct source *s)
 
 static int refresh_job(struct source *s, struct err *err)
 {
-    char word[16];
     struct buf json = {0};
-    snprintf(word, sizeof word, "%u", s->view.id);
-    int rc = follow_find_job(s->connection, word, &s->view, &json, err);
+    int rc = call_send(s->connection, "status", status_request_args(&s->view), &json, err);
+    if (rc == 0)
+        rc = status_parse(&json, &s->view, err);
     s->final = s->view.state == JOB_DONE;
     s->rows_done = s->final ? job_rows(s->job) : s->view.rows_done;
     buf_fini(&json);
@@ -517,7 +548,7 @@ int source_refresh(struct source *s, struct err *err)
 static int wait_job(struct source *s, int64_t ms, struct err *err)
 {
     struct buf json = {0};
-    int rc = call_send(s->connection, "watch", call_args_for_job(s->view.id), &json, err);
+    int rc = call_send(s->connection, "watch", status_request_args(&s->view), &json, err);
     if (rc == 0)
         rc = connection_pause(s->connection, ms, &json, err) < 0 ? -1 : 0;
     buf_fini(&json);

@@ -7,6 +7,7 @@
 #include "common/job/job.h"
 #include "client/connection/connection.h"
 #include "client/results/run_folder.h"
+#include "common/results/revisions.h"
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,6 +18,7 @@
 struct source {
     struct job *job;        /* from its job.json */
     struct job_status view; /* of a folder: as far as its files tell; id 0 */
+    unsigned boot_count;    /* of the connection, when the job was last identified */
     uint64_t rows_done;     /* leading rows (job.h) that are durable as a whole */
     bool final;             /* the fields are whole */
     char label[96];         /* "job 7" or the folder, for messages */
@@ -101,6 +103,9 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
 
 /* The version of the broker that has the results; "" for a folder, or when it does not say. */
 int source_version(struct source *s, char out[32], struct err *err);
+
+/* The solver revisions that computed the results; none if that is not recorded. */
+int source_revisions(struct source *s, struct revisions *out, struct err *err);
 
 /* The drive: pairs t, w of w.npy, appended to out. Nothing is appended when it is not there yet. */
 int source_drive(struct source *s, struct buf *out, struct err *err);

@@ -17,7 +17,7 @@ enum {
 
 /* In the order in which they are shown. Unknown states come last. */
 static const char *const WORKER_STATES[] = {"working", "idle",      "resting", "paused",
-                                            "silent",  "set aside", "lost"};
+                                            "silent",  "set aside", "refused", "lost"};
 enum { WORKER_STATE_COUNT = sizeof WORKER_STATES / sizeof *WORKER_STATES };
 
 /* One row of the table of workers: one worker, or the sum of several. */

@@ -244,10 +244,14 @@ static int search(const char *folder, unsigned roles, struct key *key, bool *fou
     return rc;
 }
 
-static int none_fits(struct err *err, const char *place, unsigned roles)
+static int none_fits(struct err *err, const char *place, const struct key *key, unsigned roles)
 {
     const char *wanted = roles & ROLE_WORKER ? "worker" : "client";
-    err_set(err, ERR_NOT_AUTHORISED, "the folder %s has no key file for a %s", place, wanted);
+    if (is_folder(place))
+        err_set(err, ERR_NOT_AUTHORISED, "the folder %s has no key file for a %s", place, wanted);
+    else
+        err_set(err, ERR_NOT_AUTHORISED, "the key file %s has the role %s, but a %s key is needed",
+                place, role_name(key->role), wanted);
     return err_hint(
         err, "create one on the broker's machine with: hillsweep keys new %s NAME --keys DIR",
         wanted);
@@ -260,8 +264,9 @@ int key_find(const char *place, unsigned roles, struct key *key, struct err *err
         return -1;
     if (found && (key->role & roles))
         return 0;
+    none_fits(err, place, key, roles);
     key_wipe(key);
-    return none_fits(err, place, roles);
+    return -1;
 }
 
 static int search_defaults(unsigned roles, struct key *key, bool *have, struct err *err)

@@ -117,6 +117,7 @@ static void walk_progress(struct cursor *c, struct wire_progress *p)
     cursor_u32(c, &p->points_done);
     cursor_u32(c, &p->milestones);
     cursor_u32(c, &p->cpu_ms);
+    cursor_u32(c, &p->partial);
 }
 
 static void walk_tiles(struct cursor *c, struct wire_tiles *t)
@@ -126,7 +127,7 @@ static void walk_tiles(struct cursor *c, struct wire_tiles *t)
     cursor_u32(c, &t->tile_count);
 }
 
-enum { HOLDING_BYTES = 37, PROGRESS_BYTES = 28, TILES_BYTES = 12 };
+enum { HOLDING_BYTES = 37, PROGRESS_BYTES = 32, TILES_BYTES = 12 };
 
 static void write_item(struct cursor *c, const struct wire_list *l, size_t item_bytes, uint32_t i)
 {
@@ -321,6 +322,7 @@ static bool walk_work(struct cursor *c, struct wire_msg *m)
         cursor_u64(c, &m->pong.window);
         cursor_u8(c, &m->pong.paused);
         cursor_u8(c, &m->pong.limit_percent);
+        cursor_u8(c, &m->pong.suspended);
         return true;
     case WIRE_BYE:
         cursor_str(c, &m->bye.reason);
@@ -373,6 +375,9 @@ static bool walk_lease_life(struct cursor *c, struct wire_msg *m)
     case WIRE_ACK:
         cursor_u64(c, &m->tiles.window);
         walk_tile_list(c, &m->tiles.tiles);
+        return true;
+    case WIRE_RELEASE:
+        cursor_token(c, &m->release);
         return true;
     case WIRE_DROP:
         walk_tile_list(c, &m->tiles.tiles);
@@ -577,6 +582,7 @@ const char *wire_type_name(enum wire_type type)
         {WIRE_ACK, "ACK"},
         {WIRE_DROP, "DROP"},
         {WIRE_PONG, "PONG"},
+        {WIRE_RELEASE, "RELEASE"},
         {WIRE_REQUEST, "REQUEST"},
         {WIRE_UPLOAD, "UPLOAD"},
         {WIRE_FETCH, "FETCH"},

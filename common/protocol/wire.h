@@ -46,6 +46,7 @@ enum wire_type {
     WIRE_ACK = 23,
     WIRE_DROP = 24,
     WIRE_PONG = 25,
+    WIRE_RELEASE = 26,
     WIRE_REQUEST = 33,
     WIRE_UPLOAD = 34,
     WIRE_FETCH = 35,
@@ -69,8 +70,10 @@ enum {
     WIRE_LEASE_NO_MONODROMY = 16, /* leaves must not be those of a monodromy matrix */
 };
 
+/* Identifies a lease. */
 struct token {
-    uint64_t hi, lo;
+    uint64_t hi; /* the uid of the lease's job, so that no other job accepts its results */
+    uint64_t lo; /* random */
 };
 
 struct wire_span { /* borrowed bytes; a string when the field is a str */
@@ -89,7 +92,9 @@ struct wire_progress {
     uint32_t points_done;
     uint32_t milestones; /* changes while the solvers of the running tasks advance */
     uint32_t cpu_ms;
+    uint32_t partial; /* the integrated parts of unfinished points; a point is WIRE_POINT_PARTS */
 };
+#define WIRE_POINT_PARTS 65536
 
 struct wire_tiles {
     uint32_t job, first_tile, tile_count;
@@ -191,8 +196,9 @@ struct wire_msg {
         } tiles;
         struct {
             uint64_t window;
-            uint8_t paused, limit_percent;
+            uint8_t paused, limit_percent, suspended;
         } pong;
+        struct token release;
         struct {
             struct wire_span op, json;
         } request;

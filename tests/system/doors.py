@@ -20,7 +20,7 @@ class Doors(House):
         for role, name in (("admin", "me"), ("client", "anna"), ("client", "bert"),
                            ("worker", "lab1"), ("worker", "lab2")):
             self.new_key(role, name)
-        self.version = self.client("--version", broker=False).stdout.split()[1]
+        self.version = self.client("--version", broker=False).stdout.split()[1] + peer.REVISIONS
 
     def new_key(self, role, name):
         return self.client("keys", "new", role, name, "--keys", self.keys, broker=False).stdout.strip()

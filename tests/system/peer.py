@@ -7,6 +7,7 @@ raw sockets for what no honest peer would say."""
 import json
 import os
 import random
+import re
 import socket
 import struct
 import threading
@@ -15,12 +16,15 @@ import time
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
-from house import HANGS_S
+from house import HANGS_S, ROOT
 
 HELLO, HEARTBEAT, GET_JOB, RESULT, RETURN, BYE = 1, 2, 3, 6, 7, 9
 WELCOME, REFUSED, WHO, LEASE, ACK, DROP = 17, 18, 19, 22, 23, 24
 REQUEST, UPLOAD, FETCH, REPLY, PAGE = 33, 34, 35, 49, 50
 FRAME_MAX, ENVELOPE = 262144, 33
+with open(os.path.join(ROOT, "common/protocol/revision.h")) as _f:
+    PROTOCOL, SOLVER = map(int, re.findall(r"#define REVISION_(?:PROTOCOL|SOLVER) (\d+)", _f.read()))
+REVISIONS = f"+p{PROTOCOL}.s{SOLVER}"  # follows the release in a HELLO
 
 _TABLE = []
 for _i in range(256):
@@ -181,7 +185,7 @@ class Peer:
         def beat():
             while not self.leaving.wait(1):
                 with self.lock:
-                    progress = b"".join(token + struct.pack("<QI", 0, 0) for token in self.tokens)
+                    progress = b"".join(token + struct.pack("<QII", 0, 0, 0) for token in self.tokens)
                     self.send(HEARTBEAT, struct.pack("<IQI", 16 << 20, 0, len(self.tokens)) + progress)
         self.heart = threading.Thread(target=beat, daemon=True)
         self.heart.start()

@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
 #include "worker/compute/milestone.h"
 #include "worker/host/core_yield.h"
@@ -144,6 +145,8 @@ static int on_yield(void *arg, size_t points_done)
     s->partial = NAN;
     int64_t now = clock_now_ns();
     atomic_store_explicit(&s->task->points_done, points_done, memory_order_relaxed);
+    atomic_store_explicit(&s->task->partial, (uint64_t)(s->milestones.partial * WIRE_POINT_PARTS),
+                          memory_order_relaxed);
     if (now >= s->member->look_ns) {
         int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
         atomic_store_explicit(&s->task->cpu_ns, (uint64_t)cpu, memory_order_relaxed);

@@ -32,6 +32,7 @@ enum table_state { TABLE_UNKNOWN, TABLE_MISSING, TABLE_STORED };
 
 struct entry {
     uint32_t job;
+    uint64_t uid;
     enum entry_state state;
     bool report; /* the state is to be returned: BUILD, READY, FAILED, GONE */
     struct blob document;
@@ -121,7 +122,7 @@ static void set_state(struct entry *e, enum entry_state to)
     e->report = to != ENTRY_FETCHING && to != ENTRY_TABLING;
 }
 
-static struct entry *add_entry(struct jobs *s, uint32_t job)
+static struct entry *add_entry(struct jobs *s, uint32_t job, uint64_t uid)
 {
     if (s->count == s->room) {
         s->room = s->room ? 2 * s->room : 8;
@@ -129,20 +130,29 @@ static struct entry *add_entry(struct jobs *s, uint32_t job)
     }
     struct entry *e = s->entries[s->count++] = mem_alloc(1, sizeof *e);
     e->job = job;
+    e->uid = uid;
     atomic_init(&e->first_failed, UINT64_MAX);
     return e;
 }
 
-void jobs_want(struct jobs *s, uint32_t job)
+void jobs_want(struct jobs *s, uint32_t job, uint64_t uid)
 {
     struct entry *e = find_entry(s, job);
-    if (!e)
-        e = add_entry(s, job);
+    if (e && e->uid != uid)
+        e->retired = true;
+    if (!e || e->retired)
+        e = add_entry(s, job, uid);
     e->used = ++s->clock;
     if (e->state == ENTRY_GONE)
         set_state(e, ENTRY_FETCHING);
     if (e->state == ENTRY_READY || e->state == ENTRY_FAILED)
         e->report = true;
+}
+
+uint64_t jobs_uid(const struct jobs *s, uint32_t job)
+{
+    const struct entry *e = find_entry(s, job);
+    return e ? e->uid : 0;
 }
 
 void jobs_clear(struct jobs *s)
@@ -282,7 +292,7 @@ bool jobs_discard(struct jobs *s, struct job_solver *solver)
     if (old->retired)
         return false;
     old->retired = true;
-    struct entry *fresh = add_entry(s, old->job);
+    struct entry *fresh = add_entry(s, old->job, old->uid);
     fresh->state = ENTRY_GONE; /* nothing is asked for until it is wanted */
     fresh->is_retry = true;
     fresh->used = old->used;

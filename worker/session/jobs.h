@@ -30,8 +30,10 @@ struct jobs *jobs_create(unsigned threads);
 void jobs_destroy(struct jobs *s); /* after the pool: no task may be running */
 
 /* A lease of this job came: it is wanted, and the latest used. JOBS_FAILED or JOBS_READY is
- * returned again. */
-void jobs_want(struct jobs *s, uint32_t job);
+ * returned again. A known job with the same number but another uid is forgotten. */
+void jobs_want(struct jobs *s, uint32_t job, uint64_t uid);
+/* Returns the uid of the job that is known under this number, or 0. */
+uint64_t jobs_uid(const struct jobs *s, uint32_t job);
 
 /* Forgets all jobs (another store), or those not used for long that `used` does not keep. */
 void jobs_clear(struct jobs *s);

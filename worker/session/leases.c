@@ -322,6 +322,14 @@ size_t leases_forget_job(struct leases *all, uint32_t job)
     return remove_pieces(all, &(struct wire_tiles){job, 0, UINT32_MAX}, false);
 }
 
+void leases_release(struct leases *all, struct token token)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (token_equal(all->items[i].terms.token, token))
+            drop_lease(all, &all->items[i]);
+    remove_empty(all);
+}
+
 void leases_clear(struct leases *all)
 {
     for (size_t i = 0; i < all->count; i++)

@@ -62,6 +62,7 @@ bool leases_put(struct leases *all, uint64_t id, struct tile_result *result, uin
 size_t leases_ack(struct leases *all, const struct wire_tiles *tiles);
 size_t leases_drop(struct leases *all, const struct wire_tiles *tiles);
 size_t leases_forget_job(struct leases *all, uint32_t job);
+void leases_release(struct leases *all, struct token token); /* one whole lease leaves */
 void leases_clear(struct leases *all);
 
 /* Removes one run of unsolved pieces, to be given back to the broker. False: there is none. */

@@ -3,6 +3,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/base/log.h"
+#include "common/protocol/revision.h"
 #include <stdlib.h>
 
 enum {
@@ -12,7 +13,7 @@ enum {
     WHOLES_BYTES = 32 << 10, /* of short answers in one message, and */
     WHOLES_MAX = 256,        /*   as many */
     HOLDINGS_MAX = (WIRE_PART_MAX - 1024) / 37,
-    PROGRESS_MAX = (WIRE_PART_MAX - 1024) / 28,
+    PROGRESS_MAX = (WIRE_PART_MAX - 1024) / 32,
 };
 
 static int send_message(struct session *s, struct wire_msg *msg)
@@ -44,7 +45,7 @@ void send_hello(struct session *s, int64_t now_ms)
                   .pid = s->config.pid,
                   .paused = s->paused,
                   .limit_percent = s->limit_percent,
-                  .version = wire_str(HILLSWEEP_VERSION),
+                  .version = wire_str(REVISION_HELLO),
                   .host = wire_str(s->config.host),
                   .isa = wire_str(isa_name(isa_default()))},
     };
@@ -73,6 +74,8 @@ static void add_live(const struct session *s, struct wire_progress *progress, co
                 (uint32_t)atomic_load_explicit(&task->points_done, memory_order_relaxed);
             progress[k].milestones +=
                 (uint32_t)atomic_load_explicit(&task->milestones, memory_order_relaxed);
+            progress[k].partial +=
+                (uint32_t)atomic_load_explicit(&task->partial, memory_order_relaxed);
             progress[k].cpu_ms +=
                 (uint32_t)(atomic_load_explicit(&task->cpu_ns, memory_order_relaxed) / 1000000);
             break;
@@ -222,6 +225,7 @@ void send_table(struct session *s, uint32_t job, const struct buf *table)
         n = table->len - at < WIRE_PART_MAX ? table->len - at : WIRE_PART_MAX;
         struct wire_msg msg = {
             .type = WIRE_PUT_TABLE,
+            .tag = jobs_uid(s->jobs, job),
             .part = {job, (uint32_t)table->len, (uint32_t)at, {table->data + at, n}},
         };
         if (send_message(s, &msg))
@@ -233,6 +237,7 @@ void send_job_fail(struct session *s, uint32_t job, enum err_code code, const ch
 {
     struct wire_msg msg = {
         .type = WIRE_JOB_FAIL,
+        .tag = jobs_uid(s->jobs, job),
         .job_fail = {job, (uint16_t)code, wire_str(text)},
     };
     send_message(s, &msg);
@@ -242,6 +247,7 @@ void send_point_fail(struct session *s, uint32_t job, const struct point_failure
 {
     struct wire_msg msg = {
         .type = WIRE_POINT_FAIL,
+        .tag = jobs_uid(s->jobs, job),
         .point_fail = {job, failure->point, wire_str(failure->reason)},
     };
     send_message(s, &msg);
@@ -249,7 +255,7 @@ void send_point_fail(struct session *s, uint32_t job, const struct point_failure
 
 void send_get(struct session *s, enum wire_type type, uint32_t job, uint32_t offset)
 {
-    struct wire_msg msg = {.type = type, .get = {job, offset}};
+    struct wire_msg msg = {.type = type, .tag = jobs_uid(s->jobs, job), .get = {job, offset}};
     send_message(s, &msg);
 }
 

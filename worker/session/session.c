@@ -171,14 +171,16 @@ static void on_job_part(struct session *s, const struct wire_msg *msg, int64_t n
 {
     (void)now_ms;
     struct jobs_part part = read_part(msg);
-    jobs_document_part(s->jobs, &part);
+    if (msg->tag == jobs_uid(s->jobs, part.job))
+        jobs_document_part(s->jobs, &part);
 }
 
 static void on_table_part(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
     (void)now_ms;
     struct jobs_part part = read_part(msg);
-    jobs_table_part(s->jobs, &part);
+    if (msg->tag == jobs_uid(s->jobs, part.job))
+        jobs_table_part(s->jobs, &part);
 }
 
 static bool job_is_used(void *arg, uint32_t job)
@@ -200,6 +202,8 @@ static void on_lease(struct session *s, const struct wire_msg *msg, int64_t now_
                                .first_tile = lease.first_tile,
                                .tile_count = lease.tile_count,
                                .token = lease.token};
+    if (jobs_uid(s->jobs, lease.job) != lease.token.hi)
+        leases_forget_job(s->leases, lease.job); /* a restored broker has reused the number */
     if (s->state == SESSION_LEAVING)
         send_return(s, &run, "leaving");
     else if (session_resting(s))
@@ -207,7 +211,7 @@ static void on_lease(struct session *s, const struct wire_msg *msg, int64_t now_
     else if (!leases_add(s->leases, &lease))
         send_return(s, &run, "the assigned tiles do not exist");
     else {
-        jobs_want(s->jobs, lease.job);
+        jobs_want(s->jobs, lease.job, lease.token.hi);
         jobs_trim(s->jobs, job_is_used, s->leases);
     }
 }
@@ -238,6 +242,12 @@ static void on_drop(struct session *s, const struct wire_msg *msg, int64_t now_m
     }
 }
 
+static void on_release(struct session *s, const struct wire_msg *msg, int64_t now_ms)
+{
+    (void)now_ms;
+    leases_release(s->leases, msg->release);
+}
+
 static void on_pong(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
     (void)now_ms;
@@ -259,6 +269,7 @@ static handler_fn *const handlers[] = {
     [WIRE_ACK] = on_ack,
     [WIRE_DROP] = on_drop,
     [WIRE_PONG] = on_pong,
+    [WIRE_RELEASE] = on_release,
 };
 
 void session_receive(struct session *s, const void *frame, size_t len, int64_t now_ms)
@@ -309,7 +320,7 @@ static void drop_excessive_job(struct session *s, struct task *task)
 static void drop_cancelled_build(struct session *s, const struct task *task)
 {
     if (jobs_discard(s->jobs, task->solver) && leases_uses_job(s->leases, task->job))
-        jobs_want(s->jobs, task->job);
+        jobs_want(s->jobs, task->job, jobs_uid(s->jobs, task->job));
 }
 
 static void collect_tasks(struct session *s)

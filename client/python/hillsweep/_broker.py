@@ -26,7 +26,7 @@ from hillsweep._convert import to_integer, to_number, to_path, to_text
 from hillsweep._hints import extra_arguments
 from hillsweep._job import JobLike, read
 from hillsweep._job_text import parse_job
-from hillsweep._plan import prepare, warn_of_points
+from hillsweep._plan import Plan, prepare, warn_of_points
 
 _POLL_S = 0.2
 _STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
@@ -59,6 +59,7 @@ class Job(Future[Any]):
         self._refusal: str | None = None  # why the word that found the job does not permit changes
         self.status = status
         self.id: int = status["id"]
+        self._uid: str = status.get("uid", "")  # brokers before release 0.4 have none
 
     def __repr__(self) -> str:
         done, points = self.progress
@@ -82,7 +83,7 @@ class Job(Future[Any]):
     def set_priority(self, priority: int) -> None:
         """Change the priority on the broker."""
         self._check_changeable()
-        self._update(self._broker._ask("priority", self.id, priority=_to_priority(priority)))
+        self._update(self._ask("priority", priority=_to_priority(priority)))
 
     def running(self) -> bool:
         """Whether the broker has started the job, and it is neither paused nor finished."""
@@ -100,7 +101,7 @@ class Job(Future[Any]):
         if self._chart is None:
             with self._broker._changed:  # not self._lock, which is held while callbacks run
                 if self._download is None or self._download.has_failed():
-                    self._download = _Download(self._broker, self.id)
+                    self._download = _Download(self._broker, self)
             self._chart = chart = self._download.wait(deadline)
             warn_of_points(
                 self._describe_failures(), chart.error.values(), chart._find_causes, chart.status
@@ -116,7 +117,7 @@ class Job(Future[Any]):
 
         The other points have status 0, and NaN as their values and errors.
         """
-        chart = self._broker._read_chart(self.id)
+        chart = self._read_chart()
         for array in (*chart.values(), *chart.error.values()):
             array[chart.status == 0] = np.nan
         return chart
@@ -126,12 +127,23 @@ class Job(Future[Any]):
         if not self.done():
             self._check_changeable()
             try:
-                self._update(self._broker._ask("cancel", self.id))
+                self._update(self._ask("cancel"))
             except ValueError:  # it may have ended since the last poll
-                self._update(self._broker._ask("status", self.id))
+                self._update(self._ask("status"))
                 if not self.done():
                     raise
         return self.cancelled()
+
+    def _ask(self, request: str, **arguments: int) -> dict[str, Any]:
+        """Raises LookupError if a restored broker has given the number to another job."""
+        return self._broker._ask(request, self.id, uid=self._uid, **arguments)
+
+    def _read_chart(self) -> Chart:
+        """Files are fetched by the job's number, so its identity is checked before and after."""
+        self._ask("status")
+        chart = self._broker._read_chart(self.id)
+        self._ask("status")
+        return chart
 
     def _check_changeable(self) -> None:
         if self._refusal is not None:
@@ -187,13 +199,13 @@ class Job(Future[Any]):
 class _Download:
     """Fetches a chart on a thread of its own, so that its caller can time out or be interrupted."""
 
-    def __init__(self, broker: Broker, job: int) -> None:
+    def __init__(self, broker: Broker, job: Job) -> None:
         self._broker = broker
         self._process = os.getpid()
         self._chart: Future[Chart] = Future()
         threading.Thread(target=self._run, args=(job,), daemon=True).start()
 
-    def _run(self, job: int) -> None:
+    def _run(self, job: Job) -> None:
         try:
             self._chart.set_result(self._broker._fetch(job))
         except Exception as e:
@@ -265,6 +277,11 @@ class Broker:
         """
         if args:
             raise extra_arguments()
+        if isinstance(job, Plan):
+            raise TypeError(
+                "a Plan cannot be submitted; pass the job or the equations that you gave to "
+                "hs.plan, with values for all parameters"
+            )
         self._check_open()
         source = read(job, keywords, options=("priority",))
         priority = _to_priority(source.options.get("priority", 0))
@@ -309,7 +326,7 @@ class Broker:
                 if self._closed:
                     self._core.disconnect()
 
-    def _ask(self, request: str, job: int | str, **arguments: int) -> dict[str, Any]:
+    def _ask(self, request: str, job: int | str, **arguments: int | str) -> dict[str, Any]:
         with self._connection() as core:
             return dict(json.loads(core.ask(request, json.dumps({"job": job, **arguments}))))
 
@@ -346,7 +363,7 @@ class Broker:
     def _refresh(self, job: Job) -> bool:
         """Ask for the status of a job. False if the broker is unreachable."""
         try:
-            status = self._ask("status", job.id)
+            status = job._ask("status")
         except ConnectionError:
             self._report(is_unreachable=True)
             return False
@@ -367,11 +384,11 @@ class Broker:
 
     # ---- results ----
 
-    def _fetch(self, job: int) -> Chart:
+    def _fetch(self, job: Job) -> Chart:
         """The chart of a finished job. Waits for an unreachable broker until `close`."""
         while True:
             try:
-                chart = self._read_chart(job)
+                chart = job._read_chart()
             except ConnectionError:
                 if self._closed:
                     raise

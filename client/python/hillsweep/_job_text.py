@@ -20,8 +20,9 @@ _SHORT_TEXT = 1 << 20  # characters that are parsed at once
 def _refuse_size(path: str, fault: str) -> JobError:
     text = f"{fault}, but all lists and tables of a job together may have at most {listed_max:,}"
     hint = (
-        f"use fewer values; a table may have {listed_max // 2:,} samples and a cubic spline "
-        f"{listed_max // 5:,}, and an axis from np.linspace does not count"
+        f"use fewer values: at most {listed_max // 2:,} samples in a table of times and values, "
+        f"{listed_max // 3:,} in a linear interpolant such as interp1d, or {listed_max // 5:,} in "
+        "a cubic spline; an axis from np.linspace does not count"
     )
     return job_error(path, text, hint)
 

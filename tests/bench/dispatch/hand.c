@@ -1,6 +1,7 @@
 /* One worker of the bench: says HELLO, answers leases, keeps to its window and its heartbeats, and
  * knows what it holds until it is acknowledged. */
 #include "tests/bench/dispatch/farm_private.h"
+#include "common/protocol/revision.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -20,7 +21,7 @@ void hand_hello(struct farm *f, struct hand *w)
     m.hello.hold_bytes = HOLD_BYTES;
     m.hello.self_test = 1;
     m.hello.pid = (uint32_t)(w - f->hands) + 1;
-    m.hello.version = wire_str(HILLSWEEP_VERSION);
+    m.hello.version = wire_str(REVISION_HELLO);
     m.hello.host = wire_str(host);
     m.hello.isa = wire_str("none");
     hand_post(f, w, &m);
@@ -30,7 +31,7 @@ void hand_heartbeat(struct farm *f, struct hand *w)
 {
     struct wire_progress *progress = mem_alloc(w->count, sizeof *progress);
     for (size_t i = 0; i < w->count; i++)
-        progress[i] = (struct wire_progress){w->leases[i].token, w->leases[i].sent, 0, 0};
+        progress[i] = (struct wire_progress){w->leases[i].token, w->leases[i].sent, 0, 0, 0};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = HOLD_BYTES;
     m.heartbeat.sent_bytes = w->sent;

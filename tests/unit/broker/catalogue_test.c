@@ -46,7 +46,8 @@ enum { READ, CHANGE };
 static uint32_t find_for(struct catalogue *c, const char *user, int purpose, const char *word)
 {
     struct err err = {0};
-    struct catalogue_job *e = lookup_job(c, &(struct lookup){word, user, purpose == CHANGE}, &err);
+    struct catalogue_job *e =
+        lookup_job(c, &(struct lookup){word, user, purpose == CHANGE, 0}, &err);
     if (!e) {
         assert_int_equal(err.code, ERR_NO_SUCH_JOB);
         assert_string_not_equal(err.hint, "");

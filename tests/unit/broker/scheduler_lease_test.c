@@ -14,7 +14,7 @@
 /* HEARTBEATs that name one token. */
 static void beat_for(struct world *w, size_t i, struct token token, int seconds)
 {
-    struct wire_progress p = {token, 0, 0, 0};
+    struct wire_progress p = {.token = token};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};
     for (int k = 0; k < seconds; k++) {
@@ -48,7 +48,7 @@ static void test_a_lease_in_several_holdings_stays_one_workers(void **state)
     uint32_t job = world_job(w, 1, 8, 0);
     world_store(w, 0);
     world_restart(w);
-    struct token token = {3, 4};
+    struct token token = {0, 4};
     struct wire_holding list[] = {{job, 0, 2, 0, 0, token, true}, {job, 2, 6, 0, 0, token, false}};
     world_hello_with(w, 0, list, 2);
     assert_int_equal(world_info(w, job).tiles_leased, 8);
@@ -165,7 +165,7 @@ static void test_a_job_fails_by_the_word_of_those_who_were_asked(void **state)
 static void beat_at_milestone(struct world *w, uint32_t milestones, uint32_t cpu_ms)
 {
     struct world_worker *ww = &w->workers[0];
-    struct wire_progress p = {ww->held[0].token, 0, milestones, cpu_ms};
+    struct wire_progress p = {ww->held[0].token, 0, milestones, cpu_ms, 0};
     struct wire_msg m = {.type = WIRE_HEARTBEAT};
     m.heartbeat.hold_bytes = 1 << 20;
     m.heartbeat.progress = (struct wire_list){.count = 1, .items = &p};

@@ -20,9 +20,9 @@ static struct rig *rig_open(enum manner manner)
 {
     struct rig *r = mem_alloc(1, sizeof *r);
     r->broker = broker_start(manner);
+    r->view.id = 1;
     progress_init(&r->quiet, NULL, (struct terminal){.width = 80});
     r->follow = (struct follow){.connection = connect_to(r->broker),
-                                .job = 1,
                                 .progress = &r->quiet,
                                 .until_ms = CONNECTION_FOREVER,
                                 .again_ms = 1};

@@ -11,16 +11,16 @@
 #include <cmocka.h>
 
 static const enum wire_type types[] = {
-    WIRE_HELLO,   WIRE_HEARTBEAT,  WIRE_GET_JOB,    WIRE_GET_TABLE, WIRE_PUT_TABLE, WIRE_RESULT,
-    WIRE_RETURN,  WIRE_JOB_FAIL,   WIRE_BYE,        WIRE_WELCOME,   WIRE_REFUSED,   WIRE_WHO,
-    WIRE_LEASE,   WIRE_JOB_PART,   WIRE_TABLE_PART, WIRE_ACK,       WIRE_DROP,      WIRE_PONG,
-    WIRE_REQUEST, WIRE_UPLOAD,     WIRE_FETCH,      WIRE_REPLY,     WIRE_PAGE,      WIRE_NOTICE,
-    WIRE_RESULTS, WIRE_POINT_FAIL,
+    WIRE_HELLO,   WIRE_HEARTBEAT, WIRE_GET_JOB,    WIRE_GET_TABLE, WIRE_PUT_TABLE, WIRE_RESULT,
+    WIRE_RETURN,  WIRE_JOB_FAIL,  WIRE_BYE,        WIRE_WELCOME,   WIRE_REFUSED,   WIRE_WHO,
+    WIRE_LEASE,   WIRE_JOB_PART,  WIRE_TABLE_PART, WIRE_ACK,       WIRE_DROP,      WIRE_PONG,
+    WIRE_RELEASE, WIRE_REQUEST,   WIRE_UPLOAD,     WIRE_FETCH,     WIRE_REPLY,     WIRE_PAGE,
+    WIRE_NOTICE,  WIRE_RESULTS,   WIRE_POINT_FAIL,
 };
 
 static const struct wire_holding holdings[] = {{1, 2, 3, 4, 5, {6, 7}, true},
                                                {8, 9, 10, 0, 0, {11, 12}, false}};
-static const struct wire_progress progress[] = {{{13, 14}, 1U << 30, 16, 15}};
+static const struct wire_progress progress[] = {{{13, 14}, 1U << 30, 16, 15, 17}};
 static const struct wire_tiles tiles[] = {{16, 17, 18}, {19, 20, 21}};
 
 static const uint8_t codings[] = {WIRE_RAW, WIRE_SAME};
@@ -157,6 +157,7 @@ static void test_lists(void **state)
     assert_int_equal(wire_decode(a.data, a.len, &m, NULL), 0);
     assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).points_done, 1U << 30);
     assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).milestones, 16);
+    assert_int_equal(wire_progress_at(&m.heartbeat.progress, 0).partial, 17);
     encode(WIRE_ACK, &a);
     assert_int_equal(wire_decode(a.data, a.len, &m, NULL), 0);
     assert_int_equal(wire_tiles_at(&m.tiles.tiles, 1).tile_count, 21);

@@ -150,6 +150,8 @@ static inline void say(struct bench *b, struct wire_msg *msg)
 {
     struct buf out = {0};
     msg->sender = b->boot;
+    if (msg->type == WIRE_JOB_PART || msg->type == WIRE_TABLE_PART)
+        msg->tag = token.hi;
     wire_encode(msg, &out);
     send_bytes(b, out.data, out.len);
     buf_fini(&out);
@@ -157,7 +159,7 @@ static inline void say(struct bench *b, struct wire_msg *msg)
 
 static inline void pong(struct bench *b)
 {
-    say(b, &(struct wire_msg){.type = WIRE_PONG, .pong = {b->window, b->paused, 100}});
+    say(b, &(struct wire_msg){.type = WIRE_PONG, .pong = {b->window, b->paused, 100, 0}});
 }
 
 /* The next message into b->msg; false when none comes in time. */

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { JOB = 9 };
+enum { JOB = 9, UID = 77 };
 
 static const char job_text[] =
     "{\"w\": {\"is\": \"t\", \"t\": [0, 2]}, \"z\": {\"start\": [1, 0], \"t\": [0, 2]},"
@@ -90,7 +90,7 @@ static void build(struct bench *b, int64_t now_ms)
 
 static void begin(struct bench *b)
 {
-    jobs_want(b->jobs, JOB);
+    jobs_want(b->jobs, JOB, UID);
     expect(b, 0, JOBS_ASK_DOCUMENT);
     expect(b, 0, JOBS_ASK_TABLE);
     give_document(b);
@@ -113,7 +113,7 @@ static void the_first_worker_puts_the_table(void **state)
     expect_nothing(b, 99999);
     assert_int_equal(jobs_deadline(b->jobs), INT64_MAX);
     assert_ptr_equal(jobs_solver(b->jobs, JOB), b->action.solver);
-    jobs_want(b->jobs, JOB); /* another lease */
+    jobs_want(b->jobs, JOB, UID); /* another lease */
     expect(b, 1012, JOBS_READY);
 }
 
@@ -130,8 +130,8 @@ static void a_later_worker_sends_no_table(void **state)
 static void questions_are_repeated_from_where_they_are(void **state)
 {
     struct bench *b = *state;
-    jobs_want(b->jobs, JOB);
-    jobs_want(b->jobs, JOB);
+    jobs_want(b->jobs, JOB, UID);
+    jobs_want(b->jobs, JOB, UID);
     expect(b, 0, JOBS_ASK_DOCUMENT);
     expect(b, 0, JOBS_ASK_TABLE);
     expect_nothing(b, JOBS_AGAIN_MS - 1);
@@ -172,7 +172,7 @@ static void a_failure_is_told_for_each_lease(void **state)
     expect(b, 0, JOBS_FAILED);
     assert_string_equal(b->action.err.text, "w is infinite");
     expect_nothing(b, 99999);
-    jobs_want(b->jobs, JOB);
+    jobs_want(b->jobs, JOB, UID);
     expect(b, 99999, JOBS_FAILED);
     assert_null(jobs_solver(b->jobs, JOB));
 }
@@ -180,14 +180,23 @@ static void a_failure_is_told_for_each_lease(void **state)
 static void a_job_that_is_gone_may_come_again(void **state)
 {
     struct bench *b = *state;
-    jobs_want(b->jobs, JOB);
+    jobs_want(b->jobs, JOB, UID);
     expect(b, 0, JOBS_ASK_DOCUMENT);
     struct jobs_part none = {.job = JOB};
     jobs_document_part(b->jobs, &none);
     expect(b, 0, JOBS_GONE);
     expect_nothing(b, 99999);
-    jobs_want(b->jobs, JOB);
+    jobs_want(b->jobs, JOB, UID);
     expect(b, 99999, JOBS_ASK_DOCUMENT);
+}
+
+static void another_job_with_the_same_number_is_fetched(void **state)
+{
+    struct bench *b = *state;
+    a_later_worker_sends_no_table(state);
+    jobs_want(b->jobs, JOB, UID + 1);
+    assert_null(jobs_solver(b->jobs, JOB));
+    expect(b, 0, JOBS_ASK_DOCUMENT);
 }
 
 static bool is_used(void *arg, uint32_t job)
@@ -204,7 +213,7 @@ static void old_jobs_are_forgotten(void **state)
     struct job_solver *solver = b->action.solver;
     jobs_lend(b->jobs, solver);
     for (uint32_t job = 100; job < 100 + 2 * JOBS_KEPT; job++) {
-        jobs_want(b->jobs, job);
+        jobs_want(b->jobs, job, UID);
         jobs_trim(b->jobs, is_used, &used);
     }
     size_t asked = 0;
@@ -218,7 +227,7 @@ static void old_jobs_are_forgotten(void **state)
     assert_int_equal(job_solver_build(solver, &err), 0);
     jobs_built(b->jobs, solver, NULL);
     expect_nothing(b, 99999);
-    jobs_want(b->jobs, JOB); /* begun anew */
+    jobs_want(b->jobs, JOB, UID); /* begun anew */
     expect(b, 99999, JOBS_ASK_DOCUMENT);
     jobs_return(b->jobs, solver);
 }
@@ -233,6 +242,7 @@ int main(void)
         TEST(a_failure_is_told_for_each_lease),
         TEST(a_job_that_is_gone_may_come_again),
         TEST(old_jobs_are_forgotten),
+        TEST(another_job_with_the_same_number_is_fetched),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

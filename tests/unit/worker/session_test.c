@@ -168,7 +168,7 @@ static void work(struct bench *b, uint32_t tiles, uint32_t count)
     m.lease.token = (struct token){1, 2};
     say(b, &m);
     session_tick(b->session, b->now_ms);
-    m = (struct wire_msg){.type = WIRE_JOB_PART};
+    m = (struct wire_msg){.type = WIRE_JOB_PART, .tag = 1};
     m.part.job = JOB;
     m.part.total = (uint32_t)b->document.len;
     m.part.data = (struct wire_span){b->document.data, b->document.len};
@@ -176,7 +176,7 @@ static void work(struct bench *b, uint32_t tiles, uint32_t count)
     session_tick(b->session, b->now_ms);
     finish(b, 1);
     session_tick(b->session, b->now_ms);
-    m = (struct wire_msg){.type = WIRE_TABLE_PART};
+    m = (struct wire_msg){.type = WIRE_TABLE_PART, .tag = 1};
     m.part.job = JOB;
     say(b, &m); /* there is none yet */
     session_tick(b->session, b->now_ms);
@@ -321,7 +321,7 @@ static void test_a_piece_does_not_wait(void **state)
     m.lease.job = JOB;
     m.lease.first_tile = 40;
     m.lease.tile_count = m.lease.count = 1;
-    m.lease.token = (struct token){3, 4};
+    m.lease.token = (struct token){1, 4};
     say(b, &m);
     session_tick(b->session, b->now_ms + 1);
     assert_int_equal(b->pool.count, 20);
