@@ -6,7 +6,9 @@
 #include "broker/workers/documents.h"
 #include "broker/workers/failures.h"
 
+#include "broker/workers/stored_pieces.h"
 #include "common/base/log.h"
+#include "common/outputs/strip.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -25,6 +27,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     q.column_blocks = j->column_blocks;
     q.point_bytes = (uint32_t)job_point_bytes(j);
     q.point_cost_ns = job_point_cost_ns(j);
+    q.lanes = j->solver == JOB_GSL ? 1 : LANES;
     q.bits_vary = j->solver == JOB_GSL;
     q.cost_is_guess = job_is_general(j);
     if (recovered) {
@@ -81,13 +84,33 @@ static void note_reopened(struct server *s, const struct storage_event *e)
 {
     struct catalogue_job *job = catalogue_get(s->catalogue, e->job);
     if (job && job->stage == CATALOGUE_READY) { /* else note_deleted answers */
-        if (e->reopened)
+        if (e->reopened) {
             requeue_job(s, job, e->reopened);
+            stored_pieces_restore(s, e->job, e->pieces);
+        }
         answer_submitted(s, e->job, e->err.code ? &e->err : NULL);
     }
     if (e->reopened)
         free(e->reopened->tile_done);
     free(e->reopened);
+}
+
+static void note_retry(struct server *s, const struct storage_event *e)
+{
+    struct catalogue_job *job = catalogue_get(s->catalogue, e->job);
+    if (!job || job->stage != CATALOGUE_READY)
+        return;
+    if (e->type == STORAGE_RETRY) {
+        log_info("retrying failed points job=%u tile=%u points=%u", e->job, e->tile,
+                 e->points_failed);
+        job->finished_s = 0;
+        scheduler_tile_retried(s->queue, s->now_ms, e->job, e->tile, e->points_failed);
+        stored_pieces_restore(s, e->job, e->pieces);
+        return;
+    }
+    if (e->err.code == ERR_NONE)
+        failures_forget(s, job);
+    answer_submitted(s, e->job, e->err.code ? &e->err : NULL);
 }
 
 void storage_events_take(struct server *s, const struct storage_event *e)
@@ -104,6 +127,13 @@ void storage_events_take(struct server *s, const struct storage_event *e)
     case STORAGE_DURABLE:
         scheduler_tile_durable(s->queue, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
                                e->points_failed);
+        break;
+    case STORAGE_PIECE:
+        stored_pieces_confirm(s, e->job, e->pieces);
+        break;
+    case STORAGE_RETRY:
+    case STORAGE_RETRIED:
+        note_retry(s, e);
         break;
     case STORAGE_SAME:
     case STORAGE_DIFFERS:
@@ -158,6 +188,7 @@ void storage_events_take(struct server *s, const struct storage_event *e)
         scheduler_storage_stalled(s->queue, s->now_ms, NULL);
         break;
     }
+    piece_data_destroy_list(e->pieces);
 }
 
 void storage_events_recover(struct server *s)
@@ -179,6 +210,9 @@ void storage_events_recover(struct server *s)
         job->failure = known->failure;
         known->failure = NULL;
         add_to_queue(s, job, known);
+        stored_pieces_restore(s, job->id, known->pieces);
+        piece_data_destroy_list(known->pieces);
+        known->pieces = NULL;
         free(known->tile_done);
         known->tile_done = NULL;
     }

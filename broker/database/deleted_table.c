@@ -8,39 +8,22 @@ static const char CREATE[] =
     " name TEXT NOT NULL)";
 static const char ADD[] = "INSERT INTO deleted(job, owner, name) VALUES(?1, ?2, ?3)";
 static const char TRIM[] = "DELETE FROM deleted WHERE rowid <= last_insert_rowid() - ?1";
-static const char EXISTS[] = "SELECT 1 FROM sqlite_master WHERE name = 'deleted'";
 static const char GET[] = "SELECT job, owner, name FROM deleted ORDER BY rowid";
-
-/* Returns the statement owned, or NULL. */
-static sqlite3_stmt *prepare_once(struct database *d, const char *sql)
-{
-    sqlite3_stmt *st = NULL;
-    sqlite3_prepare_v2(d->db, sql, -1, &st, NULL);
-    return st;
-}
-
-/* Takes the statement. */
-static int run_once(struct database *d, sqlite3_stmt *st, struct err *err)
-{
-    int rc = statement_run(d, st, err);
-    sqlite3_finalize(st);
-    return rc;
-}
 
 int database_add_deleted(struct database *d, uint32_t job, const char *owner, const char *name,
                          struct err *err)
 {
-    if (run_once(d, prepare_once(d, CREATE), err) != 0)
+    if (statement_run_once(d, statement_prepare_once(d, CREATE), err) != 0)
         return -1;
-    sqlite3_stmt *st = prepare_once(d, ADD);
+    sqlite3_stmt *st = statement_prepare_once(d, ADD);
     statement_bind(st, 1, job);
     statement_bind_text(st, 2, owner);
     statement_bind_text(st, 3, name);
-    if (run_once(d, st, err) != 0)
+    if (statement_run_once(d, st, err) != 0)
         return -1;
-    st = prepare_once(d, TRIM);
+    st = statement_prepare_once(d, TRIM);
     statement_bind(st, 1, DELETED_JOBS_MAX);
-    return run_once(d, st, err);
+    return statement_run_once(d, st, err);
 }
 
 static const char *get_text(sqlite3_stmt *st, int column)
@@ -51,15 +34,13 @@ static const char *get_text(sqlite3_stmt *st, int column)
 
 int database_read_deleted(struct database *d, struct deleted_jobs *out, struct err *err)
 {
-    sqlite3_stmt *st = prepare_once(d, EXISTS);
-    int rc = st ? sqlite3_step(st) : SQLITE_ERROR;
-    if (rc == SQLITE_ROW) {
-        sqlite3_finalize(st);
-        st = prepare_once(d, GET);
-        while ((rc = st ? sqlite3_step(st) : SQLITE_ERROR) == SQLITE_ROW)
-            deleted_jobs_add(out, (uint32_t)sqlite3_column_int64(st, 0), get_text(st, 1),
-                             get_text(st, 2));
-    }
+    int rc = statement_has_table(d, "deleted", err);
+    if (rc <= 0)
+        return rc;
+    sqlite3_stmt *st = statement_prepare_once(d, GET);
+    while ((rc = st ? sqlite3_step(st) : SQLITE_ERROR) == SQLITE_ROW)
+        deleted_jobs_add(out, (uint32_t)sqlite3_column_int64(st, 0), get_text(st, 1),
+                         get_text(st, 2));
     rc = rc == SQLITE_DONE ? 0 : statement_fail(d, err);
     sqlite3_finalize(st);
     return rc;

@@ -113,6 +113,30 @@ int statement_run(struct database *d, sqlite3_stmt *st, struct err *err)
     return rc == SQLITE_DONE ? 0 : -1;
 }
 
+sqlite3_stmt *statement_prepare_once(struct database *d, const char *sql)
+{
+    sqlite3_stmt *st = NULL;
+    sqlite3_prepare_v2(d->db, sql, -1, &st, NULL);
+    return st;
+}
+
+int statement_run_once(struct database *d, sqlite3_stmt *st, struct err *err)
+{
+    int rc = statement_run(d, st, err);
+    sqlite3_finalize(st);
+    return rc;
+}
+
+int statement_has_table(struct database *d, const char *name, struct err *err)
+{
+    sqlite3_stmt *st = statement_prepare_once(d, "SELECT 1 FROM sqlite_master WHERE name = ?1");
+    statement_bind_text(st, 1, name);
+    int rc = st ? sqlite3_step(st) : SQLITE_ERROR;
+    rc = rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : statement_fail(d, err);
+    sqlite3_finalize(st);
+    return rc;
+}
+
 int statement_set_meta(struct database *d, const char *name, uint64_t value, struct err *err)
 {
     sqlite3_stmt *st = statement_prepare(d, META_SET);

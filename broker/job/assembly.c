@@ -460,6 +460,30 @@ void assembly_keep_piece(struct assembly *a, struct result *piece)
     a->pieces[a->piece_count++] = piece;
 }
 
+void assembly_keep_stored(struct assembly *a, uint32_t job, const struct job *spec,
+                          const struct piece_data *piece)
+{
+    struct result *r = mem_alloc(1, sizeof *r);
+    *r = (struct result){.job = job, .tile = piece->tile, .release = free_result};
+    zmq_msg_t *owner = mem_alloc(1, sizeof *owner);
+    if (zmq_msg_init_size(owner, piece->bytes) != 0)
+        abort(); /* out of memory */
+    const unsigned char *data = memcpy(zmq_msg_data(owner), piece->data, piece->bytes);
+    for (unsigned plane = 0; plane <= tile_status_plane(spec); plane++) {
+        if (!tile_has_plane(spec, plane))
+            continue;
+        *add_part(r) =
+            (struct result_part){.first = piece->first,
+                                 .count = piece->count,
+                                 .plane = (uint16_t)plane,
+                                 .coding = WIRE_RAW,
+                                 .data = data + piece_data_offset(spec, piece->count, plane),
+                                 .len = piece->count * tile_point_bytes(spec, plane),
+                                 .owner = plane == 0 ? owner : NULL};
+    }
+    assembly_keep_piece(a, r);
+}
+
 /* Moves the parts of `from` to the end of `to`; each keeps the number of its worker. */
 static void move_parts(struct result *to, struct result *from)
 {

@@ -1,6 +1,7 @@
 #ifndef BROKER_JOB_ASSEMBLY_H
 #define BROKER_JOB_ASSEMBLY_H
 
+#include "broker/results/piece_data.h"
 #include "broker/results/tile.h"
 #include "common/base/err.h"
 #include "common/protocol/wire.h"
@@ -49,6 +50,9 @@ uint64_t assembly_drop_unwanted(struct assembly *a, uint32_t worker, assembly_wa
 
 /* Keeps a complete piece of a tile that was cut (taken) until all pieces of the tile are there. */
 void assembly_keep_piece(struct assembly *a, struct result *piece);
+/* The same for a piece from storage, which is copied. */
+void assembly_keep_stored(struct assembly *a, uint32_t job, const struct job *spec,
+                          const struct piece_data *piece);
 #define ASSEMBLY_ALL_TILES UINT32_MAX
 void assembly_forget_pieces(struct assembly *a, uint32_t job, uint32_t tile);
 

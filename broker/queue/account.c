@@ -14,6 +14,11 @@ enum {
 /* A tile's first points may be its most expensive, so less progress than this counts as this. */
 #define LEAST_PROGRESS 0.25
 
+/* A rate of progress is measured over at least this much processor time, and over at least this
+ * part of the time that the lease has used. */
+#define INTERVAL_NS   0.5e9
+#define INTERVAL_PART 0.125
+
 /* Advances the clock of the worker's threads, and counts those that have a tile from now on. */
 static void count_running(const struct queue *q, struct worker *w)
 {
@@ -22,12 +27,12 @@ static void count_running(const struct queue *q, struct worker *w)
     uint32_t tiles = 0;
     for (const struct lease *l = w->last; l && tiles < w->threads; l = l->prev)
         tiles += l->pending;
-    w->running = tiles < w->threads ? tiles : w->threads;
+    w->running = w->is_suspended ? 0 : tiles < w->threads ? tiles : w->threads;
 }
 
 static void update_charges(struct queue *q, struct job_entry *j, struct lease *l, double used_ns)
 {
-    double started_ns = l->used_ns - l->results_ns;
+    double started_ns = lease_started_ns(l);
     double reserved_ns = l->ended ? 0 : l->pending * l->tile_ns - started_ns;
     reserved_ns = reserved_ns > 0 ? reserved_ns : 0;
     j->is_served |= used_ns > 0;
@@ -90,25 +95,45 @@ void account_result(struct queue *q, struct job_entry *j, struct worker *w, stru
     l->tile_ns += (ns - l->tile_ns) / (l->results == 0 ? 1 : LEASE_RESULTS);
     l->results++;
     j->lost_ns = 0;
+    j->is_cost_known |= !l->adopted;
     l->results_ns = limit_ns(q, w, l, l->results_ns + ns);
     update_charges(q, j, l, count_use(q, w, l, l->results_ns));
 }
 
-/* Returns the solved points of the pending tiles, in tiles. */
-static double count_solved_tiles(const struct lease *l)
+/* Measures the cost of further points. The time before the first progress is left out: it may be a
+ * setup, which says nothing about them. */
+static void measure_rate(struct lease *l)
 {
-    uint64_t arrived = l->points - l->pending_points;
-    if (l->points_done <= arrived)
-        return 0;
-    return (double)(l->points_done - arrived) * l->pending / (double)l->pending_points;
+    const double position = lease_position(l), ns = l->cpu_ms * 1e6;
+    if (l->mark_points > 0 && position >= l->mark_points && ns >= l->mark_ns) {
+        if (position == l->mark_points || ns - l->mark_ns < fmax(INTERVAL_NS, INTERVAL_PART * ns))
+            return;
+        l->point_ns = (ns - l->mark_ns) / (position - l->mark_points);
+    }
+    l->mark_points = position;
+    l->mark_ns = ns;
 }
 
-/* Returns the cost of a tile in progress: the lease's estimate, within the bounds that its progress
- * sets. Without a solved point there is only a lower bound. */
+/* The reports of an adopted lease may include tiles that the broker does not know about. If they
+ * cannot, the lease is treated as if it had been sent when its work began. */
+static void backdate_adopted(struct lease *l)
+{
+    if (!l->adopted || l->results > 0 || (l->count == 0 && l->points_done > 0))
+        return;
+    l->adopted = false;
+    l->out_ms -= l->cpu_ms;
+    l->used_ns = l->cpu_ms * 1e6;
+}
+
+/* Returns the cost of a tile in progress. Until its rate is measured, that is the lease's estimate
+ * within the bounds that its progress sets. Without any progress there is only a lower bound. */
 static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
 {
-    const double started_ns = l->used_ns - l->results_ns, tiles = count_solved_tiles(l);
+    const double started_ns = lease_started_ns(l), solved = lease_solved_points(l);
+    const double tiles = solved * l->pending / (double)l->pending_points;
     const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
+    if (l->point_ns > 0 && started_ns > running * INTERVAL_NS)
+        return (started_ns + l->point_ns * ((double)l->pending_points - solved)) / l->pending;
     if (tiles <= 0)
         return fmax(l->tile_ns, started_ns / running);
     const double least_ns = started_ns / fmax(tiles, LEAST_PROGRESS);
@@ -117,8 +142,11 @@ static double extrapolate_tile_ns(const struct worker *w, const struct lease *l)
 
 void account_progress(struct queue *q, struct job_entry *j, struct worker *w, struct lease *l)
 {
+    backdate_adopted(l);
+    measure_rate(l);
     if (l->adopted || l->pending == 0)
         return;
+    j->is_cost_known |= l->point_ns > 0;
     double ns = count_use(q, w, l, limit_ns(q, w, l, l->cpu_ms * 1e6));
     double tile_ns = extrapolate_tile_ns(w, l);
     if (tile_ns != l->tile_ns && tile_ns > 0) {

@@ -88,6 +88,7 @@ struct queue_action *action_pong(struct queue *q, const struct worker *w, uint64
     a->worker = w->number;
     a->window = window;
     a->paused = w->paused;
+    a->suspended = w->is_suspended;
     a->limit_percent = w->limit_percent;
     return a;
 }

@@ -29,10 +29,10 @@ void cost_map_note_cost(struct cost_map *m, uint32_t tile, double ns);
  * the most expensive samples are the last to end. */
 void cost_map_note_progress(struct cost_map *m, uint32_t tile, double ns);
 
-/* Whether a tile in this state waits for a worker. */
+/* Whether a tile in this state waits for a worker as a whole. */
 static inline bool cost_map_is_waiting(enum tile_state state)
 {
-    return state == TILE_OPEN || state == TILE_HELD || state == TILE_CUT;
+    return state == TILE_OPEN || state == TILE_HELD;
 }
 /* The tile has begun or ceased to wait for a worker. */
 void cost_map_note_waiting(struct cost_map *m, uint32_t tile, bool waiting);

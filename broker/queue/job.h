@@ -19,6 +19,7 @@ struct job_entry {
     double point_cost_ns; /* as estimated from the job */
     bool bits_vary;       /* see struct queue_job */
     bool cost_is_guess;   /* likewise */
+    uint32_t lanes;       /* likewise */
     struct tile_table tiles;
     uint32_t frontier;       /* as it is durable: from there on only samples are leased */
     uint32_t frontier_asked; /* as it is to be */
@@ -31,6 +32,7 @@ struct job_entry {
     uint32_t holders;               /* workers with an active lease */
     struct split_tile *split_tiles; /* piece.h */
     size_t split_count;
+    uint32_t piece_points; /* the latest size of pieces; 0: no tile has been split for its cost */
     struct verification *verify_list; /* verify_list.h */
     uint32_t *verify_buckets;         /* as many as the list has room */
     size_t verify_count, verify_cap;
@@ -42,7 +44,8 @@ struct job_entry {
     struct service service;
     bool is_served;         /* it has used processor time, or has interrupted a tile to get some */
     double lost_ns;         /* in tiles that new jobs have interrupted, since its last result */
-    int64_t paused_ms;      /* when it was last paused */
+    int64_t paused_ms;      /* when it was last paused or resumed */
+    bool is_cost_known;     /* from a result, or from a measured rate of progress */
     struct cost_map *costs; /* NULL before its first lease, and when it is over */
     double rate;            /* points a second */
     uint64_t rate_points;

@@ -55,16 +55,16 @@ static void remove_from_worker(struct worker *w, struct lease *l)
     w->lease_count--;
 }
 
-static void add_to_job(struct job_entry *j, struct lease *l)
+static void add_to_job(struct queue *q, struct job_entry *j, struct lease *l)
 {
     l->job_next = j->leases;
     if (j->leases)
         j->leases->job_prev = l;
     j->leases = l;
-    j->lease_count++;
+    q->jobs_leased += j->lease_count++ == 0;
 }
 
-static void remove_from_job(struct job_entry *j, struct lease *l)
+static void remove_from_job(struct queue *q, struct job_entry *j, struct lease *l)
 {
     if (l->job_prev)
         l->job_prev->job_next = l->job_next;
@@ -73,7 +73,7 @@ static void remove_from_job(struct job_entry *j, struct lease *l)
     if (l->job_next)
         l->job_next->job_prev = l->job_prev;
     l->job_next = l->job_prev = NULL;
-    j->lease_count--;
+    q->jobs_leased -= --j->lease_count == 0;
 }
 
 /* Adds a tile of so many points to the worker's load. */
@@ -117,7 +117,7 @@ struct lease *lease_add(struct queue *q, struct token token, struct worker *w, s
         j->holders++;
     q->lease_count++;
     add_to_worker(w, l);
-    add_to_job(j, l);
+    add_to_job(q, j, l);
     l->hash_next = *find_bucket(q, token);
     *find_bucket(q, token) = l;
     for (uint32_t i = 0; i < tile_count; i++) {
@@ -161,11 +161,18 @@ struct lease *lease_begin_apart(struct queue *q, struct worker *w, struct job_en
                                 uint32_t tile, uint64_t points)
 {
     struct lease *l = lease_begin(q, w, j, tile, 1); /* has left the tile alone */
+    lease_hold_points(l, w, j, points);
+    return l;
+}
+
+void lease_hold_points(struct lease *l, struct worker *w, const struct job_entry *j,
+                       uint64_t points)
+{
     l->tile[0] = LEASE_PENDING;
     l->pending = l->unsettled = 1;
+    l->tile_ns *= (double)points / (double)l->points;
     l->points = l->pending_points = points;
     add_load(w, j, points);
-    return l;
 }
 
 void lease_send(struct queue *q, struct worker *w, struct job_entry *j, struct lease *l)
@@ -207,7 +214,7 @@ static void retire_lease(struct queue *q, struct lease *l)
     l->ended = true;
     if (j) {
         account_reserve(q, j, l);
-        remove_from_job(j, l);
+        remove_from_job(q, j, l);
         if (!worker_holds_job(w, j->id))
             j->holders--;
     }
@@ -274,7 +281,7 @@ static void release_tile(struct queue *q, struct job_entry *j, const struct leas
         struct split_tile *s = piece_find_tile(j, tile);
         struct piece *p = s ? piece_find(s, l->first, l->count) : NULL;
         if (p && piece_can(p, PIECE_RELEASE))
-            piece_event(q, p, PIECE_RELEASE);
+            piece_event(q, s, p, PIECE_RELEASE);
     } else if (tile_get(&j->tiles, tile) == TILE_LEASED && !lease_elsewhere(j, l, tile)) {
         job_tile_event(q, j, tile, TILE_RELEASE);
     }
@@ -284,6 +291,16 @@ void lease_release_tile(struct queue *q, struct lease *l, uint32_t tile)
 {
     release_tile(q, job_find(q, l->job), l, tile);
     lease_settle(q, l, tile);
+}
+
+void lease_recall_tile(struct queue *q, struct lease *l, uint32_t tile)
+{
+    const struct worker *w = worker_find(q, l->worker);
+    if (l->count) /* DROP would also end the worker's other pieces of this tile */
+        action_release(q, w, l->token);
+    else
+        action_drop(q, w, l->job, tile, 1);
+    lease_release_tile(q, l, tile);
 }
 
 void lease_end(struct queue *q, struct lease *l)

@@ -29,6 +29,8 @@ struct lease {
     bool ended;                      /* only its token is remembered */
     bool adopted;                    /* from a holding: its progress counts what is not in it too */
     bool has_preempted;              /* tiles in progress were recalled to free a thread for it */
+    bool is_suspect;                 /* as its piece (piece.h) */
+    bool is_paused;                  /* its job is paused, but its tiles in progress are kept */
     uint8_t unnamed;                 /* heartbeats in a row that did not name it */
     uint32_t pending;                /* tiles in state PENDING */
     uint32_t unsettled;              /* tiles in another state than SETTLED */
@@ -40,7 +42,9 @@ struct lease {
     uint32_t results;
     int64_t out_ms, reported_ms; /* when it was sent, and when its used time was last reported */
     uint64_t points_done;
-    uint32_t milestones, cpu_ms, progress_cpu_ms;
+    uint32_t partial, milestones, cpu_ms, progress_cpu_ms;
+    double point_ns; /* the cost of further points, measured between heartbeats; 0: unknown */
+    double mark_points, mark_ns; /* where the next such measurement begins */
     uint8_t tile[]; /* enum lease_tile, | LEASE_CLAIMED during a HELLO */
 };
 
@@ -53,6 +57,9 @@ struct lease *lease_begin(struct queue *q, struct worker *w, struct job_entry *j
 /* The same for so many points of a tile that is not to be LEASED: a piece, or a verification. */
 struct lease *lease_begin_apart(struct queue *q, struct worker *w, struct job_entry *j,
                                 uint32_t tile, uint64_t points);
+/* Makes a new lease of one tile that could not be LEASED hold so many of its points. */
+void lease_hold_points(struct lease *l, struct worker *w, const struct job_entry *j,
+                       uint64_t points);
 /* Puts out ACTION_LEASE. */
 void lease_send(struct queue *q, struct worker *w, struct job_entry *j, struct lease *l);
 
@@ -66,6 +73,8 @@ bool lease_elsewhere(const struct job_entry *j, const struct lease *but, uint32_
 void lease_settle(struct queue *q, struct lease *l, uint32_t tile);
 /* The worker hands one pending tile back. */
 void lease_release_tile(struct queue *q, struct lease *l, uint32_t tile);
+/* Tells the worker to stop one pending tile, or its piece, and releases that. */
+void lease_recall_tile(struct queue *q, struct lease *l, uint32_t tile);
 /* Takes the lease away: what is pending and in no other lease becomes open again. */
 void lease_end(struct queue *q, struct lease *l);
 void lease_free_all(struct queue *q);
@@ -86,6 +95,25 @@ static inline uint32_t lease_count_solved(const struct lease *l)
     if (lease_is_solved(l))
         return l->pending;
     return (uint32_t)((l->points_done - arrived) * l->pending / l->pending_points);
+}
+
+/* Returns the points that the last heartbeat reported, including parts of unfinished points. */
+static inline double lease_position(const struct lease *l)
+{
+    return (double)l->points_done + (double)l->partial / WIRE_POINT_PARTS;
+}
+
+/* The same for the pending tiles alone. */
+static inline double lease_solved_points(const struct lease *l)
+{
+    const double points = lease_position(l) - (double)(l->points - l->pending_points);
+    return points < 0 ? 0 : points < (double)l->pending_points ? points : (double)l->pending_points;
+}
+
+/* Returns the processor time that the pending tiles have used. */
+static inline double lease_started_ns(const struct lease *l)
+{
+    return l->used_ns - l->results_ns;
 }
 
 /* The lease must have a pending tile. */

@@ -30,6 +30,7 @@ struct queue {
     struct job_entry **jobs; /* in order of their number */
     size_t job_count;
     size_t jobs_in_pieces; /* live jobs with tiles that are CUT */
+    size_t jobs_leased;    /* jobs with an active lease */
     int64_t held_ms;       /* when to look for tiles that are HELD */
 
     struct share *shares;     /* a list (share.h) */
@@ -38,6 +39,7 @@ struct queue {
 
     struct worker **workers; /* [number - 1] */
     size_t worker_count, workers_up;
+    uint32_t threads; /* of the workers that accept work, as last counted */
     struct worker *sessions[QUEUE_BUCKETS];
     struct heap timers; /* workers by due_ms */
     struct worker *ready_first[READY_LISTS], *ready_last[READY_LISTS];

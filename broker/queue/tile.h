@@ -27,7 +27,7 @@ enum tile_event {
     TILE_DURABLE,
     TILE_HOLD,    /* found below the frontier at a restart */
     TILE_REJECT,  /* what arrived does not fit */
-    TILE_SPLIT,   /* killed too often */
+    TILE_SPLIT,   /* is slow, or killed too often */
     TILE_CORRUPT, /* its bytes on disk are not what was stored */
     TILE_EVENTS
 };

@@ -20,7 +20,7 @@ struct queue_config {
     int64_t silence_ms;      /* a worker unheard of for this long is dead: 3900 */
     int64_t grace_ms;        /* so is one whose connection has been gone for this long: 300 */
     int64_t hold_ms;         /* after a restart, tiles below the frontier wait this long: 5000 */
-    int64_t hung_cpu_ms;     /* solver CPU time without a point done: 4000, more for slow points */
+    int64_t hung_cpu_ms;     /* solver CPU time without any progress: 4000 */
     int64_t lease_ms;        /* work aimed at in one lease: 500 */
     uint32_t lease_bytes;    /* results of one lease at most: 4 MiB */
     uint64_t storage_bytes;  /* results granted and not yet durable, over all workers: 32 MiB */
@@ -42,7 +42,7 @@ enum tile_state {
     TILE_LEASED,
     TILE_ARRIVED, /* its complete result is with the storage thread, not yet durable */
     TILE_DONE,    /* durable */
-    TILE_CUT,     /* killed its workers twice: goes out in pieces */
+    TILE_CUT,     /* is slow, or killed its workers twice: goes out in pieces */
 };
 
 enum { QUEUE_OWNER_MAX = 64 };
@@ -57,6 +57,7 @@ struct queue_job {
         column_blocks;        /* the grid and its tiles (common/job/job.h) */
     uint32_t point_bytes;     /* result bytes a point, all planes */
     double point_cost_ns;     /* job_point_cost_ns, before anything is learnt */
+    uint32_t lanes;           /* points that a thread solves together; 0: slow tiles stay whole */
     bool cost_is_guess;       /* point_cost_ns may be too low by orders of magnitude */
     bool bits_vary;           /* between machines, so that spot checks cannot compare them */
     bool recovered;           /* known from before a restart of the broker */
@@ -64,6 +65,11 @@ struct queue_job {
     const uint8_t *tile_done; /* one byte a tile, NULL: none; borrowed for the call */
     uint64_t points_failed;
     const char *reason; /* of its state, NULL: none; copied */
+};
+
+/* Consecutive points of a tile, in the tile's C order. */
+struct queue_piece {
+    uint32_t tile, first, count;
 };
 
 /* Whether a part of a result is kept. */
@@ -78,7 +84,7 @@ enum queue_complete {
     COMPLETE_STORE,   /* to storage: the tile is ARRIVED */
     COMPLETE_COMPARE, /* to storage, to be compared with what is there: the tile is stored, or being
                          stored, or this was a verification */
-    COMPLETE_PIECE,   /* kept by the caller until ACTION_STORE_PIECES */
+    COMPLETE_PIECE,   /* to storage, and also kept by the caller until ACTION_STORE_PIECES */
     COMPLETE_DROP,
 };
 
@@ -116,7 +122,7 @@ struct queue_action {
     struct token token;    /* LEASE, RELEASE */
     uint16_t flags;        /* LEASE: WIRE_LEASE_* */
     uint64_t window;       /* ACK, PONG, PROBE */
-    bool paused;           /* PONG, PROBE */
+    bool paused, suspended; /* PONG, PROBE */
     uint8_t limit_percent; /* PONG, PROBE */
     uint32_t retry_ms;     /* REFUSE */
     uint32_t frontier;     /* FRONTIER */
@@ -135,6 +141,7 @@ struct queue_job_info {
     uint32_t tiles_recomputed_after_ack; /* leased although they were durable: 0, or a bug */
     uint32_t workers;                    /* that hold a lease of it */
     double rate;  /* points a second, smoothed over some seconds; 0 unknown */
+    double progress; /* from 0 to 1, including work that is not stored yet */
     double eta_s; /* NaN: unknown */
 };
 
@@ -157,6 +164,7 @@ struct queue_worker_info {
 /* The facts about a job that does not run, or not faster. */
 struct queue_why {
     uint32_t tiles[TILE_CUT + 1];    /* of the job, by enum tile_state */
+    uint32_t tiles_suspect;          /* cut tiles in which a point is sought that kills workers */
     int64_t hold_ms;                 /* until the held ones go out, if their holders stay away */
     char stall_reason[256];          /* of storage, "" when it works */
     double storage_share;            /* of its budget that is in use or granted */

@@ -37,12 +37,13 @@ cJSON *job_status_format(struct server *s, const struct catalogue_job *job)
     message_put_integer(o, "points_total", (int64_t)job_points(job->job));
     message_put_integer(o, "points_done", (int64_t)info.points_done);
     message_put_integer(o, "points_failed", (int64_t)info.points_failed);
-    if (job->failure && info.points_failed > 0)
+    if (job->failure && job->failure->reason[0] && info.points_failed > 0)
         message_put_string(o, "first_failure", job->failure->reason);
     message_put_integer(o, "rows_done", info.rows_done);
     message_put_integer(o, "tiles_total", info.tiles_total);
     message_put_integer(o, "tiles_done", info.tiles_done);
     message_put_integer(o, "tiles_recomputed_after_ack", info.tiles_recomputed_after_ack);
+    message_put_number(o, "progress", info.progress);
     message_put_number(o, "rate", info.rate);
     message_put_number(o, "eta_s", info.eta_s);
     message_put_integer(o, "workers", info.workers);
@@ -97,7 +98,8 @@ cJSON *job_status_explain(struct server *s, const struct catalogue_job *job)
     message_put_integer(tiles, "leased", why.tiles[TILE_LEASED]);
     message_put_integer(tiles, "arrived", why.tiles[TILE_ARRIVED]);
     message_put_integer(tiles, "done", why.tiles[TILE_DONE]);
-    message_put_integer(tiles, "cut", why.tiles[TILE_CUT]);
+    message_put_integer(tiles, "cut", why.tiles_suspect);
+    message_put_integer(tiles, "split", why.tiles[TILE_CUT] - why.tiles_suspect);
     message_put_number(o, "hold_s", (double)why.hold_ms / 1000);
     message_put_string(o, "storage", why.stall_reason);
     message_put_number(o, "sink_share", why.storage_share);

@@ -179,18 +179,26 @@ static int op_pause(struct request *r)
     return control_job(r, scheduler_job_pause);
 }
 
-/* Storage knows which tiles of a cancelled or failed job are durable, so it reopens the job first.
- */
+/* Storage knows which tiles of a cancelled or failed job are durable, and which points have failed.
+ * In these cases the answer waits for it. */
 static int op_resume(struct request *r)
 {
     struct catalogue_job *job = find_own_job(r);
-    struct queue_job_info info;
+    struct queue_job_info info = {0};
     if (!job)
         return -1;
-    if (scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info) != 0 ||
-        (info.state != JOB_CANCELLED && info.state != JOB_FAILED))
+    scheduler_job_info(r->s->queue, r->s->now_ms, job->id, &info);
+    const bool reopens = info.state == JOB_CANCELLED || info.state == JOB_FAILED;
+    const bool retries =
+        info.points_failed > 0 && job->failure && point_failure_is_abandoned(job->failure->reason);
+    if (!reopens && !retries)
         return control_job(r, scheduler_job_resume);
-    storage_reopen(r->s->storage, job->id, info.priority);
+    if (info.state == JOB_PAUSED)
+        scheduler_job_resume(r->s->queue, r->s->now_ms, job->id, NULL);
+    if (reopens)
+        storage_reopen(r->s->storage, job->id, info.priority);
+    if (retries)
+        storage_retry(r->s->storage, job->id);
     answer_submission(r, job->id);
     return 0;
 }

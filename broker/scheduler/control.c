@@ -89,6 +89,9 @@ int scheduler_job_resume(struct queue *q, int64_t now_ms, uint32_t job, struct e
         return refuse_order(j, job, "resumed", err);
     bool started = j->tiles.in_state[TILE_OPEN] < j->tiles.count;
     job_event(q, j, started ? JOB_EV_RESUME : JOB_EV_REQUEUE, "");
+    j->paused_ms = now_ms;
+    if (q->lease_count == j->lease_count) /* the pause must not count as slow work */
+        q->throughput = (struct meter){.from_ms = now_ms};
     ready_note_work(q);
     return 0;
 }
@@ -140,10 +143,9 @@ void scheduler_job_fail(struct queue *q, int64_t now_ms, uint32_t job, const cha
         end_job(q, j, JOB_EV_FAIL, reason);
 }
 
-void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
-                            uint32_t points_failed)
+static void reopen_tile(struct queue *q, uint32_t job, uint32_t tile, uint32_t points_failed,
+                        const char *reason)
 {
-    q->now_ms = now_ms;
     struct job_entry *j = job_find(q, job);
     if (!j || tile >= j->tiles.count || !tile_can(&j->tiles, tile, TILE_CORRUPT))
         return;
@@ -152,14 +154,26 @@ void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint3
     verify_list_remove_tile(q, j, tile);
     j->points_done -= job_points_in(j, tile);
     j->points_failed -= points_failed < j->points_failed ? points_failed : j->points_failed;
-    struct split_tile *s = piece_find_tile(j, tile);
-    if (s) /* workers died of it before it was durable */
-        s->deaths = 0;
+    piece_remove_tile(j, tile); /* forgets the workers that died while they held it */
     if (!job_can(j, JOB_EV_CORRUPT))
         return;
-    job_event(q, j, JOB_EV_CORRUPT, "damaged results are being recomputed");
+    job_event(q, j, JOB_EV_CORRUPT, reason);
     job_ask_frontier(q, j);
     ready_note_work(q);
+}
+
+void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
+                            uint32_t points_failed)
+{
+    q->now_ms = now_ms;
+    reopen_tile(q, job, tile, points_failed, "damaged results are being recomputed");
+}
+
+void scheduler_tile_retried(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
+                            uint32_t points_failed)
+{
+    q->now_ms = now_ms;
+    reopen_tile(q, job, tile, points_failed, "");
 }
 
 void scheduler_frontier_durable(struct queue *q, int64_t now_ms, uint32_t job, uint32_t frontier)

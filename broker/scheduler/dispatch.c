@@ -2,7 +2,8 @@
  * second of work or its hold_bytes in hand. Work is processor time, as the job's cost map estimates
  * it for the tiles in question. Which job: the first in the order of broker/queue/ready.c. A lease
  * is charged to its job at once, so equal jobs never differ by much more than one lease. Which
- * tiles: samples for the cost map first, then tiles that came back, then the rest in band order. */
+ * tiles: pieces first (split.c), then samples for the cost map, then tiles that came back, then the
+ * rest in band order. */
 #include "broker/scheduler/internal.h"
 
 static bool has_work(struct queue *q, struct job_entry *j, const struct worker *w, uint32_t *tile)
@@ -76,20 +77,20 @@ static int64_t lease_ms(const struct queue *q)
     return turn < least ? least : turn < 2 * least ? turn : 2 * least;
 }
 
-/* Whether the worker has a piece to solve, beside which it may have nothing else. */
+/* Whether the worker has a suspect piece to solve, beside which it may have nothing else. */
 static bool is_bisecting(const struct worker *w)
 {
     for (const struct lease *l = w->first; l; l = l->next)
-        if (l->count && l->pending > 0)
+        if (l->is_suspect && l->pending > 0)
             return true;
     return false;
 }
 
 /* The load of a worker: tiles to solve, and memory of results until they are durable. Results that
  * come as leaves take next to nothing, and do not count while little is in storage: otherwise
- * storage would be idle whenever it waits for the disk. Results of pieces stay until their whole
- * tile is there, and do not count: otherwise the worker that holds them might never be given the
- * missing piece. Tiles of a lower priority than that asked for count for their memory only. */
+ * storage would be idle whenever it waits for the disk. Results of pieces do not count either.
+ * Tiles of a paused job, or of a lower priority than that asked for, count for their memory only.
+ */
 struct worker_load {
     uint32_t leases;  /* with something to solve */
     uint32_t tiles;   /* to solve */
@@ -109,7 +110,7 @@ static struct worker_load measure_load(const struct queue *q, const struct worke
     struct worker_load load = {.bytes = w->bytes_in_hand};
     uint64_t to_solve = 0;
     for (const struct lease *l = w->first; l; l = l->next) {
-        if (l->priority >= priority) {
+        if (l->priority >= priority && !l->is_paused) {
             load.leases += l->pending > 0;
             load.tiles += l->pending;
             load.samples += l->flags & WIRE_LEASE_SAMPLE ? l->pending : 0;
@@ -261,24 +262,45 @@ static bool lease_sample(struct queue *q, struct worker *w, struct job_entry *j)
     uint32_t tile;
     if (!cost_map_take_sample(j->costs, &tile))
         return false;
+    if (split_open_tile(q, j, tile))
+        return true;
     struct lease *l = lease_begin(q, w, j, tile, 1);
     l->flags = WIRE_LEASE_SAMPLE;
     lease_send(q, w, j, l);
     return true;
 }
 
-/* Leases a piece to the worker that bisects its tile: one at a time, with nothing beside it but
- * results of other pieces. */
+/* A piece takes seconds, so it is leased only to a free thread, where it begins at once. */
+static bool has_room_for_piece(const struct queue *q, const struct worker *w,
+                               const struct job_entry *j, uint32_t points)
+{
+    const struct worker_load load = measure_load(q, w, j->priority);
+    return w->hold_bytes > 0 && !is_bisecting(w) && load.tiles < w->threads &&
+           (load.bytes == 0 || load.bytes + (uint64_t)points * j->point_bytes <= w->hold_bytes);
+}
+
+/* Leases the first part of an open piece. A suspect piece goes out whole, to the worker that
+ * bisects its tile, once that worker has nothing else to solve. */
 static bool give_piece(struct queue *q, struct worker *w, struct job_entry *j, struct split_tile *s,
                        struct piece *p)
 {
-    s->bisecting_worker = w->number;
-    if (worker_has_pending(w) || w->hold_bytes == 0)
-        return false;
+    if (p->is_suspect) {
+        s->bisecting_worker = w->number;
+        if (worker_has_pending(w) || w->hold_bytes == 0)
+            return false;
+    } else {
+        const uint32_t size = split_size(q, j, s);
+        if (!has_room_for_piece(q, w, j, size < p->count ? size : p->count))
+            return false;
+        p = piece_split(q, s, p, size);
+    }
     struct lease *l = lease_begin_apart(q, w, j, s->tile, p->count);
     l->first = p->first;
     l->count = p->count;
-    piece_event(q, p, PIECE_LEASE);
+    l->is_suspect = p->is_suspect;
+    if (s->point_ns > 0)
+        l->tile_ns = s->point_ns * p->count;
+    piece_event(q, s, p, PIECE_LEASE);
     lease_send(q, w, j, l);
     return true;
 }
@@ -299,7 +321,7 @@ static bool give_run(struct queue *q, struct worker *w, struct job_entry *j)
             return false;
         sample = false;
     }
-    if (!sample || !lease_sample(q, w, j))
+    if ((!sample || !lease_sample(q, w, j)) && !split_open_tile(q, j, tile))
         lease_run(q, w, &load, j, tile);
     job_ask_frontier(q, j);
     return true;
@@ -311,7 +333,7 @@ static bool give_verification(struct queue *q, struct worker *w)
     if (q->verify_open == 0 || w->hold_bytes == 0 || measure_load(q, w, INT32_MIN).leases >= 2)
         return false;
     for (const struct lease *l = w->first; l; l = l->next)
-        if (l->flags & WIRE_LEASE_VERIFY || l->count)
+        if (l->flags & WIRE_LEASE_VERIFY || l->is_suspect)
             return false;
     return scheduler_verify_give(q, w);
 }

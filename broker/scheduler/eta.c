@@ -29,8 +29,9 @@ static double smaller(double a, double b)
 static double remaining_ns(const struct job_entry *j)
 {
     if (j->costs)
-        return cost_map_left(j->costs).total_ns;
-    return (j->tiles.in_state[TILE_OPEN] + j->tiles.in_state[TILE_HELD]) * job_tile_ns(j, 0);
+        return cost_map_left(j->costs).total_ns + piece_open_ns(j);
+    return (j->tiles.in_state[TILE_OPEN] + j->tiles.in_state[TILE_HELD]) * job_tile_ns(j, 0) +
+           piece_open_ns(j);
 }
 
 /* Returns the remaining cost of a share's live jobs, counting at most most_ns of each. */
@@ -58,7 +59,8 @@ static double work_until_end_ns(const struct queue *q, const struct job_entry *j
  * have learnt much since the lease began, but a single tile's own progress is the better guide. */
 static struct cost_left estimate_pending(const struct queue *q, const struct lease *l)
 {
-    if (l->count || l->pending > FEW_TILES || (l->tile_count == 1 && l->points_done > 0))
+    if (l->count || l->pending > FEW_TILES || l->point_ns > 0 ||
+        (l->tile_count == 1 && l->points_done > 0))
         return (struct cost_left){l->pending * l->tile_ns, l->tile_ns};
     const struct job_entry *j = job_find(q, l->job);
     struct cost_left cost = {0};
@@ -77,7 +79,7 @@ static struct cost_left estimate_left(const struct queue *q, int64_t now_ms, con
     struct cost_left cost = estimate_pending(q, l);
     if (running == 0)
         return cost;
-    double used_ns = l->used_ns - l->results_ns;
+    double used_ns = lease_started_ns(l);
     int64_t known_ms = l->reported_ms;
     if (used_ns <= 0 && w->processor.from_ms > known_ms)
         known_ms = w->processor.from_ms; /* it may have waited for the worker's last result */
@@ -147,19 +149,36 @@ static struct forecast forecast_leases(const struct queue *q, int64_t now_ms,
 }
 
 /* On m threads, the largest tile delays the end by at most 1 - 1/m of its cost (Graham's bound for
- * list scheduling). */
+ * list scheduling). Tiles that will be split do not. */
+static double forecast_end_s(const struct queue *q, int64_t now_ms, const struct job_entry *j)
+{
+    const struct forecast leased = forecast_leases(q, now_ms, j);
+    if (remaining_ns(j) <= 0)
+        return leased.end_s;
+    const double threads = meter_rate(&q->throughput) * 1e-6;
+    const double largest_ns = j->piece_points > 0 ? 0 : cost_map_left(j->costs).largest_ns;
+    const double delay_ns = largest_ns * fmax(1 - 1 / threads, 0);
+    return fmax(((work_until_end_ns(q, j) + leased.left_ns) / threads + delay_ns) * 1e-9,
+                leased.end_s);
+}
+
+/* Whether a tile has used up its estimate, and more than `seconds`, without a measured rate of
+ * progress. Nothing is then known about its end. */
+static bool has_overdue_tile(const struct job_entry *j, double seconds)
+{
+    for (const struct lease *l = j->leases; l; l = l->job_next)
+        if (is_to_solve(l) && l->point_ns <= 0 && l->tile_ns > seconds * 1e9 &&
+            lease_started_ns(l) >= l->tile_ns && lease_solved_points(l) <= 0)
+            return true;
+    return false;
+}
+
 double eta_seconds(const struct queue *q, int64_t now_ms, const struct job_entry *j)
 {
     const struct meter *throughput = &q->throughput;
-    if (j->state != JOB_RUNNING || !j->costs || !cost_map_is_measured(j->costs) ||
-        throughput->ms < MEASURED_MS || now_ms - throughput->from_ms >= SILENT_MS)
+    if (j->state != JOB_RUNNING || !j->costs || !j->is_cost_known || throughput->ms < MEASURED_MS ||
+        now_ms - throughput->from_ms >= SILENT_MS)
         return NAN;
-    const struct forecast leased = forecast_leases(q, now_ms, j);
-    const struct cost_left waiting = cost_map_left(j->costs);
-    if (waiting.total_ns <= 0)
-        return leased.end_s;
-    const double threads = meter_rate(throughput) * 1e-6;
-    const double delay_ns = waiting.largest_ns * fmax(1 - 1 / threads, 0);
-    return fmax(((work_until_end_ns(q, j) + leased.left_ns) / threads + delay_ns) * 1e-9,
-                leased.end_s);
+    const double end_s = forecast_end_s(q, now_ms, j);
+    return has_overdue_tile(j, fmax(end_s, REPORT_MS * 1e-3)) ? (double)NAN : end_s;
 }

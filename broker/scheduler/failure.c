@@ -1,7 +1,7 @@
 /* Workers that die or hang, and tiles that kill them. When a worker dies, the tiles that its
  * threads were solving are blamed, not all it held. A tile that was blamed DEATHS_TO_CUT times is
  * cut into halves, and so on down to the single point; a point that still kills is marked failed,
- * and the job goes on. */
+ * and the job goes on. An eviction looks like a crash, so `resume` tries such points again. */
 #include "broker/scheduler/internal.h"
 
 #include <string.h>
@@ -14,73 +14,54 @@ enum {
 /* Marks a single point that kills as failed, and keeps the failed points in order. */
 static void fail_point(struct queue *q, struct job_entry *j, struct split_tile *s, struct piece *p)
 {
-    piece_event(q, p, PIECE_FAIL);
+    piece_event(q, s, p, PIECE_FAIL);
     s->failed = mem_resize(s->failed, s->failed_count + 1, sizeof *s->failed);
     size_t at = s->failed_count++;
     for (; at > 0 && s->failed[at - 1] > p->first; at--)
         s->failed[at] = s->failed[at - 1];
     s->failed[at] = p->first;
     action_alarm(q,
-                 "in job %u, one point repeatedly crashed the workers, and is marked as failed "
+                 "in job %u, workers were repeatedly lost at one point, which is marked as failed "
                  "(tile %u, point %u)",
                  j->id, s->tile, p->first);
     failure_check_pieces(q, j, s);
 }
 
-static void blame_piece(struct queue *q, struct job_entry *j, struct split_tile *s, struct piece *p)
+static void bisect_piece(struct queue *q, struct split_tile *s, struct piece *p)
 {
-    if (++p->deaths < (p->count == 1 ? DEATHS_TO_FAIL : DEATHS_TO_CUT)) {
-        piece_event(q, p, PIECE_BLAME);
-    } else if (p->count == 1) {
-        fail_point(q, j, s, p);
-    } else {
-        uint32_t half = p->count / 2, first = p->first, count = p->count;
-        piece_event(q, p, PIECE_SPLIT);
-        p->count = half;
-        p->deaths = 0;
-        piece_add(s, first + half, count - half);
-    }
+    p->is_suspect = true;
+    p->deaths = 0;
+    if (p->count > 1)
+        piece_split(q, s, p, p->count / 2);
 }
 
-static void cut_tile(struct queue *q, struct job_entry *j, struct split_tile *s)
+static void blame_piece(struct queue *q, struct job_entry *j, struct split_tile *s, struct piece *p)
 {
-    uint32_t points = job_points_in(j, s->tile), half = points / 2;
-    job_tile_event(q, j, s->tile, TILE_SPLIT);
-    s->piece_count = s->failed_count = 0; /* of an earlier cut, should it have been rejected */
-    if (half > 0)
-        piece_add(s, 0, half);
-    piece_add(s, half, points - half);
+    const bool is_isolated = p->count == 1 && p->is_suspect;
+    if (++p->deaths < (is_isolated ? DEATHS_TO_FAIL : DEATHS_TO_CUT))
+        piece_event(q, s, p, PIECE_BLAME);
+    else if (is_isolated)
+        fail_point(q, j, s, p);
+    else
+        bisect_piece(q, s, p);
+}
+
+static void cut_tile(struct queue *q, struct job_entry *j, uint32_t tile)
+{
+    struct split_tile *s = split_leased_tile(q, j, tile);
+    bisect_piece(q, s, s->pieces);
     action_alarm(q,
                  "%d workers crashed or hung while solving job %u; the broker is splitting their "
                  "part of the grid (tile %u) to find the faulty point",
                  DEATHS_TO_CUT, j->id, s->tile);
 }
 
-/* Takes the tile from all workers that have it, perhaps as a straggler. */
-static void take_tile_away(struct queue *q, struct job_entry *j, uint32_t tile)
-{
-    struct lease *next;
-    for (struct lease *l = j->leases; l; l = next) {
-        next = l->job_next;
-        if (!lease_has(l, j->id, tile) || l->tile[tile - l->first_tile] != LEASE_PENDING)
-            continue;
-        action_drop(q, worker_find(q, l->worker), j->id, tile, 1);
-        lease_settle(q, l, tile);
-    }
-}
-
 static void blame_tile(struct queue *q, struct job_entry *j, uint32_t tile)
 {
-    struct split_tile *s = piece_find_tile(j, tile);
-    if (!s) {
-        j->split_tiles = mem_resize(j->split_tiles, j->split_count + 1, sizeof *j->split_tiles);
-        s = &j->split_tiles[j->split_count++];
-        *s = (struct split_tile){.tile = tile};
-    }
+    struct split_tile *s = piece_add_tile(j, tile);
     if (++s->deaths < DEATHS_TO_CUT || !tile_can(&j->tiles, tile, TILE_SPLIT))
         return;
-    take_tile_away(q, j, tile);
-    cut_tile(q, j, s);
+    cut_tile(q, j, tile);
 }
 
 void failure_forget_pieces(struct queue *q, struct job_entry *j, uint32_t tile)
@@ -89,7 +70,6 @@ void failure_forget_pieces(struct queue *q, struct job_entry *j, uint32_t tile)
     if (tile_get(&j->tiles, tile) != TILE_CUT || !s)
         return;
     job_tile_event(q, j, tile, TILE_ARRIVE);
-    s->piece_count = s->failed_count = 0;
     struct queue_action *a = action_add(q, ACTION_FORGET_PIECES);
     a->job = j->id;
     a->tile = tile;
@@ -194,16 +174,6 @@ void failure_forgive_worker(struct queue *q, struct worker *w)
     w->blamed_count = 0;
 }
 
-/* Allows for points that are solved in lanes, several at once, for slow machines, and for costs
- * that are estimates: what is hard to solve is tried again in smaller steps. */
-int64_t failure_hung_ms(const struct queue *q, const struct job_entry *j)
-{
-    enum { LANES = 32, SLOWER = 8, HARDER = 10 };
-    double points_ms = j->point_cost_ns * LANES * SLOWER * HARDER / 1e6;
-    int64_t least_ms = q->config.hung_cpu_ms;
-    return points_ms > (double)least_ms ? (int64_t)points_ms : least_ms;
-}
-
 void failure_end_lease(struct queue *q, struct lease *l)
 {
     struct worker *w = worker_find(q, l->worker);
@@ -214,7 +184,10 @@ void failure_end_lease(struct queue *q, struct lease *l)
     action_alarm(
         q, "worker %u (%s) has stopped making progress on job %u (tile %u); its work is reassigned",
         w->number, w->host, b.job, b.tile);
-    action_drop(q, w, l->job, l->first_tile, l->tile_count);
+    if (l->count)
+        action_release(q, w, l->token);
+    else
+        action_drop(q, w, l->job, l->first_tile, l->tile_count);
     bool verify = l->flags & WIRE_LEASE_VERIFY;
     lease_end(q, l);
     if (!verify)

@@ -30,6 +30,21 @@ void recall_tick(struct queue *q);
 /* Returns the estimated time until the job ends, or NaN if it is not known. */
 double eta_seconds(const struct queue *q, int64_t now_ms, const struct job_entry *j);
 
+/* Returns how many points the next piece of a tile should have. */
+uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s);
+/* Cuts an open tile if it is expected to be slow. Returns whether it was cut. */
+bool split_open_tile(struct queue *q, struct job_entry *j, uint32_t tile);
+/* Cuts a tile after taking it from all workers that have it. */
+struct split_tile *split_leased_tile(struct queue *q, struct job_entry *j, uint32_t tile);
+/* After a heartbeat: interrupts and splits the worker's tiles and pieces that prove too slow. */
+void split_review(struct queue *q, struct worker *w);
+/* Learns from the lease of a piece whose result has arrived. */
+void split_note_result(struct queue *q, struct job_entry *j, struct split_tile *s,
+                       const struct lease *l);
+/* Returns a new lease for a piece that a worker holds, or NULL if its points are not wanted. */
+struct lease *split_adopt(struct queue *q, struct worker *w, struct job_entry *j,
+                          const struct wire_holding *h);
+
 /* Gives late work to idle workers as well. */
 void straggler_help(struct queue *q);
 
@@ -38,8 +53,6 @@ void straggler_help(struct queue *q);
 void failure_end_worker(struct queue *q, struct worker *w, bool broke);
 void failure_forgive_worker(struct queue *q, struct worker *w); /* it was not dead */
 void failure_end_lease(struct queue *q, struct lease *l);       /* its first unsolved tile hangs */
-/* Processor time without a point done, of one thread, after which a lease hangs. */
-int64_t failure_hung_ms(const struct queue *q, const struct job_entry *j);
 /* Puts a cut tile together when its last piece has come. */
 void failure_check_pieces(struct queue *q, struct job_entry *j, const struct split_tile *s);
 /* A whole result of before the tile was cut has become durable: it is ARRIVED, its pieces are

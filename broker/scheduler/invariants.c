@@ -15,6 +15,22 @@ const struct queue_table_view *scheduler_table_view(enum queue_table table)
     return views[table];
 }
 
+static void check_pieces(const struct job_entry *j, const struct split_tile *s)
+{
+    uint32_t in_state[PIECE_FAILED + 1] = {0}, points = 0, leased = 0;
+    for (size_t i = 0; i < s->piece_count; i++) {
+        in_state[s->pieces[i].state] += s->pieces[i].count;
+        points += s->pieces[i].count;
+    }
+    for (const struct lease *l = j->leases; l; l = l->job_next)
+        leased += l->first_tile == s->tile ? l->pending * l->count : 0;
+    assert(in_state[PIECE_OPEN] == s->open_points && in_state[PIECE_LEASED] == leased);
+    if (tile_get(&j->tiles, s->tile) == TILE_CUT)
+        assert(points == job_points_in(j, s->tile) && in_state[PIECE_STORED] == s->stored_points);
+    else
+        assert(s->open_points + leased == 0);
+}
+
 static void check_job(const struct queue *q, const struct job_entry *j)
 {
     uint32_t in_state[TILE_CUT + 1] = {0}, leases = 0, holders = 0;
@@ -58,6 +74,8 @@ static void check_job(const struct queue *q, const struct job_entry *j)
     }
     assert(leases == 0 && fabs(reserved_ns - j->service.reserved_ns) < 1e3);
     assert(done == j->points_done);
+    for (size_t i = 0; i < j->split_count; i++)
+        check_pieces(j, &j->split_tiles[i]);
     assert(j->frontier <= j->frontier_asked && j->frontier_asked <= j->tiles.count);
     if (j->state == JOB_FINISHING || j->state == JOB_DONE)
         assert(in_state[TILE_DONE] == j->tiles.count);

@@ -8,32 +8,38 @@
  * thread for PREEMPT_MS from a lease of higher priority, or from the first lease of another owner's
  * job. The second case is limited, so that long tiles still end: a job may do it once, and only for
  * a short tile, and the interrupted job loses at most LOST_MAX_NS between two of its results.
- *   4. All tiles of a paused job are recalled after PAUSE_MS, in which short ones end.
+ *   4. The tiles of a paused job are recalled after PAUSE_MS, in which short ones end. Long tiles
+ * in progress are kept for a while: the worker suspends its threads, or continues briefly if other
+ * jobs need it.
  *
- * Pieces of a tile that kills workers are never recalled. */
+ * Pieces that are suspected of killing workers are never recalled. */
 #include "broker/scheduler/internal.h"
+
+#include <math.h>
 
 enum {
     PREEMPT_MS = 1000,
     PAUSE_MS = 600,
-    EXCESS_LEASES = 4, /* a worker normally holds up to two or three leases' worth */
+    SUSPEND_MS = 600000, /* for which a suspended worker keeps tiles */
+    CONTINUE_MS = 10000, /* for which they may at most delay other jobs */
+    KEPT_MS = 500,       /* of processor time, from which on a tile in progress is worth keeping */
+    EXCESS_LEASES = 4,   /* a worker normally holds up to two or three leases' worth */
 };
 
 #define LOST_MAX_NS 60e9
 #define LEAD_LEASES 0.25 /* by which an owner may be ahead */
 
 /* Recalls the lease's pending tiles except the first `keep`. */
-static void recall_tiles(struct queue *q, struct worker *w, struct lease *l, uint32_t keep)
+static void recall_tiles(struct queue *q, struct lease *l, uint32_t keep)
 {
-    for (uint32_t i = 0; i < l->tile_count && !l->ended && !l->count; i++) {
+    for (uint32_t i = 0; i < l->tile_count && !l->ended && !l->is_suspect; i++) {
         if (l->tile[i] != LEASE_PENDING)
             continue;
         if (keep > 0) {
             keep--;
             continue;
         }
-        action_drop(q, w, l->job, l->first_tile + i, 1);
-        lease_release_tile(q, l, l->first_tile + i);
+        lease_recall_tile(q, l, l->first_tile + i);
     }
 }
 
@@ -64,7 +70,7 @@ static void recall_waiting(struct queue *q, struct worker *w, const struct job_e
         next = l->next;
         uint32_t solved = lease_count_solved(l), unsolved = l->pending - solved;
         if (unsolved > keep && yields_to(q, w, l, j))
-            recall_tiles(q, w, l, solved + keep);
+            recall_tiles(q, l, solved + keep);
         keep -= keep < unsolved ? keep : unsolved;
     }
 }
@@ -89,7 +95,7 @@ static struct lease *find_most_urgent(const struct worker *w)
 {
     struct lease *urgent = NULL;
     for (struct lease *l = w->first; l; l = l->next)
-        if (l->pending > 0 && !(l->flags & WIRE_LEASE_VERIFY) &&
+        if (l->pending > 0 && !l->is_paused && !(l->flags & WIRE_LEASE_VERIFY) &&
             (!urgent || l->priority > urgent->priority))
             urgent = l;
     return urgent;
@@ -118,7 +124,7 @@ static bool is_preempted_by(const struct queue *q, const struct lease *l,
     if (l->priority != urgent->priority)
         return l->priority < urgent->priority;
     const struct job_entry *j = job_find(q, l->job);
-    return j->lost_ns + l->used_ns - l->results_ns <= LOST_MAX_NS && !l->count &&
+    return j->lost_ns + lease_started_ns(l) <= LOST_MAX_NS && !l->is_suspect &&
            yields_to(q, worker_find(q, l->worker), l, job_find(q, urgent->job));
 }
 
@@ -139,26 +145,55 @@ static void preempt_threads(struct queue *q, struct worker *w, struct lease *urg
         uint32_t unsolved = count_unsolved(l);
         if (unsolved > keep && is_preempted_by(q, l, urgent)) {
             if (l->priority == urgent->priority)
-                job_find(q, l->job)->lost_ns += l->used_ns - l->results_ns;
+                job_find(q, l->job)->lost_ns += lease_started_ns(l);
             urgent->has_preempted = true;
-            recall_tiles(q, w, l, keep);
+            recall_tiles(q, l, keep);
         }
         keep -= keep < unsolved ? keep : unsolved;
     }
     job_find(q, urgent->job)->is_served |= urgent->has_preempted;
 }
 
+/* Returns for how long the lease has been affected by a pause of its job, or 0. */
+static int64_t find_paused_ms(const struct queue *q, const struct lease *l)
+{
+    const struct job_entry *j = job_find(q, l->job);
+    if (j->state != JOB_PAUSED || l->is_suspect || l->flags & WIRE_LEASE_VERIFY)
+        return 0;
+    return q->now_ms - (j->paused_ms > l->out_ms ? j->paused_ms : l->out_ms);
+}
+
+/* Returns how many tiles of a paused lease are kept. They delay other jobs for no longer than it
+ * would take to repeat their work. */
+static uint32_t count_kept(const struct queue *q, const struct worker *w, const struct lease *l,
+                           bool is_needed)
+{
+    const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
+    const double used_ms = lease_started_ns(l) * 1e-6 / running;
+    const double paused_ms = (double)find_paused_ms(q, l);
+    const double limit_ms = is_needed ? fmin(used_ms - paused_ms, CONTINUE_MS) : SUSPEND_MS;
+    return used_ms >= KEPT_MS && paused_ms < limit_ms ? running : 0;
+}
+
 /* Results that wait to be sent are kept. */
 static void recall_paused(struct queue *q, struct worker *w)
 {
-    struct lease *next;
-    for (struct lease *l = w->first; l && !w->waits_for_window; l = next) {
+    bool is_needed = false, keeps = false;
+    for (struct lease *l = w->first; l; l = l->next) {
+        l->is_paused = find_paused_ms(q, l) >= PAUSE_MS;
+        is_needed |= !l->is_paused && count_unsolved(l) > 0;
+    }
+    for (struct lease *l = w->first, *next; l && !w->waits_for_window; l = next) {
         next = l->next;
-        const struct job_entry *j = job_find(q, l->job);
-        const int64_t since_ms = j->paused_ms > l->out_ms ? j->paused_ms : l->out_ms;
-        if (j->state == JOB_PAUSED && q->now_ms - since_ms >= PAUSE_MS && count_unsolved(l) > 0 &&
-            !(l->flags & WIRE_LEASE_VERIFY))
-            recall_tiles(q, w, l, 0);
+        if (!l->is_paused || count_unsolved(l) == 0)
+            continue;
+        const uint32_t kept = count_kept(q, w, l, is_needed);
+        recall_tiles(q, l, kept);
+        keeps |= kept > 0;
+    }
+    if (w->is_suspended != (keeps && !is_needed)) {
+        w->is_suspended = !w->is_suspended;
+        action_pong(q, w, w->granted);
     }
 }
 

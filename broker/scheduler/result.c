@@ -80,7 +80,8 @@ static enum queue_complete piece_complete(struct queue *q, struct job_entry *j, 
     struct piece *p = s ? piece_find(s, l->first, l->count) : NULL;
     if (!p || !piece_can(p, PIECE_ARRIVE))
         return COMPLETE_DROP;
-    piece_event(q, p, PIECE_ARRIVE);
+    piece_event(q, s, p, PIECE_ARRIVE);
+    split_note_result(q, j, s, l);
     p->worker = l->worker;
     failure_check_pieces(q, j, s);
     return COMPLETE_PIECE;
@@ -145,7 +146,7 @@ static void tell_holders(struct queue *q, struct job_entry *j, uint32_t tile,
         if (w == but || !lease_has(l, j->id, tile) || tile_in(l, tile) == LEASE_SETTLED)
             continue;
         if (l->count)
-            ack_tile_again(q, w, j->id, tile);
+            action_release(q, w, l->token);
         else
             action_drop(q, w, j->id, tile, 1);
         lease_settle(q, l, tile);
@@ -192,16 +193,39 @@ static void settle_tile(struct queue *q, struct job_entry *j, uint32_t tile, str
     uint32_t points = job_points_in(j, tile);
     j->points_done += points;
     j->points_failed += points_failed;
-    count_rate(q, j, points);
+    const struct split_tile *s = piece_find_tile(j, tile);
+    count_rate(q, j, points - (s ? s->stored_points : 0));
     tile_set_author(&j->tiles, tile, w ? w->host_id : 0);
     scheduler_verify_draw(q, j, tile);
     if (w)
         ack_and_settle(q, j, tile, w);
-    if (out || tile_is_shared(&j->tiles, tile) || piece_find_tile(j, tile))
+    if (out || tile_is_shared(&j->tiles, tile) || s)
         tell_holders(q, j, tile, w);
+    piece_remove_tile(j, tile);
     job_check_complete(q, j);
     if (w)
         ready_add_worker(q, w);
+}
+
+void scheduler_piece_durable(struct queue *q, int64_t now_ms, uint32_t job,
+                             struct queue_piece piece)
+{
+    q->now_ms = now_ms;
+    struct job_entry *j = job_find(q, job);
+    struct split_tile *s = j ? piece_find_tile(j, piece.tile) : NULL;
+    struct piece *p = s ? piece_find(s, piece.first, piece.count) : NULL;
+    if (!p || p->state != PIECE_ARRIVED)
+        return;
+    piece_event(q, s, p, PIECE_STORE);
+    count_rate(q, j, p->count);
+    struct worker *w = worker_find(q, p->worker);
+    for (struct lease *l = w->first; l; l = l->next) {
+        if (lease_has(l, job, piece.tile) && l->first == p->first && l->count == p->count) {
+            action_release(q, w, l->token);
+            lease_settle(q, l, piece.tile);
+            return;
+        }
+    }
 }
 
 void scheduler_tile_durable(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
@@ -267,6 +291,9 @@ static void reject_tile(struct queue *q, struct job_entry *j, uint32_t tile)
         return;
     bool elsewhere = lease_elsewhere(j, NULL, tile);
     job_tile_event(q, j, tile, TILE_REJECT);
+    struct split_tile *s = piece_find_tile(j, tile);
+    if (s)
+        s->stored_points = 0;
     if (!elsewhere)
         return;
     job_tile_event(q, j, tile, TILE_LEASE);

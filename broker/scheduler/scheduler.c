@@ -126,6 +126,8 @@ static void release_held(struct queue *q, struct job_entry *j)
         return;
     }
     j->hold_until_ms = 0;
+    for (size_t i = 0; i < j->split_count; i++)
+        j->split_tiles[i].is_held = false;
     ready_note_work(q);
     for (uint32_t tile = 0; tile < j->tiles.cursor; tile++)
         if (tile_get(&j->tiles, tile) == TILE_HELD)
@@ -140,6 +142,16 @@ static void forgive_silence(struct queue *q, int64_t late_ms)
         struct worker *w = q->workers[i];
         w->heard_ms = w->heard_ms + late_ms < q->now_ms ? w->heard_ms + late_ms : q->now_ms;
         w->doubted_ms = w->doubted_ms + late_ms < q->now_ms ? w->doubted_ms + late_ms : q->now_ms;
+    }
+}
+
+static void count_threads(struct queue *q)
+{
+    q->threads = 0;
+    for (size_t i = 0; i < q->worker_count; i++) {
+        const struct worker *w = q->workers[i];
+        if (w->state == WORKER_UP && !w->paused && w->hold_bytes > 0)
+            q->threads += w->threads;
     }
 }
 
@@ -165,6 +177,7 @@ int64_t scheduler_tick(struct queue *q, int64_t now_ms)
     }
     if (now_ms >= q->straggle_ms) {
         if (q->lease_count > 0) {
+            count_threads(q);
             recall_tick(q);
             straggler_help(q);
         }

@@ -96,6 +96,13 @@ enum queue_complete scheduler_result_complete(struct queue *q, int64_t now_ms, u
 const uint32_t *scheduler_tile_failed_points(const struct queue *q, uint32_t job, uint32_t tile,
                                              size_t *count);
 
+/* A piece that was given to storage is durable. */
+void scheduler_piece_durable(struct queue *q, int64_t now_ms, uint32_t job,
+                             struct queue_piece piece);
+/* Storage has found a durable piece of an unfinished tile. Returns whether the caller must keep its
+ * result, as after COMPLETE_PIECE. */
+bool scheduler_piece_found(struct queue *q, int64_t now_ms, uint32_t job, struct queue_piece piece);
+
 /* From storage. data_bytes as given to scheduler_result_complete: its window is renewed. */
 void scheduler_tile_durable(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
                             uint32_t worker, uint64_t data_bytes, uint32_t points_failed);
@@ -111,6 +118,10 @@ void scheduler_tile_dropped(struct queue *q, int64_t now_ms, uint32_t job, uint3
 /* The bytes of a durable tile on disk are not what was stored: it goes out again, and a job that
  * was done runs again; of one that failed or was cancelled the tile is just not done. */
 void scheduler_tile_damaged(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
+                            uint32_t points_failed);
+
+/* The same for a tile whose failed points are to be tried again. */
+void scheduler_tile_retried(struct queue *q, int64_t now_ms, uint32_t job, uint32_t tile,
                             uint32_t points_failed);
 
 /* Storage cannot write (reason), or can again (NULL): nothing is leased meanwhile. */

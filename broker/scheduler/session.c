@@ -62,8 +62,6 @@ void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker)
 static bool is_tile_wanted(const struct job_entry *j, uint32_t tile, const struct wire_holding *h)
 {
     enum tile_state state = tile_get(&j->tiles, tile);
-    if (h->count)
-        return false; /* a piece of a tile that was cut before a restart */
     return state == TILE_OPEN || state == TILE_HELD || (state == TILE_LEASED && h->solved);
 }
 
@@ -91,14 +89,12 @@ static uint32_t wanted_run(const struct worker *w, const struct job_entry *j,
     return n;
 }
 
-static void adopt_run(struct queue *q, struct worker *w, struct job_entry *j,
-                      const struct wire_holding *h, uint32_t at, uint32_t n)
+static void note_adopted(struct queue *q, struct worker *w, struct job_entry *j, struct lease *l)
 {
-    struct lease *l = lease_add(q, h->token, w, j, at, n);
     l->adopted = true;
     worker_count_from(w, q->now_ms);
     w->idle_from_ms = 0;
-    for (uint32_t i = 0; i < n; i++)
+    for (uint32_t i = 0; i < l->tile_count; i++)
         l->tile[i] |= LEASE_CLAIMED;
     if (job_is_live(j))
         job_event(q, j, JOB_EV_LEASE, "");
@@ -115,6 +111,18 @@ static bool claim_tile(struct queue *q, struct worker *w, const struct wire_hold
     return true;
 }
 
+static void take_piece(struct queue *q, struct worker *w, struct job_entry *j,
+                       const struct wire_holding *h)
+{
+    if (claim_tile(q, w, h, h->first_tile))
+        return;
+    struct lease *l = split_adopt(q, w, j, h);
+    if (l)
+        note_adopted(q, w, j, l);
+    else
+        action_release(q, w, h->token);
+}
+
 static void take_holding(struct queue *q, struct worker *w, const struct wire_holding *h)
 {
     struct job_entry *j = job_find(q, h->job);
@@ -129,6 +137,10 @@ static void take_holding(struct queue *q, struct worker *w, const struct wire_ho
             action_drop(q, w, h->job, h->first_tile, h->tile_count);
         return;
     }
+    if (h->count) {
+        take_piece(q, w, j, h);
+        return;
+    }
     uint32_t at = h->first_tile, end = h->first_tile + h->tile_count;
     while (at < end) {
         if (claim_tile(q, w, h, at)) {
@@ -138,7 +150,7 @@ static void take_holding(struct queue *q, struct worker *w, const struct wire_ho
         uint32_t n = 1;
         if (is_tile_wanted(j, at, h)) {
             n = wanted_run(w, j, h, at, end);
-            adopt_run(q, w, j, h, at, n);
+            note_adopted(q, w, j, lease_add(q, h->token, w, j, at, n));
         } else if (tile_get(&j->tiles, at) != TILE_ARRIVED || !has_sent(q, w, h, at)) {
             action_drop(q, w, h->job, at, n);
         }
@@ -255,7 +267,7 @@ uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t sessio
     worker_event(q, w, WORKER_HELLO, "");
     read_identity(q, w, hello);
     w->rest_reason[0] = w->sharing[0] = '\0';
-    w->lost = false;
+    w->lost = w->is_suspended = false;
     if (is_new) {
         replace_lost(q, w);
         refusal_clear(q, w->host_id);
@@ -293,6 +305,7 @@ static bool renew_lease(const struct queue *q, struct lease *l, const struct wir
 {
     l->unnamed = 0;
     l->cpu_ms = p->cpu_ms;
+    l->partial = p->partial;
     if (p->points_done != l->points_done || p->milestones != l->milestones ||
         p->cpu_ms < l->progress_cpu_ms) {
         l->milestones = p->milestones;
@@ -300,7 +313,7 @@ static bool renew_lease(const struct queue *q, struct lease *l, const struct wir
         l->progress_cpu_ms = p->cpu_ms;
     }
     int64_t idle_ms = (int64_t)p->cpu_ms - l->progress_cpu_ms;
-    return idle_ms < failure_hung_ms(q, job_find(q, l->job)) * busy_threads || l->pending == 0;
+    return idle_ms < q->config.hung_cpu_ms * busy_threads || l->pending == 0;
 }
 
 /* Renews all leases of the worker with this token: one, or several that were adopted from its
@@ -415,6 +428,7 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
         ask_who(q, w);
     read_progress(q, w, &heartbeat->heartbeat.progress);
     account_heartbeat(q, w);
+    split_review(q, w);
     recall_excess(q, w);
     ack_review(q, w);
     bool is_short = !window_covers(w), to_hear = is_to_hear(q, w);

@@ -1,6 +1,7 @@
 /* Figures for `status`, `workers` and `why`. */
 #include "broker/scheduler/internal.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -61,10 +62,12 @@ static void explain_job(const struct queue *q, const struct job_entry *j, char *
         snprintf(out, size, "no worker is connected; run `hillsweep why` for advice");
     else if (j->holders == 0 && everyone_rests(q))
         snprintf(out, size, "no worker accepts work; run `hillsweep workers` to see why");
-    else if (j->holders == 0 && j->tiles.in_state[TILE_HELD] > 0)
+    else if (j->holders == 0 &&
+             (j->tiles.in_state[TILE_HELD] > 0 || (j->split_count > 0 && j->hold_until_ms > 0)))
         snprintf(out, size,
                  "the broker has restarted, and is waiting for its workers to reconnect");
-    else if (j->holders == 0 && j->tiles.in_state[TILE_OPEN] > 0 && others_at_work(q, j))
+    else if (j->holders == 0 && j->tiles.in_state[TILE_OPEN] + j->tiles.in_state[TILE_CUT] > 0 &&
+             others_at_work(q, j))
         snprintf(out, size, "the workers are busy with other jobs");
     else
         explain_sharing(q, j, out, size);
@@ -73,6 +76,16 @@ static void explain_job(const struct queue *q, const struct job_entry *j, char *
 static uint32_t rows_done(const struct job_entry *j)
 {
     return (uint32_t)((uint64_t)j->row_count * j->tiles.bands_done / j->row_blocks);
+}
+
+/* Returns the points, and parts of points, that are solved in tiles which are still pending. */
+static double count_in_progress(const struct job_entry *j)
+{
+    double points = 0;
+    for (const struct lease *l = j->leases; l; l = l->job_next)
+        if (!l->adopted && !(l->flags & (WIRE_LEASE_VERIFY | WIRE_LEASE_STRAGGLER)))
+            points += lease_solved_points(l);
+    return points;
 }
 
 int scheduler_job_info(const struct queue *q, int64_t now_ms, uint32_t job,
@@ -86,7 +99,9 @@ int scheduler_job_info(const struct queue *q, int64_t now_ms, uint32_t job,
     explain_job(q, j, info->reason, sizeof info->reason);
     info->priority = j->priority;
     info->points_total = j->points_total;
-    info->points_done = j->points_done;
+    info->points_done = j->points_done + piece_count_stored(j);
+    info->progress =
+        fmin(((double)info->points_done + count_in_progress(j)) / (double)j->points_total, 1);
     info->points_failed = j->points_failed;
     info->tiles_total = j->tiles.count;
     info->tiles_done = j->tiles.in_state[TILE_DONE];
@@ -129,6 +144,8 @@ static const char *worker_reason(const struct worker *w)
         return "paused by an administrator";
     if (w->hold_bytes == 0 && w->rest_reason[0])
         return w->rest_reason;
+    if (w->is_suspended && w->lease_count > 0)
+        return "suspended, to keep its unfinished work while the job is paused";
     return w->lease_count > 0 && !w->reason[0] ? w->sharing : w->reason;
 }
 
@@ -211,6 +228,8 @@ bool scheduler_worker_next(struct queue *q, int64_t now_ms, uint64_t *place,
  * heartbeat. */
 static uint64_t points_on_their_way(const struct job_entry *j, const struct lease *l)
 {
+    if (l->point_ns > 0 && !lease_is_solved(l) && l->results == 0)
+        return 0; /* they wait for the rest of a long tile */
     uint64_t arrived = 0;
     for (uint32_t i = 0; i < l->tile_count && !l->count; i++)
         if (l->tile[i] != LEASE_PENDING)
@@ -269,6 +288,14 @@ static void count_worker(const struct queue *q, const struct job_entry *j, const
     count_leases(q, j, w, why);
 }
 
+static bool has_suspect(const struct split_tile *s)
+{
+    for (size_t i = 0; i < s->piece_count; i++)
+        if (s->pieces[i].is_suspect && s->pieces[i].state <= PIECE_LEASED)
+            return true;
+    return false;
+}
+
 static void count_refusals(const struct queue *q, struct queue_why *why)
 {
     for (size_t i = 0; i < q->host_count; i++) {
@@ -321,6 +348,8 @@ int scheduler_job_why(struct queue *q, int64_t now_ms, uint32_t job, struct queu
     memset(why, 0, sizeof *why);
     for (int state = TILE_OPEN; state <= TILE_CUT; state++)
         why->tiles[state] = j->tiles.in_state[state];
+    for (size_t i = 0; i < j->split_count; i++)
+        why->tiles_suspect += has_suspect(&j->split_tiles[i]);
     why->hold_ms = j->hold_until_ms > now_ms ? j->hold_until_ms - now_ms : 0;
     if (q->stalled)
         snprintf(why->stall_reason, sizeof why->stall_reason, "%s", q->stall_reason);

@@ -112,14 +112,18 @@ static bool help_holder(struct queue *q, struct worker *w, const struct candidat
 
 /* --- pieces ---------------------------------------------------------------------------------- */
 
-/* Whether a piece is late: with a processor of its own its worker would have been found to hang
- * long ago. It gets twice as long after each move. */
+/* Whether a piece is late because its worker gets little processor time, so that the helper would
+ * finish it well before. It gets twice as long after each move. */
 static bool is_late_piece(const struct queue *q, const struct job_entry *j,
-                          const struct split_tile *s, const struct lease *l)
+                          const struct split_tile *s, const struct lease *l,
+                          const struct worker *helper)
 {
-    enum { MOVES_MAX = 10 };
-    unsigned moves = s->moves < MOVES_MAX ? s->moves : MOVES_MAX;
-    return q->now_ms - l->out_ms > (2 * failure_hung_ms(q, j)) << moves;
+    enum { LATE_MS = 8000, MOVES_MAX = 10 };
+    const unsigned moves = s->moves < MOVES_MAX ? s->moves : MOVES_MAX;
+    const int64_t out_ms = q->now_ms - (l->out_ms > j->paused_ms ? l->out_ms : j->paused_ms);
+    const double left = 1 - lease_solved_points(l) / l->count;
+    return out_ms > (int64_t)LATE_MS << moves &&
+           left * (double)out_ms * worker_thread_speed(helper) > 2.0 * HELP_TIMES * l->cpu_ms;
 }
 
 /* Moves a late piece to the helper, since a piece has one holder only. */
@@ -131,15 +135,15 @@ static void move_piece(struct queue *q, struct worker *helper)
             struct job_entry *j = job_find(q, l->job);
             struct split_tile *s =
                 l->count && job_is_live(j) ? piece_find_tile(j, l->first_tile) : NULL;
-            if (!s || l->pending == 0 || !is_late_piece(q, j, s, l) ||
+            if (!s || l->pending == 0 || !is_late_piece(q, j, s, l, helper) ||
                 !worker_can_work(helper, l->job))
                 continue;
-            action_drop(q, w, j->id, l->first_tile, 1);
-            lease_end(q, l);
+            lease_recall_tile(q, l, l->first_tile);
             s->bisecting_worker = helper->number;
             s->moves++;
             ready_add_worker(q, helper);
-            ready_note_work(q);
+            ready_remove_worker(q, w); /* the helper is served first */
+            ready_add_worker(q, w);
             return;
         }
     }

@@ -158,7 +158,7 @@ struct order *band_select(struct storage *s, struct order *orders, bool quiet)
     while (orders) {
         struct order *o = orders;
         orders = o->next;
-        all = all || ends_job(o);
+        all = all || ends_job(o) || o->type == ORDER_RETRY;
         if (o->type == ORDER_RESULT && waits_for_band(jobs_find(s, o->job))) {
             keep_results(s, o);
         } else {

@@ -101,6 +101,8 @@ static int commit_group(struct storage *s, const struct group *g, struct err *er
     for (const struct order *o = g->orders; o; o = o->next)
         if (commit_order(s, o, err) != 0)
             return -1;
+    if (pieces_commit(s, g, err) != 0)
+        return -1;
     return g->run_count > 0 ? database_set_seq(s->database, g->seq, err) : 0;
 }
 
@@ -192,8 +194,8 @@ static int try_group(struct storage *s, struct group *g, struct err *err)
         pipeline_drain(s, NULL);
         return -1;
     }
-    if (pipeline_drain(s, err) != 0 || write_drives(s, g, err) != 0 ||
-        write_copies(s, g, err) != 0 || sync_touched(s, err) != 0)
+    if (pipeline_drain(s, err) != 0 || pieces_write(s, g, err) != 0 ||
+        write_drives(s, g, err) != 0 || write_copies(s, g, err) != 0 || sync_touched(s, err) != 0)
         return -1;
     return commit_groups(s, g, err);
 }
@@ -319,6 +321,7 @@ void commit_report(struct storage *s, struct group *g)
         s->seq = g->seq;
     for (size_t i = 0; i < s->job_count; i++)
         s->jobs[i]->status_clean = s->jobs[i]->status_synced;
+    pieces_report(s, g);
     for (size_t i = 0; i < g->entry_count; i++)
         report_entry(s, &g->entries[i]);
     for (const struct order *o = g->orders; o; o = o->next)

@@ -15,6 +15,7 @@
 
 enum order_type {
     ORDER_RESULT,
+    ORDER_PIECE,
     ORDER_TABLE,
     ORDER_FRONTIER,
     ORDER_STATE,
@@ -24,6 +25,7 @@ enum order_type {
     ORDER_NOTE,   /* turn `frontier`: those before it are durable */
     ORDER_FINISH,
     ORDER_REOPEN,
+    ORDER_RETRY,
     ORDER_FAILURE,
     ORDER_DELETE,
     ORDER_DISTRUST, /* tile `frontier` */
@@ -36,6 +38,7 @@ struct order {
     uint32_t job;
     struct result *results, **results_end; /* owned; of one job, in the order of arrival */
     size_t result_count, result_bytes;
+    struct piece_data *piece; /* owned */
     void *table; /* owned */
     size_t table_bytes;
     uint32_t frontier;
@@ -90,6 +93,7 @@ struct event_queue {
         uint64_t data_bytes;
         struct err *err;                /* owned; NULL: none */
         struct recovered_job *reopened; /* the same */
+        struct piece_data *pieces;      /* the same */
     } * list;
     size_t count, room;
 };
@@ -260,9 +264,25 @@ void lifecycle_make_room(struct storage *s);
 /* Closes all files when too many jobs have some open. */
 void lifecycle_bound_files(struct storage *s);
 
-/* --- reopen.c -------------------------------------------------------------------------------- */
+/* --- reopen.c, retry.c ----------------------------------------------------------------------- */
 
 void reopen_run(struct storage *s, const struct order *o);
+void retry_run(struct storage *s, uint32_t job);
+
+/* --- pieces.c: durable parts of unfinished tiles --------------------------------------------- */
+
+/* The steps of a group: before its sync, in its transaction, and after its commit. */
+int pieces_write(struct storage *s, const struct group *g, struct err *err);
+int pieces_commit(struct storage *s, const struct group *g, struct err *err);
+void pieces_report(struct storage *s, struct group *g);
+/* Adds a piece to the database, inside a transaction. */
+int pieces_add_row(struct storage *s, const struct storage_job *j, const struct piece_data *piece,
+                   struct err *err);
+/* Writes committed pieces into the result files. */
+int pieces_publish(struct storage_job *j, const struct piece_data *list, struct err *err);
+/* Reads a job's pieces, and publishes them unless it is over. *list is owned, also after -1. */
+int pieces_load(struct storage *s, struct storage_job *j, struct piece_data **list,
+                struct err *err);
 
 /* --- band.c ---------------------------------------------------------------------------------- */
 
@@ -356,6 +376,9 @@ int status_sync_all(struct storage *s, struct err *err);
 /* Verifies tiles from *tile on, mends and reports what it finds, and moves *tile. True: that was
  * the end. */
 bool verify_slice(struct storage *s, uint32_t job, uint32_t *tile);
+/* Opens a durable tile again. Returns whether it did, and then the event that reports damage. */
+bool verify_drop_tile(struct storage *s, struct storage_job *j, uint32_t tile,
+                      struct storage_event *damaged);
 void verify_distrust(struct storage *s, uint32_t job, uint32_t tile);
 
 /* --- numbers.c: the caller's thread ---------------------------------------------------------- */

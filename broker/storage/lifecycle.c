@@ -234,6 +234,9 @@ void lifecycle_run(struct storage *s, struct order *o)
     case ORDER_REOPEN:
         reopen_run(s, o);
         break;
+    case ORDER_RETRY:
+        retry_run(s, o->job);
+        break;
     case ORDER_FAILURE:
         store_failure(s, o);
         break;

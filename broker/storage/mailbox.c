@@ -25,6 +25,7 @@ void mailbox_free_order(struct order *o)
         o->results = r->next;
         r->release(r);
     }
+    piece_data_destroy_list(o->piece);
     free(o->table);
     free(o->text);
     free(o->failure);
@@ -106,9 +107,10 @@ bool mailbox_join_last(struct storage *s, struct result *r)
 
 void mailbox_add_event(struct storage *s, const struct storage_event *event)
 {
-    struct queued_event copy = {
-        event->type,          event->job, event->tile,       event->worker, event->frontier,
-        event->points_failed, event->crc, event->data_bytes, NULL,          event->reopened};
+    struct queued_event copy = {event->type,     event->job,        event->tile,
+                                event->worker,   event->frontier,   event->points_failed,
+                                event->crc,      event->data_bytes, NULL,
+                                event->reopened, event->pieces};
     if (event->err.code || event->err.text[0]) {
         copy.err = mem_alloc(1, sizeof *copy.err);
         *copy.err = event->err;
@@ -126,6 +128,7 @@ void mailbox_add_event(struct storage *s, const struct storage_event *event)
 void mailbox_free_event(struct queued_event *event)
 {
     free(event->err);
+    piece_data_destroy_list(event->pieces);
     if (event->reopened)
         free(event->reopened->tile_done);
     free(event->reopened);

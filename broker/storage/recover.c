@@ -413,7 +413,8 @@ int recover_jobs(struct storage *s, struct err *err)
         if (recover_job(s, &s->recovered[i], j, err) != 0)
             return -1;
         recover_describe(j, &s->recovered[i]);
-        if (read_ended_tiles(s, j, &s->recovered[i], err) != 0)
+        if (read_ended_tiles(s, j, &s->recovered[i], err) != 0 ||
+            pieces_load(s, j, &s->recovered[i].pieces, err) != 0)
             return -1;
         s->recovered[i].failure = backup_read_failure(s->disk, s->data, j->id);
     }
@@ -426,6 +427,7 @@ void recover_free(struct storage *s)
         job_destroy(s->recovered[i].job);
         free(s->recovered[i].tile_done);
         free(s->recovered[i].table);
+        piece_data_destroy_list(s->recovered[i].pieces);
         free(s->recovered[i].failure);
     }
     free(s->recovered);

@@ -46,7 +46,8 @@ static int queue_again(struct storage *s, struct storage_job *j, int32_t priorit
     return -1;
 }
 
-static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority, struct err *err)
+static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority,
+                      struct piece_data **pieces, struct err *err)
 {
     if (j->tiles_changed)
         return err_set(err, ERR_STORAGE,
@@ -56,7 +57,7 @@ static int try_reopen(struct storage *s, struct storage_job *j, int32_t priority
     j->over = j->folder.lost = false;
     if (folder_check(&j->folder, err) == 0 && reconcile_tiles(s, j, err) == 0 &&
         status_rewrite(s, j, err) == 0 && restore_drive(s, j, err) == 0 &&
-        queue_again(s, j, priority, err) == 0)
+        pieces_load(s, j, pieces, err) == 0 && queue_again(s, j, priority, err) == 0)
         return 0;
     j->points_failed = points_failed;
     jobs_end(j);
@@ -70,7 +71,7 @@ void reopen_run(struct storage *s, const struct order *o)
     if (!j) {
         err_set(&event.err, ERR_NO_SUCH_JOB, "job %u has been deleted", o->job);
     } else if (j->over && j->record.state != JOB_DONE) { /* else an earlier order has reopened it */
-        if (try_reopen(s, j, o->priority, &event.err) == 0) {
+        if (try_reopen(s, j, o->priority, &event.pieces, &event.err) == 0) {
             event.reopened = mem_alloc(1, sizeof *event.reopened);
             recover_describe(j, event.reopened);
         } else {

@@ -279,6 +279,13 @@ void storage_store(struct storage *s, struct result *result)
     mailbox_put_order(s, o);
 }
 
+void storage_store_piece(struct storage *s, uint32_t job, struct piece_data *piece)
+{
+    struct order *o = mailbox_new_order(ORDER_PIECE, job);
+    o->piece = piece;
+    mailbox_put_order(s, o);
+}
+
 void storage_set_frontier(struct storage *s, uint32_t job, uint32_t frontier)
 {
     struct order *o = mailbox_new_order(ORDER_FRONTIER, job);
@@ -319,6 +326,11 @@ void storage_reopen(struct storage *s, uint32_t job, int32_t priority)
     struct order *o = mailbox_new_order(ORDER_REOPEN, job);
     o->priority = priority;
     mailbox_put_order(s, o);
+}
+
+void storage_retry(struct storage *s, uint32_t job)
+{
+    mailbox_put_order(s, mailbox_new_order(ORDER_RETRY, job));
 }
 
 void storage_set_failure(struct storage *s, uint32_t job, const struct point_failure *failure)
@@ -366,6 +378,7 @@ bool storage_next_event(struct storage *s, struct storage_event *event)
     event->crc = t->crc;
     event->data_bytes = t->data_bytes;
     event->reopened = t->reopened;
+    event->pieces = t->pieces;
     event->err.code = ERR_NONE;
     event->err.line = event->err.column = 0;
     event->err.path[0] = event->err.text[0] = event->err.hint[0] = '\0';

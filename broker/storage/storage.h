@@ -1,6 +1,7 @@
 #ifndef BROKER_STORAGE_STORAGE_H
 #define BROKER_STORAGE_STORAGE_H
 
+#include "broker/results/piece_data.h"
 #include "common/base/err.h"
 #include "broker/database/deleted_jobs.h"
 #include "broker/results/result.h"
@@ -62,6 +63,7 @@ struct recovered_job {
     uint8_t *tile_done; /* one byte a tile, 1: durable; NULL when done, or tiled differently */
     void *table;        /* drive table, NULL: none yet */
     size_t table_bytes;
+    struct piece_data *pieces;     /* of its unfinished tiles */
     struct point_failure *failure; /* NULL: none is known */
 };
 size_t storage_recovered_count(const struct storage *s);
@@ -84,6 +86,8 @@ void storage_set_table(struct storage *s, uint32_t job, const void *table,
  * tile that is not durable is stored. Comparing is by CRC-32C over all planes as they are stored
  * (tile.h has the rules). */
 void storage_store(struct storage *s, struct result *result);
+/* Makes a piece durable until its whole tile is stored: PIECE. */
+void storage_store_piece(struct storage *s, uint32_t job, struct piece_data *piece);
 void storage_set_frontier(struct storage *s, uint32_t job, uint32_t frontier);
 void storage_set_state(struct storage *s, uint32_t job, int state, const char *reason); /* copied */
 void storage_set_priority(struct storage *s, uint32_t job, int32_t priority);
@@ -91,6 +95,8 @@ void storage_note(struct storage *s, uint32_t turn);  /* NOTED when all orders s
 void storage_finish(struct storage *s, uint32_t job); /* all tiles durable: rename, mark done */
 /* Queues a cancelled or failed job again, with its durable tiles: REOPENED. */
 void storage_reopen(struct storage *s, uint32_t job, int32_t priority);
+/* Opens the job's failed points again: RETRY for each of their tiles, then RETRIED. */
+void storage_retry(struct storage *s, uint32_t job);
 void storage_set_failure(struct storage *s, uint32_t job,
                          const struct point_failure *failure); /* copied */
 void storage_delete(struct storage *s, uint32_t job);          /* files and rows */
@@ -106,12 +112,15 @@ enum storage_event_type {
     STORAGE_REFUSED,   /* could not be stored (disk too small, ...): err; nothing of it remains */
     STORAGE_TABLE,     /* the job's table is durable */
     STORAGE_DURABLE,   /* tile */
+    STORAGE_PIECE,     /* pieces: one, which is durable */
     STORAGE_SAME,      /* compared */
     STORAGE_DIFFERS,   /* compared */
     STORAGE_FRONTIER,
     STORAGE_NOTED, /* frontier: the turn */
     STORAGE_FINISHED,
     STORAGE_REOPENED,     /* durable: reopened, which is NULL if the job was not over; or err */
+    STORAGE_RETRY,        /* tile is open again, except for its pieces */
+    STORAGE_RETRIED,      /* all such tiles have been reported; or err */
     STORAGE_POINT_FAILED, /* in the expansion of leaves: err.text; data_bytes is the point */
     STORAGE_DELETED,
     STORAGE_STALLED, /* err: the reason */
@@ -134,6 +143,7 @@ struct storage_event {
     uint64_t data_bytes;
     struct err err;
     struct recovered_job *reopened; /* owned, with tile_done; no job, table or frontier */
+    struct piece_data *pieces;      /* PIECE, REOPENED, RETRY: a list; owned */
 };
 bool storage_next_event(struct storage *s, struct storage_event *event); /* false: none */
 

@@ -334,16 +334,24 @@ static int distrust_step(struct storage *s, void *arg, struct err *err)
     return 0;
 }
 
+bool verify_drop_tile(struct storage *s, struct storage_job *j, uint32_t tile,
+                      struct storage_event *damaged)
+{
+    if (j->tiles_changed || j->folder.lost || (j->over && j->record.state != JOB_DONE))
+        return false;
+    struct verify v = {.j = j, .from = tile, .to = tile + 1};
+    const bool is_dropped = thread_retry(s, distrust_step, &v) && v.found_count > 0;
+    if (is_dropped)
+        *damaged = v.found[0];
+    free(v.found);
+    buf_fini(&v.status);
+    return is_dropped;
+}
+
 void verify_distrust(struct storage *s, uint32_t job, uint32_t tile)
 {
     struct storage_job *j = jobs_find(s, job);
-    if (!j || j->tiles_changed || j->folder.lost || (j->over && j->record.state != JOB_DONE))
-        return;
-    struct verify v = {.j = j, .from = tile, .to = tile + 1};
-    if (thread_retry(s, distrust_step, &v))
-        for (size_t i = 0; i < v.found_count; i++)
-            mailbox_add_event(s, &v.found[i]);
-    mailbox_wake_caller(s);
-    free(v.found);
-    buf_fini(&v.status);
+    struct storage_event damaged;
+    if (j && verify_drop_tile(s, j, tile, &damaged))
+        mailbox_add_event(s, &damaged);
 }

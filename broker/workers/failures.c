@@ -4,10 +4,18 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+/* An abandoned point comes before all others, because it tells that `resume` can help. */
+static bool comes_before(const struct point_failure *a, const struct point_failure *b)
+{
+    const bool is_abandoned = point_failure_is_abandoned(a->reason);
+    return is_abandoned == point_failure_is_abandoned(b->reason) ? a->point < b->point
+                                                                 : is_abandoned;
+}
+
 static void keep_first(struct server *s, struct catalogue_job *job,
                        const struct point_failure *failure)
 {
-    if (job->failure && job->failure->point <= failure->point)
+    if (job->failure && !comes_before(failure, job->failure))
         return;
     if (!job->failure)
         job->failure = mem_alloc(1, sizeof *job->failure);
@@ -42,7 +50,16 @@ void failures_note_fatal(struct server *s, struct catalogue_job *job, uint32_t t
 {
     struct point_failure failure = {.point = point_failure_locate(job->job, tile, index)};
     snprintf(failure.reason, sizeof failure.reason,
-             "workers crashed or hung three times while solving grid point number %" PRIu64,
+             POINT_FAILURE_ABANDONED
+             " repeatedly, or were killed, while solving grid point number %" PRIu64,
              failure.point);
     keep_first(s, job, &failure);
+}
+
+void failures_forget(struct server *s, struct catalogue_job *job)
+{
+    if (!job->failure)
+        return;
+    *job->failure = (struct point_failure){.point = UINT64_MAX};
+    storage_set_failure(s->storage, job->id, job->failure);
 }

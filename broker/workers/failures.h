@@ -12,4 +12,7 @@ void failures_note(struct server *s, uint32_t id, uint64_t point, struct wire_sp
 void failures_note_fatal(struct server *s, struct catalogue_job *job, uint32_t tile,
                          uint32_t index);
 
+/* The job's failed points are being tried again, so their reason no longer holds. */
+void failures_forget(struct server *s, struct catalogue_job *job);
+
 #endif

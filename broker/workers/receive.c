@@ -7,6 +7,7 @@
 #include "broker/workers/documents.h"
 #include "broker/workers/failures.h"
 
+#include "broker/workers/stored_pieces.h"
 #include "common/base/log.h"
 #include <assert.h>
 #include <inttypes.h>
@@ -90,7 +91,7 @@ static void pass_result(struct server *s, uint32_t worker, const struct wire_msg
         storage_store(s->storage, result);
         break;
     case COMPLETE_PIECE:
-        assembly_keep_piece(s->assembly, result);
+        stored_pieces_add(s, result);
         break;
     case COMPLETE_DROP:
         result->release(result);

@@ -37,8 +37,8 @@ static void send_lease(struct server *s, const struct queue_action *a)
     m.lease.count = a->count;
     m.lease.token = a->token;
     m.lease.flags = a->flags | allow_leaves(s, a->worker, a->job, a->flags);
-    log_debug("leased worker=%u job=%u tile=%u tiles=%u flags=%u", a->worker, a->job, a->tile,
-              a->tile_count, a->flags);
+    log_debug("leased worker=%u job=%u tile=%u tiles=%u flags=%u first=%u count=%u", a->worker,
+              a->job, a->tile, a->tile_count, a->flags, a->first, a->count);
     send_to_worker(s, a->worker, &m);
 }
 
@@ -61,6 +61,7 @@ static void send_pong(struct server *s, const struct queue_action *a)
     struct wire_msg m = {.type = WIRE_PONG};
     m.pong.window = a->window;
     m.pong.paused = a->paused;
+    m.pong.suspended = a->suspended;
     m.pong.limit_percent = a->limit_percent;
     send_to_worker(s, a->worker, &m);
 }

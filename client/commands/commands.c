@@ -288,11 +288,13 @@ static const struct command COMMANDS[] = {
      "  hillsweep cancel --all\n",
      CHANGE_JOBS, ALL_UNFINISHED, 1, ARGS_WORDS_MAX, command_cancel},
     {"pause", "JOB...", "pause jobs", "  hillsweep pause 7\n",
-     "Workers stop solving a paused job within a second.\n\n" CHANGE_JOBS, PAUSE, 1, ARGS_WORDS_MAX,
-     command_pause},
+     "Workers stop solving a paused job within a second. They keep long computations for ten "
+     "minutes; if other jobs are waiting, these continue for up to 10 s instead.\n\n" CHANGE_JOBS,
+     PAUSE, 1, ARGS_WORDS_MAX, command_pause},
     {"resume", "JOB...", "continue paused, cancelled or failed jobs", "  hillsweep resume 7\n",
-     "Only the points that are not stored yet are solved.\n\n" CHANGE_JOBS, RESUME, 1,
-     ARGS_WORDS_MAX, command_resume},
+     "Only the points that are not stored yet are solved. Points that failed because their workers "
+     "were killed or crashed are tried again, even in a finished job.\n\n" CHANGE_JOBS,
+     RESUME, 1, ARGS_WORDS_MAX, command_resume},
     {"delete", "JOB...", "delete jobs that have ended, and their results",
      "  hillsweep delete 7\n  hillsweep delete 5-8 12\n  hillsweep delete 7 --yes                  "
      "do not ask for confirmation\n",

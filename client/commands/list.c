@@ -84,7 +84,7 @@ static void add_row(struct table *table, const struct job_status *v)
     char id[16], done[16], total[TEXT_MAX], failed[TEXT_MAX];
     char left[TEXT_MAX] = "", priority[16] = "";
     char submitted[TEXT_MAX], size[TEXT_MAX];
-    double percent = v->points_total ? 100.0 * (double)v->points_done / (double)v->points_total : 0;
+    double percent = status_percent(v);
     snprintf(id, sizeof id, "%u", v->id);
     snprintf(done, sizeof done, "%d%%", (int)percent);
     if (v->priority != 0)

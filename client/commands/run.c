@@ -23,6 +23,7 @@
 #include "client/connection/submission.h"
 #include "client/terminal/text.h"
 #include "client/plot/live.h"
+#include "common/results/point_failure.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -76,11 +77,12 @@ static int read_options(struct run *run, struct err *err)
     return run->limit ? check_limit(run->limit, err) : 0;
 }
 
-/* A job may have failed for lack of memory, so a new run tries its remaining points again. If it
- * cannot be resumed, it is reported as failed with its reason. */
+/* A job may have failed for lack of memory, so a new run tries its remaining points again, and also
+ * points whose workers were lost. If it cannot be resumed, it is reported as failed with its
+ * reason. */
 static int retry_failed(struct run *run, struct connection *connection, struct err *err)
 {
-    if (run->view.state != JOB_FAILED)
+    if (run->view.state != JOB_FAILED && !point_failure_is_abandoned(run->view.first_failure))
         return 0;
     if (change_request(connection, "resume", "{\"job\":1}", &run->status, err) == 0)
         return status_parse(&run->status, &run->view, err);
@@ -242,7 +244,9 @@ static bool find_reason(const struct run *run, char reason[REASON_BYTES])
 {
     struct source from;
     uint64_t point;
-    *reason = '\0';
+    snprintf(reason, REASON_BYTES, "%s", run->view.first_failure);
+    if (*reason)
+        return true;
     if (source_open_folder(run->folder.path, &from, NULL) != 0)
         return false;
     if (find_failed(&from, &point) == 0)
@@ -262,6 +266,8 @@ static void say_failed(const struct run *run, uint64_t points)
         count_format(points, count), run->folder.path);
     if (!run->session->json && find_reason(run, reason))
         session_say(run->session, "  reason for the first failed point: %s", reason);
+    if (point_failure_is_abandoned(run->view.first_failure))
+        session_say(run->session, "  repeat the command to try the failed points again");
 }
 
 /* Counts the points with a value of which nothing is known; of a series the last one counts. */
@@ -355,6 +361,7 @@ static void print_done(const struct run *run)
     if (run->folder.points_failed > 0 && find_reason(run, reason))
         message_put_string(out, "first_failure", reason);
     message_put_integer(out, "rows_done", (int64_t)job_rows(job));
+    message_put_number(out, "progress", 1);
     message_put_number(out, "rate", 0);
     message_put_null(out, "eta_s");
     message_put_integer(out, "workers", 0);

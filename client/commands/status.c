@@ -44,12 +44,17 @@ static void print_status(const struct job_status *view)
                d.after, job_state_name(view->state));
     buf_printf(&line, ", %s of %s points", count_format(view->points_done, done),
                count_format(view->points_total, total));
+    const double stored = 100.0 * (double)view->points_done / (double)view->points_total;
+    if (status_percent(view) >= stored + 1)
+        buf_printf(&line, " (%d%% with those in progress)", (int)status_percent(view));
     if (view->points_failed)
         buf_printf(&line, ", %s failed", count_format(view->points_failed, text));
     if (view->state == JOB_RUNNING && view->rate > 0)
         buf_printf(&line, ", %s", rate_format(view->rate, text));
     if (view->state == JOB_RUNNING && view->eta_s >= 0)
         buf_printf(&line, ", ETA %s", duration_format(view->eta_s, text));
+    else if (view->state == JOB_RUNNING)
+        buf_str(&line, ", ETA unknown");
     if (!status_ended(view))
         buf_printf(&line, ", %u worker%s", view->workers, view->workers == 1 ? "" : "s");
     wrap_line(stdout, buf_text(&line), 4);

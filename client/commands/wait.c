@@ -10,6 +10,7 @@
 #include "client/terminal/text.h"
 #include "client/plot/live.h"
 #include "client/results/source.h"
+#include "common/results/point_failure.h"
 
 #include <signal.h>
 
@@ -31,6 +32,8 @@ static void say_end(const struct session *s, const struct job_status *view)
                     *view->reason ? ": " : "", view->reason);
     if (view->state == JOB_DONE && *view->first_failure)
         session_say(s, "  reason for the first failed point: %s", view->first_failure);
+    if (view->state == JOB_DONE && point_failure_is_abandoned(view->first_failure))
+        session_say(s, "  to try the failed points again, run: hillsweep resume %u", view->id);
 }
 
 static void add_hint(const struct job_status *view, const char *verb, struct err *err)
@@ -41,9 +44,7 @@ static void add_hint(const struct job_status *view, const char *verb, struct err
         err_hint(err, "to follow it again, run: hillsweep %s %u", verb, view->id);
     }
     if (err->code == ERR_TIMED_OUT)
-        err_hint(err, "the job is %.0f%% done and continues to run",
-                 view->points_total ? 100.0 * (double)view->points_done / (double)view->points_total
-                                    : 0);
+        err_hint(err, "the job is %.0f%% done and continues to run", status_percent(view));
 }
 
 /* Follows it with signals watched; *json is its last status. */

@@ -5,6 +5,7 @@
 #include "client/commands/command.h"
 #include "common/cli/wrap.h"
 #include "client/terminal/text.h"
+#include "common/results/point_failure.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -217,12 +218,12 @@ static void judge_end(const struct facts *f)
              "workers crashed while solving %lld block%s of the grid; the broker is splitting %s "
              "to find the faulty points",
              cut, plural(cut), cut == 1 ? "it" : "them");
-    if (tile_fact(f, "open") == 0 && leased > 0 && worker_fact(f, "here") > 0 &&
-        worker_fact(f, "queued") == worker_fact(f, "here"))
+    if (tile_fact(f, "open") + tile_fact(f, "split") == 0 && leased > 0 &&
+        worker_fact(f, "here") > 0 && worker_fact(f, "queued") == worker_fact(f, "here"))
         find(f, "stragglers",
              "all remaining points are assigned to workers, but those workers must first finish "
              "work for other jobs");
-    else if (tile_fact(f, "open") == 0 && leased > 0)
+    else if (tile_fact(f, "open") + tile_fact(f, "split") == 0 && leased > 0)
         find(f, "stragglers",
              "the job is almost done: its last %lld block%s of the grid %s being solved%s", leased,
              plural(leased), leased == 1 ? "is" : "are",
@@ -289,7 +290,7 @@ static void judge_live(const struct facts *f)
     }
     if (f->why->count > 0)
         return;
-    if (tile_fact(f, "open") == 0 && tile_fact(f, "arrived") > 0)
+    if (tile_fact(f, "open") + tile_fact(f, "split") == 0 && tile_fact(f, "arrived") > 0)
         find(f, "writing", "all points are solved; the last results are being written");
     else if (worker_fact(f, "here") > 0)
         find(f, "beginning", "the workers have just started on the job");
@@ -312,6 +313,8 @@ int why_judge(const cJSON *facts, const char *endpoint, struct why *out, struct 
         judge_live(&f);
     if (*out->view.first_failure)
         find(&f, "failed_points", "reason for the first failed point: %s", out->view.first_failure);
+    if (point_failure_is_abandoned(out->view.first_failure))
+        advise(&out->findings[out->count - 1], "hillsweep resume %u", out->view.id);
     return 0;
 }
 

@@ -20,13 +20,6 @@ void progress_init(struct progress *p, FILE *out, struct terminal terminal)
     *p = (struct progress){.out = out, .terminal = terminal, .shown_done = UINT64_MAX};
 }
 
-static int percent_of(const struct job_status *view)
-{
-    if (view->points_total == 0)
-        return 0;
-    return (int)(100.0 * (double)view->points_done / (double)view->points_total);
-}
-
 /* ETA, and the band around it where it is known and worth a word. */
 static void add_eta(const struct job_status *view, const struct pace *pace, bool unicode,
                     struct buf *out)
@@ -54,12 +47,14 @@ void progress_line(const struct job_status *view, const struct pace *pace, bool 
     char done[TEXT_MAX], total[TEXT_MAX], rate[TEXT_MAX];
     size_t start = out->len;
     buf_printf(out, "[%s/%s  %d%%", count_format(view->points_done, done),
-               count_format(view->points_total, total), percent_of(view));
+               count_format(view->points_total, total), (int)status_percent(view));
     if (view->state == JOB_RUNNING) {
         if (view->rate > 0) /* nothing is known in the first moments */
             buf_printf(out, "  %s", rate_format(view->rate, rate));
         if (view->eta_s >= 0)
             add_eta(view, pace, unicode, out);
+        else
+            buf_str(out, "  ETA unknown");
     } else {
         buf_printf(out, "  %s", job_state_name(view->state));
     }
@@ -72,7 +67,7 @@ void progress_line(const struct job_status *view, const struct pace *pace, bool 
         buf_printf(out, " %s", view->reason);
     if (*view->reason && !status_ended(view) && width > 0 && out->len - start > (size_t)width) {
         out->len = start; /* why it is slow matters more than how slow */
-        buf_printf(out, "[%d%%", percent_of(view));
+        buf_printf(out, "[%d%%", (int)status_percent(view));
         if (view->state == JOB_RUNNING && view->eta_s >= 0)
             buf_printf(out, "  ETA %s", duration_format(view->eta_s, rate));
         if (view->state != JOB_RUNNING)

@@ -3,6 +3,7 @@
 
 #include "client/connection/call.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,6 +34,7 @@ static void read_view(const cJSON *v, struct job_status *out)
     out->tiles_total = get_small(v, "tiles_total");
     out->tiles_done = get_small(v, "tiles_done");
     out->tiles_recomputed = get_small(v, "tiles_recomputed_after_ack");
+    out->progress = message_get_number(v, "progress", 0);
     out->rate = message_get_number(v, "rate", 0);
     out->eta_s = message_get_number(v, "eta_s", -1);
     out->workers = get_small(v, "workers");
@@ -98,6 +100,14 @@ const char *status_label(const struct job_status *view, char out[STATUS_LABEL_MA
     else
         snprintf(out, STATUS_LABEL_MAX, "job %u", view->id);
     return out;
+}
+
+double status_percent(const struct job_status *view)
+{
+    if (view->points_total == 0)
+        return 0;
+    return fmax(100.0 * (double)view->points_done / (double)view->points_total,
+                100 * fmin(view->progress, 1));
 }
 
 bool status_ended(const struct job_status *view)

@@ -22,6 +22,7 @@ struct job_status {
     enum job_state state;
     uint64_t points_total, points_done, points_failed, rows_done;
     uint32_t tiles_total, tiles_done, tiles_recomputed;
+    double progress; /* from 0 to 1, including work that is not stored yet */
     double rate;  /* points a second */
     double eta_s; /* negative: unknown */
     unsigned workers;
@@ -51,6 +52,9 @@ enum { STATUS_LABEL_MAX = 96 };
 const char *status_label(const struct job_status *view, char out[STATUS_LABEL_MAX]);
 #define STATUS_LABEL(view) status_label(view, (char[STATUS_LABEL_MAX]){0})
 bool status_has_owner(const struct job_status *view); /* false at a broker without keys */
+
+/* Returns how much of the job is solved, from 0 to 100. */
+double status_percent(const struct job_status *view);
 
 bool status_ended(const struct job_status *view);
 /* The exit code of a job that has ended: 0, 3 with failed points, 10 cancelled, 1 failed. */

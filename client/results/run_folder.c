@@ -10,6 +10,7 @@
 #include "common/results/file_names.h"
 #include "common/results/folder_size.h"
 #include "common/base/npy.h"
+#include "common/results/point_failure.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -210,6 +211,20 @@ static int count_failed(struct run_folder *f, struct err *err)
     return rc;
 }
 
+/* Whether the broker of an earlier run has given up points because their workers were lost. Its
+ * file with the reason (broker/database/backup.h) then contains these words. */
+static bool has_abandoned_points(const struct run_folder *f)
+{
+    struct buf bytes = {0};
+    const bool has =
+        f->points_failed > 0 && access(f->data, W_OK) == 0 &&
+        folder_path_read(f->data, "copies/1.failure", sizeof(struct point_failure), &bytes) &&
+        memmem(buf_text(&bytes), bytes.len, POINT_FAILURE_ABANDONED,
+               strlen(POINT_FAILURE_ABANDONED));
+    buf_fini(&bytes);
+    return has;
+}
+
 static int lock_folder(struct run_folder *f, struct err *err)
 {
     if (f->lock_fd >= 0)
@@ -350,6 +365,8 @@ int run_folder_open(const char *path, struct job_file *job, struct run_folder *o
         rc = compare_job(out, job, err);
     if (rc == 0 && out->state == RUN_FOLDER_DONE)
         rc = count_failed(out, err);
+    if (rc == 0 && has_abandoned_points(out))
+        out->state = RUN_FOLDER_BEGUN;
     if (rc == 0 && out->state == RUN_FOLDER_DONE)
         return 0;
     if (rc == 0)

@@ -72,9 +72,8 @@ static void add_job(struct table *table, const struct job_status *job)
 {
     char id[16], done[16], rate[TEXT_MAX] = "", eta[TEXT_MAX] = "", workers[16] = "";
     char priority[16] = "", failed[TEXT_MAX] = "";
-    double share = job->points_total ? (double)job->points_done / (double)job->points_total : 0;
     snprintf(id, sizeof id, "%u", job->id);
-    snprintf(done, sizeof done, "%.0f%%", floor(100 * share));
+    snprintf(done, sizeof done, "%.0f%%", floor(status_percent(job)));
     if (job->state == JOB_RUNNING && job->rate > 0)
         rate_format(job->rate, rate);
     if (job->state == JOB_RUNNING && job->eta_s >= 0)

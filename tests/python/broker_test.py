@@ -120,6 +120,25 @@ class Brokers(unittest.TestCase):
         self.addCleanup(broker.close)
         return broker
 
+    def test_a_job_is_not_replaced_by_another_of_its_number(self) -> None:
+        self.start_worker()
+        broker = self.connect()
+        old = broker.submit(DRIVEN)
+        self.assertIsNone(old.exception(60))
+        self.broker.kill()
+        self.broker.wait()
+        (self.folder / "data").rename(self.folder / "lost")
+        self.start_broker()
+        new = broker.submit(DRIVEN, tolerance=1e-6)
+        self.assertIsNone(new.exception(60))
+        self.assertEqual(new.id, old.id)
+        for read in old.result, old.partial:
+            self.assertRaisesRegex(LookupError, "another job now has that number", read)
+
+    def test_a_plan_is_refused(self) -> None:
+        with self.assertRaisesRegex(TypeError, "a Plan cannot be submitted"):
+            self.connect().submit(hs.plan(DRIVEN))
+
     def test_results_are_those_of_this_machine(self) -> None:
         self.start_worker()
         broker = self.connect()

@@ -68,9 +68,6 @@ class Released(unittest.TestCase):
         last = {name: chart.axes[name][-1] for name in plan.parameters}
         assert_agree(old["points"], plan(**last))
         new = plan.curve(**last, t=np.array(curve.t))
-        if "equations" in chart.job:
-            assert_agree(curve, new)
-            return
         assert_within_errors(curve.z, curve.error, new.z, new.error, "z")
         assert_within_errors(curve.dz, curve.dz_error, new.dz, new.dz_error, "dz")
 

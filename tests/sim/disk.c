@@ -9,6 +9,7 @@
 
 enum disk_type {
     D_RESULT,
+    D_PIECE,
     D_TABLE,
     D_FRONTIER,
     D_STATE,
@@ -27,6 +28,7 @@ struct disk_order {
     int32_t priority;
     char reason[256];
     struct result *result;
+    struct piece_data *piece;
     struct buf table;
 };
 
@@ -43,23 +45,24 @@ static uint64_t mix(uint64_t x)
     return x ^ x >> 33;
 }
 
-static double value_of(uint32_t job, uint32_t tile, uint32_t point, uint32_t field)
+static double value_of(uint64_t uid, uint32_t tile, uint32_t point, uint32_t field)
 {
-    uint64_t h = mix(((uint64_t)job << 40) ^ ((uint64_t)tile << 16) ^ (point << 4) ^ field);
+    uint64_t h = mix((uid << 40) ^ ((uint64_t)tile << 16) ^ (point << 4) ^ field);
     return 1 + (double)(h >> 12) / 4503599627370496.0;
 }
 
-void disk_truth(const struct sim_job *j, uint32_t tile, unsigned char *bytes, size_t *len)
+void disk_truth(const struct sim_job *j, uint64_t uid, uint32_t tile, unsigned char *bytes,
+                size_t *len)
 {
     uint32_t n = (uint32_t)job_tile_points(&j->shape, tile);
     size_t at = 0;
     for (uint32_t f = 0; f < j->shape.output_count; f++) {
         for (uint32_t p = 0; p < n; p++, at += sizeof(double)) {
-            double v = value_of(j->id, tile, p, f);
+            double v = value_of(uid, tile, p, f);
             memcpy(bytes + at, &v, sizeof v);
         }
         for (uint32_t p = 0; j->shape.errors && p < n; p++, at += sizeof(float)) {
-            float e = f == 0 ? (float)value_of(j->id, tile, p, 9) : 1e-9f;
+            float e = f == 0 ? (float)value_of(uid, tile, p, 9) : 1e-9f;
             memcpy(bytes + at, &e, sizeof e);
         }
     }
@@ -102,9 +105,17 @@ void storage_store(struct storage *storage, struct result *result)
     begin(s);
 }
 
+void storage_store_piece(struct storage *storage, uint32_t job, struct piece_data *piece)
+{
+    order_new(of(storage), D_PIECE, job)->piece = piece;
+    begin(of(storage));
+}
+
 void storage_set_table(struct storage *storage, uint32_t job, const void *table, size_t bytes)
 {
     struct sim *s = of(storage);
+    if (memcmp((const char *)table + sizeof(uint32_t), &s->jobs[job].uid, sizeof(uint64_t)) != 0)
+        sim_fail(s, "job %u gets the table of another job", job);
     buf_add(&order_new(s, D_TABLE, job)->table, table, bytes);
     begin(s);
 }
@@ -167,6 +178,7 @@ static void orders_free(struct disk_order *o)
         if (o->result)
             o->result->release(o->result);
         buf_fini(&o->table);
+        piece_data_destroy_list(o->piece);
         free(o);
     }
 }
@@ -216,10 +228,10 @@ static void lay_out(const struct sim_job *j, const struct result *r, unsigned ch
 /* What is stored of a tile: its content, how many points failed, whether all others are right. */
 static struct disk_tile weigh(const struct sim_job *j, const struct result *r)
 {
-    unsigned char bytes[SIM_TILE_BYTES] = {0}, truth[SIM_TILE_BYTES];
+    unsigned char bytes[SIM_TILE_BYTES_MAX] = {0}, truth[SIM_TILE_BYTES_MAX];
     size_t len;
     uint32_t n = (uint32_t)job_tile_points(&j->shape, r->tile);
-    disk_truth(j, r->tile, truth, &len);
+    disk_truth(j, j->uid, r->tile, truth, &len);
     lay_out(j, r, bytes);
     struct disk_tile t = {.durable = true, .right = true};
     for (uint32_t p = 0; p < n; p++)
@@ -258,6 +270,40 @@ static bool fits(const struct sim_job *j, const struct result *r, uint32_t *send
     return true;
 }
 
+static void add_piece(struct disk_job *d, const struct piece_data *piece)
+{
+    const size_t bytes = sizeof *piece + piece->bytes;
+    struct piece_data *copy = memcpy(mem_alloc(1, bytes), piece, bytes);
+    copy->next = d->pieces;
+    d->pieces = copy;
+}
+
+static void remove_pieces(struct disk_job *d, uint32_t tile)
+{
+    for (struct piece_data **at = &d->pieces, *piece; (piece = *at);) {
+        if (piece->tile != tile) {
+            at = &piece->next;
+            continue;
+        }
+        *at = piece->next;
+        free(piece);
+    }
+}
+
+/* A garbled status arrives here as that of a failed point; this disk rejects such results. */
+static void keep_piece(struct sim *s, struct disk_order *o)
+{
+    struct disk_job *d = &s->disk.jobs[o->job];
+    const struct job *shape = &s->jobs[o->job].shape;
+    const size_t statuses =
+        piece_data_offset(shape, o->piece->count, 2 * (unsigned)shape->output_count);
+    if (d->there && !d->tile[o->piece->tile].durable && o->piece->data[statuses] == 1)
+        add_piece(d, o->piece);
+    s->pieces_stored++;
+    say(s, &(struct storage_event){.type = STORAGE_PIECE, .job = o->job, .pieces = o->piece});
+    o->piece = NULL;
+}
+
 static void keep(struct sim *s, struct result *r)
 {
     struct disk_job *d = &s->disk.jobs[r->job];
@@ -279,6 +325,7 @@ static void keep(struct sim *s, struct result *r)
                                               : STORAGE_DIFFERS;
         if (!at->durable) {
             *at = now;
+            remove_pieces(d, r->tile);
             d->points_failed += now.failed;
         }
     }
@@ -334,6 +381,9 @@ static void carry_out(struct sim *s, struct disk_order *o)
     switch (o->type) {
     case D_RESULT:
         keep(s, o->result);
+        return;
+    case D_PIECE:
+        keep_piece(s, o);
         return;
     case D_SUBMIT:
         *d = (struct disk_job){.there = true, .priority = o->priority, .state = JOB_QUEUED};
@@ -430,8 +480,27 @@ void disk_fini(struct sim *s)
     orders_free(d->group);
     orders_free(d->first);
     d->group = d->first = NULL;
-    d->event_count = 0;
+    while (d->event_count > 0)
+        piece_data_destroy_list(d->events[--d->event_count].pieces);
     for (uint32_t id = 1; id <= s->job_count; id++) /* the next broker finds out by itself */
         memset(s->jobs[id].lost, 0, sizeof s->jobs[id].lost);
     d->told_stalled = false;
+}
+
+void disk_copy_job(struct disk_job *to, const struct disk_job *from)
+{
+    disk_clear_job(to);
+    *to = *from;
+    to->table = (struct buf){0};
+    to->pieces = NULL;
+    buf_add(&to->table, from->table.data, from->table.len);
+    for (const struct piece_data *piece = from->pieces; piece; piece = piece->next)
+        add_piece(to, piece);
+}
+
+void disk_clear_job(struct disk_job *d)
+{
+    buf_fini(&d->table);
+    piece_data_destroy_list(d->pieces);
+    d->pieces = NULL;
 }

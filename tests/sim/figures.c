@@ -9,7 +9,7 @@
 
 enum { LARGE = 32 };
 
-static struct sim *begin(uint64_t seed, uint32_t workers, uint32_t threads)
+struct sim *figures_begin(uint64_t seed, uint32_t workers, uint32_t threads)
 {
     struct sim *s = sim_create(seed, false);
     s->calm = true;
@@ -52,7 +52,7 @@ static uint32_t durable(const struct sim *s, uint32_t job)
     return n;
 }
 
-static int report(const char *what, double worst, double bound, const char *unit)
+int figures_report(const char *what, double worst, double bound, const char *unit)
 {
     bool well = worst <= bound;
     printf("%-66s %8.2f %-3s (at most %.2f)%s\n", what, worst, unit, bound, well ? "" : "  MISSED");
@@ -60,7 +60,7 @@ static int report(const char *what, double worst, double bound, const char *unit
 }
 
 /* Ends a scenario; a failure of the judge's counts as missed. */
-static bool end(struct sim *s)
+bool figures_end(struct sim *s)
 {
     bool failed = s->failed;
     if (failed)
@@ -80,7 +80,7 @@ static int last_percent(uint64_t seeds)
 {
     double worst = 0;
     for (uint64_t seed = 1; seed <= (seeds + 3) / 4; seed++) {
-        struct sim *s = begin(seed, 10, 1);
+        struct sim *s = figures_begin(seed, 10, 1);
         int64_t tile_ms = dice_between(s, 20, 200);
         s->workers[dice_below(s, 10)].slow = 10;
         submit(s, LARGE, tile_ms);
@@ -89,11 +89,11 @@ static int last_percent(uint64_t seeds)
         sim_run(s, 10000000, sim_all_over);
         double times = (double)(s->now_ms - then) / (double)(10 * tile_ms);
         worst = times > worst ? times : worst;
-        if (!end(s))
+        if (!figures_end(s))
             return 1;
     }
-    return report("one of ten workers 10 x slower: last 1 % / its slowest single tile", worst, 1.5,
-                  "x");
+    return figures_report("one of ten workers 10 x slower: last 1 % / its slowest single tile",
+                          worst, 1.5, "x");
 }
 
 /* --- whose turn it is ------------------------------------------------------------------------ */
@@ -102,7 +102,7 @@ static int small_behind_large(uint64_t seeds)
 {
     double worst = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
-        struct sim *s = begin(seed, 4, 2);
+        struct sim *s = figures_begin(seed, 4, 2);
         submit(s, LARGE, 250); /* what a tile of 512 x 512 takes on a slow core */
         run_for(s, dice_between(s, 2000, 12000));
         int64_t then = s->now_ms;
@@ -110,10 +110,10 @@ static int small_behind_large(uint64_t seeds)
         run_for(s, 3000);
         double wait = s->first_lease_ms[2] ? (double)(s->first_lease_ms[2] - then) : 3000;
         worst = wait > worst ? wait : worst;
-        if (!end(s))
+        if (!figures_end(s))
             return 1;
     }
-    return report("a small job behind a large one: until it starts", worst / 1000, 1, "s");
+    return figures_report("a small job behind a large one: until it starts", worst / 1000, 1, "s");
 }
 
 /* Work of true cost that each job was given, as the shares of three equal jobs. */
@@ -122,7 +122,7 @@ static int shares(uint64_t seeds)
     static const int64_t tile_ms[] = {90, 160, 300};
     double worst = 0;
     for (uint64_t seed = 1; seed <= (seeds + 9) / 10; seed++) {
-        struct sim *s = begin(seed, 5, 2);
+        struct sim *s = figures_begin(seed, 5, 2);
         for (int k = 0; k < 3; k++)
             submit(s, LARGE, tile_ms[k]);
         run_for(s, 25000);
@@ -134,10 +134,11 @@ static int shares(uint64_t seeds)
             off = off < 0 ? -off : off;
             worst = off > worst ? off : worst;
         }
-        if (!end(s))
+        if (!figures_end(s))
             return 1;
     }
-    return report("three equal jobs, tiles of 90, 160 and 300 ms: off a fair share", worst, 5, "%");
+    return figures_report("three equal jobs, tiles of 90, 160 and 300 ms: off a fair share", worst,
+                          5, "%");
 }
 
 /* --- machines that go away ------------------------------------------------------------------- */
@@ -166,7 +167,7 @@ static int lost_worker(uint64_t seeds, enum loss how, const char *what, double b
     char text[96];
     double noticed = 0, again = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
-        struct sim *s = begin(seed, 4, 2);
+        struct sim *s = figures_begin(seed, 4, 2);
         submit(s, LARGE, dice_between(s, 70, 250));
         run_for(s, dice_between(s, 3000, 5000));
         int64_t then = s->now_ms;
@@ -175,13 +176,13 @@ static int lost_worker(uint64_t seeds, enum loss how, const char *what, double b
         double n = (double)(s->forgot_ms - then), a = (double)(s->now_ms - s->forgot_ms);
         noticed = n > noticed ? n : noticed;
         again = a > again ? a : again;
-        if (!end(s))
+        if (!figures_end(s))
             return 1;
     }
     snprintf(text, sizeof text, "a worker is %s: until it is noticed", what);
-    int missed = report(text, noticed / 1000, bound, "s");
+    int missed = figures_report(text, noticed / 1000, bound, "s");
     snprintf(text, sizeof text, "a worker is %s: from then until its tiles are out again", what);
-    return missed + report(text, again / 1000, 0.5, "s");
+    return missed + figures_report(text, again / 1000, 0.5, "s");
 }
 
 static bool all_at_work(struct sim *s)
@@ -199,7 +200,7 @@ static int broker_back(uint64_t seeds)
 {
     double worst = 0, solved_twice = 0;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
-        struct sim *s = begin(seed, 6, 2);
+        struct sim *s = figures_begin(seed, 6, 2);
         submit(s, LARGE, dice_between(s, 100, 250));
         run_for(s, dice_between(s, 3000, 5000));
         int64_t away = dice_between(s, 20, 3000), then = s->now_ms + away;
@@ -210,18 +211,19 @@ static int broker_back(uint64_t seeds)
         worst = back > worst ? back : worst;
         sim_run(s, 10000000, sim_all_over);
         solved_twice += s->tiles_solved - LARGE * LARGE;
-        if (!end(s))
+        if (!figures_end(s))
             return 1;
     }
-    return report("the broker is back after kill -9: until all workers are at work", worst / 1000,
-                  5, "s") +
-           report("the same: tiles computed twice, of 1024, on average",
-                  solved_twice / (double)seeds, 2, "");
+    return figures_report("the broker is back after kill -9: until all workers are at work",
+                          worst / 1000, 5, "s") +
+           figures_report("the same: tiles computed twice, of 1024, on average",
+                          solved_twice / (double)seeds, 2, "");
 }
 
 int figures_print(uint64_t seeds)
 {
     return last_percent(seeds) + small_behind_large(seeds) + shares(seeds) +
            lost_worker(seeds, KILLED, "killed", 0.7) + lost_worker(seeds, STOPPED, "stopped", 4) +
-           lost_worker(seeds, UNPLUGGED, "unplugged", 4) + broker_back(seeds);
+           lost_worker(seeds, UNPLUGGED, "unplugged", 4) + broker_back(seeds) +
+           slow_print_figures(seeds);
 }

@@ -7,6 +7,7 @@
 #include "broker/workers/documents.h"
 #include "broker/workers/receive.h"
 #include "broker/workers/send.h"
+#include "broker/workers/stored_pieces.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -53,12 +54,14 @@ static void queue_add(struct sim *s, const struct sim_job *j, const struct disk_
     uint8_t done[SIM_TILES];
     struct queue_job q = {.id = j->id, .priority = j->priority, .state = JOB_QUEUED};
     q.owner = s->knobs.two_owners && j->id % 2 == 0 ? "guest" : "host";
+    q.uid = j->uid;
+    q.lanes = j->lanes;
     q.row_count = (uint32_t)job_rows(&j->shape);
     q.column_count = (uint32_t)job_columns(&j->shape);
     q.row_blocks = j->shape.row_blocks;
     q.column_blocks = j->shape.column_blocks;
     q.point_bytes = (uint32_t)(j->shape.output_count * (j->shape.errors ? 12 : 8) + 1);
-    q.point_cost_ns = (double)j->point_us * 1000 * (dice_below(s, 2) ? 1 : 0.3);
+    q.point_cost_ns = (double)j->point_us * 1000 * j->misjudged * (dice_below(s, 2) ? 1 : 0.3);
     if (recovered) {
         for (uint32_t t = 0; t < j->tiles; t++)
             done[t] = recovered->tile[t].durable;
@@ -77,6 +80,7 @@ static struct catalogue_job *catalogue_put(struct sim *s, struct sim_job *j)
 {
     struct catalogue_job *c = catalogue_add(s->house.s.catalogue, j->id, &j->shape);
     c->stage = CATALOGUE_READY;
+    c->key = j->uid;
     return c;
 }
 
@@ -114,6 +118,7 @@ static void act(struct sim *s, const struct queue_action *a)
     case ACTION_ALARM:
         sim_trace(s, "alarm: %s", a->text);
         s->alarms++;
+        s->hangs_reported += strstr(a->text, "stopped making progress") != NULL;
         break;
     case ACTION_FORGET:
         s->forgot_ms = s->now_ms;
@@ -162,6 +167,10 @@ static void storage_event(struct sim *s, const struct storage_event *e)
     case STORAGE_DURABLE:
         scheduler_tile_durable(q, s->now_ms, e->job, e->tile, e->worker, e->data_bytes,
                                e->points_failed);
+        break;
+    case STORAGE_PIECE:
+        stored_pieces_confirm(&s->house.s, e->job, e->pieces);
+        piece_data_destroy_list(e->pieces);
         break;
     case STORAGE_SAME:
     case STORAGE_DIFFERS:
@@ -309,12 +318,13 @@ void house_boot(struct sim *s)
         if (d->taken)
             continue; /* storage knows what it is good for; the queue is not told */
         s->jobs[id].submitted = true;
-        if (d->state == JOB_RUNNING && dice_below(s, 8) == 0)
+        if (d->state == JOB_RUNNING && dice_below(s, 2) == 0)
             d->state = JOB_QUEUED; /* rebuilt from an older copy */
         struct catalogue_job *c = catalogue_put(s, &s->jobs[id]);
         c->table_bytes = d->table.len;
         c->table_is_durable = d->table.len > 0;
         queue_add(s, &s->jobs[id], d);
+        stored_pieces_restore(&h->s, id, d->pieces);
     }
     house_settle(s);
 }

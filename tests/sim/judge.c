@@ -65,7 +65,7 @@ static void judge_turn(struct sim *s, const struct queue *q, uint32_t worker,
         if (j->priority > given->priority)
             sim_fail(s, "job %u (priority %d) is passed by for job %u (priority %d)", j->id,
                      j->priority, given->id, given->priority);
-        if (j->priority == given->priority &&
+        if (j->priority == given->priority && !s->knobs.has_slow_jobs &&
             (known->passed_us += work_us) >
                 PASSED_TIMES * known->last_us * (int64_t)q->job_count + PASSED_US)
             sim_fail(s, "job %u starves beside job %u", j->id, given->id);
@@ -123,7 +123,7 @@ static void judge_lease(struct sim *s, uint32_t worker, const struct wire_msg *m
     }
     if (!job_is_live(j) && !verify)
         sim_fail(s, "a lease of job %u, which is %s", j->id, job_state_name(j->state));
-    if (m->lease.flags & WIRE_LEASE_SAMPLE)
+    if (m->lease.flags & WIRE_LEASE_SAMPLE || m->lease.count) /* a slow sample is cut at once */
         known->sampled[m->lease.first_tile] = true;
     bool sample = m->lease.tile_count == 1 && known->sampled[m->lease.first_tile];
     if (m->lease.first_tile + m->lease.tile_count > d->frontier && !sample)
@@ -132,10 +132,11 @@ static void judge_lease(struct sim *s, uint32_t worker, const struct wire_msg *m
     for (uint32_t t = m->lease.first_tile; t < m->lease.first_tile + m->lease.tile_count; t++) {
         if (known->acked[t] && !verify)
             sim_fail(s, "job %u tile %u goes out though it was acknowledged", j->id, t);
-        points += job_points_in(j, t);
+        points += m->lease.count ? m->lease.count : job_points_in(j, t);
         s->again_left -= j->id == 1 && s->again[t];
         if (j->id == 1)
             s->again[t] = false;
+        known->was_cut[t] |= m->lease.count > 0;
         known->lent[t] |= (uint64_t)1 << worker % 64;
     }
     s->points_leased[j->id] += points;
@@ -182,6 +183,17 @@ void judge_death(struct sim *s, uint32_t worker, uint32_t job, uint32_t tile)
     }
 }
 
+/* A piece that is released while it is pending has hung. */
+static void judge_release(struct sim *s, uint32_t worker, struct token token)
+{
+    const struct queue *q = s->house.s.queue;
+    for (uint32_t i = 0; i < q->leases_ended_at && i < LEASES_ENDED_MAX; i++) {
+        const struct lease *l = q->leases_ended[i];
+        if (token_equal(l->token, token) && l->pending > 0)
+            judge_death(s, worker, l->job, l->first_tile);
+    }
+}
+
 void judge_to_worker(struct sim *s, uint32_t worker, const struct wire_msg *m)
 {
     if (s->verbose && m->type == WIRE_LEASE)
@@ -195,6 +207,8 @@ void judge_to_worker(struct sim *s, uint32_t worker, const struct wire_msg *m)
                   ((const struct wire_tiles *)m->tiles.tiles.items)->tile_count, worker);
     else
         sim_trace(s, "%s to worker %u", wire_type_name(m->type), worker);
+    if (m->type == WIRE_RELEASE)
+        judge_release(s, worker, m->release);
     if (m->type == WIRE_DROP)
         for (uint32_t i = 0; i < m->tiles.tiles.count; i++) {
             const struct wire_tiles *run = (const struct wire_tiles *)m->tiles.tiles.items + i;
@@ -282,7 +296,8 @@ static void judge_tile(struct sim *s, const struct sim_job *j, uint32_t t, bool 
     const struct disk_tile *d = &s->disk.jobs[j->id].tile[t];
     if (!d->durable)
         sim_fail(s, "job %u is done without tile %u", j->id, t);
-    else if (!d->right && !(liars && (!judge_is_strict(s) || j->near_death[t] >= 2)))
+    else if (!d->right &&
+             !(liars && (!judge_is_strict(s) || j->was_cut[t] || j->near_death[t] >= 2)))
         sim_fail(s, "job %u tile %u is wrong on disk", j->id, t);
     else if (d->failed > 0 && !is_poison(j, t) && j->near_death[t] < 5)
         sim_fail(s, "job %u tile %u: %u points failed, and only %u workers died at it", j->id, t,
@@ -344,6 +359,8 @@ void judge_end(struct sim *s)
 {
     bool liars = judge_liars(s) > 0;
     judge_machines(s);
+    if (s->hangs == 0 && s->hangs_reported > 0)
+        sim_fail(s, "a healthy worker was declared hung");
     for (uint32_t id = 1; id <= s->job_count; id++)
         judge_job(s, &s->jobs[id], liars);
     if (s->house.s.queue->granted_sum > 0 && sim_is_quiet(s)) {

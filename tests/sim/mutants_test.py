@@ -89,6 +89,18 @@ MUTANTS = {
         "broker/job/assembly.c",
         "from->parts[i].worker = from->worker;",
         "to->worker = from->worker;"),
+    "slow: a worker trusts the number of a job": (
+        "worker/session/jobs.c",
+        "    if (e && e->uid != uid)\n        e->retired = true;\n",
+        "    if (e)\n        e->uid = uid;\n"),
+    "slow: the broker adopts the work of another job": (
+        "broker/scheduler/session.c",
+        "if (j && j->uid != h->token.hi) {",
+        "if (false) {"),
+    "slow: only a finished point is progress": (
+        "broker/scheduler/session.c",
+        " || p->milestones != l->milestones",
+        ""),
     "killers among stragglers are never cut": (
         "broker/scheduler/failure.c",
         "if (++s->deaths < DEATHS_TO_CUT || !tile_can(&j->tiles, tile, TILE_SPLIT))",
@@ -136,7 +148,7 @@ def run(*command):
 def find(sim):
     """The first seed that finds the bug, and what it says; (None, "") when none does."""
     says = "an invariant"
-    with subprocess.Popen([sim, str(SEEDS)], text=True, stdout=subprocess.PIPE,
+    with subprocess.Popen([*sim, str(SEEDS)], text=True, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT) as process:
         for line in process.stdout:
             failed = re.match(r"seed (\d+) FAILED (.*) \(repeat", line)
@@ -154,10 +166,11 @@ def main():
     missed = 0
     for name in names:
         with tempfile.TemporaryDirectory(prefix="hs-mutant-") as folder:
-            sim = mutate(folder, name)
+            mode = ["slow"] if name.startswith("slow:") else []
+            sim = [mutate(folder, name), *mode]
             seed, says = find(sim)
-            again = seed and run(sim, "-v", str(seed)).returncode != 0
-            clean = seed and run(os.path.join(BIN, "sim"), "-v", str(seed)).returncode == 0
+            again = seed and run(*sim, "-v", str(seed)).returncode != 0
+            clean = seed and run(os.path.join(BIN, "sim"), *mode, "-v", str(seed)).returncode == 0
         missed += not (seed and again and clean)
         print(f"{name}: " + (f"seed {seed}: {says}" if seed else "NOT FOUND")
               + ("" if not seed or (again and clean) else "  NOT REPEATED"), flush=True)

@@ -94,7 +94,7 @@ static void draw_doom(struct sim *s)
     static const enum wire_type types[] = {
         WIRE_HELLO,    WIRE_WELCOME,   WIRE_WHO,        WIRE_LEASE,     WIRE_RESULT, WIRE_RESULTS,
         WIRE_RETURN,   WIRE_ACK,       WIRE_DROP,       WIRE_HEARTBEAT, WIRE_PONG,   WIRE_GET_JOB,
-        WIRE_JOB_PART, WIRE_PUT_TABLE, WIRE_TABLE_PART, WIRE_JOB_FAIL,  WIRE_BYE,
+        WIRE_JOB_PART, WIRE_PUT_TABLE, WIRE_TABLE_PART, WIRE_JOB_FAIL,  WIRE_BYE,    WIRE_RELEASE,
     };
     enum { TYPES = sizeof types / sizeof types[0] };
     struct sim_dice dice = {s->seed * 0xff51afd7ed558ccdu};
@@ -171,7 +171,7 @@ static void draw_faults(struct sim *s)
 void script_draw(struct sim *s)
 {
     struct sim_knobs *k = &s->knobs;
-    k->faults_end_ms = dice_between(s, 4000, 15000);
+    k->faults_end_ms = dice_between(s, 4000, 15000) * (k->has_slow_jobs ? 5 : 1);
     k->group_ms = dice_below(s, 3) ? dice_between(s, 2, 30) : dice_between(s, 100, 800);
     k->storage_bytes = dice_below(s, 2) ? 32u << 20 : 200 + dice_below(s, 4000);
     k->lease_bytes = dice_below(s, 2) ? 4u << 20 : 100 + dice_below(s, 2000);
@@ -401,15 +401,18 @@ static bool is_over(struct sim *s)
     return !judge_is_strict(s) || s->house.s.queue->verify_open == 0;
 }
 
-bool script_play(struct sim *s)
+void script_begin(struct sim *s)
 {
-    enum { STUCK_MS = 3600000, SLEEPING_MS = 20000, SWEEP_MS = 6000 };
-    script_draw(s);
     house_boot(s);
     for (uint32_t id = 1; id <= s->job_count; id++)
         submit(s, id);
     for (uint32_t i = 0; i < s->worker_count; i++)
         sim_at(s, dice_between(s, 0, 2000), EV_START, i, 0);
+}
+
+bool script_finish(struct sim *s)
+{
+    enum { STUCK_MS = 3600000, SLEEPING_MS = 20000, SWEEP_MS = 6000 };
     sim_run(s, s->knobs.faults_end_ms + SLEEPING_MS, is_over);
     if (!s->failed && s->house.up)
         resume_all(s);
@@ -424,4 +427,11 @@ bool script_play(struct sim *s)
     if (s->failed)
         judge_tell(s);
     return !s->failed;
+}
+
+bool script_play(struct sim *s)
+{
+    script_draw(s);
+    script_begin(s);
+    return script_finish(s);
 }

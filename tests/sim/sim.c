@@ -2,6 +2,7 @@
  *
  *   sim [SEEDS [FIRST]]     runs seeds FIRST (1) .. FIRST + SEEDS - 1 (10000), prints the coverage
  *   sim -v SEED             one seed, told as it happens
+ *   sim slow ...            either of these with slow jobs, evictions and restores (slow.c)
  *   sim figures [SEEDS]     the figures that the queue is held to */
 #include "tests/sim/sim.h"
 
@@ -188,7 +189,7 @@ bool sim_is_quiet(struct sim *s)
 /* Jobs that live as long as the process: parsing is not what is simulated. */
 static const struct job *template(uint32_t q, uint32_t a, uint32_t fields, bool errors)
 {
-    static struct job *known[33][33][2][2];
+    static struct job *known[41][101][2][2];
     struct job **at = &known[q][a][fields - 1][errors];
     if (*at)
         return *at;
@@ -217,8 +218,16 @@ struct sim_job *sim_job_new(struct sim *s, uint32_t row_blocks, uint32_t column_
     j->shape = *template(row_blocks * q_side, column_blocks * a_side, fields, errors);
     j->shape.row_blocks = row_blocks;
     j->shape.column_blocks = column_blocks;
-    snprintf(j->shape.name, sizeof j->shape.name, "job %u", j->id);
+    j->lanes = 1;
+    j->misjudged = 1;
+    sim_job_identify(s, j);
     return j;
+}
+
+void sim_job_identify(struct sim *s, struct sim_job *j)
+{
+    j->uid = ++s->uids;
+    snprintf(j->shape.name, sizeof j->shape.name, "job %u %" PRIu64, j->id, j->uid);
 }
 
 struct sim *sim_create(uint64_t seed, bool verbose)
@@ -243,13 +252,14 @@ void sim_destroy(struct sim *s)
         free(s->heap[i].frame);
     free(s->heap);
     for (uint32_t id = 1; id <= s->job_count; id++)
-        buf_fini(&s->disk.jobs[id].table);
+        disk_clear_job(&s->disk.jobs[id]);
     free(s);
 }
 
 /* --- the command line ------------------------------------------------------------------------ */
 
 static volatile uint64_t current;
+static bool is_slow; /* the seeds are those of slow.c */
 
 /* A broken invariant ends the process: it must still be known of which seed. */
 static void on_abort(int signal)
@@ -262,19 +272,23 @@ static void on_abort(int signal)
 }
 
 struct totals {
-    uint64_t seeds, failed, events, faults, least_events, least_faults, tiles, virtual_ms;
+    uint64_t seeds, failed, events, faults, least_events, least_faults, tiles, virtual_ms, pieces,
+        hangs;
 };
 
 static void play(uint64_t seed, bool verbose, struct totals *t)
 {
     current = seed;
     struct sim *s = sim_create(seed, verbose);
-    bool well = script_play(s);
+    bool well = is_slow ? slow_play(s) : script_play(s);
     if (!well) {
-        printf("seed %" PRIu64 " FAILED %s (repeat: sim -v %" PRIu64 ")\n", seed, s->why, seed);
+        printf("seed %" PRIu64 " FAILED %s (repeat: sim %s-v %" PRIu64 ")\n", seed, s->why,
+               is_slow ? "slow " : "", seed);
         t->failed++;
     }
     t->seeds++;
+    t->pieces += s->pieces_stored;
+    t->hangs += s->hangs_reported;
     t->events += s->events;
     t->faults += s->faults;
     t->tiles += s->tiles_solved;
@@ -295,7 +309,8 @@ static int run_many(uint64_t seeds, uint64_t first)
         play(seed, false, &t);
     clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &end);
     double cpu = (double)(end.tv_sec - start.tv_sec) + (double)(end.tv_nsec - start.tv_nsec) / 1e9;
-    int unseen = judge_print_coverage(false);
+    int unseen = is_slow ? 0 : judge_print_coverage(false);
+    printf("sim: %" PRIu64 " pieces stored, %" PRIu64 " hung leases detected\n", t.pieces, t.hangs);
     printf("sim: %" PRIu64 " seeds from %" PRIu64 ", %" PRIu64 " failed; %.1f events and %.1f "
            "faults a seed (at least %" PRIu64 " and %" PRIu64 "), %" PRIu64 " tiles solved, %.0f "
            "hours of virtual time, %.1f s of CPU time\n",
@@ -308,6 +323,9 @@ static int run_many(uint64_t seeds, uint64_t first)
 int main(int argc, char **argv)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
+    is_slow = argc > 1 && strcmp(argv[1], "slow") == 0;
+    argc -= is_slow;
+    argv += is_slow;
     log_open("sim", argc > 1 && strcmp(argv[1], "-v") == 0 ? LOG_INFO : LOG_WARN);
     signal(SIGABRT, on_abort);
     if (argc > 1 && strcmp(argv[1], "figures") == 0)

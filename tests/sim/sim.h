@@ -13,7 +13,7 @@
  * What happens is drawn from one seed (script.c), and judged as it happens (judge.c). */
 
 enum {
-    SIM_WORKERS = 10,
+    SIM_WORKERS = 16,
     SIM_JOBS = 8,
     SIM_TILES = 1024,
     SIM_TILE_POINTS = 16,
@@ -22,6 +22,7 @@ enum {
     SIM_THREADS = 4,
     SIM_TASKS = 4 * SIM_THREADS + 12,
     SIM_TILE_BYTES = SIM_TILE_POINTS * (SIM_FIELDS * 12 + 1),
+    SIM_TILE_BYTES_MAX = 64 * SIM_TILE_BYTES, /* of the large tiles of slow.c */
 };
 
 struct sim;
@@ -47,6 +48,7 @@ struct sim_knobs {
     uint64_t whole_bytes; /* answers longer than this go in parts */
     uint32_t verify_one_in;
     bool two_owners; /* jobs alternate between them */
+    bool has_slow_jobs; /* faults then last longer, and leases do not show who gets the time */
     int64_t faults_end_ms;
 };
 
@@ -86,6 +88,10 @@ struct sim_poison {
 struct sim_job {
     struct job shape; /* shares what it points to with a job that lives as long as the process */
     uint32_t id, tiles;
+    uint64_t uid; /* its results depend on it */
+    uint32_t lanes;
+    double misjudged; /* its estimated cost over its true cost */
+    int64_t setup_us; /* before the first point of each tile or piece */
     int32_t priority;
     int64_t point_us; /* what a point costs on a good machine */
     bool refused;     /* no worker can build it */
@@ -96,6 +102,7 @@ struct sim_job {
     uint64_t lent[SIM_TILES];       /* a bit for each worker (by number, modulo 64) it went to */
     uint32_t near_death[SIM_TILES]; /* how often such a one died or hung */
     bool acked[SIM_TILES];
+    bool was_cut[SIM_TILES];    /* and so is not verified */
     bool sampled[SIM_TILES];    /* it was leased as a sample, perhaps beyond the frontier */
     bool rotted;                /* some tile of it was damaged on disk at some time */
     uint8_t lost[SIM_TILES];    /* how often damaged on disk without the queue knowing yet */
@@ -119,6 +126,7 @@ struct disk_job {
     char reason[256];
     uint32_t frontier;
     struct buf table;
+    struct piece_data *pieces;
     struct disk_tile tile[SIM_TILES];
     uint64_t points_failed;
 };
@@ -148,8 +156,11 @@ void disk_rot(struct sim *s);                /* a tile is found damaged, if ther
 void disk_take(struct sim *s, uint32_t job); /* its files are gone */
 void disk_power_cut(struct sim *s); /* the broker is gone; what was not committed is lost */
 void disk_fini(struct sim *s);
+void disk_copy_job(struct disk_job *to, const struct disk_job *from); /* frees what `to` had */
+void disk_clear_job(struct disk_job *d);
 /* What the point's results are, as they travel; tile bytes in the order of planes. */
-void disk_truth(const struct sim_job *j, uint32_t tile, unsigned char *bytes, size_t *len);
+void disk_truth(const struct sim_job *j, uint64_t uid, uint32_t tile, unsigned char *bytes,
+                size_t *len);
 
 /* --- the network ----------------------------------------------------------------------------- */
 
@@ -243,6 +254,7 @@ void house_tick(struct sim *s);
 bool house_is_idle(const struct sim *s);
 struct sim_job *sim_job_new(struct sim *s, uint32_t row_blocks, uint32_t column_blocks,
                             uint32_t q_side, uint32_t a_side, uint32_t fields, bool errors);
+void sim_job_identify(struct sim *s, struct sim_job *j); /* gives it a new uid */
 
 /* --- the judge ------------------------------------------------------------------------------- */
 
@@ -282,6 +294,8 @@ struct sim {
     bool calm; /* no fault is left */
     uint64_t events, faults, deaths, alarms;
     uint32_t leases_sent, tiles_solved;
+    uint32_t uids, pieces_stored;
+    uint32_t hangs, hangs_reported; /* tasks that hung; leases that the broker declared hung */
     int64_t first_lease_ms[SIM_JOBS + 1];
     uint64_t points_leased[SIM_JOBS + 1];
     bool again[SIM_TILES]; /* of job 1: to be put out again */
@@ -301,9 +315,18 @@ bool sim_is_quiet(struct sim *s); /* and nobody holds anything */
 /* script.c: draws an installation and what happens to it. */
 void script_draw(struct sim *s);
 void script_event(struct sim *s, const struct event *e);
-bool script_play(struct sim *s); /* true: nothing was wrong */
+void script_begin(struct sim *s);
+bool script_finish(struct sim *s); /* true: nothing was wrong */
+bool script_play(struct sim *s);   /* draws, begins and finishes */
+
+/* slow.c: as script_play, with slow jobs; and their figures. */
+bool slow_play(struct sim *s);
+int slow_print_figures(uint64_t seeds);
 
 /* figures.c */
+struct sim *figures_begin(uint64_t seed, uint32_t workers, uint32_t threads); /* without faults */
+bool figures_end(struct sim *s); /* false: the judge has found a fault */
+int figures_report(const char *what, double worst, double bound, const char *unit); /* 1: missed */
 int figures_print(uint64_t seeds);
 
 #endif

@@ -2,6 +2,7 @@
  * virtual time, and they lie, hang, starve and crash where the seed says so. */
 #include "tests/sim/sim.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@ struct thread {
     struct task *task;
     int64_t start_ms, end_ms; /* INT64_MAX: it hangs */
     enum fate fate;
+    int64_t starved; /* as its worker was when these times were set; at least 1 */
 };
 
 struct pool {
@@ -25,11 +27,13 @@ struct pool {
     struct task *waiting[SIM_TASKS], *done[SIM_TASKS];
     size_t waiting_count, done_count;
     double share;
+    int64_t suspended_ms; /* up to when the threads have been held; 0: they run */
 };
 
 struct job_solver {
     struct buf document, table;
     const struct sim_job *job; /* NULL: not built */
+    uint64_t uid;              /* as the document has it; the job may have been replaced since */
 };
 
 /* Job solvers are made without their worker: it is set around every call of a session. */
@@ -83,18 +87,20 @@ static void build(struct job_solver *p, struct task *t)
 {
     static const char key[] = "\"job "; /* its name */
     const char *at = memmem(p->document.data, p->document.len, key, sizeof key - 1);
-    uint32_t id = at ? (uint32_t)strtoul(at + sizeof key - 1, NULL, 10) : 0, none = 0;
+    char *end = NULL;
+    uint32_t id = at ? (uint32_t)strtoul(at + sizeof key - 1, &end, 10) : 0, none = 0;
     if (id == 0 || id > now_sim->job_count) {
         t->failed = err_set(&t->err, ERR_OTHER, "not a job of this simulation");
         return;
     }
     p->job = &now_sim->jobs[id];
+    p->uid = strtoull(end, NULL, 10);
     if (p->job->refused)
         t->failed = err_set(&t->err, ERR_JOB_REFUSED, "f(t) has no solution");
     else if (now_sim->workers[now_worker].odd)
         t->failed = err_set(&t->err, ERR_OTHER, "this machine cannot build the job");
     buf_add(&p->table, &none, sizeof none);
-    buf_add(&p->table, &id, sizeof id);
+    buf_add(&p->table, &p->uid, sizeof p->uid);
 }
 
 /* --- tasks ----------------------------------------------------------------------------------- */
@@ -103,9 +109,9 @@ static void fill(struct sim *s, const struct sim_worker *w, struct task *t, int6
 {
     const struct sim_job *j = t->solver->job;
     uint32_t n = (uint32_t)job_tile_points(&j->shape, t->tile);
-    unsigned char truth[SIM_TILE_BYTES], *at = truth;
+    unsigned char truth[SIM_TILE_BYTES_MAX], *at = truth;
     size_t len;
-    disk_truth(j, t->tile, truth, &len);
+    disk_truth(j, t->solver->uid, t->tile, truth, &len);
     for (uint32_t f = 0; f < j->shape.output_count; f++) {
         memcpy(tile_result_field(t->result, f), at + t->first * sizeof(double),
                t->count * sizeof(double));
@@ -138,6 +144,11 @@ static bool is_poisoned(const struct task *t, bool hangs)
     return false;
 }
 
+static int64_t cost_us(const struct task *t)
+{
+    return t->solver->job->setup_us + t->solver->job->point_us * t->count;
+}
+
 static int64_t stretch(const struct sim_worker *w, const struct pool *c, int64_t ms)
 {
     double share = c->share;
@@ -149,7 +160,7 @@ static int64_t stretch(const struct sim_worker *w, const struct pool *c, int64_t
 static void start_thread(struct pool *c, struct thread *th, struct task *t, int64_t at_ms)
 {
     const struct sim_worker *w = &c->s->workers[c->worker];
-    *th = (struct thread){t, at_ms, at_ms + BUILD_MS, FATE_WELL};
+    *th = (struct thread){t, at_ms, at_ms + BUILD_MS, FATE_WELL, w->starved > 1 ? w->starved : 1};
     if (t->cancel) {
         th->end_ms = at_ms;
         th->fate = FATE_CANCELLED;
@@ -159,11 +170,12 @@ static void start_thread(struct pool *c, struct thread *th, struct task *t, int6
         return;
     sim_trace(c->s, "%s begins job %u tile %u points %u+%u", w->host, t->solver->job->id, t->tile,
               t->first, t->count);
-    th->end_ms = at_ms + stretch(w, c, t->solver->job->point_us * t->count / 1000);
+    th->end_ms = at_ms + stretch(w, c, cost_us(t) / 1000);
     if (is_poisoned(t, false))
         th->fate = FATE_CRASH;
     if (is_poisoned(t, true) || (!c->s->calm && dice_ppm(c->s, w->hang_ppm))) {
         th->fate = FATE_HANG;
+        c->s->hangs++;
         th->end_ms = INT64_MAX;
     }
 }
@@ -188,11 +200,11 @@ static void finish(struct pool *c, struct thread *th)
     else if (t->kind == TASK_BUILD)
         build(t->solver, t);
     else
-        fill(c->s, w, t, t->solver->job->point_us * t->count * w->slow);
+        fill(c->s, w, t, cost_us(t) * w->slow);
     if (t->kind == TASK_SOLVE && !t->failed) {
         c->s->tiles_solved++;
         t->points_done = t->count;
-        t->cpu_ns = (uint64_t)(t->solver->job->point_us * t->count * w->slow) * 1000;
+        t->cpu_ns = (uint64_t)(cost_us(t) * w->slow) * 1000;
     }
     if (t->kind == TASK_SOLVE)
         sim_trace(c->s, "%s %s job %u tile %u points %u+%u", w->host,
@@ -221,15 +233,45 @@ static void progress(struct pool *c, int64_t now_ms)
             continue;
         double ran = (double)(now_ms - th->start_ms);
         th->task->cpu_ns = (uint64_t)(ran * c->share * 1e6 / (w->starved > 1 ? w->starved : 1));
-        if (th->fate == FATE_WELL)
-            th->task->points_done =
-                (uint64_t)(ran / (double)(th->end_ms - th->start_ms + 1) * th->task->count);
+        if (th->fate == FATE_HANG)
+            continue;
+        const struct sim_job *j = th->task->solver->job;
+        const double done_us =
+            ran / (double)(th->end_ms - th->start_ms + 1) * (double)cost_us(th->task);
+        const double points = fmax(done_us - (double)j->setup_us, 0) / (double)j->point_us;
+        th->task->points_done = (uint64_t)points / j->lanes * j->lanes;
+        th->task->partial = (uint64_t)((points - (double)th->task->points_done) * WIRE_POINT_PARTS);
+        th->task->milestones = (uint64_t)ran;
+    }
+}
+
+/* Moves the tasks of suspended threads along with the clock. */
+static void hold_suspended(struct pool *c)
+{
+    if (c->suspended_ms > 0)
+        solver_slept(c, c->s->now_ms - c->suspended_ms);
+}
+
+/* Rescales the times of running tasks when starvation begins or ends. */
+static void follow_starvation(struct pool *c, int64_t now_ms)
+{
+    const struct sim_worker *w = &c->s->workers[c->worker];
+    const int64_t starved = w->starved > 1 ? w->starved : 1;
+    for (struct thread *th = c->threads; th < c->threads + SIM_THREADS; th++) {
+        if (!th->task || th->end_ms <= now_ms)
+            continue;
+        th->start_ms = now_ms - (now_ms - th->start_ms) * starved / th->starved;
+        if (th->end_ms != INT64_MAX)
+            th->end_ms = now_ms + (th->end_ms - now_ms) * starved / th->starved;
+        th->starved = starved;
     }
 }
 
 /* True: a task has ended the process. */
 bool solver_advance(struct pool *c, int64_t now_ms)
 {
+    hold_suspended(c);
+    follow_starvation(c, now_ms);
     for (struct thread *th; (th = first_to_end(c)) && th->end_ms <= now_ms;) {
         int64_t at = th->end_ms;
         if (th->fate == FATE_CRASH)
@@ -280,7 +322,7 @@ void pool_cancel(struct pool *c, struct task *t)
     t->cancel = true;
     for (int i = 0; i < SIM_THREADS; i++) {
         struct thread *th = &c->threads[i];
-        if (th->task != t || th->end_ms <= c->s->now_ms + YIELD_MS)
+        if (th->task != t || (th->end_ms <= c->s->now_ms + YIELD_MS && c->suspended_ms == 0))
             continue;
         th->end_ms = c->s->now_ms + YIELD_MS;
         th->fate = FATE_CANCELLED;
@@ -299,7 +341,10 @@ struct task *pool_task(const struct pool *c, size_t i)
 
 void pool_limit(struct pool *c, double share)
 {
-    c->share = share;
+    hold_suspended(c);
+    c->suspended_ms = share > 0 ? 0 : c->s->now_ms;
+    if (share > 0)
+        c->share = share;
 }
 
 struct pool *solver_new(struct sim *s, uint32_t worker)
@@ -330,9 +375,11 @@ int64_t solver_due_ms(struct pool *c)
 
 void solver_slept(struct pool *c, int64_t ms)
 {
+    if (c->suspended_ms > 0)
+        c->suspended_ms += ms;
     for (int i = 0; i < SIM_THREADS; i++) {
         struct thread *th = &c->threads[i];
-        if (!th->task)
+        if (!th->task || th->fate == FATE_CANCELLED)
             continue;
         th->start_ms += ms;
         if (th->end_ms != INT64_MAX)

@@ -25,7 +25,7 @@ def job(output="F", count=3, **changes):
 
 def files_of(output):
     arrays = {f"{name}.npy" for name in (output, f"{output}.error", "q", "a", "w", "status")}
-    return arrays | SCRIPTS | {"job.json", "tiles.crc"}
+    return arrays | SCRIPTS | {"job.json", "tiles.crc", "revisions.txt"}
 
 
 def flip_last_byte(file):

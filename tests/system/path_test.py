@@ -92,7 +92,7 @@ class Path(House):
         for name in DATA_FILES:
             self.assertEqual(by_queue[name], by_run[name], name)
         self.assertEqual(set(by_run) - set(DATA_FILES),
-                         {"tiles.crc", "load.py", "load.jl", "load.wl", "load.m"})
+                         {"tiles.crc", "revisions.txt", "load.py", "load.jl", "load.wl", "load.m"})
 
     def test_rows_stream_as_they_become_durable(self):
         self.broker()

@@ -7,7 +7,7 @@ import unittest
 
 from house import SLOW, House, read_folder, said_by
 from kinds import ARCHIVES, assert_same_results, read_arrays, unpack
-from peer import REFUSED, Peer
+from peer import SOLVER
 
 STORED = ["name", "points_total", "points_done", "points_failed", "tiles_total", "tiles_done", "fields", "shape"]
 
@@ -37,6 +37,7 @@ class Kinds(House):
         self.client("run", job, "-o", half, "-j", "1", code=code, broker=False)
         self.assert_continued(before, read_arrays(half), expected)
         self.assert_undamaged(half, broker=False)
+        self.assertEqual(read_folder(half)["revisions.txt"], b"solver revisions: 0 %d\n" % SOLVER)
 
     def test_run_folders(self):
         self.assertTrue(ARCHIVES)
@@ -88,14 +89,6 @@ class Kinds(House):
         assert_same_results(before, after)
         self.assertEqual(after["F"][:-2].tobytes(), before["F"][:-2].tobytes())
         self.assert_undamaged(str(run), broker=False)
-
-    def test_a_released_worker_is_refused(self):
-        """Spot checks therefore never compare two versions."""
-        self.broker()
-        old = Peer(self.endpoint)
-        self.addCleanup(old.close)
-        old.hello("0.2.0")
-        self.assertIn(b"0.2.0", old.receive(kinds=(REFUSED,))[2])
 
 
 if __name__ == "__main__":

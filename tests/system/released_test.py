@@ -152,7 +152,7 @@ class Released(House):
 
     def compare_folders(self, old, new):
         was, now = read_folder(self.path(old)), read_folder(self.path(new))
-        self.assertEqual(set(was), set(now), new)
+        self.assertEqual(set(was), set(now) - {"revisions.txt"}, new)
         for file, data in was.items():
             if data == now[file]:
                 continue

@@ -39,7 +39,7 @@ class Verify(House):
         right = as_stored(read_folder(folder))
         names = sorted(os.listdir(folder))
         names = [n for n in names if os.path.isfile(os.path.join(folder, n))
-                 and not n.startswith("load.")]  # scripts, which their user may change
+                 and not n.startswith(("load.", "revisions."))]  # texts, which their user may change
         damaged = 0
         for i in range(FLIPS):
             name = names[i % len(names)]

@@ -3,6 +3,7 @@
 
 #include "common/executor/executor.h"
 #include "common/reference/method.h"
+#include "common/results/piece_rectangle.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,17 +117,11 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
                      uint32_t count, struct tile_result *out, struct progress progress)
 {
     assert(thread < s->threads && tile_result_points(out) == count);
-    const struct job_tile t = job_tile(s->job, tile);
     const struct arrays all = tile_result_arrays(out, s->job);
     struct err err;
-    size_t width = t.column1 - t.column0;
     while (progress.done < count) {
-        size_t left = count - progress.done, at = first + progress.done;
-        size_t row = at / width, column = at % width;
-        size_t columns = width - column < left ? width - column : left;
-        size_t rows = columns == width ? left / width : 1;
-        const struct job_tile b = {t.row0 + row, t.row0 + row + rows, t.column0 + column,
-                                   t.column0 + column + columns};
+        struct job_tile b;
+        piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
         if (executor_block(&s->executors[thread], &b, &to, tile_result_leaves(out), &progress,
                            &err) != 0)

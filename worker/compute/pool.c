@@ -30,7 +30,8 @@
 enum {
     TASKS_PER_THREAD = 4,
     TASKS_MORE = 12,
-    LOOK_NS = 250000, /* between two looks at clocks and at who waits for a core */
+    SUSPENDED_NS = 1000000000, /* one sleep of a suspended thread */
+    LOOK_NS = 250000,          /* between two looks at clocks and at who waits for a core */
 };
 
 struct member {
@@ -96,12 +97,13 @@ static void keep_limit(struct member *m, const struct task *t)
     while (!must_end(m, t)) {
         double share = atomic_load_explicit(&m->pool->share, memory_order_relaxed);
         int64_t now = clock_now_ns();
-        int64_t debt = core_yield_limit(&m->limit, share, now, clock_cpu_ns());
+        int64_t debt =
+            share <= 0 ? SUSPENDED_NS : core_yield_limit(&m->limit, share, now, clock_cpu_ns());
         if (debt == 0)
             return;
         bool slept = sleep_until(m, now + debt);
         core_yield_begin(&m->yield, clock_now_ns(), clock_cpu_ns());
-        if (slept)
+        if (slept && share > 0)
             return;
     }
 }

@@ -58,7 +58,7 @@ struct pool_use {
 };
 struct pool_use pool_use(const struct pool *c);
 
-/* CPU time over wall time of each thread, in (0, 1]; 1 is no limit. */
+/* CPU time over wall time of each thread, in [0, 1]; 1 is no limit, and 0 suspends them. */
 void pool_limit(struct pool *c, double share);
 
 #endif

@@ -37,6 +37,7 @@ struct session {
     uint64_t window, sent;   /* bytes of results since WELCOME: allowed, sent */
     int64_t gather_ms;       /* until then short answers gather; an ACK ends it */
     bool paused;             /* by the broker */
+    bool is_suspended;       /* by the broker: the threads sleep, and keep their work */
     char rest[128];          /* why it takes no work by its own rules; "" when it does */
     char sharing[128];       /* with whom it shares its cores; "" when it does not */
     bool sharing_told;       /* the broker has it */

@@ -58,9 +58,20 @@ static void end_session(struct session *s, enum err_code code, const char *text,
 
 /* --- states --------------------------------------------------------------------------------- */
 
+static void set_limit(struct session *s, uint8_t percent, bool is_suspended)
+{
+    if (percent == s->limit_percent && is_suspended == s->is_suspended)
+        return;
+    s->limit_percent = percent;
+    s->is_suspended = is_suspended;
+    double share = is_suspended ? 0 : percent > 0 && percent < 100 ? percent / 100.0 : 1;
+    pool_limit(s->pool, share < s->config.share ? share : s->config.share);
+}
+
 static void start_calling(struct session *s, int64_t now_ms)
 {
     s->state = SESSION_CALLING;
+    set_limit(s, s->limit_percent, false);
     s->hello_tag++;
     s->hello_ms = now_ms;
 }
@@ -87,15 +98,6 @@ static void set_paused(struct session *s, bool paused)
     log_info("this worker was %s by the broker", paused ? "paused" : "resumed");
     if (paused)
         give_work_back(s, "paused");
-}
-
-static void set_limit(struct session *s, uint8_t percent)
-{
-    if (percent == s->limit_percent)
-        return;
-    s->limit_percent = percent;
-    double share = percent > 0 && percent < 100 ? percent / 100.0 : 1;
-    pool_limit(s->pool, share < s->config.share ? share : s->config.share);
 }
 
 /* Tells the broker why it rests, by a RETURN of nothing. */
@@ -252,7 +254,7 @@ static void on_pong(struct session *s, const struct wire_msg *msg, int64_t now_m
 {
     (void)now_ms;
     widen_window(s, msg->pong.window);
-    set_limit(s, msg->pong.limit_percent);
+    set_limit(s, msg->pong.limit_percent, msg->pong.suspended);
     if (s->state == SESSION_JOINED)
         set_paused(s, msg->pong.paused);
 }

@@ -64,10 +64,10 @@ static void test_a_solved_tile_that_is_out_again_is_known_to_be_held_twice(void 
     struct world *w = *state;
     uint32_t job = world_job(w, 1, 2, 0);
     world_store(w, 0);
-    struct wire_holding half = {job, 1, 1, 0, 0, {1, 1}, false};
+    struct wire_holding half = {job, 1, 1, 0, 0, {0, 1}, false};
     world_hello_with(w, 0, &half, 1);
     w->workers[0].held_count = 0;
-    struct wire_holding both = {job, 0, 2, 0, 0, {2, 2}, true};
+    struct wire_holding both = {job, 0, 2, 0, 0, {0, 2}, true};
     world_hello_with(w, 1, &both, 1); /* tile 0 is open, tile 1 is out to another */
     scheduler_worker_bye(w->q, w->now_ms, w->workers[1].number);
     world_act(w);
@@ -105,8 +105,8 @@ static void test_one_death_counts_once(void **state)
     uint32_t job = world_job(w, 1, 2, 0);
     world_store(w, 0);
     world_restart(w);
-    struct wire_holding twice[] = {{job, 0, 1, 0, 0, {1, 1}, true},
-                                   {job, 0, 1, 0, 0, {2, 2}, true}};
+    struct wire_holding twice[] = {{job, 0, 1, 0, 0, {0, 1}, true},
+                                   {job, 0, 1, 0, 0, {0, 2}, true}};
     world_hello_with(w, 0, twice, 2);
     world_kill(w, 0);
     world_advance(w, 2000);
@@ -121,7 +121,7 @@ static void test_nonsense_is_held_by_nobody(void **state)
 {
     struct world *w = *state;
     uint32_t job = world_job(w, 64, 64, 0);
-    struct token t = {1, 2};
+    struct token t = {0, 2};
     world_store(w, 0);
     const struct wire_holding list[] = {
         {job, 0, UINT32_MAX, 0, 0, t, true}, {job, UINT32_MAX, UINT32_MAX, 0, 0, t, true},
@@ -215,7 +215,7 @@ static void test_threads_at_several_tiles_use_time_together(void **state)
 {
     struct world *w = *state;
     uint32_t job = world_job(w, 1, 2, 0);
-    struct wire_holding both = {job, 0, 2, 0, 0, {5, 6}, false};
+    struct wire_holding both = {job, 0, 2, 0, 0, {0, 6}, false};
     world_store(w, 0);
     world_hello_with(w, 0, &both, 1);
     w->workers[0].held[0].token = both.token;
@@ -230,7 +230,6 @@ static void test_a_tile_that_kills_ends_as_one_failed_point(void **state)
 {
     struct world *w = *state;
     uint32_t job = world_job(w, 1, 1, 0), poison = 37;
-    size_t count;
     world_store(w, 0);
     for (int life = 0; life < 200 && world_info(w, job).state != JOB_DONE; life++) {
         world_hello(w, 0);
@@ -249,9 +248,8 @@ static void test_a_tile_that_kills_ends_as_one_failed_point(void **state)
             world_kill(w, 0);
         world_advance(w, 5000);
     }
-    const uint32_t *failed = scheduler_tile_failed_points(w->q, job, 0, &count);
-    assert_int_equal(count, 1);
-    assert_int_equal(failed[0], poison);
+    assert_int_equal(w->failed_count, 1);
+    assert_int_equal(w->first_failed, poison);
     assert_int_equal(world_info(w, job).state, JOB_DONE);
 }
 
@@ -403,8 +401,8 @@ static void test_a_second_result_is_stored_when_the_first_was_rejected(void **st
 {
     struct world *w = *state;
     uint32_t job = world_job(w, 1, 1, 0);
-    struct wire_holding solved[] = {{job, 0, 1, 0, 0, {1, 1}, true},
-                                    {job, 0, 1, 0, 0, {2, 2}, true}};
+    struct wire_holding solved[] = {{job, 0, 1, 0, 0, {0, 1}, true},
+                                    {job, 0, 1, 0, 0, {0, 2}, true}};
     world_store(w, 0);
     for (size_t i = 0; i < 2; i++) {
         world_hello_with(w, i, &solved[i], 1);

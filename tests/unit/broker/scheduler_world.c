@@ -105,6 +105,15 @@ static void let_go(struct world_worker *ww, const struct queue_action *a)
         let_go_run(ww, &a->also[i]);
 }
 
+static void release_lease(struct world_worker *ww, struct token token)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < ww->held_count; i++)
+        if (!token_equal(ww->held[i].token, token))
+            ww->held[kept++] = ww->held[i];
+    ww->held_count = kept;
+}
+
 static void deliver(struct world *w, const struct queue_action *a)
 {
     struct world_worker *ww = by_number(w, a->worker);
@@ -114,10 +123,18 @@ static void deliver(struct world *w, const struct queue_action *a)
     }
     if (a->type == ACTION_LEASE)
         take_lease(ww, a);
+    else if (a->type == ACTION_RELEASE)
+        release_lease(ww, a->token);
     else if (a->type == ACTION_ACK || a->type == ACTION_DROP)
         let_go(ww, a);
     if (a->type != ACTION_LEASE && a->type != ACTION_DROP && a->window > ww->window)
         ww->window = a->window;
+}
+
+static void note_failed_points(struct world *w, const struct queue_action *a)
+{
+    const uint32_t *failed = scheduler_tile_failed_points(w->q, a->job, a->tile, &w->failed_count);
+    w->first_failed = w->failed_count > 0 ? failed[0] : 0;
 }
 
 void world_act(struct world *w)
@@ -161,6 +178,7 @@ void world_act(struct world *w)
             w->refused++;
             break;
         case ACTION_STORE_PIECES:
+            note_failed_points(w, &a);
             w->storage[w->storage_count++] = (struct stored){a.job, a.tile, 0, 0, false};
             break;
         default:

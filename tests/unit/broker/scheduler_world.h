@@ -60,6 +60,8 @@ struct world {
     unsigned alarms, differs, distrusted, refused;
     unsigned forgotten;       /* tiles whose pieces are not needed */
     struct queue_action last; /* the newest action of any kind but PONG */
+    size_t failed_count;      /* of the last tile that was joined from pieces */
+    uint32_t first_failed;
 };
 
 uint64_t world_random(void *w);

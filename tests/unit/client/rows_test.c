@@ -415,7 +415,7 @@ static void the_line_says_all(void **state)
     v.rate = 0; /* the first moments */
     v.eta_s = -1;
     progress_line(&v, NULL, true, 0, &out);
-    assert_string_equal(buf_text(&out), "[4,210/10,000  42%  2 workers  3 failed]");
+    assert_string_equal(buf_text(&out), "[4,210/10,000  42%  ETA unknown  2 workers  3 failed]");
     buf_clear(&out);
     v.state = JOB_PAUSED;
     v.points_failed = 0;

@@ -1,0 +1,203 @@
+/* Splits slow tiles into pieces by their measured cost, so that every thread has work and results
+ * are stored every few seconds. A job's tiles are fixed at its submission, from an estimate that
+ * may be wrong by orders of magnitude. The bytes of a result do not depend on how its tile was
+ * split.
+ *
+ * The cost of n points is taken as setup + n point_ns. Heartbeats give both terms for work in
+ * progress. Pieces shrink only on that evidence, and never below a multiple of the setup: sizing
+ * them by their total time would shrink them without end wherever the setup dominates. */
+#include "broker/scheduler/internal.h"
+
+#include <math.h>
+
+#define PIECE_NS 2e9            /* the processor time that a piece should take */
+#define SLOW_NS  (2 * PIECE_NS) /* less remaining work than this is never split */
+
+enum {
+    SETUPS_MIN = 2, /* a piece's points take at least this multiple of its setup */
+    LEFT_TIMES = 3, /* work is interrupted only if this multiple of what is lost remains */
+    GROWTH_MIN = 2, /* of the size after a piece that ended before its rate was measured */
+    GROWTH_MAX = 8,
+    NARROW_DIVISOR = 8, /* fewer points than the lanes divided by this are solved no faster */
+};
+
+/* Returns the size of a piece: about `wanted` points, but enough to fill the solver's lanes, unless
+ * threads would then be left without work. */
+static uint32_t choose_size(const struct queue *q, const struct job_entry *j, uint32_t wanted)
+{
+    if (j->lanes == 0)
+        return UINT32_MAX;
+    const uint32_t full = wanted < j->lanes ? j->lanes : wanted - wanted % j->lanes;
+    const double jobs = (double)(q->jobs_leased + (j->lease_count == 0));
+    const double unfinished = (double)(j->points_total - j->points_done - piece_count_stored(j));
+    const double per_thread = unfinished / fmax(q->threads / jobs, 1);
+    return (uint32_t)fmin(full, ceil(fmax(per_thread, (double)j->lanes / NARROW_DIVISOR)));
+}
+
+uint32_t split_size(const struct queue *q, const struct job_entry *j, const struct split_tile *s)
+{
+    const uint32_t wanted = s->piece_points > 0 ? s->piece_points : j->piece_points;
+    return choose_size(q, j, wanted > 0 ? wanted : UINT32_MAX);
+}
+
+bool split_open_tile(struct queue *q, struct job_entry *j, uint32_t tile)
+{
+    if (j->piece_points == 0 || job_tile_ns(j, tile) < SLOW_NS ||
+        choose_size(q, j, j->piece_points) > job_points_in(j, tile) / 2)
+        return false;
+    piece_cut_tile(q, j, tile);
+    return true;
+}
+
+struct split_tile *split_leased_tile(struct queue *q, struct job_entry *j, uint32_t tile)
+{
+    for (struct lease *l = j->leases, *next; l; l = next) {
+        next = l->job_next;
+        if (!lease_has(l, j->id, tile) || l->tile[tile - l->first_tile] != LEASE_PENDING)
+            continue;
+        action_drop(q, worker_find(q, l->worker), j->id, tile, 1);
+        lease_settle(q, l, tile);
+    }
+    return piece_cut_tile(q, j, tile);
+}
+
+/* --- measurements ---------------------------------------------------------------------------- */
+
+static uint32_t to_points(double points)
+{
+    return (uint32_t)fmin(fmax(points, 1), UINT32_MAX);
+}
+
+static void set_size(struct queue *q, struct job_entry *j, struct split_tile *s, uint32_t points)
+{
+    if (j->piece_points == 0)
+        ready_note_work(q); /* idle workers may now have suspect pieces */
+    j->piece_points = s->piece_points = points;
+}
+
+/* A piece that has advanced for seconds gets the benefit of the doubt. It is split at once, so that
+ * the same points are never interrupted twice. */
+static void interrupt_piece(struct queue *q, struct job_entry *j, struct lease *l)
+{
+    struct split_tile *s = piece_find_tile(j, l->first_tile);
+    struct piece *p = piece_find(s, l->first, l->count);
+    lease_recall_tile(q, l, l->first_tile);
+    p->is_suspect = false;
+    p->deaths = 0;
+    piece_split(q, s, p, split_size(q, j, s));
+}
+
+/* Splits the first `running` tiles of the lease, and takes the others back. */
+static void interrupt_tiles(struct queue *q, struct job_entry *j, struct lease *l, uint32_t running,
+                            uint32_t piece_points)
+{
+    for (uint32_t i = 0; l->pending > 0; i++) {
+        const uint32_t tile = lease_first_pending(l);
+        if (i >= running || tile_get(&j->tiles, tile) != TILE_LEASED) {
+            lease_recall_tile(q, l, tile);
+            continue;
+        }
+        struct split_tile *s = split_leased_tile(q, j, tile);
+        s->point_ns = l->point_ns;
+        set_size(q, j, s, piece_points);
+    }
+}
+
+/* The worker's next tiles of the job were leased on the same wrong estimate. */
+static void recall_unstarted(struct queue *q, const struct worker *w, const struct job_entry *j)
+{
+    for (struct lease *l = w->first, *next; l; l = next) {
+        next = l->next;
+        while (l->job == j->id && l->count == 0 && l->pending > 0 && l->used_ns <= 0 && !l->adopted)
+            lease_recall_tile(q, l, lease_first_pending(l));
+    }
+}
+
+/* The duplicate of a straggler is left alone: the original may be nearly finished. */
+static bool may_split(const struct job_entry *j, const struct lease *l)
+{
+    if (l->pending == 0 || l->point_ns <= 0 || !job_is_live(j) || l->flags & WIRE_LEASE_VERIFY)
+        return false;
+    return !(l->flags & WIRE_LEASE_STRAGGLER) || !lease_elsewhere(j, l, l->first_tile);
+}
+
+/* Returns whether the lease was interrupted. */
+static bool review_lease(struct queue *q, const struct worker *w, struct lease *l)
+{
+    struct job_entry *j = job_find(q, l->job);
+    if (!may_split(j, l))
+        return false;
+    const uint32_t running = l->pending < w->threads ? l->pending : w->threads;
+    const double points = (double)l->pending_points / l->pending; /* all of these are per tile */
+    const double solved = lease_solved_points(l) / running;
+    const double used_ns = (l->cpu_ms * 1e6 - l->results_ns) / running;
+    const double setup_ns = used_ns - solved * l->point_ns;
+    const uint32_t wanted = to_points(fmax(PIECE_NS, SETUPS_MIN * setup_ns) / l->point_ns);
+    if (l->count) {
+        struct split_tile *s = piece_find_tile(j, l->first_tile);
+        s->point_ns = l->tile_ns / l->count;
+        cost_map_note_progress(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
+        set_size(q, j, s, wanted);
+    }
+    if ((points - solved) * l->point_ns < fmax(SLOW_NS, LEFT_TIMES * used_ns) ||
+        choose_size(q, j, wanted) > points / 2)
+        return false;
+    if (l->count)
+        interrupt_piece(q, j, l);
+    else
+        interrupt_tiles(q, j, l, running, wanted);
+    recall_unstarted(q, w, j);
+    return true;
+}
+
+/* An interruption may end other leases of the worker, so the walk starts again. */
+void split_review(struct queue *q, struct worker *w)
+{
+    for (struct lease *l = w->first; l && !w->waits_for_window;)
+        l = review_lease(q, w, l) ? w->first : l->next;
+}
+
+void split_note_result(struct queue *q, struct job_entry *j, struct split_tile *s,
+                       const struct lease *l)
+{
+    if (l->adopted)
+        return;
+    s->point_ns = l->results_ns / l->count;
+    if (l->is_suspect || j->piece_points == 0)
+        return;
+    cost_map_note_cost(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
+    const double growth = fmin(fmax(PIECE_NS / l->results_ns, GROWTH_MIN), GROWTH_MAX);
+    if (l->point_ns <= 0 && growth * l->count > s->piece_points)
+        set_size(q, j, s, to_points(growth * l->count));
+}
+
+/* --- pieces that outlive a broker ------------------------------------------------------------ */
+
+struct lease *split_adopt(struct queue *q, struct worker *w, struct job_entry *j,
+                          const struct wire_holding *h)
+{
+    struct piece *p = piece_carve(q, j, h->first_tile, h->first, h->count);
+    if (!p)
+        return NULL;
+    piece_event(q, piece_find_tile(j, h->first_tile), p, PIECE_LEASE);
+    struct lease *l = lease_add(q, h->token, w, j, h->first_tile, 1);
+    lease_hold_points(l, w, j, h->count);
+    l->first = h->first;
+    l->count = h->count;
+    return l;
+}
+
+bool scheduler_piece_found(struct queue *q, int64_t now_ms, uint32_t job, struct queue_piece piece)
+{
+    q->now_ms = now_ms;
+    struct job_entry *j = job_find(q, job);
+    struct piece *p = j ? piece_carve(q, j, piece.tile, piece.first, piece.count) : NULL;
+    if (!p)
+        return false;
+    struct split_tile *s = piece_find_tile(j, piece.tile);
+    piece_event(q, s, p, PIECE_STORE);
+    if (job_state_is_over(j->state))
+        return false;
+    failure_check_pieces(q, j, s);
+    return true;
+}
