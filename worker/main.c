@@ -1,6 +1,7 @@
 /* hillsweep-worker: command line and process. */
 #include "common/problem/boundaries.h"
 #include "common/base/err.h"
+#include "common/net/key.h"
 #include "worker/host/priority.h"
 #include "common/host/quota.h"
 #include "common/json/json.h"
@@ -73,7 +74,9 @@ static int read_settings(const struct args *args, struct settings *s, struct err
         return -1;
     *s = (struct settings){
         .broker = broker ? broker : getenv("HILLSWEEP_BROKER"),
-        .keys = keys ? keys : getenv("HILLSWEEP_KEYS"),
+        .keys = args->word_count > 0 ? args->words[0]
+                : keys               ? keys
+                                     : getenv("HILLSWEEP_KEYS"),
         .name = args_value(args, "name"),
         .threads = (unsigned)threads,
         .share = 1,
@@ -103,7 +106,8 @@ static int read_settings(const struct args *args, struct settings *s, struct err
 
 static const struct option_spec OPTIONS[] = {
     {"broker", 0, "ENDPOINT",
-     "the broker's address: tcp://host:port or ipc://path (default $HILLSWEEP_BROKER)"},
+     "the broker's address: tcp://host:port or ipc://path (default $HILLSWEEP_BROKER, else the "
+     "address in the key file)"},
     {"keys", 0, "FILE|DIR",
      "this worker's key file (default $HILLSWEEP_KEYS, else /etc/hillsweep/keys)"},
     {"threads", 'j', "N",
@@ -139,8 +143,10 @@ static const struct option_spec OPTIONS[] = {
 static const struct manual MANUAL = {
     .program = "hillsweep-worker",
     .summary = "solves a broker's jobs with this machine's idle processor time",
-    .usage = "--broker ENDPOINT [OPTIONS]",
+    .usage = "[KEY-FILE] [--broker ENDPOINT] [OPTIONS]",
     .examples =
+        "  hillsweep-worker lab3.key                                join the broker that the key "
+        "names\n"
         "  hillsweep-worker --broker tcp://office:7117              use all idle processor time\n"
         "  hillsweep-worker --broker tcp://office:7117 --limit 5%   use at most 5% of each core\n"
         "  hillsweep-worker --probe < job.json                      estimate the cost of a job\n",
@@ -162,8 +168,9 @@ static int parse(int argc, char **argv, struct settings *s, struct err *err)
     int about = manual_asked(&MANUAL, &args, err);
     if (about)
         return about;
-    if (args.word_count > 0)
-        return err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args.words[0]);
+    for (size_t i = 0; i < args.word_count; i++)
+        if (i > 0 || args_has(&args, "keys") || strstr(args.words[i], "://"))
+            return err_set(err, ERR_USAGE, "unexpected argument \"%.100s\"", args.words[i]);
     return read_settings(&args, s, err);
 }
 
@@ -245,16 +252,19 @@ static int probe(const struct settings *s, struct err *err)
 
 static int work(const struct settings *s, struct err *err)
 {
-    char host[64] = "";
+    char host[64] = "", address[KEY_ADDRESS_ROOM];
     gethostname(host, sizeof host - 1);
-    if (!s->broker || !*s->broker) {
+    const char *endpoint = s->broker && *s->broker ? s->broker : address;
+    if (endpoint == address && key_find_address(s->keys, ROLE_WORKER, address, err))
+        return -1;
+    if (!*endpoint) {
         err_set(err, ERR_USAGE, "the required option --broker is missing");
         return err_hint(err, "give the broker's address, as in --broker tcp://127.0.0.1:7117");
     }
     if (!s->full)
         priority_lower_process(yield_policy_core_share(&s->rules), s->threads);
     struct loop_config config = {
-        .endpoint = s->broker,
+        .endpoint = endpoint,
         .keys = s->keys,
         .host = s->name ? s->name : host,
         .threads = s->threads,

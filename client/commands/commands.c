@@ -184,6 +184,8 @@ static const struct option_spec CURVE[] = {
 };
 
 static const struct option_spec KEYS[] = {
+    {"address", 0, "ENDPOINT",
+     "for `keys new`: store the broker's address in the key file, so that --broker is not needed"},
     {"prepare", 0, NULL,
      "for `keys rotate`: create the broker's next key, but do not switch to it yet"},
     {NULL, 0, NULL, NULL},

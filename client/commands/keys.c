@@ -12,11 +12,12 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
     char path[4096];
     enum role role;
     const char *word = s->args->words[1], *name = s->args->words[2];
+    const char *address = args_value(s->args, "address");
     if (role_parse(word, &role)) {
         err_set(err, ERR_USAGE, "unknown role \"%.40s\"", word);
         return err_hint(err, "the roles are client, worker and admin");
     }
-    if (key_folder_new(folder, role, name, path, sizeof path, err))
+    if (key_folder_new(folder, role, name, address, path, sizeof path, err))
         return -1;
     if (s->json) {
         cJSON *o = cJSON_CreateObject();
@@ -26,12 +27,14 @@ static int keys_new(struct session *s, const char *folder, struct err *err)
         session_answer(s, o);
         return 0;
     }
+    const char *options = " --broker tcp://THIS-MACHINE:7117 --keys";
+    if (address)
+        options = role == ROLE_WORKER ? "" : " --keys";
     puts(path);
     session_say(s,
                 "copy this key file securely (for example with scp) to the machine of %s, keep it "
-                "private (chmod 600), and run this command there:\n  %s --broker "
-                "tcp://THIS-MACHINE:7117 --keys %s.key%s",
-                name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", name,
+                "private (chmod 600), and run this command there:\n  %s%s %s.key%s",
+                name, role == ROLE_WORKER ? "hillsweep-worker" : "hillsweep", options, name,
                 role == ROLE_WORKER ? "" : " status");
     return 0;
 }
@@ -138,6 +141,8 @@ int command_keys(struct session *s, struct err *err)
     if (args_has(s->args, "broker") || args_has(s->args, "connect-timeout"))
         session_say(s,
                     "warning: `keys` works on files, and ignores --broker and --connect-timeout");
+    if (args_has(s->args, "address") && strcmp(word, "new") != 0)
+        return err_set(err, ERR_USAGE, "the option --address applies only to `hillsweep keys new`");
     for (size_t i = 0; i < sizeof ACTIONS / sizeof *ACTIONS; i++) {
         if (strcmp(word, ACTIONS[i].word) != 0)
             continue;

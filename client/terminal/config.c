@@ -2,6 +2,7 @@
 #include "client/terminal/config.h"
 
 #include "common/expr/expr.h"
+#include "common/net/key.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -104,16 +105,30 @@ static int read_word(const char *value, int name, const char *from, bool empty, 
     return err_set(err, ERR_USAGE, "the value of %s must be %s", from, what_it_is(name));
 }
 
+/* An unusable key is reported when it is needed for a connection. */
+static void take_key_address(struct config *out)
+{
+    char address[KEY_ADDRESS_ROOM];
+    if (!is_said(out, BROKER) &&
+        key_find_address(out->keys, ROLE_CLIENT | ROLE_ADMIN, address, NULL) == 0)
+        take(out, BROKER, address, out->keys);
+}
+
 int config_read(const struct config_places *p, struct config *out, struct err *err)
 {
     memset(out, 0, sizeof *out);
     if (read_word(p->flag, BROKER, "--broker", false, out, err) ||
         read_word(p->environment, BROKER, "HILLSWEEP_BROKER", true, out, err) ||
         read_word(p->keys_flag, KEYS, "--keys", false, out, err) ||
-        read_word(p->keys_environment, KEYS, "HILLSWEEP_KEYS", true, out, err) ||
-        (p->user_file && read_file(p->user_file, out, err)) ||
-        (p->machine_file && read_file(p->machine_file, out, err)))
+        read_word(p->keys_environment, KEYS, "HILLSWEEP_KEYS", true, out, err))
         return -1;
+    take_key_address(out);
+    const char *const files[] = {p->user_file, p->machine_file};
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        if (files[i] && read_file(files[i], out, err))
+            return -1;
+        take_key_address(out);
+    }
     return read_word(CONFIG_DEFAULT_BROKER, BROKER, "the default setting", false, out, err);
 }
 

@@ -98,6 +98,14 @@ static const char *take_pin(struct key *key, const char *value)
     return "the file lists more than two broker keys";
 }
 
+static const char *take_address(struct key *key, const char *value)
+{
+    if (key_check_address(value, NULL))
+        return "the address must have the form tcp://host:port";
+    snprintf(key->address, sizeof key->address, "%s", value);
+    return NULL;
+}
+
 /* NULL, or what is wrong with the line. */
 static const char *take_line(struct key *key, const char *name, const char *value)
 {
@@ -110,8 +118,10 @@ static const char *take_line(struct key *key, const char *name, const char *valu
         return take_key(key->secret, value);
     if (strcmp(name, "broker") == 0)
         return take_pin(key, value);
+    if (strcmp(name, "address") == 0)
+        return take_address(key, value);
     if (strcmp(name, "name") != 0)
-        return "a line must begin with name, role, public, secret or broker";
+        return "a line must begin with name, role, public, secret, broker or address";
     if (!key_name_is_good(value))
         return "the key's name is invalid";
     snprintf(key->name, sizeof key->name, "%s", value);
@@ -267,6 +277,31 @@ int key_find(const char *place, unsigned roles, struct key *key, struct err *err
     none_fits(err, place, key, roles);
     key_wipe(key);
     return -1;
+}
+
+int key_check_address(const char *address, struct err *err)
+{
+    enum endpoint_kind kind;
+    if (endpoint_kind(address, &kind, err))
+        return -1;
+    const bool is_wildcard = strstr(address, "//0.0.0.0:") || strstr(address, "//[::]:");
+    if (kind != ENDPOINT_IPC && !is_wildcard && !strpbrk(address, "* \t\r\n") &&
+        strlen(address) < KEY_ADDRESS_ROOM)
+        return 0;
+    err_set(err, ERR_USAGE, "other machines cannot reach a broker at %.100s", address);
+    return err_hint(err,
+                    "give the name or IP address of the broker's machine, as in tcp://office:7117");
+}
+
+int key_find_address(const char *place, unsigned roles, char address[KEY_ADDRESS_ROOM],
+                     struct err *err)
+{
+    struct key key = {0};
+    const bool is_named = place && *place && strcmp(place, KEYS_NONE) != 0;
+    const int rc = is_named ? key_find(place, roles, &key, err) : 0;
+    snprintf(address, KEY_ADDRESS_ROOM, "%s", rc == 0 ? key.address : "");
+    key_wipe(&key);
+    return rc;
 }
 
 static int search_defaults(unsigned roles, struct key *key, bool *have, struct err *err)

@@ -14,6 +14,8 @@
 #define KEYS_NONE    "none" /* a place that means: go without a key */
 #define KEY_PINS     2      /* the broker's key, and the one that it will have next */
 
+enum { KEY_ADDRESS_ROOM = 256 };
+
 enum role { /* bits, so that several fit one set */
             ROLE_CLIENT = 1,
             ROLE_WORKER = 2,
@@ -26,6 +28,7 @@ struct key {
     char name[KEY_NAME_MAX + 1];
     char public[KEY_CHARS + 1], secret[KEY_CHARS + 1];
     char pins[KEY_PINS][KEY_CHARS + 1]; /* the broker's public keys; "" where there is none */
+    char address[KEY_ADDRESS_ROOM];     /* the broker's; "" if the file has none */
 };
 
 const char *role_name(enum role role);         /* "client", ... */
@@ -45,6 +48,12 @@ int key_write(const char *path, const struct key *key, bool fresh, struct err *e
 
 /* The key of one of these roles at `place`: a key file, or a folder with just one that fits. */
 int key_find(const char *place, unsigned roles, struct key *key, struct err *err);
+
+/* ERR_USAGE unless a key file can hold this address, and other machines can connect to it. */
+int key_check_address(const char *address, struct err *err);
+/* Copies the address of the key at `place`, which is as for key_for; "" if there is none. */
+int key_find_address(const char *place, unsigned roles, char address[KEY_ADDRESS_ROOM],
+                     struct err *err);
 
 /* The key for an endpoint. `place` is what the user said (--keys, HILLSWEEP_KEYS, configuration),
  * NULL: nothing. Without a word the folders $XDG_CONFIG_HOME/hillsweep/keys and /etc/hillsweep/keys

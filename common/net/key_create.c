@@ -27,6 +27,8 @@ int key_write(const char *path, const struct key *key, bool fresh, struct err *e
     for (size_t i = 0; i < KEY_PINS; i++)
         if (*key->pins[i])
             buf_printf(&text, "broker = %s\n", key->pins[i]);
+    if (*key->address)
+        buf_printf(&text, "address = %s\n", key->address);
     int rc = disk_write_file(&disk_system, path, text.data, text.len,
                              fresh ? DISK_PRIVATE_NEW : DISK_PRIVATE, err);
     explicit_bzero(text.data, text.len);

@@ -231,8 +231,8 @@ static bool next_key(const char *folder, struct key *key)
            key_read(path, key, NULL) == 0;
 }
 
-static int add(const char *folder, enum role role, const char *name, const char *path,
-               struct err *err)
+static int add(const char *folder, enum role role, const char *name, const char *address,
+               const char *path, struct err *err)
 {
     struct key_folder k;
     struct key broker, next, key = {.role = role};
@@ -251,6 +251,7 @@ static int add(const char *folder, enum role role, const char *name, const char 
             rc = err_set(err, ERR_OTHER, "a key named %s already exists (%s); choose another name",
                          name, role_name(k.entries[i].role));
     snprintf(key.name, sizeof key.name, "%s", name);
+    snprintf(key.address, sizeof key.address, "%s", address ? address : "");
     key_make(&key);
     if (rc == 0)
         rc = key_write(path, &key, true, err);
@@ -270,8 +271,8 @@ static int add(const char *folder, enum role role, const char *name, const char 
     return rc;
 }
 
-int key_folder_new(const char *folder, enum role role, const char *name, char *path, size_t size,
-                   struct err *err)
+int key_folder_new(const char *folder, enum role role, const char *name, const char *address,
+                   char *path, size_t size, struct err *err)
 {
     char full[PATH_SIZE];
     if (!key_name_is_good(name) || strcmp(name, "local") == 0 || strncmp(name, "broker", 6) == 0) {
@@ -280,14 +281,14 @@ int key_folder_new(const char *folder, enum role role, const char *name, char *p
             err, "use 1 to 32 letters, digits, \".\", \"_\" or \"-\", and begin with a letter or "
                  "digit; \"local\" and names that begin with \"broker\" are reserved");
     }
-    if (path_in(folder, name, ".key", full, err))
+    if ((address && key_check_address(address, err)) || path_in(folder, name, ".key", full, err))
         return -1;
     if (mkdir(folder, 0700) && errno != EEXIST)
         return err_errno(err, ERR_STORAGE, "cannot create the key folder %s", folder);
     int fd = lock(folder, err);
     if (fd < 0)
         return -1;
-    int rc = add(folder, role, name, full, err);
+    int rc = add(folder, role, name, address, full, err);
     close(fd);
     snprintf(path, size, "%s", full);
     return rc;

@@ -35,9 +35,9 @@ void key_folder_fini(struct key_folder *k);
 int key_folder_broker(const char *folder, struct key *key, struct err *err);
 
 /* Makes NAME.key (its path in `path`) and lets it in; makes the folder and the broker's pair when
- * there are none. ERR_OTHER when the name is taken. */
-int key_folder_new(const char *folder, enum role role, const char *name, char *path, size_t size,
-                   struct err *err);
+ * there are none. ERR_OTHER when the name is taken. `address`, the broker's, may be NULL. */
+int key_folder_new(const char *folder, enum role role, const char *name, const char *address,
+                   char *path, size_t size, struct err *err);
 
 /* Revokes all keys of that name; its key file, if it is here, is removed. */
 int key_folder_revoke(const char *folder, const char *name, struct err *err);

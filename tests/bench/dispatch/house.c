@@ -45,8 +45,8 @@ static int make_keys(struct house *h)
     char path[320];
     struct err err;
     snprintf(h->keys, sizeof h->keys, "%s/keys", h->folder);
-    if (key_folder_new(h->keys, ROLE_WORKER, "farm", path, sizeof path, &err) ||
-        key_folder_new(h->keys, ROLE_ADMIN, "bench", path, sizeof path, &err)) {
+    if (key_folder_new(h->keys, ROLE_WORKER, "farm", NULL, path, sizeof path, &err) ||
+        key_folder_new(h->keys, ROLE_ADMIN, "bench", NULL, path, sizeof path, &err)) {
         fprintf(stderr, "%s\n", err.text);
         return -1;
     }

@@ -42,7 +42,7 @@ static const char *in(const char *name)
 static void made(enum role role, const char *name)
 {
     struct err err;
-    assert_int_equal(key_folder_new(folder, role, name, path, sizeof path, &err), 0);
+    assert_int_equal(key_folder_new(folder, role, name, NULL, path, sizeof path, &err), 0);
     assert_string_equal(path, in(strcat(strcpy((char[64]){0}, name), ".key")));
 }
 
@@ -160,11 +160,13 @@ static void names_are_files_names(void **state)
                                       "012345678901234567890123456789012"};
     struct err err;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        assert_int_equal(key_folder_new(folder, ROLE_CLIENT, bad[i], path, sizeof path, &err), -1);
+        assert_int_equal(key_folder_new(folder, ROLE_CLIENT, bad[i], NULL, path, sizeof path, &err),
+                         -1);
         assert_int_equal(err.code, ERR_USAGE);
     }
     made(ROLE_CLIENT, "A.b_c-9");
-    assert_int_equal(key_folder_new(folder, ROLE_ADMIN, "A.b_c-9", path, sizeof path, &err), -1);
+    assert_int_equal(key_folder_new(folder, ROLE_ADMIN, "A.b_c-9", NULL, path, sizeof path, &err),
+                     -1);
     assert_non_null(strstr(err.text, "already"));
 }
 
@@ -207,7 +209,7 @@ static void a_broken_line_lets_nobody_in(void **state)
     assert_int_equal(k.broken, 4);
     assert_int_equal(k.first_broken, 5);
     key_folder_fini(&k);
-    assert_int_equal(key_folder_new(folder, ROLE_CLIENT, "x", path, sizeof path, &err), -1);
+    assert_int_equal(key_folder_new(folder, ROLE_CLIENT, "x", NULL, path, sizeof path, &err), -1);
     assert_non_null(strstr(err.text, "allowed:5")); /* what it cannot read it does not write over */
     chmod(folder, 0777);
     assert_int_equal(key_folder_revoke(folder, "me", &err), -1);
@@ -237,7 +239,8 @@ static void a_list_that_is_not_read_whole_is_none(void **state)
         fclose(f);
         assert_int_equal(key_folder_read(folder, &k, &err), -1);
         assert_int_equal(err.code, ERR_NOT_AUTHORISED);
-        assert_int_equal(key_folder_new(folder, ROLE_CLIENT, "x", path, sizeof path, &err), -1);
+        assert_int_equal(key_folder_new(folder, ROLE_CLIENT, "x", NULL, path, sizeof path, &err),
+                         -1);
         assert_int_equal(truncate(in("allowed"), end), 0);
         assert_int_equal(key_folder_read(folder, &k, &err), 0);
         assert_int_equal(k.count, i + 1);

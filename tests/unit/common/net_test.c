@@ -59,7 +59,7 @@ static void let_in(enum role role, const char *name, struct key *out)
 {
     char path[4096];
     struct err err;
-    assert_int_equal(key_folder_new(folder, role, name, path, sizeof path, &err), 0);
+    assert_int_equal(key_folder_new(folder, role, name, NULL, path, sizeof path, &err), 0);
     assert_int_equal(key_read(path, out, &err), 0);
 }
 

@@ -1,0 +1,41 @@
+#!/usr/bin/python3
+"""A machine joins the pool with its key file alone."""
+
+import unittest
+from pathlib import Path
+
+from house import House, driven, free_port, program
+
+
+class Joining(House):
+    def new_key(self, role, name, address, code=0):
+        return self.client("keys", "new", role, name, "--keys", "keys", "--address", address, broker=False, code=code)
+
+    def test_a_key_carries_the_address(self):
+        self.assertIn("hillsweep-worker lab3.key", self.new_key("worker", "lab3", self.endpoint).stderr)
+        self.new_key("client", "me", self.endpoint)
+        self.client("keys", "rotate", "--prepare", "--keys", "keys", broker=False)  # rewrites the key files
+        self.broker("--keys", "keys")
+        del self.env["HILLSWEEP_BROKER"]
+        settings = Path(self.path("config/hillsweep/config"))
+        settings.parent.mkdir(parents=True)
+        settings.write_text(f"broker = ipc://{self.folder}/no-broker\n")
+        self.start(program("hillsweep-worker"), "keys/lab3.key", "--full", "--threads", "1")
+        self.client("submit", "--wait", self.write_job(driven()), broker=False, env={"HILLSWEEP_KEYS": "keys/me.key"})
+
+    def test_a_given_address_overrides_that_of_the_key(self):
+        for role in "worker", "client":
+            self.new_key(role, role, f"tcp://127.0.0.1:{free_port()}")
+        self.broker("--keys", "keys")
+        self.worker("keys/worker.key")
+        self.env["HILLSWEEP_BROKER"] = self.endpoint
+        self.client("submit", "--wait", self.write_job(driven()), "--keys", "keys/client.key", broker=False)
+
+    def test_an_unusable_address_creates_no_key(self):
+        for address in "office", "tcp://*:7117", "tcp://0.0.0.0:7117", "ipc://socket", "tcp://a\nb:1", f"tcp://{'a' * 300}:1":
+            self.new_key("worker", "lab3", address, code=2)
+        self.assertFalse(Path(self.path("keys")).exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
