@@ -98,6 +98,7 @@ enum action_type {
     ACTION_PONG,      /* send PONG(window, paused, limit_percent) to worker */
     ACTION_PROBE,     /* send PONG too, to see whether the worker's connection lives */
     ACTION_WHO,       /* send WHO to worker: some of its parts were lost, all are to come again */
+    ACTION_BYE,       /* send BYE to worker, which then exits */
     ACTION_REFUSE,    /* send REFUSED(text, retry_ms) to worker */
     ACTION_DISTRUST,  /* what is stored of tile is wrong: forget it, then scheduler_tile_damaged */
     ACTION_FORGET,    /* the worker is dead: forget its connection and unfinished assemblies */
@@ -148,8 +149,8 @@ struct queue_job_info {
 struct queue_worker_info {
     uint32_t worker;   /* 0: a host in quarantine, or one whose worker was refused */
     const char *state; /* "idle", "working", "paused" (by the admin), "resting" (by itself),
-                          "silent", "lost" (vanished within a day), "set aside" (in quarantine),
-                          "refused" (for its version, within a day) */
+                          "stopping", "silent", "lost" (vanished within a day), "set aside" (in
+                          quarantine), "refused" (for its version, within a day) */
     bool lost;         /* or refused */
     char host[64], version[32], isa[16], reason[256];
     int64_t quarantine_ms; /* how long it still is in quarantine; 0: it is not */

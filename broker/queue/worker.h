@@ -32,6 +32,7 @@ struct worker {
     bool lost;             /* GONE without a word, and no other of its host has come since */
     bool paused;           /* by the admin */
     uint8_t limit_percent; /* by the admin */
+    bool is_stopping;      /* by the admin: it gets no more work, and exits when it has none */
     bool is_suspended;     /* its threads sleep, because all their tiles belong to paused jobs */
     uint32_t host_id;      /* host.h; 0: not known */
     uint16_t threads;

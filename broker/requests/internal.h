@@ -42,7 +42,7 @@ cJSON *job_status_explain(struct server *s, const struct catalogue_job *job);
 cJSON *workers_list(struct server *s, uint64_t from);
 /* Pauses, resumes or limits the workers that "worker" names: a number, a host, or "all". Returns
  * them owned; NULL with err when there is no such worker or "percent" is none. */
-enum workers_order { WORKERS_PAUSE, WORKERS_RESUME, WORKERS_LIMIT };
+enum workers_order { WORKERS_PAUSE, WORKERS_RESUME, WORKERS_LIMIT, WORKERS_STOP };
 cJSON *workers_control(struct server *s, enum workers_order order, const cJSON *args,
                        struct err *err);
 

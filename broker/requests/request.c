@@ -249,7 +249,7 @@ static int control_workers(struct request *r, enum workers_order order)
 {
     if (!access_has_roles(r->s, r->from, ROLE_ADMIN)) {
         err_set(&r->err, ERR_NOT_AUTHORISED,
-                "only an administrator can pause, resume or limit workers");
+                "only an administrator can pause, resume, limit or stop workers");
         return err_hint(&r->err, "use an admin key; the user who started the broker can also "
                                  "connect through its local ipc:// socket");
     }
@@ -273,6 +273,11 @@ static int op_worker_resume(struct request *r)
 static int op_worker_limit(struct request *r)
 {
     return control_workers(r, WORKERS_LIMIT);
+}
+
+static int op_worker_stop(struct request *r)
+{
+    return control_workers(r, WORKERS_STOP);
 }
 
 static int op_why(struct request *r)
@@ -383,6 +388,7 @@ static const struct {
     {"worker_pause", op_worker_pause},
     {"worker_resume", op_worker_resume},
     {"worker_limit", op_worker_limit},
+    {"worker_stop", op_worker_stop},
 };
 
 static int run_operation(struct request *r, const struct wire_span *op)

@@ -1,5 +1,5 @@
 /* Lists workers for clients, and controls them for admins: the operations `workers`,
- * `worker_pause`, `worker_resume` and `worker_limit` of PROTOCOL.md, section 5. */
+ * `worker_pause`, `worker_resume`, `worker_stop` and `worker_limit` of PROTOCOL.md, section 5. */
 #include "broker/requests/internal.h"
 
 #include "common/base/log.h"
@@ -78,6 +78,9 @@ static void control_worker(struct server *s, const struct queue_worker_info *w,
     if (w->worker == 0) { /* a host in quarantine */
         if (order == WORKERS_RESUME)
             scheduler_host_release(s->queue, s->now_ms, w->host);
+    } else if (order == WORKERS_STOP) {
+        scheduler_worker_stop(s->queue, s->now_ms, w->worker);
+        log_info("worker stopping worker=%u host=%s", w->worker, w->host);
     } else if (order == WORKERS_LIMIT) {
         scheduler_worker_limit(s->queue, s->now_ms, w->worker, percent);
         log_info("worker limited worker=%u host=%s percent=%u", w->worker, w->host, percent);

@@ -218,6 +218,17 @@ int scheduler_worker_limit(struct queue *q, int64_t now_ms, uint32_t worker, uin
     return 0;
 }
 
+void scheduler_worker_stop(struct queue *q, int64_t now_ms, uint32_t worker)
+{
+    q->now_ms = now_ms;
+    struct worker *w = find_connected(q, worker);
+    if (!w)
+        return;
+    w->is_stopping = true;
+    w->hold_bytes = 0;
+    ready_note_work(q); /* others may bisect its tile now */
+}
+
 void scheduler_host_release(struct queue *q, int64_t now_ms, const char *host)
 {
     q->now_ms = now_ms;

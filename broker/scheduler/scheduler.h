@@ -67,6 +67,9 @@ void scheduler_worker_bye(struct queue *q, int64_t now_ms, uint32_t worker);
 int scheduler_worker_pause(struct queue *q, int64_t now_ms, uint32_t worker, bool paused);
 int scheduler_worker_limit(struct queue *q, int64_t now_ms, uint32_t worker, uint8_t percent);
 
+/* The worker gets no more work, and is told to exit once its results are durable. */
+void scheduler_worker_stop(struct queue *q, int64_t now_ms, uint32_t worker);
+
 /* Ends the quarantine of a host. */
 void scheduler_host_release(struct queue *q, int64_t now_ms, const char *host);
 

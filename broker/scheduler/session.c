@@ -245,7 +245,7 @@ static void read_identity(struct queue *q, struct worker *w, const struct wire_m
     copy_text(w->isa, sizeof w->isa, &hello->hello.isa);
     w->threads = hello->hello.threads ? hello->hello.threads : 1;
     w->pid = hello->hello.pid;
-    w->hold_bytes = hello->hello.hold_bytes;
+    w->hold_bytes = w->is_stopping ? 0 : hello->hello.hold_bytes;
 }
 
 uint32_t scheduler_worker_hello(struct queue *q, int64_t now_ms, uint64_t session,
@@ -413,7 +413,7 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
         return;
     if (w->hold_bytes > 0 && heartbeat->heartbeat.hold_bytes == 0)
         ready_note_work(q); /* others may bisect its tile now */
-    w->hold_bytes = heartbeat->heartbeat.hold_bytes;
+    w->hold_bytes = w->is_stopping ? 0 : heartbeat->heartbeat.hold_bytes;
     if (w->hold_bytes > 0)
         w->rest_reason[0] = '\0';
     bool lost = window_find_lost(q, w, heartbeat->heartbeat.sent_bytes);
@@ -431,6 +431,8 @@ void scheduler_worker_heartbeat(struct queue *q, int64_t now_ms, uint32_t worker
     split_review(q, w);
     recall_excess(q, w);
     ack_review(q, w);
+    if (w->is_stopping && w->lease_count == 0)
+        action_add(q, ACTION_BYE)->worker = w->number;
     bool is_short = !window_covers(w), to_hear = is_to_hear(q, w);
     uint64_t granted = w->granted;
     if ((is_short || to_hear) && (window_renew(q, w) > granted || to_hear))

@@ -129,6 +129,8 @@ static const char *worker_state_name(const struct worker *w)
         return "lost";
     if (w->state == WORKER_DOUBTED)
         return "silent";
+    if (w->is_stopping)
+        return "stopping";
     if (w->lease_count > 0)
         return "working";
     if (w->paused)

@@ -113,6 +113,9 @@ void send_action(struct server *s, const struct queue_action *a)
     case ACTION_WHO:
         send_to_worker(s, a->worker, &(struct wire_msg){.type = WIRE_WHO});
         break;
+    case ACTION_BYE:
+        send_to_worker(s, a->worker, &(struct wire_msg){.type = WIRE_BYE, .bye = {wire_str("")}});
+        break;
     case ACTION_REFUSE:
         refuse_worker(s, a);
         break;

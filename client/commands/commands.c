@@ -219,7 +219,8 @@ static const struct command COMMANDS[] = {
      "old results took more than a minute to compute. Without a terminal, as in a script, "
      "replacing results requires --force. Other files in the folder are kept.\n\n" SET_PARAMETERS,
      RUN, 1, ARGS_WORDS_MAX, command_run},
-    {"check", "JOB.json [NAME=VALUES ...]", "validate a job and estimate its run time and disk space",
+    {"check", "JOB.json [NAME=VALUES ...]",
+     "validate a job and estimate its run time and disk space",
      "  hillsweep check job.json\n"
      "  hillsweep check job.json --json\n",
      "This command does not run or queue the job. It estimates the run time by solving a few grid "
@@ -309,7 +310,8 @@ static const struct command COMMANDS[] = {
      "The priority N is an integer from -1000 to 1000. Jobs of higher priority run first, and jobs "
      "of equal priority share the workers.\n\n" CHANGE_JOBS,
      ALL_UNFINISHED, 2, ARGS_WORDS_MAX, command_priority},
-    {"results", "JOB|DIR|JOB.json [NAME=NUMBER ...]", "export results as .npy, .csv, .txt, .dat or .nc",
+    {"results", "JOB|DIR|JOB.json [NAME=NUMBER ...]",
+     "export results as .npy, .csv, .txt, .dat or .nc",
      "  hillsweep results 7 -o F.npy              write the output F of job 7 for NumPy\n  "
      "hillsweep results 7 -o F.error.npy        write its errors; also status.npy\n  "
      "hillsweep results out -o chart.nc         export the folder out as NetCDF, for xarray\n  "
@@ -327,7 +329,8 @@ static const struct command COMMANDS[] = {
      "hillsweep plot out --size 85x64mm         fit the figure to one column of a paper\n  "
      "hillsweep plot out q=1.2                  fix q, and draw a curve against a\n  hillsweep "
      "plot beats t=30                 draw a time series at t = 30\n",
-     "The first parameter of the grid is drawn horizontally, the second vertically. If the grid has "
+     "The first parameter of the grid is drawn horizontally, the second vertically. If the grid "
+     "has "
      "more than two parameters, the two with the most values are drawn. Each other parameter is "
      "held at the value that you give as NAME=NUMBER, or else at its first value. A pixel shows "
      "the mean of the points that it covers. Unsolved points are hatched and failed points are "
@@ -389,12 +392,14 @@ static const struct command COMMANDS[] = {
      "and 13 means that nothing could be checked. Numbers that could not be checked are listed and "
      "never count as agreement.\n",
      CROSSCHECK, 1, 1, command_crosscheck},
-    {"workers", "[pause|resume|limit WORKER [P%]]", "list, pause, resume or limit workers",
+    {"workers", "[pause|resume|limit|stop WORKER [P%]]",
+     "list, pause, resume, limit or stop workers",
      "  hillsweep workers\n  hillsweep workers pause lab-pc            stop that machine's work "
      "within a second\n  hillsweep workers resume all\n  hillsweep workers limit 3 20%             "
      "let worker 3 use at most 20% of each core\n",
      "WORKER is a worker's number, a host name (which selects all workers on that machine), or the "
-     "word all. A pause or limit lasts until you change it or the worker is restarted.\n",
+     "word all. A pause or limit lasts until you change it or the worker is restarted. A stopped "
+     "worker finishes the work that it holds, and exits with code 0.\n",
      NULL, 0, 3, command_workers},
     {"keys", "new|list|revoke|rotate|pin ...", "manage the keys that give access to a broker",
      "  hillsweep keys new admin me --keys /etc/hillsweep/keys      create the key folder and a "

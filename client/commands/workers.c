@@ -78,6 +78,7 @@ static const struct wish {
     {"pause", "worker_pause", "is paused; to continue, use `hillsweep workers resume`", 2},
     {"resume", "worker_resume", "resumes", 2},
     {"limit", "worker_limit", "now has a processor limit", 3},
+    {"stop", "worker_stop", "will exit when the current work is stored", 2},
 };
 
 static const struct wish *find_wish(const struct args *args, struct err *err)
@@ -96,7 +97,7 @@ static const struct wish *find_wish(const struct args *args, struct err *err)
         return NULL;
     }
     err_set(err, ERR_USAGE, "`hillsweep workers` has no action \"%.40s\"", args->words[0]);
-    err_hint(err, "use pause, resume or limit; to list the workers, give no action");
+    err_hint(err, "use pause, resume, limit or stop; to list the workers, give no action");
     return NULL;
 }
 

@@ -130,7 +130,8 @@ static void format_jobs(const struct job_status *views, size_t count, struct buf
 
 static void count_workers(const cJSON *list, size_t lost, struct buf *out)
 {
-    static const char *const states[] = {"idle", "working", "paused", "resting", "silent"};
+    static const char *const states[] = {"idle",    "working",  "paused",
+                                         "resting", "stopping", "silent"};
     char labels[LABELS];
     double threads = 0;
     head(out, "workers", "gauge",

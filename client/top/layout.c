@@ -16,7 +16,7 @@ enum {
 };
 
 /* In the order in which they are shown. Unknown states come last. */
-static const char *const WORKER_STATES[] = {"working", "idle",      "resting", "paused",
+static const char *const WORKER_STATES[] = {"working", "idle",      "resting", "paused", "stopping",
                                             "silent",  "set aside", "refused", "lost"};
 enum { WORKER_STATE_COUNT = sizeof WORKER_STATES / sizeof *WORKER_STATES };
 

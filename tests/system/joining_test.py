@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""A machine joins the pool with its key file alone."""
+"""A machine joins the pool with its key file alone, and leaves it on request."""
 
+import re
 import unittest
 from pathlib import Path
 
-from house import House, driven, free_port, program
+from house import HANGS_S, House, driven, free_port, program, said_by, until
 
 
 class Joining(House):
@@ -35,6 +36,18 @@ class Joining(House):
         for address in "office", "tcp://*:7117", "tcp://0.0.0.0:7117", "ipc://socket", "tcp://a\nb:1", f"tcp://{'a' * 300}:1":
             self.new_key("worker", "lab3", address, code=2)
         self.assertFalse(Path(self.path("keys")).exists())
+
+    def test_a_stopped_worker_finishes_its_work_and_exits(self):
+        self.endpoint = f"ipc://{self.folder}/broker"
+        broker, worker = self.broker(), self.worker("--name", "lab3", "--limit", "5%")
+        job = self.submit(driven(solver="gsl", grid__q__count=1000, tiles=[1000, 10]))
+        until(lambda: self.status(job)["points_done"], "it is working")
+        self.assertIn("stopping", self.client("workers", "stop", "lab3").stdout)
+        self.assertEqual(worker.wait(HANGS_S), 0)
+        leased, recalled = (sum(map(int, re.findall(rf"{verb} worker=.* tiles=(\d+)", said_by(broker)))) for verb in ("leased", "dropped"))
+        status = self.status(job)
+        self.assertEqual(status["state"], "running")
+        self.assertGreaterEqual(status["tiles_done"], leased - recalled)
 
 
 if __name__ == "__main__":

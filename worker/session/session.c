@@ -250,6 +250,12 @@ static void on_release(struct session *s, const struct wire_msg *msg, int64_t no
     leases_release(s->leases, msg->release);
 }
 
+static void on_bye(struct session *s, const struct wire_msg *msg, int64_t now_ms)
+{
+    (void)msg;
+    session_leave(s, now_ms, 0, "stopped by an administrator");
+}
+
 static void on_pong(struct session *s, const struct wire_msg *msg, int64_t now_ms)
 {
     (void)now_ms;
@@ -272,6 +278,7 @@ static handler_fn *const handlers[] = {
     [WIRE_DROP] = on_drop,
     [WIRE_PONG] = on_pong,
     [WIRE_RELEASE] = on_release,
+    [WIRE_BYE] = on_bye,
 };
 
 void session_receive(struct session *s, const void *frame, size_t len, int64_t now_ms)
