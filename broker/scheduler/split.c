@@ -162,11 +162,11 @@ void split_note_result(struct queue *q, struct job_entry *j, struct split_tile *
 {
     if (l->adopted)
         return;
-    s->point_ns = l->results_ns / l->count;
+    s->point_ns = l->used_ns / l->count;
     if (l->is_suspect || j->piece_points == 0)
         return;
     cost_map_note_cost(j->costs, s->tile, s->point_ns * job_points_in(j, s->tile));
-    const double growth = fmin(fmax(PIECE_NS / l->results_ns, GROWTH_MIN), GROWTH_MAX);
+    const double growth = fmin(fmax(PIECE_NS / l->used_ns, GROWTH_MIN), GROWTH_MAX);
     if (l->point_ns <= 0 && growth * l->count > s->piece_points)
         set_size(q, j, s, to_points(growth * l->count));
 }

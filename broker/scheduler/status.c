@@ -131,7 +131,9 @@ static const char *worker_state_name(const struct worker *w)
         return "silent";
     if (w->is_stopping)
         return "stopping";
-    if (w->lease_count > 0)
+    const bool is_asleep =
+        w->hold_bytes == 0 && (w->paused || w->rest_reason[0]) && worker_has_pending(w);
+    if (w->lease_count > 0 && !is_asleep)
         return "working";
     if (w->paused)
         return "paused";

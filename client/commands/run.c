@@ -250,7 +250,7 @@ static bool find_reason(const struct run *run, char reason[REASON_BYTES])
     if (source_open_folder(run->folder.path, &from, NULL) != 0)
         return false;
     if (find_failed(&from, &point) == 0)
-        failure_explain(from.job, point, reason, REASON_BYTES);
+        failure_explain(from.job, point, reason, REASON_BYTES, NULL);
     source_close(&from);
     return *reason != '\0';
 }

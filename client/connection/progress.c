@@ -53,7 +53,7 @@ void progress_line(const struct job_status *view, const struct pace *pace, bool 
             buf_printf(out, "  %s", rate_format(view->rate, rate));
         if (view->eta_s >= 0)
             add_eta(view, pace, unicode, out);
-        else
+        else if (view->points_done < view->points_total)
             buf_str(out, "  ETA unknown");
     } else {
         buf_printf(out, "  %s", job_state_name(view->state));
@@ -84,7 +84,8 @@ static void show_plain(struct progress *p, const struct job_status *view, int64_
 {
     bool news = view->state != p->shown_state || strcmp(view->reason, p->shown_reason) != 0;
     bool trouble = view->state == JOB_PAUSED;
-    bool still = !news && view->points_done == p->shown_done;
+    bool still = !news && view->points_done == p->shown_done &&
+                 (int)status_percent(view) == p->shown_percent;
     if (p->next_ms == 0)
         p->next_ms = now_ms + PLAIN_FIRST_MS;
     if (now_ms < p->next_ms + (still ? STILL_MS - PLAIN_MS : 0) && !(news && trouble))
@@ -97,6 +98,7 @@ static void show_plain(struct progress *p, const struct job_status *view, int64_
     p->next_ms = now_ms + PLAIN_MS;
     p->shown_state = view->state;
     p->shown_done = view->points_done;
+    p->shown_percent = (int)status_percent(view);
     snprintf(p->shown_reason, sizeof p->shown_reason, "%s", view->reason);
 }
 

@@ -21,6 +21,7 @@ struct progress {
     enum job_state shown_state;
     char shown_reason[512];
     uint64_t shown_done;
+    int shown_percent;
     int64_t silent_ms; /* how long the broker has not answered, as was last told */
 };
 

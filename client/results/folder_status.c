@@ -21,7 +21,7 @@ static int count_points(struct source *source, struct job_status *status, struct
             status->points_done += batch.data[i] != POINT_OPEN;
             if (batch.data[i] == POINT_FAILED && status->points_failed++ == 0)
                 failure_explain(source->job, first + i, status->first_failure,
-                                sizeof status->first_failure);
+                                sizeof status->first_failure, NULL);
         }
     }
     buf_fini(&batch);

@@ -2,9 +2,11 @@
 
 #include "common/executor/executor.h"
 #include "common/reference/method.h"
+#include "common/solver/method/model_method.h"
 #include <stdio.h>
 
-void failure_explain(const struct job *job, uint64_t point, char *text, size_t size)
+void failure_explain(const struct job *job, uint64_t point, char *text, size_t size,
+                     const struct progress *progress)
 {
     struct arrays result;
     struct plan *plan;
@@ -18,9 +20,10 @@ void failure_explain(const struct job *job, uint64_t point, char *text, size_t s
         snprintf(text, size, "%s", err.text);
         return;
     }
+    struct progress waiting = progress != NULL ? progress_waiting(progress) : (struct progress){0};
     executor_init(&e, plan);
     arrays_init(&result, job, 1, false);
-    if (executor_block(&e, &one, &result, NULL, &(struct progress){0}, &err) == 0 &&
+    if (executor_block(&e, &one, &result, NULL, &waiting, &err) == 0 &&
         *result.status == POINT_FAILED)
         snprintf(text, size, "%s", e.reason);
     executor_fini(&e);

@@ -235,6 +235,30 @@ static double measure_pause_loss_s(struct sim *s)
     return finish_s(s) - 160;
 }
 
+/* Pauses the only worker after 50 s of a point of 100 s. Returns the time lost besides the pause.
+ */
+static double rest_worker(struct sim *s, int64_t seconds, uint32_t holders)
+{
+    submit_point(s, 100, 1e-4);
+    run_for(s, 50000);
+    scheduler_worker_pause(s->house.s.queue, s->now_ms, 1, true);
+    run_for(s, seconds * 1000);
+    if (get_status(s).workers != holders || get_status(s).progress > 0.55)
+        sim_fail(s, "a paused worker must sleep, and keep its work for a limited time");
+    scheduler_worker_pause(s->house.s.queue, s->now_ms, 1, false);
+    return finish_s(s) - 100 - (double)seconds;
+}
+
+static double measure_short_rest_s(struct sim *s)
+{
+    return rest_worker(s, 30, 1);
+}
+
+static double measure_long_rest_s(struct sim *s)
+{
+    return rest_worker(s, 60, 0);
+}
+
 static double measure_restart_loss_s(struct sim *s)
 {
     submit_sweep(s, 1000000, 100);
@@ -272,6 +296,9 @@ static const struct figure {
     {"one point of 500 s, misjudged by 10^4: error of the ETA", "x", 2, 1, 1, measure_eta_of_point},
     {"tiles of 100 s, misjudged by 100: error of the ETA", "x", 2, 2, 2, measure_eta_of_sweep},
     {"a point is paused for a minute after 50 s: time lost", "s", 3, 1, 1, measure_pause_loss_s},
+    {"its worker is paused for 30 s instead: time lost", "s", 3, 1, 1, measure_short_rest_s},
+    {"its worker is paused for longer than it has run: time lost", "s", 53, 1, 1,
+     measure_long_rest_s},
     {"the broker restarts during pieces of 100 s: time lost", "s", 10, 2, 2,
      measure_restart_loss_s},
     {"a point hangs, and was overestimated by 10^4: until it is noticed", "s", 6, 1, 1,

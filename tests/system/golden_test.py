@@ -124,7 +124,7 @@ hillsweep explore
 hillsweep explore missing.json
 hillsweep workers pause
 hillsweep workers limit 3
-hillsweep workers stop 3
+hillsweep workers halt 3
 hillsweep workers limit 3 0%
 hillsweep workers pause 1 2 3
 hillsweep completion

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 import numpy
-from house import House, said_by, threads, until
+from house import SLOW, House, said_by, threads, until
 from kinds import read_arrays
 from peer import REVISIONS, Peer
 
@@ -47,6 +47,12 @@ class SlowJobs(House):
         self.assertGreater(status["progress"], paused)
         self.assertEqual((status["state"], status["points_done"]), ("running", 0))
         self.assertEqual(said_by(broker).count("leased worker="), 1)
+
+    def test_a_slow_point_that_fails_is_explained_without_a_stall(self):
+        self.broker()
+        self.worker("--stall-limit", f"{0.2 * SLOW}s")
+        job = self.submit(quartic(1e5, [2], output={"m": "sqrt(-mean(x^4))"}))
+        self.assertIn("reason for the first failed point", self.client("wait", job, code=3).stderr)
 
     def find_end(self, worker, speeds, seconds):
         """Returns the final time for which these points take about so much processor time."""

@@ -27,16 +27,22 @@ static bool lower_to(_Atomic uint64_t *lowest, uint64_t value)
     return false;
 }
 
+struct repetition {
+    struct task *task;
+    const struct progress *progress;
+};
+
 static int solve_again(void *arg, struct err *err)
 {
-    struct task *task = arg;
+    const struct repetition *r = arg;
+    struct task *task = r->task;
     (void)err;
     failure_explain(job_solver_job(task->solver), task->failure.point, task->failure.reason,
-                    sizeof task->failure.reason);
+                    sizeof task->failure.reason, r->progress);
     return 0;
 }
 
-void explain_first_failure(struct task *task)
+void explain_first_failure(struct task *task, const struct progress *progress)
 {
     size_t index = find_failed(task);
     if (index == SIZE_MAX)
@@ -46,7 +52,7 @@ void explain_first_failure(struct task *task)
     if (!lower_to(task->first_failed, task->failure.point))
         return;
     struct arena arena = {0};
-    if (arena_run(&arena, solve_again, task, NULL) != 0)
+    if (arena_run(&arena, solve_again, &(struct repetition){task, progress}, NULL) != 0)
         task->failure.reason[0] = '\0';
     arena_fini(&arena);
 }

@@ -172,7 +172,7 @@ static void solve_piece(struct running *s)
         return;
     int64_t cpu = clock_cpu_ns() - s->cpu_start_ns;
     guard_note_progress();
-    explain_first_failure(t);
+    explain_first_failure(t, &(struct progress){.yield = on_yield, .arg = s, .done = t->count});
     tile_result_code(t->result, cpu / 1000 < UINT32_MAX ? (uint32_t)(cpu / 1000) : UINT32_MAX);
     atomic_store_explicit(&t->cpu_ns, (uint64_t)cpu, memory_order_relaxed);
 }

@@ -39,6 +39,8 @@ struct session {
     bool paused;             /* by the broker */
     bool is_suspended;       /* by the broker: the threads sleep, and keep their work */
     char rest[128];          /* why it takes no work by its own rules; "" when it does */
+    int64_t return_ms; /* until when a resting worker keeps its unsolved work; 0: it keeps none */
+    double share;      /* as last given to pool_limit */
     char sharing[128];       /* with whom it shares its cores; "" when it does not */
     bool sharing_told;       /* the broker has it */
     bool had_work;           /* something was unsolved at the last tick */

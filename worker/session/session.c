@@ -13,8 +13,10 @@
 enum {
     SILENCE_MS = 4000,
     HEARTBEAT_MS = 1000,
-    TICK_MS = 10,      /* what is due and cannot be done yet is tried again */
-    ROOM_FOR_JOBS = 2, /* places in the pool that solving leaves free */
+    TICK_MS = 10,         /* what is due and cannot be done yet is tried again */
+    KEEP_MIN_MS = 1000,   /* a rest returns shorter work at once, */
+    KEEP_MAX_MS = 120000, /* and any work after this long */
+    ROOM_FOR_JOBS = 2,    /* places in the pool that solving leaves free */
 };
 
 struct session *session_create(const struct session_config *config, struct pool *pool,
@@ -34,7 +36,8 @@ struct session *session_create(const struct session_config *config, struct pool 
     s->period_ms = HEARTBEAT_MS;
     s->hello_tag = 1;
     s->sharing_told = true;
-    pool_limit(pool, config->share);
+    s->share = config->share;
+    pool_limit(pool, s->share);
     return s;
 }
 
@@ -58,20 +61,10 @@ static void end_session(struct session *s, enum err_code code, const char *text,
 
 /* --- states --------------------------------------------------------------------------------- */
 
-static void set_limit(struct session *s, uint8_t percent, bool is_suspended)
-{
-    if (percent == s->limit_percent && is_suspended == s->is_suspended)
-        return;
-    s->limit_percent = percent;
-    s->is_suspended = is_suspended;
-    double share = is_suspended ? 0 : percent > 0 && percent < 100 ? percent / 100.0 : 1;
-    pool_limit(s->pool, share < s->config.share ? share : s->config.share);
-}
-
 static void start_calling(struct session *s, int64_t now_ms)
 {
     s->state = SESSION_CALLING;
-    set_limit(s, s->limit_percent, false);
+    s->is_suspended = false;
     s->hello_tag++;
     s->hello_ms = now_ms;
 }
@@ -90,14 +83,49 @@ static void give_work_back(struct session *s, const char *reason)
         log_info("returned unsolved work to the broker runs=%zu reason=\"%s\"", runs, reason);
 }
 
+/* Returns for how long unsolved work is kept during a rest, which may be short: as long as it would
+ * take to repeat the longest task in progress. */
+static int64_t find_keep_ms(const struct session *s)
+{
+    int64_t longest_ms = 0;
+    for (size_t i = 0; i < pool_out(s->pool); i++) {
+        const struct task *task = pool_task(s->pool, i);
+        const int64_t used_ms = (int64_t)(atomic_load(&task->cpu_ns) / 1000000);
+        if (used_ms > longest_ms && leases_is_solving(s->leases, task->id))
+            longest_ms = used_ms;
+    }
+    return longest_ms < KEEP_MIN_MS ? 0 : longest_ms < KEEP_MAX_MS ? longest_ms : KEEP_MAX_MS;
+}
+
+static void review_rest(struct session *s, int64_t now_ms)
+{
+    const char *reason = session_resting(s);
+    if (reason && s->return_ms == 0)
+        s->return_ms = now_ms + find_keep_ms(s);
+    if (reason && now_ms < s->return_ms)
+        return;
+    s->return_ms = 0;
+    if (reason)
+        give_work_back(s, reason);
+}
+
+static void limit_threads(struct session *s)
+{
+    double share = s->limit_percent > 0 ? s->limit_percent / 100.0 : 1;
+    share = share < s->config.share ? share : s->config.share;
+    if (s->is_suspended || s->return_ms > 0)
+        share = 0;
+    if (share != s->share)
+        pool_limit(s->pool, share);
+    s->share = share;
+}
+
 static void set_paused(struct session *s, bool paused)
 {
     if (s->paused == paused)
         return;
     s->paused = paused;
     log_info("this worker was %s by the broker", paused ? "paused" : "resumed");
-    if (paused)
-        give_work_back(s, "paused");
 }
 
 /* Tells the broker why it rests, by a RETURN of nothing. */
@@ -260,7 +288,8 @@ static void on_pong(struct session *s, const struct wire_msg *msg, int64_t now_m
 {
     (void)now_ms;
     widen_window(s, msg->pong.window);
-    set_limit(s, msg->pong.limit_percent, msg->pong.suspended);
+    s->limit_percent = msg->pong.limit_percent;
+    s->is_suspended = msg->pong.suspended;
     if (s->state == SESSION_JOINED)
         set_paused(s, msg->pong.paused);
 }
@@ -499,6 +528,8 @@ int64_t session_tick(struct session *s, int64_t now_ms)
     collect_tasks(s);
     if (s->state == SESSION_ENDED)
         return INT64_MAX;
+    review_rest(s, now_ms);
+    limit_threads(s);
     while (s->state == SESSION_JOINED && pool_room(s->pool) > 0 &&
            jobs_next(s->jobs, now_ms, &action))
         perform_action(s, &action);
@@ -515,6 +546,8 @@ int64_t session_tick(struct session *s, int64_t now_ms)
     if (more)
         return now_ms;
     int64_t at = next_deadline(s, now_ms);
+    if (s->return_ms > 0)
+        at = find_earlier(at, s->return_ms);
     return at > now_ms ? at : now_ms + TICK_MS;
 }
 
@@ -531,8 +564,6 @@ void session_rest(struct session *s, const char *reason)
         log_info("the worker is solving again");
     if (s->state == SESSION_JOINED)
         report_rest(s);
-    if (reason)
-        give_work_back(s, reason);
 }
 
 void session_share(struct session *s, const char *sentence)

@@ -47,8 +47,8 @@ void session_receive(struct session *s, const void *frame, size_t len, int64_t n
  * when there is more to send at once. */
 int64_t session_tick(struct session *s, int64_t now_ms);
 
-/* Rests by the worker's own rules for `reason`: takes no work and gives back what is not solved.
- * NULL: works again. The broker is told. */
+/* Rests by the worker's own rules for `reason`: takes no work and gives back what is not solved,
+ * at the next tick or, for long work, after a while. NULL: works again. The broker is told. */
 void session_rest(struct session *s, const char *reason);
 
 /* The worker works, but shares its cores: with whom, in a sentence that the broker shows; NULL:
