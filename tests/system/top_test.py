@@ -13,7 +13,7 @@ import unittest
 
 import zmq
 from house import House, driven, stopped, until
-from peer import HEARTBEAT, HELLO, frame, text
+from peer import HEARTBEAT, HELLO, REVISIONS, frame, text
 from terminal import Terminal
 
 SLOW_JOB = {
@@ -64,7 +64,7 @@ class Top(House):
 
     def farm(self, hosts):
         version = self.client("--version", broker=False).stdout.split()[1]
-        self.addCleanup(Farm(self.endpoint, version, hosts).close)
+        self.addCleanup(Farm(self.endpoint, version + REVISIONS, hosts).close)
 
     def see(self, terminal, pattern):
         terminal.until(lambda t: re.search(pattern, t.text(), re.MULTILINE), pattern)
