@@ -82,7 +82,7 @@ class Strangers(Doors):
         p = self.client("list", code=4)
         self.assertIn("--keys", p.stderr)
         p = self.by("lab1", "list", code=4)
-        self.assertIn("no key file for a client", p.stderr)
+        self.assertIn("has the role worker, but a client key is needed", p.stderr)
         w = self.worker("--keys", self.key("anna"))
         self.assertEqual(w.wait(HANGS_S), 4)
         for mode in (0o644, 0o640, 0o604):
