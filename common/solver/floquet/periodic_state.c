@@ -53,6 +53,14 @@ static double sum_products(size_t n, const double *a, size_t stride, const doubl
     return sum;
 }
 
+/* Whether the determinant of B may be zero. By Jacobi's formula, its relative error is at most the
+ * trace of |B^-1| E, to first order. The error of x cannot show this if v is zero. */
+static bool may_be_singular(const struct periodic_state *s)
+{
+    const size_t n = s->problem->structure.count;
+    return !(sum_products(n * n, s->inverse, 1, s->matrix_error) < 0.5);
+}
+
 bool periodic_state_solve(struct periodic_state *s, const double *value, const double *error)
 {
     const size_t n = s->problem->structure.count, v = s->problem->record.particular;
@@ -67,6 +75,8 @@ bool periodic_state_solve(struct periodic_state *s, const double *value, const d
         lu_solve(n, s->matrix, s->pivot, &s->inverse[j * n]);
     }
     load_matrix(s, value, error);
+    if (may_be_singular(s))
+        return false;
     for (size_t i = 0; i < n; i++) {
         double residual = value[v + i];
         for (size_t j = 0; j < n; j++)

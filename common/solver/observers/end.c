@@ -55,10 +55,13 @@ static void reach_end(struct observer *ob, const struct dense_step *step, uint32
     }
 }
 
-static void note_stop(struct observer *ob, const struct dense_step *step, size_t lane, size_t event)
+static void note_event(struct observer *ob, const struct dense_step *step, size_t lane,
+                       size_t event)
 {
     if (ob->owner->plan->model->event[event].stops)
         record_end(ob, step, lane, step_end(step, lane));
+    else if (observer_is_at(ob, step, lane, ob->owner->lane[lane].final))
+        reach_end(ob, step, (uint32_t)1 << lane);
 }
 
 static void finish_end(struct observer *ob, size_t lane, enum trajectory_end end)
@@ -73,5 +76,5 @@ const struct observer_kind end_observer = {.workspace_bytes = sizeof(struct end_
                                            .destroy = destroy_end,
                                            .start = start_end,
                                            .step = reach_end,
-                                           .event = note_stop,
+                                           .event = note_event,
                                            .finish = finish_end};

@@ -37,7 +37,7 @@ static bool start_mean(struct observer *ob, size_t lane)
         return false;
     r->sum[lane] = r->compensation[lane] = r->error[lane] = r->end_error[lane] = 0;
     r->end[lane] = window->begin.value;
-    w->due[lane] = ob->owner->direction[lane] * window->end.value;
+    w->due[lane] = ob->owner->direction[lane] * window->closes;
     return true;
 }
 

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_OBSERVERS_OBSERVER_H
 
 #include "common/solver/method/point_times.h"
+#include "common/solver/observers/instant.h"
 #include "common/solver/observers/kernel.h"
 #include "common/solver/observers/observers.h"
 #include <math.h>
@@ -132,6 +133,28 @@ static inline struct uncertain observer_point_value(const struct observers *o, s
 static inline bool observer_precedes(const struct observer *ob, size_t lane, double a, double b)
 {
     return ob->owner->direction[lane] * a < ob->owner->direction[lane] * b;
+}
+
+/* Returns the distance within which another time belongs to the same instant as `time`. */
+static inline double observer_instant(const struct observer *ob, size_t lane, struct uncertain time)
+{
+    const double radius = instant_radius(time.value, ob->owner->lane[lane].initial.value);
+    /* A much larger error is not due to rounding. */
+    return radius + (time.error < 64 * radius ? time.error : 0);
+}
+
+/* Whether a step ends at the instant of `time`. */
+static inline bool observer_is_at(const struct observer *ob, const struct dense_step *step,
+                                  size_t lane, struct uncertain time)
+{
+    return fabs(step->end[lane] - time.value) <= observer_instant(ob, lane, time);
+}
+
+/* Whether the times of an event do not depend on the states. */
+static inline bool observer_is_timed_event(const struct observer *ob, size_t event)
+{
+    const struct model *m = ob->owner->plan->model;
+    return (m->graph.node[m->event[event].condition].uses & USES_STATE) == 0;
 }
 
 static inline void observer_wait(struct observer *ob, size_t lane, double time)

@@ -10,7 +10,7 @@ bool scanner_start(struct scanner *s, struct observer *ob, size_t lane)
     const bool is_valid = window_start(&s->window[lane], ob, lane);
     scanner_set_band(s, lane, 0, 0);
     s->band.error_weight[lane] = 1;
-    s->last_due[lane] = ob->owner->direction[lane] * s->window[lane].end.value;
+    s->last_due[lane] = ob->owner->direction[lane] * s->window[lane].closes;
     s->start_error[lane] = 0;
     return is_valid;
 }
@@ -49,14 +49,24 @@ static void add_knot(struct arcs *arcs, double s, double value, double time_erro
     arcs->knot[arcs->knot_count++] = (struct knot){s, value, error, time_error};
 }
 
+/* The end of a step stands for a bound of the window at the same instant. */
+static double find_bound_error(struct uncertain bound, bool is_end_of_step, double end_of_step)
+{
+    return bound.error + (is_end_of_step ? fabs(end_of_step - bound.value) : 0);
+}
+
 static void find_arcs(const struct scanner *s, const struct observer *ob, struct arcs *arcs)
 {
     const struct step_summary *summary = &s->summary;
     const size_t lane = arcs->lane;
     const struct window_part part = arcs->part;
-    const double from_error = part.is_first ? s->window[lane].begin.error : s->start_error[lane];
-    const double to_error =
-        part.is_last ? s->window[lane].end.error : step_end(arcs->step, lane).error;
+    const struct window *w = &s->window[lane];
+    const double from_error =
+        part.is_first ? find_bound_error(w->begin, part.from == 0, arcs->step->start[lane])
+                      : s->start_error[lane];
+    const double to_error = part.is_last
+                                ? find_bound_error(w->end, part.to == 1, arcs->step->end[lane])
+                                : step_end(arcs->step, lane).error;
     const bool from_kink = !part.is_first && (s->starts_at_kink >> lane & 1);
     const bool to_kink = !part.is_last && (arcs->step->ends_at_kink >> lane & 1);
     if (part.from == 0 && part.to == 1 && ((summary->monotonic | summary->turning) >> lane & 1)) {

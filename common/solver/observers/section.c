@@ -143,7 +143,8 @@ static void step_strobe(struct observer *ob, const struct dense_step *step, size
         find_greater(l->next, floor(find_lesser(reached, l->last)) - (double)ob->what->length - 1);
     while (l->next <= l->last) {
         const struct uncertain time = find_strobe_time(ob, lane);
-        if (observer_precedes(ob, lane, step->end[lane], time.value))
+        if (observer_precedes(ob, lane, step->end[lane], time.value) &&
+            !observer_is_at(ob, step, lane, time))
             break;
         add_entry(ob, step, lane, time);
         l->next++;
@@ -199,10 +200,11 @@ static void note_event(struct observer *ob, const struct dense_step *step, size_
 {
     if (!is_stroboscopic(ob->what)) {
         trigger_event(ob, step, lane, event);
-    } else if (ob->owner->plan->model->event[event].stops) {
-        step_strobe(ob, step, lane);
-        observer_complete(ob, lane);
+        return;
     }
+    step_strobe(ob, step, lane);
+    if (ob->owner->plan->model->event[event].stops)
+        observer_complete(ob, lane);
 }
 
 static bool begin_section_cycle(struct observer *ob, size_t lane, const struct limit_cycle *cycle,

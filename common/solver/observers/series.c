@@ -1,6 +1,7 @@
 /* A node at given times: a time series, or a single value, which is a series of one time.
  *
- * A time that lies within the uncertainty of an event's time may be on either side of the reset.
+ * A sample at the instant of a timed event precedes its reset (instant.h). If the event depends on
+ * the states, a sample within the error of its time may be on either side of the reset.
  * The error of such a sample includes the jump, which is known at the step after the event. */
 #include "common/solver/observers/sampler.h"
 
@@ -16,6 +17,7 @@ struct series_lane {
     const double *time, *time_error; /* time_error may be NULL */
     size_t next;
     struct uncertain single; /* the time of a single value */
+    double timed_event;      /* when the last one fired, or NaN */
     /* The latest reset, if event_time.error is positive. */
     struct uncertain event_time;
     double before, jump; /* jump is NaN until the next step */
@@ -51,6 +53,7 @@ static bool start_value(struct observer *ob, size_t lane)
     l->time = &l->single.value;
     l->time_error = &l->single.error;
     l->next = 0;
+    l->timed_event = NAN;
     l->event_time.error = 0;
     const bool is_valid = observer_extend(ob, lane, &l->single);
     observer_wait(ob, lane, l->single.value);
@@ -71,7 +74,7 @@ static bool start_series(struct observer *ob, size_t lane)
     const size_t point = o->lane[lane].point;
     const struct variable_values times = point_times_get(o->times, lane, o->points, point);
     struct series_lane *l = &((struct series_workspace *)ob->workspace)->lane[lane];
-    *l = (struct series_lane){.time = times.value, .time_error = times.error};
+    *l = (struct series_lane){.time = times.value, .time_error = times.error, .timed_event = NAN};
     if (times.error != NULL && !are_in_order(ob, lane, times.value)) {
         point_table_fail(
             o->points, point,
@@ -101,10 +104,14 @@ static void add_error(const struct series_target *to, size_t k, double more)
         to->rounded_error[k] = borrowed_series_round((double)to->rounded_error[k] + more);
 }
 
+static struct uncertain find_time(const struct series_lane *l, size_t k)
+{
+    return (struct uncertain){l->time[k], l->time_error != NULL ? l->time_error[k] : 0};
+}
+
 static bool is_near_event(const struct series_lane *l, size_t k)
 {
-    const double own = l->time_error != NULL ? l->time_error[k] : 0;
-    return fabs(l->time[k] - l->event_time.value) <= l->event_time.error + own;
+    return fabs(l->time[k] - l->event_time.value) <= l->event_time.error + find_time(l, k).error;
 }
 
 /* Adds the jump to the errors of the samples near the event; those from `first` on are new. */
@@ -164,6 +171,15 @@ static void read_samples(struct observer *ob, const struct dense_step *step, siz
     }
 }
 
+static void await_sample(struct observer *ob, size_t lane)
+{
+    const struct series_lane *l = &((struct series_workspace *)ob->workspace)->lane[lane];
+    if (l->next < ob->what->length)
+        observer_wait(ob, lane, l->time[l->next]);
+    else
+        observer_complete(ob, lane);
+}
+
 static void step_lane(struct observer *ob, const struct dense_step *step, size_t lane)
 {
     struct series_workspace *w = ob->workspace;
@@ -179,10 +195,7 @@ static void step_lane(struct observer *ob, const struct dense_step *step, size_t
     l->next = next;
     if (l->event_time.error > 0)
         include_jump(ob, step, lane, first);
-    if (next < length)
-        observer_wait(ob, lane, l->time[next]);
-    else
-        observer_complete(ob, lane);
+    await_sample(ob, lane);
 }
 
 static void step_series(struct observer *ob, const struct dense_step *step, uint32_t lanes)
@@ -191,11 +204,28 @@ static void step_series(struct observer *ob, const struct dense_step *step, uint
         step_lane(ob, step, take_lane(&lanes));
 }
 
+/* Reads the samples that only rounding has put after the end of the step. */
+static void read_instant(struct observer *ob, const struct dense_step *step, size_t lane)
+{
+    struct series_lane *l = &((struct series_workspace *)ob->workspace)->lane[lane];
+    while (l->next < ob->what->length && observer_is_at(ob, step, lane, find_time(l, l->next))) {
+        read_samples(ob, step, lane, l->next + 1);
+        l->next++;
+        await_sample(ob, lane);
+    }
+}
+
 static void note_reset(struct observer *ob, const struct dense_step *step, size_t lane,
                        size_t event)
 {
     struct series_workspace *w = ob->workspace;
     struct series_lane *l = &w->lane[lane];
+    if (observer_is_timed_event(ob, event)) {
+        read_instant(ob, step, lane);
+        l->timed_event = step->end[lane];
+    }
+    if (observer_is_complete(ob, lane) || step->end[lane] == l->timed_event)
+        return; /* also for the events that a timed one triggers */
     if (ob->owner->plan->model->event[event].reset == NULL || step_is_unreliable(step, lane))
         return;
     l->event_time = step_end(step, lane);

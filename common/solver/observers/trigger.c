@@ -32,7 +32,7 @@ bool trigger_start(struct observer *ob, size_t lane, transition_handler *handle)
     if (!scanner_start(&w->scanner, ob, lane))
         return false;
     if (ob->timing->trigger.kind == TRIGGER_EVENT) {
-        observer_wait(ob, lane, w->scanner.window[lane].end.value);
+        observer_wait(ob, lane, w->scanner.window[lane].closes);
     } else if (isnan(observer_point_value(ob->owner, setup->level, lane).value)) {
         point_table_fail(ob->owner->points, ob->owner->lane[lane].point,
                          "a condition cannot be evaluated, because its expression is NaN");
@@ -376,9 +376,11 @@ void trigger_event(struct observer *ob, const struct dense_step *step, size_t la
         const double gap = find_lesser(
             may_precede ? fabs(time.value - window->begin.value) - window->begin.error : INFINITY,
             fabs(time.value - window->end.value) - window->end.error);
-        if (!observer_precedes(ob, lane, time.value, window->begin.value))
+        if (!observer_precedes(ob, lane, time.value, window->opens))
             report_time(ob, step, lane, TRANSITION_FIRES, time);
-        if (gap < time.error)
+        const bool is_ordered = observer_is_timed_event(ob, event) && isfinite(time.error) &&
+                                observer_is_at(ob, step, lane, window->begin);
+        if (gap < time.error && !is_ordered)
             report_doubt(ob, step, lane, time.value, isinf(time.error) ? INFINITY : 1);
         w->lane[lane].zone++;
     }

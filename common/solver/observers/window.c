@@ -1,6 +1,16 @@
 /* See window.h. */
 #include "common/solver/observers/window.h"
 
+#include <float.h>
+
+/* Returns how far a bound is moved into the window, in the direction of integration. */
+static double find_inset(const struct window *w, const struct observer *ob, size_t lane,
+                         struct uncertain bound)
+{
+    const double radius = observer_instant(ob, lane, bound) + DBL_MIN;
+    return ob->owner->direction[lane] * fmin(radius, fabs(w->end.value - w->begin.value) / 4);
+}
+
 bool window_start(struct window *w, struct observer *ob, size_t lane)
 {
     const struct observers *o = ob->owner;
@@ -8,11 +18,12 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
     const bool is_forward = o->direction[lane] > 0;
     const size_t begin = is_forward ? ob->setup->from : ob->setup->to;
     const size_t end = is_forward ? ob->setup->to : ob->setup->from;
-    *w = (struct window){l->initial, l->final};
+    bool has_begin = false;
+    *w = (struct window){.begin = l->initial, .end = l->final};
     if (begin != NO_SLOT) {
         const struct uncertain bound = observer_point_value(o, begin, lane);
-        if (!observer_precedes(ob, lane, bound.value, l->initial.value))
-            w->begin = bound;
+        has_begin = !observer_precedes(ob, lane, bound.value, l->initial.value);
+        w->begin = has_begin ? bound : w->begin;
     }
     if (end != NO_SLOT) {
         const struct uncertain bound = observer_point_value(o, end, lane);
@@ -26,6 +37,8 @@ bool window_start(struct window *w, struct observer *ob, size_t lane)
                          w->end.value);
         return false;
     }
-    observer_wait(ob, lane, w->begin.value);
+    w->opens = w->begin.value + (has_begin ? find_inset(w, ob, lane, w->begin) : 0);
+    w->closes = w->end.value - find_inset(w, ob, lane, w->end);
+    observer_wait(ob, lane, w->opens);
     return observer_extend(ob, lane, &w->end);
 }

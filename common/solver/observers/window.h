@@ -7,6 +7,9 @@
 
 struct window {
     struct uncertain begin, end; /* in the direction of integration */
+    /* Its first and its last step are the first ones to reach these times. They lie just inside the
+     * window, which so excludes the jumps at its bounds (instant.h). */
+    double opens, closes;
 };
 
 /* Finds the observer's window on a lane, extends the integration to its end and waits for its
@@ -18,8 +21,8 @@ bool window_start(struct window *w, struct observer *ob, size_t lane);
 static inline bool window_begin_cycle(const struct window *w, const struct observer *ob,
                                       size_t lane, const struct limit_cycle *cycle, double *limit)
 {
-    const bool has_begun = observer_precedes(ob, lane, w->begin.value, cycle->start);
-    *limit = has_begun ? w->end.value : w->begin.value;
+    const bool has_begun = observer_precedes(ob, lane, w->opens, cycle->start);
+    *limit = has_begun ? w->closes : w->begin.value;
     return has_begun;
 }
 
@@ -34,11 +37,11 @@ static inline struct window_part window_clip(const struct window *w, const struc
                                              const struct dense_step *step, size_t lane)
 {
     const double start = step->start[lane], end = step->end[lane];
-    struct window_part part = {0, 1, !observer_precedes(ob, lane, w->begin.value, start),
-                               !observer_precedes(ob, lane, end, w->end.value)};
-    if (part.is_first && w->begin.value != start)
+    struct window_part part = {0, 1, !observer_precedes(ob, lane, w->opens, start),
+                               !observer_precedes(ob, lane, end, w->closes)};
+    if (observer_precedes(ob, lane, start, w->begin.value))
         part.from = (w->begin.value - start) / (end - start);
-    if (part.is_last && w->end.value != end)
+    if (observer_precedes(ob, lane, w->end.value, end))
         part.to = (w->end.value - start) / (end - start);
     return part;
 }

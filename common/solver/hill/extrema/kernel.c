@@ -255,7 +255,10 @@ static void choose_tops(const struct turns_way *way, size_t from, size_t to, int
             if (high != NULL) {
                 vector z = side == 0 ? absolute(now[0].v[g]) : now[0].v[g] * side;
                 vector next = side == 0 ? absolute(now[2].v[g]) : now[2].v[g] * side;
-                may &= larger(z, next) < lanes_in(high)->v[g];
+                /* Between nodes on opposite sides of the level there may be three crossings, if z
+                 * changes its sign or turns twice. */
+                bits is_simple = (now[0].v[g] * now[2].v[g] > 0) & (now[1].v[g] * now[3].v[g] < 0);
+                may &= choose(is_simple, larger(z, next), smaller(z, next)) < lanes_in(high)->v[g];
             }
             sum = add_bits(sum, may, g);
         }

@@ -2,6 +2,7 @@
 #include "common/solver/taylor/system/work.h"
 
 #include "common/base/extremes.h"
+#include "common/solver/observers/instant.h"
 #include "common/solver/taylor/margin.h"
 #include <math.h>
 #include <string.h>
@@ -56,11 +57,29 @@ static bool note_end(struct search *s, size_t k, double at, bool is_unclear)
     return true;
 }
 
+/* Whether a crossing and the first one so far depend only on the time, and share an instant. */
+static bool is_simultaneous(const struct system_work *w, const struct search *s, size_t k,
+                            double at, const struct monitor *m)
+{
+    if (m->rank == NO_INDEX || (s->found & ~s->unclear & lane_bit(k)) == 0 ||
+        w->program.monitor[w->lane[k].crossing.monitor].rank == NO_INDEX)
+        return false;
+    const double unit = w->program.unit[k], time = w->program.time[k] + at * unit;
+    return fabs((at - s->first[k]) * unit) <= instant_radius(time, w->lane[k].initial_time);
+}
+
 static void note_crossing(struct system_work *w, struct search *s, size_t k, double at,
                           struct crossing crossing)
 {
-    if (note_end(s, k, at, false))
-        w->lane[k].crossing = crossing;
+    const struct monitor *m = w->program.monitor;
+    struct crossing *first = &w->lane[k].crossing;
+    if (is_simultaneous(w, s, k, at, &m[crossing.monitor])) {
+        s->first[k] = find_lesser(at, s->first[k]);
+        if (m[crossing.monitor].rank < m[first->monitor].rank)
+            *first = crossing;
+    } else if (note_end(s, k, at, false)) {
+        *first = crossing;
+    }
 }
 
 /* Whether the solution has just left a surface that constrained a state of the function. */

@@ -381,6 +381,48 @@ static void locate_monitors(struct builder *b)
     }
 }
 
+/* Returns, for each node, the first event whose condition contains it, or NO_INDEX; owned. */
+static size_t *find_first_events(const struct builder *b)
+{
+    const struct graph *g = b->graph;
+    size_t *event = mem_alloc((size_t)g->count, sizeof *event);
+    for (int n = 0; n < g->count; n++)
+        event[n] = NO_INDEX;
+    for (size_t e = b->system->model->event_count; e-- > 0;)
+        event[b->function[b->program->function_count + e].value] = e;
+    for (int n = g->count; n-- > 0;) {
+        const int operand[] = {g->node[n].a, g->node[n].b};
+        for (int i = 0; i < 2; i++)
+            if (operand[i] >= 0 && event[n] < event[operand[i]])
+                event[operand[i]] = event[n];
+    }
+    return event;
+}
+
+/* Events keep the model's order. A switch in a condition, as in mod(t, p) < p/2, fires its event
+ * and so takes its place. All other switches precede the first such switch. */
+static void rank_monitors(const struct builder *b)
+{
+    const struct program *p = b->program;
+    const size_t events = b->system->model->event_count;
+    size_t *event = find_first_events(b), first = events;
+    for (size_t i = events; i < p->monitor_count; i++)
+        if (b->switch_node[i] != GRAPH_NONE && event[b->switch_node[i]] < first)
+            first = event[b->switch_node[i]];
+    for (size_t i = 0; i < p->monitor_count; i++) {
+        struct monitor *m = &p->monitor[i];
+        const size_t own = b->switch_node[i] != GRAPH_NONE ? event[b->switch_node[i]] : m->event;
+        if (events == 0 || m->uses_state || m->is_weight || is_mark(m->kind))
+            m->rank = NO_INDEX;
+        else if (own == NO_INDEX)
+            m->rank = 2 * first + 1;
+        else /* an auxiliary event needs the rates before its switch */
+            m->rank =
+                i < events && b->system->model->event[i].is_auxiliary ? 2 * first : 2 * own + 2;
+    }
+    mem_free(event);
+}
+
 /* Returns owned flags for the nodes that depend on the time other than through the states. */
 static bool *find_driven(const struct graph *g)
 {
@@ -456,6 +498,7 @@ void program_init(struct program *p, const struct system *s, const struct tape_k
     build_tape(&b, kernel);
     locate_rows(&b);
     locate_monitors(&b);
+    rank_monitors(&b);
     locate_gradients(&b);
     p->is_linear = has_constant_jacobian(&b, p->state_count);
     p->ignores_states = s->observers.signal_count == 0 && !p->has_state_crossings &&

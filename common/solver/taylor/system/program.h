@@ -81,8 +81,11 @@ struct monitor {
     enum graph_op kind;       /* GRAPH_SIGN for an event */
     struct graph_range range; /* of the argument */
     size_t event;             /* or NO_INDEX */
-    double *side;             /* row; NULL for a mark */
-    const double *ceiling;    /* row of a GRAPH_CEILING; else NULL */
+    /* Its place among the crossings of one instant (observers/instant.h). NO_INDEX if it depends on
+     * the states, or if no event could show that order. */
+    size_t rank;
+    double *side;          /* row; NULL for a mark */
+    const double *ceiling; /* row of a GRAPH_CEILING; else NULL */
     /* A switch along whose surface the solution may slide is followed by the weight of that motion
      * (sliding.c). Both have this row, which is 1 while it slides; for others it is NULL. */
     double *held;

@@ -1,0 +1,20 @@
+#ifndef COMMON_SOLVER_OBSERVERS_INSTANT_H
+#define COMMON_SOLVER_OBSERVERS_INSTANT_H
+
+#include <math.h>
+
+/* Times that agree within their rounding errors, such as 3*0.1 and 0.3, are one *instant*. Whatever
+ * happens at an instant has a fixed order, which does not depend on the rounding:
+ *
+ *   1. Samples are read, and windows close.
+ *   2. Events fire in the order of the model, and switches change their sides.
+ *   3. Windows open. */
+
+/* Returns the distance within which another time belongs to the same instant. A time may have been
+ * computed from the initial time, and then has its rounding error. */
+static inline double instant_radius(double time, double initial_time)
+{
+    return 0x1p-49 * (fabs(time) + fabs(initial_time));
+}
+
+#endif
