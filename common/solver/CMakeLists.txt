@@ -12,9 +12,9 @@ set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kerne
     floquet/reflection.c floquet/runs.c method/point_table.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 
-set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c taylor/system/hermite_kernel.c
+set(SYSTEM_KERNELS taylor/system/crossing_kernel.c taylor/system/defect_kernel.c
     taylor/system/iteration_kernel.c taylor/system/shooting_kernel.c taylor/system/step_kernel.c taylor/system/step_size_kernel.c
-    taylor/system/table_kernel.c taylor/system/tangent_kernel.c taylor/system/transition_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
+    taylor/system/table_kernel.c taylor/system/tangent_kernel.c taylor/system/variational_kernel.c taylor/system/variational_single.c)
 set_source_files_properties(${SYSTEM_KERNELS} taylor/system/collocation.c taylor/system/implicit.c taylor/system/stages.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-jump-tables)
@@ -26,8 +26,8 @@ set_property(SOURCE ${SYSTEM_KERNELS} taylor/tape_block.c taylor/tape_half.c tay
 isa_variants(solver ${SYSTEM_KERNELS}
              taylor/tape_block.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c
-             drive/gauss_kernel.c floquet/kernel.c hill/propagator/dense_series_kernel.c hill/propagator/series.c
+             drive/gauss_kernel.c floquet/kernel.c hill/propagator/series.c
              hill/propagator/taylor_kernel.c)
 # On x86, GCC does not interleave the long chains of operations in these loops unless it is asked to.
-set_property(SOURCE hill/propagator/dense_kernel.c hill/propagator/dense_series_kernel.c
+set_property(SOURCE hill/propagator/dense_kernel.c
              APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fschedule-insns>)

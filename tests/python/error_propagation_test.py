@@ -74,7 +74,7 @@ class LooseTolerance(ErrorCase):
 
 
 class UnobservedSteps(ErrorCase):
-    """Their tangents use the Hermite-Obreshkov method. A maximum observes every step."""
+    """Their errors agree with those of a run with a maximum, which observes every step."""
 
     ROTOR = "u' = i*p*abs(u)^2*u", {"u": 1}, 300, "re(u(300))"
     # The solution has x = 1, but its perturbations meet a pulse that the first attempt misjudges.

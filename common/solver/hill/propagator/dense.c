@@ -1,13 +1,11 @@
 /* See dense.h. The parts are taken in windows, so that their matrices stay in the cache. As a rule
  * the kernel writes straight into the strip. Logarithms, rescaled solutions and selections of
- * points go through buffers. A series target spares the strip: with Taylor parts the buffers are
- * copied to it, and with polynomials only the steps are taken here, and dense_series.h does the
- * rest. */
+ * points go through buffers. With Taylor parts, a series target spares the strip: the buffers are
+ * copied to it. */
 #include "common/solver/hill/propagator/dense.h"
 
 #include "common/base/arena.h"
 #include "common/solver/hill/propagator/dense_kernel.h"
-#include "common/solver/hill/propagator/dense_series.h"
 #include "common/solver/hill/propagator/taylor_kernel.h"
 #include <float.h>
 #include <math.h>
@@ -28,14 +26,6 @@ struct solution {
     double last_z[LANES]; /* for counting them */
 };
 
-/* The parts that advance the state, after an entry for the initial time. */
-struct step_list {
-    struct part *part;
-    struct dense_step *step;
-    size_t *node; /* [count + 1]: at the end of each; the last is beyond all nodes */
-    size_t count;
-};
-
 struct dense {
     _Alignas(64) double matrix[DENSE_WINDOW][4][LANES];
     double column[DENSE_WINDOW][2][LANES];
@@ -48,8 +38,6 @@ struct dense {
     const struct kernel *kernel;
     struct dense_step *step; /* [node]: of the part before it; the first rounds the initial state */
     struct taylor_lanes *taylor; /* NULL if the parts have polynomials */
-    struct dense_series *series; /* NULL until a strip has a series target */
-    struct step_list steps;      /* made with it */
 };
 
 /* ---- setup ---- */
@@ -150,11 +138,7 @@ void dense_destroy(struct dense *d)
         return;
     for (int v = 0; v < VECTOR_COUNT; v++)
         mem_free(d->solution[v].row);
-    dense_series_destroy(d->series);
     mem_free(d->taylor);
-    mem_free(d->steps.part);
-    mem_free(d->steps.step);
-    mem_free(d->steps.node);
     mem_free(d->step);
     mem_free(d);
 }
@@ -407,91 +391,6 @@ static bool run_pass(struct dense *d, const struct workspace *w, const struct de
     return true;
 }
 
-/* ---- a pass over the steps alone ---- */
-
-static void list_steps(struct dense *d)
-{
-    const struct parts *p = d->parts;
-    struct step_list *list = &d->steps;
-    size_t count = 0;
-    for (size_t n = 0; n <= p->count; n++)
-        count += !d->step[n].is_dense;
-    list->part = mem_alloc(count, sizeof *list->part);
-    list->step = mem_alloc(count, sizeof *list->step);
-    list->node = mem_alloc(count + 1, sizeof *list->node);
-    for (size_t n = 0; n <= p->count; n++) {
-        if (d->step[n].is_dense)
-            continue;
-        if (n > 0)
-            list->part[list->count] = p->part[n - 1];
-        list->step[list->count] = d->step[n];
-        list->node[list->count++] = n;
-    }
-    list->node[count] = p->count + 1;
-}
-
-/* Takes the steps of the pass. The results at output times go to consecutive rows of the buffers;
- * returns their number. */
-static size_t take_steps(const struct pass *pass, const double *polynomials)
-{
-    struct dense *d = pass->dense;
-    struct solution *s = &d->solution[VECTOR_START];
-    const struct dense_kernel *kernel = dense_kernel_for(d->kernel->isa);
-    const struct dense_step *step = d->steps.step + pass->first;
-    const size_t initial = pass->first == 0;
-    uint32_t row[DENSE_WINDOW][2];
-    size_t outputs = 0;
-    for (size_t n = 0; n < pass->count; outputs += step[n++].is_output)
-        memcpy(row[n], d->buffer_row[outputs], sizeof *row);
-    if (initial)
-        set_identity(d);
-    evaluate_parts(pass, &(struct parts){.part = d->steps.part}, polynomials, pass->first + initial,
-                   pass->count - initial, d->matrix[initial][0]);
-    const char *upcoming[DENSE_WINDOW];
-    const size_t upcoming_bytes = dense_series_list_upcoming(d->series, upcoming);
-    const struct dense_window window = {.count = pass->count,
-                                        .step = step,
-                                        .matrix = d->matrix[0][0],
-                                        .row = (const uint32_t(*)[2])row,
-                                        .value = d->value[0][0],
-                                        .error = d->error[0][0],
-                                        .stride = LANES,
-                                        .p_unit = 1,
-                                        .upcoming = upcoming,
-                                        .upcoming_bytes = upcoming_bytes};
-    if (!kernel->is_moderate(&s->state, d->lanes.count, 0))
-        rescale_solution(s, d->lanes.count, 0);
-    kernel->advance(&window, &s->state, &d->lanes);
-    return outputs;
-}
-
-/* Takes all steps. Stores the series if there is a target, and returns false if that fails. */
-static bool run_steps(struct dense *d, const struct workspace *w, const struct dense_points *points,
-                      const struct series_target *target)
-{
-    const struct solution *s = &d->solution[VECTOR_START];
-    struct pass pass = {.dense = d, .points = points};
-    if (d->series == NULL) {
-        list_steps(d);
-        d->series = dense_series_create(d->parts, d->step, d->kernel->isa);
-    }
-    dense_series_begin(
-        d->series, &(struct dense_series_points){points->count, points->x, w->row, w->q, target});
-    start_solution(&pass, VECTOR_START);
-    for (; pass.first < d->steps.count; pass.first += pass.count) {
-        const size_t left = d->steps.count - pass.first;
-        pass.count = left < DENSE_WINDOW ? left : DENSE_WINDOW;
-        cancel_poll();
-        const size_t outputs = take_steps(&pass, w->row);
-        const struct dense_series_origins origins = {outputs, d->value[0][0], d->error[0][0],
-                                                     s->has_exponents ? s->exponent : NULL,
-                                                     d->steps.node[pass.first + pass.count]};
-        if (target != NULL && !dense_series_add(d->series, &origins))
-            return false;
-    }
-    return true;
-}
-
 /* ---- solving ---- */
 
 static void load_taylor_lanes(struct taylor_lanes *to, const struct dense_points *points)
@@ -517,11 +416,7 @@ static bool solve_into_target(struct dense *d, const struct workspace *w,
                               const struct dense_points *points)
 {
     const struct series_target *target = points->strip->target;
-    if (target == NULL)
-        return false;
-    if (d->taylor != NULL)
-        return run_pass(d, w, points, target);
-    return points->weight == NULL && d->parts->force == NULL && run_steps(d, w, points, target);
+    return target != NULL && d->taylor != NULL && run_pass(d, w, points, target);
 }
 
 /* Kappa is computed at once if the last points needed it, and else in a second pass if it may
@@ -544,9 +439,7 @@ void dense_solve(struct dense *d, const struct workspace *w, const struct dense_
         run_pass(d, w, points, NULL);
     const bool lacks_kappa = needs_kappa(lanes) && !lanes->computes_kappa;
     lanes->computes_kappa = needs_kappa(lanes);
-    if (lacks_kappa && strip->is_stored && d->taylor == NULL)
-        run_steps(d, w, points, NULL);
-    else if (lacks_kappa)
+    if (lacks_kappa)
         run_pass(d, w, points, strip->is_stored ? strip->target : NULL);
     /* Where the forcing term cancels the solution, kappa does not show the loss. */
     bool is_final_if_forced = points->is_finest && d->parts->force != NULL;

@@ -11,8 +11,6 @@
 
 #define BITS_OF_ONE 0x3ff0000000000000
 
-enum { CACHE_LINE = 64 };
-
 typedef uint64_t unsigned_bits __attribute__((vector_size(VECTOR_BYTES)));
 
 struct matrix {
@@ -244,8 +242,6 @@ INLINE void cross_window(const struct dense_window *w, bool is_forced, struct de
         const size_t z = w->row[n][0] * w->stride, dz = w->row[n][1] * w->stride;
         const struct rows to = {
             {w->value + z, w->value + dz}, {w->error + z, w->error + dz}, w->p_unit};
-        for (size_t i = 0; i < w->upcoming_bytes; i += CACHE_LINE)
-            __builtin_prefetch(w->upcoming[n] + i, 0, 2);
         if (step.is_dense) {
             read_ahead(&step, matrix, column, s, lanes, to);
             continue;

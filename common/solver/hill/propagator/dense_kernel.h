@@ -78,8 +78,6 @@ struct dense_window {
     double *value, *error;
     size_t stride; /* of rows, a multiple of 8 */
     double p_unit;
-    const char *const *upcoming; /* [count]: memory to fetch during each part, ... */
-    size_t upcoming_bytes;       /* ... of this size; may be 0 */
 };
 
 #define DENSE_MODERATE 0x1p100 /* states beyond this size, or its reciprocal, are rescaled */

@@ -54,6 +54,6 @@ void sliding_translate_signals(struct translation *t, const struct surface *surf
 int sliding_confine(struct graph *g, const struct surface *surface, size_t count, int argument);
 
 /* Sets `jacobian` and what belongs to it, once the functions and the monitors have their rows. */
-void jacobian_list_terms(struct program *p, const struct system *s);
+void jacobian_list_terms(struct program *p);
 
 #endif

@@ -31,13 +31,13 @@ static void read_tangents(const struct system_work *w, size_t k, cycle_vector *c
             column[m][i] = tangent_of(w, m, i)[k];
 }
 
-/* Replaces x by L^-1 x, for the columns of a lower triangular matrix L with permuted rows. */
+/* Replaces x by L^-1 x, for the columns of a lower triangular matrix L. */
 static void solve_triangular(const struct program *p, const cycle_vector *column, double *x)
 {
     cycle_vector rest;
     memcpy(rest, x, p->state_count * sizeof *x);
     for (size_t m = 0; m < p->state_count; m++) {
-        x[m] = rest[p->permutation[m]] / column[m][p->permutation[m]];
+        x[m] = rest[m] / column[m][m];
         for (size_t i = 0; i < p->state_count; i++)
             rest[i] -= column[m][i] * x[m];
     }

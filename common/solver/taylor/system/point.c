@@ -4,7 +4,6 @@
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
 #include "common/solver/taylor/system/cycle.h"
-#include "common/solver/taylor/system/hermite.h"
 #include <float.h>
 #include <math.h>
 #include <stdarg.h>
@@ -12,8 +11,7 @@
 
 #define LOG_LOCAL_SHARE    (-4) /* the first local tolerance is this power of 2 times the job's */
 #define ATTEMPTS_MAX       3
-#define RELAXED_GAIN       16 /* times the estimated gain, after steps with a relaxed tolerance */
-#define FULL_STEP_GAIN     4  /* the same after steps that no Taylor series of tangents shortened */
+#define RELAXED_GAIN       16   /* times the estimated gain, after steps with a relaxed tolerance */
 #define LAST_REDUCTION     1024 /* of the local tolerance in the last attempt, times the excess */
 #define SHOOTING_EXCESS    2    /* by which multiple shooting may enlarge an error */
 #define SHOOTING_ERROR_MAX 0.1  /* relative; a smaller one may be linear in ordinary steps */
@@ -116,7 +114,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->error_weight[k] = w->error_factor;
     w->stiffness_check[k] = STIFFNESS_INTERVAL;
     w->steps[k] = w->truncation[k] = w->rounding[k] = w->largest_error[k] = 0;
-    w->growth_exponent[k] = w->exponent[k] = w->transition.length[k] = 0;
+    w->growth_exponent[k] = w->exponent[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
     uint32_t *const cleared[] = {&w->unreliable,  &w->jumped,   &w->repeating,
@@ -132,7 +130,6 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->starting |= lane_bit(k);
     load_state(w, k);
     tables_start(w, k);
-    hermite_start(w, k);
     if (w->cycle != NULL)
         cycles_start(w, k);
     return true;
@@ -180,7 +177,6 @@ void point_take_next(struct system_work *w, size_t k)
             continue;
         load_point_values(w, k, point);
         check_initial_state(w, k, point);
-        set_lane(&w->hermite.barred, k, false);
         set_log_tolerance(w, k, ilogb(w->system->model->tolerance) + LOG_LOCAL_SHARE);
         if (start_attempt(w, k, point, 1) && !w->points->has_failed[point])
             return;
@@ -217,12 +213,10 @@ static double find_excess(const struct system_work *w, size_t k, size_t judged)
     return excess;
 }
 
-/* The factor by which a smaller local tolerance can reduce the error: rounding remains. The sum
- * of the truncation errors lacks their coupling, which matters in steps of full length. */
+/* The factor by which a smaller local tolerance can reduce the error: rounding remains. */
 static double find_gain(const struct system_work *w, size_t k)
 {
-    const double factor = (w->hermite.used & lane_bit(k)) != 0 ? FULL_STEP_GAIN : 1;
-    return 1 + factor * w->truncation[k] / w->rounding[k];
+    return 1 + w->truncation[k] / w->rounding[k];
 }
 
 bool point_may_recover(const struct system_work *w, size_t k, double error)
@@ -292,12 +286,6 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
     excess = has_unit_norm ? find_excess(w, k, 1) : excess;
     w->points->is_limited[l.point] |= !(excess <= 1) || (w->unreliable & lane_bit(k)) != 0;
     store_point(w, k, end);
-}
-
-void point_restart(struct system_work *w, size_t k)
-{
-    w->lane_steps += w->steps[k];
-    start_attempt(w, k, w->lane[k].point, w->lane[k].attempts);
 }
 
 void point_defer(struct system_work *w, size_t k)

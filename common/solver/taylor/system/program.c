@@ -457,7 +457,7 @@ static void locate_gradients(const struct builder *b)
     mem_free(is_driven);
     for (size_t i = 0; i < p->state_count; i++)
         p->rhs[i].diagonal = find_row(b, b->function[i].partial[i]);
-    jacobian_list_terms(p, b->system);
+    jacobian_list_terms(p);
 }
 
 /* Whether the gradients of the first `count` functions are independent of the states. Only the
@@ -512,8 +512,8 @@ void program_fini(struct program *p)
         mem_free(p->rhs[f].partial);
     for (size_t i = 0; i < p->monitor_count; i++)
         mem_free(p->monitor[i].argument.partial);
-    void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,         p->monitor,
-                            p->sides, p->pair,        p->jacobian, p->term_offset, p->permutation};
+    void *const arrays[] = {p->state, p->coefficient, p->table,    p->rhs,        p->monitor,
+                            p->sides, p->pair,        p->jacobian, p->term_offset};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
     tape_destroy(p->tape);

@@ -103,29 +103,17 @@ static inline bool is_held(const struct monitor *m, size_t k)
     return m->held != NULL && m->held[k] != 0;
 }
 
-/* The terms of some entries in a row of the Jacobian, by increasing order. The first end[j] terms
+/* The terms of the entries in a row of the Jacobian, by increasing order. The first end[j] terms
  * are those up to order j. The partials are sorted by decreasing degree, so that each has the same
  * place among the terms of every order. */
-struct term_list {
+struct jacobian_row {
     const struct partial *partial;
     size_t partial_count, first;
     uint32_t end[TAPE_ORDER_MOST];
+    bool is_integral; /* its only entry is a 1 */
 };
 
 #define TANGENT_BLOCK 4 /* tangents (work.h) whose series are computed together */
-
-/* A *background* is a pair of states that depend on no others, such as an oscillator that drives
- * another one. Its rows come first in the triangular factor of the covariance. All later tangents
- * are then zero on the background, and the variational equation keeps them so. */
-#define BACKGROUND_STATES 2
-
-struct jacobian_row {
-    struct term_list own;
-    struct term_list coupling; /* the partials of a driven state by the background */
-    size_t factor_row;         /* its row in the triangular factor */
-    bool is_background;
-    bool is_integral; /* its only entry is a 1 in `own` */
-};
 
 /* An input of the tape that the integrator writes. */
 struct input {
@@ -159,16 +147,14 @@ struct program {
     struct monitor *monitor;
     struct jacobian_row *jacobian; /* [state_count] */
     ptrdiff_t
-        *term_offset;    /* [term_count] s - j state_count, for the term of order j in column s */
-    size_t *permutation; /* [state_count] the state of each row of the triangular factor */
+        *term_offset; /* [term_count] s - j state_count, for the term of order j in column s */
     size_t term_count;
     size_t function_count;    /* of rhs, signal and reset together, which are one array */
     double *sides;            /* of the monitors that are not nodes of the tape */
     bool is_linear;           /* the Jacobian does not depend on the states, ... */
     bool has_state_crossings; /* ... and whether a switch or an event does */
     bool ignores_states;      /* neither the tangents nor the observers depend on the states */
-    bool has_background;
-    bool is_smooth; /* it has no switches, events or tables */
+    bool is_smooth;           /* it has no switches, events or tables */
 };
 
 void program_init(struct program *p, const struct system *s, const struct tape_kernel *kernel);

@@ -4,7 +4,6 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/taylor/system/cycle.h"
-#include "common/solver/taylor/system/hermite.h"
 #include "common/solver/taylor/system/method.h"
 #include <math.h>
 
@@ -138,40 +137,23 @@ static uint32_t find_implicit(struct system_work *w)
     return lanes;
 }
 
-/* Returns the lanes whose tangents need no series. */
-static uint32_t prepare_transitions(struct system_work *w)
-{
-    const uint32_t special = w->bridging | w->standing | w->stepping_implicitly | w->untracked;
-    return w->transition.applies ? w->transition_kernel->prepare(w, w->stops & w->live & ~special)
-                                 : 0;
-}
-
 uint32_t round_propagate_tangents(struct system_work *w, uint32_t among)
 {
     w->keeps_tangents = (w->bridging | w->standing) & ~w->stepping_implicitly;
-    const uint32_t repeated = prepare_transitions(w);
-    const uint32_t lanes = among & ~(repeated | w->stepping_implicitly);
+    const uint32_t lanes = among & ~w->stepping_implicitly;
     uint32_t single = lanes & w->fit_single;
     uint32_t shortened = single != 0 ? w->single_kernel->propagate(w, &single) : 0;
     uint32_t rest = lanes & ~single;
     shortened |= rest != 0 ? w->double_kernel->propagate(w, &rest) : 0;
-    if (repeated != 0)
-        w->transition_kernel->propagate(w, repeated);
     return shortened;
 }
 
 /* Returns the lanes whose step the Taylor series of the tangents has shortened. */
 static uint32_t propagate_tangents(struct system_work *w)
 {
-    const uint32_t resumed = w->hermite.running, lanes = w->live & ~hermite_begin(w);
-    w->keeps_tangents = 0;
-    if (lanes == 0)
-        return 0;
-    w->step_size_kernel->choose_tangent_orders(w, lanes, resumed);
-    tape_select_lanes(w->program.tape, lanes);
+    w->step_size_kernel->choose_tangent_orders(w, w->live);
     tape_run_short(w->program.tape, w->tangent_order_max - 1);
-    tape_select_lanes(w->program.tape, w->live);
-    return round_propagate_tangents(w, lanes);
+    return round_propagate_tangents(w, w->live);
 }
 
 static void choose_steps(struct system_work *w)
@@ -396,23 +378,9 @@ static void inject_errors(struct system_work *w)
     linearity_check(w, large);
 }
 
-/* Returns false if some lanes had to start again, so that the tape has to run again. */
-static bool complete_tangents(struct system_work *w)
-{
-    const uint32_t failed = hermite_complete(w);
-    if (failed == 0)
-        return true;
-    FOR_LANES (k, failed)
-        point_restart(w, k);
-    round_prepare(w);
-    return false;
-}
-
 void round_run(struct system_work *w)
 {
     tape_run_full(w->program.tape);
-    if (!complete_tangents(w))
-        return;
     uint32_t undefined = find_undefined_starts(w), changed;
     w->starting = 0;
     inject_errors(w);
@@ -437,7 +405,6 @@ void round_run(struct system_work *w)
     FOR_LANES (k, w->touching & accepted)
         surfaces_add_slip(w, k);
     round_exchange_tangents(w, &w->next_tangent, w->live & (~accepted | w->keeps_tangents));
-    w->hermite.pending &= accepted;
     jump_resume(w, accepted);
     FOR_LANES (k, w->crosses & accepted)
         jump_measure(w, k);

@@ -341,11 +341,11 @@ static inline void match_tolerance(struct system_work *w, size_t at, vector tole
  * The first time unit is a guess. If it is much longer than the step, terms of high order would
  * overflow single precision. The tangent of a Lyapunov exponent needs more digits, above all in
  * long steps. */
-static inline void choose_tangent_order(struct system_work *w, size_t at, uint32_t resumed)
+static inline void choose_tangent_order(struct system_work *w, size_t at)
 {
     const struct program *p = &w->program;
     const vector matched = load(w->log_matched, at), log_rate = load(w->log_rate, at);
-    bits has_settled = (load(w->steps, at) > RUN_MEMORY) & ~lane_mask(resumed, at);
+    bits has_settled = load(w->steps, at) > RUN_MEMORY;
     vector order = adapt_tangent_order(w, at, has_settled, load(w->log_shortening, at));
     if (any(~has_settled)) {
         const bits may_overflow =
@@ -397,10 +397,10 @@ static uint32_t limit_step(struct system_work *w, size_t at)
     return find_lanes(~is_ordinary) << at;
 }
 
-static void choose_tangent_orders(struct system_work *w, uint32_t among, uint32_t resumed)
+static void choose_tangent_orders(struct system_work *w, uint32_t among)
 {
     FOR_VECTORS (at, among)
-        choose_tangent_order(w, at, resumed);
+        choose_tangent_order(w, at);
     uint32_t lanes = w->tangent_count > w->error_tangents ? among : among & ~w->untracked;
     vector lowest = all(TAPE_ORDER_MOST), highest = all(1);
     FOR_VECTORS (at, lanes) {

@@ -61,45 +61,38 @@ struct reflection {
     vector factor; /* 1 / (norm pivot) */
 };
 
-/* The number of tangents that are not zero in a row of the triangular factor. */
-static inline size_t count_entries(size_t n, size_t row, bool has_background)
-{
-    return has_background && row < BACKGROUND_STATES ? BACKGROUND_STATES : n;
-}
-
 /* Applies the earlier reflections to row i, finds its own, and stores that row of the
  * triangular factor. The row is scaled to about 1 for its squares. */
 SPECIALISED void reflect_row(struct system_work *w, size_t at, size_t n, size_t i,
-                             bool has_background, struct reflection *r)
+                             struct reflection *r)
 {
-    const size_t place = (has_background ? w->program.permutation[i] : i) * row_length(w) + at;
-    const size_t next = n * row_length(w), count = count_entries(n, i, has_background);
+    const size_t place = i * row_length(w) + at;
+    const size_t next = n * row_length(w);
     double *entry = w->tangent + place;
     vector x[COVARIANCE_MAX] = {0}, own = load(w->local, place), size = own, sum = all(-0.0);
-    FOR_EACH (m, count) {
+    FOR_EACH (m, n) {
         x[m] = load(entry, m * next);
         size = larger(size, absolute(x[m]));
     }
     const vector shrink = rough_reciprocal(size);
     FOR_EACH (j, i) {
-        const size_t length = count_entries(n, j, has_background);
-        const vector share = dot(x, r[j].x, length) * r[j].factor;
-        FOR_EACH (m, length)
+        const vector share = dot(x, r[j].x, n) * r[j].factor;
+        FOR_EACH (m, n)
             x[m] -= share * r[j].x[m];
         store(entry, j * next, share * r[j].pivot);
         sum += absolute(share * r[j].pivot);
     }
     own *= shrink;
-    FOR_EACH (m, count)
+    FOR_EACH (m, n)
         x[m] *= shrink;
-    const vector square = dot(x, x, count) + (own * own + 0x1p-200), norm = root(square);
+    const vector square = dot(x, x, n) + (own * own + 0x1p-200), norm = root(square);
     const vector diagonal = keep(square > 0x1p-200, norm * reciprocal_binade(shrink));
     FOR_EACH (m, n - i)
         store(entry, (i + m) * next, m == 0 ? diagonal : all(0));
     store(w->error, place, sum + diagonal);
     if (i + 1 == n)
         return;
-    FOR_EACH (m, count)
+    FOR_EACH (m, n)
         r[i].x[m] = x[m];
     r[i].pivot = norm + own;
     r[i].factor = 1 / (norm * r[i].pivot);
@@ -109,7 +102,7 @@ SPECIALISED void reflect_row(struct system_work *w, size_t at, size_t n, size_t 
  * holds the local errors: the LQ factorisation of [D L]. Cholesky's method would lose the short
  * axes of a long and thin ellipsoid. The vectors of a group take turns, which hides the latency of
  * the roots. There are at most 4 states. */
-SPECIALISED void factorise_group(struct system_work *w, size_t at, size_t n, bool has_background)
+SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
 {
     struct reflection r[GROUP_MAX][4];
     const size_t count = group_size(w);
@@ -117,15 +110,7 @@ SPECIALISED void factorise_group(struct system_work *w, size_t at, size_t n, boo
 #pragma GCC unroll 4
     for (size_t i = 0; i < 4; i++)
         for (size_t u = 0; i < n && u < count; u++)
-            reflect_row(w, at + u * WIDTH, n, i, has_background, r[u]);
-}
-
-SPECIALISED void inject_into_covariance(struct system_work *w, size_t at, size_t n)
-{
-    if (n > BACKGROUND_STATES && w->program.has_background)
-        factorise_group(w, at, n, true);
-    else
-        factorise_group(w, at, n, false);
+            reflect_row(w, at + u * WIDTH, n, i, r[u]);
 }
 
 static __attribute__((noinline)) void inject_into_large_covariance(struct system_work *w, size_t at)
@@ -133,7 +118,7 @@ static __attribute__((noinline)) void inject_into_large_covariance(struct system
     struct reflection r[COVARIANCE_MAX];
     for (size_t end = at + group_size(w) * WIDTH; at < end; at += WIDTH)
         for (size_t i = 0; i < w->state_count; i++)
-            reflect_row(w, at, w->state_count, i, false, r);
+            reflect_row(w, at, w->state_count, i, r);
 }
 
 /* Also does the work of add_magnitudes, with the same bits. */

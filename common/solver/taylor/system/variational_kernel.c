@@ -33,12 +33,10 @@ SPECIALISED void load_block(const struct system_work *w, const struct expansion 
         vector shrink[PARTS];
         FOR_PARTS (j)
             shrink[j] = find_shrink(w, b, s.at[j]);
-        const struct jacobian_row *r = w->program.jacobian;
-        for (const double *row = first; row < first + next; row += lanes, r++) {
+        for (const double *row = first; row < first + next; row += lanes) {
             FOR_EACH (m, count)
-                if (m < BACKGROUND_STATES || !is_shorter(r, count))
-                    to[m * pair] =
-                        load_scaled(row + m * next, &s, shrink) + TANGENT_OFFSET - TANGENT_OFFSET;
+                to[m * pair] =
+                    load_scaled(row + m * next, &s, shrink) + TANGENT_OFFSET - TANGENT_OFFSET;
             to += count * pair;
         }
     }
@@ -84,15 +82,15 @@ SPECIALISED pack add_last_terms(const pack *v, size_t stride, size_t count, size
 }
 
 SPECIALISED struct term_sizes measure_state(const struct system_work *w, const pack *v,
-                                            size_t stride, pack order, size_t active, size_t pair)
+                                            size_t stride, pack order, size_t count, size_t pair)
 {
     size_t k = (size_t)w->tangent_order_min;
-    pack last = add_last_terms(v + k * stride, stride, active, pair);
+    pack last = add_last_terms(v + k * stride, stride, count, pair);
     for (k += 2; k <= (size_t)w->tangent_order_max; k += 2)
         last = pack_keep(order < pack_all(integer[k]), last) +
-               add_last_terms(v + k * stride, stride, active, pair);
-    return (struct term_sizes){add_magnitudes(v, active, pair),
-                               add_magnitudes(v + stride, active, pair), last};
+               add_last_terms(v + k * stride, stride, count, pair);
+    return (struct term_sizes){add_magnitudes(v, count, pair),
+                               add_magnitudes(v + stride, count, pair), last};
 }
 
 /* The error of each state is measured against its amplitude. The growth tangent has no weights,
@@ -109,10 +107,7 @@ SPECIALISED struct term_sizes measure_terms(const struct system_work *w, const s
         const pack *v = b->series + i * size + u;
         const bool is_growth = count == 1 && b->first == w->error_tangents;
         pack weight = is_growth ? pack_all(1) : load_pack(row_of(w, w->weight, i), s);
-        const struct term_sizes own =
-            is_shorter(&w->program.jacobian[i], count)
-                ? measure_state(w, v, stride, order, BACKGROUND_STATES, pair)
-                : measure_state(w, v, stride, order, count, pair);
+        const struct term_sizes own = measure_state(w, v, stride, order, count, pair);
         total.value += weight * own.value;
         total.slope += weight * own.slope;
         total.last += weight * own.last;
@@ -197,12 +192,7 @@ SPECIALISED void sum_state(const struct system_work *w, const struct tangent_blo
                            size_t count, size_t pair, const pack *step, pack *sum)
 {
     const size_t terms = (size_t)w->tangent_order_max + 1, stride = w->state_count * count * pair;
-    FOR_EACH (j, count * pair)
-        sum[j] = pack_all(0);
-    if (is_shorter(&w->program.jacobian[i], count))
-        sum_series(b->series + i * count * pair, terms, stride, BACKGROUND_STATES, pair, step, sum);
-    else
-        sum_series(b->series + i * count * pair, terms, stride, count, pair, step, sum);
+    sum_series(b->series + i * count * pair, terms, stride, count, pair, step, sum);
 }
 
 /* The double-precision pass comes second, and must leave the other lanes as they are. */

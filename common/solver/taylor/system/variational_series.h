@@ -2,7 +2,7 @@
 #define COMMON_SOLVER_TAYLOR_SYSTEM_VARIATIONAL_SERIES_H
 
 /* The Taylor series of solutions of the variational equation v' = J(t) v, on packs. A part of
- * variational_kernel.c and of hermite_kernel.c, which inline it. */
+ * variational_kernel.c, which inlines it. */
 
 #include "common/solver/taylor/system/pack.h"
 
@@ -79,7 +79,7 @@ static inline pack round_entry(pack c)
 
 /* Copies an entry of the Jacobian in the lanes' time unit. `to` is the place of its first term. */
 SPECIALISED void copy_entry(const struct system_work *w, const struct partial *d,
-                            const struct term_list *r, const struct expansion *x, size_t pair,
+                            const struct jacobian_row *r, const struct expansion *x, size_t pair,
                             pack *to)
 {
     const struct pack_lanes place[2] = {x->place[0], x->place[1]};
@@ -108,19 +108,9 @@ SPECIALISED void copy_jacobian(const struct system_work *w, const struct expansi
 {
     const struct program *p = &w->program;
     pack *copy = (pack *)(void *)w->tangent_scratch;
-    for (size_t i = 0; i < w->state_count; i++)
-        for (int is_coupling = 0; is_coupling <= p->has_background; is_coupling++) {
-            const struct term_list *list =
-                is_coupling ? &p->jacobian[i].coupling : &p->jacobian[i].own;
-            for (size_t j = 0; j < list->partial_count; j++)
-                copy_entry(w, &list->partial[j], list, x, pair, copy + (list->first + j) * pair);
-        }
-}
-
-/* Whether only the first BACKGROUND_STATES tangents of a block have a series for this state. */
-static inline bool is_shorter(const struct jacobian_row *r, size_t count)
-{
-    return count > BACKGROUND_STATES && r->is_background;
+    for (const struct jacobian_row *r = p->jacobian; r < p->jacobian + w->state_count; r++)
+        for (size_t j = 0; j < r->partial_count; j++)
+            copy_entry(w, &r->partial[j], r, x, pair, copy + (r->first + j) * pair);
 }
 
 /* What all rows need for order k + 1 of a block. */
@@ -131,10 +121,10 @@ struct recurrence {
     const ptrdiff_t *offset;
 };
 
-/* Adds order k of the product of some entries and `active` tangents to `sum`. The terms with the
+/* Adds order k of the product of a row and the tangents to `sum`. The terms with the
  * newest coefficients come last, so that the others need not wait for them. */
-SPECIALISED void multiply_terms(const struct recurrence *c, const struct term_list *list,
-                                size_t active, size_t count, size_t pair, pack *sum)
+SPECIALISED void multiply_terms(const struct recurrence *c, const struct jacobian_row *list,
+                                size_t count, size_t pair, pack *sum)
 {
     const size_t end = list->first + list->end[c->k];
     const pack *entry = c->jacobian + end * pair;
@@ -144,32 +134,30 @@ SPECIALISED void multiply_terms(const struct recurrence *c, const struct term_li
         FOR_EACH (u, pair) {
             pack factor = (entry - pair)[u];
             KEEP_IN_REGISTER(factor);
-            FOR_EACH (m, active)
+            FOR_EACH (m, count)
                 sum[m * pair + u] += factor * v[m * pair + u];
         }
     }
 }
 
-SPECIALISED void expand_row(const struct recurrence *c, const struct jacobian_row *r, size_t active,
-                            size_t count, size_t pair, pack *to)
+SPECIALISED void expand_row(const struct recurrence *c, const struct jacobian_row *r, size_t count,
+                            size_t pair, pack *to)
 {
     if (r->is_integral) {
-        const pack *rate = c->newest + c->offset[r->own.first] * (ptrdiff_t)(count * pair);
+        const pack *rate = c->newest + c->offset[r->first] * (ptrdiff_t)(count * pair);
         KEEP_ADDRESS(rate);
         FOR_EACH (u, pair) {
-            const pack scale = c->jacobian[r->own.first * pair + u] * c->factor;
-            FOR_EACH (m, active)
+            const pack scale = c->jacobian[r->first * pair + u] * c->factor;
+            FOR_EACH (m, count)
                 to[m * pair + u] = scale * rate[m * pair + u];
         }
         return;
     }
     pack sum[2 * TANGENT_BLOCK];
-    FOR_EACH (j, active * pair)
+    FOR_EACH (j, count * pair)
         sum[j] = TANGENT_OFFSET - (pack){0};
-    if (active > BACKGROUND_STATES && r->coupling.partial_count > 0)
-        multiply_terms(c, &r->coupling, BACKGROUND_STATES, count, pair, sum);
-    multiply_terms(c, &r->own, active, count, pair, sum);
-    FOR_EACH (j, active * pair)
+    multiply_terms(c, r, count, pair, sum);
+    FOR_EACH (j, count * pair)
         to[j] = (sum[j] - TANGENT_OFFSET) * c->factor;
 }
 
@@ -187,10 +175,7 @@ SPECIALISED void expand_series(const struct system_work *w, pack *series, size_t
         KEEP_ADDRESS(c.newest);
         c.factor = pack_all(reciprocal[c.k + 1]);
         for (const struct jacobian_row *r = first; r < end; r++, to += size)
-            if (is_shorter(r, count))
-                expand_row(&c, r, BACKGROUND_STATES, count, pair, to);
-            else
-                expand_row(&c, r, count, count, pair, to);
+            expand_row(&c, r, count, pair, to);
     }
 }
 

@@ -4,7 +4,6 @@
 #include "common/base/arena.h"
 #include "common/base/buf.h"
 #include "common/solver/taylor/system/cycle.h"
-#include "common/solver/taylor/system/hermite.h"
 #include "common/solver/taylor/system/shooting.h"
 #include <math.h>
 
@@ -33,17 +32,6 @@ static void choose_tangents(struct system_work *w)
         w->error_weight[k] = w->error_factor;
     if (p->is_smooth && w->error_tangents > 0)
         w->log_relaxed_run = n <= 2 ? LOG_RELAXED_RUN : LOG_RELAXED_RUN - 2;
-}
-
-/* Only a table makes steps repeat. The Jacobian must be constant within each. */
-static bool may_repeat_transitions(const struct system_work *w)
-{
-    for (const struct function *f = w->program.rhs; f < w->program.rhs + w->state_count; f++)
-        for (size_t j = 0; j < f->partial_count; j++)
-            if (f->partial[j].terms > 1)
-                return false;
-    return w->system->table_node_count > 0 && w->error_tangents == w->state_count &&
-           w->tangent_count == w->state_count;
 }
 
 /* The Jacobian and the series of all tangents, for two vectors of at most 8 lanes. */
@@ -105,14 +93,6 @@ static void allocate_rows(struct system_work *w)
         {&w->saved_state, n},
         {&w->normal, n},
         {&w->saved_side, w->program.monitor_count},
-        {&w->transition.length, 1},
-        {&w->transition.jacobian, w->transition.applies ? n * n : 0},
-        {&w->transition.matrix, w->transition.applies ? n * n : 0},
-        {&w->hermite.log_share, 1},
-        {&w->hermite.right_side, w->hermite.applies ? n * n : 0},
-        {&w->hermite.series, hermite_count_series_rows(w)},
-        {&w->hermite.residual, 1},
-        {&w->hermite.log_size, 1},
         {&w->tangent_scratch, count_scratch_rows(w)},
     };
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
@@ -150,8 +130,6 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->scales_states =
         s->may_scale_states && w->program.is_linear && !w->program.has_state_crossings;
     choose_tangents(w);
-    w->transition.applies = may_repeat_transitions(w);
-    w->hermite.applies = hermite_applies(w);
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
@@ -167,10 +145,6 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     w->crossing_kernel = crossing_kernel_for(isa);
     w->table_kernel = table_kernel_for(isa);
     w->tangent_kernel = tangent_kernel_for(isa);
-    w->transition_kernel = transition_kernel_for(isa);
-    w->hermite.kernel = hermite_kernel_for(isa);
-    if (w->hermite.applies)
-        w->hermite.kernel->initialise(w);
     w->single_kernel = ISA_SELECT(single_variational_kernel, isa);
     w->double_kernel = variational_kernel_for(isa);
     w->observers = observers_create(&s->observers, isa, w->lanes);

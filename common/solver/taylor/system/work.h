@@ -13,8 +13,6 @@
  *   defect_kernel.c     local errors and their correction
  *   tangent_kernel.c    adds the local errors to the global ones
  *   variational_*.c     propagation of errors by the variational equation
- *   transition_kernel.c the same by a stored matrix, if the steps repeat
- *   hermite*.c          the same by a two-point formula, in steps that nothing observes
  *   implicit.c          implicit steps for stiff lanes; implicit.h lists its other files
  *   bridge.c            Euler steps across singularities of the series
  *   crossing.c          locates switches and events within a step, with crossing_kernel.c
@@ -124,28 +122,6 @@ struct table_piece {
     double coefficient[MODEL_TABLE_TERMS];
     double origin, length, error, ripple[2];
     double boundary[2]; /* the lower and the upper one; NaN: there is none */
-};
-
-/* See transition_kernel.c. */
-struct transition {
-    bool applies;
-    double *length, *jacobian;   /* rows of the last step that ended at a stop */
-    double *matrix;              /* [state][state] rows: the exponential for half of that step */
-    uint32_t computed, diverged; /* the lanes that have this matrix; those on which it is useless */
-};
-
-/* See hermite.h. */
-struct hermite {
-    bool applies;
-    const struct hermite_kernel *kernel;
-    double *series;              /* of the fundamental matrix, in the kernel's layout */
-    double *right_side;          /* [tangent][state] rows of the linear system for the tangents */
-    double *residual, *log_size; /* rows: its part of the error estimate, and the scale of that */
-    double *log_share;           /* a row: log2 of the step over the longest that is allowed */
-    uint32_t pending, running;   /* the lane has no tangents yet; its last step used this method */
-    uint32_t used;               /* it has taken a step of this attempt */
-    uint32_t barred;             /* the method is not used again for the lane's point */
-    uint32_t expanded;           /* `series` is that of the present round */
 };
 
 struct system_work {
@@ -264,8 +240,6 @@ struct system_work {
     struct lane lane[LANES];
     const struct system *system;
     struct program program;
-    struct transition transition;
-    struct hermite hermite;
     size_t lanes, state_count;
     size_t error_tangents, tangent_count; /* the last tangent may be that of a Lyapunov exponent */
     int tangent_order_min, tangent_order_max; /* of the lanes in this step */
@@ -279,7 +253,6 @@ struct system_work {
     const struct defect_kernel *defect_kernel;
     const struct table_kernel *table_kernel;
     const struct tangent_kernel *tangent_kernel;
-    const struct transition_kernel *transition_kernel;
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
     struct implicit *stiff;    /* NULL until a lane is stiff */
@@ -322,7 +295,7 @@ static inline double *tangent_of(const struct system_work *w, size_t tangent, si
 /* The entry of the tangents that may receive a further error of a state. */
 static inline double *own_tangent_of(const struct system_work *w, size_t state)
 {
-    return tangent_of(w, w->program.jacobian[state].factor_row % w->error_tangents, state);
+    return tangent_of(w, state % w->error_tangents, state);
 }
 
 /* Whether a state has only just started from zero, so that its peak is not yet a scale. */
@@ -345,9 +318,9 @@ struct step_size_kernel {
      * or the step comes near `stop`. With tables, most of the latter are added to `stops` instead.
      */
     uint32_t (*choose)(struct system_work *w);
-    /* Sets tangent_order, its minimum and its maximum on some lanes. It is chosen anew on the
-     * `resumed` ones, whose last step did not use it. */
-    void (*choose_tangent_orders)(struct system_work *w, uint32_t lanes, uint32_t resumed);
+    /* Sets tangent_order, and its minimum and maximum over some lanes. */
+    void (*choose_tangent_orders)(struct system_work *w, uint32_t lanes);
+
     /* Returns the lanes whose step reaches the given times. */
     uint32_t (*find_reaching)(const struct system_work *w, const double *time);
 };
@@ -399,13 +372,6 @@ struct variational_kernel {
     uint32_t (*propagate)(struct system_work *w, uint32_t *lanes);
 };
 
-struct transition_kernel {
-    /* Returns those of the lanes that have a transition matrix for their step. */
-    uint32_t (*prepare)(struct system_work *w, uint32_t lanes);
-    /* Sets next_tangent and step_error on such lanes. */
-    void (*propagate)(struct system_work *w, uint32_t lanes);
-};
-
 /* The search for the first zero of the margin sign (f - level) in the steps of all lanes. */
 struct level_search {
     _Alignas(64) tape_row sign, level;
@@ -444,7 +410,6 @@ ISA_DECLARE(step_kernel)
 ISA_DECLARE(step_size_kernel)
 ISA_DECLARE(table_kernel)
 ISA_DECLARE(tangent_kernel)
-ISA_DECLARE(transition_kernel)
 ISA_DECLARE(variational_kernel)
 extern const struct variational_kernel single_variational_kernel_portable,
     single_variational_kernel_avx2, single_variational_kernel_avx512;
@@ -678,8 +643,6 @@ void point_take_next(struct system_work *w, size_t k);
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
-/* Starts the lane's attempt again. */
-void point_restart(struct system_work *w, size_t k);
 /* Leaves the lane's point to a system that holds bodies at rest, and takes the next one. */
 void point_defer(struct system_work *w, size_t k);
 /* Fails the lane's point, and takes the next one. */
