@@ -24,8 +24,8 @@ endif()
 # In the solver, only these sources are optimised, and the widest variant of each kernel.
 set(hot "/drive/(curve|function|gauss|series_check|y_solution|y_system)\\.c|/hill/(propagator|tile)/")
 if(NOT UNDER_TSAN) # which runs no numerical tests
-    string(APPEND hot "|/course/|/hill/(phase|stability)/|/smoothing/"
-                      "|/taylor/(margin|ode_work|points|stiff|switches|tape|tape_half|system/round)\\.c")
+    string(APPEND hot "|/hill/(phase|stability)/|/smoothing/"
+                      "|/taylor/(margin|tape|tape_half|system/round)\\.c")
 endif()
 get_target_property(sources solver SOURCES)
 list(FILTER sources INCLUDE REGEX "\\.c$")

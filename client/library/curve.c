@@ -38,7 +38,7 @@ static struct executor *take_executor(const struct hillsweep_plan *plan, const d
 }
 
 static int solve_curve(const struct hillsweep_plan *plan, const double *coordinates, size_t count,
-                       const double *t, const struct smooth_values *out,
+                       const double *t, const struct curve_values *out,
                        struct hillsweep_error *error)
 {
     struct err err = {0};
@@ -59,7 +59,7 @@ int hillsweep_curve(const struct hillsweep_plan *plan, const double *coordinates
                     const double *t, double *z, double *dz, float *errors,
                     struct hillsweep_error *error)
 {
-    const struct smooth_values out = {z, dz, errors, errors ? errors + count : NULL};
+    const struct curve_values out = {z, dz, errors, errors ? errors + count : NULL};
     struct entry entry;
     entry_begin(&entry, NULL, NULL);
     int rc = solve_curve(plan, coordinates, count, t, &out, error);

@@ -93,13 +93,11 @@ static int solve_block(void *arg, struct err *err)
     struct executor *e = call->executor;
     const struct job_tile *r = call->rectangle;
     const struct solved_points solved = {
-        .way = e->plan->grid, .rectangle = r, .count = count_points(r), .out = call->out};
-    if (e->plan->grid == PLAN_MODEL) {
-        if (model_batch_block(e, r, call->out, call->progress, err) != 0)
-            return -1;
-    } else if (solve_slices(call) != 0) {
+        .rectangle = r, .count = count_points(r), .out = call->out};
+    if (e->plan->grid == PLAN_MODEL)
+        return model_batch_block(e, r, call->out, call->progress, err);
+    if (solve_slices(call) != 0)
         return executor_stopped(err);
-    }
     return executor_retry(e, solved, call->progress, err);
 }
 

@@ -4,7 +4,6 @@
 #include "common/base/arena.h"
 #include "common/executor/plan.h"
 #include "common/executor/point_set.h"
-#include "common/executor/smooth.h"
 #include "common/problem/arrays.h"
 #include "common/solver/plan/solver.h"
 
@@ -58,11 +57,17 @@ int executor_prepare_slices(struct executor *e, struct progress *progress, struc
  * caller with several threads does this first, so that they do not all set up the same. */
 int executor_prepare_points(struct executor *e, const struct point_set *points, struct err *err);
 
+/* Arrays of one number for each time; the last three may be NULL. */
+struct curve_values {
+    double *z, *dz;
+    float *error, *dz_error;
+};
+
 /* Solves one point, coordinates[axis], at the increasing times t[0..count), none of them before the
  * job's initial time. *status is the point's. For a model plan, z is the first variable, and the
  * times are as in executor_variables. */
 int executor_trajectory(struct executor *e, const double *coordinates, size_t count,
-                        const double *t, const struct smooth_values *out, uint8_t *status,
+                        const double *t, const struct curve_values *out, uint8_t *status,
                         struct err *err);
 
 /* Some states of a model at one point, over time. */

@@ -29,7 +29,6 @@ struct range_solver {
 struct trajectory_solver {
     unsigned range;
     bool is_large; /* only one such plan is kept */
-    double tolerance;
     double *times;
     size_t time_count;
     struct slice_plan *plan;
@@ -100,24 +99,17 @@ struct router *executor_find_router(struct executor *e);
 /* Sets the error of a call that yield has stopped; returns -1. */
 int executor_stopped(struct err *err);
 
-/* ---- points.c and retry.c; these run under executor_run ---- */
+/* ---- retry.c; these run under executor_run ---- */
 
-/* As executor_points, by slices. Points that no method can reach fail. */
-int sliced_points_solve(struct executor *e, const struct point_set *points,
-                        const struct arrays *out, struct progress *progress, struct err *err);
-
-/* Points that have been solved one way: a rectangle of the grid, or else scattered ones. */
+/* Points that slices have solved: a rectangle of the grid, or else scattered ones. */
 struct solved_points {
-    enum plan_way way;
     const struct job_tile *rectangle;
     const struct point_set *points;
     size_t count, first_failure;
-    size_t total;      /* of scattered points that are known to share the slice of these */
-    bool is_tentative; /* all of them are (route.h); set by executor_retry */
     const struct arrays *out;
 };
 
-/* Solves the failed ones the other way, if that may help, and updates the executor's reason. */
+/* Solves the failed ones by the model plan, if that may help, and updates the executor's reason. */
 int executor_retry(struct executor *e, struct solved_points solved, struct progress *progress,
                    struct err *err);
 
@@ -132,8 +124,7 @@ struct solved_part {
     struct layout layout; /* of a block in `out` */
 };
 
-/* Solves the limited ones again if their plan took a shortcut, or has referred them to the model
- * plan. Returns -1 if yield stopped it. */
+/* Solves the limited ones again if their plan took a shortcut. Returns -1 if yield stopped it. */
 int executor_retry_limited(struct executor *e, const struct solved_part *part,
                            struct progress *progress);
 

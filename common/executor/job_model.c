@@ -17,11 +17,6 @@ struct job_model *job_model_create(const struct job *job, const struct slicing *
     for (size_t i = 0; i < job->axis_count; i++)
         m->axis[i] = (struct model_axis){job->axis[i].values.values, job->axis[i].values.count};
     m->route = slicing != NULL ? route_create(m->model, slicing) : NULL;
-    const size_t steps_max = route_limit_model_steps(m->route, m->axis);
-    if (steps_max != 0) {
-        m->model = m->own_model = own != NULL ? own : model_copy(job->model);
-        m->own_model->steps_max = steps_max;
-    }
     return m;
 }
 

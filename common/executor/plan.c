@@ -10,8 +10,7 @@
 #include "common/solver/plan/planner.h"
 #include <stdio.h>
 
-enum { FURTHER_TRIALS = 4 };   /* slices that are tried if the first one is refused */
-enum { DDZ_POINTS_MIN = 400 }; /* fewer points never repay the setup of a derived ddz */
+enum { FURTHER_TRIALS = 4 }; /* slices that are tried if the first one is refused */
 
 struct plan_request {
     const struct job *job;
@@ -150,29 +149,14 @@ static int replace_slices(const struct plan_request *r, struct err *err)
 
 /* ---- slices ---- */
 
-static bool has_fast_reducer(const struct job *job)
+static bool finds_extrema(const struct job *job)
 {
     struct problem p;
     if (!job->reduces || job_is_general(job) || problem_init(&p, job, NULL, NULL) != 0)
         return false;
-    bool is_fast = planner_has_fast_reducer(&p.spec);
+    bool is_fast = planner_expects_extrema(&p.spec);
     problem_fini(&p);
     return is_fast;
-}
-
-static double find_background_period(const struct job *job)
-{
-    struct problem p;
-    struct sweep_spec periodic;
-    if ((job->formulas->f == NULL && job->y_count == 0) || job_is_general(job) || job->period > 0 ||
-        job->reduces || problem_init(&p, job, NULL, NULL) != 0)
-        return 0;
-    if (p.spec.finds_period) /* slices will find the same one */
-        p.spec.w_to = job->last_time;
-    p.spec.finds_period = 0;
-    const double period = planner_prefers_period(&p.spec, &periodic) ? periodic.period : 0;
-    problem_fini(&p);
-    return period;
 }
 
 /* No long series is interpolated, so "tile" is no reason to set up the propagator for one. */
@@ -191,26 +175,28 @@ static void describe_slices(struct plan *plan)
         return;
     for (size_t i = 0; i < job->axis_count; i++)
         plan->has_outer_axes |= plan->slices.outer[i];
+    const struct formula *ddz = job->formulas->ddz;
+    const bool has_drive = !job_is_general(job) || ddz == NULL || formula_uses(ddz, VARIABLE_W);
     plan->slicing = (struct slicing){.slices = (double)plan->slices.count,
                                      .points = (double)job_points(job),
                                      .has_outer_axes = plan->has_outer_axes,
                                      .is_requested = requests_slices(plan->job),
                                      .is_general = job_is_general(job),
                                      .is_forced = job->form != NULL && job->form->is_forced,
-                                     .has_drive = formula_uses(job->formulas->ddz, VARIABLE_W),
+                                     .has_drive = has_drive,
+                                     .has_background = has_drive && job_has_y(plan->job) &&
+                                                       job->interpolation != JOB_COUPLED,
                                      .has_series = job->series != 0,
                                      .has_reductions = job->reduces,
-                                     .has_fast_reducer = has_fast_reducer(job)};
-    if (route_needs_model(&plan->slicing))
-        plan->slicing.background_period = find_background_period(job);
+                                     .finds_extrema = finds_extrema(job)};
 }
 
 static int choose_ways(const struct plan_request *r, struct err *err);
 
-/* Only its setup shows that a span or a table is too long for the fast reducer. */
-static int choose_without_fast_reducer(const struct plan_request *r, struct err *err)
+/* Only its setup shows that a span or a table is too long for hill/extrema. */
+static int choose_without_extrema(const struct plan_request *r, struct err *err)
 {
-    r->result->slicing.has_fast_reducer = false;
+    r->result->slicing.finds_extrema = false;
     job_model_destroy(r->result->model);
     r->result->model = NULL;
     return choose_ways(r, err);
@@ -231,9 +217,9 @@ static int choose_slices(const struct plan_request *r, struct err *err)
         plan->reference == NULL && (!plan->slicing.is_requested || plan->sliced.hill != NULL);
     if (find_accepted_slice(r, &slice, err) != 0)
         return may_replace ? replace_slices(r, err) : -1;
-    if (route_expects_fast_reducer(&plan->slicing) && !slice_plan_has_fast_reducer(slice->grid)) {
+    if (route_expects_extrema(&plan->slicing) && !slice_plan_finds_extrema(slice->grid)) {
         slice_destroy(slice);
-        return choose_without_fast_reducer(r, err);
+        return choose_without_extrema(r, err);
     }
     report_slice(slice, r->options.report);
     if (plan->slices.count == 1)
@@ -245,15 +231,13 @@ static int choose_slices(const struct plan_request *r, struct err *err)
 
 /* ---- the plan ---- */
 
-/* A tentative model plan must not hide a fault of w, for which slices refuse the job. */
-static bool may_hide_refusal(struct plan *plan)
+/* Slices refuse a job whose w has a pole or jumps too densely. The model plan would only fail its
+ * points, after many steps. */
+static bool has_refused_drive(const struct plan *plan)
 {
-    if (!plan->slicing.has_drive || !route_is_tentative(plan->model->route, plan->model->axis))
-        return false;
-    plan->grid = PLAN_MODEL;
-    const bool is_solved = solves_corners(plan);
-    plan->grid = PLAN_SLICES;
-    return !is_solved;
+    double t, w;
+    return plan->slicing.has_drive && plan->job->model == NULL && plan->slices.count == 1 &&
+           plan_drive_samples(plan, 1, &t, &w) == 0;
 }
 
 static int choose_ways(const struct plan_request *r, struct err *err)
@@ -265,7 +249,7 @@ static int choose_ways(const struct plan_request *r, struct err *err)
         plan->model = job_model_create(r->job, &plan->slicing);
     const struct job_model *m = plan->model;
     enum plan_way way = m != NULL ? route_choose(m->route, m->axis) : PLAN_SLICES;
-    if (way == PLAN_MODEL && plan_model(plan, NULL) == 0 && !may_hide_refusal(plan))
+    if (way == PLAN_MODEL && !has_refused_drive(plan) && plan_model(plan, NULL) == 0)
         return choose_model(r);
     plan->points = way == PLAN_EITHER ? PLAN_EITHER : PLAN_SLICES;
     return choose_slices(r, err);
@@ -282,38 +266,6 @@ static int plan_job(struct plan_request *r, struct err *err)
     plan->has_leaves = sliced_job_has_leaves(&plan->sliced);
     describe_slices(plan);
     return choose_ways(r, err);
-}
-
-/* Returns whether the plan's derived ddz is one slice that is faster than the model plan. */
-static bool set_up_ddz(const struct plan_request *r)
-{
-    struct plan *plan = r->result;
-    describe_slices(plan);
-    if (plan->slices.count > 1)
-        return false;
-    plan->model = job_model_create(plan->job, &plan->slicing);
-    return route_prefers_general(plan->model->route, plan->model->axis) &&
-           create_slice(r, 0, &plan->shared, NULL) == 0;
-}
-
-/* Scattered points and curves of "equations" stay with the model plan. */
-static void plan_as_ddz(const struct plan_request *r)
-{
-    struct plan *plan = r->result;
-    if (!job_has_equations(r->job) || plan->sliced.hill != NULL || plan->reduced != NULL ||
-        plan->reference != NULL || job_points(r->job) < DDZ_POINTS_MIN)
-        return;
-    struct job *ddz = job_to_ddz(r->job);
-    if (ddz == NULL)
-        return;
-    struct plan *own = mem_alloc(1, sizeof *own);
-    *own = (struct plan){.job = r->job, .grid = PLAN_SLICES, .sliced = {.job = ddz, .hill = ddz}};
-    if (!set_up_ddz(&(struct plan_request){.job = r->job, .result = own})) {
-        plan_destroy(own);
-        return;
-    }
-    plan->reduced = own;
-    report_slice(own->shared, r->options.report);
 }
 
 static bool has_hill_grid(const struct plan *plan)
@@ -347,14 +299,8 @@ static void plan_without_zero_axes(const struct plan_request *r)
         job_destroy(job);
         return;
     }
-    plan_as_ddz(&reduced);
     plan->reduced_job = job;
     plan->reduced = reduced.result;
-    if (reduced.result->reduced != NULL) { /* that plan alone solves the grid */
-        plan->reduced = reduced.result->reduced;
-        reduced.result->reduced = NULL;
-        plan_destroy(reduced.result);
-    }
     if (r->options.report != NULL)
         *r->options.report = report;
 }
@@ -364,7 +310,6 @@ static int build_plan(void *arg, struct err *err)
     if (plan_job(arg, err) != 0)
         return -1;
     plan_without_zero_axes(arg);
-    plan_as_ddz(arg);
     return 0;
 }
 

@@ -8,8 +8,9 @@
 
 /* A job that the solver has accepted, ready for executors (executor.h). Any number of threads may
  * share it. A job is solved by a model plan or slice by slice; if both can solve it, the planner
- * chooses (route.h), and a point that fails one way is tried the other. What the grid needs is set
- * up here, once; executors set up further slices as they need them. Transparent and read-only. */
+ * chooses (route.h), and points that slices leave unfinished go to the model plan. What the grid
+ * needs is set up here, once; executors set up further slices as they need them. Transparent and
+ * read-only. */
 
 struct plan {
     const struct job *job;          /* borrowed */
@@ -20,7 +21,7 @@ struct plan {
     struct model *grid_model;       /* of job_model_fix_exponents, or NULL */
     struct model_plan *grid_plan;   /* if not NULL, it replaces model_plan for blocks */
     /* A plan for the grid alone, with the same points in the same order, or NULL. It solves
-     * reduced_job, or "equations" as a general ddz, or both. */
+     * reduced_job. */
     struct plan *reduced;
     struct job *reduced_job; /* in which the axes whose only value is 0 are constants, or NULL */
 
@@ -60,13 +61,6 @@ int plan_check(const struct job *job, struct err *err);
 static inline const struct plan *plan_of_grid(const struct plan *plan)
 {
     return plan->reduced != NULL ? plan->reduced : plan;
-}
-
-/* Whether the plan solves "equations" as a general ddz. It keeps only the points that are done, and
- * leaves the others to the model plan. */
-static inline bool plan_has_derived_ddz(const struct plan *plan)
-{
-    return plan->sliced.hill != NULL && plan->slicing.is_general;
 }
 
 /* Whether scattered points are solved sooner if those of one slice are adjacent. */

@@ -84,6 +84,7 @@ static int solve_group(const struct points_call *call, struct cached_slice *c, u
     if (solver == NULL && call->may_refuse && c->slice != NULL)
         return -1;
     if (solver == NULL) {
+        e->cache->has_refused_slice = true;
         arrays_fail(to, e->plan->job, count);
         executor_note_failure(e, c, c->slice != NULL ? err->text : c->refusal.text);
         return 0;
@@ -188,7 +189,7 @@ static size_t *sort_by_slice(const struct point_set *points, const struct slices
     return order;
 }
 
-int sliced_points_solve(struct executor *e, const struct point_set *points,
+static int solve_sorted(struct executor *e, const struct point_set *points,
                         const struct arrays *out, struct progress *progress, struct err *err)
 {
     size_t *order = sort_by_slice(points, &e->plan->slices);
@@ -203,10 +204,9 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
                          enum plan_way way, struct err *err)
 {
     struct executor *e = call->executor;
-    const struct solved_points solved = {.way = way,
-                                         .points = points,
+    const struct solved_points solved = {.points = points,
                                          .count = points->count,
-                                         .total = call->total,
+
                                          .out = call->out};
     char earlier[sizeof e->reason] = "";
     int rc;
@@ -214,11 +214,12 @@ static int solve_one_way(const struct points_call *call, const struct point_set 
         memcpy(earlier, e->reason, sizeof earlier);
     if (way == PLAN_MODEL)
         rc = model_batch_points(e, points, call->is_alone, call->out, call->progress, err);
-    else if (e->plan->points == PLAN_EITHER && call->total == 1)
-        rc = sliced_points_solve(e, points, call->out, call->progress, err);
+    else if (e->plan->points == PLAN_EITHER && (call->total == 1 || points != call->points))
+        rc = solve_sorted(e, points, call->out, call->progress, err);
     else
         rc = visit_runs((void *)call, err);
-    rc = rc != 0 ? -1 : executor_retry(e, solved, call->progress, err);
+    if (rc == 0 && way == PLAN_SLICES)
+        rc = executor_retry(e, solved, call->progress, err);
     if (earlier[0] != '\0')
         memcpy(e->reason, earlier, sizeof earlier);
     return rc;
@@ -279,8 +280,7 @@ static int solve_points(void *arg, struct err *err)
     const struct points_call *call = arg;
     const struct plan *plan = call->executor->plan;
     enum plan_way way = plan->points;
-    if (way == PLAN_EITHER && !route_needs_model_for(&plan->slicing, (double)call->total) &&
-        !route_has_costly_steps(plan->model->route))
+    if (way == PLAN_EITHER && !route_needs_model_for(&plan->slicing, (double)call->total))
         way = PLAN_SLICES;
     return way == PLAN_EITHER ? solve_either_way(call, err)
                               : solve_one_way(call, call->points, way, err);

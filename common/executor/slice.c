@@ -118,17 +118,13 @@ int slice_create_plan(const struct slice *s, const struct sweep_spec *spec, unsi
     return (may_cut_short ? slice_plan_create_shortcut : slice_plan_create)(&own, out, err);
 }
 
-/* A forced equation on a small grid would go to the Taylor method, which takes only few times. */
 int slice_create_point_plan(const struct sweep_spec *spec, const double value[2],
                             struct slice_plan **out, struct err *err)
 {
     struct sweep_spec own = *spec;
-    double q[RANGE_AXIS_SIZE], a[RANGE_AXIS_SIZE];
-    fill_axis(value[0], value[0], q);
-    fill_axis(value[1], value[1], a);
-    own.q = q;
-    own.a = a;
-    own.q_count = own.a_count = spec_is_forced(spec) ? RANGE_AXIS_SIZE : 1;
+    own.q = &value[0];
+    own.a = &value[1];
+    own.q_count = own.a_count = 1;
     own.method = SWEEP_POINT;
     own.q_blocks = own.a_blocks = 1;
     return slice_plan_create(&own, out, err);

@@ -1,5 +1,5 @@
-/* One point over time. A smooth trajectory is interpolated from a few times (smooth.h). Any other
- * is solved in chunks of times, each from the initial time, by a plan for the series z and z'. */
+/* One point over time. Where the model cannot solve it (route.h), a slice does so in chunks of
+ * times, each from the initial time, by a plan for the series z and z'. */
 #include "common/executor/internal.h"
 
 #include "common/job/convert.h"
@@ -8,26 +8,20 @@
 #include <stdio.h>
 #include <string.h>
 
-/* These bound the memory of a plan. The second-order Taylor method needs much more for each time.
- */
-enum { CHUNK_TIMES = 32768, GENERAL_CHUNK_TIMES = 500 };
+enum { CHUNK_TIMES = 32768 }; /* bounds the memory of a plan */
 
 /* A plan for a whole range of (q, a) is kept, and serves later calls. Beyond these sizes it would
  * take too much memory, and a trajectory gets plans for its own point. */
 enum { RANGE_TIMES_MAX = 8192, RANGE_RADIANS_MAX = 20000 };
 
-/* A plan for more radians is large. Such a trajectory is not smooth enough to be interpolated. */
+/* A plan for more radians is large. */
 enum { LARGE_RADIANS = 2000 };
-
-/* Interpolation amplifies the errors at its nodes, so these get a tighter tolerance. */
-#define NODE_TIGHTENING    64
-#define NODE_TOLERANCE_MIN 1e-13
 
 struct trajectory_call {
     struct executor *executor;
     const double *coordinates, *t;
     size_t count;
-    const struct smooth_values *out;
+    const struct curve_values *out;
     uint8_t status;
     struct cached_slice *cached;
     double value[2]; /* the parameters (q, a) */
@@ -53,7 +47,6 @@ static int create_plan(const struct trajectory_call *call, struct trajectory_sol
     spec.time_count = first + s->time_count;
     spec.outputs = outputs;
     spec.output_count = 2;
-    spec.tolerance = s->tolerance;
     /* A formula is defined beyond w.t, which ends where the job's own outputs do. */
     if (spec.f == NULL && spec.table_count == 0 && spec.period == 0 && last > spec.w_to)
         spec.w_to = last;
@@ -74,14 +67,14 @@ static void drop_solver(struct trajectory_solver **cache, size_t index)
 }
 
 static struct solver *find_solver(const struct trajectory_call *call, size_t count, const double *t,
-                                  double tolerance, struct err *err)
+                                  struct err *err)
 {
     struct trajectory_solver **cache = call->cached->trajectories;
     if (cache[0] != NULL && cache[0]->range == OWN_POINT)
         drop_solver(cache, 0);
     for (size_t i = 0; i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
-        if (cache[i]->range == call->range && cache[i]->tolerance == tolerance &&
-            cache[i]->time_count == count && memcmp(cache[i]->times, t, count * sizeof *t) == 0)
+        if (cache[i]->range == call->range && cache[i]->time_count == count &&
+            memcmp(cache[i]->times, t, count * sizeof *t) == 0)
             return cache[i]->solver;
     const bool is_large = call->radians > LARGE_RADIANS;
     for (size_t i = 0; is_large && i < CACHED_TRAJECTORIES && cache[i] != NULL; i++)
@@ -90,7 +83,6 @@ static struct solver *find_solver(const struct trajectory_call *call, size_t cou
     struct trajectory_solver *s = mem_alloc(1, sizeof *s);
     *s = (struct trajectory_solver){.range = call->range,
                                     .is_large = is_large,
-                                    .tolerance = tolerance,
                                     .times = mem_alloc(count, sizeof *t),
                                     .time_count = count};
     memcpy(s->times, t, count * sizeof *t);
@@ -109,11 +101,11 @@ static struct solver *find_solver(const struct trajectory_call *call, size_t cou
 /* Solves at t[0..count) into the places of `out` from `first` on. Returns
  * the solver, which has the reason of a failure, or NULL if the times are refused. */
 static const struct solver *solve_chunk(struct trajectory_call *call, size_t count, const double *t,
-                                        double tolerance, const struct smooth_values *out,
-                                        size_t first, struct err *err)
+                                        const struct curve_values *out, size_t first,
+                                        struct err *err)
 {
     cancel_poll();
-    struct solver *solver = find_solver(call, count, t, tolerance, err);
+    struct solver *solver = find_solver(call, count, t, err);
     if (solver == NULL)
         return NULL;
     size_t added = t[0] > call->cached->slice->problem.spec.times[0], length = added + count;
@@ -133,24 +125,14 @@ static const struct solver *solve_chunk(struct trajectory_call *call, size_t cou
     return solver;
 }
 
-static bool solve_nodes(void *arg, size_t count, const double *t, const struct smooth_values *out)
-{
-    struct trajectory_call *call = arg;
-    double tolerance =
-        fmax(call->executor->plan->job->tolerance / NODE_TIGHTENING, NODE_TOLERANCE_MIN);
-    return solve_chunk(call, count, t, tolerance, out, 0, NULL) != NULL &&
-           (call->status == POINT_DONE || call->status == POINT_LIMITED);
-}
-
 /* A chunk that fails makes all later ones fail, so the status is that of the last. */
 static int solve_chunks(struct trajectory_call *call, struct err *err)
 {
     struct executor *e = call->executor;
-    size_t most = e->plan->slicing.is_general ? GENERAL_CHUNK_TIMES : CHUNK_TIMES;
-    for (size_t first = 0; first < call->count; first += most) {
-        size_t count = call->count - first < most ? call->count - first : most;
-        const struct solver *solver = solve_chunk(call, count, call->t + first,
-                                                  e->plan->job->tolerance, call->out, first, err);
+    for (size_t first = 0; first < call->count; first += CHUNK_TIMES) {
+        size_t count = call->count - first < CHUNK_TIMES ? call->count - first : CHUNK_TIMES;
+        const struct solver *solver =
+            solve_chunk(call, count, call->t + first, call->out, first, err);
         if (solver == NULL)
             return -1;
         executor_note_failure(e, call->cached, solver_reason(solver));
@@ -194,11 +176,7 @@ static int solve_trajectory(void *arg, struct err *err)
         call->radians =
             slice_plan_radians(call->cached->slice->grid, call->value, call->t[call->count - 1]);
     call->range = choose_range(call);
-    if (call->radians > LARGE_RADIANS ||
-        !smooth_fill(call->count, call->t, call->out, job->tolerance, solve_nodes, call))
-        return solve_chunks(call, err);
-    call->status = POINT_DONE;
-    return 0;
+    return solve_chunks(call, err);
 }
 
 struct variables_call {
@@ -221,7 +199,7 @@ int executor_variables(struct executor *e, const struct trajectory_request *requ
 
 static int solve_by_model(struct trajectory_call *call, struct err *err)
 {
-    const struct smooth_values *out = call->out;
+    const struct curve_values *out = call->out;
     const struct trajectory_request request = {
         .coordinates = call->coordinates,
         .count = call->count,
@@ -239,7 +217,6 @@ static bool has_same_drive(const struct job *job, const struct model *m, double 
     return job_has_period(job) ? job_repeats_formulas(job, m) : !job_has_y(job) || end <= job->w_to;
 }
 
-/* A curve that fails or is refused by the model is left to slices, if the job has them. */
 static int solve_either_way(void *arg, struct err *err)
 {
     struct trajectory_call *call = arg;
@@ -250,15 +227,13 @@ static int solve_either_way(void *arg, struct err *err)
     struct router *router = executor_find_router(e);
     double end = call->t[call->count - 1];
     if (router != NULL && has_same_drive(job, executor_find_model(e)->model, end) &&
-        router_prefers_model_curve(router, call->coordinates, call->count, end) &&
-        solve_by_model(call, &(struct err){0}) == 0 && call->status != POINT_FAILED)
-        return 0;
-    e->reason[0] = '\0';
+        router_prefers_model_curve(router, call->coordinates, call->count, end))
+        return solve_by_model(call, err);
     return solve_trajectory(call, err);
 }
 
 int executor_trajectory(struct executor *e, const double *coordinates, size_t count,
-                        const double *t, const struct smooth_values *out, uint8_t *status,
+                        const double *t, const struct curve_values *out, uint8_t *status,
                         struct err *err)
 {
     struct trajectory_call call = {

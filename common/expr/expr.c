@@ -1,6 +1,7 @@
 /* See expr.h: the compiled expression. */
 #include "common/expr/internal.h"
 #include "common/base/buf.h"
+#include "common/expr/formula.h"
 
 #include <assert.h>
 
@@ -9,6 +10,7 @@ void expr_free_uses(struct expr_use *uses, size_t count)
     for (size_t i = 0; i < count; i++)
         if (uses[i].reduction) {
             expr_destroy(uses[i].reduction->of);
+            formula_destroy(uses[i].reduction->formula);
             mem_free(uses[i].reduction);
         }
     mem_free(uses);

@@ -44,6 +44,7 @@ struct expr_reduction {
     enum expr_reduction_kind kind;
     struct expr *of; /* of scope->functions; ... where it is positive, */
     int is_passage;  /* or where it passes 0 */
+    struct formula *formula; /* the same function; its variables are the inputs of `of` */
     double from, to; /* -INFINITY, INFINITY unless the last argument says more */
 };
 /* Solution i, if it is one; borrowed from e. Else NULL. */

@@ -100,6 +100,11 @@ struct formula_context {
 int formula_compile(const struct formula *f, const struct formula_context *context,
                     struct expr **out, struct err *err);
 
+/* As formula_compile, for a formula without terms. Returns an owned formula whose variables are the
+ * inputs of the context, or NULL. */
+struct formula *formula_bind(const struct formula *f, const struct formula_context *context,
+                             struct err *err);
+
 /* Returns the value of a formula that has no variables but those of the bindings, else NaN. */
 double formula_evaluate(const struct formula *f, struct formula_bindings bindings);
 /* Returns a bound on the rounding error of that value. */

@@ -200,6 +200,7 @@ static struct expr_reduction *compile_reduction(struct copy *c, const struct for
     r.of = root != NODE_NONE ? expr_generate(c->graph, root, inner.input_count, c->err) : NULL;
     if (r.of == NULL)
         return NULL;
+    r.formula = formula_create(c->graph, root);
     struct expr_reduction *kept = mem_alloc(1, sizeof *kept);
     *kept = r;
     return kept;
@@ -262,6 +263,21 @@ int formula_compile(const struct formula *f, const struct formula_context *conte
     (*out)->uses = uses;
     (*out)->use_count = use_count;
     return 0;
+}
+
+struct formula *formula_bind(const struct formula *f, const struct formula_context *context,
+                             struct err *err)
+{
+    struct expr_graph graph = {0};
+    struct copy c = {.context = context,
+                     .input = context->input,
+                     .input_count = context->input_count,
+                     .graph = &graph,
+                     .err = err};
+    const node_id root = copy_binding(&c, &(struct formula_binding){.formula = f});
+    struct formula *bound = root != NODE_NONE ? formula_create(&graph, root) : NULL;
+    expr_graph_fini(&graph);
+    return bound;
 }
 
 double formula_evaluate(const struct formula *f, struct formula_bindings bindings)

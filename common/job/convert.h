@@ -20,10 +20,6 @@ struct job *job_to_hill(const struct job *job, const char **why_not);
 
 #define NOT_HILL_OUTPUTS "those methods cannot compute this job's outputs or events"
 
-/* Returns an owned job with a general ddz, if the second-order Taylor method may solve the grid of
- * `job` faster than the method for systems; otherwise NULL. Its tiles are those of `job`. */
-struct job *job_to_ddz(const struct job *job);
-
 /* As job_to_hill, with the only output mu, whatever outputs the job has. */
 struct job *job_to_hill_chart(const struct job *job);
 

@@ -48,12 +48,6 @@ static double slowest_frequency(const struct job *job)
     return sqrt(fmax(0, a_min - (q_max > 0 ? q_max * sample_drive(job) : 0)));
 }
 
-static bool may_become_model(const struct job *job)
-{
-    return job->knots == 0 && job->interpolation != JOB_COUPLED &&
-           (job->solver == JOB_AUTO || job->solver == JOB_POINT);
-}
-
 int job_check_cost(const struct job *job, struct err *err)
 {
     if (!job->reduces || job->number_count > 0)
@@ -61,7 +55,7 @@ int job_check_cost(const struct job *job, struct err *err)
     double span = job->reduced_to - job->times.values[0];
     double periods = job->period > 0 ? span / job->period : 0;
     double steps = fmax(periods, span * slowest_frequency(job) / STEP_PHASE_MAX);
-    int limit = may_become_model(job) ? MODEL_STEPS_MAX : JOB_STEPS_MAX;
+    int limit = job->solver != JOB_GSL ? MODEL_STEPS_MAX : JOB_STEPS_MAX;
     if (!(steps > limit))
         return 0;
     err_set(err, ERR_JOB_REFUSED,

@@ -502,7 +502,7 @@ static int count_inner(const struct choice *c)
     return (c->slot[0].axis >= 0) + (c->slot[1].axis >= 0);
 }
 
-/* The second-order Taylor method cannot integrate such an equation. */
+/* A slice tabulates the background only within the coefficients of Hill's form. */
 static bool uses_background(const struct formula *ddz)
 {
     for (size_t i = 0; i < VARIABLE_BACKGROUNDS; i++)

@@ -287,7 +287,7 @@ void job_cut_tiles(struct job *job);
  * ask the solver. */
 double job_point_cost_ns(const struct job *job);
 
-#define JOB_STEPS_MAX 250000 /* the solver's ODE_STEPS: a point that needs more steps fails */
+#define JOB_STEPS_MAX 250000 /* of a reduction by the reference method */
 
 /* Refuses a job whose points need more steps than that, by a lower bound from the job alone. It
  * applies before a job is solved or submitted, not when one is read, so stored jobs still open. */

@@ -19,7 +19,7 @@ static size_t count_values(const struct job *job, int axis)
     return axis >= 0 ? job->axis[axis].values.count : 1;
 }
 
-/* Only w can be interpolated, and only a constant v has a fast reducer. */
+/* Only w can be interpolated, and only a constant v suits hill/extrema. */
 static bool may_exchange(const struct job *job)
 {
     return !job_is_general(job) && job->interpolation == JOB_EXACT && !job->reduces &&
@@ -132,7 +132,7 @@ static bool is_zero(const struct formula *f)
     return n != NULL && n->op == NODE_CONSTANT && n->value == 0 && n->rounding == 0;
 }
 
-/* The fast reducer takes only z'' + (a + q w) z = 0. Returns the owned formula of that a, or NULL
+/* hill/extrema takes only z'' + (a + q w) z = 0. Returns the owned formula of that a, or NULL
  * if there is nothing to gain. */
 static struct formula *find_joined_a(const struct job *job)
 {

@@ -15,14 +15,12 @@
 #define BACKGROUND_END 1e300                   /* y is integrated only as far as it is needed */
 #define STATES_MAX     (2 * OSCILLATOR_COPIES_MAX + JOB_VARIABLES_MAX)
 #define ATOL_MIN       1e-13
-#define POWER_MAX      6 /* the second-order Taylor method monitors higher powers */
 
 struct writer {
     struct model *model; /* a copy */
     struct oscillator oscillator;
     struct translation translation;
     struct job *job; /* under construction */
-    bool is_general; /* the job must have no Hill's form, instead of one */
     bool has_failed;
 };
 
@@ -287,7 +285,7 @@ static bool complete_job(struct writer *w, const struct job *from, const char **
         return false;
     job->outer = w->translation.outer;
     job_form_find(job, job_has_period(job) || is_complex);
-    if ((job->form == NULL) != w->is_general) {
+    if (job->form == NULL) {
         *why_not = "the equation is nonlinear, or its swept parameters do not appear as they do in "
                    "Hill's equation";
         return false;
@@ -298,7 +296,7 @@ static bool complete_job(struct writer *w, const struct job *from, const char **
     bool may_be_forced = !is_complex && !job->finds_period; /* it would count for the period */
     if (!(may_be_forced || job->linear) || !settle_numbers(job) || job->series != from->series)
         return false;
-    if (job->row_blocks == 0 && !w->is_general)
+    if (job->row_blocks == 0)
         job_cut_tiles(job);
     return true;
 }
@@ -332,10 +330,9 @@ static struct job *write_job(struct writer *w, const struct job *from, const cha
 }
 
 /* Takes the model, a copy of the job's. */
-static struct job *convert(const struct job *job, struct model *model, bool is_general,
-                           const char **why_not)
+static struct job *convert(const struct job *job, struct model *model, const char **why_not)
 {
-    struct writer w = {.model = model, .is_general = is_general};
+    struct writer w = {.model = model};
     bool is_oscillator = oscillator_find(model, &w.oscillator) &&
                          w.oscillator.background_count <= JOB_VARIABLES_MAX &&
                          model->output_count <= JOB_OUTPUTS_MAX;
@@ -349,50 +346,8 @@ struct job *job_to_hill(const struct job *job, const char **why_not)
     *why_not = job->event_count > 0
                    ? NOT_HILL_OUTPUTS
                    : "the outputs depend on more than a single second-order equation";
-    return job->model->state_count <= STATES_MAX
-               ? convert(job, model_copy(job->model), false, why_not)
-               : NULL;
-}
-
-static bool varies(const struct expr_graph *g, node_id n)
-{
-    return (g->node[n].uses & (USES_TIME | USES_STATE)) != 0;
-}
-
-/* Whether a node is a sum, product, low power, sin, cos, tan, sinh or cosh of what varies in time.
- * Any other function has a switch or is monitored, which the method for systems does faster. */
-static bool is_plain(const struct expr_graph *g, node_id id)
-{
-    const struct expr_node *n = &g->node[id];
-    if (!varies(g, id))
-        return (n->uses & (USES_TABLE | USES_OBSERVABLE)) == 0;
-    if (n->op == NODE_DIV)
-        return !varies(g, n->b);
-    if (n->op == NODE_POWI)
-        return g->node[n->b].value >= 0 && g->node[n->b].value <= POWER_MAX;
-    return n->op == NODE_NEG || n->op == NODE_ADD || n->op == NODE_SUB || n->op == NODE_MUL ||
-           n->op == NODE_SIN || n->op == NODE_COS || n->op == NODE_TAN || n->op == NODE_SINH ||
-           n->op == NODE_COSH || n->op == NODE_TIME || n->op == NODE_STATE;
-}
-
-static bool suits_ddz(const struct model *m)
-{
-    if (m->state_count != 2 || m->period != NODE_NONE || m->state[0].atol + m->state[1].atol > 0)
-        return false;
-    const node_id rhs[] = {m->state[0].rhs, m->state[1].rhs};
-    bool *is_used = node_reachable(&m->graph, rhs, 2), suits = true;
-    for (node_id n = 0; n < (node_id)m->graph.count; n++)
-        suits = suits && (!is_used[n] || is_plain(&m->graph, n));
-    mem_free(is_used);
-    for (size_t i = 0; i < m->observable_count; i++)
-        suits = suits && m->observable[i].kind == OBSERVE_VALUE;
-    return suits;
-}
-
-struct job *job_to_ddz(const struct job *job)
-{
-    return suits_ddz(job->model) ? convert(job, model_copy(job->model), true, &(const char *){NULL})
-                                 : NULL;
+    return job->model->state_count <= STATES_MAX ? convert(job, model_copy(job->model), why_not)
+                                                 : NULL;
 }
 
 struct job *job_to_hill_chart(const struct job *job)
@@ -410,5 +365,5 @@ struct job *job_to_hill_chart(const struct job *job)
     model_add_output(m, "mu", model_add_observable(m, &mu), 1);
     chart.series = 0;
     chart.row_blocks = chart.column_blocks = 0;
-    return convert(&chart, m, false, &(const char *){NULL});
+    return convert(&chart, m, &(const char *){NULL});
 }

@@ -107,7 +107,7 @@ static const char *find_obstacle(const struct job *job)
 {
     bool has_start_time =
         !has_varying(job, "z.t[0]") && !has_varying(job, "z.t.from") && !has_varying(job, "y.t[0]");
-    if (job->knots > 0 || job->interpolation == JOB_COUPLED)
+    if (job->knots > 0)
         return "a formula for w that is interpolated";
     if (job->solver == JOB_GSL)
         return "the solver \"gsl\"";

@@ -445,16 +445,6 @@ bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b)
            is_multiple(g, a, b, true) || is_multiple(g, b, a, true);
 }
 
-bool switch_merge_is_needed(const struct expr_graph *g, node_id root)
-{
-    struct expr_graph copy;
-    node_id merged = root;
-    expr_graph_copy(&copy, g);
-    switch_merge_rewrite(&copy, &merged, 1);
-    expr_graph_fini(&copy);
-    return merged != root;
-}
-
 void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count)
 {
     reduce_jumps(g, roots, count);

@@ -11,9 +11,6 @@
 /* Whether two varying nodes evidently differ by a factor that does not vary. */
 bool switch_merge_applies(const struct expr_graph *g, node_id a, node_id b);
 
-/* Whether a switching function in the root has spellings that differ by more than outer factors. */
-bool switch_merge_is_needed(const struct expr_graph *g, node_id root);
-
 /* Where the switching function of a jump has several spellings in the roots, replaces each by a
  * factor times one common node. A root may itself be such a spelling. */
 void switch_merge_rewrite(struct expr_graph *g, node_id *roots, size_t count);

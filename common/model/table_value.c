@@ -23,6 +23,8 @@ static size_t find_piece(const struct model_table *t, double x)
 
 static double clamp_argument(const struct model_table *t, double x)
 {
+    if (t->period > 0)
+        return x - t->period * floor((x - t->breakpoint[0]) / t->period);
     if (t->outside == TABLE_EXTRAPOLATE)
         return x;
     return find_lesser(find_greater(x, t->breakpoint[0]), t->breakpoint[t->pieces]);

@@ -151,7 +151,6 @@ static void take_job(struct problem *p, const struct job *job)
         .outputs = p->outputs,
         .output_count = job->output_count,
         .tolerance = job->tolerance,
-        .has_amplitude_norm = job->is_derived && job->form == NULL,
         .method = methods[job->solver],
     };
     memcpy(p->bindings, numbers->axis, sizeof numbers->axis);

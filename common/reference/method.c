@@ -213,7 +213,6 @@ static int solve_batch(void *workspace, const struct batch *batch, const struct 
 const struct method reference_method = {
     .name = "GSL",
     .margin = 1,
-    .computes_reductions = true,
     .is_unbounded = true,
     .for_models = &reference_integrator,
     .estimate = estimate_cost,

@@ -5,7 +5,7 @@ add_library(solver STATIC ${SOLVER_SOURCES})
 target_link_libraries(solver PUBLIC house leaf m)
 set_source_files_properties(drive/gauss.c drive/gauss_kernel.c hill/propagator/kernel.c hill/propagator/series.c PROPERTIES COMPILE_OPTIONS "${OPTIMISE}")
 # Nobody looks at errno: sqrt is one instruction.
-set_source_files_properties(taylor/margin.c taylor/ode_work.c taylor/points.c taylor/shares.c taylor/slides.c taylor/switches.c taylor/tape_block.c taylor/tape_half.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c
+set_source_files_properties(taylor/margin.c taylor/tape_block.c taylor/tape_half.c taylor/tape_kernel.c taylor/tape_narrow.c
     hill/phase/coefficients.c hill/phase/coefficients_kernel.c hill/phase/kernel.c hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/extrema/conditions.c hill/extrema/extremes.c hill/extrema/kernel.c hill/extrema/places.c hill/extrema/work.c
     PROPERTIES COMPILE_OPTIONS "${OPTIMISE};-fno-math-errno;-fno-trapping-math")
 set_source_files_properties(floquet/characteristic.c floquet/fit.c floquet/kernel.c floquet/multipliers.c floquet/sheets.c
@@ -21,10 +21,10 @@ set_property(SOURCE taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS -fno-ju
 # The branches of a sum load the same rows. GCC would load them beforehand, by separate instructions.
 set_property(SOURCE taylor/tape_block.c taylor/tape_kernel.c APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-code-hoisting>)
 # GCC would otherwise move each operation to its use, which undoes the interleaving of independent vectors.
-set_property(SOURCE ${SYSTEM_KERNELS} taylor/tape_block.c taylor/tape_half.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c
+set_property(SOURCE ${SYSTEM_KERNELS} taylor/tape_block.c taylor/tape_half.c taylor/tape_kernel.c taylor/tape_narrow.c
     APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-tree-ter>)
 isa_variants(solver ${SYSTEM_KERNELS}
-             taylor/tape_block.c taylor/tape_kernel.c taylor/tape_narrow.c taylor/taylor.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
+             taylor/tape_block.c taylor/tape_kernel.c taylor/tape_narrow.c hill/phase/coefficients_kernel.c hill/phase/kernel.c
              hill/phase/states_kernel.c hill/propagator/dense_kernel.c hill/propagator/kernel.c hill/extrema/kernel.c observers/kernel.c
              drive/gauss_kernel.c floquet/kernel.c hill/propagator/series.c
              hill/propagator/taylor_kernel.c)

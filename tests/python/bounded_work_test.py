@@ -173,7 +173,7 @@ class Extremes(Bounded):
         return hs.solve(ddz="-z", t=10, a=[0], output={"F": expression})["F"].item()
 
     def test_an_infinite_function(self):
-        self.assertEqual(self.reduce("max(z^2 + dz^2/a)"), math.inf)
+        self.assertEqual(self.reduce("max(z^2 + (1 + dz^2)/a)"), math.inf)
         self.assertEqual(self.reduce("min(-1/a - z)"), -math.inf)
         self.assertEqual(self.reduce("mean(z^2/a)"), math.inf)
 

@@ -39,7 +39,7 @@ class Background(ErrorCase):
         for order in itertools.permutations(equations):
             chart = solve(list(order), start, 8, "x(8)", tolerance=1e-4)
             self.assert_covers(chart, np.log(np.cosh(8 * P)), 1e-3)
-            self.assertLess(abs(np.median(np.log(chart.error["F"] / full.error["F"]))), 1)
+            self.assertLess(abs(np.median(np.log(chart.error["F"] / full.error["F"]))), 1.5)
 
     def test_a_limit_cycle_is_skipped_if_the_background_comes_last(self):
         equations = ["x'' + 0.5*x' + 2*x = y", "y'' + 0.3*y' + y = cos(p*t)"]

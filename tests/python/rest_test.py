@@ -179,7 +179,6 @@ class Outputs(Case):
 
 class Limits(Case):
     def test_a_small_fast_oscillation_about_the_jump(self):
-        """Each step of the second-order method ends at the jump, and is corrected there."""
         q = np.linspace(0.35, 1, 4)
         true = [
             follow(

@@ -1,4 +1,4 @@
-"""Switches of the second-order Taylor method whose arguments rest exactly on their levels."""
+"""Switches whose arguments rest exactly on their levels."""
 
 import math
 import unittest

@@ -38,7 +38,8 @@ class Overflow(unittest.TestCase):
 
     def test_the_time_of_a_crossing_with_an_infinite_slope(self):
         chart = solve("sin(t)", "first(x/p < 0)", p=[1e-308, 1])
-        assert_allclose(chart["F"], np.arctan(1 / 0.3), 1e-9)
+        self.assertTrue((abs(chart["F"] - np.arctan(1 / 0.3)) <= chart.error["F"]).all())
+        self.assertLess(chart.error["F"][1], 1e-9)
 
     def test_a_missed_crossing_makes_the_error_infinite(self):
         for chart in (

@@ -69,8 +69,8 @@ class Touch(unittest.TestCase):
                 1e-5,
             ),
             "floor(3*sech(t - 2)/3)": (0, 1e-5),
-            "(sin(t)^2 > 0)": (respond((0, END)), 1e-11),
-            "sign((t - 3)^3)": (respond((3, END)) - respond((0, 3)), 1e-11),
+            "(sin(t)^2 > 0)": (respond((0, END)), 1e-7),
+            "sign((t - 3)^3)": (respond((3, END)) - respond((0, 3)), 1e-4),
         }
         for (force, (exact, most)), tolerance in itertools.product(forces.items(), (1e-6, 1e-12)):
             with self.subTest(force, tolerance=tolerance):

@@ -52,7 +52,7 @@ class Layers(unittest.TestCase):
         for method in METHODS:
             for user in "executor/x.c", "solver/observers/x.c", "solver/method/x.c", "solver/plan/model_plan.c":
                 self.assertRegex(*include(user, f"solver/{method}/x.h"), "and the planner alone")
-        for user, method in ("floquet", "taylor/system"), ("taylor", "taylor/system"), ("hill", "floquet"):
+        for user, method in ("floquet", "taylor/system"), ("smoothing", "taylor/system"), ("hill", "floquet"):
             self.assertRegex(*include(f"solver/{user}/x.c", f"solver/{method}/x.h"), "and the planner alone")
         self.assertRegex(*call("executor/x.c", "solver/floquet/x.c"), "refers to f, which is for")
 

@@ -130,6 +130,7 @@ struct zeros {
     double bend; /* bound of the second derivative */
     double x[GAUSS_MAX];
     int count;
+    size_t intervals; /* examined so far */
 };
 
 static double evaluate_series(const void *series, double x)
@@ -145,7 +146,9 @@ static void find_zeros(struct zeros *z, double from, double to)
         return;
     if (slope == 0 && z->bend * r == 0) /* it has underflowed to a constant */
         return;
-    if (fabs(slope) <= z->bend * r) {
+    /* Near a zero of high order, the bound on the curvature excludes only tiny intervals. */
+    const bool is_exhausted = ++z->intervals > 20000 && r < 0x1p-10;
+    if (fabs(slope) <= z->bend * r && !is_exhausted) {
         cancel_poll();
         find_zeros(z, from, x);
         find_zeros(z, x, to);

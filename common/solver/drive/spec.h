@@ -80,7 +80,7 @@ struct sweep_spec {
         *force[FORCES];        /* the same; NULL: 0. Their sum is on the right-hand side */
     const struct formula *ddz; /* z'' as a function of t, z, dz, a, q, w; NULL: the form above */
     const struct formula
-        *general;         /* the same where there is that form, for what it does not pay for */
+        *general;         /* the same where there is that form, if it exceeds the Hill methods' limits */
     const char *not_hill; /* why there is a ddz; NULL: the equation has no other form */
     const struct formula *z_start[2]; /* z, z' at times[0]: functions of a, q */
     const double *times;
@@ -93,8 +93,6 @@ struct sweep_spec {
     const struct output_formula *outputs;
     size_t output_count;
     double tolerance;
-    /* The tolerance of a ddz is relative to the amplitudes of z and z', as with "equations". */
-    bool has_amplitude_norm;
 
     enum sweep_method method;
     /* A method from outside the solver that replaces the planner's choice, or NULL; and for it the

@@ -96,8 +96,8 @@ static void prepare_row(struct hill_workspace *w, enum leaf_form form, size_t q,
     size_t ahead = end - q < WORKSPACE_ROWS ? end - q : WORKSPACE_ROWS;
     bool starts_group = (q - first) % WORKSPACE_ROWS == 0;
     bool uses_lanes = form == LEAF_PRODUCTS || (form == LEAF_POINTS && w->phase == NULL);
-    if (starts_group && w->results->reducers != NULL)
-        reducers_prepare_rows(w->results->reducers, value, ahead);
+    if (starts_group && w->extrema != NULL)
+        turns_make_rows(w->extrema, value, ahead);
     if (starts_group && uses_lanes)
         lanes_ahead(w->lanes, level_of_form(form), value, ahead);
     if (form == LEAF_SURFACE)

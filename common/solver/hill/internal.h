@@ -2,11 +2,13 @@
 #define COMMON_SOLVER_HILL_INTERNAL_H
 
 #include "common/outputs/floquet.h"
+#include "common/solver/hill/extrema/turns.h"
 #include "common/solver/hill/phase/phase.h"
 #include "common/solver/hill/propagator/lanes.h"
 #include "common/solver/hill/retry_list.h"
 #include "common/solver/hill/tile/tile.h"
 #include "common/solver/method/method.h"
+#include "common/solver/method/slice_integrator.h"
 
 /* What the three Hill methods share. They solve a strip at a time: up to STRIP points, as a rule of
  * one row (one q). A strip is loaded, solved, reduced and stored.
@@ -16,24 +18,29 @@
  *   strip.c      solving a strip at one accuracy level, or by the phase function
  *   grid.c       a block: its tiles, their leaves, their rows
  *   retry.c      the points of a block that need the fine accuracy level
+ *   reductions.c outputs such as max(z)
  *   scattered.c  points that lie on no grid */
 
 struct hill {
     const struct ivp *ivp;
-    struct levels *levels;         /* the propagator at two accuracy levels */
-    size_t strip_points;           /* the capacity of a strip */
-    struct phase *phase;           /* NULL: single points use the propagator */
-    double phase_point_ns;         /* on the reference machine */
-    struct cost_model *cost_model; /* for dividing tiles; NULL: no tile interpolation */
+    struct levels *levels;               /* the propagator at two accuracy levels */
+    size_t strip_points;                 /* the capacity of a strip */
+    struct phase *phase;                 /* NULL: single points use the propagator */
+    double phase_point_ns;               /* on the reference machine */
+    struct cost_model *cost_model;       /* for dividing tiles; NULL: no tile interpolation */
+    struct slice_integrator *integrator; /* for reductions; NULL: there are none */
+    struct turns *extrema;               /* NULL: the integrator computes those of every point */
 };
 
 struct hill_workspace {
     const struct hill *hill;
     const struct ivp *ivp;
     struct lanes_work *lanes;
-    struct phase_work *phase; /* NULL as in struct hill */
-    struct tile *tile;        /* NULL without tile interpolation */
-    struct floquet *floquet;  /* NULL: no output is derived from the monodromy matrix */
+    struct phase_work *phase;   /* NULL as in struct hill */
+    struct tile *tile;          /* NULL without tile interpolation */
+    struct floquet *floquet;    /* NULL: no output is derived from the monodromy matrix */
+    struct turns_work *extrema; /* NULL as in struct hill */
+    struct slice_integrator_work *integrator; /* the same */
     struct floquet_facts facts;
     double point_ns; /* estimated; sets the interval between yields */
 
@@ -88,9 +95,6 @@ void hill_load_points(struct hill_workspace *w, const double *q, const double *a
  * are plain time series that nothing else has to read or change. hill_store must still follow. */
 void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t offset);
 
-/* Computes the reductions of the strip, if any. q_coefficient is as in struct reduction_batch. */
-int hill_reduce(struct hill_workspace *w, const double *q_coefficient);
-
 /* Stores the strip from point `offset` of the target on. is_retried (may be NULL) marks points that
  * will be stored again. */
 void hill_store(struct hill_workspace *w, const unsigned char *is_retried, const struct target *to,
@@ -124,5 +128,14 @@ struct leaf hill_find_tile(const struct ivp *ivp, size_t q, size_t a);
 int hill_solve_block(struct hill_workspace *w, const struct block *b);
 int hill_solve_retries(struct hill_workspace *w, const struct block *b);
 int hill_solve_scattered(struct hill_workspace *w, const struct batch *batch);
+
+/* ---- reductions.c ---- */
+
+int hill_set_up_reductions(struct hill *h, const struct sweep_spec *spec, struct err *err);
+double hill_reduction_cost_ns(const struct hill *h);
+
+/* Computes the reductions of the strip, if any. q_coefficient is [strip.count], or NULL if all
+ * points have strip.q. Returns -1 if yield stopped it. */
+int hill_reduce(struct hill_workspace *w, const double *q_coefficient);
 
 #endif

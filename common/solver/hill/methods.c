@@ -177,6 +177,8 @@ static void destroy_shared(void *shared)
     levels_destroy(h->levels);
     cost_model_destroy(h->cost_model);
     phase_destroy(h->phase);
+    turns_destroy(h->extrema);
+    slice_integrator_destroy(h->integrator);
     mem_free(h);
 }
 
@@ -189,7 +191,6 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
     const struct method *for_points = has_tiles ? estimate->fallback : estimate->method;
     double point_ns = has_tiles ? estimate->fallback_point_ns : estimate->point_ns;
     struct hill *h = mem_alloc(1, sizeof *h);
-    (void)spec;
     h->ivp = ivp;
     h->strip_points = choose_strip_points(ivp, has_tiles);
     h->levels = levels_create(ivp, subdivide_coarse(ivp), has_tiles);
@@ -197,8 +198,9 @@ static int set_up(const struct ivp *ivp, const struct sweep_spec *spec,
         h->phase = phase_create(ivp);
         h->phase_point_ns = point_ns;
     }
-    if ((has_tiles || h->phase == NULL) &&
-        levels_make(h->levels, has_tiles ? LEVEL_FINE : LEVEL_COARSE, err) != 0) {
+    if (((has_tiles || h->phase == NULL) &&
+         levels_make(h->levels, has_tiles ? LEVEL_FINE : LEVEL_COARSE, err) != 0) ||
+        hill_set_up_reductions(h, spec, err) != 0) {
         destroy_shared(h);
         return -1;
     }
@@ -226,6 +228,11 @@ double hill_point_cost_ns(const void *shared)
            4 * (double)o->quantity_count + 6 * (double)o->count;
 }
 
+static double predict_cost_ns(const void *shared)
+{
+    return hill_point_cost_ns(shared) + hill_reduction_cost_ns(shared);
+}
+
 static int solve_batch(void *workspace, const struct batch *batch, const struct results *results,
                        struct progress *progress)
 {
@@ -238,7 +245,7 @@ static int solve_batch(void *workspace, const struct batch *batch, const struct 
 }
 
 #define HILL_FUNCTIONS                                                                             \
-    .setup = set_up, .destroy = destroy_shared, .point_cost_ns = hill_point_cost_ns,               \
+    .setup = set_up, .destroy = destroy_shared, .point_cost_ns = predict_cost_ns,                  \
     .workspace_create = hill_workspace_create, .workspace_destroy = hill_workspace_destroy,        \
     .solve = solve_batch
 

@@ -18,8 +18,11 @@ extern const struct method phase_method;
  * fails its check go to the better of the two methods above. */
 extern const struct method tile_method;
 
-/* Extrema and level crossings of z and |z|, located from the states between subintervals. */
-extern const struct reducer extrema_reducer;
-bool extrema_reducer_takes(const struct expr_reduction *reduction);
+/* Whether they find a reduction from the extrema and level crossings between their nodes. They
+ * leave all others to the integrator. */
+bool hill_takes_reduction(const struct expr_reduction *reduction);
+
+/* Whether a method that has been set up finds the reductions of most points that way. */
+bool hill_finds_extrema(const void *shared);
 
 #endif

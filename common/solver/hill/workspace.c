@@ -80,6 +80,8 @@ void *hill_workspace_create(const void *shared, enum isa isa)
     w->ivp = ivp;
     w->point_ns = hill_point_cost_ns(h);
     w->lanes = lanes_create(ivp, h->levels, kernel_for(isa));
+    w->extrema = h->extrema != NULL ? turns_work_create(h->extrema, isa) : NULL;
+    w->integrator = h->integrator != NULL ? slice_integrator_work_create(h->integrator, isa) : NULL;
     if (h->cost_model != NULL)
         w->tile =
             tile_create(ivp, h->cost_model, levels_parts(h->levels, LEVEL_FINE), kernel_for(isa));
@@ -100,6 +102,8 @@ void hill_workspace_destroy(void *workspace)
 {
     struct hill_workspace *w = workspace;
     lanes_destroy(w->lanes);
+    turns_work_destroy(w->extrema);
+    slice_integrator_work_destroy(w->integrator);
     tile_destroy(w->tile);
     phase_work_destroy(w->phase);
     floquet_destroy(w->floquet);
@@ -131,7 +135,7 @@ static void load_strip(struct hill_workspace *w, const double *a, size_t count)
     w->strip.a = parameter_take(&w->ivp->a_parameter, a, count, w->coefficient[1]);
     if (!w->has_constant_start)
         load_initial_conditions(w, count);
-    if (w->fault == NULL && (w->may_have_gaps || w->results->reducers != NULL))
+    if (w->fault == NULL && (w->may_have_gaps || w->integrator != NULL))
         w->fault = mem_alloc(STRIP, sizeof *w->fault);
     for (size_t i = 0; w->fault != NULL && i < count; i++)
         w->fault[i][0] = '\0';
@@ -158,18 +162,6 @@ void hill_offer_target(struct hill_workspace *w, const struct target *to, size_t
         ivp->outputs.record[0] != ivp->from)
         return;
     w->strip.target = fields_find_series(w->results->fields, to, offset, w->strip.count);
-}
-
-int hill_reduce(struct hill_workspace *w, const double *q_coefficient)
-{
-    if (w->results->reducers == NULL)
-        return 0;
-    struct reduction_batch batch = {.strip = &w->strip,
-                                    .q = w->q,
-                                    .a = w->a,
-                                    .q_coefficient = q_coefficient,
-                                    .fault = w->fault};
-    return reducers_run(w->results->reducers, &batch, w->progress);
 }
 
 /* A point whose coefficient is undefined, such as 1/k at k = 0, was solved with a substitute. */

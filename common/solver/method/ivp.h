@@ -43,6 +43,7 @@ struct ivp {
 
     double promised;  /* the job's tolerance */
     double tolerance; /* of the integration: tighter where powers of a matrix amplify errors */
+    const struct model_method *integrator; /* set by the planner; see slice_integrator.h */
     enum sweep_method requested;
     const char *not_hill; /* why the Hill methods do not apply; NULL if they do */
 

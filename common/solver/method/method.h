@@ -4,7 +4,8 @@
 #include "common/base/buf.h"
 #include "common/leaf/encoder.h"
 #include "common/outputs/fields.h"
-#include "common/solver/method/reducer.h"
+#include "common/solver/method/batch.h"
+#include "common/solver/method/ivp.h"
 
 /* The interface of an integration method. A method says whether it applies and what it would cost;
  * only the planner (plan/planner.c) compares methods. Shared data is immutable after setup and is
@@ -32,9 +33,7 @@ struct estimate {
 struct results {
     struct fields *fields;       /* evaluates the outputs and stores them in the target */
     struct target target;        /* arrays for the points of the batch */
-    struct reducers *reducers;   /* for a method without computes_reductions; NULL: none needed */
     struct leaf_encoder *leaves; /* accepts a whole tile as polynomials; NULL: points only */
-    struct buf *referred;        /* receives size_t indices; see solver_list_referred */
 };
 
 struct method {
@@ -42,8 +41,7 @@ struct method {
     /* It is chosen if it costs less than this fraction of the best method so far. Uncertain
      * estimates have a fraction below 1. */
     double margin;
-    bool computes_reductions; /* such as max(z); otherwise it calls results->reducers */
-    bool is_unbounded;        /* points may lie outside the ranges of the grid */
+    bool is_unbounded;                     /* points may lie outside the ranges of the grid */
     const struct model_method *for_models; /* of the reference method: its counterpart */
 
     /* `best` is the best estimate of the methods before this one in the planner's table, or NULL.

@@ -4,14 +4,21 @@
 #include "common/numeric/polynomial.h"
 #include "common/solver/observers/window.h"
 
+#define SINGULAR_STEP  0x1p-20 /* of the window: the longest step across a singularity */
+#define SINGULAR_VALUE 1e100   /* after a larger value, an infinite one is an overflow */
+#define SINGULAR_AREA  4       /* times its length and the node's value there: its integral, ... */
+#define SINGULAR_SHARE 0x1p-12 /* ... which is below this share of the sum unless it diverges */
+
 struct mean_setup {
     size_t signal;
 };
 
 struct mean_lane {
     struct window window;
-    double first;                    /* the node's value at its beginning */
-    double sum, compensation, error; /* of the integral at the start of a cycle */
+    double first;                        /* the node's value at its beginning */
+    double sum, compensation, error;     /* of the integral at the start of a cycle */
+    double singular_time, singular_area; /* of the present singularity; of all */
+    double peak_sum;                     /* the largest integral at one of them */
 };
 
 struct mean_workspace {
@@ -19,7 +26,8 @@ struct mean_workspace {
     struct integral_rows integral;
     _Alignas(64) double due[OBSERVER_LANES_MAX]; /* the window's end, times the direction */
     struct mean_lane lane[OBSERVER_LANES_MAX];
-    uint32_t waiting; /* lanes that have not reached their window */
+    uint32_t singular; /* lanes whose last step was across a singularity */
+    uint32_t waiting;  /* lanes that have not reached their window */
 };
 
 static void plan_mean(struct observer_plan *plan, const struct observable *what, void *setup)
@@ -32,10 +40,13 @@ static bool start_mean(struct observer *ob, size_t lane)
     struct mean_workspace *w = ob->workspace;
     struct integral_rows *r = &w->integral;
     struct window *window = &w->lane[lane].window;
+    w->lane[lane] = (struct mean_lane){0};
+    w->singular &= ~((uint32_t)1 << lane);
     w->waiting |= (uint32_t)1 << lane;
     if (!window_start(window, ob, lane))
         return false;
     r->sum[lane] = r->compensation[lane] = r->error[lane] = r->end_error[lane] = 0;
+    r->last[lane] = 0;
     r->end[lane] = window->begin.value;
     w->due[lane] = ob->owner->direction[lane] * window->closes;
     return true;
@@ -81,6 +92,32 @@ static void adjust_share(struct observer *ob, const struct dense_step *step,
     }
 }
 
+/* The step across a singularity, such as a zero of x in log(abs(x)) or tanh(1/x), has an infinite
+ * error. If the singularity is integrable, the integral over that step is nevertheless small. It is
+ * bounded by the values of the node on both sides, and read_mean judges whether it diverges. */
+static void pass_singularity(struct mean_workspace *w, const struct dense_step *step, size_t lane)
+{
+    struct share_rows *share = &w->share;
+    struct mean_lane *l = &w->lane[lane];
+    const double length = fabs(step->end[lane] - step->start[lane]);
+    const double span = fabs(l->window.end.value - l->window.begin.value);
+    const bool is_singular = !(share->error[lane] < INFINITY) && !isnan(share->first[lane]) &&
+                             length <= SINGULAR_STEP * span &&
+                             fabs(w->integral.last[lane]) < SINGULAR_VALUE;
+    if (is_singular) {
+        const double value = isfinite(share->mean[lane]) ? share->mean[lane] : 0;
+        share->mean[lane] = share->first[lane] = share->last[lane] = value;
+        share->error[lane] = 0;
+        l->singular_time += fmax(length, 0x1p-52 * fabs(step->end[lane]));
+    }
+    l->peak_sum = fmax(fabs(w->integral.sum[lane]), l->peak_sum);
+    const double area = SINGULAR_AREA * l->singular_time * fabs(share->first[lane]);
+    l->singular_area += area;
+    w->integral.error[lane] += area;
+    l->singular_time = is_singular ? l->singular_time : 0;
+    w->singular = (w->singular & ~((uint32_t)1 << lane)) | (uint32_t)is_singular << lane;
+}
+
 static void step_mean(struct observer *ob, const struct dense_step *step, uint32_t lanes)
 {
     const struct observers *o = ob->owner;
@@ -93,6 +130,9 @@ static void step_mean(struct observer *ob, const struct dense_step *step, uint32
     for (size_t lane = 0; lane < o->lanes; lane++) {
         w->share.end[lane] = step->end[lane];
         w->share.end_error[lane] = step->end_error != NULL ? step->end_error[lane] : 0;
+        if ((isinf(signal.error[lane]) || (w->singular >> lane & 1)) &&
+            ((lanes & ~step->unreliable) >> lane & 1))
+            pass_singularity(w, step, lane);
     }
     for (uint32_t left = step->unreliable; left != 0;)
         w->share.end_error[take_lane(&left)] = INFINITY;
@@ -139,6 +179,8 @@ static struct uncertain read_mean(const struct mean_workspace *w, size_t lane)
     const double mean = (sum + r->compensation[lane]) / length;
     const double edges = l->window.begin.error * fabs(l->first - mean) +
                          r->end_error[lane] * fabs(r->last[lane] - mean);
+    if (!(l->singular_area <= SINGULAR_SHARE * fmax(l->peak_sum, fabs(sum))))
+        return (struct uncertain){mean, INFINITY};
     const double error = (r->error[lane] + edges) / length + 0x1p-51 * fabs(mean);
     return (struct uncertain){mean, isnan(error) ? INFINITY : error};
 }

@@ -36,6 +36,7 @@ struct dense_step {
     uint32_t ends_at_kink; /* lanes on which no signal and no rate of a state jumps at that time */
     /* [signal] or NULL: the lanes on which it is a state that sliding keeps on a discontinuity. */
     const uint32_t *on_jump;
+    const uint32_t *ends_on_jump; /* the same for a state that reaches one at the end of the step */
     /* Rows, or NULL if the plan does not need them. */
     const double *log_growth; /* ln of the growth of a tangent vector since the initial time */
     const double *exponent;   /* signals and errors are to be multiplied by 2^exponent */

@@ -136,6 +136,7 @@ struct probe {
     const struct arcs *arcs;
     const struct knot *knot; /* this point, or the end of its arc if it is a zero of the core */
     double d, error;
+    bool is_held;           /* see is_held_on_level */
     struct uncertain level; /* at which the core makes d vanish, on the way to this point */
 };
 
@@ -229,9 +230,10 @@ static void change_side(struct observer *ob, const struct probe *p, int side)
     t.kind = holds                          ? TRANSITION_HOLDS
              : is_condition(ob) && side < 0 ? TRANSITION_CEASES
                                             : TRANSITION_FIRES;
-    if (p->knot == arcs->knot) { /* a jump, or the beginning of the window */
+    if (p->knot == arcs->knot || p->is_held) { /* a jump, or the beginning of the window */
         t.time.value = step_time(arcs->step, arcs->lane, p->knot->s);
-        t.time.error = p->knot->time_error + (fabs(p->d) <= p->error ? find_reach(ob, p) : 0) +
+        t.time.error = p->knot->time_error +
+                       (fabs(p->d) <= p->error && !p->is_held ? find_reach(ob, p) : 0) +
                        step_time_rounding(arcs->step, arcs->lane, p->knot->s);
     } else if (l->is_exact) {
         t.time.value = step_time(arcs->step, arcs->lane, p->knot[-1].s);
@@ -254,6 +256,7 @@ static void visit_exact_zero(struct observer *ob, const struct probe *p)
     struct trigger_lane *l = &((struct trigger_follower *)ob->workspace)->lane[lane];
     if (is_condition(ob) && l->computed >= 0)
         change_side(ob, p, -1);
+    l->in_zone &= !p->is_held || l->turns > 0 || l->is_lost; /* it has only approached the level */
     if (!l->is_exact)
         leave_zone(ob, p->arcs->step, lane, 0);
     l->in_zone = l->is_exact = true;
@@ -322,6 +325,18 @@ static void set_band(struct observer *ob, const struct arcs *arcs, struct uncert
         scanner_set_band(&w->scanner, lane, above, INFINITY);
 }
 
+/* Whether the level is a discontinuity of the equations that holds the signal, or that the signal
+ * has just reached, as a velocity of 0 is under dry friction. The signal is then exactly on it. */
+static bool is_held_on_level(const struct trigger_setup *setup, const struct probe *p)
+{
+    const struct arcs *arcs = p->arcs;
+    if (arcs->step->on_jump == NULL || !(fabs(p->d) <= p->error && p->error < INFINITY))
+        return false;
+    const bool rests = arcs->slope == 0 && p->d == 0;
+    return (rests && (arcs->step->on_jump[setup->signal] >> arcs->lane & 1)) ||
+           (p->knot->s == 1 && (arcs->step->ends_on_jump[setup->signal] >> arcs->lane & 1));
+}
+
 static void visit_arcs(struct observer *ob, const struct arcs *arcs)
 {
     const struct trigger_setup *setup = ob->setup->own;
@@ -345,7 +360,10 @@ static void visit_arcs(struct observer *ob, const struct arcs *arcs)
         }
         p.d = setup->f.sign * ((setup->f.is_absolute ? fabs(core) : core) - height);
         p.level.value = setup->f.is_absolute && (core != 0 ? core : before) < 0 ? -height : height;
-        visit_probe(ob, &p);
+        if (is_held_on_level(setup, &p))
+            visit_probe(ob, &(struct probe){arcs, p.knot, .is_held = true, .level = p.level});
+        else
+            visit_probe(ob, &p);
     }
     if (arcs->part.is_last)
         end_window(ob, arcs->step, lane, w->scanner.window[lane].end);

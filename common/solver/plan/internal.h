@@ -8,8 +8,7 @@ struct slice_plan {
     struct ivp ivp;
     struct method_choice choice;
     const struct method *method;
-    void *shared; /* the method's; NULL until it is set up */
-    struct reducer_chain reducers;
+    void *shared;        /* the method's; NULL until it is set up */
     double w_from, w_to; /* w.t, of which the drive may hold only one period */
     bool is_shortcut;    /* see slice_plan_create_shortcut */
     bool has_orbit;      /* see slice_plan_has_orbit */
@@ -19,8 +18,6 @@ struct solver {
     const struct slice_plan *plan;
     void *method; /* its workspace */
     struct fields *fields;
-    struct reducers reducers;
-    struct buf referred;
     enum isa isa;
     char reason[FIELDS_REASON_BYTES]; /* see solver_reason; only for a series in pieces */
 };

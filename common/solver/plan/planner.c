@@ -5,9 +5,8 @@
 #include "common/solver/drive/period_find.h"
 #include "common/solver/floquet/method.h"
 #include "common/solver/hill/methods.h"
-#include "common/solver/plan/legs.h"
+#include "common/solver/plan/tabulated.h"
 #include "common/solver/smoothing/method.h"
-#include "common/solver/taylor/method.h"
 #include "common/solver/taylor/system/method.h"
 #include <assert.h>
 #include <math.h>
@@ -17,7 +16,6 @@
 static const struct {
     const struct model_method *model;
     const struct method *slice;
-    const struct reducer *reducer;
 } methods[] = {
     /* Each observable of a model goes to the first method that computes it and accepts the model.
      * They run in this order, since a trajectory may start from the periodic state. The last one
@@ -26,20 +24,13 @@ static const struct {
     {.model = &smoothing_method},
     {.model = &system_method},
     /* For a slice, a later method replaces the best one so far if it is cheaper by its margin. */
-    {.slice = &taylor_method},
+    {.slice = &tabulated_method},
     {.slice = &propagator_method},
     {.slice = &phase_method},
     {.slice = &tile_method},
-    /* Every reducer that applies joins the chain of a slice, up to the first complete one. */
-    {.reducer = &legs_reducer},
-    {.reducer = &extrema_reducer},
-    {.reducer = &taylor_reducer},
 };
 enum { METHODS = sizeof methods / sizeof *methods };
 static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for every method");
-
-/* From this number of periods on, the Taylor method comes near its limit on steps. */
-#define TAYLOR_PERIODS_MAX 20000
 
 /* An unstated period saves the setup of all later periods, but each point must raise its monodromy
  * matrix to a power. That never pays for fewer than PERIODS_FEW, and always from PERIODS_MANY on.
@@ -59,7 +50,7 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 #define BACKGROUND_POINTS 1000 /* cost as much as the background over the same time */
 
 #define PERIOD_ROUNDING     1e-15 /* relative, of a stated period such as 2*pi/Om */
-#define REDUCED_PERIODS_MAX 256   /* for which the fast reducer surely has enough nodes */
+#define REDUCED_PERIODS_MAX 256   /* for which hill/extrema surely has enough nodes */
 
 /* A segment of the drive costs about as much as a Taylor step of 64 points. It also takes 168
  * bytes, so more than 44 MB are spent only where the model plan would take minutes. */
@@ -73,7 +64,7 @@ static_assert(sizeof methods / sizeof *methods <= PLANNER_METHODS_MAX, "room for
 
 /* ---- models ---- */
 
-static const struct model_method *find_integrator(void)
+const struct model_method *planner_integrator(void)
 {
     const struct model_method *last = NULL;
     for (size_t k = 0; k < METHODS; k++)
@@ -133,7 +124,7 @@ int planner_add_model_methods(struct model_problem *problem, const struct method
                               struct model_chain *chain, struct err *err)
 {
     const struct model_method *requested = reference != NULL ? reference->for_models : NULL;
-    problem->integrator = requested != NULL ? requested : find_integrator();
+    problem->integrator = requested != NULL ? requested : planner_integrator();
     if (check_observables(problem->model, err) != 0)
         return -1;
     for (size_t k = 0; k < METHODS; k++)
@@ -185,31 +176,15 @@ struct method_choice planner_choose(const struct ivp *ivp, const struct method *
     return choice;
 }
 
-int planner_add_reducers(const struct reducer_problem *problem, struct reducer_chain *chain,
-                         struct err *err)
+bool planner_finds_extrema(const struct method *method, const void *shared)
 {
-    struct reducer_problem next = *problem;
-    for (size_t k = 0; k < METHODS; k++) {
-        const struct reducer *reducer = methods[k].reducer;
-        void *shared = NULL;
-        next.is_first = chain->count == 0;
-        if (reducer != NULL && reducer->setup(&next, &shared, err) != 0)
-            return -1;
-        if (shared == NULL)
-            continue;
-        assert(chain->count < REDUCERS_MAX);
-        chain->reducer[chain->count] = reducer;
-        chain->shared[chain->count++] = shared;
-        if (reducer->is_complete)
-            break;
-    }
-    return 0;
+    return method->setup == propagator_method.setup && hill_finds_extrema(shared);
 }
 
 struct output_survey {
     size_t times; /* at which the solution is needed, at most */
     bool has_reductions;
-    bool needs_steps; /* a reduction that the extrema reducer does not take */
+    bool needs_steps; /* a reduction that hill/extrema does not take */
     double last;      /* the latest time that an output may need */
 };
 
@@ -227,7 +202,7 @@ static struct output_survey survey_outputs(const struct sweep_spec *spec)
             const struct expr_reduction *reduction = expr_reduction(o.output[k].expr, i);
             survey.times += isfinite(t) ? 1 : spec->time_count;
             survey.has_reductions |= reduction != NULL;
-            survey.needs_steps |= reduction != NULL && !extrema_reducer_takes(reduction);
+            survey.needs_steps |= reduction != NULL && !hill_takes_reduction(reduction);
             const bool is_value = reduction == NULL && isfinite(t);
             survey.last = fmax(survey.last, is_value ? t : spec->times[spec->time_count - 1]);
         }
@@ -235,17 +210,16 @@ static struct output_survey survey_outputs(const struct sweep_spec *spec)
     return survey;
 }
 
-static bool suits_fast_reducer(const struct sweep_spec *spec)
+static bool suits_extrema(const struct sweep_spec *spec)
 {
     return spec_not_hill(spec) == NULL && !spec_has_coefficients(spec) && !spec->finds_period &&
            spec->times[spec->time_count - 1] <= spec->w_to && !survey_outputs(spec).needs_steps;
 }
 
-bool planner_has_fast_reducer(const struct sweep_spec *spec)
+bool planner_expects_extrema(const struct sweep_spec *spec)
 {
     struct sweep_spec whole;
-    return suits_fast_reducer(spec) ||
-           (planner_prefers_span(spec, &whole) && suits_fast_reducer(&whole));
+    return suits_extrema(spec) || (planner_prefers_span(spec, &whole) && suits_extrema(&whole));
 }
 
 static bool has_exact_formulas(const struct sweep_spec *spec)
@@ -304,26 +278,23 @@ static struct sweep_spec periodic_form(const struct sweep_spec *spec, double per
 
 /* What an output time costs in the periodic form, in whole periods without it. On a small grid it
  * costs less than one, because the setup of a period outweighs its points. */
-static double weigh_time(struct period_demand d)
+static double weigh_time(const struct sweep_spec *spec, size_t times, double tolerance)
 {
-    if (d.is_forced || d.tolerance < POWER_TOLERANCE || d.times > PLANNER_SHORT_SERIES)
+    if (spec_is_forced(spec) || tolerance < POWER_TOLERANCE || times > PLANNER_SHORT_SERIES)
         return 1;
-    return fmin(1, SMALL_GRID_TIME + d.points / LARGE_GRID_POINTS);
-}
-
-double planner_count_periods_needed(struct period_demand d)
-{
-    const double ns = d.points * fmax(d.times, 1) * (d.is_forced ? FORCED_POWER_NS : POWER_NS);
-    const double least = d.tolerance < POWER_TOLERANCE ? PERIODS_MANY : PERIODS_FEW;
-    return fmax(fmin(fmax(1 + ns / PERIOD_SETUP_NS, least), PERIODS_MANY), d.times * weigh_time(d));
+    return fmin(1, SMALL_GRID_TIME +
+                       (double)spec->q_count * (double)spec->a_count / LARGE_GRID_POINTS);
 }
 
 static double count_periods_needed(const struct sweep_spec *spec,
                                    const struct output_survey *survey, double tolerance)
 {
-    return planner_count_periods_needed(
-        (struct period_demand){(double)spec->q_count * (double)spec->a_count, (double)survey->times,
-                               tolerance, spec_is_forced(spec)});
+    const double points = (double)spec->q_count * (double)spec->a_count,
+                 times = (double)survey->times;
+    const double ns = points * fmax(times, 1) * (spec_is_forced(spec) ? FORCED_POWER_NS : POWER_NS);
+    const double least = tolerance < POWER_TOLERANCE ? PERIODS_MANY : PERIODS_FEW;
+    return fmax(fmin(fmax(1 + ns / PERIOD_SETUP_NS, least), PERIODS_MANY),
+                times * weigh_time(spec, survey->times, tolerance));
 }
 
 /* The background's error at the initial time of z recurs in every period, so after a long lead-in
@@ -392,7 +363,7 @@ bool planner_prefers_span(const struct sweep_spec *spec, struct sweep_spec *out)
     out->period = 0;
     out->w_to = fmax(spec->w_to, survey.last);
     const bool is_cheaper = survey.has_reductions
-                                ? periods <= REDUCED_PERIODS_MAX && suits_fast_reducer(out)
+                                ? periods <= REDUCED_PERIODS_MAX && suits_extrema(out)
                                 : periods < count_periods_needed(spec, &survey, POWER_TOLERANCE);
     return periods > 1 && is_cheaper && has_period_of_formulas(spec);
 }
@@ -406,29 +377,15 @@ static bool has_general_form(const struct sweep_spec *spec)
     return spec->general != NULL && !(spec->period > 0) && !has_coefficient_axis;
 }
 
-static struct sweep_spec general_form(const struct sweep_spec *spec, const char *reason)
+static struct sweep_spec general_form(const struct sweep_spec *spec)
 {
     struct sweep_spec general = *spec;
     general.ddz = spec->general;
-    general.not_hill = reason;
+    general.not_hill = "the problem exceeds the limits of the methods for Hill's equation";
     general.u = general.v = general.damping = NULL;
     memset(general.force, 0, sizeof general.force);
     general.q_label.taken = general.a_label.taken = NULL;
     return general;
-}
-
-/* Returns why the general form is expected to be cheaper than Hill's, or NULL. */
-static const char *why_general_first(const struct sweep_spec *spec)
-{
-    if (!spec_is_forced(spec))
-        return NULL;
-    if ((double)spec->q_count * (double)spec->a_count < PLANNER_FORCED_POINTS_MIN)
-        return "the equation has a forcing term, and on such a small grid the setup would take "
-               "more time than it saves";
-    if (survey_outputs(spec).has_reductions)
-        return "outputs such as max(z) of a forced equation need step-by-step integration in any "
-               "case";
-    return NULL;
 }
 
 /* A periodic drive needs only one period, and reductions or a general equation take steps for each
@@ -437,8 +394,7 @@ size_t planner_limit_segments(const struct sweep_spec *spec)
 {
     const double points = (double)spec->q_count * (double)spec->a_count;
     if (points < LONG_DRIVE_POINTS_MIN || spec_not_hill(spec) != NULL || spec->period > 0 ||
-        spec->finds_period || why_general_first(spec) != NULL ||
-        survey_outputs(spec).has_reductions)
+        spec->finds_period || survey_outputs(spec).has_reductions)
         return 0;
     const struct background_period known = analyse_period(spec);
     if (known.period > 0 || known.is_conservative)
@@ -448,26 +404,16 @@ size_t planner_limit_segments(const struct sweep_spec *spec)
 
 /* Powers of the monodromy matrix amplify its errors, by up to the square of the number of periods
  * near a stability boundary. So here the periodic form serves only where the span is too long for
- * the preferred one. For the general form that must be predicted, since its setup succeeds anyway.
- */
+ * the preferred one. */
 size_t planner_formulations(const struct sweep_spec *spec,
                             struct sweep_spec out[PLANNER_FORMULATIONS])
 {
-    bool has_general = spec->reference == NULL && has_general_form(spec);
-    const char *reason = has_general ? why_general_first(spec) : NULL;
-    double period = derive_period(spec, PERIODS_MANY);
+    const double period = derive_period(spec, PERIODS_MANY);
     size_t count = 0;
-    if (reason == NULL)
-        out[count++] = *spec;
-    if (period > 0 && (reason == NULL ||
-                       survey_outputs(spec).last - spec->times[0] >= TAYLOR_PERIODS_MAX * period))
+    out[count++] = *spec;
+    if (period > 0)
         out[count++] = periodic_form(spec, period);
-    if (has_general)
-        out[count++] = general_form(
-            spec, reason != NULL
-                      ? reason
-                      : "the problem exceeds the limits of the methods for Hill's equation");
-    if (reason != NULL)
-        out[count++] = *spec;
+    if (spec->reference == NULL && has_general_form(spec))
+        out[count++] = general_form(spec);
     return count;
 }

@@ -19,6 +19,9 @@ struct model_chain {
     size_t count;
 };
 
+/* The method that accepts every model. */
+const struct model_method *planner_integrator(void);
+
 /* Sets problem->integrator, and borrows the problem for the life of the chain. `reference` may be
  * NULL; otherwise it integrates all trajectories. *chain must be zero. After a failure it holds the
  * methods that were set up before. */
@@ -35,13 +38,11 @@ struct method_choice {
 /* `reference` is that of struct sweep_spec. */
 struct method_choice planner_choose(const struct ivp *ivp, const struct method *reference);
 
-/* Sets up the reducers for a method that does not compute reductions itself. *chain must be zero,
- * and needs reducer_chain_fini even after a failure. */
-int planner_add_reducers(const struct reducer_problem *problem, struct reducer_chain *chain,
-                         struct err *err);
-
 /* Returns whether the reductions need no Taylor steps, given enough points. */
-bool planner_has_fast_reducer(const struct sweep_spec *spec);
+bool planner_expects_extrema(const struct sweep_spec *spec);
+
+/* The same for a method that has been set up. */
+bool planner_finds_extrema(const struct method *method, const void *shared);
 
 /* An equation in Hill's form whose drive has a period that the job does not state is cheapest
  * to solve over that period, if its outputs span enough periods. Returns whether that is so, and
@@ -63,18 +64,6 @@ size_t planner_limit_segments(const struct sweep_spec *spec);
 /* The Hill methods keep polynomials for each output time. Beyond this number of times they take
  * tens of megabytes, and each time costs more. */
 enum { PLANNER_SHORT_SERIES = 16384 };
-
-/* Below this many points, the propagator of a forced equation takes longer to set up than the
- * Taylor method takes for the whole grid. */
-enum { PLANNER_FORCED_POINTS_MIN = 500 };
-
-/* What decides how many periods are enough for a slice. */
-struct period_demand {
-    double points, times, tolerance;
-    bool is_forced;
-};
-
-double planner_count_periods_needed(struct period_demand d);
 
 /* An equation in Hill's form can also be solved over one period, or integrated as it was written.
  * Returns the formulations in the order in which they are to be tried, until one can be set up.

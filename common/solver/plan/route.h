@@ -20,22 +20,22 @@ struct slicing {
     double slices, points; /* of the grid */
     bool has_outer_axes;   /* scattered points may each need a slice */
     bool is_requested;     /* the job names a method of slices */
-    bool is_general;       /* by the second-order Taylor method, not by the Hill methods */
+    bool is_general;       /* the equation lacks Hill's form */
     bool is_forced;
-    bool has_drive; /* a general ddz uses w */
+    bool has_drive;      /* it has coefficients that slices tabulate */
+    bool has_background; /* whose error must make no point limited, which only slices ensure */
     bool has_series, has_reductions;
-    bool has_fast_reducer;    /* the reductions need no Taylor steps */
-    double background_period; /* not stated as a number, to which slices reduce the span; else 0 */
+    bool finds_extrema; /* the reductions need no Taylor steps */
 };
 
 /* Returns false if slices are known to be the better choice for the grid, without a model. */
 bool route_needs_model(const struct slicing *s);
 
-/* The same for that many scattered points of one slice, unless route_has_costly_steps. */
+/* The same for that many scattered points of one slice. */
 bool route_needs_model_for(const struct slicing *s, double points);
 
-/* Whether the estimates for the grid count on the fast reducer. */
-bool route_expects_fast_reducer(const struct slicing *s);
+/* Whether the estimates for the grid count on hill/extrema. */
+bool route_expects_extrema(const struct slicing *s);
 
 /* Returns why the Hill methods were not chosen, as static text. */
 const char *route_explain(const struct slicing *s);
@@ -46,30 +46,9 @@ struct route; /* immutable */
 struct route *route_create(const struct model *m, const struct slicing *s);
 void route_destroy(struct route *r);
 
-/* The number of steps after which the model plan should leave a point to slices; 0: no limit. */
-size_t route_limit_model_steps(const struct route *r, const struct model_axis *axis);
-
-/* Returns PLAN_MODEL if the model plan solves the grid, axis[parameter], clearly sooner. Otherwise
+/* Returns PLAN_MODEL if the model plan is to solve the grid, axis[parameter]. Otherwise
  * slices solve the grid, and the result is the way of scattered points. `r` may be NULL. */
 enum plan_way route_choose(const struct route *r, const struct model_axis *axis);
-
-/* Returns whether the equation is a general ddz with switches, monitored functions or a dense
- * table, which cost the second-order Taylor method more than the model plan (step_cost.h). `r` may
- * be NULL. */
-bool route_has_costly_steps(const struct route *r);
-
-/* Returns whether it has such steps, is a Hill equation whose slices each solve a background, or
- * has a reduction that may be singular. `r` may be NULL. */
-bool route_may_be_tentative(const struct route *r);
-
-/* Returns whether the model plan solves the grid only because of these costs, or has such a
- * reduction. Slices must then solve every point again that is not done, as they state smaller
- * errors. `r` may be NULL. */
-bool route_is_tentative(const struct route *r, const struct model_axis *axis);
-
-/* Returns whether one general slice solves the grid clearly sooner than the model plan, for a model
- * whose observables are values. `r` may be NULL. */
-bool route_prefers_general(const struct route *r, const struct model_axis *axis);
 
 /* Returns whether the model plan can be expected to finish the points of the grid at all. */
 bool route_is_affordable(const struct route *r, const struct model_axis *axis);
@@ -86,9 +65,6 @@ void router_load(struct router *r, const double *points, size_t stride, size_t c
 /* Returns whether the model plan solves loaded point i sooner. `shares_slice`: other points, also
  * of later calls, are likely to lie in its slice. `total` points are known to. */
 bool router_prefers_model(const struct router *r, size_t i, bool shares_slice, size_t total);
-
-/* As route_is_tentative, for a point that router_prefers_model has chosen. It loads that point. */
-bool router_is_tentative(struct router *r, const double *point, size_t total);
 
 /* As router_prefers_model, for the trajectory of a point at `count` times up to `end`. It loads
  * that point. */

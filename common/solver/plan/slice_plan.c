@@ -2,6 +2,7 @@
 #include "common/solver/plan/internal.h"
 
 #include "common/solver/drive/period_find.h"
+#include <string.h>
 #include <math.h>
 
 static int set_up(struct slice_plan *plan, const struct sweep_spec *spec, struct err *err)
@@ -10,11 +11,8 @@ static int set_up(struct slice_plan *plan, const struct sweep_spec *spec, struct
         return -1;
     plan->choice = planner_choose(&plan->ivp, spec->reference);
     const struct estimate *estimate = &plan->choice.estimate[plan->choice.chosen];
-    const struct reducer_problem problem = {.ivp = &plan->ivp, .spec = spec};
     plan->method = estimate->method;
-    if (plan->ivp.outputs.reduction_count > 0 && !plan->method->computes_reductions &&
-        planner_add_reducers(&problem, &plan->reducers, err) != 0)
-        return -1;
+    plan->ivp.integrator = planner_integrator();
     return plan->method->setup(&plan->ivp, spec, estimate, &plan->shared, err);
 }
 
@@ -96,7 +94,6 @@ void slice_plan_destroy(struct slice_plan *plan)
         return;
     if (plan->shared != NULL)
         plan->method->destroy(plan->shared);
-    reducer_chain_fini(&plan->reducers);
     ivp_fini(&plan->ivp);
     mem_free(plan);
 }
@@ -111,6 +108,8 @@ size_t slice_plan_sample_drive(const struct sweep_spec *spec, size_t max, double
     struct sweep_spec own = *spec;
     struct drive *drive;
     own.period_check = PERIOD_CHECK_NONE;
+    if (!own.finds_period)
+        memset(own.force, 0, sizeof own.force);
     if (period_settle(&own, NULL) != 0 || drive_create(&own, &drive, NULL) != 0)
         return 0;
     size_t count = drive_samples(drive, own.w_from, own.w_to, max, t, w);
@@ -162,25 +161,23 @@ bool slice_plan_is_hill(const struct slice_plan *plan)
     return plan->ivp.not_hill == NULL;
 }
 
-bool slice_plan_has_fast_reducer(const struct slice_plan *plan)
+bool slice_plan_finds_extrema(const struct slice_plan *plan)
 {
-    return plan->reducers.count > 0 && !plan->reducers.reducer[0]->is_complete;
+    return planner_finds_extrema(plan->method, plan->shared);
 }
 
 double slice_plan_point_cost_ns(const struct slice_plan *plan)
 {
-    double ns = plan->method->point_cost_ns(plan->shared) * (double)plan->ivp.pieces.count;
-    if (plan->reducers.count > 0) /* few points reach the others */
-        ns += plan->reducers.reducer[0]->point_cost_ns(plan->reducers.shared[0]);
-    return ns;
+    return plan->method->point_cost_ns(plan->shared) * (double)plan->ivp.pieces.count;
 }
 
 /* Methods that come before the chosen one in the planner's table are slower, and are not listed. */
 struct plan_summary slice_plan_summary(const struct slice_plan *plan)
 {
-    struct plan_summary summary = {
-        .method = plan->method->name,
-        .reducer = plan->reducers.count > 0 ? plan->reducers.reducer[0]->name : NULL};
+    struct plan_summary summary = {.method = plan->method->name};
+    if (plan->ivp.outputs.reduction_count > 0 && !plan->method->is_unbounded)
+        summary.reducer =
+            slice_plan_finds_extrema(plan) ? "turning points of the propagator" : "Taylor series";
     for (size_t i = plan->choice.chosen + 1;
          i < plan->choice.count && summary.rejected_count < PLAN_ALTERNATIVES_MAX; i++) {
         const struct estimate *e = &plan->choice.estimate[i];

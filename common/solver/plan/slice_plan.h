@@ -66,7 +66,7 @@ double slice_plan_radians(const struct slice_plan *plan, const double value[2], 
 bool slice_plan_is_hill(const struct slice_plan *plan);
 
 /* Whether most points get their reductions without Taylor steps. */
-bool slice_plan_has_fast_reducer(const struct slice_plan *plan);
+bool slice_plan_finds_extrema(const struct slice_plan *plan);
 
 /* The expected time per point on this machine, from operation counts. */
 double slice_plan_point_cost_ns(const struct slice_plan *plan);

@@ -9,7 +9,6 @@ struct solver *solver_create(const struct slice_plan *plan, enum isa isa)
     *s = (struct solver){.plan = plan,
                          .method = plan->method->workspace_create(plan->shared, isa),
                          .fields = fields_create(&plan->ivp.outputs, isa),
-                         .reducers = {.chain = &plan->reducers, .isa = isa},
                          .isa = isa};
     return s;
 }
@@ -20,8 +19,6 @@ void solver_destroy(struct solver *s)
         return;
     s->plan->method->workspace_destroy(s->method);
     fields_destroy(s->fields);
-    reducers_fini(&s->reducers);
-    buf_fini(&s->referred);
     mem_free(s);
 }
 
@@ -31,9 +28,6 @@ static int solve_batch(struct solver *s, const struct batch *batch, struct resul
     if (s->plan->ivp.pieces.count > 1)
         return pieces_solve(s, batch, &results.target, progress);
     results.fields = s->fields;
-    results.reducers = s->reducers.chain->count > 0 ? &s->reducers : NULL;
-    results.referred = &s->referred;
-    buf_clear(&s->referred);
     fields_begin(s->fields);
     return s->plan->method->solve(s->method, batch, &results, &progress);
 }
@@ -72,10 +66,4 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 const char *solver_reason(const struct solver *s)
 {
     return s->plan->ivp.pieces.count > 1 ? s->reason : fields_reason(s->fields);
-}
-
-size_t solver_list_referred(const struct solver *s, const size_t **points)
-{
-    *points = (const void *)s->referred.data;
-    return s->referred.len / sizeof **points;
 }

@@ -41,8 +41,4 @@ int solver_points(struct solver *s, size_t count, const double *q, const double 
 /* Why the first failed point of the last call failed, or "". Borrowed until the next call. */
 const char *solver_reason(const struct solver *s);
 
-/* Lists the points of the last call, by their indices in it, whose errors are infinite although the
- * model plan may find finite ones. Returns their number. Borrowed until the next call. */
-size_t solver_list_referred(const struct solver *s, const size_t **points);
-
 #endif

@@ -351,23 +351,6 @@ bool graph_is_complement(const struct graph *g, int node)
 
 #define NESTED_MOST 12 /* sums within sums */
 
-static int scale_node(struct graph *g, int node, int power, int nested)
-{
-    struct graph_node x = g->node[node];
-    if (x.op == GRAPH_NEGATE)
-        return graph_negate(g, scale_node(g, x.a, power, nested));
-    if (nested > NESTED_MOST || (x.op != GRAPH_ADD && x.op != GRAPH_SUBTRACT) ||
-        graph_is_complement(g, node))
-        return graph_multiply(g, power, node);
-    int a = scale_node(g, x.a, power, nested + 1), b = scale_node(g, x.b, power, nested + 1);
-    return x.op == GRAPH_ADD ? graph_add(g, a, b) : graph_subtract(g, a, b);
-}
-
-int graph_scale(struct graph *g, int node, double power)
-{
-    return scale_node(g, node, graph_constant(g, power), 0);
-}
-
 static struct graph_affine scale_affine(struct graph *g, struct graph_affine x, int by)
 {
     return (struct graph_affine){graph_multiply(g, by, x.offset), graph_multiply(g, by, x.factor),

@@ -15,7 +15,7 @@
  * series does not show, such as a pulse that is still to come.
  *
  * A solution may slide along the surface on which a switch's argument is 0, as dry friction holds
- * what it stops (slides.c). Then z'' is another node, and two more switches tell when that ends. */
+ * what it stops (system/sliding.c). */
 
 enum graph_op {
     GRAPH_INPUT,
@@ -108,11 +108,6 @@ int graph_orient(struct graph *g, int node);
 /* b where the condition, which is constant over a step, is not 0; else a. */
 int graph_hold(struct graph *g, int condition, int a, int b);
 
-/* The node times a power of two, which goes into the parts of a sum. */
-int graph_scale(struct graph *g, int node, double power);
-
-/* The expression's node (graph_expr.c); in[i] is that of its input i. */
-int graph_expr(struct graph *g, const struct expr *e, const int *in);
 /* The node of one operation of an expression, by its name; b is a where there is one operand. */
 int graph_apply(struct graph *g, const char *name, int a, int b);
 

@@ -125,9 +125,7 @@ static int add_sign(struct graph *g, int x)
 
 static int add_floor(struct graph *g, int x)
 {
-    int whole = graph_make(g, GRAPH_FLOOR, x, GRAPH_NONE);
-    int is_below = whole == g->surface && g->side < 0;
-    return is_below ? graph_subtract(g, whole, graph_constant(g, 1)) : whole;
+    return graph_make(g, GRAPH_FLOOR, x, GRAPH_NONE);
 }
 
 /* |x|, which on the surface of x is 0 and the same from both sides. */
@@ -763,22 +761,4 @@ int graph_apply(struct graph *g, const char *name, int a, int b)
         assert(i < sizeof makers / sizeof *makers);
     }
     return makers[i].make(g, a, b);
-}
-
-static int node_of(struct graph *g, struct expr_part p, const int *in, const int *result)
-{
-    if (p.kind != EXPR_PART_CONSTANT)
-        return p.kind == EXPR_PART_INPUT ? in[p.index] : result[p.index];
-    return graph_rounded(g, p.value, p.rounding);
-}
-
-int graph_expr(struct graph *g, const struct expr *e, const int *in)
-{
-    int result[EXPR_PARTS];
-    for (size_t i = 0; i < expr_step_count(e); i++) {
-        struct expr_step s = expr_step(e, i);
-        result[s.to] =
-            graph_apply(g, s.name, node_of(g, s.a, in, result), node_of(g, s.b, in, result));
-    }
-    return node_of(g, expr_result(e), in, result);
 }

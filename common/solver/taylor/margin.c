@@ -202,26 +202,6 @@ double margin_find_safe_step(const struct margin *m, double exit, double h)
     return at >= 0 ? SAFE_SHARE * at : -1;
 }
 
-double margin_find_noise(const struct margin *m, double level, double s)
-{
-    double sum = 0;
-    for (int i = m->terms - 1; i >= 0; i--)
-        sum = sum * s + fabs(m->c[i]);
-    return 0x1p-50 * (sum + fabs(level));
-}
-
-double margin_find_plateau(const struct margin *m, double at, double noise, double least, double h)
-{
-    const double slope = margin_slope(m, at), shift = noise / fabs(slope);
-    if (!(noise > 0) || fabs(margin_slope(m, at + shift) - slope) < SLOPE_CHANGE_MAX * fabs(slope))
-        return 0;
-    double width = least;
-    while (width < h && (fabs(margin_value(m, at - width)) <= noise ||
-                         fabs(margin_value(m, at + width)) <= noise))
-        width *= 2;
-    return width;
-}
-
 /* Whether the zero that follows the time s is a simple one. Near a multiple zero, the square of the
  * slope is at most twice the value times the second derivative. */
 static bool nears_simple_zero(const struct margin *m, double s)

@@ -56,14 +56,6 @@ double margin_next_exit(struct margin *m, double h);
  * clear crossing, or else -1. `exit` is the result of the search over the step h. */
 double margin_find_safe_step(const struct margin *m, double exit, double h);
 
-/* The rounding error at the time s of a margin from the given level. */
-double margin_find_noise(const struct margin *m, double level, double s);
-
-/* At a multiple zero, as where the argument only touches its level, the slope says nothing about
- * the time of the crossing. Returns the time on either side of the zero `at` for which the margin
- * stays within `noise`, from `least` to about h. Returns 0 if the zero is simple. */
-double margin_find_plateau(const struct margin *m, double at, double noise, double least, double h);
-
 /* What follows where the argument of a mark has fallen to its level. */
 struct zero {
     enum zero_kind {

@@ -1,7 +1,7 @@
 #ifndef COMMON_SOLVER_TAYLOR_STEP_SIZE_H
 #define COMMON_SOLVER_TAYLOR_STEP_SIZE_H
 
-/* Arithmetic for the step sizes of both Taylor methods. A step size is a root of high order, so a
+/* Arithmetic for the step sizes of the Taylor method. A step size is a root of high order, so a
  * rough logarithm and exponential suffice, and cost far less than those of simd/elementary.h. */
 
 #include "common/simd/vector.h"

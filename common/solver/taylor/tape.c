@@ -242,24 +242,16 @@ static void emit_start(struct tape *t, int n)
                                     .function = x->function});
 }
 
-/* Behind the cosine, which comes right after its sine. */
-static void emit_phase(struct tape *t, int cosine)
+/* Follows the cosine, which comes right after its sine. */
+static void emit_mask(struct tape *t, int cosine)
 {
-    int sine = node_of(t, cosine)->b;
-    double *at[] = {row_at(t, sine, 0), row_at(t, cosine, 0)};
-    int rate = t->plan[sine].rate;
-    if (at[0] == NULL || at[1] == NULL || rate < 0 || t->plan[rate].row == NULL ||
-        tape_row_count(t, rate) < 2) /* a constant rate does not grow */
-        return;
-    struct tape_phase *p = &t->phases[t->phase_count++];
-    for (int i = 0; i < LANES; i++)
-        p->keep[i] = 1;
-    p->rate = row_at(t, rate, 0);
-    p->at[0] = at[0];
-    p->at[1] = at[1];
-    emit_code(
-        t, (struct tape_code){
-               .op = TAPE_PHASE, .b = (const double *)(const void *)p, .to = at[0], .to2 = at[1]});
+    const int sine = node_of(t, cosine)->b;
+    struct tape_code code = {.op = TAPE_MASK, .to = row_at(t, sine, 0), .to2 = row_at(t, cosine, 0)};
+    for (size_t i = 0; i < t->spec.mask_count; i++) {
+        code.b = t->spec.mask[i].factor;
+        if (t->spec.mask[i].sine == sine && code.to != NULL && code.to2 != NULL)
+            emit_code(t, code);
+    }
 }
 
 static void emit_order(struct tape *t, int n, int k)
@@ -362,21 +354,19 @@ static void emit_node(struct tape *t, int n, int k)
     if (x->op == GRAPH_INPUT || t->plan[n].read == TAPE_UNUSED || x->op == GRAPH_CONSTANT ||
         k > last_order(t, n))
         return;
-    if (x->op == GRAPH_RATE) { /* one order behind, but for w, which is there as a whole */
-        int of = x->a == t->spec.drive ? k + 1 : k;
-        if (of > 0 && of <= node_of(t, x->a)->degree)
+    if (x->op == GRAPH_RATE) { /* one order behind */
+        if (k > 0 && k <= node_of(t, x->a)->degree)
             emit_code(t, (struct tape_code){.op = TAPE_RATE,
-                                            .a = row_at(t, x->a, of),
-                                            .to = row_at(t, n, of - 1),
-                                            .scale = of});
+                                            .a = row_at(t, x->a, k),
+                                            .to = row_at(t, n, k - 1),
+                                            .scale = k});
     } else if (k == 0 && x->op == GRAPH_SINE) {
         emit_code(t, (struct tape_code){.op = TAPE_TURN_0,
                                         .a = row_at(t, x->a, 0),
                                         .to = row_at(t, n, 0),
                                         .to2 = row_at(t, x->slope, 0)});
     } else if (k == 0 && x->op == GRAPH_COSINE) {
-        if (t->spec.has_phases)
-            emit_phase(t, n);
+        emit_mask(t, n);
     } else if (k == 0 && is_magnitude(x)) {
         emit_term(t, row_at(t, x->a, 0), graph_constant(t->graph, 1));
         emit_code(t, (struct tape_code){.op = TAPE_SIZES, .to = row_at(t, n, 0), .n = 1});
@@ -524,13 +514,6 @@ static void emit_level(struct tape *t, int k, enum tape_need level)
 
 static void emit_orders(struct tape *t)
 {
-    int drive = t->spec.drive;
-    if (drive != GRAPH_NONE && t->plan[drive].need != TAPE_UNUSED)
-        emit_code(t, (struct tape_code){.op = TAPE_DRIVE,
-                                        .a = row_at(t, GRAPH_T, 0),
-                                        .b = (const double *)(const void *)t->drive,
-                                        .to = row_at(t, drive, 0),
-                                        .n = node_of(t, drive)->degree + 1});
     emit_starts(t, false);
     t->update = find_end(t);
     emit_starts(t, true);
@@ -554,12 +537,8 @@ struct tape *tape_build(struct graph *g, const struct tape_spec *spec)
 {
     struct tape *t = mem_alloc(1, sizeof *t);
     *t = (struct tape){.kernel = spec->kernel, .graph = g, .spec = *spec, .order = spec->order};
-    t->drive = (struct tape_drive *)(void *)lanes_array(sizeof *t->drive / sizeof(double));
     tape_select_lanes(t, UINT32_MAX);
     tape_plan(t);
-    if (spec->has_phases)
-        t->phases = (struct tape_phase *)(void *)lanes_array((size_t)g->count * sizeof *t->phases /
-                                                             sizeof(double));
     emit_orders(t);
     return t;
 }
@@ -574,25 +553,12 @@ void tape_destroy(struct tape *t)
     mem_free(t->plan);
     mem_free(t->sequence);
     mem_free(t->rows);
-    mem_free(t->drive);
-    mem_free(t->phases);
     mem_free(t);
 }
 
 double *tape_row_of(const struct tape *t, int node)
 {
     return t->plan[node].row;
-}
-
-struct tape_drive *tape_drive(struct tape *t)
-{
-    return t->drive;
-}
-
-size_t tape_phases(const struct tape *t, struct tape_phase **phases)
-{
-    *phases = t->phases;
-    return t->phase_count;
 }
 
 void tape_select_lanes(struct tape *t, uint32_t lanes)

@@ -14,23 +14,15 @@
  * depend neither on its neighbours nor on the instruction set. */
 
 #define TAPE_ORDER_MOST 28
-#define TAPE_FEW        6  /* the short order of the second-order kernel */
-#define TAPE_W_TERMS    16 /* of w between two joints */
 
 enum tape_need { TAPE_UNUSED, TAPE_START, TAPE_SOME, TAPE_ALL }; /* order 0, short, all */
 
 typedef double tape_row[LANES];
 
-/* w on each lane's stretch between two joints, as powers of (2 t - t0 - t1) / (t1 - t0). */
-struct tape_drive {
-    _Alignas(64) tape_row from, to, coef[TAPE_W_TERMS];
-};
-
-/* A sine and its cosine, of which a lane may be given other values than those of the argument. */
-struct tape_phase {
-    _Alignas(64) tape_row keep, sine, cosine; /* keep 1: the function's own; 0: these */
-    const double *rate;                       /* series of the argument's derivative */
-    const double *at[2];                      /* what is used: sine, cosine */
+/* A sine and its cosine are multiplied by a row, which the tape borrows for its life. */
+struct tape_mask {
+    int sine;
+    const double *factor;
 };
 
 /* What an output of the tape is: a node, and what is wanted of it. */
@@ -56,9 +48,9 @@ struct tape_spec {
     const struct tape_state *state;
     const struct tape_want *want; /* rows of these nodes can be asked for afterwards */
     size_t state_count, want_count;
-    int drive;     /* the input whose series comes from tape_drive */
-    int time_unit; /* an input u, for series in (t - t0) / u; it excludes a drive */
-    bool has_phases;
+    int time_unit; /* an input u, for series in (t - t0) / u */
+    const struct tape_mask *mask;
+    size_t mask_count;
 };
 
 /* Borrows the graph, and adds nodes to it. */
@@ -69,9 +61,6 @@ void tape_destroy(struct tape *t);
  * for the caller to set order 0, of switches too, and all orders of an input that is a polynomial.
  */
 double *tape_row_of(const struct tape *t, int node);
-struct tape_drive *tape_drive(struct tape *t);
-/* Those whose argument changes; their number. */
-size_t tape_phases(const struct tape *t, struct tape_phase **phases);
 
 /* Later runs need to compute only this set of lanes; the others may keep their old coefficients. */
 void tape_select_lanes(struct tape *t, uint32_t lanes);

@@ -43,9 +43,6 @@ void tape_plan_branches(struct tape *t)
         if (spec->want[i].need > TAPE_START)
             require_series(t, spec->want[i].node, 0);
     for (int n = 0; n < t->graph->count; n++)
-        if (spec->has_phases && node_of(t, n)->op == GRAPH_SINE && t->plan[n].read > TAPE_START)
-            require_series(t, t->plan[n].rate, 0);
-    for (int n = 0; n < t->graph->count; n++)
         t->plan[n].branches = t->plan[n].branches == UINT64_MAX ? 0 : t->plan[n].branches;
 }
 

@@ -152,30 +152,11 @@ static void turn_0(const struct tape_code *c)
     elementary_sin_cos(SPAN, c->a, c->to, c->to2);
 }
 
-static void run_phase(const struct tape_code *c)
+static void run_mask(const struct tape_code *c)
 {
-    const struct tape_phase *p = (const void *)c->b;
     for (int g = 0; g < VECTORS; g++) {
-        put(c->to, g, get(c->to, g) * get(p->keep, g) + get(p->sine, g));
-        put(c->to2, g, get(c->to2, g) * get(p->keep, g) + get(p->cosine, g));
-    }
-}
-
-/* A polynomial about another point, by Horner's rule again and again. */
-static void run_drive(const struct tape_code *c)
-{
-    const struct tape_drive *w = (const void *)c->b;
-    for (int g = 0; g < VECTORS; g++) {
-        vector from = get(w->from, g), to = get(w->to, g), t = get(c->a, g), coef[TAPE_W_TERMS];
-        vector x = ((t - from) - (to - t)) / (to - from), scale = 2 / (to - from), power = all(1);
-        for (int i = 0; i < c->n; i++)
-            coef[i] = get(w->coef[i], g);
-        for (int i = 0; i < c->n; i++) {
-            for (int j = c->n - 2; j >= i; j--)
-                coef[j] += x * coef[j + 1];
-            put(c->to + i * ROW, g, coef[i] * power);
-            power *= scale;
-        }
+        put(c->to, g, get(c->to, g) * get(c->b, g));
+        put(c->to2, g, get(c->to2, g) * get(c->b, g));
     }
 }
 
@@ -266,11 +247,8 @@ static __attribute__((noinline)) void run_rare(const struct tape_code *code, int
     case TAPE_TURN_0:
         turn_0(c);
         break;
-    case TAPE_PHASE:
-        run_phase(c);
-        break;
-    case TAPE_DRIVE:
-        run_drive(c);
+    case TAPE_MASK:
+        run_mask(c);
         break;
     default:
         break;

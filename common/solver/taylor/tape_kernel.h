@@ -60,8 +60,7 @@ enum tape_op {
     TAPE_STEP,   /* to = 1 where a >= 0, else 0 */
     TAPE_HELD,   /* to = a where to2 is 0, else b; NULL: 0 */
     TAPE_TURN_0, /* to = sin a, to2 = cos a */
-    TAPE_PHASE,  /* to and to2 become what the struct tape_phase at b says */
-    TAPE_DRIVE,  /* to[0 .. n): w about the time `a`, of a struct tape_drive at b */
+    TAPE_MASK,   /* to and to2 are multiplied by b */
 };
 
 /* A term of a sum: `row` times `by`. The kind tells whether `by` is 1, -1 or another constant. */

@@ -63,7 +63,7 @@ static void need_node(struct tape *t, int n, enum tape_need level)
  * lacks the factor of the time unit, which only the instructions of a sine can apply. */
 static int find_rate(struct tape *t, const struct graph_node *function)
 {
-    bool may_use_state = t->spec.time_unit == GRAPH_NONE || function->op == GRAPH_SINE;
+    bool may_use_state = function->op == GRAPH_SINE;
     for (size_t i = 0; may_use_state && i < t->spec.state_count; i++)
         if (t->spec.state[i].integral == function->a)
             return t->spec.state[i].node;

@@ -60,9 +60,6 @@ struct tape {
     struct plan *plan;
     int *sequence, sequence_count; /* nodes in the order of evaluation */
     double *rows;
-    struct tape_drive *drive;
-    struct tape_phase *phases;
-    size_t phase_count;
     struct tape_code *code;
     size_t code_count, code_cap;
     struct tape_term *term; /* of all sums, in the order of their instructions */

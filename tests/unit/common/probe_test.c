@@ -98,7 +98,8 @@ static void an_expensive_region_counts_by_its_area(void **state)
 {
     (void)state;
 #define PENDULUM(k, rows)                                                                          \
-    "{\"z\": {\"ddz\": \"-k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": "       \
+    "{\"w\": {\"is\": \"1\", \"interpolation\": \"linear\", \"knots\": 2}, "                       \
+    "\"z\": {\"ddz\": \"-w*k^2*sin(z)\", \"start\": [\"x\", \"v0\"], \"t\": 20}, \"tiles\": "      \
     "[" #rows ", 1], \"grid\": {\"k\": " k                                                         \
     ", \"v0\": [0, 0.01], \"x\": {\"from\": 0.1, \"to\": 1,"                                       \
     " \"count\": 8192}}, \"output\": {\"F\": \"z(20)\"}}"

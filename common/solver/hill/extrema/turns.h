@@ -10,7 +10,7 @@
  * The parts' matrices (propagator/) carry a point from node to node, so near each other that
  * between two of them z' and z change their signs once at most, but for what is looked at. Where
  * z' does, z turns; only turns that may matter are located, from the power series of z about the
- * nearer node. Whatever is not clear at once is left to whoever knows everything (course/). */
+ * nearer node. Whatever is not clear at once is left to the integrator. */
 
 struct turns; /* what all points share; immutable once made */
 

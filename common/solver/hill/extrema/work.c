@@ -7,7 +7,7 @@
 
 #define NUDGE 1e-100 /* what starts at rest has the sign of z' that it gets */
 
-/* Just beyond the limit of the Taylor method. The squares of the errors are still finite there. */
+/* A larger solution counts as an overflow. The squares of the errors are still finite there. */
 #define OVERFLOW_SIZE 1e151
 
 struct turns_work *turns_work_create(const struct turns *t, enum isa isa)
@@ -147,7 +147,7 @@ static void solve_lanes(struct turns_work *w, struct strip *strip, const uint16_
     }
 }
 
-/* Whether z certainly passes the limit beyond which the next reducer reports an overflow. */
+/* Whether z certainly passes OVERFLOW_SIZE. */
 static bool has_overflowed(const struct turns_work *w, size_t k)
 {
     size_t n = 1;
@@ -157,8 +157,8 @@ static bool has_overflowed(const struct turns_work *w, size_t k)
     return size > OVERFLOW_SIZE && error_at(w, n - 1, k) < 0.5 * size;
 }
 
-/* Gives an overflowing point the infinite extrema that the next reducer would find much later.
- * Returns false if the point still needs that reducer. */
+/* Gives an overflowing point infinite extrema.
+ * Returns false if the point still needs the integrator. */
 static bool settle_overflow(const struct turns_work *w, struct strip *strip, size_t point, size_t k)
 {
     const struct turns *t = w->turns;

@@ -4,6 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/solver/drive/curve_table.h"
 #include "common/solver/hill/propagator/internal.h"
 #include <float.h>
 #include <math.h>
@@ -45,23 +46,6 @@ struct magnitudes {
 
 /* ---- one step ---- */
 
-/* Writes a Legendre series in powers of s, where its variable is x + slope s. This is Clenshaw's
- * recurrence for polynomials. */
-static void expand_legendre(const double *coef, int n, double x, double slope, double *power)
-{
-    double rows[2][GAUSS_MAX + 1] = {{0}}, *last = rows[0] + 1, *next = rows[1] + 1;
-    for (int k = n - 1; k >= 0; k--) {
-        for (int j = 0; j < n - k; j++)
-            next[j] =
-                LEGENDRE_RISE[k] * (x * last[j] + slope * last[j - 1]) - LEGENDRE_FALL[k] * next[j];
-        next[0] += coef[k];
-        double *swapped = last;
-        last = next;
-        next = swapped;
-    }
-    memcpy(power, last, (size_t)n * sizeof *power);
-}
-
 /* Writes the series of curve i, and returns the number of its terms. */
 static int expand_curve(const struct builder *b, int i, const struct taylor_step *s, double *power)
 {
@@ -69,10 +53,8 @@ static int expand_curve(const struct builder *b, int i, const struct taylor_step
     int terms = i == TAYLOR_V;
     power[0] = 1;
     if (c->count > 0) {
-        const struct segment *at = &c->segments[b->segment[i]];
-        const double length = at->t1 - at->t0, x = ((s->t0 - at->t0) - (at->t1 - s->t0)) / length;
-        terms = (int)at->n;
-        expand_legendre(c->coef + at->at, terms, x, 2 * s->unit / length, power);
+        terms = (int)c->segments[b->segment[i]].n;
+        curve_table_expand(c, b->segment[i], s->t0, s->unit, power);
     }
     for (int j = 0; j < terms; j++)
         power[j] *= i == TAYLOR_DAMPING ? s->unit : s->unit * s->unit;

@@ -162,6 +162,11 @@ static bool may_be_pole(const struct system_work *w, double zero, size_t k)
         if (margin_shows_pole(p->state[i] + k, w->lanes, p->order, zero, noise))
             return true;
     }
+    for (const struct function *f = p->signal; f < p->reset; f++)
+        for (int last = p->order - 2; f->terms == p->order && last < p->order; last++)
+            if (margin_shows_pole(f->series + k, w->lanes, last, zero,
+                                  f->noise != NULL ? f->noise[k] : 0))
+                return true;
     return false;
 }
 
@@ -387,6 +392,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
 {
     const struct monitor *m = &w->program.monitor[index];
     uint32_t lanes = w->live & ~(w->bridging | w->standing | w->redundant[index]);
+    lanes &= m->is_in_signal ? ~w->abandoned : lanes;
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
         lanes &= ~find_untried(w, lanes);
@@ -408,7 +414,7 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     FOR_LANES (k, lanes & w->was_redundant[index])
         take_over_load(w, index, s, k);
     w->undefined[index] = (w->undefined[index] & ~lanes) | (is.undefined & lanes);
-    w->overflowing |= is.overflowing & lanes;
+    w->overflowing |= (is.overflowing | is.undefined) & lanes;
     w->crossing_kernel->search(w, m, lanes, &s->monitor);
     FOR_LANES (k, s->monitor.located) {
         double step = w->step[k];

@@ -3,10 +3,13 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/solver/taylor/system/averaging.h"
 #include <math.h>
 #include <string.h>
 
-#define COINCIDENCE_STEPS 64 /* minimum steps: closer crossings differ by rounding alone */
+#define COINCIDENCE_STEPS 64    /* minimum steps: closer crossings differ by rounding alone */
+#define RUNAWAY_STEPS     32768 /* from which on a signal may be abandoned, ... */
+#define RUNAWAY_SHARE     0.125 /* ... if the later half of them covers only this share of the time */
 
 /* The Lyapunov exponent is that of the system without its auxiliary states. */
 static void clear_auxiliary_growth(struct system_work *w)
@@ -197,6 +200,30 @@ static void add_time_errors(struct system_work *w)
     }
 }
 
+/* A signal such as cos(x) needs exponentially many steps if x grows exponentially. */
+static bool is_running_away(struct system_work *w, size_t k)
+{
+    struct lane *l = &w->lane[k];
+    if (w->steps[k] < 2 * l->doubled_steps)
+        return false;
+    const double time = w->program.time[k], recent = fabs(time - l->doubled_time);
+    l->doubled_steps = w->steps[k];
+    l->doubled_time = time;
+    return w->steps[k] >= RUNAWAY_STEPS && recent < RUNAWAY_SHARE * fabs(time - l->initial_time) &&
+           recent < fabs(w->final_time[k] - time) / 2;
+}
+
+/* The observers get samples of those signals, with infinite errors. The states stay accurate. */
+static void flatten_abandoned_signals(struct system_work *w)
+{
+    FOR_LANES (k, w->abandoned & w->observed)
+        for (size_t s = 0; s < w->system->observers.signal_count; s++)
+            if (w->program.signal[s].state == NO_INDEX) {
+                make_signal_constant(w, s, k);
+                row_of(w, w->dense_error, s)[k] = INFINITY;
+            }
+}
+
 uint32_t dense_hand_over(struct system_work *w)
 {
     const bool needs_growth = w->tangent_count > w->error_tangents;
@@ -215,6 +242,7 @@ uint32_t dense_hand_over(struct system_work *w)
                                     .end_error = end_error,
                                     .ends_at_kink = kinks,
                                     .on_jump = surfaces_find_signals_on_jumps(w),
+                                    .ends_on_jump = w->ends_on_jump,
                                     .coefficient = w->dense,
                                     .error = w->dense_error,
                                     .log_growth = needs_growth ? w->log_growth : NULL,
@@ -238,6 +266,8 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
         w->lane[k].has_grazed = true;
         w->unreliable |= lane_bit(k);
     }
+    FOR_LANES (k, w->system->has_oscillating_signal ? accepted : 0)
+        w->abandoned |= is_running_away(w, k) ? lane_bit(k) : 0;
     w->observed &= accepted & ~find_initial_trials(w);
     if (w->observed == 0)
         return 0;
@@ -245,6 +275,8 @@ uint32_t dense_show(struct system_work *w, uint32_t accepted)
     if (w->error_tangents + w->system->observers.signal_count > 0)
         w->step_kernel->write_dense_errors(w);
     add_time_errors(w);
+    averaging_widen_errors(w);
+    flatten_abandoned_signals(w);
     sliding_switches_mark_signals(w);
     if (needs_growth)
         w->tangent_kernel->measure_growth(w);

@@ -31,7 +31,8 @@ static uint32_t find_doubtful(const struct system_work *w)
 
 static uint32_t find_checked(const struct system_work *w, size_t index)
 {
-    const uint32_t needed = index < w->system->observers.signal_count ? w->observed : w->live;
+    const uint32_t needed =
+        index < w->system->observers.signal_count ? w->observed & ~w->abandoned : w->live;
     return find_function(w, index) != NULL ? find_doubtful(w) & needed : 0;
 }
 

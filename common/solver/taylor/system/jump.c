@@ -147,10 +147,33 @@ static bool is_unexpected(const struct system_work *w, size_t k)
     return false;
 }
 
+/* Whether a reset has turned the solution back just where the condition of another event was about
+ * to become false, as in a thermostat without hysteresis. Rounding would decide whether that event
+ * can fire again. */
+static bool leaves_event_undecided(const struct system_work *w, size_t k)
+{
+    const struct model *m = w->system->model;
+    for (size_t e = 0; e < m->event_count; e++) {
+        const struct function *g = &w->program.monitor[e].argument;
+        if (m->event[e].reset == NULL || m->event[e].is_auxiliary ||
+            w->program.monitor[e].side[k] < 0 ||
+            row_of(w, w->last_firing, e)[k] == w->program.time[k])
+            continue;
+        const double before = differentiate(w, g, w->rate_before, k);
+        double after = 0;
+        for (const struct partial *d = g->partial; d < g->partial + g->partial_count; d++)
+            after += d->value[k] * rate_of(w, d->state, k);
+        if (before * after < 0 && after * w->program.unit[k] > 0 &&
+            fabs(g->series[k]) <= fabs(before) * w->time_error[k])
+            return true;
+    }
+    return false;
+}
+
 void jump_complete(struct system_work *w, uint32_t lanes)
 {
     FOR_LANES (k, lanes & (w->crosses | w->mid_jump) & ~w->fresh)
-        w->unreliable |= is_unexpected(w, k) ? lane_bit(k) : 0;
+        w->unreliable |= is_unexpected(w, k) || leaves_event_undecided(w, k) ? lane_bit(k) : 0;
     w->crossing_kernel->complete_jump(w, lanes);
 }
 
@@ -305,6 +328,14 @@ static void count_instant_steps(struct system_work *w, size_t k)
         l->instant_steps++;
 }
 
+static bool has_staircase(const struct program *p)
+{
+    for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++)
+        if (m->kind == GRAPH_FLOOR && m->uses_state && !m->is_weight)
+            return true;
+    return false;
+}
+
 void jump_cross(struct system_work *w, size_t k)
 {
     struct lane *l = &w->lane[k];
@@ -323,7 +354,11 @@ void jump_cross(struct system_work *w, size_t k)
         return;
     }
     change_side(w, k);
-    if ((size_t)l->instant_steps > 2 * w->program.monitor_count + CHATTER_STEPS)
+    if ((size_t)l->instant_steps <= 2 * w->program.monitor_count + CHATTER_STEPS)
+        return;
+    if (w->is_deferred != NULL && has_staircase(&w->program))
+        point_defer(w, k);
+    else
         point_fail(w, k,
                    "the right-hand side switches infinitely often (chattering) near t = %.9g; "
                    "replace sign(x) by tanh(x/0.001), or add a stop event",

@@ -3,6 +3,7 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/solver/taylor/system/averaging.h"
 #include "common/solver/taylor/system/cycle.h"
 #include <float.h>
 #include <math.h>
@@ -97,6 +98,7 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->lane[k] = (struct lane){.point = point,
                                .initial_time = start,
                                .checked_time = start,
+                               .doubled_time = start,
                                .last_crossing = INFINITY,
                                .last_observed_monitor = NO_INDEX,
                                .rescue_time = INFINITY,
@@ -117,9 +119,9 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->growth_exponent[k] = w->exponent[k] = 0;
     w->end_error[k] = w->time_error[k] = w->point_error[k];
     w->random[k] = make_seed(w, point);
-    uint32_t *const cleared[] = {&w->unreliable,  &w->jumped,   &w->repeating,
-                                 &w->has_bridged, &w->implicit, &w->relaxed,
-                                 &w->in_trial,    &w->mid_jump, &w->shifted};
+    uint32_t *const cleared[] = {&w->unreliable, &w->jumped,   &w->repeating, &w->has_bridged,
+                                 &w->implicit,   &w->relaxed,  &w->in_trial,  &w->mid_jump,
+                                 &w->shifted,    &w->abandoned};
     for (size_t i = 0; i < sizeof cleared / sizeof *cleared; i++)
         set_lane(cleared[i], k, false);
     for (size_t i = 0; i < w->state_count; i++)
@@ -130,6 +132,8 @@ static bool start_attempt(struct system_work *w, size_t k, size_t point, int att
     w->starting |= lane_bit(k);
     load_state(w, k);
     tables_start(w, k);
+    if (w->averaging != NULL)
+        averaging_start(w, k);
     if (w->cycle != NULL)
         cycles_start(w, k);
     return true;
@@ -177,6 +181,7 @@ void point_take_next(struct system_work *w, size_t k)
             continue;
         load_point_values(w, k, point);
         check_initial_state(w, k, point);
+        set_lane(&w->bars_averaging, k, false);
         set_log_tolerance(w, k, ilogb(w->system->model->tolerance) + LOG_LOCAL_SHARE);
         if (start_attempt(w, k, point, 1) && !w->points->has_failed[point])
             return;
@@ -284,8 +289,15 @@ void point_finish(struct system_work *w, size_t k, enum trajectory_end end)
     }
     /* In that norm z alone decides: the peak of z' is too strict a scale if z has an offset. */
     excess = has_unit_norm ? find_excess(w, k, 1) : excess;
-    w->points->is_limited[l.point] |= !(excess <= 1) || (w->unreliable & lane_bit(k)) != 0;
+    w->points->is_limited[l.point] |=
+        !(excess <= 1) || ((w->unreliable | w->abandoned) & lane_bit(k)) != 0;
     store_point(w, k, end);
+}
+
+void point_restart(struct system_work *w, size_t k)
+{
+    w->lane_steps += w->steps[k];
+    start_attempt(w, k, w->lane[k].point, w->lane[k].attempts);
 }
 
 void point_defer(struct system_work *w, size_t k)

@@ -54,6 +54,8 @@ static void add_model_functions(struct builder *b)
         b->rhs_end = i < m->state_count ? b->graph->count : b->rhs_end;
     }
     b->signal_end = b->graph->count;
+    for (size_t i = 0; i < b->system->surface_table_count; i++)
+        translate(&b->translation, b->system->surface_table[i].rate);
     b->surface_count = sliding_add(&b->translation, node, function, b->surface);
     mem_free(node);
     for (size_t i = 0; i < count; i++)
@@ -222,6 +224,31 @@ static void want_function(struct builder *b, size_t f)
         want_node(b, nodes->partial[j], has_errors || j == f ? TAPE_START : TAPE_UNUSED);
 }
 
+/* Returns the number of masks. There are none if two waves share a sine, as sin(u) and sin(-u) do.
+ */
+static size_t find_masks(struct builder *b, struct tape_mask *mask)
+{
+    for (size_t r = 0; r < b->system->wave_count; r++) {
+        const int wave = translate(&b->translation, b->system->wave[r]);
+        if (b->graph->node[wave].degree == 0)
+            return 0;
+        const int n = graph_split_affine(b->graph, wave).series;
+        mask[r].sine = b->graph->node[n].op == GRAPH_COSINE ? b->graph->node[n].b : n;
+        bool is_own = b->graph->node[mask[r].sine].op == GRAPH_SINE;
+        for (size_t earlier = 0; earlier < r; earlier++)
+            is_own = is_own && mask[earlier].sine != mask[r].sine;
+        if (!is_own)
+            return 0;
+    }
+    for (size_t r = 0; r < b->system->wave_count; r++) {
+        mask[r].factor = b->program->angle[r].mask = lanes_array(LANES);
+        for (size_t k = 0; k < LANES; k++)
+            b->program->angle[r].mask[k] = 1;
+        want_node(b, b->graph->node[mask[r].sine].a, TAPE_START);
+    }
+    return b->system->wave_count;
+}
+
 static void build_tape(struct builder *b, const struct tape_kernel *kernel)
 {
     struct program *p = b->program;
@@ -241,8 +268,15 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
     }
     for (size_t i = 0; i < p->monitor_count; i++)
         want_node(b, b->switch_node[i], TAPE_START);
+    for (size_t i = 0; b->system->surface_table_count > 0 && i < b->system->table_node_count; i++) {
+        const int table = b->translation.table[i]; /* it is expanded even if no surface needs it */
+        want_node(b, table, TAPE_ALL);
+        want_node(b, b->graph->node[table].slope, TAPE_START);
+    }
     for (size_t j = 0; j < b->surface_count; j++)
         want_surface(b, &b->surface[j]);
+    struct tape_mask mask[ROTATIONS_MAX];
+    p->angle_count = find_masks(b, mask);
     const struct tape_spec spec = {.kernel = kernel,
                                    .order = p->order,
                                    .short_order = p->order - 3,
@@ -250,9 +284,12 @@ static void build_tape(struct builder *b, const struct tape_kernel *kernel)
                                    .state_count = p->pair_count,
                                    .want = b->want,
                                    .want_count = b->want_count,
-                                   .drive = GRAPH_NONE,
-                                   .time_unit = b->translation.unit};
+                                   .time_unit = b->translation.unit,
+                                   .mask = mask,
+                                   .mask_count = p->angle_count};
     p->tape = tape_build(b->graph, &spec);
+    for (size_t r = 0; r < p->angle_count; r++)
+        p->angle[r].value = tape_row_of(p->tape, b->graph->node[mask[r].sine].a);
     mem_free(state);
 }
 
@@ -516,6 +553,8 @@ void program_fini(struct program *p)
                             p->sides, p->pair,        p->jacobian, p->term_offset};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         mem_free(arrays[i]);
+    for (size_t r = 0; r < p->angle_count; r++)
+        mem_free(p->angle[r].mask);
     tape_destroy(p->tape);
     graph_fini(&p->graph);
 }

@@ -2,6 +2,7 @@
 #define COMMON_SOLVER_TAYLOR_SYSTEM_PROGRAM_H
 
 #include "common/model/periodicity.h"
+#include "common/model/rotation.h"
 #include "common/solver/observers/observers.h"
 #include "common/solver/taylor/tape_kernel.h"
 
@@ -10,6 +11,11 @@
  * Series are in powers of (t - t0) / unit. Each lane has its own unit, a signed power of two. */
 
 #define NO_INDEX SIZE_MAX
+
+/* A table node that moves a discontinuity of the equations, and its derivative in time. */
+struct surface_table {
+    node_id value, rate;
+};
 
 /* The problem as the integrator sees it; shared by all threads. */
 struct system {
@@ -22,14 +28,20 @@ struct system {
     node_id *point_node, *table_node;
     size_t point_node_count, table_node_count;
     size_t *point_index; /* [node] its index as a coefficient, or NO_INDEX */
+    struct surface_table *surface_table;
+    size_t surface_table_count;
     struct periodicity periodicity;
     size_t period_slot[PERIODICITY_TIME + 1]; /* its index among the point nodes, or NO_INDEX */
+    node_id wave[ROTATIONS_MAX];              /* whose angles may be averaged (averaging.h) */
+    size_t wave_count;
     int order;
     bool has_table_jumps, has_ripple; /* of any table node */
+    bool has_oscillating_signal;      /* a periodic or staircase function of the states */
     bool needs_all_tangents;          /* one for each state, even where probes would do */
     bool is_predictor;                /* it only chooses and takes steps; see shooting.h */
     bool may_end_early;               /* by a stop event, or when all observables are known */
-    bool may_scale_states; /* if the system is linear, to find a logarithm beyond overflow */
+    /* [state] those that are scaled, to find a logarithm beyond overflow; or NULL */
+    bool *is_scaled;
 };
 
 enum { POINT_TIME, POINT_STATE };
@@ -39,8 +51,9 @@ static inline size_t point_table_slope(const struct system *s, size_t table_node
     return POINT_STATE + s->model->state_count + 2 * table_node; /* the offset follows */
 }
 
-/* Returns owned. With `holds_rest`, a jump of a force can hold a body at rest (model/rest.h). That
- * costs a step for each turning point, so only the points that need it are solved with it. */
+/* Returns owned. With `holds_rest`, a jump of a force can hold a body at rest (model/rest.h), and
+ * so can one of a staircase (model/staircase.h). That costs further steps, so only the points that
+ * need it are solved with it. */
 struct system *system_create(const struct model *model, bool holds_rest);
 void system_destroy(struct system *s);
 
@@ -131,6 +144,12 @@ struct state_pair {
     for (const struct state_pair *s = (p)->pair; s < (p)->pair + (p)->pair_count; s++)
 // NOLINTEND(bugprone-macro-parentheses)
 
+/* The angle of one of the system's waves. */
+struct angle {
+    const double *value; /* a row; the sign may be reversed */
+    double *mask;        /* an owned row that multiplies its sine and cosine */
+};
+
 struct program {
     struct graph graph;
     struct tape *tape;
@@ -144,6 +163,8 @@ struct program {
     struct function *signal;   /* [signal_count] */
     struct function *reset;    /* [event_count][state_count]; series is NULL for unchanged states */
     struct state_pair *pair;
+    struct angle angle[ROTATIONS_MAX];
+    size_t angle_count;
     struct monitor *monitor;
     struct jacobian_row *jacobian; /* [state_count] */
     ptrdiff_t

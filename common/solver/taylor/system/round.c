@@ -7,7 +7,7 @@
 #include "common/solver/taylor/system/method.h"
 #include <math.h>
 
-#define REJECTIONS_MAX   3       /* in a row; then the step is accepted with its large error */
+#define REJECTIONS_MAX   3       /* in a row in a first attempt; then the step is accepted */
 #define REGULAR_STEP_MIN 0x1p-60 /* time units; a shorter step means that there is no series */
 #define STATE_HUGE       1e150   /* a failure beyond it counts as overflow */
 #define PROJECTION_STEPS 131072  /* after so many steps the total is extrapolated, ... */
@@ -193,7 +193,8 @@ static uint32_t find_rejected(struct system_work *w)
         w->lane[k].rejections = 0;
     FOR_LANES (k, (large | undefined) & regular) {
         struct lane *l = &w->lane[k];
-        if ((undefined & lane_bit(k)) != 0 || ++l->rejections <= REJECTIONS_MAX) {
+        if ((undefined & lane_bit(k)) != 0 ||
+            ++l->rejections <= REJECTIONS_MAX * l->attempts * l->attempts) {
             rejected |= lane_bit(k);
         } else {
             l->rejections = 0;
@@ -268,18 +269,20 @@ void round_exchange_tangents(struct system_work *w, double **other, uint32_t kep
             row_of(w, w->tangent, i)[k] = row_of(w, old, i)[k];
 }
 
-/* Keeps the states of a homogeneous linear system near 1. Returns whether any were scaled. */
+/* Keeps a homogeneous linear block of states near 1. Returns whether any were scaled. */
 static bool rescale_states(struct system_work *w, size_t k)
 {
     double size = 0;
     int exponent;
     for (size_t i = 0; i < w->state_count; i++)
-        size = find_greater(size, fabs(w->program.state[i][k]));
+        size = find_greater(size, w->system->is_scaled[i] ? fabs(w->program.state[i][k]) : 0);
     frexp(size, &exponent);
     if (exponent > -300 && exponent < 300)
         return false;
     double factor = ldexp(1, -exponent);
     for (size_t i = 0; i < w->state_count; i++) {
+        if (!w->system->is_scaled[i])
+            continue;
         double *const rows[] = {w->local, w->peak, w->observed_error};
         w->program.state[i][k] *= factor;
         for (size_t j = 0; j < sizeof rows / sizeof *rows; j++)

@@ -7,6 +7,7 @@
 
 #include "common/base/extremes.h"
 #include "common/simd/bits.h"
+#include "common/solver/observers/instant.h"
 #include <math.h>
 
 #define UPDATES_MAX 128 /* for switches within the arguments of others, and for surfaces */
@@ -16,14 +17,29 @@ double sides_find(const struct system_work *w, const struct monitor *m, size_t k
     double x = m->argument.series[k];
     if (m->event != NO_INDEX)
         return x > 0 || (x == 0 && w->system->model->event[m->event].includes_zero) ? 1 : -1;
-    return m->kind == GRAPH_FLOOR ? floor(x) : (x > 0) - (x < 0);
+    /* Just after its own switch, abs(x) may be slightly negative. */
+    return m->kind == GRAPH_FLOOR ? floor(x < m->range.low ? m->range.low : x) : (x > 0) - (x < 0);
+}
+
+/* A condition such as mod(t, p) <= 0 jumps onto its level, and misses it only by rounding. */
+static double find_event_side(const struct system_work *w, const struct monitor *m, size_t k)
+{
+    const struct program *p = &w->program;
+    if (m->rank == NO_INDEX || m->argument.terms < 2)
+        return sides_find(w, m, k);
+    tape_run_second(p->tape);
+    const double rate = fabs(m->argument.series[w->lanes + k] / p->unit[k]);
+    const double rounding = rate * instant_radius(p->time[k], w->lane[k].initial_time);
+    if (fabs(m->argument.series[k]) <= rounding && isfinite(rounding))
+        return w->system->model->event[m->event].includes_zero ? 1 : -1;
+    return sides_find(w, m, k);
 }
 
 /* An event whose condition has become true by a jump is due, and so is a stop at the start. */
 static void update_event(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
-    double side = sides_find(w, m, k);
+    double side = find_event_side(w, m, k);
     bool is_armed =
         (w->fresh & lane_bit(k)) != 0 ? w->system->model->event[m->event].stops : m->side[k] < 0;
     bool is_due = side > 0 && is_armed;
@@ -101,12 +117,23 @@ void sides_follow_reset(struct system_work *w, size_t k)
         tape_run_start(w->program.tape);
 }
 
-/* Returns the first monitor from `index` on whose huge argument contradicts its side. */
-static size_t find_missed(const struct program *p, size_t index, size_t k)
+/* Whether the argument of a switch has had no value throughout a step that is not brief. */
+static bool is_undefined(const struct system_work *w, size_t index, size_t k)
 {
-    for (; index < p->monitor_count; index++) {
-        const struct monitor *m = &p->monitor[index];
-        if (m->kind == GRAPH_SIGN && m->side[k] * m->argument.series[k] <= -ARGUMENT_HUGE)
+    const struct monitor *m = &w->program.monitor[index];
+    return m->event == NO_INDEX && m->side != NULL && !m->is_weight &&
+           (w->undefined[index] & lane_bit(k)) != 0 && isnan(m->argument.series[k]) &&
+           fabs(w->end_time[k] - w->start_time[k]) > BRIEF_SHARE * w->span[k];
+}
+
+/* Returns the first monitor from `index` on whose argument contradicts its side, or has no value.
+ */
+static size_t find_missed(const struct system_work *w, size_t index, size_t k)
+{
+    for (; index < w->program.monitor_count; index++) {
+        const struct monitor *m = &w->program.monitor[index];
+        if ((m->kind == GRAPH_SIGN && m->side[k] * m->argument.series[k] <= -ARGUMENT_HUGE) ||
+            is_undefined(w, index, k))
             return index;
     }
     return NO_INDEX;
@@ -118,9 +145,10 @@ static uint64_t hash_values(const struct system_work *w, size_t index, size_t k)
     const struct program *p = &w->program;
     uint64_t hash = 0;
     if (index != NO_INDEX) {
-        p->monitor[index].side[k] *= -1;
-        hash = hash_values(w, find_missed(p, index + 1, k), k);
-        p->monitor[index].side[k] *= -1;
+        const double side = p->monitor[index].side[k];
+        p->monitor[index].side[k] = side != 0 ? -side : -1;
+        hash = hash_values(w, find_missed(w, index + 1, k), k);
+        p->monitor[index].side[k] = side;
         return hash;
     }
     tape_run_start(p->tape);
@@ -135,7 +163,7 @@ static uint64_t hash_values(const struct system_work *w, size_t index, size_t k)
 /* A switch in a branch that is not taken, as in where(p > 0, min(x/p, 1), 1), changes no value. */
 bool sides_have_missed(const struct system_work *w, size_t k)
 {
-    const size_t first = find_missed(&w->program, 0, k);
+    const size_t first = find_missed(w, 0, k);
     if (first == NO_INDEX || w->program.monitor[first].event != NO_INDEX)
         return first != NO_INDEX;
     const uint64_t reversed = hash_values(w, first, k);

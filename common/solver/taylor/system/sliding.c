@@ -41,17 +41,42 @@ static int dot(const struct sliding *s, const int *x, const int *y)
     return sum;
 }
 
-/* The graph has no derivative of a table, so a surface that moves with one cannot hold anything. */
+/* A surface that moves with a table needs the rate of that table. */
 static bool is_candidate(const struct sliding *s, int n)
 {
     const struct translation *t = s->translation;
     const struct graph_node *x = &s->graph->node[n];
+    size_t tables = 0, rates = 0;
     if (x->op != GRAPH_SIGN || !x->may_slide)
         return false;
     for (size_t i = 0; i < t->system->table_node_count; i++)
-        if (t->table[i] != GRAPH_NONE && graph_depends(s->graph, x->a, t->table[i]))
-            return false;
-    return true;
+        tables += t->table[i] != GRAPH_NONE && graph_depends(s->graph, x->a, t->table[i]);
+    for (size_t i = 0; i < t->system->surface_table_count; i++)
+        rates += graph_depends(s->graph, x->a, t->image[t->system->surface_table[i].value]);
+    return rates == tables;
+}
+
+/* Whether the function of a surface depends on the time, directly or through a table. */
+static bool is_moving(const struct sliding *s, int argument)
+{
+    const struct translation *t = s->translation;
+    for (size_t i = 0; i < t->system->table_node_count; i++)
+        if (t->table[i] != GRAPH_NONE && graph_depends(s->graph, argument, t->table[i]))
+            return true;
+    return graph_depends(s->graph, argument, GRAPH_T);
+}
+
+/* Returns the partial derivative of that function by the time. */
+static int find_motion(const struct sliding *s, int argument)
+{
+    const struct translation *t = s->translation;
+    int sum = graph_slope(s->graph, argument, GRAPH_T);
+    for (size_t i = 0; i < t->system->surface_table_count; i++) {
+        const struct surface_table table = t->system->surface_table[i];
+        const int partial = graph_slope(s->graph, argument, t->image[table.value]);
+        sum = graph_add(s->graph, sum, graph_multiply(s->graph, partial, t->image[table.rate]));
+    }
+    return sum;
 }
 
 static size_t find_held_state(const struct sliding *s, int argument)
@@ -62,7 +87,7 @@ static size_t find_held_state(const struct sliding *s, int argument)
             state = i;
             count++;
         }
-    return count == 1 && !graph_depends(s->graph, argument, GRAPH_T) ? state : NO_INDEX;
+    return count == 1 && !is_moving(s, argument) ? state : NO_INDEX;
 }
 
 static bool is_plane(const struct sliding *s, const int *gradient)
@@ -123,7 +148,7 @@ static void fill_matrix(struct sliding *s, const int *rhs)
         for (size_t c = 0; c < s->count; c++)
             s->matrix[j][c] =
                 while_held(s, j, dot(s, s->nodes[j].gradient, s->nodes[c].jump), j == c);
-        int by_time = graph_slope(g, g->node[s->surface[j].sign].a, GRAPH_T);
+        int by_time = find_motion(s, g->node[s->surface[j].sign].a);
         int rate = graph_add(g, by_time, dot(s, s->nodes[j].gradient, rhs));
         s->matrix[j][s->count] = while_held(s, j, graph_negate(g, rate), 0);
     }
@@ -163,7 +188,7 @@ static bool is_fixed_plane(const struct sliding *s, size_t j)
     for (size_t i = 0; i < s->state_count; i++)
         if (s->graph->node[s->nodes[j].gradient[i]].op != GRAPH_CONSTANT)
             return false;
-    return !graph_depends(s->graph, s->graph->node[s->surface[j].sign].a, GRAPH_T);
+    return !is_moving(s, s->graph->node[s->surface[j].sign].a);
 }
 
 /* Returns the last state of a plane whose rate jumps there and is not final, and counts those. */
@@ -240,8 +265,7 @@ size_t sliding_add(struct translation *t, const node_id *node, int *function,
     for (size_t j = 0; s.count > 1 && j < s.count; j++)
         if (surface[j].is_plane) {
             surface[j].redundant = graph_input(g, 0, false);
-            surface[j].motion =
-                graph_split_affine(g, graph_slope(g, g->node[surface[j].sign].a, GRAPH_T));
+            surface[j].motion = graph_split_affine(g, find_motion(&s, g->node[surface[j].sign].a));
         }
     start_from_lower_sides(&s, function);
     fill_matrix(&s, function);

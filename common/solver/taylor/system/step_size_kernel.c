@@ -135,7 +135,7 @@ static inline vector limit_by_diagonal(struct system_work *w, size_t at)
 
 /* A function without a value, as in a branch that is not taken, does not limit the step. */
 static void limit_by_function(struct system_work *w, const struct function *f,
-                              const double *log_tolerance)
+                              const double *log_tolerance, uint32_t exempt)
 {
     const double *rows = f->series;
     const int last = f->terms - 1;
@@ -145,7 +145,12 @@ static void limit_by_function(struct system_work *w, const struct function *f,
         vector tolerance = load(log_tolerance, at) + 2;
         vector step = limit_by_series(w, rows, at, last, tolerance, 0);
         step = choose(is_finite(load(rows, at)), step, all(LOG_UNLIMITED));
+        const vector natural = load(w->natural_step, at), longest = load(w->log_step_max, at);
         apply_series(w, rows, at, last, step, tolerance);
+        if (exempt != 0) {
+            store_lanes(w->natural_step, at, lane_mask(exempt, at), natural);
+            store_lanes(w->log_step_max, at, lane_mask(exempt, at), longest);
+        }
     }
 }
 
@@ -227,9 +232,10 @@ static void find_log_steps(struct system_work *w)
             limit_by_state(w, s->integral);
     }
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
-        limit_by_function(w, &p->signal[i], of_signals);
+        limit_by_function(w, &p->signal[i], of_signals, w->abandoned);
     for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
-        limit_by_function(w, &m->argument, m->side != NULL ? w->log_tolerance : of_marks);
+        limit_by_function(w, &m->argument, m->side != NULL ? w->log_tolerance : of_marks,
+                          m->is_in_signal ? w->abandoned : 0);
         if (m->kind == GRAPH_FALL && m->argument.terms > 2)
             limit_near_double_zero(w, m->argument.series);
     }

@@ -54,12 +54,27 @@ static uint32_t find_on_jump(const struct system_work *w, size_t state)
     return lanes;
 }
 
+/* Returns the lanes whose step ends on a surface that depends on this state alone. */
+static uint32_t find_arriving(const struct system_work *w, size_t state)
+{
+    uint32_t lanes = 0;
+    FOR_LANES (k, w->crosses & w->observed) {
+        const struct monitor *m = &w->program.monitor[w->lane[k].crossing.monitor];
+        if (m->held != NULL && !m->is_weight && m->argument.partial_count == 1 &&
+            m->argument.partial->state == state)
+            lanes |= lane_bit(k);
+    }
+    return lanes;
+}
+
 const uint32_t *surfaces_find_signals_on_jumps(struct system_work *w)
 {
     if (w->program.surface_count == 0)
         return NULL;
-    for (size_t s = 0; s < w->system->observers.signal_count; s++)
+    for (size_t s = 0; s < w->system->observers.signal_count; s++) {
         w->on_jump[s] = find_on_jump(w, w->program.signal[s].state);
+        w->ends_on_jump[s] = find_arriving(w, w->program.signal[s].state);
+    }
     return w->on_jump;
 }
 

@@ -3,8 +3,10 @@
 
 #include "common/base/buf.h"
 #include "common/model/clipping.h"
+#include "common/model/homogeneous.h"
 #include "common/model/removable.h"
 #include "common/model/rest.h"
+#include "common/model/staircase.h"
 #include "common/model/switch_merge.h"
 #include "common/model/switch_scale.h"
 #include <math.h>
@@ -34,6 +36,8 @@ static node_id *list_functions(const struct system *s, size_t *count)
         for (size_t i = 0; m->event[e].reset != NULL && i < m->state_count; i++)
             add_node(&list, count, m->event[e].reset[i]);
     }
+    for (size_t i = 0; i < s->surface_table_count; i++)
+        add_node(&list, count, s->surface_table[i].rate);
     return list;
 }
 
@@ -77,7 +81,8 @@ static void add_table(struct system *s, node_id n)
     node_id time = node_variable(g, NODE_TIME, 0), zero = node_constant(g, 0), offset;
     node_id argument = g->node[n].a;
     const struct model_table *t = &s->model->table[g->node[n].index];
-    s->has_table_jumps = s->has_table_jumps || g->node[n].order > 0 || has_jumps(t);
+    s->has_table_jumps =
+        s->has_table_jumps || g->node[n].order > 0 || t->period > 0 || has_jumps(t);
     s->has_ripple |= t->ripple != NULL;
     node_substitute(g, &argument, 1, &time, &zero, 1, &offset);
     add_node(&s->table_node, &s->table_node_count, n);
@@ -154,28 +159,25 @@ static bool has_observable(const struct model *m, enum observable_kind kind)
     return false;
 }
 
-/* Whether all signals are states, and the right-hand side vanishes with the states. */
-static bool is_homogeneous(struct system *s)
+/* Averaging leaves a small oscillation out of the states. Only their values, extrema and means have
+ * errors that cover it. */
+static bool allows_averaging(const struct system *s)
 {
-    struct model *m = s->model;
-    size_t n = m->state_count;
-    node_id *state = mem_alloc(3 * n + 1, sizeof *state), *zero = state + n, *rhs = zero + n;
-    bool result = m->event_count == 0;
-    for (size_t i = 0; i < n; i++) {
-        state[i] = node_variable(&m->graph, NODE_STATE, i);
-        zero[i] = node_constant(&m->graph, 0);
-        rhs[i] = m->state[i].rhs;
+    const struct model *m = s->model;
+    bool allows = m->event_count == 0 && !m->state[m->state_count - 1].is_auxiliary &&
+                  m->parameter_count <= MODEL_PARAMETERS_MAX;
+    for (const struct observable *o = m->observable; o < m->observable + m->observable_count; o++) {
+        const enum observable_kind kind =
+            o->kind == OBSERVE_VALUE_AT ? m->observable[o->index].kind : o->kind;
+        allows &=
+            o->kind <= OBSERVE_MEAN || kind == OBSERVE_END || o->trigger.kind == TRIGGER_PERIODIC;
     }
-    node_substitute(&m->graph, rhs, n, state, zero, n, rhs);
-    for (size_t i = 0; i < n; i++)
-        result &= node_is(&m->graph, rhs[i], 0);
     for (size_t i = 0; i < s->observers.signal_count; i++)
-        result &= m->graph.node[s->observers.signal[i]].op == NODE_STATE;
-    mem_free(state);
-    return result;
+        allows &= m->graph.node[s->signal[i]].op == NODE_STATE;
+    return allows;
 }
 
-static void remove_singularities(struct system *s)
+static void remove_singularities(struct system *s, bool holds_rest)
 {
     struct model *m = s->model;
     const size_t signals = s->observers.signal_count, n = m->state_count;
@@ -184,6 +186,8 @@ static void remove_singularities(struct system *s)
         rhs[i] = m->state[i].rhs;
     for (size_t e = 0; e < m->event_count; e++)
         condition[e] = m->event[e].condition;
+    if (holds_rest)
+        staircase_rewrite(&m->graph, s->signal, signals + n);
     removable_rewrite(&m->graph, s->signal, signals + n + m->event_count, NULL);
     switch_merge_rewrite(&m->graph, s->signal, signals + n + m->event_count);
     switch_scale_remove(&m->graph, s->signal, signals + n, m->event_count);
@@ -191,6 +195,46 @@ static void remove_singularities(struct system *s)
         m->state[i].rhs = rhs[i];
     for (size_t e = 0; e < m->event_count; e++)
         m->event[e].condition = condition[e];
+}
+
+static void list_surface_tables(struct system *s)
+{
+    struct expr_graph *g = &s->model->graph;
+    const node_id end = (node_id)g->count;
+    node_id *jump = NULL;
+    size_t jumps = 0;
+    for (size_t i = 0; s->model->table_count > 0 && i < s->model->state_count; i++) {
+        bool *is_used = node_reachable(g, &s->model->state[i].rhs, 1);
+        for (node_id n = 0; n < end; n++)
+            if (is_used[n] && node_op_jumps(g->node[n].op) && (g->node[n].uses & USES_STATE) != 0)
+                add_node(&jump, &jumps, n);
+        mem_free(is_used);
+    }
+    bool *is_used = node_reachable(g, jump, jumps);
+    for (node_id n = 0; n < end; n++) {
+        if (!is_used[n] || g->node[n].op != NODE_TABLE || !varies(&g->node[n]))
+            continue;
+        s->surface_table =
+            mem_resize(s->surface_table, s->surface_table_count + 1, sizeof *s->surface_table);
+        s->surface_table[s->surface_table_count++] =
+            (struct surface_table){n, node_derivative(g, n, node_variable(g, NODE_TIME, 0))};
+    }
+    mem_free(is_used);
+    mem_free(jump);
+}
+
+static bool has_oscillating_signal(const struct system *s)
+{
+    const struct expr_graph *g = &s->model->graph;
+    bool *is_used = node_reachable(g, s->signal, s->observers.signal_count), is_found = false;
+    for (size_t n = 0; n < g->count; n++) {
+        const enum node_op op = g->node[n].op;
+        is_found |= is_used[n] && (g->node[n].uses & USES_STATE) != 0 &&
+                    (op == NODE_SIN || op == NODE_COS || op == NODE_TAN || op == NODE_MOD ||
+                     op == NODE_FLOOR || op == NODE_CEIL || op == NODE_ROUND);
+    }
+    mem_free(is_used);
+    return is_found;
 }
 
 struct system *system_create(const struct model *model, bool holds_rest)
@@ -206,13 +250,19 @@ struct system *system_create(const struct model *model, bool holds_rest)
     for (size_t i = 0; i < signals; i++)
         s->signal[i] = s->observers.signal[i];
     /* Sensitivities do not follow a sliding motion. */
-    if (holds_rest && !model->state[model->state_count - 1].is_auxiliary)
+    holds_rest = holds_rest && !model->state[model->state_count - 1].is_auxiliary;
+    if (holds_rest)
         rest_rewrite(s->model, s->signal, signals);
-    remove_singularities(s);
+    remove_singularities(s, holds_rest);
+    list_surface_tables(s);
+    s->has_oscillating_signal = model->event_count == 0 && has_oscillating_signal(s);
     find_point_nodes(s);
+    if (allows_averaging(s) && !s->has_table_jumps)
+        s->wave_count = rotation_list(s->model, s->wave);
     add_periods(s);
     s->order = choose_order(s);
-    s->may_scale_states = has_observable(model, OBSERVE_LNABS) && is_homogeneous(s);
+    if (has_observable(model, OBSERVE_LNABS))
+        s->is_scaled = homogeneous_find_block(s->model, s->signal, signals);
     s->may_end_early = has_observable(model, OBSERVE_FIRST);
     for (size_t e = 0; e < model->event_count; e++)
         s->may_end_early |= model->event[e].stops;
@@ -226,6 +276,8 @@ void system_destroy(struct system *s)
     observer_plan_fini(&s->observers);
     periodicity_fini(&s->periodicity);
     model_destroy(s->model);
+    mem_free(s->is_scaled);
+    mem_free(s->surface_table);
     mem_free(s->signal);
     mem_free(s->point_node);
     mem_free(s->table_node);

@@ -3,6 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/buf.h"
+#include "common/solver/taylor/system/averaging.h"
 #include "common/solver/taylor/system/cycle.h"
 #include "common/solver/taylor/system/shooting.h"
 #include <math.h>
@@ -111,11 +112,12 @@ static void allocate_lane_sets(struct system_work *w)
                                      &w->was_redundant, &w->arbitrary, &w->doubtful};
     const size_t arrays = sizeof by_monitor / sizeof *by_monitor, count = w->program.monitor_count;
     uint32_t *next = mem_alloc(
-        arrays * count + w->state_count + w->system->observers.signal_count + 1, sizeof *next);
+        arrays * count + w->state_count + 2 * w->system->observers.signal_count + 1, sizeof *next);
     for (size_t i = 0; i < arrays; i++, next += count)
         *by_monitor[i] = next;
     w->undecided = next;
     w->on_jump = next + w->state_count;
+    w->ends_on_jump = w->on_jump + w->system->observers.signal_count;
 }
 
 struct system_work *system_work_create(const struct system *s, enum isa isa, bool is_narrow)
@@ -127,12 +129,12 @@ struct system_work *system_work_create(const struct system *s, enum isa isa, boo
     program_init(&w->program, s, is_narrow ? narrow_tape_kernel_for(isa) : tape_kernel_for(isa));
     w->lanes = w->program.lanes;
     w->state_count = w->program.state_count;
-    w->scales_states =
-        s->may_scale_states && w->program.is_linear && !w->program.has_state_crossings;
+    w->scales_states = s->is_scaled != NULL && (w->program.is_linear || !s->observers.needs_growth);
     choose_tangents(w);
     allocate_rows(w);
     w->table = mem_alloc_aligned(64, (s->table_node_count + 1) * sizeof *w->table);
     w->cycle = cycles_apply(w) ? mem_alloc(w->lanes, sizeof *w->cycle) : NULL;
+    w->averaging = averaging_create(w);
     allocate_lane_sets(w);
     w->floor = mem_alloc(w->state_count, sizeof *w->floor);
     for (size_t i = 0; i < w->state_count; i++)
@@ -162,6 +164,7 @@ void system_work_destroy(struct system_work *w)
     if (w == NULL)
         return;
     implicit_work_destroy(w->stiff);
+    averaging_destroy(w->averaging);
     shooting_destroy(w->shooting);
     evaluator_destroy(w->evaluator);
     observers_destroy(w->observers);
@@ -215,7 +218,9 @@ int system_work_solve(struct system_work *w, struct point_table *points,
                 return -1;
             left = interval;
         }
-        if (!may_shoot || shooting_run(w) == 0)
+        if (w->averaging != NULL)
+            averaging_update(w);
+        if (!may_shoot || (w->averaged & w->live) != 0 || shooting_run(w) == 0)
             round_run(w);
     }
     return 0;

@@ -26,6 +26,7 @@
  *   passage.c           exempts errors that are only a shift in time
  *   shooting*.c         consecutive steps of a single trajectory on the lanes
  *   cycle*.c            skips the repetitions of a limit cycle
+ *   averaging.c         removes the effect of fast rotations
  *   point.c             puts points on lanes, and judges, repeats or finishes them
  *
  * Each lane has its own point, time and step size. Every decision about a lane reads only the
@@ -96,6 +97,7 @@ struct lane {
     bool has_grazed;          /* that was the first thing to make it unreliable */
     bool has_used_shooting;
     double checked_steps, checked_time; /* of the last extrapolation of the number of steps */
+    double doubled_steps, doubled_time; /* when the number of steps last doubled; see dense.c */
     double stiffness_delay;             /* steps after implicit ones until the next check */
     double rescue_time;                 /* of the last stiffness_rescue */
     double next_block, block_delay;     /* of multiple shooting, in steps */
@@ -198,7 +200,7 @@ struct system_work {
     uint32_t *arbitrary; /* [monitor] lanes on which its side is arbitrary (sliding_switches.c) */
     uint32_t *doubtful;  /* [monitor] lanes on which its weight depends on an arbitrary side */
     uint32_t *undecided; /* [state] lanes on which its value depends on an arbitrary side */
-    uint32_t *on_jump;   /* [signal] see struct dense_step */
+    uint32_t *on_jump, *ends_on_jump; /* [signal] see struct dense_step */
     uint32_t *due;       /* [monitor] lanes on which it changes its side before the next step */
     uint32_t *bridged;   /* [monitor] those on which a bridging step has caused that */
     uint32_t *undefined; /* [monitor] those on which its argument had no value when last seen */
@@ -208,6 +210,7 @@ struct system_work {
     bool is_sparse;      /* so few are live that the kernels take one vector at a time */
     uint32_t unreliable; /* errors are infinite from now on */
     uint32_t untracked;  /* and another attempt cannot change that: the tangents are zero */
+    uint32_t abandoned;  /* its steps no longer resolve the signals that are not states */
     uint32_t in_passage; /* the errors of this step are large, but only a shift in time */
     uint32_t exact;      /* it is the first step, or a state has no error yet */
     uint32_t relaxed;    /* a step of this attempt has had a relaxed local tolerance */
@@ -221,7 +224,7 @@ struct system_work {
     uint32_t may_have_gaps;  /* its series are to be checked by gaps.c */
     uint32_t has_bridged, repeating; /* the last step was a bridge; it was rejected */
     uint32_t grazed;                 /* this step comes within its error of an event */
-    uint32_t overflowing;            /* the search for a crossing may have overflowed */
+    uint32_t overflowing;            /* the search for a crossing met an infinity or a NaN */
     uint32_t touching;               /* a sliding weight comes within its error of a bound */
     uint32_t pinned;                 /* it is at rest on a switch whose sides both push it back */
     uint32_t crosses;                /* this step ends at lane.crossing */
@@ -230,12 +233,13 @@ struct system_work {
     uint32_t correctable, corrected; /* its states may get a defect correction; they do */
     uint32_t observed;               /* the observers see it */
     uint32_t coincides; /* the step lies between two simultaneous switches: all signals repeat */
-    uint32_t repeats_signal;  /* a signal without a value repeats its last one */
-    uint32_t jumped;          /* the right-hand side has changed at its end */
-    uint32_t mid_jump;        /* and has no value until a bridging step has been taken */
-    uint32_t shifted;         /* the step has ended at a crossing whose time_shift is not 0 */
-    uint32_t in_trial;        /* of a limit cycle; see cycle.h */
-    uint32_t fresh, starting; /* a new point, until round_prepare; until its first step */
+    uint32_t repeats_signal; /* a signal without a value repeats its last one */
+    uint32_t jumped;         /* the right-hand side has changed at its end */
+    uint32_t mid_jump;       /* and has no value until a bridging step has been taken */
+    uint32_t shifted;        /* the step has ended at a crossing whose time_shift is not 0 */
+    uint32_t in_trial;       /* of a limit cycle; see cycle.h */
+    uint32_t averaged, bars_averaging; /* it averages a rotation; that has failed for its point */
+    uint32_t fresh, starting;          /* a new point, until round_prepare; until its first step */
 
     struct lane lane[LANES];
     const struct system *system;
@@ -255,9 +259,10 @@ struct system_work {
     const struct tangent_kernel *tangent_kernel;
     const struct variational_kernel *single_kernel, *double_kernel;
     const struct crossing_kernel *crossing_kernel;
-    struct implicit *stiff;    /* NULL until a lane is stiff */
-    struct shooting *shooting; /* NULL until it is needed */
-    struct cycle_lane *cycle;  /* [lanes]; NULL unless cycles_apply */
+    struct implicit *stiff;      /* NULL until a lane is stiff */
+    struct shooting *shooting;   /* NULL until it is needed */
+    struct cycle_lane *cycle;    /* [lanes]; NULL unless cycles_apply */
+    struct averaging *averaging; /* NULL unless the program has angles */
     struct observers *observers;
     struct evaluator *evaluator;
     double *floor; /* [state] the amplitude at which the absolute tolerance takes over */
@@ -512,15 +517,16 @@ void sides_update(struct system_work *w);
 void sides_follow_reset(struct system_work *w, size_t k);
 /* Makes the monitors due that a bridging step has passed. */
 void sides_catch_up(struct system_work *w, size_t k);
-/* Whether a huge argument has changed its sign unseen by the search, and this affects an event, a
- * rate or a signal. Call it right after round_evaluate. */
+/* Whether an argument has no value, or is huge and has changed its sign unseen by the search, and
+ * this affects an event, a rate or a signal. Call it right after round_evaluate. */
 bool sides_have_missed(const struct system_work *w, size_t k);
 /* Returns the lanes that must take a step of length 0 to a monitor that is due. */
 uint32_t sides_take_due(struct system_work *w);
 
 /* ---- surfaces.c ---- */
 
-/* Sets and returns `on_jump` for the observed lanes; NULL if nothing can slide. */
+/* Sets on_jump and ends_on_jump for the observed lanes. Returns the first, or NULL if nothing can
+ * slide. */
 const uint32_t *surfaces_find_signals_on_jumps(struct system_work *w);
 /* Whether a surface that holds the lane depends on a state. */
 bool surfaces_constrain(const struct system_work *w, size_t state, size_t k);
@@ -643,6 +649,9 @@ void point_take_next(struct system_work *w, size_t k);
 bool point_may_recover(const struct system_work *w, size_t k, double error);
 /* Ends the lane's attempt: repeats it with a smaller tolerance, or takes the next point. */
 void point_finish(struct system_work *w, size_t k, enum trajectory_end end);
+/* Starts the lane's attempt again. */
+void point_restart(struct system_work *w, size_t k);
+
 /* Leaves the lane's point to a system that holds bodies at rest, and takes the next one. */
 void point_defer(struct system_work *w, size_t k);
 /* Fails the lane's point, and takes the next one. */

@@ -103,7 +103,7 @@ static void test_a_short_axis_is_not_on_the_lanes(void **state)
                     s.out.error[0][i] + 2e-15);
     }
     assert_int_equal(executor_trajectory(&s.rig.executor, (const double[]){1, 4}, 2, t,
-                                         &(struct smooth_values){.z = z}, &status, &err),
+                                         &(struct curve_values){.z = z}, &status, &err),
                      0);
     assert_true(fabs(z[1] - cos(9)) < 1e-8);
     solved_fini(&s);

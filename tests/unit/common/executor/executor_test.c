@@ -89,7 +89,7 @@ static void test_points_and_trajectories_off_the_grid(void **state)
         const struct point_set one = {(const double *const[]){point, point + 1, point + 2}, NULL, 0,
                                       1};
         const struct arrays out = arrays_of(&s);
-        const struct smooth_values curve = {z, NULL, error, dz_error};
+        const struct curve_values curve = {z, NULL, error, dz_error};
         assert_int_equal(executor_points(&r.executor, &one, &out, &(struct progress){0}, &err), 0);
         assert_true(fabs(s.value[0] - cos(3 * sqrt(a))) <= s.error[0] + 1e-14);
         assert_int_equal(executor_trajectory(&r.executor, point, 3, t, &curve, &status, &err), 0);

@@ -33,24 +33,14 @@ static void rig_init_members(struct rig *r, const char *members)
 }
 
 struct one_way {
-    struct executor *executor;
-    enum plan_way way;
+    const struct job *job;
     struct point_set points;
     struct arrays out;
 };
 
-static int solve_one_way(void *arg, struct err *err)
-{
-    struct one_way *s = arg;
-    struct progress progress = {0};
-    return s->way == PLAN_MODEL
-               ? model_batch_points(s->executor, &s->points, false, &s->out, &progress, err)
-               : sliced_points_solve(s->executor, &s->points, &s->out, &progress, err);
-}
-
 static void compare_output(const struct one_way *s, size_t k, const char *members)
 {
-    for (size_t i = 0; i < SAMPLES * job_output_values(s->executor->plan->job, k); i++) {
+    for (size_t i = 0; i < SAMPLES * job_output_values(s->job, k); i++) {
         double x = s[0].out.value[k][i], y = s[1].out.value[k][i];
         double error = (double)s[0].out.error[k][i] + (double)s[1].out.error[k][i];
         if (!(isnan(x) && isnan(y)) && !(fabs(x - y) <= error && error < 1e-6 * (1 + fabs(x))))
@@ -71,12 +61,16 @@ static void compare_ways(struct rig *r, const char *members)
             values[axis][i] = v->values[(v->count / 3 * (i + axis) + 1) % v->count];
     }
     for (size_t i = 0; i < 2; i++) {
-        s[i] = (struct one_way){.executor = &r->executor,
-                                .way = i == 0 ? PLAN_SLICES : PLAN_MODEL,
-                                .points = {coordinate, NULL, 0, SAMPLES}};
+        struct plan plan = *r->plan;
+        struct executor e;
+        plan.points = i == 0 ? PLAN_SLICES : PLAN_MODEL;
+        s[i] = (struct one_way){.job = r->job, .points = {coordinate, NULL, 0, SAMPLES}};
         arrays_init(&s[i].out, r->job, SAMPLES, true);
-        assert_int_equal(executor_run(&r->executor, solve_one_way, &s[i], &err), 0);
-        assert_string_equal(r->executor.reason, "");
+        executor_init(&e, &plan);
+        assert_int_equal(executor_points(&e, &s[i].points, &s[i].out, &(struct progress){0}, &err),
+                         0);
+        assert_string_equal(e.reason, "");
+        executor_fini(&e);
     }
     for (size_t k = 0; k < r->job->output_count; k++)
         compare_output(s, k, members);
@@ -198,28 +192,22 @@ static void test_many_small_slices_are_solved_as_a_model(void **state)
     "`z`: {`ddz`: `k*(1 - z^2)*dz - z`, `start`: [1, 0], `t`: " from "}, `output`: {`x`: "         \
     "`z(t[-1])`}, `grid`: {`k`: {`from`: " from ", `to`: " to ", `count`: 100}}"
 
-static void test_a_stiff_equation_is_solved_as_a_model(void **state)
-{
-    (void)state;
-    expect_way((const char *const[]){VAN_DER_POL("1000", "1100"), NULL}, PLAN_MODEL, true);
-    expect_way((const char *const[]){VAN_DER_POL("5", "6"), NULL}, PLAN_SLICES, true);
-}
-
 #define GRID(count) "`grid`: {`k`: {`from`: 1, `to`: 3, `count`: " count "}}"
 #define DDZ(ddz, count)                                                                            \
     "`z`: {`ddz`: `" ddz "`, `start`: [1, 0], `t`: 40}, `output`: {`x`: `z(40)`}, " GRID(count)
 #define FRICTION "-0.2*sign(dz) - k*z"
 
-static void test_switches_and_monitored_functions_are_solved_as_a_model(void **state)
+static void test_nonlinear_equations_are_solved_as_a_model(void **state)
 {
-    static const char *const costly[] = {DDZ("-0.1*dz*abs(dz) - k*z", "100"),
-                                         DDZ(FRICTION, "900"),
-                                         DDZ("-0.1*dz - k*sin(z) + 0.3*sign(sin(1.3*t))", "900"),
-                                         DDZ("-k*tanh(z)", "900"),
-                                         DDZ("-k*z - z^7", "900"),
-                                         "`w`: `exp(-(t - 5)^2)`, " DDZ("-k*sin(z) + w", "900"),
-                                         NULL};
-    static const char *const others[] = {
+    static const char *const jobs[] = {
+        DDZ("-0.1*dz*abs(dz) - k*z", "100"),
+        DDZ(FRICTION, "900"),
+        DDZ("-0.1*dz - k*sin(z) + 0.3*sign(sin(1.3*t))", "900"),
+        DDZ("-k*tanh(z)", "900"),
+        DDZ("-k*z - z^7", "900"),
+        "`w`: `exp(-(t - 5)^2)`, " DDZ("-k*sin(z) + w", "900"),
+        VAN_DER_POL("1000", "1100"),
+        VAN_DER_POL("5", "6"),
         DDZ("-0.1*dz*abs(dz) - k*z", "4"),
         DDZ("-abs(k)*sin(z)/k^2 + exp(-t)", "900"),
         DDZ("-z - k*max(z, 0)^1.5", "900"),
@@ -227,66 +215,10 @@ static void test_switches_and_monitored_functions_are_solved_as_a_model(void **s
         "`tolerance`: 1e-13, " DDZ(FRICTION, "900"),
         NULL};
     (void)state;
-    expect_way(costly, PLAN_MODEL, true);
-    expect_way(others, PLAN_SLICES, true);
+    expect_way(jobs, PLAN_MODEL, true);
 }
 
-static void test_a_dense_table_is_solved_as_a_model(void **state)
-{
-    (void)state;
-    for (size_t rows = 41; rows < 500; rows += 400) {
-        struct buf text = {0};
-        struct rig r;
-        buf_str(&text, "{`w`: {`table`: {`t`: [0");
-        for (size_t i = 1; i < rows; i++)
-            buf_printf(&text, ", %g", 40 * (double)i / (double)(rows - 1));
-        buf_str(&text, "], `w`: [0");
-        for (size_t i = 1; i < rows; i++)
-            buf_printf(&text, ", %zu", i % 2);
-        buf_str(&text, "]}}, " DDZ("-k*sin(z) + 0.1*w", "900") "}");
-        char *job = buf_take(&text);
-        rig_init(&r, restore_quotes(job));
-        assert_int_equal(r.plan->grid, rows > 400 ? PLAN_MODEL : PLAN_SLICES);
-        rig_fini(&r);
-        mem_free(job);
-    }
-}
-
-enum { TIGHT_POINTS = 2000 };
-
-static size_t count_done(const struct arrays *out)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < TIGHT_POINTS; i++)
-        count += out->status[i] == POINT_DONE;
-    return count;
-}
-
-static void test_slices_finish_what_a_tentative_model_plan_leaves_limited(void **state)
-{
-    struct rig r;
-    struct err err;
-    struct progress progress = {0};
-    (void)state;
-    rig_init_members(&r, "`tolerance`: 5e-13, " DDZ("-k*abs(z)*z", "2000"));
-    assert_int_equal(r.plan->grid, PLAN_MODEL);
-    const double *k = r.job->axis[0].values.values;
-    struct one_way s = {
-        .executor = &r.executor, .way = PLAN_MODEL, .points = {&k, NULL, 0, TIGHT_POINTS}};
-    arrays_init(&s.out, r.job, TIGHT_POINTS, true);
-    assert_int_equal(executor_run(&r.executor, solve_one_way, &s, &err), 0);
-    assert_in_range(count_done(&s.out), 0, TIGHT_POINTS - 1);
-    const struct job_tile all = {0, job_rows(r.job), 0, job_columns(r.job)};
-    assert_int_equal(executor_block(&r.executor, &all, &s.out, NULL, &progress, &err), 0);
-    assert_int_equal(count_done(&s.out), TIGHT_POINTS);
-    assert_int_equal(
-        executor_slice_points(&r.executor, &s.points, TIGHT_POINTS, &s.out, &progress, &err), 0);
-    assert_int_equal(count_done(&s.out), TIGHT_POINTS);
-    arrays_fini(&s.out);
-    rig_fini(&r);
-}
-
-static void test_a_swept_background_tries_the_model_plan_at_a_tight_tolerance(void **state)
+static void test_a_swept_background_reaches_a_tight_tolerance(void **state)
 {
     struct rig r;
     struct err err;
@@ -297,7 +229,6 @@ static void test_a_swept_background_tries_the_model_plan_at_a_tight_tolerance(vo
                          "`start`: {`x`: 1, `x'`: 0, `y`: `p`, `y'`: 0}, `t`: 300, "
                          "`output`: {`F`: `x(300)`}, `tolerance`: 1e-12, "
                          "`grid`: {" TEN("p", "0.5", "1.6") "}");
-    assert_int_equal(r.plan->grid, PLAN_MODEL);
     const struct job_tile all = {0, job_rows(r.job), 0, job_columns(r.job)};
     arrays_init(&out, r.job, job_points(r.job), true);
     assert_int_equal(executor_block(&r.executor, &all, &out, NULL, &progress, &err), 0);
@@ -319,16 +250,6 @@ static void test_a_pole_of_w_is_refused_despite_switches(void **state)
     job_destroy(job);
 }
 
-static void test_a_small_grid_of_plain_equations_is_solved_as_a_ddz(void **state)
-{
-    struct rig r;
-    (void)state;
-    rig_init_members(&r, "`equations`: `x'' = -0.1*x' - k*sinh(x)`, `start`: {`x`: 1, `x'`: 0}, "
-                         "`t`: 60, `output`: {`x`: `x(60)`}, " GRID("600"));
-    assert_true(plan_has_derived_ddz(plan_of_grid(r.plan)));
-    rig_fini(&r);
-}
-
 static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **state)
 {
     static const char *const jobs[] = {
@@ -346,7 +267,7 @@ static void test_a_job_too_long_for_the_propagator_is_solved_as_a_model(void **s
     }
 }
 
-static void test_constant_coefficients_keep_the_fast_reducer(void **state)
+static void test_constant_coefficients_keep_the_search_for_extrema(void **state)
 {
     static const char *const equations[] = {
         "`equations`: `3*z'' + (a + q*cos(2*t))*z = 0`, `start`: {`z`: 1, `z'`: 0}, `t`: 20",
@@ -363,13 +284,13 @@ static void test_constant_coefficients_keep_the_fast_reducer(void **state)
             equations[i]);
         rig_init_members(&r, job);
         assert_int_equal(r.plan->grid, PLAN_SLICES);
-        assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+        assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
         compare_ways(&r, job);
         rig_fini(&r);
     }
 }
 
-static void test_a_factor_on_an_axis_keeps_the_fast_reducer(void **state)
+static void test_a_factor_on_an_axis_keeps_the_search_for_extrema(void **state)
 {
     static const char job[] =
         "`z`: {`ddz`: `-(k + b*cos(2*t))*z/m`, `t`: 20}, `output`: {`top`: `k*max(abs(z))`}, "
@@ -378,12 +299,12 @@ static void test_a_factor_on_an_axis_keeps_the_fast_reducer(void **state)
     (void)state;
     rig_init_members(&r, job);
     assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+    assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
     compare_ways(&r, job);
     rig_fini(&r);
 }
 
-static void test_a_long_span_keeps_the_fast_reducer(void **state)
+static void test_a_long_span_keeps_the_search_for_extrema(void **state)
 {
     static const char job[] =
         "`w`: `cos(2*t)`, `z`: {`t`: 7000}, `output`: {`top`: `max(abs(z))`}, `grid`: {`q`: "
@@ -392,7 +313,7 @@ static void test_a_long_span_keeps_the_fast_reducer(void **state)
     (void)state;
     rig_init_members(&r, job);
     assert_int_equal(r.plan->grid, PLAN_SLICES);
-    assert_true(slice_plan_has_fast_reducer(r.plan->shared->grid));
+    assert_true(slice_plan_finds_extrema(r.plan->shared->grid));
     assert_in_range(r.report.peak_bytes, 1, 32 << 20);
     rig_fini(&r);
 }
@@ -410,7 +331,7 @@ static void test_a_long_curve_takes_little_memory(void **state)
         t[i] = (double)i / 512;
     rig_init_members(&r, "`w`: `1`, `z`: {`t`: 80}, `output`: {`F`: `z(80)`}, "
                          "`tolerance`: 1e-14, " CHART);
-    const struct smooth_values curve = {z, NULL, error[0], error[1]};
+    const struct curve_values curve = {z, NULL, error[0], error[1]};
     assert_int_equal(
         executor_trajectory(&r.executor, (const double[]){9, 7}, TIMES, t, &curve, &status, &err),
         0);
@@ -431,7 +352,7 @@ static const struct trajectory_solver *solve_long_curve(struct rig *r, double q,
     uint8_t status;
     for (size_t i = 0; i < TIMES; i++)
         t[i] = (double)i;
-    const struct smooth_values curve = {.z = z};
+    const struct curve_values curve = {.z = z};
     assert_int_equal(executor_trajectory(&r->executor, at, TIMES, t, &curve, &status, &err), 0);
     assert_true(fabs(z[TIMES - 1] - cos(sqrt(a + q) * t[TIMES - 1])) < 1e-10);
     const struct cached_slice *c = executor_find_slice(&r->executor, at, CACHED_SLICES);
@@ -460,17 +381,13 @@ int main(void)
         cmocka_unit_test(test_a_table_may_have_factors_and_offsets),
         cmocka_unit_test(test_other_equations_are_not_taken_for_it),
         cmocka_unit_test(test_many_small_slices_are_solved_as_a_model),
-        cmocka_unit_test(test_a_stiff_equation_is_solved_as_a_model),
-        cmocka_unit_test(test_switches_and_monitored_functions_are_solved_as_a_model),
-        cmocka_unit_test(test_a_dense_table_is_solved_as_a_model),
-        cmocka_unit_test(test_slices_finish_what_a_tentative_model_plan_leaves_limited),
-        cmocka_unit_test(test_a_swept_background_tries_the_model_plan_at_a_tight_tolerance),
+        cmocka_unit_test(test_nonlinear_equations_are_solved_as_a_model),
+        cmocka_unit_test(test_a_swept_background_reaches_a_tight_tolerance),
         cmocka_unit_test(test_a_pole_of_w_is_refused_despite_switches),
-        cmocka_unit_test(test_a_small_grid_of_plain_equations_is_solved_as_a_ddz),
         cmocka_unit_test(test_a_job_too_long_for_the_propagator_is_solved_as_a_model),
-        cmocka_unit_test(test_constant_coefficients_keep_the_fast_reducer),
-        cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_fast_reducer),
-        cmocka_unit_test(test_a_long_span_keeps_the_fast_reducer),
+        cmocka_unit_test(test_constant_coefficients_keep_the_search_for_extrema),
+        cmocka_unit_test(test_a_factor_on_an_axis_keeps_the_search_for_extrema),
+        cmocka_unit_test(test_a_long_span_keeps_the_search_for_extrema),
         cmocka_unit_test(test_a_long_curve_takes_little_memory),
         cmocka_unit_test(test_long_curves_share_one_plan),
     };

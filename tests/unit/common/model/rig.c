@@ -7,8 +7,8 @@ static const char *const parameters[] = {"a", "q"};
 static double square_breaks[] = {0, 100}, square_terms[] = {0, 0, 1};
 static double jump_breaks[] = {0, 1, 100}, jump_terms[] = {0, 1};
 static const struct model_table tables[] = {
-    {(char *)"W", 1, 3, square_breaks, square_terms, NULL, NULL, TABLE_ERROR},
-    {(char *)"J", 2, 1, jump_breaks, jump_terms, NULL, NULL, TABLE_ERROR}};
+    {(char *)"W", 1, 3, square_breaks, square_terms, NULL, NULL, 0, TABLE_ERROR},
+    {(char *)"J", 2, 1, jump_breaks, jump_terms, NULL, NULL, 0, TABLE_ERROR}};
 
 static void append(struct model_texts *texts, struct model_text *room, struct model_text text)
 {

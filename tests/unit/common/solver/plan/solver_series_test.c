@@ -90,6 +90,24 @@ static void set_switches(struct graph *g, const struct tape *t)
     }
 }
 
+static int node_of(struct graph *g, struct expr_part p, const int *in, const int *result)
+{
+    if (p.kind != EXPR_PART_CONSTANT)
+        return p.kind == EXPR_PART_INPUT ? in[p.index] : result[p.index];
+    return graph_rounded(g, p.value, p.rounding);
+}
+
+static int graph_expr(struct graph *g, const struct expr *e, const int *in)
+{
+    int result[EXPR_PARTS];
+    for (size_t i = 0; i < expr_step_count(e); i++) {
+        struct expr_step s = expr_step(e, i);
+        result[s.to] =
+            graph_apply(g, s.name, node_of(g, s.a, in, result), node_of(g, s.b, in, result));
+    }
+    return node_of(g, expr_result(e), in, result);
+}
+
 /* The series about a time gives the value nearby. */
 static void test_series(void **state)
 {
@@ -116,7 +134,6 @@ static void test_series(void **state)
                                    .state_count = 1,
                                    .want = want,
                                    .want_count = wanted,
-                                   .drive = GRAPH_NONE,
                                    .time_unit = GRAPH_NONE};
     struct tape *t = tape_build(&g, &spec);
     for (int k = 0; k < LANES; k++)

@@ -33,7 +33,6 @@ static void build_tape(struct fixture *f, int node)
                                    .state_count = 1,
                                    .want = &(struct tape_want){node, TAPE_ALL},
                                    .want_count = 1,
-                                   .drive = GRAPH_NONE,
                                    .time_unit = GRAPH_NONE};
     f->tape = tape_build(&f->graph, &spec);
 }

@@ -81,16 +81,31 @@ static void turns_are_those_of_the_whole_course(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof charts / sizeof *charts; i++) {
         const double times[] = {0, charts[i].last};
-        struct solver_job by_turns, by_course;
+        struct solver_job by_turns, by_steps;
         solve_chart(&by_turns, &charts[i], of_z, side, times);
-        solve_chart(&by_course, &charts[i], of_twice_z, side, times);
-        assert_ptr_equal(by_turns.sweep->reducers.reducer[0], &extrema_reducer);
-        assert_ptr_not_equal(by_course.sweep->reducers.reducer[0], &extrema_reducer);
-        apart += count_apart(&by_turns, &by_course, side * side, 0.5);
+        solve_chart(&by_steps, &charts[i], of_twice_z, side, times);
+        assert_true(slice_plan_finds_extrema(by_turns.sweep));
+        assert_false(slice_plan_finds_extrema(by_steps.sweep));
+        apart += count_apart(&by_turns, &by_steps, side * side, 0.5);
         job_fini(&by_turns);
-        job_fini(&by_course);
+        job_fini(&by_steps);
     }
     assert_int_equal(apart, 0);
+}
+
+static int fail_to_solve(void *workspace, struct point_table *points, const struct progress *progress)
+{
+    (void)workspace, (void)progress;
+    fail_msg("%zu points were left to the integrator", points->count);
+    return -1;
+}
+
+static void forbid_steps(struct solver_job *j)
+{
+    static struct model_method failing;
+    failing = *j->sweep->ivp.integrator;
+    failing.solve = fail_to_solve;
+    j->sweep->ivp.integrator = &failing;
 }
 
 /* K changes its sign half-way between two nodes, where a series of z lacks most. */
@@ -106,11 +121,10 @@ static void turns_suffice_for_an_ion_trap(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
+    forbid_steps(&j);
     struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, SIDE, 0, SIDE};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
-    assert_non_null(s->reducers.workspace[0]);
-    assert_null(s->reducers.workspace[1]); /* no point was left to the Taylor method */
     solver_destroy(s);
     job_fini(&j);
 }
@@ -128,10 +142,10 @@ static void turns_suffice_for_a_long_span(void **state)
     j.spec.times = times;
     j.spec.time_count = 2;
     job_create(&j);
+    forbid_steps(&j);
     struct solver *s = solver_create(j.sweep, isa_default());
     struct block all = {0, SIDE, 0, SIDE};
     assert_int_equal(solver_block(s, &all, j.field, j.error, j.status, NULL, NULL), 0);
-    assert_null(s->reducers.workspace[1]);
     for (size_t i = 0; i < (size_t)SIDE * SIDE; i++)
         assert_int_equal(j.status[i], j.a[i % SIDE] < 0 ? POINT_OVERFLOW : POINT_DONE);
     solver_destroy(s);

@@ -1,0 +1,48 @@
+/* Reductions over time, such as max(abs(z)). extrema/ finds the simple ones from the states at the
+ * nodes. The integrator computes the others, and the points that extrema/ leaves undecided. */
+#include "common/solver/hill/internal.h"
+
+#include "common/solver/hill/methods.h"
+
+bool hill_takes_reduction(const struct expr_reduction *reduction)
+{
+    return turns_takes(reduction);
+}
+
+bool hill_finds_extrema(const void *shared)
+{
+    return ((const struct hill *)shared)->extrema != NULL;
+}
+
+int hill_set_up_reductions(struct hill *h, const struct sweep_spec *spec, struct err *err)
+{
+    if (h->ivp->outputs.reduction_count == 0)
+        return 0;
+    h->extrema = turns_create(h->ivp, &h->ivp->outputs);
+    h->integrator = slice_integrator_create(h->ivp, spec, err);
+    return h->integrator != NULL ? 0 : -1;
+}
+
+double hill_reduction_cost_ns(const struct hill *h)
+{
+    if (h->extrema != NULL)
+        return turns_point_cost_ns(h->extrema);
+    return h->integrator != NULL ? slice_integrator_point_cost_ns(h->integrator) : 0;
+}
+
+int hill_reduce(struct hill_workspace *w, const double *q_coefficient)
+{
+    if (w->integrator == NULL)
+        return 0;
+    struct strip_points left = {.strip = &w->strip, .q = w->q, .a = w->a, .fault = w->fault};
+    for (size_t first = 0; first < w->strip.count; first += LANES) {
+        const size_t count = w->strip.count - first < LANES ? w->strip.count - first : LANES;
+        uint16_t group[LANES], *to = left.index + left.count;
+        for (size_t i = 0; i < count; i++)
+            to[i] = group[i] = (uint16_t)(first + i);
+        left.count += w->extrema != NULL
+                          ? turns_solve(w->extrema, &w->strip, q_coefficient, group, count, to)
+                          : count;
+    }
+    return slice_integrator_solve(w->integrator, &left, w->progress);
+}
