@@ -270,7 +270,15 @@ static void put_system_times(struct json_out *out, const struct job *job, struct
 static void put_event(struct json_out *events, const struct model_event_text *event)
 {
     struct json_out *out = json_put_object(events, event->when.name);
-    json_put_string(out, "when", event->when.text);
+    const char *const key[] = {"when", "every", "from", "count"};
+    const char *const text[] = {event->when.text, event->every.text, event->from.text,
+                                event->count.text};
+    for (size_t i = 0; i < sizeof key / sizeof *key; i++)
+        if (text[i] != NULL)
+            json_put_string(out, key[i], text[i]);
+    struct json_out *at = event->at.count > 0 ? json_put_array(out, "at") : NULL;
+    for (size_t i = 0; i < event->at.count; i++)
+        json_add_string(at, event->at.list[i].text);
     put_named_texts(out, "set", event->set);
     if (event->stops)
         json_put_bool(out, "stop", true);

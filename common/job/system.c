@@ -62,6 +62,10 @@ void job_events_destroy(struct job *job)
 {
     for (size_t i = 0; i < job->event_count; i++) {
         free_text(&job->events[i].when);
+        free_texts(job->events[i].at);
+        free_text(&job->events[i].every);
+        free_text(&job->events[i].from);
+        free_text(&job->events[i].count);
         free_texts(job->events[i].set);
     }
     mem_free(job->events);
@@ -131,7 +135,34 @@ static struct model_event_text *current_event(const struct job_reader *r)
 
 static int read_when(struct job_reader *r, const struct json *v)
 {
-    return job_read_text(r, v, json_key(json_parent(v)), &current_event(r)->when);
+    return job_read_text(r, v, NULL, &current_event(r)->when);
+}
+
+static int read_at(struct job_reader *r, const struct json *v)
+{
+    const double *number = json_numbers(v);
+    if (number == NULL)
+        return read_one_or_more(r, v, &current_event(r)->at);
+    struct model_text *list = mem_alloc(json_length(v) + 1, sizeof *list);
+    current_event(r)->at = (struct model_texts){list, json_length(v)};
+    for (size_t i = 0; i < json_length(v); i++)
+        list[i] = (struct model_text){.text = mem_strdup(JOB_SHOW(number[i])), .origin = v};
+    return 0;
+}
+
+static int read_every(struct job_reader *r, const struct json *v)
+{
+    return job_read_text(r, v, NULL, &current_event(r)->every);
+}
+
+static int read_from(struct job_reader *r, const struct json *v)
+{
+    return job_read_text(r, v, NULL, &current_event(r)->from);
+}
+
+static int read_count(struct job_reader *r, const struct json *v)
+{
+    return job_read_text(r, v, NULL, &current_event(r)->count);
 }
 
 static int read_set(struct job_reader *r, const struct json *v)
@@ -146,11 +177,29 @@ static int read_stop(struct job_reader *r, const struct json *v)
 }
 
 static const struct job_key event_keys[] = {
-    {"when", JOB_TYPE(STRING), read_when, "\"when\": \"x < 0\"", true},
+    {"when", JOB_TYPE(STRING), read_when, "\"when\": \"x < 0\"", false},
+    {"at", JOB_EXPRESSION | JOB_TYPE(ARRAY), read_at, "\"at\": [1.5, 4]", false},
+    {"every", JOB_EXPRESSION, read_every, "\"every\": 12", false},
+    {"from", JOB_EXPRESSION, read_from, "\"from\": 0", false},
+    {"count", JOB_EXPRESSION, read_count, "\"count\": 10", false},
     {"set", JOB_TYPE(OBJECT), read_set, "\"set\": {\"x'\": \"-0.8*x'\"}", false},
     {"stop", JOB_TYPE(BOOL), read_stop, "\"stop\": true", false},
 };
 static const struct job_level event_level = JOB_LEVEL("events", event_keys);
+
+static int check_timing(struct job_reader *r, const struct json *v)
+{
+    const struct model_event_text *e = current_event(r);
+    if ((e->when.text != NULL) + (e->at.count > 0) + (e->every.text != NULL) != 1) {
+        job_refuse(r, v, "an event needs exactly one of the keys \"when\", \"at\" and \"every\"");
+        return err_hint(
+            r->err, "for example, write \"when\": \"x < 0\", \"at\": [1.5, 4] or \"every\": 12");
+    }
+    if (e->every.text != NULL || (e->from.text == NULL && e->count.text == NULL))
+        return 0;
+    job_refuse(r, v, "the keys \"from\" and \"count\" of an event require the key \"every\"");
+    return err_hint(r->err, "remove them, or give an interval such as \"every\": 12");
+}
 
 static int read_event(struct job_reader *r, const struct json *v)
 {
@@ -165,7 +214,12 @@ static int read_event(struct job_reader *r, const struct json *v)
         return err_hint(r->err, "for example, write {\"when\": \"x < 0\", \"stop\": true}");
     }
     r->job->event_count++;
-    return job_read_keys(r, v, &event_level);
+    if (job_read_keys(r, v, &event_level) != 0)
+        return -1;
+    struct model_text *when = &current_event(r)->when;
+    when->name = mem_strdup(json_key(v));
+    when->origin = when->origin != NULL ? when->origin : v;
+    return check_timing(r, v);
 }
 
 int job_read_events(struct job_reader *r, const struct json *v)
@@ -318,9 +372,12 @@ bool job_events_use(const struct job *job, const char *word)
 {
     struct expr_names names = job->system == NULL ? job->names : (struct expr_names){0};
     bool uses = false;
-    for (size_t i = 0; i < job->event_count; i++)
-        uses |= job_names_use(names, job->events[i].when.text, word) ||
-                any_has_word(names, job->events[i].set, word);
+    for (size_t i = 0; i < job->event_count; i++) {
+        const struct model_event_text *e = &job->events[i];
+        const struct model_text timing[] = {e->when, e->every, e->from, e->count};
+        uses |= any_has_word(names, (struct model_texts){timing, 4}, word) ||
+                any_has_word(names, e->at, word) || any_has_word(names, e->set, word);
+    }
     return uses;
 }
 

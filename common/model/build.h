@@ -31,8 +31,10 @@ struct model_times_text {
 };
 
 struct model_event_text {
-    struct model_text when; /* its name is that of the event */
-    struct model_texts set; /* by the name of a state, such as "x'" */
+    struct model_text when; /* its name is that of the event; a timed event has no text */
+    struct model_texts at;  /* the times of such an event, or else ... */
+    struct model_text every, from, count; /* ... their interval; the last two are optional */
+    struct model_texts set;               /* by the name of a state, such as "x'" */
     bool stops;
 };
 

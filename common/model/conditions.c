@@ -3,6 +3,7 @@
 #include "common/model/builder.h"
 
 #include "common/model/period.h"
+#include "common/model/schedule.h"
 #include "common/model/structure.h"
 #include <math.h>
 
@@ -164,8 +165,11 @@ static int refuse_condition(struct builder *b, const struct model_text *text)
 
 static int read_event(struct builder *b, const struct model_event_text *text)
 {
-    struct expr_value when;
-    if (build_read(b, &text->when, NULL, 0, &when)) {
+    struct expr_value when = {.condition = CONDITION_POSITIVE};
+    const bool is_scheduled = text->when.text == NULL;
+    if (is_scheduled && schedule_read(b, text, &when.margin) != 0)
+        return -1;
+    if (!is_scheduled && build_read(b, &text->when, NULL, 0, &when)) {
         /* The parser stops at a single "=" and suggests "==", which an event cannot use either. */
         const bool is_equation = b->parser.text == text->when.text && *b->parser.at == '=';
         return is_equation ? refuse_condition(b, &text->when) : -1;
@@ -177,6 +181,7 @@ static int read_event(struct builder *b, const struct model_event_text *text)
         return refuse_found_period(b, &text->when);
     struct model_event *event = model_add_event(b->m, text->when.name, when.margin);
     event->includes_zero = when.condition == CONDITION_NONNEGATIVE;
+    event->is_scheduled = is_scheduled;
     event->stops = text->stops;
     return read_resets(b, text->set, event);
 }

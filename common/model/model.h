@@ -52,6 +52,7 @@ struct model_event {
     node_id condition;
     bool includes_zero; /* the condition also holds at 0, which matters at the initial time only */
     bool stops;
+    bool is_scheduled; /* the condition is the time since the nearest of its times, or NaN */
     bool is_auxiliary; /* it resets auxiliary states only; such events come last */
     node_id *reset; /* [state_count] new values, NODE_NONE for unchanged states; NULL: no resets */
 };

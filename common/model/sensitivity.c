@@ -130,6 +130,8 @@ bool sensitivity_has_jump(struct variational *v, node_id g, bool is_moving)
 static void check_crossing(struct variational *v, node_id condition, const struct model_event *own)
 {
     struct model *m = v->model;
+    if (own != NULL && own->is_scheduled)
+        return; /* its condition jumps only between two firings */
     if (clipping_is_found(&m->graph, condition))
         sensitivity_refuse(v, "it depends on a condition that compares min or max with its bound",
                            "compare the operands instead: write x > k for max(x - k, 0) > 0");

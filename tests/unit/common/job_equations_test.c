@@ -222,7 +222,7 @@ static void test_refusals_name_their_place(void **state)
         {GOOD "`period`: -1", "period", "positive"},
         {GOOD "`let`: {`t`: 1}", "let.t", "reserved"},
         {GOOD "`let`: {`a`: `b`, `b`: `a`}, `grid`: {`k`: [`a`]}", NULL, ""},
-        {GOOD "`events`: {`e`: {`stop`: true}}", "events.e.when", "missing"},
+        {GOOD "`events`: {`e`: {`stop`: true}}", "events.e", "exactly one"},
         {GOOD "`events`: {`e`: `x > 1`}", "events.e", "object"},
         {GOOD "`data`: {`W`: 1}", "data.W", "has no data"},
         {GOOD "`data`: {`W`: {`file`: `w.csv`}}", "data.W.file", "cannot read a data file"},

@@ -221,10 +221,21 @@ static void repeat_implicitly(struct system_work *w, size_t k)
     w->step_limit[k] = INFINITY;
 }
 
+/* Returns a timed event whose times are not valid at the lane's point, or NULL. */
+static const struct model_event *find_invalid_schedule(const struct system_work *w, size_t k)
+{
+    const struct model *m = w->system->model;
+    for (size_t e = 0; e < m->event_count; e++)
+        if (m->event[e].is_scheduled && !isfinite(w->program.monitor[e].argument.series[k]))
+            return &m->event[e];
+    return NULL;
+}
+
 /* Ends the point, unless implicit steps can continue it. */
 static void give_up(struct system_work *w, size_t k, bool is_undefined)
 {
     const struct model_table *table = tables_find_exceeded(w, k);
+    const struct model_event *event = find_invalid_schedule(w, k);
     bool is_huge = false;
     for (size_t i = 0; i < w->state_count; i++)
         is_huge |= row_of(w, w->peak, i)[k] > STATE_HUGE;
@@ -234,6 +245,9 @@ static void give_up(struct system_work *w, size_t k, bool is_undefined)
                    "the tabulated function %.40s is needed outside its time range when t = %.9g; "
                    "extend its table, or set \"outside\" (SciPy: fill_value)",
                    table->name, t);
+    else if (event != NULL)
+        point_fail(w, k, "the times of the event %.40s must be finite, and its interval positive",
+                   event->name);
     else if (is_huge)
         point_finish(w, k, TRAJECTORY_OVERFLOW);
     else if (bridge_hides_jump(w, k))
@@ -363,12 +377,14 @@ static uint32_t pass_stops(struct system_work *w, uint32_t lanes)
     return lanes;
 }
 
-/* Returns the lanes at whose initial time the right-hand side is not a number. */
+/* Returns the lanes at whose initial time the right-hand side or a schedule has no value. */
 static uint32_t find_undefined_starts(const struct system_work *w)
 {
     uint32_t lanes = 0;
     FOR_LANES (k, w->starting)
-        lanes |= w->span[k] > 0 && !round_has_finite_rates(w, k) ? lane_bit(k) : 0;
+        if (w->span[k] > 0 &&
+            (!round_has_finite_rates(w, k) || find_invalid_schedule(w, k) != NULL))
+            lanes |= lane_bit(k);
     return lanes;
 }
 

@@ -40,8 +40,8 @@ static void update_event(struct system_work *w, size_t index, size_t k)
 {
     const struct monitor *m = &w->program.monitor[index];
     double side = find_event_side(w, m, k);
-    bool is_armed =
-        (w->fresh & lane_bit(k)) != 0 ? w->system->model->event[m->event].stops : m->side[k] < 0;
+    const struct model_event *e = &w->system->model->event[m->event];
+    bool is_armed = (w->fresh & lane_bit(k)) != 0 ? e->stops && !e->is_scheduled : m->side[k] < 0;
     bool is_due = side > 0 && is_armed;
     m->side[k] = is_due ? -1 : side;
     w->due[index] = (w->due[index] & ~lane_bit(k)) | (is_due ? lane_bit(k) : 0);
