@@ -58,7 +58,7 @@ class Layers(unittest.TestCase):
 
     def test_planner_sees_only_the_top_of_a_method(self):
         for method in METHODS:
-            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), method == "hill/tile")
+            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), "/" in method)
 
 
 if __name__ == "__main__":
