@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 LAYERS = runpy.run_path(os.path.join(os.path.dirname(os.path.abspath(__file__)), "layers"))
-METHODS = ["hill", "hill/tile", "taylor", "taylor/system", "floquet", "smoothing"]
+METHODS = ["hill", "hill/tile", "taylor/system", "floquet", "smoothing"]
 
 
 def judge(files):
@@ -58,7 +58,7 @@ class Layers(unittest.TestCase):
 
     def test_planner_sees_only_the_top_of_a_method(self):
         for method in METHODS:
-            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), "/" in method)
+            self.assertEqual(len(include("solver/plan/planner.c", f"solver/{method}/x.h")), method == "hill/tile")
 
 
 if __name__ == "__main__":

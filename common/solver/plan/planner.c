@@ -7,7 +7,7 @@
 #include "common/solver/hill/methods.h"
 #include "common/solver/plan/tabulated.h"
 #include "common/solver/smoothing/method.h"
-#include "common/solver/taylor/method.h"
+#include "common/solver/taylor/system/method.h"
 #include <assert.h>
 #include <math.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "common/base/extremes.h"
 #include "common/solver/taylor/system/cycle.h"
-#include "common/solver/taylor/method.h"
+#include "common/solver/taylor/system/method.h"
 #include <math.h>
 
 #define REJECTIONS_MAX   3       /* in a row in a first attempt; then the step is accepted */

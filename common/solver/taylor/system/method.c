@@ -1,4 +1,4 @@
-#include "common/solver/taylor/method.h"
+#include "common/solver/taylor/system/method.h"
 
 #include "common/base/buf.h"
 #include "common/solver/taylor/system/work.h"

@@ -1,5 +1,5 @@
-#ifndef COMMON_SOLVER_TAYLOR_METHOD_H
-#define COMMON_SOLVER_TAYLOR_METHOD_H
+#ifndef COMMON_SOLVER_TAYLOR_SYSTEM_METHOD_H
+#define COMMON_SOLVER_TAYLOR_SYSTEM_METHOD_H
 
 #include "common/solver/method/model_method.h"
 
