@@ -111,7 +111,8 @@ static void pass_singularity(struct mean_workspace *w, const struct dense_step *
         l->singular_time += fmax(length, 0x1p-52 * fabs(step->end[lane]));
     }
     l->peak_sum = fmax(fabs(w->integral.sum[lane]), l->peak_sum);
-    const double area = SINGULAR_AREA * l->singular_time * fabs(share->first[lane]);
+    const double area =
+        l->singular_time > 0 ? SINGULAR_AREA * l->singular_time * fabs(share->first[lane]) : 0;
     l->singular_area += area;
     w->integral.error[lane] += area;
     l->singular_time = is_singular ? l->singular_time : 0;

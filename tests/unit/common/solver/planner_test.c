@@ -29,9 +29,9 @@ static const struct choice {
      "{'m': 'max(z)'}", 5, 0, "polynomial propagator", "Taylor", "no output"},
     {FORCED, VALUE, 5, 0, "Taylor series", NULL, "on such a small grid"},
     {FORCED, VALUE, 30, 0, "polynomial propagator", NULL, "no time would be saved"},
-    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, NULL},
+    {FORCED, "{'m': 'max(z)'}", 30, 0, "Taylor series", NULL, "step-by-step"},
     {FORCED ", 'solver': 'tile'", "{'m': 'max(z)'}", 30, 0, "polynomial propagator", "Taylor",
-     NULL},
+     "no output"},
     {"'z': {'ddz': '-a*sin(z) + q', 'start': [1, 0], 't': 10}", VALUE, 5, 0, "Taylor series", NULL,
      "is nonlinear"},
 };
@@ -71,8 +71,9 @@ static void test_choices(void **state)
         rig_init(&r, text);
         assert_contains(text, r.report.summary.method, choices[i].method);
         assert_contains(text, r.report.summary.reducer, choices[i].reducer);
-        assert_contains(text, find_reason(&r.report.summary, "tile interpolation"),
-                        choices[i].why_no_tiles);
+        const char *faster =
+            r.plan->grid == PLAN_MODEL ? "the methods for Hill's equation" : "tile interpolation";
+        assert_contains(text, find_reason(&r.report.summary, faster), choices[i].why_no_tiles);
         assert_true(r.report.point_ns > 0);
         rig_fini(&r);
     }
