@@ -117,6 +117,7 @@ static node_id copy_node(struct copy *c, node_id n)
     case NODE_PARAMETER:
         return c->image[n] = copy_variable(c, x->index);
     case NODE_OBSERVABLE:
+        assert(c->term != NULL);
         return c->term[x->index];
     case NODE_WHERE:
         return c->image[n] = copy_where(c, x);

@@ -58,7 +58,9 @@ class RandomJobs(Case):
             job = {
                 "z": {"ddz": ddz, "start": [1, 0], "t": 30},
                 "grid": {"q": np.linspace(0, size, 40), "a": np.linspace(-0.3, size, 40)},
-                "output": {f"{kind}_": f"{kind}({condition})" for kind in ("first", "last", "count")},
+                "output": {
+                    f"{kind}_": f"{kind}({condition})" for kind in ("first", "last", "count")
+                },
             }
             nonlinear = solve(job, z=job["z"] | {"ddz": ddz + " - 1e-200*z^3"})
             self.assertGreater(self.assert_agree(job, solve(job), nonlinear), 4000)
@@ -81,13 +83,18 @@ class TabulatedDrives(Case):
             assert_array_equal(chart.status, 1)
 
     def test_knots(self):
-        self.compare({"w": {"is": "cos(2*t)", "interpolation": "cspline", "knots": 600}}, "cos(2*t)")
+        self.compare(
+            {"w": {"is": "cos(2*t)", "interpolation": "cspline", "knots": 600}}, "cos(2*t)"
+        )
 
     def test_a_background_that_starts_earlier(self):
         self.compare({"y": {"f": "4", "start": [1, 0]}, "w": "y"}, "cos(2*t)", start=1)
 
     def test_a_background_that_starts_at_a_singular_point(self):
         self.compare({"y": {"ddy": "-2*dy/t - y^5", "start": [1, 0]}, "w": "y"}, "(1 + t^2/3)^-0.5")
+
+    def test_a_formula_without_a_series_at_the_start(self):
+        self.compare({"w": "t^-t"}, "(t + 1e-17)^-t")
 
     def test_a_periodic_continuation(self):
         self.compare({"w": {"is": "(t - 1)^2", "period": 2}}, "(mod(t, 2) - 1)^2")

@@ -64,7 +64,10 @@ class Order(Case):
             x += p[-1]
             p.append(p[-1] + 0.5 * np.sin(x))
         for timing in CLOCKS:
-            keys = {"let": {"tau": 0.1}, "events": {"kick": timing | {"set": {"p": "p + sin(x)/2"}}}}
+            keys = {
+                "let": {"tau": 0.1},
+                "events": {"kick": timing | {"set": {"p": "p + sin(x)/2"}}},
+            }
             rotor = ["x' = p/tau", "p' = 0"], {"x": 1, "p": 0.3}, "30*tau"
             self.assert_right(solve(*rotor, "section(p, tau, 30)", **keys), p)
 

@@ -101,7 +101,9 @@ class Coverage(unittest.TestCase):
 
 
 class SingularStarts(unittest.TestCase):
-    def assert_covers(self, output: str, z: dict[str, object], true: ArrayLike, is_useful: bool = True) -> None:
+    def assert_covers(
+        self, output: str, z: dict[str, object], true: ArrayLike, is_useful: bool = True
+    ) -> None:
         for tolerance, useful in (1e-4, 0.1), (1e-13, 1e-4):
             with self.subTest(output=output, tolerance=tolerance):
                 job = {"z": z, "output": {"F": output}, "solver": "tile"}
@@ -117,7 +119,9 @@ class SingularStarts(unittest.TestCase):
         angle = 1.5 * np.sqrt(LONG)
         fall = math.log(2) + 2 * average_log_sine(angle / 2)
         z = {"ddz": "-a*z", "start": [1, 0], "t": [0, 1.5]}
-        self.assert_covers("mean(log(abs(dz)))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False)
+        self.assert_covers(
+            "mean(log(abs(dz)))", z, np.log(LONG) / 2 + average_log_sine(angle), is_useful=False
+        )
         self.assert_covers("mean(log(1 - z))", z, fall)
         forced = z | {"ddz": "1 - a*z", "start": [0, 0]}
         self.assert_covers("mean(log(z))", forced, fall - np.log(LONG), is_useful=False)

@@ -49,9 +49,10 @@ node_id curve_table_add(struct model *m, const struct curve *c, struct table_spa
     const size_t first = curve_find(c, span.from, 0);
     const struct segment *s = &c->segments[first];
     struct model_table t = {.name = "w", .period = span.period, .outside = TABLE_EXTRAPOLATE};
-    do
+    do {
         t.terms = s[t.pieces].n > t.terms ? s[t.pieces].n : t.terms;
-    while (first + ++t.pieces < c->count && s[t.pieces].t0 < span.to);
+        t.pieces++;
+    } while (first + t.pieces < c->count && s[t.pieces].t0 < span.to);
     t.breakpoint = mem_alloc(t.pieces * (t.terms + 2) + 1, sizeof *t.breakpoint);
     t.error = t.breakpoint + t.pieces + 1;
     t.coefficient = t.error + t.pieces;

@@ -108,6 +108,18 @@ static node_id find_initial_value(struct model *m, node_id node)
     return node;
 }
 
+/* The series of a power with a varying exponent, such as t^t, needs the logarithm of its base. */
+static node_id add_logarithms(struct expr_graph *g, node_id sum)
+{
+    const node_id end = (node_id)g->count;
+    bool *is_used = node_reachable(g, &sum, 1);
+    for (node_id n = 0; n < end; n++)
+        if (is_used[n] && g->node[n].op == NODE_POW && node_varies(g, g->node[n].b))
+            sum = node_add(g, sum, node_apply(g, NODE_LOG, g->node[n].a, NODE_NONE));
+    mem_free(is_used);
+    return sum;
+}
+
 void scales_find(struct model *m, node_id scale[SCALES])
 {
     struct oscillator o;
@@ -127,6 +139,7 @@ void scales_find(struct model *m, node_id scale[SCALES])
     add_jacobian_rates(m, is_found ? o.position[0] : 0, rate);
     add_drive_rates(m, rhs, &rate[SCALE_DRIVE]);
     sample_rates(m, rate, scale);
-    scale[SCALE_INITIAL_RATES] = find_initial_value(m, scale[SCALE_INITIAL_RATES]);
+    scale[SCALE_INITIAL_RATES] =
+        find_initial_value(m, add_logarithms(&m->graph, scale[SCALE_INITIAL_RATES]));
     mem_free(rhs);
 }
