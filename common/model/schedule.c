@@ -5,6 +5,9 @@
 
 enum { TIMES_MAX = 256 }; /* each adds a switch that every step must check */
 
+/* The sawtooth falls at this fraction of an interval, where no other event is likely to occur. */
+#define FALL 0.6180339887498949
+
 /* Leaves *out as it is if there is no text. */
 static int read_number(struct builder *b, const struct model_text *text, const char *what,
                        node_id *out)
@@ -53,8 +56,8 @@ static int read_list(struct builder *b, struct model_texts at, node_id direction
     }
     node_id nearest = sorted[0];
     for (size_t i = 1; i < at.count; i++) {
-        const node_id middle =
-            node_mul(g, node_add(g, sorted[i - 1], sorted[i]), node_constant(g, 0.5));
+        const node_id gap = node_sub(g, sorted[i], sorted[i - 1]);
+        const node_id middle = node_add(g, sorted[i - 1], node_mul(g, gap, node_constant(g, FALL)));
         nearest = node_where(g, is_at_least(g, now, middle), sorted[i], nearest);
     }
     *condition = node_sub(g, now, nearest);
@@ -87,12 +90,14 @@ static int read_interval(struct builder *b, const struct model_event_text *text,
     const node_id first = text->from.text != NULL ? zero : one; /* index */
     const node_id elapsed = node_sub(g, now, node_mul(g, direction, origin));
     interval = node_where(g, is_at_least(g, zero, interval), node_constant(g, NAN), interval);
-    node_id index = node_apply(g, NODE_MAX, node_div(g, elapsed, interval), first);
+    node_id index = node_add(g, node_div(g, elapsed, interval), node_constant(g, 1 - FALL));
+    const node_id lowest = node_add(g, first, node_constant(g, 0.5));
+    index = node_apply(g, NODE_MAX, index, lowest);
     if (count != NODE_NONE) {
         count = node_apply(g, NODE_ROUND, count, NODE_NONE);
-        index = node_apply(g, NODE_MIN, index, node_add(g, count, node_sub(g, first, one)));
+        index = node_apply(g, NODE_MIN, index, node_add(g, count, node_sub(g, lowest, one)));
     }
-    index = node_apply(g, NODE_ROUND, index, NODE_NONE);
+    index = node_apply(g, NODE_FLOOR, index, NODE_NONE);
     *condition = node_sub(g, elapsed, node_mul(g, index, interval));
     if (count != NODE_NONE)
         *condition = node_where(g, is_at_least(g, count, one), *condition, node_neg(g, one));

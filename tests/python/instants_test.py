@@ -147,6 +147,14 @@ class TimedEvents(Case):
         twice = dose("diff(c(60), tau)", {"every": "tau", "count": 2}, 60)
         self.assert_right(twice, late * (1 / DECAY + 2 / DECAY**2))
 
+    def test_the_derivative_by_a_duty_cycle(self):
+        events = {
+            "on": {"every": 1e-5, "from": 0, "set": {"u": 1}},
+            "off": {"every": 1e-5, "from": "D*1e-5", "set": {"u": 0}},
+        }
+        pulses = ["u' = 0", "q' = u"], {"u": 0, "q": 0}, 0.01, "diff(q(end), D)"
+        self.assert_right(solve(*pulses, events=events, grid={"D": [0.25, 0.5]}), 0.01)
+
     def test_the_canonical_text_keeps_them(self):
         for timing in {"every": "tau", "from": 1, "count": 3}, {"at": [1, "tau"]}:
             chart = dose("c(end)", timing)
