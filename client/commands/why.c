@@ -227,7 +227,7 @@ static void judge_end(const struct facts *f)
         find(f, "stragglers",
              "the job is almost done: its last %lld block%s of the grid %s being solved%s", leased,
              plural(leased), leased == 1 ? "is" : "are",
-             oldest > LATE_S ? ", and idle workers are duplicating the slowest" : "");
+             oldest > LATE_S ? ", and idle workers may duplicate the slowest" : "");
     if (oldest > LATE_S)
         find(f, "straggler",
              "the slowest block of the grid was assigned to a worker %s ago, and is still "
