@@ -18,11 +18,22 @@ set(EXTENDED_SUITES
     # These take long.
     system.bits_test
     system.chaos_test
+    system.crosscheck_test
     system.faults_test
+    system.folder_test
     system.python.arguments_test
+    system.python.bounded_work_test
+    system.python.drive_test
     system.python.judge_test
+    system.python.memory_test
     system.python.robustness_test
+    system.python.smoothing_test
+    system.python.steep_reductions_test
+    system.python.switch_merge_test
+    system.released_kinds_test
+    system.runaway_test
     system.sim_mutants
+    system.tiers_test
     unit.floquet_judge_test
     unit.model
     unit.sharing
@@ -30,6 +41,7 @@ set(EXTENDED_SUITES
     unit.sim_figures
     unit.slices_judge_test
     unit.solver_judge_test
+    unit.solver_phase_test
     unit.storage_crash_test
 )
 
