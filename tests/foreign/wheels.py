@@ -137,6 +137,7 @@ def start_wine():
         "WINEDLLOVERRIDES": "ucrtbase=n,b;mscoree,mshtml,winedbg.exe,wbemprox=",
         "LC_ALL": "C.UTF-8",
         "PYTHONIOENCODING": "utf-8",
+        "PYTHONDONTWRITEBYTECODE": "",  # else every suite compiles NumPy and SciPy again
     }
 
     def control(*command):  # what stays in the background must not inherit our pipes
