@@ -33,6 +33,7 @@ set(EXTENDED_SUITES
     system.released_kinds_test
     system.runaway_test
     system.sim_mutants
+    system.slow_jobs_test
     system.tiers_test
     unit.floquet_judge_test
     unit.model
