@@ -72,7 +72,7 @@ endforeach()
 # The reference method, and what must be able to run it; for programs only. A program with the property
 # PREFERS_STATIC_GSL links GSL's archives where they exist.
 if(HILLSWEEP_PROGRAMS)
-    file(GLOB REFERENCE_SOURCES CONFIGURE_DEPENDS reference/*.c)
+    file(GLOB REFERENCE_SOURCES CONFIGURE_DEPENDS reference/*.c reference/model/*.c)
     add_library(reference STATIC ${REFERENCE_SOURCES} ${PROBE_SOURCES})
     target_link_libraries(reference PUBLIC problem Threads::Threads)
     target_include_directories(reference SYSTEM PRIVATE ${GSL_INCLUDE_DIRS})

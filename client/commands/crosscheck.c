@@ -26,8 +26,9 @@ static const struct {
         {"infinite", "hillsweep's error estimate is infinite, as after an overflow or in chaos"},
     [UNCHECKED_GSL_FAILED] = {"gsl_failed",
                               "the reference solver (GSL) failed at those grid points"},
-    [UNCHECKED_GSL_INACCURATE] =
-        {"gsl_inaccurate", "the reference solver (GSL) has fewer than six correct digits there"},
+    [UNCHECKED_GSL_INACCURATE] = {"gsl_inaccurate",
+                                  "the reference solver (GSL) has fewer than six certain digits "
+                                  "there, as in chaos or after a grazing contact"},
 };
 
 struct report {
