@@ -43,8 +43,8 @@ struct plan_report {
 
 /* Every member may be NULL. */
 struct plan_options {
-    const struct method *reference;  /* for "solver": "gsl", which is refused without it */
-    struct plan_report *report;      /* is filled in */
+    const struct method *reference; /* for "solver": "gsl", which is refused without it */
+    struct plan_report *report;     /* is filled in */
 };
 
 /* A job with several slices is accepted if one of a few, spread over the job, can be set up.
