@@ -44,6 +44,16 @@ class Order(Case):
         self.assert_right(residual, 2 * np.sin(d / 2))
         self.assert_right(solve(*pulse, "min(x'' + x, t < 3*(d/3))", grid={"d": d}), 1)
 
+    def test_a_window_at_an_edge_of_a_square_wave(self):
+        square = "x'' + x/100 = sign(sin(p*t))", {"x": 0, "x'": 0}, "6*pi/p"
+        chart = solve(*square, "max(x'' + x/100, t > 5*pi/p)", grid={"p": TAU}, tolerance=1e-6)
+        assert_array_equal(abs(chart["o"] + 1) <= chart.error["o"], True)
+
+    def test_the_initial_zero_of_a_switch_causes_no_event(self):
+        events = {"e": {"when": "x >= 0.5", "set": {"x'": "x' + 1"}}}
+        push = "x'' = sign(sin(pi*t)) - 0.15", {"x": 0.5, "x'": 0}, 0.5
+        self.assert_right(solve(*push, "count(e)", events=events), 0)
+
     def test_troughs_and_peaks_of_repeated_doses(self):
         peak = (1 - DECAY**10) / (1 - DECAY)
         outputs = {
@@ -92,6 +102,7 @@ class Order(Case):
                 {"every": f"{k}*p"},
                 {"at": [f"{t0} + {j}*p" for j in range(k, ticks + 1, k)]},
                 {"when": f"mod(t - {t0}, {k}*p) < p/2"},
+                {"when": f"sin(2*pi*(t - {t0})/({k}*p)) >= 0"},
             ]
             events[name] = draw.choice(timings) | {"set": {"c": reset}}
         after, before = [np.ones_like(p)], [np.ones_like(p)]

@@ -1,14 +1,15 @@
 /* See window.h. */
 #include "common/solver/observers/window.h"
 
-#include <float.h>
-
 /* Returns how far a bound is moved into the window, in the direction of integration. */
 static double find_inset(const struct window *w, const struct observer *ob, size_t lane,
                          struct uncertain bound)
 {
-    const double radius = observer_instant(ob, lane, bound) + DBL_MIN;
-    return ob->owner->direction[lane] * fmin(radius, fabs(w->end.value - w->begin.value) / 4);
+    const double length = fabs(w->end.value - w->begin.value);
+    /* The time 0 has no rounding error, but an integrator resolves only a fraction of the span. */
+    const double radius =
+        observer_instant(ob, lane, bound) + (bound.value == 0 ? 0x1p-90 * length : 0);
+    return ob->owner->direction[lane] * fmin(radius, length / 4);
 }
 
 bool window_start(struct window *w, struct observer *ob, size_t lane)

@@ -65,7 +65,8 @@ static bool is_simultaneous(const struct system_work *w, const struct search *s,
         w->program.monitor[w->lane[k].crossing.monitor].rank == NO_INDEX)
         return false;
     const double unit = w->program.unit[k], time = w->program.time[k] + at * unit;
-    return fabs((at - s->first[k]) * unit) <= instant_radius(time, w->lane[k].initial_time);
+    return fabs((at - s->first[k]) * unit) <=
+           instant_radius(time, w->lane[k].initial_time) + round_min_step(w, k);
 }
 
 static void note_crossing(struct system_work *w, struct search *s, size_t k, double at,
@@ -388,6 +389,21 @@ static uint32_t find_untried(const struct system_work *w, uint32_t among)
     return lanes;
 }
 
+/* Likewise, a switch such as sign(sin(t)) is 0 only at the initial time, and events must not see
+ * the motion that this would cause. Returns those of the lanes on which one is about to leave zero.
+ */
+static uint32_t find_unswitched(const struct system_work *w, uint32_t among)
+{
+    uint32_t lanes = 0;
+    for (size_t i = w->system->model->event_count; i < w->program.monitor_count; i++) {
+        const struct monitor *m = &w->program.monitor[i];
+        FOR_LANES (k, m->kind == GRAPH_SIGN && !m->uses_state && m->argument.terms > 1 ? among : 0)
+            if (m->side[k] == 0 && find_leading_sign(w, &m->argument, k) != 0)
+                lanes |= lane_bit(k);
+    }
+    return lanes;
+}
+
 static void search_monitor(struct system_work *w, size_t index, int upper, struct search *s)
 {
     const struct monitor *m = &w->program.monitor[index];
@@ -395,7 +411,8 @@ static void search_monitor(struct system_work *w, size_t index, int upper, struc
     lanes &= m->is_in_signal ? ~w->abandoned : lanes;
     const struct monitor_lanes is = w->crossing_kernel->classify(w, m);
     if (m->event != NO_INDEX && !w->system->model->event[m->event].is_auxiliary)
-        lanes &= ~find_untried(w, lanes);
+        lanes &=
+            ~(find_untried(w, lanes) | find_unswitched(w, m->uses_state ? lanes & is.flat : 0));
     else if (m->kind == GRAPH_SIGN && m->held == NULL)
         lanes &= ~find_untried(w, lanes & is.on_level & is.flat);
     FOR_LANES (k, m->event != NO_INDEX ? lanes & is.above : 0)

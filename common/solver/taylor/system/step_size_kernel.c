@@ -217,10 +217,12 @@ static void limit_across_gaps(struct system_work *w, size_t at)
 static void find_log_steps(struct system_work *w)
 {
     const struct program *p = &w->program;
-    _Alignas(64) tape_row of_signals, of_marks;
+    _Alignas(64) tape_row of_signals, of_marks, of_clocks;
     FOR_VECTORS (at, w->live) {
         vector relaxation = keep(lane_mask(w->relaxed, at), all(LOG_SIGNAL_RELAXATION));
         store(of_signals, at, load(w->log_tolerance, at) + relaxation);
+        /* Crossings that depend only on the time must be exact, to be ordered (instant.h). */
+        store(of_clocks, at, all(LOG_TOLERANCE_MIN - 2));
         store(of_marks, at, all(LOG_MARK_TOLERANCE));
         store(w->natural_step, at, all(LOG_UNLIMITED));
         store(w->log_step_max, at, all(LOG_UNLIMITED));
@@ -234,7 +236,8 @@ static void find_log_steps(struct system_work *w)
     for (size_t i = 0; i < w->system->observers.signal_count; i++)
         limit_by_function(w, &p->signal[i], of_signals, w->abandoned);
     for (const struct monitor *m = p->monitor; m < p->monitor + p->monitor_count; m++) {
-        limit_by_function(w, &m->argument, m->side != NULL ? w->log_tolerance : of_marks,
+        const double *of_switch = m->uses_state || m->is_weight ? w->log_tolerance : of_clocks;
+        limit_by_function(w, &m->argument, m->side != NULL ? of_switch : of_marks,
                           m->is_in_signal ? w->abandoned : 0);
         if (m->kind == GRAPH_FALL && m->argument.terms > 2)
             limit_near_double_zero(w, m->argument.series);
