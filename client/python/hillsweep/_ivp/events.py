@@ -118,7 +118,10 @@ class EventSolver:
             stops > 0,
             results.has_failed,
             bool((results.errors[2:] > 0).any()),
-            {x: int(np.where(np.isfinite(n), n, 0).max()) for x, n in zip(names, counts, strict=True)},
+            {
+                x: int(np.where(np.isfinite(n), n, 0).max())
+                for x, n in zip(names, counts, strict=True)
+            },
         )
 
     def survey(self, span: tuple[float, float]) -> Survey:
