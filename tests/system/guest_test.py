@@ -70,7 +70,7 @@ class Guest(House):
         until(lambda: self.state() == "working", "it works again")
         self.client("workers", "limit", "all", "30%")
         self.assertEqual(self.workers()[0]["limit_percent"], 30)
-        for wrong in (["limit", "all"], ["limit", "all", "0"], ["limit", "all", "x"], ["stop", "1"],
+        for wrong in (["limit", "all"], ["limit", "all", "0"], ["limit", "all", "x"], ["halt", "1"],
                       ["pause"], ["pause", "no-such-host"], ["pause", "7"], ["pause", ""]):
             with self.subTest(wrong):
                 self.client("workers", *wrong, code=2)
