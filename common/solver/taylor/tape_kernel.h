@@ -11,7 +11,7 @@
 #define TAPE_BLOCK_LANES  8
 #define TAPE_SWEEP_FIRST  2
 
-/* The browser page solves whole charts, and has no room for another copy of the interpreter. */
+/* The browser page solves whole charts, and does not need another copy of the interpreter. */
 #ifdef __wasm__
 #define TAPE_HAS_BLOCKS 0
 #else
