@@ -349,6 +349,7 @@ void house_kill(struct sim *s, int64_t again_ms)
     for (uint32_t id = 1; id <= s->job_count; id++)
         catalogue_drop(s, id);
     scheduler_destroy(h->s.queue);
+    h->s.queue = NULL;
     assembly_destroy(h->s.assembly);
     routes_destroy(h->s.routes);
     catalogue_destroy(h->s.catalogue);

@@ -118,7 +118,8 @@ enum { POINTS = 4000, POINT_S = 10, THREADS = SIM_WORKERS * SIM_THREADS, NEVER_M
 static struct queue_job_info get_status(struct sim *s)
 {
     struct queue_job_info info = {.eta_s = NAN};
-    scheduler_job_info(s->house.s.queue, s->now_ms, 1, &info);
+    if (s->house.s.queue != NULL)
+        scheduler_job_info(s->house.s.queue, s->now_ms, 1, &info);
     return info;
 }
 
