@@ -191,6 +191,8 @@ struct job {
     uint32_t row_blocks, column_blocks; /* the tile partition */
     bool names_tiles;                   /* it is the text's own; else job_cut_tiles has made it */
 
+    struct parameter_table *points; /* NULL unless the job has the key "points" */
+
     atomic_uint sharers; /* owners beside the first */
 };
 
