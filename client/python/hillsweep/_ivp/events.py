@@ -19,11 +19,13 @@ from numpy.typing import NDArray
 from hillsweep._convert import to_integer, to_number
 from hillsweep._errors import job_error
 from hillsweep._ivp.problem import FAILED, Floats, Problem, Results
+from hillsweep._trace import graph
 
 # SciPy also counts a function that jumps to exactly 0, as in ``0 if y[0] < 0 else 1``. This level
 # is beyond 0 at all times but the first, and below the smallest number that a variable can hold.
 NEAR_ZERO = "1e-275*((t - t[0])/(t[-1] - t[0]))^2"
 _ROUNDED_MAX = 4000  # crossings
+_LAST_MOMENT = 1e-9  # of the time span
 
 
 class Event(NamedTuple):
@@ -56,11 +58,33 @@ class Survey(NamedTuple):
     most: dict[str, int]  # crossings of each of the job's events
 
 
+def _find_final_crossings(problem: Problem, survey: Survey, moment: float) -> list[Any]:
+    """For each event function, 1 or -1 where it rises or falls to zero within the last `moment`.
+
+    A job has no event at its final time, because a condition cannot hold after it.
+    """
+    model, size = problem.model, problem.form.size
+    points = np.arange(survey.end.size).reshape(problem.shape)
+    parameters = problem.find_coordinates(points)[len(problem.call.start) :]
+    variables = dict(zip(model.parameters, parameters, strict=True), t=survey.span[1])
+    variables.update(zip(model.names, survey.final.values[..., 0], strict=True))
+    final = graph.evaluate(graph.sort(model.results), variables)
+    with np.errstate(all="ignore"):
+        variables["t"] -= moment
+        for name, rate in zip(model.names, model.results, strict=False):
+            variables[name] = variables[name] - moment * final[rate]
+        earlier = graph.evaluate(graph.sort(model.results[size:]), variables)
+        signs = [(np.sign(earlier[x]), np.sign(final[x])) for x in model.results[size:]]
+    is_running = ~(survey.is_stopped | survey.has_failed)
+    return [np.where(is_running & (before * after <= 0), -before, 0) for before, after in signs]
+
+
 class EventSolver:
     """Solves a problem with events."""
 
     def __init__(self, problem: Problem, events: list[Event]) -> None:
         self._problem = problem
+        self._events = events
         self._crossings: list[list[str]] = []  # for each event, the names of the job's events
         self._changes: dict[str, Any] = {"equations": [], "start": {}, "events": {}}
         self._stops: list[str] = []
@@ -136,24 +160,40 @@ class EventSolver:
         del self._changes["atol"]
         return survey
 
-    def find_crossings(self, survey: Survey) -> tuple[list[Any], list[Any]]:
-        """SciPy's t_events and y_events. With axes, they are padded with NaN at the end."""
-        problem, span, most = self._problem, survey.span, survey.most
+    def _solve_crossings(self, survey: Survey, names: list[str]) -> tuple[Any, Any]:
+        """The unsorted times and states of these events of the job, with NaN among them."""
+        problem, most = self._problem, survey.most
+        times = [np.empty((*problem.shape, 0))]
+        states = [np.empty((problem.form.size, *problem.shape, 0))]
+        for name in filter(most.get, names):
+            # A length that is rounded up lets the calls of a loop share a plan.
+            is_exact = problem.shape or most[name] > _ROUNDED_MAX
+            room = most[name] if is_exact else 16 ** math.ceil(math.log(most[name] + 1, 16))
+            pattern = f"section({{part}}({{name}}), {name}, {room})"
+            time, state = self._solve(survey.span, [f"section(t, {name}, {room})"], pattern)
+            times.append(time.values[0])
+            states.append(state.values)
+        return np.concatenate(times, axis=-1), np.concatenate(states, axis=-1)
+
+    def find_crossings(self, survey: Survey) -> tuple[list[Any], list[Any], Survey]:
+        """SciPy's t_events and y_events, and the survey with the stops at the final time.
+
+        With axes, the events are padded with NaN at the end.
+        """
+        (first, last), is_stopped = survey.span, survey.is_stopped
+        moment = _LAST_MOMENT * (last - first) + math.copysign(4 * math.ulp(last), last - first)
+        finals = [] if is_stopped.all() else _find_final_crossings(self._problem, survey, moment)
         t_events, y_events = [], []
-        for names in self._crossings:
-            times = [np.empty((*problem.shape, 0))]
-            states = [np.empty((problem.form.size, *problem.shape, 0))]
-            for name in filter(most.get, names):
-                # A length that is rounded up lets the calls of a loop share a plan.
-                is_exact = problem.shape or most[name] > _ROUNDED_MAX
-                room = most[name] if is_exact else 16 ** math.ceil(math.log(most[name] + 1, 16))
-                pattern = f"section({{part}}({{name}}), {name}, {room})"
-                time, state = self._solve(span, [f"section(t, {name}, {room})"], pattern)
-                times.append(time.values[0])
-                states.append(state.values)
-            t, y = np.concatenate(times, axis=-1), np.concatenate(states, axis=-1)
+        for k, event in enumerate(self._events):
+            t, y = self._solve_crossings(survey, self._crossings[k])
+            if finals and finals[k].any():
+                occurs = (finals[k] != 0) & (finals[k] * event.direction >= 0)
+                occurs &= ~(np.abs(t - last) <= 2 * abs(moment)).any(axis=-1)  # found already
+                t = np.append(t, np.where(occurs, last, np.nan)[..., None], axis=-1)
+                y = np.append(y, np.where(occurs[..., None], survey.final.values, np.nan), axis=-1)
+                is_stopped = is_stopped | (occurs & (np.isfinite(t).sum(axis=-1) == event.terminal))
             length = np.isfinite(t).sum(axis=-1).max()
-            order = np.argsort(t * np.sign(span[1] - span[0]), axis=-1)[..., :length]
+            order = np.argsort(t * np.sign(moment), axis=-1)[..., :length]
             t_events.append(np.take_along_axis(t, order, -1))
             y_events.append(np.moveaxis(np.take_along_axis(y, order[None], -1), 0, -1))
-        return t_events, y_events
+        return t_events, y_events, survey._replace(is_stopped=is_stopped)

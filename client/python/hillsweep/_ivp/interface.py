@@ -257,7 +257,7 @@ def _find_events(
         survey = solver.survey((problem.call.times[0], last))
         if (survey.is_stopped | survey.has_failed).all():
             break
-    result.t_events, result.y_events = solver.find_crossings(survey)
+    result.t_events, result.y_events, survey = solver.find_crossings(survey)
     if not problem.shape:  # SciPy's shape for an event that never occurs
         result.y_events = [y if y.size else np.empty(0) for y in result.y_events]
     return survey
