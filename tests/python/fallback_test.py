@@ -73,6 +73,38 @@ PASSED_ON = {
 }
 
 
+def dip(t):
+    """Is negative only from 3.25 to 3.35."""
+    return (t - 3.3) ** 2 - 0.0025
+
+
+def raising_root(x):
+    with np.errstate(invalid="raise"):
+        return np.sqrt(x)
+
+
+def discarding(function):
+    return handling(
+        lambda y, t: (function(y[0], t), 1)[1], (ArithmeticError, ValueError, IndexError)
+    )
+
+
+# Each is 1, except during the dip.
+BRIEFLY_UNDEFINED = {
+    "root": discarding(lambda y, t: math.sqrt(dip(t))),
+    "of the state": discarding(lambda y, t: math.log(dip(y))),
+    "arcsine": discarding(lambda y, t: math.asin(1 - dip(t) / 50)),
+    "power": discarding(lambda y, t: math.pow(dip(t), 1.5)),
+    "division": discarding(lambda y, t: 1 / max(dip(t), 0)),
+    "interpolant": discarding(lambda y, t: RAMP(dip(t) / 20)),
+    "index": discarding(lambda y, t: RAIN[int(2 - dip(t) / 50)]),
+    "numpy": discarding(lambda y, t: raising_root(dip(t))),
+    "comparison": handling(lambda y, t: 1 * (math.sqrt(dip(t)) < 99), ValueError),
+    "isnan": lambda y, t: 0 if np.isnan(2 * np.sqrt(dip(t))) else 1,
+    "inequality": lambda y, t: 0 if np.sqrt(dip(t)) != np.sqrt(dip(t)) else 1,
+}
+
+
 @contextlib.contextmanager
 def recording_warnings():
     with warnings.catch_warnings(record=True, action="always") as caught, np.errstate(all="ignore"):
@@ -98,6 +130,16 @@ class Faithfulness(unittest.TestCase):
             for start, fallback in (1, False), (hs.axis([1, 2]), True):
                 with self.subTest(name, start=start), self.assertRaises(hs.TraceError):
                     hs.odeint(pushed(force), [start, 0], T, fallback=fallback)
+
+    def test_a_briefly_undefined_value(self):
+        def with_clock(rate):
+            return lambda y, t: [1, rate(y, t)]
+
+        for name, rate in BRIEFLY_UNDEFINED.items():
+            with self.subTest(name), recording_warnings():
+                y = hs.odeint(with_clock(rate), [0, 0], [0, 10], hmax=0.05, mxstep=5000)
+                assert_allclose(y[-1], [10, 9.9], 1e-6)
+                assert_allclose(hs.odeint(with_clock(rate), [0, 0], [0, 3], fallback=False)[-1], 3)
 
     def test_stored_values_stay_untouched(self):
         peak, log, spring = 0.0, np.zeros(3), types.SimpleNamespace(is_far=False)

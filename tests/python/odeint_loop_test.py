@@ -18,6 +18,7 @@ from scipy import special
 
 T = np.linspace(0, 1, 21)
 RATES = np.linspace(1.1, 2.9, 12)
+MULTIPLES = np.outer([1, 2], RATES)
 RATE = 1.0
 
 
@@ -60,6 +61,10 @@ class Loops(unittest.TestCase):
             "list": (lambda k: {"k": [0, k]}, lambda x: x["k"][1]),
             "item": (lambda k: collections.OrderedDict(k=k), lambda x: x["k"]),
             "integer": (lambda k: int(k * 1e12), lambda n: n / 1e12),
+            "index": (RATES.tolist().index, lambda i: RATES[i]),
+            "index from the end": (RATES.tolist().index, lambda i: RATES[i - len(RATES)]),
+            "column": (RATES.tolist().index, lambda i: MULTIPLES[:, i].sum() - MULTIPLES[1, i]),
+            "changing list": (lambda k: (int(k > RATES[0]), [k, k]), lambda x: x[1][x[0]]),
             "condition": (lambda k: (k if k < 2 else -k,), lambda x: x[0] if x[0] > 0 else -x[0]),
         }.items():
             with self.subTest(name):
@@ -70,7 +75,7 @@ class Loops(unittest.TestCase):
         file = str(Path(self.enterContext(tempfile.TemporaryDirectory()), "rate.txt"))
         scaled = np.frompyfunc(lambda x: x * RATE, 1, 1)
         for name, case in {
-            "index": (RATES.tolist().index, lambda i: RATES[i]),
+            "slice": (RATES.tolist().index, lambda i: RATES[i:][0]),
             "special function": (special.expit, lambda x: special.logit(x)),
             "library object": (lambda k: collections.deque([k]), lambda x: x.copy().pop()),
             "file": (lambda k: np.savetxt(file, [k]), lambda _: np.loadtxt(file)),
@@ -81,6 +86,19 @@ class Loops(unittest.TestCase):
             with self.subTest(name):
                 self.run_loop(*case)
                 self.assertEqual(self.plans.call_count, 2)
+
+    def test_an_index_beyond_the_end(self):
+        def f(y, t, i):
+            return RATES[i] - y
+
+        for i, rate in enumerate(RATES):
+            assert_allclose(hs.odeint(f, rate, T, (i,)), rate)
+        self.assertRaises(IndexError, hs.odeint, f, 0, T, (len(RATES),))
+
+    def test_a_special_function_of_time(self):
+        for k in 0.5, 3.0, 400.0:
+            y = hs.odeint(lambda y, t, k: -k * special.j1(k * t), 1, T, (k,), fallback=False)
+            assert_allclose(y[:, 0], special.j0(k * T), atol=1e-7)
 
     def test_a_change_that_the_guards_miss(self):
         with mock.patch.object(guards, "summarise_array", np.shape):

@@ -128,7 +128,12 @@ def _check_period(function: Function, table: _sample.Table, tolerance: float) ->
 
 
 def sample_drive(
-    drive: dict[str, Any], first: float, last: float, tolerance: float, is_one_period: bool
+    drive: dict[str, Any],
+    first: float,
+    last: float,
+    tolerance: float,
+    is_one_period: bool,
+    probes: int = _sample.PROBES,
 ) -> dict[str, Any]:
     """The drive with its function replaced by a table over [first, last]."""
     drive = dict(drive)
@@ -140,7 +145,7 @@ def sample_drive(
     function = Function(drive.pop("is"), first, last)
     breaks = np.unique(to_finite_floats("breaks", drive.get("breaks", [])))
     try:
-        table = _sample.sample(function, first, last, breaks, tolerance)
+        table = _sample.sample(function, first, last, breaks, tolerance, probes)
     except _sample.PoleError as pole:
         text = f"the function has a non-integrable singularity at t = {pole.args[0]:.9g}"
         raise job_error("w", text, "choose a time span that excludes the pole") from None

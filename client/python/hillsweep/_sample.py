@@ -20,7 +20,8 @@ Function = Callable[[Floats], Floats]  # elementwise, on a one-dimensional array
 
 _EPS = float(np.finfo(np.float64).eps)
 _TERMS = 16  # of the longest polynomial; the job format's limit
-_PROBES = 1 << 15  # their largest gap is 1.5 / _PROBES of the span: less than 1 / 20,000
+PROBES = 1 << 15  # their largest gap is 1.5 / PROBES of the span: less than 1 / 20,000
+_BLOCK = 4096  # times that are evaluated together, so that they stay in the cache
 _PROBES_MAX = 1 << 21
 _PIECES_MAX = 60_000
 _NUMBERS_MAX = 500_000  # in the table; a job holds 640,000, including its times and axes
@@ -71,11 +72,16 @@ class Pieces:
 
     def evaluate(self, index: NDArray[np.intp], t: Floats) -> Floats:
         """The polynomial of piece index[i] at t[i], by Clenshaw's recurrence."""
-        x = 2 * (t - self.low[index]) / (self.high - self.low)[index] - 1
+        if len(index) > _BLOCK:
+            blocks = (slice(k, k + _BLOCK) for k in range(0, len(index), _BLOCK))
+            return np.concatenate([self.evaluate(index[x], t[x]) for x in blocks])
+        low = self.low[index]
+        x = 2 * (t - low) / (self.high[index] - low) - 1
+        terms, twice = self.series.take(index, axis=0).T, 2 * x
         b1 = b2 = np.zeros_like(x)
         for k in range(_TERMS - 1, 0, -1):
-            b1, b2 = self.series[index, k] + 2 * x * b1 - b2, b1
-        return np.asarray(self.series[index, 0] + x * b1 - b2)
+            b1, b2 = terms[k] + twice * b1 - b2, b1
+        return np.asarray(terms[0] + x * b1 - b2)
 
     def count_terms(self) -> NDArray[np.intp]:
         """The length of each series without its trailing zeros; at least 2."""
@@ -86,13 +92,16 @@ class Pieces:
 class _Sampler:
     """The approximation of one function on [first, last]."""
 
-    def __init__(self, function: Function, first: float, last: float, negligible: float) -> None:
+    def __init__(
+        self, function: Function, first: float, last: float, negligible: float, probes: int
+    ) -> None:
+        self.probes = probes
         self.function = function
         self.first = first
         self.last = last
         self.resolution = float(np.spacing(max(abs(first), abs(last))))
         self.random = np.random.default_rng(0)  # fixed: the same function gives the same table
-        self.probe_t, self.probe_w = self.draw_probes(_PROBES)
+        self.probe_t, self.probe_w = self.draw_probes(probes)
         self.mean = float(np.abs(self.probe_w).mean())
         self.accuracy = _FINEST
         self.negligible = negligible  # a relative error that may be taken for noise
@@ -204,6 +213,8 @@ class _Sampler:
             done.append(pieces.select(passed))
             failed = pieces.select(~passed)
             self.check_for_noise(failed, history)
+            if len(failed) == 0:
+                break
             left, right = self.split(failed, centrally)
             centrally = not centrally
         return Pieces.join(done)
@@ -221,7 +232,7 @@ class _Sampler:
         if self.is_hopeless():
             raise UnresolvedError
         pieces = self.refine(ends[:-1], ends[1:], [])
-        count = _PROBES
+        count = self.probes
         while count <= _PROBES_MAX:
             if 3 * pieces.count_terms().sum() + len(pieces) > _NUMBERS_MAX:
                 break
@@ -282,7 +293,12 @@ def _tabulate(pieces: Pieces, resolution: float) -> Table:
 
 
 def sample(
-    function: Function, first: float, last: float, breaks: Floats, tolerance: float
+    function: Function,
+    first: float,
+    last: float,
+    breaks: Floats,
+    tolerance: float,
+    probes: int = PROBES,
 ) -> Table:
     """The function on [first, last], to machine precision if that is possible.
 
@@ -290,7 +306,7 @@ def sample(
     or one with too many kinks, is approximated less closely, down to 20 times the tolerance
     relative to its size. Beyond that, UnresolvedError is raised.
     """
-    sampler = _Sampler(function, first, last, min(tolerance, 1e-9) / 10)
+    sampler = _Sampler(function, first, last, min(tolerance, 1e-9) / 10, probes)
     clearance = 8 * sampler.resolution
     breaks = breaks[(np.diff(breaks, prepend=first) >= clearance) & (breaks >= first + clearance)]
     ends = np.concatenate([[first], breaks[breaks <= last - clearance], [last]])

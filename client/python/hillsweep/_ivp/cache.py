@@ -84,12 +84,17 @@ def _recall(call: Call) -> Binding | None:
         trace = entry.trace
         parameters: list[Any] = []
         values = trace.guards.match((call.functions, lift(call.args, entry.level, parameters)))
-        if values is not None:
-            for position, element, _ in trace.inputs.values():
-                value = values[position]
-                parameters.append(value if element is None else value[element])
-            written = trace.written and [(values[x.position or 0], key) for x, key in trace.written]
-            return Binding(entry, parameters + entry.constants, written, True)
+        if values is None:
+            continue
+        try:
+            for x in trace.inputs.values():
+                parameters.append(x.read(values))
+            for read in trace.checks:
+                read(values)
+        except LookupError:
+            continue
+        written = trace.written and [(values[x.position or 0], key) for x, key in trace.written]
+        return Binding(entry, parameters + entry.constants, written, True)
     return None
 
 

@@ -24,11 +24,11 @@ def _agrees_quickly(problem: Problem, times: Floats, results: Results) -> bool:
     """Compares one state in microseconds. False decides nothing: it may be due to rounding."""
     call, model = problem.call, problem.model
     index = -1 - int(model.checks * _GOLDEN % 1 * (times.size - 1))
-    t, y = verify.displace(times.item(index), results.values[:, index], call.times)
+    t, state = verify.displace(times.item(index), results.values[:, index].tolist(), call.times)
     true: list[Any] = []
     try:
-        traced = model.evaluate([t, *y.tolist(), *problem.binding.parameters])
-        y = y[:, None] if call.form.is_vectorized else y
+        traced = model.evaluate([t, *state, *problem.binding.parameters])
+        y = np.array(state)[:, None] if call.form.is_vectorized else np.array(state)
         for f in call.functions:
             value = f(t, y, *call.args) if call.form.is_time_first else f(y, t, *call.args)
             true += value if type(value) is list else np.asarray(value).ravel().tolist()
@@ -107,7 +107,7 @@ def check_solution(problem: Problem, times: Floats, results: Results) -> None:
     """Raises TraceError if the function differs from its trace."""
     binding = problem.binding
     is_doubtful = problem.model.checks == 0 or (results.reason and not problem.shape)
-    if is_doubtful or not all(map(exists, binding.written)):
+    if is_doubtful or (binding.written and not all(map(exists, binding.written))):
         problem.call.make_system(binding.entry.level).call_at_start(binding.written)
     if binding.written:
         with preserving(binding.written):

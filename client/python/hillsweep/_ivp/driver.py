@@ -28,8 +28,6 @@ POINT_NAMES = re.compile(r"^1 of 1 points failed: | at x0 = [^;]*")  # which the
 
 
 def _is_increasing(times: Floats) -> bool:
-    if times.size == 2:  # a shortcut for loops that advance by one interval
-        return times.item(0) < times.item(1)
     return bool(np.count_nonzero(times[:-1] < times[1:]) == times.size - 1)
 
 

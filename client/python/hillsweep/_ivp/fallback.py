@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import importlib
+import math
 import sys
 import threading
 import traceback
@@ -111,8 +112,8 @@ def rescue(call: Call, call_scipy: SciPyCall) -> Any:
         evaluations += 1
         value = function(*arguments)
         # The methods of solve_ivp can recover from an undefined value by a shorter step.
-        is_undefined = np.isnan(value if call.form.is_odeint else arguments[0]).any()
-        if evaluations > _RESCUE_EVALUATIONS or is_undefined:
+        x = np.asarray(value if call.form.is_odeint else arguments[0])
+        if evaluations > _RESCUE_EVALUATIONS or math.isnan(np.vdot(x, x)):
             raise RuntimeError("SciPy makes no progress")
         return value
 

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from hillsweep import _core
 from hillsweep._ivp.data import DataText
 from hillsweep._trace import graph
-from hillsweep._trace.scalar import ScalarFunction
+from hillsweep._trace.scalar import ScalarFunction, compile_graph
 from hillsweep._trace.tables import Table
 from hillsweep._trace.tracer import Trace
 
@@ -77,7 +77,7 @@ class Model:
     @functools.cached_property
     def evaluate(self) -> ScalarFunction:
         """The results, given a list of the time, the variables and the parameters."""
-        return ScalarFunction(self.results, ["t", *self.names, *self.parameters])
+        return compile_graph(self.results, ["t", *self.names, *self.parameters])
 
     @functools.cached_property
     def time_conditions(self) -> list[graph.Node]:

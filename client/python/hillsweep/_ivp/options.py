@@ -83,6 +83,8 @@ def describe_system(
 
 
 def to_times(path: str, t: Any) -> Floats:
+    if type(t) is list and len(t) == 2 and isinstance(t[0], float) and isinstance(t[1], float):
+        return np.array(t)  # a shortcut for loops that advance by one interval
     times = to_floats(path, t)
     if times.ndim != 1:
         raise job_error(

@@ -240,27 +240,34 @@ class Problem:
         return self.join_states(Results(values, errors, status, reason))
 
     def solve_again(self, times: Floats) -> Results | None:
-        """As solve_series, if an earlier call has left a plan for these times; otherwise None."""
+        """As solve_series, if these times need no new plan of their own; otherwise None."""
         if self.shape or times.size > _JOB_TIMES_MAX:
             return None
+        shape = len(self.call.start), times.size
+        if times.size == 2 and not self.model.data and times.item(0) != times.item(1):
+            return self._solve_range(times)
         plan = self.model.plans.get((times.tobytes(), self._fixed, self._steps_max))
         if plan is None:
             return None
-        return self.join_states(self._solve_point(plan, (len(self.call.start), times.size)))
+        return self.join_states(self._solve_point(plan, shape))
+
+    def _solve_range(self, times: Floats) -> Results:
+        """As solve_series for one point and evenly spaced times."""
+        span = times.item(0), times.item(-1)
+        plan = self._get_span_plan(span, times.size, (), {})
+        return self.join_states(self._solve_point(plan, (len(self.call.start), times.size), span))
 
     def _solve_new_times(self, times: Floats) -> Results:
         """A plan for fixed times may use faster methods, but takes a millisecond to prepare."""
         model, shape = self.model, (len(self.call.start), times.size)
         key, latest = times.tobytes(), model.latest_times
         model.latest_times = key
-        if (times.size > 2 or model.data) and (model.created_plans < _EAGER_PLANS or key == latest):
+        if model.created_plans < _EAGER_PLANS or key == latest:
             plan = self._create_fixed_plan(times, self.list_states(), {})
             model.add_plan((key, self._fixed, self._steps_max), plan)
             return self.join_states(self._solve_point(plan, shape))
         if times.size == 2 or (len(key) == len(latest) and _is_range(times)):
-            span = times.item(0), times.item(-1)
-            plan = self._get_span_plan(span, times.size, (), {})
-            return self.join_states(self._solve_point(plan, shape, span))
+            return self._solve_range(times)
         return self.solve_trajectory(times, {})
 
     def _integrate(self, times: Floats, changes: Changes) -> Results:

@@ -6,9 +6,9 @@
 | sandbox, stores | copy the function and what it uses; detect state |
 | symbol, graph, branches | record operations, on every path through the function |
 | calls, functions, tables, sampling | library functions, interpolants, other functions of time |
-| handlers | detects exceptions that only symbols cause |
+| handlers, domains | detect exceptions that only symbols cause, and those that only numbers cause |
 | staircase | finds the jumps of piecewise constant functions of time |
 | verify, scalar | compare the trace with the function; evaluate it quickly at one point |
 | text | writes the job's expressions |
-| guards | decide whether a later call can reuse the trace |
+| guards, inputs | decide whether a later call can reuse the trace; read its changing numbers |
 """

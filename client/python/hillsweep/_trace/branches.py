@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import NoReturn
 
 from hillsweep._core import JobError
+from hillsweep._trace import domains
 from hillsweep._trace.errors import (
     USE_OPERATORS,
     TraceError,
@@ -35,6 +36,7 @@ class Recorder:
         self.failure: TraceError | None = None
         self.is_hopeless = False  # sampling or constant parameters would not avoid the failure
         self.has_too_many_paths = False
+        self.required: list[list[Node]] = []  # on this path; see domains.restrict
         self._prescribed: list[bool] = []
         self._decisions: dict[Node, bool] = {}
         self._bounds: dict[Node, tuple[float, float]] = {}
@@ -141,10 +143,10 @@ class Recorder:
         return results
 
     def _run(self, run: Callable[[], list[Node]], prescribed: list[bool]) -> Results:
-        self._prescribed, self._decisions, self._bounds = prescribed, {}, {}
+        self._prescribed, self._decisions, self._bounds, self.required = prescribed, {}, {}, []
         results = None
         try:
-            results = run()
+            results = domains.restrict(self.graph, run(), self.required)
         except Exception as error:
             if isinstance(error, JobError) and self.failure is None:
                 raise

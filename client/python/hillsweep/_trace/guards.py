@@ -25,8 +25,8 @@ Getter = Callable[[Any, Any], Any]
 Summary = Callable[[Any], Any]
 Path = tuple[Any, ...]  # the keys of the steps to a value, which identify it in another tracing
 
-_REALS = frozenset({float, np.float64, int, np.int64})
-_DATA = _REALS | {complex, np.complex128, np.float32, np.int32, list, tuple, np.ndarray}
+REALS = frozenset({float, np.float64, int, np.int64})
+_DATA = REALS | {complex, np.complex128, np.float32, np.int32, list, tuple, np.ndarray}
 _RELEASED_MAX = 1024  # elements; a longer list or array is data rather than parameters
 _get_code = operator.attrgetter("__code__")
 
@@ -90,12 +90,12 @@ def _choose_summary(value: Any) -> Summary | None:
 def _find_layout(value: Any) -> Any:
     """The type and shape of finite numbers that can become parameters; None for other values."""
     kind = type(value)
-    if kind in _REALS:
+    if kind in REALS:
         return float if abs(value) < 1e308 else None
     if kind is np.ndarray and value.dtype == np.float64 and 0 < value.size <= _RELEASED_MAX:
-        return value.shape if all(map(math.isfinite, value.ravel().tolist())) else None
+        return value.shape if math.isfinite(np.vdot(value, value)) else None
     if (kind is list or isinstance(value, tuple)) and 0 < len(value) <= _RELEASED_MAX:
-        is_numeric = all(type(x) in _REALS and abs(x) < 1e308 for x in value)
+        is_numeric = all(type(x) in REALS and abs(x) < 1e308 for x in value)
         return (kind, len(value)) if is_numeric else None
     return None
 

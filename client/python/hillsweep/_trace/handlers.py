@@ -26,6 +26,12 @@ def find_handlers(code: CodeType) -> frozenset[CodeType]:
     return frozenset([code] if can_catch else []).union(*nested)
 
 
+def catches_numpy(functions: Collection[CodeType]) -> bool:
+    """Whether these functions expect NumPy to raise an exception instead of returning NaN."""
+    names = {"FloatingPointError", "RuntimeWarning", "Warning"}
+    return any("raise" in x.co_consts or names.intersection(x.co_names) for x in functions)
+
+
 @contextmanager
 def observing(functions: Collection[CodeType]) -> Iterator[Caught]:
     """Collects those exceptions in the functions that may be due to the type of a value."""

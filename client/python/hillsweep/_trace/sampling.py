@@ -6,9 +6,10 @@ import bisect
 import functools
 import itertools
 import math
+import sys
 from collections.abc import Callable, Collection, Hashable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
@@ -16,6 +17,7 @@ import numpy as np
 from hillsweep import _drive
 from hillsweep._convert import to_json
 from hillsweep._core import JobError
+from hillsweep._sample import PROBES
 from hillsweep._trace import graph, staircase
 from hillsweep._trace.branches import Recorder
 from hillsweep._trace.errors import find_running_place, trace_error
@@ -23,6 +25,8 @@ from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, to_traced
 from hillsweep._trace.tables import Table
 
 _SEARCHES = (np.searchsorted, np.digitize, bisect.bisect_left, bisect.bisect_right)
+_SPECIAL_WIDTH = 2  # the range of its argument over which one polynomial fits a Bessel function
+_SPECIAL_PROBES = 64  # for each such piece
 INTERPOLATE = "compute the values beforehand, and interpolate them"
 FILL_GAPS = "remove those samples, or replace them with finite numbers"
 
@@ -35,6 +39,7 @@ class Span:
     last: float
     tolerance: float
     breaks: tuple[float, ...] = ()
+    probes: int = PROBES  # times at which to look for narrow pulses
 
 
 def depends_on_time_alone(value: Any) -> bool:
@@ -54,14 +59,14 @@ def _substitute(value: Any, values: dict[graph.Node, Any]) -> Any:
     return value
 
 
-def _make_key(value: Any) -> Hashable:
+def make_key(value: Any) -> Hashable:
     """Equal for the arguments of the same call on different paths."""
     if isinstance(value, np.ndarray):
-        return _make_key(value.tolist()) if value.dtype == object else value.tobytes()
+        return make_key(value.tolist()) if value.dtype == object else value.tobytes()
     if isinstance(value, dict):
-        return _make_key(list(value.items()))
+        return make_key(list(value.items()))
     if isinstance(value, list | tuple):
-        return tuple(map(_make_key, value))
+        return tuple(map(make_key, value))
     if isinstance(value, Symbol):
         return value.node
     return value if isinstance(value, int | float | complex | str | bytes) else repr(value)
@@ -76,6 +81,21 @@ def _find_jumps(function: Any, arguments: Any, options: dict[str, Any], span: Sp
             if isinstance(x, Symbol) and "key" not in options:
                 return staircase.find_crossings(x.node, np.asarray(levels, float), ends)
     return staircase.find_jumps(nodes, ends)
+
+
+def _adapt_to_special(function: Any, arguments: Any, span: Span) -> Span:
+    """Sampling is cheaper for a special function such as j0(w*t), whose time scale is known."""
+    special = getattr(sys.modules.get("scipy.special"), getattr(function, "__name__", ""), None)
+    nodes = [symbol.node for symbol in find_symbols(arguments)]
+    is_simple = len(arguments) <= 2 and len(nodes) == 1 and nodes[0].is_affine_in_time()
+    if function is not special or not is_simple:
+        return span
+    ends = graph.evaluate(graph.sort(nodes), {"t": np.array([span.first, span.last])})[nodes[0]]
+    pieces = 4 + abs(ends[1] - ends[0]) / _SPECIAL_WIDTH
+    if not pieces * _SPECIAL_PROBES < PROBES:
+        return span
+    breaks = np.linspace(span.first, span.last, int(pieces) + 1).tolist()
+    return replace(span, breaks=(*span.breaks, *breaks), probes=int(pieces) * _SPECIAL_PROBES)
 
 
 def _describe_failure(name: str, cause: str) -> str:
@@ -139,7 +159,9 @@ class Sampled:
         span = self._span
         drive = {"is": self._function, "breaks": span.breaks}
         with self._explaining():
-            drive = _drive.sample_drive(drive, span.first, span.last, span.tolerance, False)
+            drive = _drive.sample_drive(
+                drive, span.first, span.last, span.tolerance, False, span.probes
+            )
         return dict(to_json("data", drive | {"outside": "constant"}))
 
 
@@ -155,8 +177,16 @@ class SamplingRecorder(Recorder):
         self.opaque = opaque
         self.branching: set[Any] = set()
         self.has_used_range = False
+        self.has_handlers = False
+        # Returns the parameters for an array and a symbolic index, or None.
+        self.select_input: Callable[[Any, Any], Any] = lambda table, index: None
         self._span = span
         self._sampled: dict[Hashable, Any] = {}
+
+    def note_fallible(self, result: Any) -> None:
+        """Notes the result of an operation that raises an exception where it is undefined."""
+        if self.has_handlers:
+            self.required.append([x.node for x in find_symbols(result)])
 
     def find_range(self, x: Any) -> tuple[float, float] | None:
         """The extremes over the time span, if x is an affine function of time alone."""
@@ -197,7 +227,7 @@ class SamplingRecorder(Recorder):
         span = self._find_span(name)
         if span.last - span.first <= 1e3 * math.ulp(abs(span.first) + abs(span.last)):
             raise ZeroDivisionError  # the path is not taken for any length of time
-        key = _make_key((identity, arguments, options, span.first, span.last))
+        key = make_key((identity, arguments, options, span.first, span.last))
         nodes = graph.sort(symbol.node for symbol in find_symbols((arguments, options)))
 
         def call(t: Any) -> Any:
@@ -207,8 +237,10 @@ class SamplingRecorder(Recorder):
 
         if key not in self._sampled:
             jumps = _find_jumps(function, arguments, options, span)
+            span = _adapt_to_special(function, arguments, span)
             self._sampled[key] = self._tabulate(call, span, name, has_gaps, jumps)
         result = self._sampled[key]
+        self.note_fallible(result)
         return to_traced(result.copy()) if result.ndim else result.item()
 
     def _tabulate(

@@ -14,18 +14,19 @@ import operator
 import sys
 import types
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any
 
 import numpy as np
 
-from hillsweep._trace import calls, graph, tables
+from hillsweep._trace import calls, tables
 from hillsweep._trace.errors import find_user_methods, is_library
-from hillsweep._trace.functions import BUILTINS, SCALAR_TYPES
+from hillsweep._trace.functions import BUILTINS, SCALAR_TYPES, get_package
 from hillsweep._trace.guards import SCALARS, Guards, Read, is_flat, is_plain_function
-from hillsweep._trace.handlers import find_handlers
+from hillsweep._trace.handlers import catches_numpy, find_handlers
+from hillsweep._trace.inputs import Inputs
 from hillsweep._trace.sampling import INTERPOLATE, SamplingRecorder
 from hillsweep._trace.stores import DO_NOT_RECORD, Store
-from hillsweep._trace.symbol import Symbol, has_symbols, look_up, to_traced
+from hillsweep._trace.symbol import Symbol, find_symbols, has_symbols, look_up, to_traced
 
 _MISSING = types.SimpleNamespace()
 _SPARSE_MAX = 4096  # elements of a sparse matrix that is made dense
@@ -94,17 +95,9 @@ def _is_users(function: object) -> bool:
     return isinstance(function, types.FunctionType) and not is_library(function.__module__)
 
 
-class Input(NamedTuple):
-    """A number outside the function that is a parameter of its trace."""
-
-    position: int  # among the guarded values
-    element: Any  # its index in that value, or None
-    value: float  # during tracing
-
-
 class _List(list[Any]):
     def __getitem__(self, index: Any) -> Any:
-        return look_up(list(self), index) if has_symbols(index) else super().__getitem__(index)
+        return look_up(self, index) if has_symbols(index) else super().__getitem__(index)
 
 
 class Proxy(calls.Wrapper):
@@ -180,7 +173,8 @@ class Sandbox:
     def __init__(self, recorder: SamplingRecorder, guards: Guards) -> None:
         self.recorder = recorder
         self.guards = guards
-        self.inputs: dict[str, Input] = {}  # by the name of the parameter
+        self.inputs = Inputs(recorder)
+        recorder.select_input = self._select_input
         self.handlers: set[types.CodeType] = set()  # the functions that can catch exceptions
         self.stores: list[Store] = []
         self._library = calls.Library(recorder, self.guards)
@@ -261,22 +255,18 @@ class Sandbox:
         kind: Any = type(value)
         return self._remember("value", source, _make_proxy_type(kind)(self, source))
 
-    def _add_input(self, source: Read, element: Any) -> Symbol:
-        assert source.position is not None
-        name = f"g{len(self.inputs)}"
-        value = source.value if element is None else source.value[element]
-        self.inputs[name] = Input(source.position, element, value)
-        node = self.recorder.graph.variable(name, graph.PARAMETER)
-        return Symbol(self.recorder, node, isinstance(value, np.generic))
+    def _select_input(self, table: Any, index: Any) -> Any:
+        source = next((first for first, copy in self._copies.values() if copy is table), None)
+        return source and self.inputs.select(source, index)
 
     def _convert_varying(self, source: Read, name: str) -> Any:
         """A number, or a sequence or array of numbers, as new parameters."""
         value = source.value
         if isinstance(value, SCALARS):
-            return self._add_input(source, None)
+            return self.inputs.add(source)
         if isinstance(value, tuple):
             self.guards.is_complete &= not find_user_methods(type(value))
-            symbols = [self._add_input(source, k) for k in range(len(value))]
+            symbols = [self.inputs.add(source, k) for k in range(len(value))]
             return getattr(value, "_make", tuple)(symbols)
         copy = self._recall("value", source)
         if copy is None:
@@ -284,7 +274,7 @@ class Sandbox:
             copy = _List(value) if is_list else to_traced(value)
             indices: Any = range(len(value)) if is_list else np.ndindex(value.shape)
             for index in indices:
-                copy[index] = self._add_input(source, index)
+                copy[index] = self.inputs.add(source, index)
             self.watch(self._remember("value", source, copy), name, source)
         return copy
 
@@ -355,6 +345,7 @@ class Sandbox:
         if copy is not None:
             return copy
         self.handlers |= find_handlers(function.__code__)
+        self.recorder.has_handlers = bool(self.handlers)
         cells = tuple(
             self._copy_cell(self.guards.read(source, _get_cell, index), name)
             for index, name in enumerate(function.__code__.co_freevars)
@@ -429,5 +420,11 @@ class Sandbox:
             target = self._remember("target", source, self._resolve(source))
         if target is None:
             self._check_effects(source, arguments, options)
-            return self.convert(Read(self._library.call(source.value, arguments, options), None))
+            result = self._library.call(source.value, arguments, options)
+            if get_package(source.value) != "numpy":
+                self.recorder.note_fallible(result)
+            elif isinstance(source.value, np.ufunc) and catches_numpy(self.handlers):
+                for symbol in find_symbols(result):
+                    self.recorder.note_fallible(symbol)
+            return self.convert(Read(result, None))
         return self._library.trace_or_sample(source.value, target, arguments, options)

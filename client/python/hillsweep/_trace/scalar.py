@@ -10,6 +10,8 @@ from typing import Any
 from hillsweep._trace import graph
 from hillsweep._trace.graph import Node
 
+ScalarFunction = Callable[[list[Any]], list[Any]]
+
 _ARITHMETIC: dict[str, Callable[..., Any]] = {
     **{name: getattr(operator, name) for name in ("add", "sub", "mul", "neg", "mod", "eq")},
     **{"div": operator.truediv, "abs": abs, "min": min, "max": max},
@@ -29,27 +31,30 @@ def _choose_function(node: Node) -> Any:
     return graph.OPERATIONS[node.op]
 
 
-class ScalarFunction:
-    """The roots of a graph as a function of the variables with the given names."""
+def compile_graph(roots: list[Node], names: Sequence[str]) -> ScalarFunction:
+    """The roots of a graph as a function of a list of the variables with these names."""
+    nodes = graph.sort(roots)
+    constants = [x for x in nodes if x.op == "constant"]
+    operations = [x for x in nodes if x.operands]
+    places = {x: k for k, x in enumerate(constants + operations, len(names))}
+    places |= {x: names.index(x.value) for x in nodes if x.op == "variable"}
+    numbers, results = [x.value for x in constants], [places[x] for x in roots]
+    steps: list[Any] = [
+        (_choose_function(x), *(places[y] for y in x.operands), None, None)[:4] for x in operations
+    ]
 
-    def __init__(self, roots: list[Node], names: Sequence[str]) -> None:
-        nodes = graph.sort(roots)
-        constants = [x for x in nodes if x.op == "constant"]
-        operations = [x for x in nodes if x.operands]
-        places = {x: k for k, x in enumerate(constants + operations, len(names))}
-        places |= {x: names.index(x.value) for x in nodes if x.op == "variable"}
-        self._constants = [x.value for x in constants]
-        self._steps = [(_choose_function(x), [places[y] for y in x.operands]) for x in operations]
-        self._roots = [places[x] for x in roots]
-
-    def __call__(self, variables: list[Any]) -> list[Any]:
-        values = variables + self._constants
-        for function, places in self._steps:
+    def evaluate(variables: list[Any]) -> list[Any]:
+        values = variables + numbers
+        for function, x, y, z in steps:
             try:
-                if len(places) == 2:
-                    values.append(function(values[places[0]], values[places[1]]))
+                if y is None:
+                    values.append(function(values[x]))
+                elif z is None:
+                    values.append(function(values[x], values[y]))
                 else:
-                    values.append(function(*map(values.__getitem__, places)))
+                    values.append(function(values[x], values[y], values[z]))
             except (ArithmeticError, ValueError):  # possibly in a branch that is not selected
                 values.append(math.nan)
-        return [values[k] for k in self._roots]
+        return [values[k] for k in results]
+
+    return evaluate

@@ -34,8 +34,13 @@ def apply(op: str, *operands: Any) -> Any:
     recorder.check_size()
     node = recorder.graph.apply(op, *[to_node(recorder, x) for x in operands])
     if node.op == "constant":
+        if op == "eq":  # x != x is a test for NaN
+            _is_finite(operands[0])
         return node.value
-    return Symbol(recorder, node, is_numpy, op in CONDITIONS)
+    result = Symbol(recorder, node, is_numpy, op in CONDITIONS)
+    if op == "div" and not is_numpy:
+        recorder.note_fallible(result)
+    return result
 
 
 def to_python(x: Any) -> Any:
@@ -107,6 +112,14 @@ def _truncate(x: Any) -> Any:
     return where(x < 0, apply("ceil", x), apply("floor", x))
 
 
+def _is_finite(x: Any) -> bool:
+    """True for a symbol, because the integration fails where it is not."""
+    if not isinstance(x, Symbol):
+        return bool(np.isfinite(x))
+    x.recorder.required.append([x.node])
+    return True
+
+
 _SAME_NAMES = ["sin", "cos", "tan", "sinh", "cosh", "tanh", "exp", "exp2", "expm1", "sqrt", "cbrt"]
 _SAME_NAMES += ["log", "log2", "log10", "log1p", "hypot", "sign", "floor", "ceil", "erf", "erfc"]
 _OTHER_NAMES = {
@@ -145,9 +158,9 @@ UFUNCS: dict[str, Callable[..., Any]] = {
     "logaddexp": lambda x, y: apply("max", x, y) + apply("log1p", apply("exp", -abs(x - y))),
     **dict.fromkeys(("radians", "deg2rad"), lambda x: x * (math.pi / 180)),
     **dict.fromkeys(("degrees", "rad2deg"), lambda x: x * (180 / math.pi)),
-    # A point fails as soon as a value is not finite.
-    **dict.fromkeys(("isnan", "isinf"), lambda x: False),
-    "isfinite": lambda x: True,
+    "isnan": lambda x: not _is_finite(x) and np.isnan(x),
+    "isinf": lambda x: not _is_finite(x) and np.isinf(x),
+    "isfinite": _is_finite,
 }
 UFUNCS |= {f"bitwise_{name}": _bitwise(UFUNCS[f"logical_{name}"]) for name in ("and", "or", "xor")}
 UFUNCS["invert"] = _bitwise(UFUNCS["logical_not"])
@@ -354,8 +367,10 @@ numbers.Real.register(Symbol)
 
 
 def look_up(table: Any, index: Any) -> Any:
-    """An element of a list or array at a symbolic index, which must depend on time alone."""
+    """An element of a list or array at an index that depends on time alone, or on inputs."""
     symbol = next(find_symbols(index))
+    if (selected := symbol.recorder.select_input(table, index)) is not None:
+        return selected
     if has_symbols(table):
         symbol.recorder.fail(
             "an array that depends on the solution or on parameters must be indexed by a constant"

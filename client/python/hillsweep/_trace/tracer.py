@@ -16,8 +16,9 @@ from hillsweep._trace import graph, handlers, text, verify
 from hillsweep._trace.errors import TraceError, explain_exception, find_definition, trace_error
 from hillsweep._trace.graph import Node
 from hillsweep._trace.guards import Guards, Read
+from hillsweep._trace.inputs import Input, Reader
 from hillsweep._trace.sampling import Sampled, SamplingRecorder, Span
-from hillsweep._trace.sandbox import Input, Sandbox
+from hillsweep._trace.sandbox import Sandbox
 from hillsweep._trace.stores import DO_NOT_RECORD, exists, preserving
 from hillsweep._trace.symbol import NUMBERS, Symbol, to_node, to_traced
 
@@ -100,6 +101,7 @@ class Trace:
     guards: Guards
     has_used_range: bool
     inputs: dict[str, Input]  # the further parameters, for varying numbers that the results use
+    checks: list[Reader]  # of elements u[i] that the results do not use, but that must exist
     written: list[tuple[Read, Any]]  # the outside values that the function assigns: owner and key
     recorded: list[str]  # their names, except for that of a preallocated result
     caught: handlers.Caught  # exceptions that the function has handled during tracing
@@ -182,6 +184,8 @@ class _Tracer:
                 message = f"the function changes the length of the list {store.name}"
                 raise self.refuse(message, DO_NOT_RECORD)
             store.reset()
+            if store.written and store.source.position in self.sandbox.inputs.indexed:
+                raise self.refuse(f"the function assigns to {store.name}", DO_NOT_RECORD)
 
     def check_state(self, results: list[Node]) -> None:
         """Refuses a function whose result depends on what an earlier call has written."""
@@ -234,7 +238,8 @@ class _Tracer:
             results,
             self.sandbox.guards,
             self.recorder.has_used_range,
-            inputs={name: x for name, x in self.sandbox.inputs.items() if name in used},
+            inputs={name: x for name, x in self.sandbox.inputs.by_name.items() if name in used},
+            checks=[x.read for name, x in self.sandbox.inputs.selected.items() if name not in used],
             written=[(store.source, key) for store, key in written],
             recorded=sorted({x.name or str(key) for x, key in written if not x.holds_result}),
             caught=caught,

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import math
+import operator
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -144,15 +146,15 @@ def compare_near_start(
 
 
 @functools.cache
-def _make_displacements(count: int) -> Array:
-    return 1 + _DISPLACEMENT * _draw_uniform(count)[:, 0]
+def _make_displacements(count: int) -> list[float]:
+    return [1 + _DISPLACEMENT * x for x in _draw_uniform(count)[:, 0].tolist()]
 
 
-def displace(times: Any, states: Array, span: Sequence[float]) -> tuple[Any, Array]:
-    """Nearby times within the span, and nearby states; also for a single sample."""
-    inside = span[0] + (span[1] - span[0]) / np.e
-    times = times + (inside - times) * _DISPLACEMENT**2
-    return times, (states.T * _make_displacements(len(states))).T
+def displace(t: Any, state: Any, span: Sequence[float]) -> tuple[Any, list[Any]]:
+    """A nearby time within the span, and a nearby state. Each number may also be an array."""
+    inside = span[0] + (span[1] - span[0]) / math.e
+    factors = _make_displacements(len(state))
+    return t + (inside - t) * _DISPLACEMENT**2, list(map(operator.mul, state, factors))
 
 
 def compare_along_solution(
@@ -166,5 +168,6 @@ def compare_along_solution(
     mismatches = _compare(reference, results, times, states)
     if not mismatches:
         return []
-    persistent = {x.sample for x in _compare(reference, results, *displace(times, states, span))}
+    times, moved = displace(times, states, span)
+    persistent = {x.sample for x in _compare(reference, results, times, np.array(moved))}
     return [x for x in mismatches if x.sample in persistent]
