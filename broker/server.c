@@ -149,6 +149,7 @@ static void on_timer(uv_timer_t *timer)
     struct server *s = timer->data;
     begin_turn(s);
     uploads_expire(s->uploads, s->now_ms);
+    attach_expire(s);
     run_pending(s);
 }
 
@@ -172,7 +173,7 @@ static void on_other_message(struct server *s, const struct route *from, const s
                              zmq_msg_t *frame)
 {
     perform_pending(s);
-    if (msg->type >= WIRE_HELLO && msg->type <= WIRE_POINT_FAIL)
+    if (msg->type >= WIRE_HELLO && msg->type <= WIRE_GET_INPUT)
         receive_message(s, from, msg, frame);
     else if (msg->type >= WIRE_REQUEST && msg->type <= WIRE_FETCH)
         request_receive(s, from, msg);
@@ -389,6 +390,7 @@ static void close_server(struct server *s)
     wakeup_fini(&s->storage_wake);
     wakeup_fini(&s->auth_wake);
     answer_forget_all(s);
+    attach_expire(s);
     scheduler_destroy(s->queue);
     assembly_destroy(s->assembly);
     routes_destroy(s->routes);

@@ -29,7 +29,7 @@ static void add_to_queue(struct server *s, const struct catalogue_job *job,
     q.point_cost_ns = job_point_cost_ns(j);
     q.lanes = j->solver == JOB_GSL ? 1 : LANES;
     q.bits_vary = j->solver == JOB_GSL;
-    q.cost_is_guess = job_is_general(j);
+    q.cost_is_guess = job_is_general(j) || job->points_reused > 0;
     if (recovered) {
         q.recovered = true;
         q.state = (enum job_state)recovered->state;
@@ -50,6 +50,7 @@ static void note_submitted(struct server *s, const struct storage_event *e)
         return;
     }
     job->stage = CATALOGUE_READY;
+    job->points_reused = e->data_bytes;
     log_info("job submitted job=%u name=\"%s\" owner=%s points=%" PRIu64 " tiles=%u", job->id,
              job->job->name, *job->owner ? job->owner : "-", job_points(job->job),
              job_tile_count(job->job));
@@ -202,6 +203,7 @@ void storage_events_recover(struct server *s)
         memcpy(job->owner, known->owner, sizeof job->owner);
         job->submitted_s = known->submitted_s;
         job->finished_s = known->finished_s;
+        job->points_reused = known->points_reused;
         job->stage = CATALOGUE_READY;
         job->table_bytes = known->table_bytes;
         job->table_is_durable = known->table_bytes > 0;

@@ -24,6 +24,7 @@ struct catalogue_job {
     int32_t priority; /* as submitted */
     char owner[64];
     int64_t submitted_s, finished_s;
+    uint64_t points_reused;
     struct buf document; /* empty until a worker asks */
     size_t document_bytes;
     size_t table_bytes; /* of the drive table that storage was given; 0: none */

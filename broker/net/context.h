@@ -41,6 +41,8 @@ struct server {
     struct routes *routes;
     struct catalogue *catalogue;
     struct uploads *uploads;
+    struct attachment *attachments;       /* requests/attach.c */
+    unsigned input_reads;                 /* in progress; workers/tile_inputs.c */
     struct answer *answers;               /* requests/answer.c */
     uint32_t answer_turn, answer_ordered; /* the last change of a job; that storage was told of */
     struct watchers *watchers;            /* requests/watch.c */

@@ -28,6 +28,14 @@ bool answer_waits(const struct request *r);
 
 /* Carries out the operation "submit", whose answer comes when the job is durable. */
 int submit_run(struct request *r);
+/* Returns the upload of this key if it matches the arguments "bytes" and "crc32c"; borrowed as in
+ * uploads_get. Otherwise returns NULL with r->err. */
+const void *submit_find_upload(struct request *r, uint64_t key, size_t *len);
+
+/* Carries out the operation "attach", whose answer comes when the chunk is written. */
+int attach_run(struct request *r);
+/* Returns the caller's attachment of this key and size, owned; or NULL with r->err. */
+FILE *attach_take(struct request *r, uint64_t key, uint64_t bytes);
 
 /* Deletes a job that has ended, and its results. */
 void delete_job(struct server *s, struct catalogue_job *job);

@@ -369,6 +369,7 @@ static const struct {
 } operations[] = {
     {"ping", op_ping},
     {"whoami", op_whoami},
+    {"attach", attach_run},
     {"submit", submit_run},
     {"status", op_status},
     {"name_in_use", op_name_in_use},

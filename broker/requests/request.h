@@ -11,6 +11,9 @@ void request_receive(struct server *s, const struct route *from, const struct wi
 /* Deletes the jobs that ended longer ago than config->keep_s; looks once a minute. */
 void delete_expired(struct server *s);
 
+/* Drops the attachments of abandoned submissions, or all if the server is stopping. */
+void attach_expire(struct server *s);
+
 /* Answers that wait until storage has what they are about. */
 void answer_order_changes(struct server *s); /* after the actions that changes of jobs led to */
 void answer_changed(struct server *s, uint32_t turn); /* all changes up to this one are durable */

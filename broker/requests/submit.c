@@ -2,24 +2,31 @@
 #include "broker/requests/internal.h"
 
 #include "common/base/crc32c.h"
+#include "common/job/parameter_table.h"
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
+
+const void *submit_find_upload(struct request *r, uint64_t key, size_t *len)
+{
+    const void *document = uploads_get(r->s->uploads, access_own_id(r->from, key), len);
+    int64_t bytes = message_get_integer(r->args, "bytes", -1);
+    int64_t crc = message_get_integer(r->args, "crc32c", -1);
+    if (!document || bytes != (int64_t)*len || crc != (int64_t)crc32c(0, document, *len)) {
+        err_set(&r->err, ERR_OTHER, "the upload of the job is incomplete");
+        err_hint(&r->err, "submit the job again");
+        return NULL;
+    }
+    return document;
+}
 
 /* Returns the uploaded document as a checked job, owned; NULL with an error. */
 static struct job *uploaded_job(struct request *r, uint64_t key)
 {
     size_t len;
-    const void *document = uploads_get(r->s->uploads, access_own_id(r->from, key), &len);
-    int64_t bytes = message_get_integer(r->args, "bytes", -1);
-    int64_t crc = message_get_integer(r->args, "crc32c", -1);
-    if (!document || bytes != (int64_t)len || crc != (int64_t)crc32c(0, document, len)) {
-        err_set(&r->err, ERR_OTHER, "the upload of the job is incomplete");
-        err_hint(&r->err, "submit the job again");
-        return NULL;
-    }
+    const void *document = submit_find_upload(r, key, &len);
     struct job *job = NULL;
-    if (job_decode_lean(document, len, &job, &r->err))
+    if (!document || job_decode_lean(document, len, &job, &r->err))
         return NULL;
     return job;
 }
@@ -52,6 +59,30 @@ static int check_quota(struct request *r, const struct job *job)
             "take %" PRIu64 " MiB",
             count, bytes >> 20);
     return err_hint(&r->err, "delete old jobs with `hillsweep delete JOB`");
+}
+
+/* Takes the job. */
+static int store_job(struct request *r, uint64_t key, int32_t priority, struct job *job)
+{
+    struct server *s = r->s;
+    const int64_t reused_bytes = message_get_integer(r->args, "reused_bytes", 0);
+    const uint64_t bytes =
+        parameter_table_bytes(job) + (uint64_t)(reused_bytes > 0 ? reused_bytes : 0);
+    FILE *attachment = bytes > 0 ? attach_take(r, key, bytes) : NULL;
+    if ((bytes > 0 && !attachment) || check_quota(r, job)) {
+        if (attachment)
+            fclose(attachment);
+        job_destroy(job);
+        return -1;
+    }
+    struct catalogue_job *e = catalogue_add(s->catalogue, storage_next_job(s->storage), job);
+    e->key = key;
+    e->priority = priority;
+    auth_name(s->auth, r->from->user, e->owner);
+    e->submitted_s = (int64_t)time(NULL);
+    answer_submission(r, e->id);
+    storage_submit(s->storage, e->id, key, priority, e->owner, job, attachment);
+    return 0;
 }
 
 int submit_run(struct request *r)
@@ -92,16 +123,5 @@ int submit_run(struct request *r)
     if (!job)
         return -1;
     uploads_remove(s->uploads, access_own_id(r->from, key));
-    if (check_quota(r, job)) {
-        job_destroy(job);
-        return -1;
-    }
-    struct catalogue_job *e = catalogue_add(s->catalogue, storage_next_job(s->storage), job);
-    e->key = key;
-    e->priority = (int32_t)priority;
-    auth_name(s->auth, r->from->user, e->owner);
-    e->submitted_s = (int64_t)time(NULL);
-    answer_submission(r, e->id);
-    storage_submit(s->storage, e->id, key, e->priority, e->owner, job);
-    return 0;
+    return store_job(r, key, (int32_t)priority, job);
 }

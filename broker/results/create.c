@@ -3,10 +3,13 @@
  * so they may appear one by one; a failure removes those that were made. */
 #include "broker/results/internal.h"
 
+#include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/base/npy.h"
+#include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
 #include "common/base/log.h"
+#include "common/results/reused.h"
 #include "common/results/revisions.h"
 
 #include <errno.h>
@@ -26,14 +29,15 @@ struct made {
 
 struct making {
     struct result_folder *f;
+    FILE *attachment;
     struct made *files;
     size_t count;
 };
 
 static uint64_t count_bytes(const struct job *job)
 {
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < job->axis_count; i++)
+    uint64_t bytes = parameter_table_bytes(job);
+    for (size_t i = job->points ? 1 : 0; i < job->axis_count; i++)
         bytes += NPY_HEAD_BYTES + job->axis[i].values.count * sizeof(double);
     if (job->series)
         bytes += NPY_HEAD_BYTES + job_times_count(job) * sizeof(double);
@@ -104,6 +108,37 @@ static int make_file(struct making *m, const char *name, const void *data, size_
     return disk_put(m->f->disk, fd, data, len, 0) == 0 ? 0 : disk_fail(err, "write", path);
 }
 
+/* Copies the next bytes of the attachment, at most so many, into the file that was made last. */
+static int copy_attached(struct making *m, uint64_t at, uint64_t bytes, struct err *err)
+{
+    enum { BLOCK_BYTES = 1 << 20 };
+    const struct made *file = &m->files[m->count - 1];
+    void *block = mem_alloc(BLOCK_BYTES, 1);
+    int rc = 0;
+    while (rc == 0 && bytes > 0 && !feof(m->attachment)) {
+        size_t len = fread(block, 1, bytes < BLOCK_BYTES ? bytes : BLOCK_BYTES, m->attachment);
+        if (ferror(m->attachment) || disk_put(m->f->disk, file->fd, block, len, at) != 0)
+            rc = disk_fail(err, "write", file->name);
+        at += len;
+        bytes -= len;
+    }
+    free(block);
+    return rc;
+}
+
+/* What follows the table in the attachment are the reused results. */
+static int make_reused(struct making *m, struct err *err)
+{
+    uint64_t magic = 0;
+    if (!m->attachment || fread(&magic, 1, sizeof magic, m->attachment) == 0)
+        return 0;
+    if (magic != REUSED_MAGIC)
+        return err_set(err, ERR_JOB_REFUSED, "the reused results have an unknown format");
+    if (make_file(m, REUSED_FILE, &magic, sizeof magic, sizeof magic, err) != 0)
+        return -1;
+    return copy_attached(m, sizeof magic, UINT64_MAX, err);
+}
+
 static int make_constant(struct making *m, unsigned which, struct err *err)
 {
     struct buf b = {0};
@@ -111,7 +146,11 @@ static int make_constant(struct making *m, unsigned which, struct err *err)
     const char *name = folder_format_constant(m->f->job, which, room, &b);
     int rc = make_file(m, name, b.data, b.len, b.len, err);
     buf_fini(&b);
-    return rc;
+    if (rc != 0 || !folder_is_table(m->f->job, which))
+        return rc;
+    if (copy_attached(m, NPY_HEAD_BYTES, parameter_table_bytes(m->f->job), err) != 0)
+        return -1;
+    return input_files_check_table(m->f, err);
 }
 
 static int make_slot(struct making *m, unsigned slot, struct err *err)
@@ -211,7 +250,7 @@ static int make_all(struct making *m, struct err *err)
     for (unsigned slot = 0; slot < folder_slot_count(job); slot++)
         if (folder_has_slot(job, slot) && make_slot(m, slot, err) != 0)
             return -1;
-    if (make_texts(m, err) != 0)
+    if (make_reused(m, err) != 0 || make_texts(m, err) != 0)
         return -1;
     for (size_t i = 0; i < m->count; i++)
         if (m->f->disk->fsync(m->files[i].fd) != 0)
@@ -243,15 +282,15 @@ int create_check_names(const struct result_folder *f, struct err *err)
     return look.rc;
 }
 
-int create_files(struct result_folder *f, struct err *err)
+int create_files(struct result_folder *f, FILE *attachment, struct err *err)
 {
     bool made_folder = false;
     if (disk_make_folder(f->disk, f->path, &made_folder, err) != 0) {
         rmdir(f->path);
         return -1;
     }
-    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS + 1;
-    struct making m = {.f = f, .files = mem_alloc(most, sizeof *m.files)};
+    unsigned most = folder_slot_count(f->job) + folder_constants(f->job) + LOADERS + 2;
+    struct making m = {f, attachment, .files = mem_alloc(most, sizeof *m.files)};
     int rc = make_all(&m, err);
     for (size_t i = 0; i < m.count; i++) {
         char path[PATH_MAX];

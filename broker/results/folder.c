@@ -1,9 +1,11 @@
 /* See folder.h. */
 #include "broker/results/internal.h"
 
+#include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/npy.h"
+#include "common/job/parameter_table.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -117,6 +119,11 @@ const char *folder_format_constant(const struct job *job, unsigned which, char n
     if (which > job->axis_count) {
         add_times(job, out);
         return FILE_NAME_TIMES;
+    }
+    if (folder_is_table(job, which)) {
+        const uint64_t shape[2] = {job->points->row_count, job->points->column_count};
+        npy_format_head(buf_grow(out, NPY_HEAD_BYTES), "<f8", 2, shape);
+        return PARAMETER_TABLE_FILE;
     }
     if (which > 0) {
         add_axis(&job->axis[which - 1].values, out);
@@ -486,7 +493,10 @@ int folder_mend(struct result_folder *f, const void *table, size_t bytes, folder
     int rc = 0;
     for (unsigned which = 0; rc == 0 && which < folder_constants(f->job); which++) {
         buf_clear(&right);
-        rc = mend_file(&m, folder_format_constant(f->job, which, name, &right), &right, err);
+        if (folder_is_table(f->job, which))
+            rc = input_files_check_table(f, err);
+        else
+            rc = mend_file(&m, folder_format_constant(f->job, which, name, &right), &right, err);
     }
     if (rc == 0 && table && file_name_has_drive(f->job)) {
         buf_clear(&right);

@@ -7,6 +7,7 @@
 #include "common/job/job.h"
 #include "broker/results/tile.h"
 #include <stdbool.h>
+#include <stdio.h>
 
 /* The folder with one job's result files; the caller decides when to write what. Its files are
  * numbered: *slots* 0 .. 2n are the planes of the tiles (fields, errors, statuses), slot 2n + 1 is
@@ -34,8 +35,10 @@ int create_check_names(const struct result_folder *f, struct err *err);
 
 /* Creates the folder and all files at their full size, durably: job.json, axes, fields and errors
  * of zeros (FIELD.partial.npy), statuses of zeros; and scripts that read them (loaders.h). When it
- * fails, because a file is in the way or the disk is too small, nothing of it remains. */
-int create_files(struct result_folder *f, struct err *err);
+ * fails, because a file is in the way or the disk is too small, nothing of it remains. The
+ * attachment has the values of the job's table of points, then its reused results (input_files.h);
+ * it is NULL if the job has neither. */
+int create_files(struct result_folder *f, FILE *attachment, struct err *err);
 
 /* Checks that all files are there at their full size. */
 int folder_check(struct result_folder *f, struct err *err);

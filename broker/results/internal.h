@@ -14,7 +14,12 @@ bool folder_has_slot(const struct job *job, unsigned slot);
 uint64_t folder_slot_bytes(const struct job *job, unsigned slot);
 
 unsigned folder_constants(const struct job *job); /* job.json and the axes */
-/* Appends the contents of the file. Returns its name, for which `name` has room. */
+static inline bool folder_is_table(const struct job *job, unsigned which)
+{
+    return job->points != NULL && which == 1;
+}
+/* Appends the contents of the file, or only the head of a table of points. Returns its name, for
+ * which `name` has room. */
 const char *folder_format_constant(const struct job *job, unsigned which, char name[FILE_NAME_ROOM],
                                    struct buf *out);
 /* Writes the head of a slot's file. Returns its length, 0 for the records. */

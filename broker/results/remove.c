@@ -6,7 +6,9 @@
 
 #include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
+#include "common/results/reused.h"
 #include "common/results/revisions.h"
 
 #include <fcntl.h>
@@ -70,7 +72,10 @@ static void remove_constant(const struct removal *r, unsigned which)
     char room[FILE_NAME_ROOM];
     struct buf bytes = {0};
     const char *name = folder_format_constant(r->folder->job, which, room, &bytes);
-    remove_if_expected(r, &(struct expected_file){name, bytes.data, bytes.len, bytes.len});
+    uint64_t size = bytes.len;
+    if (folder_is_table(r->folder->job, which))
+        size += parameter_table_bytes(r->folder->job);
+    remove_if_expected(r, &(struct expected_file){name, bytes.data, bytes.len, size});
     buf_fini(&bytes);
 }
 
@@ -137,6 +142,8 @@ void folder_remove(struct result_folder *f, enum folder_stage stage)
     for (unsigned loader = 0; loader < LOADERS; loader++)
         remove_script(&r, loader);
     remove_revisions(&r);
+    const uint64_t magic = REUSED_MAGIC;
+    remove_if_expected(&r, &(struct expected_file){REUSED_FILE, &magic, sizeof magic, UINT64_MAX});
     if (rmdir(f->path) != 0 && access(f->path, F_OK) == 0)
         log_info("the job's folder is kept, because it has files that someone added or changed "
                  "folder=\"%s\"",

@@ -48,6 +48,7 @@ struct order {
     uint64_t key;                  /* SUBMIT */
     struct point_failure *failure; /* FAILURE: owned */
     const struct job *spec;        /* SUBMIT: borrowed */
+    FILE *attachment;              /* SUBMIT: owned; may be NULL */
 };
 
 /* What row and backup of a job say beside its document. */

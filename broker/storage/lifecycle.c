@@ -1,6 +1,7 @@
 /* Orders that are carried out alone: they submit, finish, end, delete or verify a job. */
 #include "broker/storage/internal.h"
 
+#include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/results/job_states.h"
@@ -15,11 +16,11 @@
 
 /* Writes the backup, then the folder, then the row. Until the folder is complete the backup is
  * marked as new: it tells the next start which files to remove. */
-static int create_job(struct storage *s, struct storage_job *j, struct err *err)
+static int create_job(struct storage *s, struct storage_job *j, FILE *attachment, struct err *err)
 {
     if (create_check_names(&j->folder, err) != 0)
         return -1;
-    if (jobs_write_new_backup(s, j, err) == 0 && create_files(&j->folder, err) == 0) {
+    if (jobs_write_new_backup(s, j, err) == 0 && create_files(&j->folder, attachment, err) == 0) {
         if (backup_mark_created(s->disk, s->data, j->id, err) == 0 &&
             jobs_write_row(s, j, 0, NULL, 0, err) == 0)
             return 0;
@@ -46,7 +47,8 @@ static void submit_job(struct storage *s, const struct order *o)
         j->record.row_blocks = o->spec->row_blocks;
         j->record.column_blocks = o->spec->column_blocks;
         snprintf(j->record.owner, sizeof j->record.owner, "%s", o->text);
-        rc = create_job(s, j, &event.err);
+        rc = create_job(s, j, o->attachment, &event.err);
+        event.data_bytes = input_files_count_reused(&j->folder, o->key);
         if (rc != 0)
             jobs_remove(s, j);
     }

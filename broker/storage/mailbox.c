@@ -26,6 +26,8 @@ void mailbox_free_order(struct order *o)
         r->release(r);
     }
     piece_data_destroy_list(o->piece);
+    if (o->attachment)
+        fclose(o->attachment);
     free(o->table);
     free(o->text);
     free(o->failure);

@@ -3,6 +3,7 @@
  * submissions and deletions that were cut off. */
 #include "broker/storage/internal.h"
 
+#include "broker/results/input_files.h"
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/results/job_states.h"
@@ -363,6 +364,7 @@ void recover_describe(const struct storage_job *j, struct recovered_job *job)
     job->submitted_s = j->record.submitted_s;
     job->finished_s = j->record.finished_s;
     job->points_failed = j->points_failed;
+    job->points_reused = input_files_count_reused(&j->folder, j->record.key);
     memcpy(job->reason, j->record.reason, sizeof job->reason);
     memcpy(job->owner, j->record.owner, sizeof job->owner);
     if (j->over)

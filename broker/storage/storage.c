@@ -249,13 +249,14 @@ struct deleted_jobs storage_take_deleted(struct storage *s)
 /* --- orders ---------------------------------------------------------------------------------- */
 
 void storage_submit(struct storage *s, uint32_t id, uint64_t key, int32_t priority,
-                    const char *owner, const struct job *job)
+                    const char *owner, const struct job *job, FILE *attachment)
 {
     struct order *o = mailbox_new_order(ORDER_SUBMIT, id);
     o->key = key;
     o->priority = priority;
     o->text = mem_strdup(owner ? owner : "");
     o->spec = job;
+    o->attachment = attachment;
     numbers_use(s, id);
     mailbox_put_order(s, o);
 }

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* Makes results durable. One thread, the only writer of DATA, has the only database connection; it
  * takes complete results, writes the result files, syncs and commits them, and reports that; only
@@ -56,7 +57,7 @@ struct recovered_job {
     char owner[64];
     int64_t submitted_s, finished_s; /* Unix time; 0: not yet */
     uint32_t frontier;
-    uint64_t points_failed;
+    uint64_t points_failed, points_reused;
 
     /* The caller may take these (and set NULL here); else they are freed by storage_close. */
     struct job *job;
@@ -77,9 +78,9 @@ int storage_start(struct storage *s, struct err *err); /* starts the thread */
 
 /* Orders; all return at once. Pointers are taken unless a remark says otherwise. */
 
+/* The job is borrowed until SUBMITTED or REFUSED. The attachment (create_files) may be NULL. */
 void storage_submit(struct storage *s, uint32_t id, uint64_t key, int32_t priority,
-                    const char *owner,
-                    const struct job *job); /* job is borrowed until SUBMITTED or REFUSED */
+                    const char *owner, const struct job *job, FILE *attachment);
 void storage_set_table(struct storage *s, uint32_t job, const void *table,
                        size_t bytes); /* copied */
 /* Stores a result, or compares it if its tile is durable already; one that is to be compared with a
@@ -108,7 +109,7 @@ void storage_verify(struct storage *s, uint32_t job);
 void storage_distrust(struct storage *s, uint32_t job, uint32_t tile);
 
 enum storage_event_type {
-    STORAGE_SUBMITTED, /* durable */
+    STORAGE_SUBMITTED, /* durable; data_bytes is the number of reused points */
     STORAGE_REFUSED,   /* could not be stored (disk too small, ...): err; nothing of it remains */
     STORAGE_TABLE,     /* the job's table is durable */
     STORAGE_DURABLE,   /* tile */

@@ -8,6 +8,7 @@
 #include "broker/workers/failures.h"
 
 #include "broker/workers/stored_pieces.h"
+#include "broker/workers/tile_inputs.h"
 #include "common/base/log.h"
 #include <assert.h>
 #include <inttypes.h>
@@ -226,6 +227,8 @@ void receive_message(struct server *s, const struct route *from, const struct wi
     scheduler_worker_heard(s->queue, s->now_ms, worker);
     if (msg->type == WIRE_GET_JOB)
         documents_get_job(s, worker, msg);
+    else if (msg->type == WIRE_GET_INPUT)
+        tile_inputs_send(s, from, msg);
     else if (msg->type == WIRE_GET_TABLE)
         documents_get_table(s, worker, msg);
     else if (msg->type == WIRE_PUT_TABLE)

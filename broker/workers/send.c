@@ -5,6 +5,7 @@
 #include "broker/net/send.h"
 #include "broker/workers/failures.h"
 
+#include "broker/workers/tile_inputs.h"
 #include "common/base/log.h"
 #include "broker/results/expand.h"
 #include <string.h>
@@ -36,7 +37,11 @@ static void send_lease(struct server *s, const struct queue_action *a)
     m.lease.first = a->first;
     m.lease.count = a->count;
     m.lease.token = a->token;
-    m.lease.flags = a->flags | allow_leaves(s, a->worker, a->job, a->flags);
+    const struct catalogue_job *job = catalogue_get(s->catalogue, a->job);
+    if (job && tile_inputs_exist(job))
+        m.lease.flags = a->flags | WIRE_LEASE_INPUT;
+    else
+        m.lease.flags = a->flags | allow_leaves(s, a->worker, a->job, a->flags);
     log_debug("leased worker=%u job=%u tile=%u tiles=%u flags=%u first=%u count=%u", a->worker,
               a->job, a->tile, a->tile_count, a->flags, a->first, a->count);
     send_to_worker(s, a->worker, &m);

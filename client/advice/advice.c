@@ -1,6 +1,7 @@
 /* See advice.h. */
 #include "client/advice/advice.h"
 
+#include "common/job/parameter_table.h"
 #include "common/outputs/quantities.h"
 #include "common/base/number.h"
 #include "common/expr/scope.h"
@@ -257,6 +258,7 @@ static void advise_on_period(const struct job *job, struct advice *list)
 void advice_of_lists(const struct job *job, struct advice *list)
 {
     char key[JOB_FIELD_MAX + 8];
+    job = parameter_table_base(job);
     if (job->drive_warning)
         advice_add(list, "file", "warning: %s", job->drive_warning);
     advise_on_period(job, list);
@@ -328,6 +330,7 @@ static void advise_on_z(const struct job *job, struct advice *list)
 
 void advice_of_job(const struct job *job, struct advice *list)
 {
+    job = parameter_table_base(job);
     advice_of_lists(job, list);
     if (job_has_equations(job))
         advise_on_model(job->model, list);

@@ -2,6 +2,7 @@
 #include "client/advice/drive.h"
 
 #include "client/terminal/text.h"
+#include "common/job/parameter_table.h"
 #include "common/job/system.h"
 
 #include <math.h>
@@ -66,8 +67,28 @@ static void say_table(const struct session *s, const struct job *job, const char
                     label, affected, coarse);
 }
 
+static void say_points(const struct session *s, const struct parameter_table *table)
+{
+    char rows[TEXT_MAX];
+    struct buf text = {0};
+    for (size_t k = 0; k < table->column_count; k++) {
+        double low = table->first_row[k], high = low;
+        for (size_t i = 0; i < table->row_count; i++) {
+            const double x = table->values[i * table->column_count + k];
+            low = x < low ? x : low;
+            high = x > high ? x : high;
+        }
+        buf_printf(&text, ", %s %.6g to %.6g", table->name[k], low, high);
+    }
+    session_say(s, "points: %s row%s%s", count_format(table->row_count, rows),
+                table->row_count == 1 ? "" : "s", buf_text(&text));
+    buf_fini(&text);
+}
+
 void drive_say(const struct session *s, const struct job *job)
 {
+    if (job->points)
+        say_points(s, job->points);
     if (job->table_t)
         say_table(s, job, "drive", "w", job->ddz ? "w" : "the coefficient a + q w");
     for (size_t i = 0; job->system && i < job->system->data_count; i++) {

@@ -9,6 +9,7 @@
 #include "client/results/place.h"
 #include "client/results/source.h"
 #include "client/terminal/text.h"
+#include "common/job/parameter_table.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -101,6 +102,8 @@ static int choose_axes(const struct request *r, struct job **job, struct err *er
     const char *q = args_value(args, "q");
     double at[JOB_AXES_MAX];
     size_t x = (*job)->axis_count;
+    if (parameter_table_refuse(*job, "tracing stability boundaries", err))
+        return -1;
     char word[80];
     struct job *part;
     for (size_t i = 0; i < JOB_AXES_MAX; i++)

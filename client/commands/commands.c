@@ -340,8 +340,9 @@ static const struct command COMMANDS[] = {
      "series, t is an additional axis. If the grid has two parameters, a time series is drawn at "
      "its last time, or at the time that you give as t=NUMBER.\n\nA --size in mm, cm or in makes a "
      "figure for print, with an 8-point font and no title unless --title is given. --title '' "
-     "removes the title from any figure.\n",
-     PLOT, 1, 1 + JOB_GRID_AXES_MAX, command_plot},
+     "removes the title from any figure.\n\nA job with \"points\" gives a scatter plot over its "
+     "first two columns, or over the one or two columns whose names you give as arguments.\n",
+     PLOT, 1, 2 + JOB_GRID_AXES_MAX, command_plot},
     {"explore", "JOB.json|DIR", "write an interactive web page that solves the job in a browser",
      "  hillsweep explore strutt.json             write strutt.html and open it\n  hillsweep "
      "explore job.json -o page.html --no-open\n",

@@ -160,7 +160,7 @@ static int check_source(const struct session *s, struct source *source, long cou
     struct report r = {.job = source->job, .sample = &sample};
     int rc = -1;
     if (points_choose(&all, source, s->args, SIZE_MAX, err) == 0 &&
-        points_open(&all, NULL, err) == 0 &&
+        source_load_table(source, err) == 0 && points_open(&all, NULL, err) == 0 &&
         selection_read(&sample, &all, (size_t)count, (uint64_t)seed, err) == 0 &&
         comparison_run(&r.comparison, source->job, &sample, err) == 0) {
         (s->json ? print_json : print_plain)(s, &r);

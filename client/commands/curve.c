@@ -11,6 +11,7 @@
 #include "client/results/source.h"
 #include "client/terminal/text.h"
 #include "common/base/number.h"
+#include "common/job/parameter_table.h"
 #include "common/message/message.h"
 
 #include <math.h>
@@ -486,7 +487,7 @@ int command_curve(struct session *s, struct err *err)
     if (form_choose(s, FORMS, &c.file, &c.form, err) ||
         source_find_job(s, s->args->words[0], &job, err))
         return -1;
-    c.job = job;
+    c.job = parameter_table_base(job);
     int rc = make_plan(&c, err) || choose_point(&c, err) || choose_variables(&c, err) ||
                      choose_times(&c, err) || solve_smoothly(&c, err) || write_curve(&c, err)
                  ? -1

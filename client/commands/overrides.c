@@ -48,7 +48,7 @@ static cJSON *parse_values(const char *text, const cJSON *old_axis)
 static int refuse_name(const struct job *job, const char *name, struct err *err)
 {
     struct buf names = {0};
-    for (size_t i = 0; i < job->axis_count; i++)
+    for (size_t i = job->points != NULL ? 1 : 0; i < job->axis_count; i++)
         buf_printf(&names, ", %s", job->axis[i].name);
     for (size_t i = 0; i < job->names.count; i++)
         buf_printf(&names, ", %s", job->names.list[i].name);

@@ -201,6 +201,7 @@ static void make_line(const struct plot *p, struct panel *panel)
                                 .y = sorted + n,
                                 .error = errors,
                                 .x_scale = axis->scale,
+                                .is_dotted = p->view.table.count > 0,
                                 .transposed = p->view.transposed};
     line_fit(&panel->line, &panel->wish, &panel->shade);
 }
@@ -233,7 +234,7 @@ static void write_size(const struct plot *p, char *out, size_t size)
     if (view_count(v) == 1 && is_section(p, 0))
         snprintf(out + len, size - (size_t)len, "%s crossings",
                  count_format(points_section_length(&p->points), a));
-    else if (view_only_axis(v))
+    else if (view_only_axis(v) || v->table.count > 0)
         snprintf(out + len, size - (size_t)len, "%s points", count_format(view_count(v), a));
     else
         snprintf(out + len, size - (size_t)len, "%s × %s points", count_format(v->q.cells.count, q),
@@ -424,7 +425,8 @@ static int find_frontier(struct plot *p, struct err *err)
 {
     const struct axis *q = &p->view.q.cells, *a = &p->view.a.cells;
     bool wanted = args_has(p->session->args, "boundaries");
-    if (view_only_axis(&p->view) || p->view.over_time || is_section(p, 0)) {
+    if (view_only_axis(&p->view) || p->view.over_time || is_section(p, 0) ||
+        p->view.table.count > 0) {
         if (wanted)
             session_say(p->session, "--boundaries has no effect, because it applies only to charts "
                                     "over two parameters");
@@ -468,6 +470,7 @@ static void open_panel(struct plot *p, size_t k)
     size_t across = (size_t)(area.w * canvas_sharpness(p->canvas));
     size_t up = (size_t)(area.h * canvas_sharpness(p->canvas));
     raster_init(&panel->raster, q, a, transposed ? up : across, transposed ? across : up);
+    panel->raster.is_scattered = p->view.table.count == 2;
     if (view_only_axis(&p->view))
         panel->values = mem_alloc(view_count(&p->view), sizeof *panel->values);
     if (panel->values && p->source.job->errors && !p->points.is_error[k])

@@ -2,6 +2,7 @@
  * they become durable; a file appears when it is whole. */
 #include "common/base/clock.h"
 #include "common/base/npy.h"
+#include "common/job/parameter_table.h"
 #include "common/results/file_names.h"
 #include "client/commands/command.h"
 #include "client/results/rows.h"
@@ -220,7 +221,7 @@ static uint64_t nc_bytes(const struct export *x, size_t drive_count)
     for (size_t k = 0; k < x->points.count; k++)
         values += x->points.values[k];
     size_t of_point = values * (sizeof(double) + (job->errors ? sizeof(float) : 0)) + 1;
-    return job_points(job) * of_point +
+    return job_points(job) * of_point + parameter_table_bytes(job) +
            (job_rows(job) + job_columns(job) + 2 * drive_count) * sizeof(double);
 }
 
@@ -297,6 +298,8 @@ static int write_head(struct export *x, struct batch *b, struct err *err)
     char labels[JOB_OUTPUTS_MAX][POINTS_LABEL_MAX];
     bool has_stored_head = x->format == FORMAT_NPY && x->array == ARRAY_VALUES && is_whole_grid(x);
     int rc = points_open(&x->points, has_stored_head ? &b->text : NULL, err);
+    if (rc == 0 && x->format != FORMAT_NPY)
+        rc = source_load_table(&x->source, err);
     if (x->format == FORMAT_NPY && !has_stored_head)
         begin_npy(x, &b->text);
     if (rc == 0 && x->format == FORMAT_NC)

@@ -101,8 +101,8 @@ static int find_or_submit(struct run *run, struct connection *connection, struct
             return -1;
         }
     }
-    if (submission_send(connection, run->job.job, submission_key(&run->job.canonical), 0,
-                        &run->view.id, &run->status, err))
+    const struct submission submission = {run->job.job, .key = submission_key(&run->job.canonical)};
+    if (submission_send(connection, &submission, &run->view.id, &run->status, err))
         return -1;
     return status_parse(&run->status, &run->view, err);
 }
@@ -250,7 +250,7 @@ static bool find_reason(const struct run *run, char reason[REASON_BYTES])
     if (source_open_folder(run->folder.path, &from, NULL) != 0)
         return false;
     if (find_failed(&from, &point) == 0)
-        failure_explain(from.job, point, reason, REASON_BYTES, NULL);
+        failure_explain(run->job.job, point, reason, REASON_BYTES, NULL);
     source_close(&from);
     return *reason != '\0';
 }

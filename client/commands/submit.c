@@ -19,8 +19,8 @@ static int submit_job(struct session *s, const struct job_file *job, struct conn
     const char *text = args_value(s->args, "priority");
     if (text && integer_parse(text, -1000, 1000, "the priority", &priority, err))
         return -1;
-    int rc = submission_send(connection, job->job, random_u64() | 1, (int)priority, &view.id, &json,
-                             err);
+    const struct submission submission = {job->job, random_u64() | 1, (int)priority, {0}};
+    int rc = submission_send(connection, &submission, &view.id, &json, err);
     if (rc == 0)
         rc = status_parse(&json, &view, err);
     bool watch = args_has(s->args, "watch");

@@ -384,10 +384,11 @@ int connection_call(struct connection *connection, const char *op, const char *j
     return exchange_messages(connection, &request, answer, err);
 }
 
-int connection_submit(struct connection *connection, uint64_t key, const void *document, size_t len,
-                      const char *json, struct buf *answer, struct err *err)
+int connection_upload(struct connection *connection, const char *op, uint64_t key,
+                      const void *document, size_t len, const char *json, struct buf *answer,
+                      struct err *err)
 {
-    struct request request = {"submit", json, key, document, len};
+    struct request request = {op, json, key, document, len};
     struct err last;
     struct buf notice = {0};
     int64_t most_ms = UPLOAD_FIRST_MS;

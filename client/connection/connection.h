@@ -58,9 +58,10 @@ bool connection_repeated(const struct connection *connection);
 /* Returns a number that grows whenever the broker is found to have been restarted. */
 unsigned connection_count_boots(const struct connection *connection);
 
-/* As connection_call with op "submit", with the document uploaded under key. */
-int connection_submit(struct connection *connection, uint64_t key, const void *document, size_t len,
-                      const char *json, struct buf *answer, struct err *err);
+/* As connection_call for an operation that takes the bytes uploaded under key. */
+int connection_upload(struct connection *connection, const char *op, uint64_t key,
+                      const void *document, size_t len, const char *json, struct buf *answer,
+                      struct err *err);
 
 struct connection_page {
     uint64_t file_bytes;

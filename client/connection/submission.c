@@ -3,10 +3,16 @@
 
 #include "client/connection/shared_json.h"
 #include "common/base/crc32c.h"
+#include "common/job/parameter_table.h"
 #include "common/json/json.h"
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+enum {
+    CHUNK_BYTES = 4 << 20,
+    RESTARTS_MAX = 5, /* of an attachment, which a broker loses when it is restarted */
+};
 
 uint64_t submission_key(const struct buf *canonical)
 {
@@ -15,30 +21,81 @@ uint64_t submission_key(const struct buf *canonical)
     return (uint64_t)high << 32 | low | 1; /* never 0 */
 }
 
-static void make_request(const struct buf *document, uint64_t key, int priority, struct buf *out)
+/* Returns the arguments that "attach" and "submit" have in common, owned. */
+static struct json_out *describe_upload(uint64_t key, const void *data, size_t len)
 {
     char text[24];
     snprintf(text, sizeof text, "%016" PRIx64, key);
     struct json_out *object = json_object();
     json_put_string(object, "key", text);
-    json_put_integer(object, "bytes", (int64_t)document->len);
-    json_put_integer(object, "crc32c", crc32c(0, document->data, document->len));
-    json_put_integer(object, "priority", priority);
-    json_print(object, false, out);
+    json_put_integer(object, "bytes", (int64_t)len);
+    json_put_integer(object, "crc32c", crc32c(0, data, len));
+    return object;
 }
 
-static int send_job(struct connection *connection, const struct job *job, uint64_t key,
-                    int priority, uint32_t *id, struct buf *json, struct err *err)
+/* Sends one chunk of the attachment. Sets *offset to the number of bytes that the broker has. */
+static int send_chunk(struct connection *connection, const struct submission *s, uint64_t *offset,
+                      struct err *err)
+{
+    static const struct json_limits limits = {.bytes = 4096, .values = 64, .numbers = 64};
+    const uint64_t table_bytes = parameter_table_bytes(s->job);
+    const bool is_table = *offset < table_bytes;
+    const unsigned char *data = is_table ? (const unsigned char *)s->job->points->values + *offset
+                                         : s->reused.data + (*offset - table_bytes);
+    const uint64_t left = table_bytes + (is_table ? 0 : s->reused.len) - *offset;
+    const size_t len = left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES;
+    struct buf request = {0}, answer = {0};
+    struct json *root = NULL;
+    struct json_out *object = describe_upload(s->key, data, len);
+    json_put_integer(object, "offset", (int64_t)*offset);
+    json_print(object, false, &request);
+    int rc = connection_upload(connection, "attach", s->key + 1 + *offset, data, len,
+                               buf_text(&request), &answer, err);
+    if (rc == 0)
+        rc = json_parse(buf_text(&answer), answer.len, &limits, &root, err);
+    *offset = (uint64_t)json_get_integer(root, "received", 0);
+    json_destroy(root);
+    buf_fini(&request);
+    buf_fini(&answer);
+    return rc;
+}
+
+/* ERR_TIMED_OUT means that the broker has lost the earlier chunks. */
+static int send_attachment(struct connection *connection, const struct submission *s,
+                           struct err *err)
+{
+    if (s->job->points != NULL && s->job->points->values == NULL)
+        return err_set(err, ERR_JOB_REFUSED, "the job needs its file " PARAMETER_TABLE_FILE);
+    for (uint64_t offset = 0; offset < parameter_table_bytes(s->job) + s->reused.len;) {
+        const uint64_t before = offset;
+        if (send_chunk(connection, s, &offset, err) != 0)
+            return -1;
+        if (offset <= before)
+            return err_set(err, ERR_TIMED_OUT, "the upload of the job's data was interrupted");
+    }
+    return 0;
+}
+
+static int send_job(struct connection *connection, const struct submission *s, uint32_t *id,
+                    struct buf *json, struct err *err)
 {
     struct buf document = {0}, request = {0};
     enum job_state state;
-    job_encode(job, &document);
-    make_request(&document, key, priority, &request);
-    int rc = connection_submit(connection, key, document.data, document.len, buf_text(&request),
-                               json, err);
+    job_encode(s->job, &document);
+    struct json_out *object = describe_upload(s->key, document.data, document.len);
+    json_put_integer(object, "priority", s->priority);
+    json_put_integer(object, "reused_bytes", (int64_t)s->reused.len);
+    json_print(object, false, &request);
+    int rc, restarts = 0;
+    do {
+        rc = send_attachment(connection, s, err);
+        if (rc == 0)
+            rc = connection_upload(connection, "submit", s->key, document.data, document.len,
+                                   buf_text(&request), json, err);
+    } while (rc != 0 && err->code == ERR_TIMED_OUT && restarts++ < RESTARTS_MAX);
     if (rc == 0)
         rc = shared_json_read_job(json, id, &state, err);
-    else if (err)
+    else
         err->line = err->column = 0; /* places in the document, which the user never sees */
     buf_fini(&document);
     buf_fini(&request);
@@ -47,17 +104,18 @@ static int send_job(struct connection *connection, const struct job *job, uint64
 
 /* Brokers up to release 0.3.5 may refuse tiles of more than JOB_TILE_ROWS_MAX rows. Another
  * document needs another key. */
-int submission_send(struct connection *connection, const struct job *job, uint64_t key,
-                    int priority, uint32_t *id, struct buf *json, struct err *err)
+int submission_send(struct connection *connection, const struct submission *submission,
+                    uint32_t *id, struct buf *json, struct err *err)
 {
-    if (job_check_cost(job, err) != 0)
+    const struct job *job = submission->job;
+    if (job_check_cost(parameter_table_base(job), err) != 0)
         return -1;
-    const int rc = send_job(connection, job, key, priority, id, json, err);
-    if (rc == 0 || err == NULL || err->code != ERR_JOB_REFUSED ||
-        strcmp(err->path, "tiles[0]") != 0)
+    const int rc = send_job(connection, submission, id, json, err);
+    if (rc == 0 || err->code != ERR_JOB_REFUSED || strcmp(err->path, "tiles[0]") != 0)
         return rc;
     struct job flat = *job; /* borrows all that it points to */
     flat.row_blocks = (uint32_t)((job_rows(job) + JOB_TILE_ROWS_MAX - 1) / JOB_TILE_ROWS_MAX);
     *err = (struct err){0};
-    return send_job(connection, &flat, key ^ 2, priority, id, json, err);
+    const struct submission again = {&flat, submission->key ^ 2, submission->priority, {0}};
+    return send_job(connection, &again, id, json, err);
 }

@@ -4,11 +4,18 @@
 #include "client/connection/connection.h"
 #include "common/job/job.h"
 
-/* Sends a job to the broker; *json gets its status as text, *id its number. The key makes a
- * repetition harmless: the same key is answered with the same job, also after the broker has been
- * started again. */
-int submission_send(struct connection *connection, const struct job *job, uint64_t key,
-                    int priority, uint32_t *id, struct buf *json, struct err *err);
+struct submission {
+    const struct job *job;
+    /* Makes a repetition harmless: the same key is answered with the same job, also after the
+     * broker has been started again. */
+    uint64_t key;
+    int priority;
+    struct buf reused; /* the file of common/results/reused.h, or empty; borrowed */
+};
+
+/* Sends a job to the broker; *json gets its status as text, *id its number. */
+int submission_send(struct connection *connection, const struct submission *submission,
+                    uint32_t *id, struct buf *json, struct err *err);
 
 /* A key that depends on the job's canonical text alone, for a folder that holds one job. */
 uint64_t submission_key(const struct buf *canonical);

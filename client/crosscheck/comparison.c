@@ -1,6 +1,6 @@
 #include "client/crosscheck/comparison.h"
 
-#include "common/executor/executor.h"
+#include "common/executor/job_block.h"
 #include "common/reference/method.h"
 #include <math.h>
 #include <stdio.h>
@@ -34,7 +34,7 @@ static int open_run(struct reference_run *r, const struct job *job, double toler
                     struct err *err)
 {
     const struct plan_options options = {.reference = &reference_method};
-    r->job = *job;
+    r->job = *parameter_table_base(job);
     r->job.solver = JOB_GSL;
     r->job.errors = false;
     r->job.tolerance = tolerance;
@@ -60,7 +60,8 @@ static int solve_runs(struct checker *c, size_t count, struct err *err)
     char *failure = c->comparison->gsl_failure;
     for (; c->runs_solved < count; c->runs_solved++) {
         struct reference_run *r = &c->run[c->runs_solved];
-        if (executor_block(&r->executor, &one, &r->result, NULL, &(struct progress){0}, err) != 0)
+        if (job_block_solve(&r->executor, c->job, &one, &r->result, NULL, &(struct progress){0},
+                            err) != 0)
             return -1;
         if (failure[0] == '\0')
             snprintf(failure, sizeof c->comparison->gsl_failure, "%s", r->executor.reason);

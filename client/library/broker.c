@@ -162,9 +162,10 @@ static void submit_job(void *arg)
     if (c->rc != 0)
         return;
     c->rc = connect_broker(c->broker, &c->err);
+    const struct submission submission = {job, random_u64() | 1, c->priority, {0}};
     if (c->rc == 0)
-        c->rc = submission_send(c->broker->connection, job, random_u64() | 1, c->priority, &c->job,
-                                &c->broker->answer, &c->err);
+        c->rc = submission_send(c->broker->connection, &submission, &c->job, &c->broker->answer,
+                                &c->err);
     job_destroy(job);
 }
 

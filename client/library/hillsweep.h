@@ -129,6 +129,13 @@ hillsweep_plan_layout(const struct hillsweep_plan *plan);
  * otherwise 0. The number of values alone does not distinguish a section from a time series. */
 HILLSWEEP_API int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output);
 
+/* A job with the key "points" has the first axis "point", whose values number the rows of that
+ * table. These functions return the name of a column, or NULL beyond the last one, and the values
+ * as [row][column], or NULL for other jobs. Both live as long as the plan. Such a plan is solved by
+ * hillsweep_solve or hillsweep_solve_rows; functions that take coordinates refuse it. */
+HILLSWEEP_API const char *hillsweep_plan_column(const struct hillsweep_plan *plan, size_t column);
+HILLSWEEP_API const double *hillsweep_plan_table(const struct hillsweep_plan *plan);
+
 /* ---- solving ---- */
 
 /* What is known of a point, for all its outputs. */

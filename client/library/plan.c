@@ -3,6 +3,7 @@
 #include "client/library/entry.h"
 #include "client/library/plan.h"
 #include "common/base/buf.h"
+#include "common/job/parameter_table.h"
 #include <stdlib.h>
 
 const char *hillsweep_version(void)
@@ -66,7 +67,9 @@ static int fill_plan(struct hillsweep_plan *p, struct reading *reading, struct e
     p->times = reading->times;
     fill_layout(p);
     p->executors = calloc(1, sizeof *p->executors);
-    return p->executors ? plan_create(p->job, NULL, &p->core, err) : arena_no_memory(err);
+    if (!p->executors)
+        return arena_no_memory(err);
+    return plan_create(parameter_table_base(p->job), NULL, &p->core, err);
 }
 
 int plan_create_limited(const char *job, size_t length, const char *folder, size_t steps_max,
@@ -110,6 +113,16 @@ void hillsweep_plan_destroy(struct hillsweep_plan *plan)
 const struct hillsweep_layout *hillsweep_plan_layout(const struct hillsweep_plan *plan)
 {
     return &plan->layout;
+}
+
+const char *hillsweep_plan_column(const struct hillsweep_plan *plan, size_t column)
+{
+    return column < parameter_table_columns(plan->job) ? plan->job->points->name[column] : NULL;
+}
+
+const double *hillsweep_plan_table(const struct hillsweep_plan *plan)
+{
+    return plan->job->points != NULL ? plan->job->points->values : NULL;
 }
 
 int hillsweep_plan_is_section(const struct hillsweep_plan *plan, size_t output)

@@ -5,6 +5,7 @@
 
 #include "client/library/crew.h"
 #include "client/library/tally.h"
+#include "common/executor/job_block.h"
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -37,8 +38,8 @@ static int solve_piece(struct worker *w, size_t piece, struct err *err)
                          width * column / s->columns, width * (column + 1) / s->columns};
     size_t offset = (b.row0 - s->from) * width + b.column0, count = b.column1 - b.column0;
     struct arrays to = s->columns > 1 ? w->apart : arrays_from(&s->out, s->plan->job, offset);
-    if (executor_block(w->executor, &b, &to, NULL,
-                       &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
+    if (job_block_solve(w->executor, s->plan->job, &b, &to, NULL,
+                        &(struct progress){.yield = tally_yield, .arg = &w->piece}, err) != 0)
         return -1;
     for (size_t row = 0; s->columns > 1 && row < b.row1 - b.row0; row++)
         arrays_copy(s->plan->job, &to, row * count, count, &s->out, offset + row * width);
@@ -114,7 +115,8 @@ int hillsweep_solve(const struct hillsweep_plan *plan, double *const *values, fl
                       .bands = job->row_blocks,
                       .columns = job->column_blocks};
     threads = threads ? threads : crew_cores();
-    choose_pieces(&s, threads);
+    if (job->points == NULL)
+        choose_pieces(&s, threads);
     tally_init(&s.tally, plan->layout.points, progress, arg);
     return run_solve(&s, threads, error);
 }

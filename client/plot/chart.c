@@ -26,6 +26,8 @@ static struct rgb choose_colour(const struct frame *f, const struct chart *c, si
     enum raster_class class = raster_pixel(r, column, row, &value);
     if ((double)r->covered[RASTER_FAILED][column * r->height + row] > FAINT)
         return COLOUR_FAILED;
+    if (r->is_scattered && r->covered[class][column * r->height + row] == 0)
+        return PAPER;
     if (class == RASTER_NOT_DONE)
         return legend_pattern(LEGEND_NOT_DONE, COLOUR_NOT_DONE, x, y, unit);
     enum legend_mark mark = class == RASTER_UNRELIABLE ? LEGEND_UNRELIABLE : LEGEND_COLOUR;

@@ -115,15 +115,42 @@ static void add_row(struct raster *r, size_t i)
     }
 }
 
+/* Dots cover about a third of the area, within limits. A failed point is never hidden. */
+static void add_dot(struct raster *r, size_t i, double value, enum raster_class class)
+{
+    const double width = (double)r->width, height = (double)r->height;
+    const double radius =
+        fmax(0.75, fmin(sqrt(0.1 * width * height / (double)r->a->count), height / 100));
+    const double x = r->q->place[i] * width, y = r->a->place[i] * height;
+    const double counted = count_value(r, class, value);
+    size_t left, right, bottom, top;
+    pixels((x - radius) / width, (x + radius) / width, r->width, &left, &right);
+    pixels((y - radius) / height, (y + radius) / height, r->height, &bottom, &top);
+    for (size_t column = left; column <= right; column++)
+        for (size_t row = bottom; row <= top; row++) {
+            const size_t at = column * r->height + row;
+            if (hypot((double)column + 0.5 - x, (double)row + 0.5 - y) > radius ||
+                r->covered[RASTER_FAILED][at] > 0)
+                continue;
+            r->sum[at] = counted;
+            for (enum raster_class c = RASTER_VALUE; c < RASTER_CLASSES; c++)
+                r->covered[c][at] = c == class ? 1 : 0;
+        }
+}
+
 void raster_add(struct raster *r, size_t count, const double *values, const float *errors,
                 const uint8_t *status, size_t each)
 {
     for (size_t i = 0; i < count; i += each, status++)
         for (size_t j = i; j < i + each; j++) {
+            enum raster_class class = classify(*status, values[j], errors ? errors[j] : 0);
+            if (r->is_scattered) {
+                add_dot(r, r->next_a++, values[j], class);
+                continue;
+            }
             if (r->next_a == 0)
                 begin_row(r);
-            spread_value(r, r->next_a++, values[j],
-                         classify(*status, values[j], errors ? errors[j] : 0));
+            spread_value(r, r->next_a++, values[j], class);
             if (r->next_a < r->a->count)
                 continue;
             add_row(r, r->next_q++);

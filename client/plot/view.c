@@ -62,18 +62,24 @@ static int choose_axes(struct view *v, const struct session *s, struct points *p
     size_t index[JOB_AXES_MAX] = {0}, axes = job->axis_count;
     struct buf place = {0};
     size_t most = points_section_length(points) > 0 ? 1 : 2;
-    bool all = axes <= most;
+    struct args args = *s->args;
+    if (job->points && (source_load_table(points->source, err) ||
+                        table_view_init(&v->table, job->points, most, &args, err)))
+        return -1;
+    bool all = axes <= (v->table.count > 0 ? 1 : most);
     place_names(job, names);
     names[axes] = "t";
     named[axes] = (double)NAN;
-    if (place_read(s->args, names, axes + (most == 2 && points_series(points) != 0), named, err))
+    if (place_read(&args, names, axes + (most == 2 && points_series(points) != 0), named, err))
         return -1;
     *time = named[axes];
     for (size_t i = 0; i < axes; i++)
         all &= isnan(named[i]);
     if (all)
         return 0;
-    for (size_t drawn = 0; drawn < most; drawn++) {
+    if (v->table.count > 0)
+        index[0] = SIZE_MAX;
+    for (size_t drawn = 0; drawn < most && v->table.count == 0; drawn++) {
         size_t longest = find_longest(job, named, index);
         if (longest < JOB_AXES_MAX)
             index[longest] = SIZE_MAX;
@@ -220,7 +226,7 @@ static int take_sections(struct view *v, const struct session *s, struct points 
 
 uint64_t view_count(const struct view *v)
 {
-    return (uint64_t)v->q.cells.count * v->a.cells.count;
+    return (uint64_t)(v->table.count > 0 ? 1 : v->q.cells.count) * v->a.cells.count;
 }
 
 const struct view_axis *view_only_axis(const struct view *v)
@@ -256,10 +262,12 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     set_axis(&v->q, last ? job->axis[0].name : "",
              job->axis_count > 1 ? &job->axis[0].values : &one);
     set_axis(&v->a, last ? last->name : "", last ? &last->values : &one);
+    for (size_t i = 0; i < v->table.count; i++)
+        set_axis(i + 1 < v->table.count ? &v->q : &v->a, v->table.name[i], &v->table.values[i]);
     bool has_sections = points_section_length(points) > 0;
     if (has_sections && take_sections(v, session, points, err))
         return -1;
-    if (!has_sections && is_over_time(v, points, time))
+    if (!has_sections && v->table.count == 0 && is_over_time(v, points, time))
         take_times(v, points, &one);
     else if (!has_sections && points_series(points))
         choose_time(session, points, time);
@@ -270,6 +278,10 @@ int view_open(struct view *v, const struct session *session, struct points *poin
     }
     axis_init(&v->q.cells, v->q.values);
     axis_init(&v->a.cells, v->a.values);
+    if (v->table.count > 0) {
+        table_view_add_margin(&v->q.cells);
+        table_view_add_margin(&v->a.cells);
+    }
     if (job->axis_count == 2)
         complete_place(v);
     return 0;
@@ -277,6 +289,7 @@ int view_open(struct view *v, const struct session *session, struct points *poin
 
 void view_fini(struct view *v)
 {
+    table_view_fini(&v->table);
     axis_fini(&v->q.cells);
     axis_fini(&v->a.cells);
 }

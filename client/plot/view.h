@@ -3,6 +3,7 @@
 
 #include "client/connection/session.h"
 #include "client/plot/axis.h"
+#include "client/plot/table_view.h"
 #include "client/results/points.h"
 
 /* Which part of a job a picture shows: two of its axes, or one of them and the times of its series.
@@ -20,6 +21,7 @@ struct view {
     bool transposed;       /* q is upwards and a to the right */
     bool over_time;        /* series of a sweep of one parameter: a is t; of a single point: q is */
     bool is_poincare_map;  /* of one point: field 0 is drawn, against the section in fields[1] */
+    struct table_view table; /* its columns replace the axis "point" */
     char place[112];       /* what the other axes are: "eps = 0.3" */
 };
 

@@ -293,6 +293,24 @@ static PyObject *plan_samples(PyObject *self, PyObject *args)
     return Py_BuildValue("(NN)", copy_doubles(t, count), copy_doubles(w, count));
 }
 
+/* Returns the names of the columns of "points", and the values by row. */
+static PyObject *plan_table(PyObject *self, PyObject *unused)
+{
+    const struct plan *p = (const struct plan *)self;
+    const double *values = hillsweep_plan_table(p->plan);
+    PyObject *names = PyList_New(0);
+    size_t count = 0;
+    (void)unused;
+    for (const char *text; names && (text = hillsweep_plan_column(p->plan, count)); count++) {
+        PyObject *name = PyUnicode_FromString(text);
+        if (!name || PyList_Append(names, name) != 0)
+            Py_CLEAR(names);
+        Py_XDECREF(name);
+    }
+    count *= values ? p->layout->axes[0].count : 0;
+    return names ? Py_BuildValue("(NN)", names, copy_doubles(values, count)) : NULL;
+}
+
 /* ---- solving ---- */
 
 static PyObject *plan_solve(PyObject *self, PyObject *args)
@@ -641,6 +659,7 @@ static PyMethodDef plan_methods[] = {
     {"span", plan_span, METH_O, NULL},
     {"boundaries", plan_boundaries, METH_NOARGS, NULL},
     {"point_series", plan_point_series, METH_VARARGS, NULL},
+    {"table", plan_table, METH_NOARGS, NULL},
     {"samples", plan_samples, METH_VARARGS, NULL},
     {"trajectory", plan_trajectory, METH_VARARGS, NULL},
     {NULL, NULL, 0, NULL},

@@ -19,7 +19,8 @@ static int count_points(struct source *source, struct job_status *status, struct
         rc = points_status(&points, first, left < POINTS_BATCH ? left : POINTS_BATCH, &batch, err);
         for (size_t i = 0; i < batch.len; i++) {
             status->points_done += batch.data[i] != POINT_OPEN;
-            if (batch.data[i] == POINT_FAILED && status->points_failed++ == 0)
+            if (batch.data[i] == POINT_FAILED && status->points_failed++ == 0 &&
+                source_load_table(source, NULL) == 0)
                 failure_explain(source->job, first + i, status->first_failure,
                                 sizeof status->first_failure, NULL);
         }

@@ -5,7 +5,9 @@
 #include "client/results/job_file.h"
 #include "client/results/tile_checksums.h"
 #include "common/base/npy.h"
+#include "common/job/parameter_table.h"
 #include "common/results/loaders.h"
+#include "common/results/reused.h"
 #include "common/results/revisions.h"
 #include "common/results/tile_record.h"
 
@@ -126,6 +128,8 @@ static bool matches_layout(struct survey *s, const char *name)
     } else if (strcmp(name, FILE_NAME_RECORDS) == 0) {
         matches = folder_path_is_file(folder, name, &st) &&
                   st.st_size == (off_t)job_tile_count(s->job) * TILE_RECORD_BYTES;
+    } else if (s->job->points && strcmp(name, PARAMETER_TABLE_FILE) == 0) {
+        matches = is_broker_array(folder, name);
     } else if (format_coordinates(s->job, name, &expected)) {
         matches =
             is_broker_array(folder, name) && has_contents(folder, name, NPY_HEAD_BYTES, &expected);
@@ -179,10 +183,21 @@ static void survey_revisions(struct survey *s)
     buf_fini(&text);
 }
 
+static void survey_reused(struct survey *s)
+{
+    const uint64_t magic = REUSED_MAGIC;
+    struct buf start = {0};
+    if (folder_path_read(s->inventory->folder, REUSED_FILE, sizeof magic, &start) &&
+        start.len == sizeof magic && memcmp(start.data, &magic, sizeof magic) == 0)
+        add_file(s->inventory, REUSED_FILE, FILE_OURS);
+    buf_fini(&start);
+}
+
 static void survey_run(struct survey *s)
 {
     file_name_each(s->job, survey_run_file, s);
     survey_revisions(s);
+    survey_reused(s);
     for (unsigned i = 0; i < LOADERS; i++)
         survey_script(s, i);
 }
@@ -246,7 +261,7 @@ void inventory_take(const char *folder, enum inventory_depth depth, struct inven
                        .has_manifest = manifest_check(folder, add_file, out),
                        .tiles = depth == INVENTORY_QUICK ? TILES_MATCH : TILES_UNCHECKED};
     if (folder_path_is_file(folder, FILE_NAME_JOB, &st) &&
-        job_file_load(folder_path_join(folder, FILE_NAME_JOB, path), &stored, NULL) == 0) {
+        job_file_load_stored(folder_path_join(folder, FILE_NAME_JOB, path), &stored, NULL) == 0) {
         s.job = stored.job;
         if (has_run_layout(&s))
             survey_run(&s);

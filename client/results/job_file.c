@@ -108,6 +108,18 @@ int job_file_load(const char *path, struct job_file *out, struct err *err)
     return -1;
 }
 
+int job_file_load_stored(const char *path, struct job_file *out, struct err *err)
+{
+    memset(out, 0, sizeof *out);
+    if (read_file(path, &out->text, err) == 0 &&
+        job_parse(buf_text(&out->text), out->text.len, NULL, &out->job, NULL) == 0) {
+        job_format(out->job, &out->canonical);
+        return 0;
+    }
+    job_file_fini(out);
+    return job_file_load(path, out, err); /* Python saves jobs that need their files */
+}
+
 static void copy_tiles(struct job *to, const struct job *from)
 {
     to->row_blocks = from->row_blocks;

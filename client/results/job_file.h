@@ -14,6 +14,9 @@ struct job_file {
 
 /* "-" is standard input. A relative w.file is looked up beside the file. */
 int job_file_load(const char *path, struct job_file *out, struct err *err);
+/* The same for the job.json of a folder of results. Its table of points is not loaded, and may be
+ * missing or incomplete. */
+int job_file_load_stored(const char *path, struct job_file *out, struct err *err);
 /* Parses f->text again, after it has been edited. */
 int job_file_parse(struct job_file *f, const char *path, struct err *err);
 void job_file_fini(struct job_file *f);

@@ -4,6 +4,7 @@
 #include "client/results/rows.h"
 #include "common/base/buf.h"
 #include "common/expr/word.h"
+#include "common/job/parameter_table.h"
 
 #include <dlfcn.h>
 #include <math.h>
@@ -115,6 +116,7 @@ struct netcdf {
     char path[32];
     int id, status;
     int axes[JOB_AXES_MAX]; /* variables */
+    int columns[JOB_AXES_MAX]; /* of a table of points */
     int times;              /* of series, where there are some: has_series */
     int drive[2];           /* t, w */
     int fields[JOB_OUTPUTS_MAX], errors[JOB_OUTPUTS_MAX];
@@ -163,6 +165,11 @@ static void define_axes(struct netcdf *f, int dimensions[JOB_AXES_MAX])
         DO(f, def_var, name, NC_DOUBLE, 1, &dimensions[i], &f->axes[i]);
         put_text(f, f->axes[i], "long_name", describe_axis(job, name));
         put_text(f, f->axes[i], "units", "1");
+    }
+    for (size_t i = 0; i < parameter_table_columns(job); i++) {
+        DO(f, def_var, job->points->name[i], NC_DOUBLE, 1, &dimensions[0], &f->columns[i]);
+        put_text(f, f->columns[i], "long_name", describe_axis(job, job->points->name[i]));
+        put_text(f, f->columns[i], "units", "1");
     }
 }
 
@@ -219,13 +226,27 @@ static int define_crossings(struct netcdf *f, size_t k)
     return f->crossings[k];
 }
 
+/* Names the auxiliary coordinates of a field: the columns of points, and times that vary. */
+static void put_coordinates(struct netcdf *f, size_t k)
+{
+    const struct job *job = f->about.job;
+    struct buf names = {0};
+    char room[JOB_FIELD_MAX + 2];
+    for (size_t i = 0; i < parameter_table_columns(job); i++)
+        buf_printf(&names, " %s", job->points->name[i]);
+    if (job->series >> f->about.fields[k] & 1 && job->time_axes)
+        buf_printf(&names, " %s", rows_find_free_name(job, "time", room));
+    if (names.len > 0)
+        put_text(f, f->fields[k], "coordinates", buf_text(&names) + 1);
+    buf_fini(&names);
+}
+
 static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX + 1])
 {
     const struct job_output *output = &f->about.job->outputs[f->about.fields[k]];
     const double nothing = (double)NAN;
     const int axes = (int)f->about.job->axis_count + (count_values(f, k) > 1);
-    char error[JOB_FIELD_MAX + 8], beside[JOB_FIELD_MAX + 16], label[JOB_FIELD_MAX + 64],
-        room[JOB_FIELD_MAX + 2];
+    char error[JOB_FIELD_MAX + 8], beside[JOB_FIELD_MAX + 16], label[JOB_FIELD_MAX + 64];
     int dimensions[JOB_AXES_MAX + 1];
     memcpy(dimensions, grid, sizeof dimensions);
     if (output->section_length > 0)
@@ -241,8 +262,7 @@ static void define_field(struct netcdf *f, size_t k, const int grid[JOB_AXES_MAX
     put_text(f, f->fields[k], "long_name", output->text);
     put_text(f, f->fields[k], "units", "1");
     put_text(f, f->fields[k], "ancillary_variables", beside);
-    if (count_values(f, k) > 1 && output->section_length == 0 && f->about.job->time_axes)
-        put_text(f, f->fields[k], "coordinates", rows_find_free_name(f->about.job, "time", room));
+    put_coordinates(f, k);
     if (!f->about.job->errors)
         return;
     const float no_bound = NAN;
@@ -318,6 +338,11 @@ static void write_axes(struct netcdf *f)
     size_t n = f->about.drive_count;
     for (size_t i = 0; i < f->about.job->axis_count; i++)
         DO(f, put_var_double, f->axes[i], f->about.job->axis[i].values.values);
+    for (size_t i = 0; i < parameter_table_columns(f->about.job); i++) {
+        double *values = parameter_table_copy_column(f->about.job->points, i);
+        DO(f, put_var_double, f->columns[i], values);
+        free(values);
+    }
     if (has_series(f)) {
         double *times = mem_alloc(job_times_count(f->about.job), sizeof *times);
         job_times_write(f->about.job, times);

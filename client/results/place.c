@@ -3,6 +3,7 @@
 
 #include "client/terminal/text.h"
 #include "common/base/number.h"
+#include "common/job/parameter_table.h"
 
 #include <math.h>
 #include <string.h>
@@ -93,10 +94,27 @@ static int decode_at(const struct job *job, const double *at, double zero, struc
     return rc;
 }
 
+/* Places the base job at row at[0] of the table, which must be loaded. */
+static int place_row(const struct job *job, const double *at, struct job **out, struct err *err)
+{
+    const struct parameter_table *table = job->points;
+    double base_at[JOB_AXES_MAX];
+    for (size_t i = 0; i < table->base->axis_count; i++) {
+        const char *name = table->base->axis[i].name;
+        const int column = parameter_table_find(table, name);
+        base_at[i] = column < 0
+                         ? at[job_find_axis(job, name)]
+                         : table->values[(size_t)at[0] * table->column_count + (size_t)column];
+    }
+    return place_job(table->base, base_at, out, err);
+}
+
 /* A term with the constant factor 0 is dropped, and with it may go the period that an output needs.
  * A factor far below round-off keeps the term. */
 int place_job(const struct job *job, const double *at, struct job **out, struct err *err)
 {
+    if (job->points && at && !isnan(at[0]))
+        return place_row(job, at, out, err);
     if (decode_at(job, at, 0, out, err) == 0)
         return 0;
     return job_has_equations(job) ? decode_at(job, at, 0x1p-100, out, &(struct err){0}) : -1;

@@ -5,6 +5,7 @@
 #include "common/base/number.h"
 #include "client/results/output_file.h"
 #include "client/results/points.h"
+#include "common/job/parameter_table.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -45,13 +46,19 @@ static struct row_text *write_texts(const struct job_values *v)
     return texts;
 }
 
+/* Whether the last axis has prepared texts. The rows of a table of points are too many for that. */
+static bool has_column_texts(const struct job *job)
+{
+    return job->axis_count > (job->points ? 1 : 0);
+}
+
 void row_writer_init(struct row_writer *w, enum format format, const struct job *job,
                      size_t field_count, uint64_t series)
 {
     *w = (struct row_writer){
         .format = format, .job = job, .field_count = field_count, .series = series};
-    w->columns = job->axis_count > 0 ? write_texts(&job->axis[job->axis_count - 1].values)
-                                     : mem_alloc(1, sizeof *w->columns);
+    w->columns = has_column_texts(job) ? write_texts(&job->axis[job->axis_count - 1].values)
+                                       : mem_alloc(1, sizeof *w->columns);
     w->inner_stride = 1;
     w->inner_length = job_columns(job);
     w->lines = series ? job->times.count : 1;
@@ -85,7 +92,7 @@ void row_writer_fini(struct row_writer *w)
 
 static bool is_taken(const struct job *job, const char *name)
 {
-    bool taken = job_find_axis(job, name) >= 0;
+    bool taken = job_find_axis(parameter_table_base(job), name) >= 0;
     for (size_t i = 0; i < job->output_count; i++)
         taken |= strcmp(job->outputs[i].name, name) == 0;
     return taken;
@@ -104,8 +111,11 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
 {
     if (w->format != FORMAT_CSV)
         return;
-    for (size_t i = 0; i < w->job->axis_count; i++)
+    for (size_t i = 0; i < w->job->axis_count; i++) {
         buf_printf(out, "%s%s", i ? "," : "", w->job->axis[i].name);
+        for (size_t k = 0; i == 0 && k < parameter_table_columns(w->job); k++)
+            buf_printf(out, ",%s", w->job->points->name[k]);
+    }
     size_t before = w->job->axis_count;
     char room[JOB_FIELD_MAX + 2];
     if (w->series)
@@ -116,13 +126,26 @@ void row_writer_head(const struct row_writer *w, const char *const *fields, stru
     buf_str(out, "\n");
 }
 
+/* Writes a value of an axis. The number of a point is followed by its parameters. */
+static size_t write_coordinate(const struct row_writer *w, size_t axis, size_t index, char *out)
+{
+    const size_t columns = axis == 0 ? parameter_table_columns(w->job) : 0;
+    size_t len = columns > 0 ? (size_t)snprintf(out, NUMBER_TEXT, "%zu", index)
+                             : number_format(w->job->axis[axis].values.values[index], out);
+    for (size_t k = 0; k < columns; k++) {
+        out[len++] = w->format == FORMAT_CSV ? ',' : ' ';
+        len += number_format(w->job->points->values[index * columns + k], out + len);
+    }
+    return len;
+}
+
 /* What all lines of a row begin with: the other axes' values. */
 static size_t write_row_place(const struct row_writer *w, size_t row, char *out)
 {
     size_t place[JOB_AXES_MAX], len = 0;
     job_row_place(w->job, row, place);
     for (size_t i = 0; i + 1 < w->job->axis_count; i++) {
-        len += number_format(w->job->axis[i].values.values[place[i]], out + len);
+        len += write_coordinate(w, i, place[i], out + len);
         out[len++] = w->format == FORMAT_CSV ? ',' : ' ';
     }
     return len;
@@ -174,9 +197,11 @@ static char *put_values(const struct row_writer *w, const double *const *fields,
 void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
                        const double *const *fields, const uint8_t *status, struct buf *out)
 {
-    const size_t numbers = w->job->axis_count + 1 + w->field_count, width = job_columns(w->job),
+    const size_t numbers =
+        w->job->axis_count + parameter_table_columns(w->job) + 1 + w->field_count;
+    const size_t width = job_columns(w->job),
                  lines = w->lines, room = (count * lines * numbers + 1) * NUMBER_TEXT + count;
-    char place[JOB_AXES_MAX * NUMBER_TEXT] = "";
+    char place[(JOB_AXES_MAX + 1) * NUMBER_TEXT] = "";
     size_t row = (size_t)(first / width), column = (size_t)(first % width),
            place_len = write_row_place(w, row, place);
     char *start = buf_grow(out, room), *to = start;
@@ -185,10 +210,12 @@ void row_writer_points(const struct row_writer *w, uint64_t first, size_t count,
             column = 0;
             place_len = write_row_place(w, ++row, place);
         }
+        if (w->job->points && !has_column_texts(w->job))
+            place_len = write_coordinate(w, 0, column, place);
+        const struct row_text *last = &w->columns[has_column_texts(w->job) ? column : 0];
         const double *table = find_times(w, row, column);
         for (size_t j = 0; j < lines; j++) {
-            to = put_text(put_text(to, place, place_len), w->columns[column].text,
-                          w->columns[column].len);
+            to = put_text(put_text(to, place, place_len), last->text, last->len);
             to = put_values(w, fields, i, j, status[i] != POINT_OPEN, put_time(w, table, j, to));
             *to++ = '\n';
         }

@@ -4,6 +4,7 @@
 #include "client/results/folder_path.h"
 #include "client/results/inventory.h"
 #include "client/results/replacement.h"
+#include "common/job/parameter_table.h"
 #include "common/outputs/point_status.h"
 #include "common/executor/plan.h"
 #include "common/reference/method.h"
@@ -169,7 +170,7 @@ static int compare_job(struct run_folder *f, struct job_file *job, struct err *e
     if (!has_file(f->path, FILE_NAME_JOB, ""))
         return check_without_job(f, job->job, err);
     char *file = join_path(f->path, FILE_NAME_JOB, "");
-    int rc = job_file_load(file, &there, err);
+    int rc = job_file_load_stored(file, &there, err);
     free(file);
     if (rc) {
         if (err)
@@ -405,7 +406,8 @@ static bool needs_old_space(const struct inventory *old, const struct job *job)
 static int check_plan(const struct job *job, struct err *err)
 {
     struct plan *plan;
-    int rc = plan_create(job, &(struct plan_options){.reference = &reference_method}, &plan, err);
+    int rc = plan_create(parameter_table_base(job),
+                         &(struct plan_options){.reference = &reference_method}, &plan, err);
     plan_destroy(plan);
     return rc;
 }

@@ -4,6 +4,8 @@
 #include "client/terminal/shell_word.h"
 #include "client/connection/follow.h"
 
+#include "common/base/crc32c.h"
+#include "common/job/parameter_table.h"
 #include "common/outputs/point_status.h"
 #include "common/protocol/wire.h"
 #include "common/results/file_names.h"
@@ -216,6 +218,24 @@ int source_head(struct source *s, const char *file, char kind, size_t item_bytes
     return rc;
 }
 
+int source_load_table(struct source *s, struct err *err)
+{
+    struct parameter_table *table = s->job->points;
+    struct buf values = {0};
+    if (!table || table->values)
+        return 0;
+    int rc = source_read(s, PARAMETER_TABLE_FILE, NPY_HEAD_BYTES, parameter_table_bytes(s->job),
+                         &values, err);
+    if (rc == 0 && crc32c(0, values.data, values.len) != table->crc)
+        rc = err_set(err, ERR_STORAGE, "the file " PARAMETER_TABLE_FILE " of %s has been changed",
+                     s->label);
+    if (rc == 0)
+        table->values = (double *)(void *)values.data;
+    else
+        buf_fini(&values);
+    return rc;
+}
+
 int source_version(struct source *s, char out[32], struct err *err)
 {
     cJSON *root = NULL;
@@ -274,7 +294,9 @@ static int read_job(struct source *s, struct err *err)
         before = text.len;
         rc = read_some(s, FILE_NAME_JOB, text.len, PAGE_BYTES, &text, &page, err);
     } while (rc == 0 && text.len > before && text.len < 2 * JOB_DATA_MAX);
-    if (rc == 0 && (rc = job_parse(buf_text(&text), text.len, NULL, &s->job, err))) {
+    /* With the folder, a table of points is loaded at once. Only Python's folders need that. */
+    if (rc == 0 && job_parse(buf_text(&text), text.len, NULL, &s->job, NULL) != 0 &&
+        (rc = job_parse(buf_text(&text), text.len, s->folder, &s->job, err))) {
         if (err) {
             err->code = ERR_STORAGE;
             err->line = err->column = 0;

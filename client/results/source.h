@@ -101,6 +101,9 @@ int source_pick(struct source *s, const char *file, uint64_t offset, uint64_t ap
 int source_head(struct source *s, const char *file, char kind, size_t item_bytes, size_t values,
                 uint64_t *data_offset, struct buf *head, struct err *err);
 
+/* Loads the values of the job's table of points, if it has one, and checks them. */
+int source_load_table(struct source *s, struct err *err);
+
 /* The version of the broker that has the results; "" for a folder, or when it does not say. */
 int source_version(struct source *s, char out[32], struct err *err);
 

@@ -1,6 +1,6 @@
 #include "common/executor/failure.h"
 
-#include "common/executor/executor.h"
+#include "common/executor/job_block.h"
 #include "common/reference/method.h"
 #include "common/solver/method/model_method.h"
 #include <stdio.h>
@@ -15,15 +15,15 @@ void failure_explain(const struct job *job, uint64_t point, char *text, size_t s
     size_t row = (size_t)(point / job_columns(job)), column = (size_t)(point % job_columns(job));
     const struct job_tile one = {row, row + 1, column, column + 1};
     text[0] = '\0';
-    if (plan_create(job, &(struct plan_options){.reference = &reference_method}, &plan, &err) !=
-        0) {
+    if (plan_create(parameter_table_base(job),
+                    &(struct plan_options){.reference = &reference_method}, &plan, &err) != 0) {
         snprintf(text, size, "%s", err.text);
         return;
     }
     struct progress waiting = progress != NULL ? progress_waiting(progress) : (struct progress){0};
     executor_init(&e, plan);
     arrays_init(&result, job, 1, false);
-    if (executor_block(&e, &one, &result, NULL, &waiting, &err) == 0 &&
+    if (job_block_solve(&e, job, &one, &result, NULL, &waiting, &err) == 0 &&
         *result.status == POINT_FAILED)
         snprintf(text, size, "%s", e.reason);
     executor_fini(&e);

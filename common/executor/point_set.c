@@ -1,5 +1,6 @@
 #include "common/executor/point_set.h"
 
+#include "common/job/parameter_table.h"
 #include "common/model/fingerprint.h"
 #include "common/simd/bits.h"
 #include <math.h>
@@ -7,6 +8,8 @@
 
 int point_set_check(const struct point_set *p, const struct job *job, struct err *err)
 {
+    if (parameter_table_refuse(job, "solving at other coordinates", err) != 0)
+        return -1;
     for (size_t i = 0; i < p->count; i++) {
         size_t point = point_set_index(p, i);
         for (size_t axis = 0; axis < job->axis_count; axis++)

@@ -18,7 +18,7 @@
 #include "common/base/clock.h"
 #include "common/json/json.h"
 #include "common/leaf/encoder.h"
-#include "common/executor/executor.h"
+#include "common/executor/job_block.h"
 #include "common/problem/tile_result.h"
 #include "common/reference/method.h"
 #include "common/solver/plan/model_plan.h"
@@ -146,15 +146,15 @@ static bool try_block(struct estimate *s, const struct job_tile *b, bool whole, 
     size_t points = count_points(b);
     struct tile_result *result = tile_result_create(s->job, (uint32_t)points);
     const struct arrays out = tile_result_arrays(result, s->job);
-    if (whole) {
+    if (whole && s->job->points == NULL) {
         tile_result_offer_leaves(result);
         tile_result_leaves(result)->suffice = false; /* all points are looked at */
     }
     int64_t start = s->clock.cpu_ns();
     s->sample_end_ns = end_ns;
     s->try_points = 0;
-    bool solved = executor_block(&s->executor, b, &out, tile_result_leaves(result),
-                                 &(struct progress){.yield = on_yield, .arg = s}, &err) == 0;
+    bool solved = job_block_solve(&s->executor, s->job, b, &out, tile_result_leaves(result),
+                                  &(struct progress){.yield = on_yield, .arg = s}, &err) == 0;
     note_cost(s, solved ? points : s->try_points, s->clock.cpu_ns() - start);
     if (solved) {
         s->points += points;
@@ -253,7 +253,7 @@ static void time_scattered_points(struct estimate *s)
     const struct job *job = s->job;
     const size_t room = RESULT_BYTES_MAX / job_point_bytes(job);
     const size_t count = room < POINTS_MAX ? room : POINTS_MAX;
-    if (count < POINTS_MIN)
+    if (count < POINTS_MIN || job->points != NULL)
         return;
     double *axes[JOB_AXES_MAX];
     for (size_t axis = 0; axis < job->axis_count; axis++)
@@ -390,7 +390,7 @@ static double find_worst_value(const struct estimate *s, const char *name)
 {
     const struct job *job = s->job;
     int axis = job_find_axis(job, name);
-    if (axis < 0 || s->worst.error < 0)
+    if (axis < 0 || s->worst.error < 0 || job->points != NULL)
         return (double)NAN;
     const struct job_values *v = &job->axis[axis].values;
     bool last = axis + 1 == (int)job->axis_count;
@@ -485,7 +485,8 @@ int probe_run(const struct job *job, unsigned threads, double cores,
     struct estimate s = {.job = job, .worst = unknown, .worst_limited = unknown, .w_turns = -1};
     s.clock = clock != NULL ? *clock : system_clock;
     int64_t start = s.clock.cpu_ns();
-    if (plan_create(job, &(struct plan_options){&reference_method, &s.planned}, &s.plan, err) != 0)
+    if (plan_create(parameter_table_base(job),
+                    &(struct plan_options){&reference_method, &s.planned}, &s.plan, err) != 0)
         return -1;
     executor_init(&s.executor, s.plan);
     for (size_t k = 0; k < job->output_count; k++)
@@ -496,7 +497,8 @@ int probe_run(const struct job *job, unsigned threads, double cores,
     sample_all(&s);
     setup_ms += s.late_setup_ns * 1e-6;
     weigh_limited(&s);
-    compare_with_exact(&s);
+    if (job->points == NULL)
+        compare_with_exact(&s);
     *out = report_estimate(&s, threads, cores, setup_ms);
     executor_fini(&s.executor);
     plan_destroy(s.plan);

@@ -38,6 +38,17 @@ static FILE *open_file(const char *folder, const char *name)
     return NULL;
 }
 
+FILE *job_file_open(const char *folder, const char *name, struct err *err)
+{
+    FILE *file = open_file(folder, name);
+    if (file)
+        return file;
+    err_errno(err, ERR_JOB_REFUSED, "cannot read the data file %.100s", name);
+    if (errno == ENOENT)
+        err_hint(err, "check the path, which is relative to the folder of the job file");
+    return NULL;
+}
+
 static void close_file(void *file)
 {
     fclose(file);
@@ -49,14 +60,9 @@ static int load_table(const char *folder, const struct table_request *request, s
 {
     struct table table;
     struct buf text = {0};
-    FILE *file = open_file(folder, request->name);
-    if (!file) {
-        err_errno(err, ERR_JOB_REFUSED, "cannot read the data file %.100s", request->name);
-        return errno == ENOENT
-                   ? err_hint(err,
-                              "check the path, which is relative to the folder of the job file")
-                   : -1;
-    }
+    FILE *file = job_file_open(folder, request->name, err);
+    if (!file)
+        return -1;
     struct arena_cleanup cleanup;
     arena_cleanup_push(&cleanup, close_file, file);
     int rc = table_read(&(struct table_source){.file = file}, request, &table, err);

@@ -2,6 +2,7 @@
  * say the same; only long lists are written differently. */
 #include "common/job/system.h"
 
+#include "common/job/parameter_table.h"
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
@@ -320,8 +321,11 @@ static struct json_out *make_document(const struct job *job, struct buf *data)
     struct json_out *events = job->event_count > 0 ? json_put_object(out, "events") : NULL;
     for (size_t i = 0; i < job->event_count; i++)
         put_event(events, &job->events[i]);
-    struct json_out *grid = job->axis_count > 0 ? json_put_object(out, "grid") : NULL;
-    for (size_t i = 0; i < job->axis_count; i++)
+    if (job->points)
+        parameter_table_format(job->points, json_put_object(out, "points"));
+    const size_t first = job->points ? 1 : 0; /* axis of the key "grid" */
+    struct json_out *grid = job->axis_count > first ? json_put_object(out, "grid") : NULL;
+    for (size_t i = first; i < job->axis_count; i++)
         put_axis(grid, job, &job->axis[i], data);
     struct json_out *output = json_put_object(out, "output");
     for (size_t i = 0; i < job->output_count; i++)

@@ -3,6 +3,7 @@
  * follow when their turn comes. */
 #include "common/job/system.h"
 
+#include "common/job/parameter_table.h"
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,8 +41,10 @@ static int check_axis_name(struct job_reader *r, const struct json *v)
     const char *name = json_key(v);
     if (job_check_name(r, v))
         return -1;
-    if (job_names_find(r->job->names, name)) {
-        job_refuse_key(r, v, "\"%s\" is defined twice, in \"let\" and in \"grid\"", name);
+    const bool is_column = parameter_table_find(r->points, name) >= 0;
+    if (is_column || job_names_find(r->job->names, name)) {
+        job_refuse_key(r, v, "\"%s\" is defined twice, in \"%s\" and in \"grid\"", name,
+                       is_column ? "points" : "let");
         return err_hint(r->err, "remove one of the two");
     }
     for (size_t i = 0; i < r->job->axis_count; i++)
@@ -146,15 +149,41 @@ static double peek_last(const struct job_reader *r, const struct json *v)
     return last;
 }
 
+/* Adds each column of "points" as an axis with one value. They follow the axes of the grid, except
+ * for q, so that add_axis never exchanges a column with an axis of the grid. */
+static void add_columns(struct job_reader *r, bool is_q)
+{
+    for (size_t i = 0; r->points && i < r->points->column_count; i++) {
+        if ((strcmp(r->points->name[i], "q") == 0) != is_q)
+            continue;
+        const size_t axis = r->job->axis_count;
+        double *value = mem_alloc(1, sizeof *value);
+        *value = r->last[axis] = r->points->first_row[i];
+        add_axis(r->job, r->points->name[i]);
+        r->job->axis[axis].values =
+            (struct job_values){.values = value, .count = 1, .listed = true};
+    }
+}
+
+static size_t count_allowed_axes(const struct job_reader *r)
+{
+    if (!r->points)
+        return r->is_plan ? JOB_AXES_MAX : JOB_GRID_AXES_MAX;
+    const size_t left = JOB_AXES_MAX - r->points->column_count;
+    return left < JOB_GRID_AXES_MAX - 1 ? left : JOB_GRID_AXES_MAX - 1;
+}
+
 int job_find_axes(struct job_reader *r, const struct json *root)
 {
     struct job *job = r->job;
     const struct json *grid = json_get(root, "grid");
-    size_t axes = 0, limit = r->is_plan ? JOB_AXES_MAX : JOB_GRID_AXES_MAX;
+    size_t axes = 0, limit = count_allowed_axes(r);
     if (r->fixed.count > 0)
         add_fixed(r);
     if (grid && json_type(grid) != JSON_OBJECT)
         return 0; /* refused when it is read */
+    add_columns(r, true);
+    const size_t first = job->axis_count;
     for (const struct json *v = grid ? json_first(grid) : NULL; v; v = json_next(v)) {
         if (job_is_remark(v))
             continue;
@@ -168,8 +197,9 @@ int job_find_axes(struct job_reader *r, const struct json *root)
             return -1;
         add_axis(job, json_key(v));
     }
-    for (size_t i = 0; i < job->axis_count; i++)
+    for (size_t i = first; i < job->axis_count; i++)
         r->last[i] = peek_last(r, json_get(grid, job->axis[i].name));
+    add_columns(r, false);
     r->varies = !job->system;
     return job->system ? 0 : check_hill(r, root);
 }
@@ -215,14 +245,11 @@ static int refuse_points(struct job_reader *r, const struct json *v, const char 
     return -1;
 }
 
-int job_read_grid(struct job_reader *r, const struct json *v)
+int job_check_grid_size(struct job_reader *r, const struct json *v)
 {
     const struct job *job = r->job;
     double rows = 1, points = 1;
     size_t swept = 0;
-    r->varies = false;
-    if (read_axes(r, v))
-        return -1;
     for (size_t i = 0; i < job->axis_count; i++) {
         rows = points;
         points *= (double)job->axis[i].values.count;
@@ -242,6 +269,12 @@ int job_read_grid(struct job_reader *r, const struct json *v)
         return err_hint(r->err, "list the axis with the most values last");
     }
     return 0;
+}
+
+int job_read_grid(struct job_reader *r, const struct json *v)
+{
+    r->varies = false;
+    return read_axes(r, v) ? -1 : job_check_grid_size(r, v);
 }
 
 bool job_equation_uses(const struct job *job, size_t axis)

@@ -6,6 +6,7 @@
 #include "common/json/json.h"
 #include "common/outputs/quantities.h"
 #include "common/base/number.h"
+#include <stdio.h>
 
 /* What the files of the job module share; nobody else includes this.
  *
@@ -16,6 +17,7 @@
  *   z.c        z
  *   times.c    the times of series
  *   grid.c     axes
+ *   points_key.c  the table of points
  *   output.c   outputs
  *   keys.c     reading an object by a table of keys; refusals
  *   names.c    let
@@ -34,6 +36,8 @@
 struct job_reader {
     struct job *job;
     struct err *err;
+    struct parameter_table *points;   /* owned until job_settle_points */
+    struct buf ignored_columns;       /* of "points": their names, for a message */
     const char *folder;               /* of w.file, or NULL */
     double step;                      /* of w.file; 0: not given */
     const double *data;               /* the doubles of a document; NULL when a text is read */
@@ -119,10 +123,17 @@ int job_read_expr(struct job_reader *r, const struct json *v, const struct expr_
 #define JOB_SHOW(x) job_show(x, (char[NUMBER_TEXT]){0})
 const char *job_show(double x, char out[NUMBER_TEXT]);
 
+/* ---- points_key.c ---- */
+
+int job_read_points(struct job_reader *r, const struct json *v); /* fills r->points */
+/* Replaces r->job, the complete base job, with the job that has the points. */
+int job_settle_points(struct job_reader *r, const struct json *v);
+
 /* ---- grid.c ---- */
 
 /* Finds the names of the axes, which everything else may use; the job has its names. */
 int job_find_axes(struct job_reader *r, const struct json *root);
+int job_check_grid_size(struct job_reader *r, const struct json *v);
 int job_read_grid(struct job_reader *r, const struct json *v);
 bool job_equation_uses(const struct job *job, size_t axis); /* beyond where z starts */
 
@@ -147,6 +158,7 @@ bool job_is_name(const char *s);
 const struct expr_name *job_names_find(struct expr_names names, const char *name);
 /* Whether a key can be a name of the user's own, for a number or an axis. */
 int job_check_name(struct job_reader *r, const struct json *v);
+int job_check_name_text(struct job_reader *r, const struct json *v, const char *name);
 int job_read_let(struct job_reader *r, const struct json *v);
 /* Whether all of them, also those that nothing uses, make sense somewhere; the job has the rest. */
 int job_check_let(struct job_reader *r, const struct json *let);
@@ -195,6 +207,9 @@ double job_first_value(const struct job_values *v);
 int job_check_increasing(struct job_reader *r, const struct json *v, const double *x, size_t n);
 
 /* ---- file.c ---- */
+
+/* Opens a data file that a job names. Returns NULL with an error. */
+FILE *job_file_open(const char *folder, const char *name, struct err *err);
 
 /* The keys step, columns and file of w, in this order. The last one fills the table, drive_file and
  * drive_warning. */

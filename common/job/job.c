@@ -3,6 +3,7 @@
 #include "common/job/system.h"
 
 #include "common/job/formulas.h"
+#include "common/job/parameter_table.h"
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,12 @@ void job_destroy(struct job *job)
 {
     if (!job || atomic_fetch_sub(&job->sharers, 1) > 0)
         return;
+    if (job->points) { /* all else belongs to its base */
+        parameter_table_destroy(job->points);
+        free(job->axis[0].values.values);
+        free(job);
+        return;
+    }
     job_names_free(job->names);
     job_system_destroy(job->system);
     job_events_destroy(job);
@@ -115,12 +122,12 @@ bool job_is_general(const struct job *job)
 {
     const bool has_ddz = job->ddz != NULL || job->is_derived;
     return job->system || job->needs_model || (has_ddz && !job->form) ||
-           job->interpolation == JOB_COUPLED;
+           job->interpolation == JOB_COUPLED || job->points;
 }
 
 bool job_may_interpolate(const struct job *job)
 {
-    return job->solver == JOB_AUTO || job->solver == JOB_TILE;
+    return !job->points && (job->solver == JOB_AUTO || job->solver == JOB_TILE);
 }
 
 size_t job_output_values(const struct job *job, size_t output)

@@ -81,7 +81,11 @@ static bool is_reserved(const char *name)
 
 int job_check_name(struct job_reader *r, const struct json *v)
 {
-    const char *name = json_key(v);
+    return job_check_name_text(r, v, json_key(v));
+}
+
+int job_check_name_text(struct job_reader *r, const struct json *v, const char *name)
+{
     if (r->job->system ? is_reserved(name) : expr_is_taken(name)) {
         job_refuse_key(r, v, "\"%s\" is a reserved name", name);
         return err_hint(r->err, "choose another name, such as \"%s0\"", name);

@@ -4,6 +4,7 @@
 #include "common/job/system.h"
 
 #include "common/job/formulas.h"
+#include "common/job/parameter_table.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,7 +103,7 @@ static int read_blocks(struct job_reader *r, const struct json *v, const char *w
 static int read_tiles(struct job_reader *r, const struct json *v)
 {
     struct job *job = r->job;
-    if (r->fixed.count > 0)
+    if (r->fixed.count > 0 || r->points)
         return 0; /* these were for all axes */
     if (json_length(v) != 2) {
         job_refuse(r, v,
@@ -147,9 +148,12 @@ static int read_tiles(struct job_reader *r, const struct json *v)
     return 0;
 }
 
+#define POINTS_EXAMPLE "\"points\": {\"c\": [0.1, 0.2], \"k\": [3, 1]}"
+
 static const struct job_key job_keys[] = {
     {"name", JOB_TYPE(STRING), read_name, "\"name\": \"driven mode\"", false},
     {"let", JOB_TYPE(OBJECT), job_read_let, "\"let\": {\"T\": 3, \"om\": \"2*pi/T\"}", false},
+    {"points", JOB_TYPE(OBJECT) | JOB_TYPE(STRING), job_read_points, POINTS_EXAMPLE, false},
     {"y", JOB_TYPE(OBJECT), job_read_y,
      "\"y\": {\"f\": \"1 + 0.3*cos(1.7*t)\", \"t\": [0, 20], \"start\": [1, 0]}", false},
     {"w", JOB_TYPE(OBJECT) | JOB_EXPRESSION, job_read_w,
@@ -175,6 +179,7 @@ static const struct job_key job_keys[] = {
 static const struct job_key system_keys[] = {
     {"name", JOB_TYPE(STRING), read_name, "\"name\": \"driven mode\"", false},
     {"let", JOB_TYPE(OBJECT), job_read_let, "\"let\": {\"c\": 0.01, \"k\": \"2*c\"}", false},
+    {"points", JOB_TYPE(OBJECT) | JOB_TYPE(STRING), job_read_points, POINTS_EXAMPLE, false},
     {"equations", JOB_TYPE(STRING) | JOB_TYPE(ARRAY), job_read_equations,
      "\"equations\": [\"x'' + (a + q*cos(t))*x = 0\"]", true},
     {"data", JOB_TYPE(OBJECT), job_read_data, "\"data\": {\"W\": {\"file\": \"scope.csv\"}}",
@@ -224,7 +229,7 @@ static int check_one_form(struct job_reader *r, const struct json *root)
 
 static int read_keys(struct job_reader *r, const struct json *root)
 {
-    enum { HEAD = 2 }; /* keys that are read before the axes are found */
+    enum { HEAD = 3 }; /* keys that are read before the axes are found */
     struct job *job = r->job;
     if (has_equations(root)) {
         job->system = mem_alloc(1, sizeof *job->system);
@@ -291,6 +296,30 @@ static void finish_values(const struct job_reader *r, struct job_values *v)
     }
 }
 
+/* Turns the base job into the job with points, which has tiles of its own. */
+static int finish_points(struct job_reader *r, const struct json *root)
+{
+    r->varies = false;
+    if (job_settle_points(r, json_get(root, "points")))
+        return -1;
+    if (json_get(root, "tiles"))
+        return read_tiles(r, json_get(root, "tiles"));
+    job_cut_tiles(r->job);
+    return 0;
+}
+
+/* A name is often unknown because its column is misspelt. */
+static int abandon_job(struct job_reader *r)
+{
+    if (r->ignored_columns.len > 0 && strstr(r->err->text, "unknown name"))
+        err_hint(r->err, "define it, or rename one of the unused columns of \"points\": %s",
+                 buf_text(&r->ignored_columns));
+    buf_fini(&r->ignored_columns);
+    parameter_table_destroy(r->points);
+    job_destroy(r->job);
+    return -1;
+}
+
 int job_read(struct job_reader *r, const struct json *root, struct job **out)
 {
     struct err unused;
@@ -298,10 +327,8 @@ int job_read(struct job_reader *r, const struct json *root, struct job **out)
     r->job = mem_alloc(1, sizeof *r->job);
     r->job->tolerance = JOB_TOLERANCE;
     r->job->errors = true;
-    if (read_all(r, root)) {
-        job_destroy(r->job);
-        return -1;
-    }
+    if (read_all(r, root))
+        return abandon_job(r);
     finish_values(r, &r->job->times);
     for (size_t i = 0; i < r->job->axis_count; i++)
         finish_values(r, &r->job->axis[i].values);
@@ -309,6 +336,9 @@ int job_read(struct job_reader *r, const struct json *root, struct job **out)
         model_destroy(r->job->model);
         r->job->model = NULL;
     }
+    if (r->points && finish_points(r, root))
+        return abandon_job(r);
+    buf_fini(&r->ignored_columns);
     *out = r->job;
     return 0;
 }

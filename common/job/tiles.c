@@ -29,6 +29,7 @@
 
 #include "common/job/convert.h"
 #include "common/job/formulas.h"
+#include "common/job/parameter_table.h"
 #include "common/job/sliced.h"
 #include <math.h>
 #include <string.h>
@@ -190,6 +191,7 @@ static double find_omega(const struct job *job, double *followed)
 
 double job_point_cost_ns(const struct job *job)
 {
+    job = parameter_table_base(job);
     if (job->system)
         return fmin(job->system->point_cost_ns, COST_MAX_NS);
     double span = solved_span(job), followed, omega = find_omega(job, &followed);
@@ -481,6 +483,10 @@ static bool has_outer_axis(const struct job *job)
 
 void job_cut_tiles(struct job *job)
 {
+    if (job->points) {
+        cut_plain(job);
+        return;
+    }
     if (job->system && job_points(job) > HILL_POINTS_MIN && cut_as_hill(job))
         return;
     if (!has_outer_axis(job) || !(cut_interleaved(job) || cut_slices(job)))

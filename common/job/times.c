@@ -1,6 +1,7 @@
 /* See job.h: the times of series, which may depend on axes like other numbers (numbers.c). */
 #include "common/job/system.h"
 
+#include "common/job/parameter_table.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,6 +114,7 @@ void job_times_point(const struct job *job, size_t slice, double *const *values,
 
 void job_times_write(const struct job *job, double *out)
 {
+    job = parameter_table_base(job);
     if (job_has_equations(job)) {
         if (job->time_axes)
             job_system_times_write(job, out);

@@ -2,6 +2,7 @@
 #include "common/problem/boundaries.h"
 
 #include "common/job/convert.h"
+#include "common/job/parameter_table.h"
 #include "common/json/json.h"
 #include "common/numeric/root.h"
 #include "common/solver/drive/period_find.h"
@@ -292,6 +293,8 @@ static void translate_error(const struct job *hill, struct err *err)
 
 int boundaries_trace(const struct job *job, struct boundaries *out, struct err *err)
 {
+    if (parameter_table_refuse(job, "tracing stability boundaries", err) != 0)
+        return -1;
     if (!job_has_equations(job))
         return trace_job(job, job, out, err);
     struct job *hill = job_to_hill_chart(job);

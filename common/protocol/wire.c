@@ -296,6 +296,17 @@ static void walk_part(struct cursor *c, struct wire_msg *m)
     cursor_rest(c, &m->part.data);
 }
 
+static void walk_input(struct cursor *c, struct wire_msg *m)
+{
+    cursor_u32(c, &m->input.job);
+    cursor_u32(c, &m->input.tile);
+    cursor_u32(c, &m->input.offset);
+    if (m->type == WIRE_GET_INPUT)
+        return;
+    cursor_u32(c, &m->input.total);
+    cursor_rest(c, &m->input.data);
+}
+
 /* What workers say, and what they are told. */
 static bool walk_work(struct cursor *c, struct wire_msg *m)
 {
@@ -336,6 +347,10 @@ static bool walk_work(struct cursor *c, struct wire_msg *m)
     case WIRE_JOB_PART:
     case WIRE_TABLE_PART:
         walk_part(c, m);
+        return true;
+    case WIRE_GET_INPUT:
+    case WIRE_INPUT_PART:
+        walk_input(c, m);
         return true;
     case WIRE_POINT_FAIL:
         cursor_u32(c, &m->point_fail.job);
@@ -573,6 +588,7 @@ const char *wire_type_name(enum wire_type type)
         {WIRE_BYE, "BYE"},
         {WIRE_RESULTS, "RESULTS"},
         {WIRE_POINT_FAIL, "POINT_FAIL"},
+        {WIRE_GET_INPUT, "GET_INPUT"},
         {WIRE_WELCOME, "WELCOME"},
         {WIRE_REFUSED, "REFUSED"},
         {WIRE_WHO, "WHO"},
@@ -583,6 +599,7 @@ const char *wire_type_name(enum wire_type type)
         {WIRE_DROP, "DROP"},
         {WIRE_PONG, "PONG"},
         {WIRE_RELEASE, "RELEASE"},
+        {WIRE_INPUT_PART, "INPUT_PART"},
         {WIRE_REQUEST, "REQUEST"},
         {WIRE_UPLOAD, "UPLOAD"},
         {WIRE_FETCH, "FETCH"},

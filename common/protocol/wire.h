@@ -16,6 +16,7 @@
 #define WIRE_FRAME_MAX 262144u
 #define WIRE_PART_MAX  261888u     /* data bytes of one part; a multiple of 8 */
 #define WIRE_BLOB_MAX  (17u << 20) /* a whole document or table */
+#define WIRE_INPUT_MAX (72u << 20) /* of a tile: 2^18 rows of 32 parameters, and its results */
 #define WIRE_WHOLE_MAX 16384u      /* data bytes of an answer that RESULTS carries */
 #define WIRE_PICKS_MAX 4096        /* pieces that `pick` brings: a cold disk seeks for each */
 #define WIRE_PORT      7117
@@ -37,6 +38,7 @@ enum wire_type {
     WIRE_BYE = 9,
     WIRE_RESULTS = 10,
     WIRE_POINT_FAIL = 11,
+    WIRE_GET_INPUT = 12,
     WIRE_WELCOME = 17,
     WIRE_REFUSED = 18,
     WIRE_WHO = 19,
@@ -47,6 +49,7 @@ enum wire_type {
     WIRE_DROP = 24,
     WIRE_PONG = 25,
     WIRE_RELEASE = 26,
+    WIRE_INPUT_PART = 27,
     WIRE_REQUEST = 33,
     WIRE_UPLOAD = 34,
     WIRE_FETCH = 35,
@@ -68,6 +71,7 @@ enum {
     WIRE_LEASE_LEAVES = 4, /* answers may come as leaves */
     WIRE_LEASE_SAMPLE = 8, /* one tile out of order, to measure the cost of its region */
     WIRE_LEASE_NO_MONODROMY = 16, /* leaves must not be those of a monodromy matrix */
+    WIRE_LEASE_INPUT = 32,        /* each tile needs its input: GET_INPUT */
 };
 
 /* Identifies a lease. */
@@ -141,6 +145,10 @@ struct wire_msg {
             uint32_t job, total, offset;
             struct wire_span data;
         } part;
+        struct { /* GET_INPUT (without total and data), INPUT_PART */
+            uint32_t job, tile, offset, total;
+            struct wire_span data;
+        } input;
         struct {
             uint32_t job, tile, first, count;
             struct token token;

@@ -3,12 +3,14 @@
 #include "common/results/loaders.h"
 
 #include "common/base/npy.h"
+#include "common/job/parameter_table.h"
 #include "common/results/file_names.h"
 #include <assert.h>
 #include <stdio.h>
 
 _Static_assert(NPY_HEAD_BYTES == 4096, "the scripts say so");
 
+enum language { PYTHON, JULIA, WOLFRAM, OCTAVE };
 static const char *const NAMES[LOADERS] = {"load.py", "load.jl", "load.wl", "load.m"};
 
 const char *loader_name(unsigned i)
@@ -98,6 +100,33 @@ static void each_section(const struct job *job,
             write(job, i, out);
 }
 
+/* For a job with points: appends the statements that split data["point"], the table, into its
+ * columns and leave the row numbers in its place. */
+static void split_table(const struct job *job, enum language language, struct buf *out)
+{
+    static const char *const numbering[LOADERS][2] = {
+        {"data[\"point\"] = numpy.arange(1 + ", ")\n"},
+        {"data[\"point\"] = collect(0.0:", ")\n"},
+        {"data[\"point\"] = Range[0, ", "]; "},
+        {"data.point = (0:", ").';\n"}};
+    const size_t count = parameter_table_columns(job);
+    for (size_t i = 0; i < count; i++) {
+        const char *name = job->points->name[i];
+        if (language == PYTHON)
+            buf_printf(out, "data[\"%s\"] = data[\"point\"][:, %zu]\n", name, i);
+        else if (language == JULIA)
+            buf_printf(out, "data[\"%s\"] = data[\"point\"][%zu:%zu:end]\n", name, i + 1, count);
+        else if (language == WOLFRAM)
+            buf_printf(out, "data[\"%s\"] = data[\"point\"][[%zu ;; -1 ;; %zu]]; ", name, i + 1,
+                       count);
+        else
+            buf_printf(out, "data.('%s') = data.point(%zu:%zu:end);\n", name, i + 1, count);
+    }
+    if (count > 0)
+        buf_printf(out, "%s%zu%s", numbering[language][0], job->points->row_count - 1,
+                   numbering[language][1]);
+}
+
 /* Also while the job runs: then by the partial files' names. */
 static void write_python(const struct job *job, struct buf *out)
 {
@@ -112,6 +141,7 @@ static void write_python(const struct job *job, struct buf *out)
             "data = {os.path.basename(f)[:-4].replace(\".partial\", \"\"): numpy.load(f)\n"
             "        for f in glob.glob(os.path.join(glob.escape(os.path.dirname(os.path.abspath("
             "__file__))), \"*.npy\"))}\n");
+    split_table(job, PYTHON, out);
     if (job_has_hill_axes(job))
         buf_str(out, "q, a = data[\"q\"], data[\"a\"]\n");
 }
@@ -131,7 +161,8 @@ static void write_julia_series(const struct job *job, struct buf *out)
     }
     buf_printf(out, "\ncounts = (%zu", job->times.count);
     for (size_t i = job->axis_count; i-- > 0;)
-        buf_printf(out, ", length(npy(\"%s\"))", job->axis[i].name);
+        buf_printf(out, job->points ? ", length(data[\"%s\"])" : ", length(npy(\"%s\"))",
+                   job->axis[i].name);
     buf_printf(out, ",)\nfor n in [");
     each_field(job, true, "\"", "\"", ", ", out);
     buf_printf(out, "]\n    data[n] = permutedims(reshape(npy(n), counts), %zu:-1:1)\nend\n",
@@ -170,7 +201,9 @@ static void write_julia(const struct job *job, struct buf *out)
     }
     buf_str(out, "data = Dict{String, Array{Float64}}(n => npy(n) for n in String[");
     each_axis(job, "\"", "\"", ", ", out);
-    buf_str(out, "])\ncounts = reverse((");
+    buf_str(out, "])\n");
+    split_table(job, JULIA, out);
+    buf_str(out, "counts = reverse((");
     each_axis(job, "length(data[\"", "\"])", ", ", out);
     buf_printf(out,
                "%s))\nmerge!(data, Dict(n => permutedims(reshape(npy(n), counts), %zu:-1:1) for n "
@@ -203,6 +236,15 @@ static void write_wolfram(const struct job *job, struct buf *out)
     if (variables) {
         buf_str(out, "q = npy[\"q\"]; a = npy[\"a\"]; data = AssociationMap[Partition[npy[#], "
                      "Length[a]] &, {");
+    } else if (job->points) {
+        buf_str(out, "data = AssociationMap[npy, {");
+        each_axis(job, "\"", "\"", ", ", out);
+        buf_str(out, "}]; ");
+        split_table(job, WOLFRAM, out);
+        buf_printf(out,
+                   "data = Join[data, AssociationMap[ArrayReshape[npy[#], Length /@ "
+                   "Take[Values[data], %zu]] &, {",
+                   job->axis_count);
     } else {
         buf_str(out, "data = AssociationMap[npy, {");
         each_axis(job, "\"", "\"", ", ", out);
@@ -218,8 +260,8 @@ static void write_wolfram(const struct job *job, struct buf *out)
         return;
     buf_str(out, "data[\"t\"] = ArrayReshape[npy[\"t\"], {");
     list_times_shape(job, false, out);
-    buf_str(out, "}]; data = Join[data, AssociationMap[ArrayReshape[npy[#], "
-                 "Append[Length /@ npy /@ {");
+    buf_str(out, "}]; data = Join[data, AssociationMap[ArrayReshape[npy[#], ");
+    buf_printf(out, "Append[Length /@ %s /@ {", job->points ? "data" : "npy");
     each_axis(job, "\"", "\"", ", ", out);
     buf_printf(out, "}, %zu]] &, {", job->times.count);
     each_field(job, true, "\"", "\"", ", ", out);
@@ -296,6 +338,7 @@ static void write_octave(const struct job *job, struct buf *out)
                  "for k = 1:numel(names), f = fopen(fullfile(fileparts(mfilename('fullpath')), "
                  "[names{k} '.npy']), 'r', 'ieee-le'); fseek(f, 4096, 'bof'); "
                  "data.(names{k}) = fread(f, Inf, 'double'); fclose(f); end\n");
+    split_table(job, OCTAVE, out);
     reshape_octave_series(job, others, out);
     each_section(job, write_octave_section, out);
     char last[24] = "numel(names)";

@@ -24,6 +24,7 @@
  *   empty_lines.c     empty lines between evenly spaced samples
  *   rows.c      all rows
  *   series.c    rows to a table in order
+ *   named_columns.c   any columns, by their names
  */
 
 /* ---- lines.c ---- */

@@ -126,6 +126,13 @@ void storage_set_failure(struct storage *storage, uint32_t job, const struct poi
     (void)storage, (void)job, (void)failure;
 }
 
+/* No simulated job has input files. */
+void storage_folder(const struct storage *storage, uint32_t job, char *path, size_t size)
+{
+    (void)storage;
+    snprintf(path, size, "jobs/%u", job);
+}
+
 void storage_distrust(struct storage *storage, uint32_t job, uint32_t tile)
 {
     struct sim *s = of(storage);

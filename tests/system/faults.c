@@ -3,6 +3,7 @@
  *
  *   HILLSWEEP_FAULT=KIND:N      alloc, write, sync, rename, sqlite or zmq; 0: none, only count
  *   HILLSWEEP_FAULT_IN=PROGRAM  hillsweep, hillsweep-broker or hillsweep-worker
+ *   HILLSWEEP_FAULT_KILLS=1     the program is killed at that call instead
  *   HILLSWEEP_FAULT_STATE=FILE  an empty file at first, then a struct state: the calls of all
  *                               kinds, and whose the one was that failed. All processes of that
  *                               name share it, so that in all of them together one call fails
@@ -11,6 +12,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -62,6 +64,8 @@ static bool fails_for(enum kind what, const void *caller)
 {
     if (!armed || atomic_fetch_add(&state->calls[what], 1) + 1 != wanted || what != kind)
         return false;
+    if (getenv("HILLSWEEP_FAULT_KILLS"))
+        raise(SIGKILL);
     Dl_info info;
     bool known = dladdr(caller, &info) && info.dli_fname;
     strncpy(state->caller, known ? info.dli_fname : "?", sizeof state->caller - 1);

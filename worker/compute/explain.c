@@ -45,11 +45,13 @@ static int solve_again(void *arg, struct err *err)
 void explain_first_failure(struct task *task, const struct progress *progress)
 {
     size_t index = find_failed(task);
-    if (index == SIZE_MAX)
+    if (index == SIZE_MAX) {
+        task->failure.reason[0] = '\0';
         return;
+    }
     task->failure.point =
         point_failure_locate(job_solver_job(task->solver), task->tile, task->first + index);
-    if (!lower_to(task->first_failed, task->failure.point))
+    if (!lower_to(task->first_failed, task->failure.point) || task->failure.reason[0] != '\0')
         return;
     struct arena arena = {0};
     if (arena_run(&arena, solve_again, &(struct repetition){task, progress}, NULL) != 0)

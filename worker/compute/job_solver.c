@@ -1,7 +1,7 @@
 /* See job_solver.h. */
 #include "worker/compute/job_solver.h"
 
-#include "common/executor/executor.h"
+#include "common/executor/job_block.h"
 #include "common/reference/method.h"
 #include "common/results/piece_rectangle.h"
 #include <assert.h>
@@ -58,7 +58,7 @@ static int make_table(void *arg, struct err *err)
     if (max > SAMPLES_MAX)
         max = SAMPLES_MAX;
     double *t = mem_alloc(max, sizeof *t), *w = mem_alloc(max, sizeof *w);
-    uint32_t count = (uint32_t)plan_drive_samples(s->plan, max, t, w);
+    uint32_t count = s->job->points ? 0 : (uint32_t)plan_drive_samples(s->plan, max, t, w);
     buf_add(&s->table, &count, sizeof count);
     for (uint32_t i = 0; i < count; i++) {
         buf_add(&s->table, &t[i], sizeof t[i]);
@@ -85,7 +85,8 @@ int job_solver_build(struct job_solver *s, struct err *err)
     }
     arena_release(&arena);
     buf_fini(&s->document);
-    if (plan_create(s->job, &(struct plan_options){.reference = &reference_method}, &s->plan, err))
+    if (plan_create(parameter_table_base(s->job),
+                    &(struct plan_options){.reference = &reference_method}, &s->plan, err))
         return -1;
     for (unsigned i = 0; i < s->threads; i++)
         executor_init(&s->executors[i], s->plan);
@@ -112,6 +113,12 @@ const struct buf *job_solver_table(const struct job_solver *s)
     return &s->table;
 }
 
+struct executor *job_solver_executor(struct job_solver *s, unsigned thread)
+{
+    assert(thread < s->threads);
+    return &s->executors[thread];
+}
+
 /* A piece that begins or ends within a row of its tile is up to three rectangles. */
 int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint32_t first,
                      uint32_t count, struct tile_result *out, struct progress progress)
@@ -123,8 +130,8 @@ int job_solver_solve(struct job_solver *s, unsigned thread, uint32_t tile, uint3
         struct job_tile b;
         piece_rectangle(s->job, tile, first + progress.done, count - progress.done, &b);
         const struct arrays to = arrays_from(&all, s->job, progress.done);
-        if (executor_block(&s->executors[thread], &b, &to, tile_result_leaves(out), &progress,
-                           &err) != 0)
+        if (job_block_solve(&s->executors[thread], s->job, &b, &to, tile_result_leaves(out),
+                            &progress, &err) != 0)
             return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
     }
     return 0;

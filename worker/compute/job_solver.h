@@ -30,6 +30,8 @@ bool job_solver_uses_monodromy(const struct job_solver *s);   /* as plan_uses_mo
 const struct buf *
 job_solver_table(const struct job_solver *s); /* the drive table of PROTOCOL.md, section 7 */
 
+struct executor *job_solver_executor(struct job_solver *s, unsigned thread); /* borrowed */
+
 enum { JOB_SOLVER_STOPPED = -1, JOB_SOLVER_NO_MEMORY = -2 };
 
 /* Solves points [first, first + count) of a tile, in the tile's C order, into a fresh result

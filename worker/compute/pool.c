@@ -12,6 +12,7 @@
 #include "common/protocol/wire.h"
 #include "worker/compute/explain.h"
 #include "worker/compute/milestone.h"
+#include "worker/compute/tile_input.h"
 #include "worker/host/core_yield.h"
 #include "worker/host/priority.h"
 #include "common/host/load.h"
@@ -163,9 +164,12 @@ static int on_yield(void *arg, size_t points_done)
 static void solve_piece(struct running *s)
 {
     struct task *t = s->task;
-    t->failed =
-        job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count, t->result,
-                         (struct progress){.yield = on_yield, .arg = s, .partial = &s->partial});
+    const struct progress progress = {.yield = on_yield, .arg = s, .partial = &s->partial};
+    if (t->input.len > 0)
+        t->failed = tile_input_solve(t, s->member->number, progress);
+    else
+        t->failed = job_solver_solve(t->solver, s->member->number, t->tile, t->first, t->count,
+                                     t->result, progress);
     if (t->failed == JOB_SOLVER_NO_MEMORY)
         t->err.code = ERR_NO_MEMORY;
     if (t->failed)

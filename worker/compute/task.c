@@ -15,5 +15,6 @@ void task_destroy(struct task *t)
     if (!t)
         return;
     tile_result_destroy(t->result);
+    buf_fini(&t->input);
     free(t);
 }

@@ -1,6 +1,7 @@
 #ifndef WORKER_SESSION_INTERNAL_H
 #define WORKER_SESSION_INTERNAL_H
 
+#include "worker/session/inputs.h"
 #include "worker/session/leases.h"
 #include "worker/session/jobs.h"
 #include "worker/session/session.h"
@@ -21,6 +22,7 @@ struct session {
     struct pool *pool;
     struct leases *leases;
     struct jobs *jobs;
+    struct inputs inputs;
     session_send_fn *send;
     void *arg;
     struct buf frame, wholes; /* the message being sent, and the answers in it */
@@ -66,6 +68,7 @@ void send_heartbeat(struct session *s, int64_t now_ms);
 void send_return(struct session *s, const struct wire_holding *run, const char *reason);
 void send_sharing(struct session *s);
 void send_get(struct session *s, enum wire_type type, uint32_t job, uint32_t offset);
+void send_input_requests(struct session *s, int64_t now_ms);
 void send_table(struct session *s, uint32_t job, const struct buf *table);
 void send_job_fail(struct session *s, uint32_t job, enum err_code code, const char *text);
 void send_point_fail(struct session *s, uint32_t job, const struct point_failure *failure);

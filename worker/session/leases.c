@@ -229,7 +229,7 @@ bool leases_take(struct leases *all, struct lease_piece *pick)
             .tile = l->terms.first_tile + l->first_waiting,
             .first = l->terms.first,
             .count = p->points,
-            .flags = l->terms.count == 0 ? l->terms.flags : 0,
+            .flags = l->terms.count == 0 ? l->terms.flags : l->terms.flags & WIRE_LEASE_INPUT,
         };
         set_state(all, l, p, PIECE_SOLVING, NULL);
         return true;

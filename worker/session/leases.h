@@ -44,7 +44,7 @@ size_t leases_open(struct leases *all, uint32_t job, const struct job *shape);
 struct lease_piece {
     uint64_t id;
     uint32_t job, tile, first, count;
-    uint16_t flags; /* those of the LEASE for a whole tile, else 0 */
+    uint16_t flags; /* those of the LEASE for a whole tile, else only WIRE_LEASE_INPUT */
 };
 
 /* The next piece to solve, oldest lease first; it is then SOLVING. False: nothing waits in an open

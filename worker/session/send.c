@@ -259,6 +259,12 @@ void send_get(struct session *s, enum wire_type type, uint32_t job, uint32_t off
     send_message(s, &msg);
 }
 
+void send_input_requests(struct session *s, int64_t now_ms)
+{
+    for (struct wire_msg msg; inputs_next_request(&s->inputs, now_ms, &msg);)
+        send_message(s, &msg);
+}
+
 void send_bye(struct session *s)
 {
     struct wire_msg msg = {.type = WIRE_BYE, .bye = {wire_str("leaving")}};

@@ -46,6 +46,7 @@ void session_destroy(struct session *s)
     if (!s)
         return;
     leases_destroy(s->leases);
+    inputs_fini(&s->inputs);
     jobs_destroy(s->jobs);
     buf_fini(&s->frame);
     buf_fini(&s->wholes);
@@ -213,6 +214,11 @@ static void on_table_part(struct session *s, const struct wire_msg *msg, int64_t
         jobs_table_part(s->jobs, &part);
 }
 
+static void on_input_part(struct session *s, const struct wire_msg *msg, int64_t now_ms)
+{
+    inputs_receive(&s->inputs, msg, now_ms);
+}
+
 static bool job_is_used(void *arg, uint32_t job)
 {
     return leases_uses_job(arg, job);
@@ -302,6 +308,7 @@ static handler_fn *const handlers[] = {
     [WIRE_WHO] = on_who,
     [WIRE_JOB_PART] = on_job_part,
     [WIRE_TABLE_PART] = on_table_part,
+    [WIRE_INPUT_PART] = on_input_part,
     [WIRE_LEASE] = on_lease,
     [WIRE_ACK] = on_ack,
     [WIRE_DROP] = on_drop,
@@ -438,16 +445,27 @@ static bool is_unwanted(const struct session *s, const struct task *task)
            jobs_may_cancel(s->jobs, task->solver);
 }
 
-/* Cancels tasks that no lease needs, and submits pieces that wait. */
-static void feed_pool(struct session *s)
+static void cancel_unwanted(struct session *s)
 {
     for (size_t i = 0; i < pool_out(s->pool); i++) {
         struct task *task = pool_task(s->pool, i);
         if (is_unwanted(s, task))
             pool_cancel(s->pool, task);
     }
+    for (size_t i = s->inputs.count; i-- > 0;) {
+        if (!is_unwanted(s, s->inputs.list[i].task))
+            continue;
+        struct task *task = inputs_remove(&s->inputs, i);
+        jobs_return(s->jobs, task->solver);
+        task_destroy(task);
+    }
+}
+
+/* Makes tasks of the pieces that wait, and submits those that have their input. */
+static void feed_pool(struct session *s)
+{
     struct lease_piece pick;
-    while (pool_room(s->pool) > ROOM_FOR_JOBS && leases_take(s->leases, &pick)) {
+    while (pool_room(s->pool) > ROOM_FOR_JOBS + s->inputs.count && leases_take(s->leases, &pick)) {
         struct job_solver *solver = jobs_solver(s->jobs, pick.job);
         assert(solver); /* only leases of ready jobs are open */
         struct task *task = task_create(TASK_SOLVE, solver);
@@ -461,8 +479,12 @@ static void feed_pool(struct session *s)
         if ((pick.flags & WIRE_LEASE_LEAVES) &&
             !((pick.flags & WIRE_LEASE_NO_MONODROMY) && job_solver_uses_monodromy(solver)))
             tile_result_offer_leaves(task->result);
-        submit_task(s, pick.job, task);
+        task->job = pick.job;
+        jobs_lend(s->jobs, solver);
+        inputs_add(&s->inputs, task, jobs_uid(s->jobs, pick.job), pick.flags & WIRE_LEASE_INPUT);
     }
+    for (struct task *task; pool_room(s->pool) > 0 && (task = inputs_take_ready(&s->inputs));)
+        pool_submit(s->pool, task);
 }
 
 /* Whether the broker has to know something before the next heartbeat is due: less or more room, or
@@ -533,7 +555,10 @@ int64_t session_tick(struct session *s, int64_t now_ms)
     while (s->state == SESSION_JOINED && pool_room(s->pool) > 0 &&
            jobs_next(s->jobs, now_ms, &action))
         perform_action(s, &action);
+    cancel_unwanted(s);
     feed_pool(s);
+    if (s->state == SESSION_JOINED)
+        send_input_requests(s, now_ms);
     change_state(s, now_ms);
     if (is_joined(s)) {
         more = send_results(s, now_ms);
@@ -546,6 +571,8 @@ int64_t session_tick(struct session *s, int64_t now_ms)
     if (more)
         return now_ms;
     int64_t at = next_deadline(s, now_ms);
+    if (s->state == SESSION_JOINED)
+        at = find_earlier(at, inputs_deadline(&s->inputs));
     if (s->return_ms > 0)
         at = find_earlier(at, s->return_ms);
     return at > now_ms ? at : now_ms + TICK_MS;

@@ -285,7 +285,7 @@ class Broker:
         self._check_open()
         source = read(job, keywords, options=("priority",))
         priority = _to_priority(source.options.get("priority", 0))
-        if '"file"' in source.text:
+        if '"file"' in source.text or '"points"' in source.text:
             with suppress(_core.JobError):  # the submission reports faults
                 prepare(source)  # for its warning
         with self._connection() as core, source.explaining():

@@ -7,14 +7,14 @@ import html
 import io
 import json
 import os
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _storage
+from hillsweep import _core, _storage, _table
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import extra_arguments
@@ -53,6 +53,9 @@ class Chart(Points):
         The values of each parameter, in the order of the arrays' dimensions: the order given, but
         q before a in a job without equations. If an output is a time series, such as ``"z"``, the
         last axis is ``t``.
+    points : dict of str to array
+        For a job with ``points``, the columns of that table. The first axis, ``point``, numbers its
+        rows.
     times : array or None
         The times of time series. If they depend on parameters, they broadcast with the series, and
         ``axes["t"]`` holds their indices.
@@ -65,6 +68,7 @@ class Chart(Points):
     """
 
     sections: tuple[str, ...] = ()  # charts pickled by 0.2.0 lack the attribute
+    points: Mapping[str, NDArray[np.float64]] = MappingProxyType({})
     _samples: Samples = MappingProxyType({})
 
     def __init__(
@@ -76,6 +80,7 @@ class Chart(Points):
         job: dict[str, Any],
         times: NDArray[np.float64] | None = None,
         sections: Iterable[str] = (),
+        points: _table.Columns | None = None,
     ) -> None:
         super().__init__(values, error, status)
         if times is not None and times.size == times.shape[-1]:  # the same at all points
@@ -84,16 +89,21 @@ class Chart(Points):
         self.times = times
         if times is not None:
             self.axes["t"] = times if times.ndim == 1 else np.arange(times.shape[-1], dtype=float)
-        self.job = job
+        self.points = points or {}
+        self.job: dict[str, Any] = job | {"points": _table.describe(points)} if points else job
         self.sections = tuple(sections)
 
     def _complete_job(self) -> dict[str, Any]:
         """The job with the contents of its data files."""
         return embed_samples(self.job, self._samples)
 
+    def _format_model(self) -> str:
+        """The text of a job that has the same equations and outputs, and needs no file."""
+        return json.dumps(_table.with_first_row(self._complete_job(), self.points))
+
     def _find_causes(self, outputs: int) -> str:
         """Name the possible causes of infinite errors in the outputs with these bits."""
-        return _core.explain_infinite_errors(json.dumps(self._complete_job()), ".", outputs)
+        return _core.explain_infinite_errors(self._format_model(), ".", outputs)
 
     def __getitem__(self, name: str) -> Any:
         if isinstance(name, str) and name in self.axes and name not in self._values:
@@ -103,7 +113,9 @@ class Chart(Points):
         return super().__getitem__(name)
 
     def __eq__(self, other: object) -> bool:
-        if isinstance(other, Chart) and not are_equal(self.axes, other.axes):
+        if isinstance(other, Chart) and not (
+            are_equal(self.axes, other.axes) and are_equal(self.points, other.points)
+        ):
             return False
         return super().__eq__(other)
 
@@ -135,6 +147,9 @@ class Chart(Points):
         The figure shows the two longest axes, or a curve with its error bars if there is only one.
         The outputs ``stable``, ``mu`` and ``trace`` are light where the solution is stable and dark
         where it is unstable. Values with an infinite error are stippled.
+
+        A job with ``points`` gives a scatter plot over its first two columns, or over the one or
+        two that the option ``columns`` names. ``point=3`` draws that row alone.
 
         A Poincaré section is drawn over the longest axis, as a bifurcation diagram. At a single
         point, two sections give a Poincaré map, and one section gives its return map.
@@ -182,14 +197,14 @@ class Chart(Points):
 
         A notebook displays it; ``chart.explore().save("chart.html")`` writes it to a file.
         """
-        return make_page(self._complete_job())
+        return make_page(_table.with_first_row(self._complete_job(), self.points))
 
     def to_xarray(self) -> xarray.Dataset:
         """Return the chart as an xarray.Dataset, with the layout of a NetCDF export."""
         import xarray
 
         dims = tuple(self.axes)
-        taken = {*dims, *self}
+        taken = {*dims, *self, *self.points}
         dims_of = {name: dims[: x.ndim] for name, x in self._values.items()}
         lengths = {name: self[name].shape[-1] for name in self.sections}
         for name, crossing in _storage.name_crossings(lengths, taken).items():
@@ -199,6 +214,7 @@ class Chart(Points):
         flags = {"flag_values": np.arange(5, dtype=np.uint8), "flag_meanings": _STATUS}
         data["status"] = (dims[: self.status.ndim], self.status, flags)
         coordinates: dict[str, Any] = dict(self.axes)
+        coordinates |= {name: (_table.AXIS, x) for name, x in self.points.items()}
         if self.times is not None and self.times.ndim > 1:
             del coordinates["t"]
             sizes = dict(zip(dims, self.times.shape, strict=True))
@@ -255,7 +271,8 @@ def solve(
         file path, or a function of t. A feature of a function that is narrower than 1/20,000 of
         the time span can be missed unless ``breaks`` lists its edges.
         Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
-        expression a constant.
+        expression a constant. ``points`` is a table with one set of parameters in each row: a
+        dictionary of arrays, a data frame or a file. Its rows form the first dimension.
 
     Examples
     --------
@@ -300,7 +317,9 @@ def solve(
     if core.series_times:
         shape, numbers = core.series_times
         times = np.frombuffer(numbers).reshape(*shape, -1)
-    chart = Chart(values, error, status, axes, written, times, core.sections)
+    chart = Chart(
+        values, error, status, axes, written, times, core.sections, _table.from_plan(core)
+    )
     chart._samples = copy_samples(written, core)
     return chart
 

@@ -38,6 +38,8 @@ class Plan:
     def warning(self) -> str | None: ...
     @property
     def series_times(self) -> tuple[tuple[int, ...], bytes] | None: ...
+    def table(self) -> tuple[list[str], bytes]:
+        """The names of the columns of "points", and the values as doubles, row by row."""
     def samples(self, name: str | None, /) -> tuple[bytes, bytes]:
         """Return the times and values of a function of `data`, or of `w` for None."""
     def solve(

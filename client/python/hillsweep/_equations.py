@@ -264,7 +264,10 @@ class EquationsWriter(Writer):
         job = self._assemble()
         if not job["start"]:
             raise job_error("start", "at least one initial condition is required")
-        values = self.let | self.grid
+        values = self.let | self.grid | {name: x[:1] for name, x in self.columns.items()}
+        if self.points is not None and not self.columns:
+            text = "a file of points cannot be combined with a Python function"
+            raise job_error("points", text, "read it first, as in points=pandas.read_csv(path)")
         for name in function.required:
             if name not in values and name not in constants:
                 if not self.free:

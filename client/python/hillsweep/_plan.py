@@ -214,6 +214,9 @@ class Plan:
     def __init__(self, source: Source) -> None:
         self._source = source
         self._core = prepare(source)
+        if self._core.table()[0]:
+            hint = "omit points, and call the plan with the columns: plan(**table)"
+            raise job_error("points", "a plan cannot have a table of points", hint)
         self.parameters = tuple(name for name, _ in self._core.axes)
         self._curves = CurveSolver(self._core)
         self.outputs = self._core.outputs

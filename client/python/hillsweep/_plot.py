@@ -7,12 +7,11 @@ Colours, scales, boundaries and the typesetting of names come from the command's
 from __future__ import annotations
 
 import dataclasses
-import json
 import re
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
-from matplotlib.collections import LineCollection, PolyCollection, QuadMesh
+from matplotlib.collections import LineCollection, PathCollection, PolyCollection, QuadMesh
 from matplotlib.colors import ListedColormap, to_rgb
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch, PathPatch
@@ -20,11 +19,11 @@ from matplotlib.path import Path
 from matplotlib.transforms import ScaledTranslation
 from numpy.typing import NDArray
 
-from hillsweep import _core, _section_plot
+from hillsweep import _core, _section_plot, _table
 from hillsweep._colours import LEGEND, Shade
 from hillsweep._convert import is_array, to_floats, to_number, to_text
 from hillsweep._errors import job_error, type_error, warn
-from hillsweep._view import View, select, select_section
+from hillsweep._view import View, select, select_columns, select_section
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -37,6 +36,7 @@ _VISIBLE = 1e-3  # the shortest error bar that is drawn, as a fraction of the he
 _CELLS = 2000  # in each direction; matplotlib needs seconds for so many
 _MARKED_CELLS = 300  # in each direction, of the stippled region
 _BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True solves
+_DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
 _HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
 _INK = "#222222"
 _FAILED = 2  # point status
@@ -205,7 +205,7 @@ def _get_expression(chart: Chart, name: str) -> str:
 
 
 def _may_be_damped(chart: Chart) -> bool:
-    return not _core.trace_decides(json.dumps(chart._complete_job()))
+    return not _core.trace_decides(chart._format_model())
 
 
 def _is_logarithmic(chart: Chart, name: str, values: Array) -> bool:
@@ -387,6 +387,11 @@ class _Map:
         options.range, options.log = (float(low), float(high)), bool(options.log)
         return _choose_shade(means, expression, damped, options)
 
+    def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        if style.get("shading") in ("gouraud", "nearest"):  # they need the centres of the cells
+            x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
+        return self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})
+
     def draw_values(self, name: str, style: dict[str, Any]) -> None:
         values = self.chart[name][self.view.place]
         x, y, means = self.make_cells(values)
@@ -395,9 +400,7 @@ class _Map:
             style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
             if shade.scale == "log":  # matplotlib would not draw values below 0
                 means = np.maximum(means, np.finfo(float).tiny)
-        if style.get("shading") in ("gouraud", "nearest"):  # they need the centres of the cells
-            x, y = (x[:-1] + x[1:]) / 2, (y[:-1] + y[1:]) / 2
-        mesh = self.ax.pcolormesh(x, y, means, **{"rasterized": True, **style})
+        mesh = self.draw_cells(x, y, means, style)
         self.criterion = shade.criterion if shade else None
         if self.criterion:
             self.add_entry("stable")
@@ -426,20 +429,22 @@ class _Map:
         """Colour the points whose value is NaN."""
         missing = np.isnan(self.chart[name][self.view.place])
         status = self.chart.status[self.view.place[: self.chart.status.ndim]]
-        failed = missing & (np.reshape(status, (len(missing), -1)) == _FAILED)
+        failed = (missing.T & (status.T == _FAILED)).T
         for kind, mask in ("no value", missing & ~failed), ("failed", failed):
             if mask.any():
                 x, y, share = self.make_cells(mask)
                 colour = ListedColormap([LEGEND[kind]])
-                self.ax.pcolormesh(x, y, np.ma.masked_equal(share, 0), cmap=colour, rasterized=True)
+                self.draw_cells(x, y, np.ma.masked_equal(share, 0), {"cmap": colour})
                 self.add_entry(kind, int(mask.sum()))
 
     def draw_unreliable(self, name: str) -> None:
         """Stipple the values with an infinite error, as shade_is_unreliable defines them."""
         values, error = self.chart[name][self.view.place], self.chart.error[name][self.view.place]
         mask = np.isinf(error) & (np.abs(values) < np.finfo(np.float32).max)
-        if not mask.any():
-            return
+        if mask.any():
+            self.stipple(mask, f"infinite error: {np.count_nonzero(mask):,}")
+
+    def stipple(self, mask: Any, label: str) -> None:
         x, y, share = self.make_cells(mask, _MARKED_CELLS)
         row, ends = np.nonzero(np.diff(share >= 0.5, axis=1, prepend=False, append=False))
         left, right, bottom, top = x[ends[::2]], x[ends[1::2]], y[row[::2]], y[row[::2] + 1]
@@ -447,7 +452,6 @@ class _Map:
         region = Path.make_compound_path_from_polys(corners.transpose(2, 0, 1))
         for colour, hatch in ("white", "..."), (_INK, ".."):
             self.ax.add_artist(PathPatch(region, fill=False, lw=0, edgecolor=colour, hatch=hatch))
-        label = f"infinite error: {np.count_nonzero(mask):,}"
         self.handles.append(Patch(fill=False, edgecolor=_INK, lw=0.6, hatch="....", label=label))
 
     def solve_boundary(self) -> tuple[Chart, tuple[Any, ...]]:
@@ -460,9 +464,12 @@ class _Map:
             grid[name] = space(x.min(), x.max(), _BOUNDARY_POINTS).tolist()
         job = {key: value for key, value in self.chart._complete_job().items() if key != "tiles"}
         job["grid"] = {name: grid[name] for name in self.chart.axes if name != "t"}
+        if self.chart.points:
+            row = int(job["grid"].pop(_table.AXIS)[0])
+            job["points"] = {name: x[row : row + 1] for name, x in self.chart.points.items()}
         job["output"] = {"criterion": "stable" if _may_be_damped(self.chart) else "trace"}
-        index = tuple(slice(None) if name in self.view.axes else 0 for name in job["grid"])
-        return solve(job), index
+        fine = solve(job)
+        return fine, tuple(slice(None) if name in self.view.axes else 0 for name in fine.axes)
 
     def draw_boundary(self) -> None:
         chart, index = self.chart, self.view.place[: self.chart.status.ndim]
@@ -499,6 +506,24 @@ class _Map:
             _draw_legend(self.ax, self.handles)
 
 
+class _Scatter(_Map):
+    """An output over two columns of a table of points. Each cell is a dot."""
+
+    def make_cells(self, array: Any, cells: int = _CELLS) -> tuple[Array, Array, Array]:
+        return self.x, self.y, np.clip(array.astype(float), -_HUGE, _HUGE)
+
+    def draw_cells(self, x: Array, y: Array, means: Array, style: dict[str, Any]) -> Any:
+        area = np.clip(_DOTS_AREA / x.size, 1, 36)
+        return self.ax.scatter(x, y, area, means, **{"rasterized": True, "linewidths": 0, **style})
+
+    def stipple(self, mask: Any, label: str) -> None:
+        self.handles += self.ax.plot(self.x[mask], self.y[mask], "x", c=_INK, ms=3, label=label)
+
+    def draw_boundary(self) -> None:
+        if self.options.boundaries:
+            warn("boundaries has no effect, because it applies only to grids")
+
+
 def _warn_of_unused(options: _Options) -> None:
     """Warn of the options that a curve or a section cannot follow."""
     for name in "colours", "clabel", "boundaries":
@@ -530,13 +555,18 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         raise type_error("ax", "matplotlib axes", ax)
     names = _choose_outputs(chart, output)
     name, dots = names[0], None
-    if name in chart.sections:
+    is_scatter = bool(chart.points) and _table.AXIS not in given
+    if is_scatter:
+        view = select_columns(chart, name, given)
+    elif name in chart.sections:
         view = select_section(chart, given)
-        dots = _section_plot.collect(chart, names, view, may_pair=output is None)
     else:
         view = select(chart, chart[name].ndim, given)
+    if name in chart.sections:
+        dots = _section_plot.collect(chart, names, view, may_pair=output is None)
     labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
-    options = _take_options(given, Line2D if len(view.axes) < 2 else QuadMesh)
+    cells = PathCollection if is_scatter else QuadMesh
+    options = _take_options(given, Line2D if len(view.axes) < 2 else cells)
     if ax is not None and (options.size or options.figsize or options.dpi):
         raise ValueError(
             "size, figsize and dpi cannot be combined with ax, which already belongs to a "
@@ -553,9 +583,10 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         if dots is not None:
             _draw_section(ax, chart, view, dots, options, given)
         elif len(view.axes) == 1:
-            _draw_curve(ax, chart, name, view, options, given)
+            marks = {"linestyle": "", "marker": "."} if is_scatter else {}
+            _draw_curve(ax, chart, name, view, options, marks | given)
         else:
-            _Map(ax, chart, view, options).draw(name, given)
+            (_Scatter if is_scatter else _Map)(ax, chart, view, options).draw(name, given)
         if options.is_paper:  # ticks are created when the figure is drawn, outside this context
             for each in ax.figure.axes if ax.figure else ():
                 each.tick_params(labelsize=_PAPER_POINTS)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core, _folder, _manifest
+from hillsweep import _core, _folder, _manifest, _table
 from hillsweep._convert import to_path
 from hillsweep._errors import warn
 from hillsweep._folder import JOB_FILE
@@ -42,6 +42,7 @@ class Contents(NamedTuple):
     job: dict[str, Any]
     times: NDArray[np.float64] | None
     sections: list[str]
+    points: _table.Columns
 
 
 def save(chart: Chart, path: str | os.PathLike[str]) -> None:
@@ -79,6 +80,8 @@ def _save_folder(chart: Chart, path: str) -> None:
         raise FileExistsError(f"{folder} holds results of `hillsweep run`; save to another folder")
     arrays: dict[str, NDArray[Any]] = {**chart, "status": chart.status, **chart.axes}
     arrays |= {f"{name}.error": error for name, error in chart.error.items()}
+    if chart.points:
+        arrays[_table.AXIS] = _table.join(chart.points)
     if chart.times is not None:
         arrays["t"] = chart.times
     writers: dict[str, _folder.Writer] = {
@@ -177,10 +180,15 @@ def read_arrays(job: dict[str, Any], read_array: Callable[[str], NDArray[Any]]) 
     if job.get("errors", True):
         error = {name: read_array(f"{name}.error.npy") for name in values}
     axes = {name: np.array(read_array(f"{name}.npy")) for name in list_axes(job)}
-    sections = _find_sections(job)
+    points = {}
+    if "points" in job:
+        rows = read_array(_table.FILE)
+        points = _table.split(job["points"]["columns"], rows)
+        axes = {_table.AXIS: np.arange(len(rows), dtype=float), **axes}
+    sections = _find_sections(_table.with_first_row(job, points))
     has_series = any(x.ndim > len(axes) and name not in sections for name, x in values.items())
     times = np.array(read_array("t.npy")) if has_series else None
-    return Contents(values, error, read_array("status.npy"), axes, job, times, sections)
+    return Contents(values, error, read_array("status.npy"), axes, job, times, sections, points)
 
 
 def find_free_name(name: str, taken: Collection[str]) -> str:
@@ -222,11 +230,12 @@ def _load_netcdf(file: str) -> Contents:
     axes = {str(name): data[name].values for name in data["status"].dims}
     long = [name for name, x in values.items() if x.ndim > len(axes)]
     sections = [name for name in long if data[name].dims[-1] != "t"]
+    points = {name: data[name].values for name in job.get("points", {}).get("columns", ())}
     times = None
-    varying = find_free_name("time", {*axes, *outputs})
+    varying = find_free_name("time", {*axes, *outputs, *points})
     if varying in data:  # they depend on some of the axes
         sizes = {str(name): n for name, n in data[varying].sizes.items()}
         times = data[varying].values.reshape([sizes.get(name, 1) for name in (*axes, "t")])
     elif len(sections) < len(long):
         times = data["t"].values
-    return Contents(values, error, data["status"].values, axes, job, times, sections)
+    return Contents(values, error, data["status"].values, axes, job, times, sections, points)

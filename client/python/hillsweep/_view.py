@@ -9,6 +9,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hillsweep._convert import to_number
+from hillsweep._errors import job_error
+from hillsweep._table import AXIS
 
 if TYPE_CHECKING:
     from hillsweep._chart import Chart
@@ -44,6 +46,23 @@ def _take_values(axes: Collection[str], options: dict[str, Any]) -> dict[str, fl
     if "t" in options and "t" not in axes:
         raise ValueError("t cannot be selected, because this output is not a time series")
     return {name: to_number(name, options.pop(name)) for name in axes if name in options}
+
+
+def select_columns(chart: Chart, name: str, options: dict[str, Any]) -> View:
+    """Choose the view of a scatter plot. Its axes are columns of the table of points.
+
+    Removes the options that name the columns or give the value of an axis.
+    """
+    is_section = name in chart.sections
+    most = 1 if is_section else 2
+    columns = np.atleast_1d(options.pop("columns", list(chart.points)[:most])).tolist()
+    if not 0 < len(columns) <= most or not all(str(x) in chart.points for x in columns):
+        text = f"this option must name {'one column' if is_section else 'one or two columns'}"
+        raise job_error("columns", text, f"the columns are: {', '.join(chart.points)}")
+    axes = dict(list(chart.axes.items())[: chart[name].ndim - is_section])
+    last = {"t": float(axes["t"][-1])} if "t" in axes else {}
+    view = _hold(axes, last | _take_values(axes, options), [AXIS])
+    return view._replace(axes={column: chart.points[column] for column in columns})
 
 
 def select_section(chart: Chart, options: dict[str, Any]) -> View:

@@ -9,14 +9,14 @@ from typing import Any
 
 import numpy as np
 
-from hillsweep import _hints
+from hillsweep import _hints, _table
 from hillsweep._convert import is_array, respell, to_dict, to_json, to_number, to_values
 from hillsweep._core import JobError, Plan
 from hillsweep._errors import job_error
 from hillsweep._job_text import expand_output, format_job
 from hillsweep._source import Source
 
-_NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns", "data")
+_NO_EXPRESSIONS = ("name", "solver", "w.interpolation", "w.file", "w.columns", "data", "points")
 _NUMBER_OR_NAME = re.compile(r"\d+\.?\d*(?:[eE][-+]?\d+)?|(\w+)")
 
 
@@ -51,6 +51,8 @@ class Writer(abc.ABC):
         self.free = free
         self.grid = to_dict("grid", job.get("grid", {}))
         self.let = to_dict("let", job.get("let", {}))
+        self.points = job.pop("points", None)  # as it was given
+        self.columns: _table.Columns = {}  # of points, unless the library reads them from a file
 
     @abc.abstractmethod
     def write(self, keywords: dict[str, Any], options: tuple[str, ...]) -> None:
@@ -90,11 +92,11 @@ class Writer(abc.ABC):
         return False
 
     def _refuse_keyword(self, name: str, options: tuple[str, ...], unset: list[str]) -> JobError:
-        return _hints.unknown_keyword(name, self.keywords + options, unset)
+        return _hints.unknown_keyword(name, (*self.keywords, "points", *options), unset)
 
     def _write_names(self, given: dict[str, Any], options: tuple[str, ...]) -> None:
         """An array becomes an axis, and a number or an expression a constant."""
-        if not given:
+        if not given and self.points is None:
             return
         used = self._find_used()
         given = respell(given, [*used, *find_names([x for x in given.values() if type(x) is str])])
@@ -104,7 +106,9 @@ class Writer(abc.ABC):
                 converted[name] = to_values(name, given[name])
                 used.update(find_names(converted[name]))
         for name, value in given.items():
-            if name not in used and name in options:
+            if name not in used and name == "points":
+                self.points = _table.to_file(value) if _table.is_file(value) else value
+            elif name not in used and name in options:
                 self.source.options[name] = value
             elif name not in used:
                 if not self._write_option(name, value):
@@ -116,6 +120,15 @@ class Writer(abc.ABC):
             else:
                 self.let[name] = value
                 self.grid.pop(name, None)
+        if self.points is not None:
+            self._write_points(used)
+
+    def _write_points(self, used: set[str]) -> None:
+        if _table.is_file(self.points):
+            self.job["points"] = self.points
+            return
+        self.columns = _table.select(_table.to_mapping(self.points), used)
+        self.job["points"] = _table.store(self.columns, self.source)
 
     def _find_parameters(self, job: dict[str, Any]) -> None:
         """Give each name without a value an axis of one point, so that a plan can vary it."""
@@ -154,6 +167,8 @@ class Writer(abc.ABC):
         let = {name: _fix_time(x, t) for name, x in let.items() if name in used}
         number = _fix_time(number, t)
         job = self._make_trivial_job() | {"let": let, "grid": axes, "output": {"time_": number}}
+        if used & self.columns.keys():
+            job["points"] = self.job["points"]
         try:
             plan = Plan(format_job(job))
         except JobError as e:

@@ -83,7 +83,7 @@ static void live(struct rig *r, const struct job *job, bool alone)
     uint32_t n = job_tile_count(job);
     rig_open(r);
     told.ordered[RUN] = calls_so_far();
-    storage_submit(r->storage, RUN, RUN * 1000003u, 3, "me", job);
+    storage_submit(r->storage, RUN, RUN * 1000003u, 3, "me", job, NULL);
     until_told(r, &told.submitted[RUN]);
     storage_set_state(r->storage, RUN, JOB_RUNNING, "");
     storage_set_table(r->storage, RUN, "\1\0\0\0aaaaaaaabbbbbbbbtail", 24);
@@ -91,7 +91,7 @@ static void live(struct rig *r, const struct job *job, bool alone)
     database_read_tiles(r, job, 0, n / 3, 2);
     if (!alone) {
         told.ordered[DELETED] = calls_so_far();
-        storage_submit(r->storage, DELETED, DELETED * 1000003u, 3, "me", job);
+        storage_submit(r->storage, DELETED, DELETED * 1000003u, 3, "me", job, NULL);
         until_told(r, &told.submitted[DELETED]);
     }
     storage_set_state(r->storage, RUN, JOB_PAUSED, "for lunch");

@@ -327,7 +327,7 @@ static void whole_life(struct rig *r, const struct job *job, const struct conten
     if (!open_or_fail(r))
         assert_true(open_or_fail(r));
     for (id = 1; id < 3; id++) {
-        storage_submit(r->storage, id, id, 0, "me", job);
+        storage_submit(r->storage, id, id, 0, "me", job, NULL);
         folder_of(r, id, folder);
         if (any_of(r, STORAGE_SUBMITTED, STORAGE_REFUSED)->type == STORAGE_SUBMITTED)
             break;
@@ -546,7 +546,7 @@ static void test_no_room_for_a_submission(void **state)
     folder_of(r, 1, folder);
     rig_open(r);
     atomic_store(&full, true);
-    storage_submit(r->storage, 1, 1, 0, "me", job);
+    storage_submit(r->storage, 1, 1, 0, "me", job, NULL);
     rig_wait(r, STORAGE_REFUSED);
     assert_int_equal(r->last.err.code, ERR_STORAGE);
     assert_int_equal(access(folder, F_OK), -1);

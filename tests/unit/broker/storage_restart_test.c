@@ -142,7 +142,7 @@ static void cut_off_submission(struct rig *r, uint32_t id, const struct job *job
     assert_int_equal(backup_write(&disk_system, r->data, BACKUP_NEW, &row, NULL), 0);
     folder_of(r, id, path);
     folder_init(&folder, &disk_system, path, job);
-    assert_int_equal(create_files(&folder, NULL), 0);
+    assert_int_equal(create_files(&folder, NULL, NULL), 0);
     snprintf(path, sizeof path, "%s/q.npy", folder.path);
     assert_int_equal(truncate(path, 100), 0);
     folder_fini(&folder);
@@ -271,7 +271,7 @@ static void test_a_job_too_large_for_the_disk(void **state)
     struct job *job = make_job(300000, 300000, 1, true, 10); /* 1.2 TB */
     char path[200];
     rig_open(r);
-    storage_submit(r->storage, 1, 5, 0, "", job);
+    storage_submit(r->storage, 1, 5, 0, "", job, NULL);
     rig_wait(r, STORAGE_REFUSED);
     assert_int_equal(r->last.err.code, ERR_STORAGE);
     assert_non_null(strstr(r->last.err.text, "need 1.2 TB of disk space, but only"));
@@ -295,7 +295,7 @@ static void test_results_beside_other_files(void **state)
     write_text(r->results, "field_0.npy", "of another program");
     r->config.results = r->results;
     rig_open(r);
-    storage_submit(r->storage, 1, 5, 0, "", job);
+    storage_submit(r->storage, 1, 5, 0, "", job, NULL);
     rig_wait(r, STORAGE_REFUSED);
     assert_non_null(strstr(r->last.err.text, "field_0.npy already exists"));
     assert_false(exists(r->results, "job.json"));

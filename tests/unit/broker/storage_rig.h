@@ -320,7 +320,7 @@ static inline struct result *make_result(const struct job *job, uint32_t id, uin
 
 static inline void rig_submit(struct rig *r, uint32_t id, const struct job *job)
 {
-    storage_submit(r->storage, id, id * 1000003u, 3, "me", job);
+    storage_submit(r->storage, id, id * 1000003u, 3, "me", job, NULL);
     rig_wait(r, STORAGE_SUBMITTED);
     assert_int_equal(r->last.job, id);
 }

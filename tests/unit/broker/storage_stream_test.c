@@ -92,7 +92,7 @@ static void intrude(struct rig *r, uint32_t id, const struct job *job, const str
         storage_store(r->storage, make_result(job, id, stored, c, stored));
         break;
     case 5:
-        storage_submit(r->storage, OTHER, OTHER, 0, "me", job);
+        storage_submit(r->storage, OTHER, OTHER, 0, "me", job, NULL);
         storage_store(r->storage, make_result(job, OTHER, 0, c, 5));
         storage_delete(r->storage, OTHER);
         break;
@@ -249,7 +249,7 @@ static void test_failures_again_and_again(void **state)
             if (mood(4) == 0)
                 count(r);
             if (i == n / 2) {
-                storage_submit(r->storage, OTHER, OTHER, 0, "me", job);
+                storage_submit(r->storage, OTHER, OTHER, 0, "me", job, NULL);
                 storage_store(r->storage, make_result(job, OTHER, 0, &c, 5));
                 storage_delete(r->storage, OTHER);
             }

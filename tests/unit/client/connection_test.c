@@ -140,7 +140,8 @@ static void a_document_goes_up_in_parts(void **state)
     struct err err;
     for (size_t i = 0; i < BYTES; i++)
         document[i] = file_byte(i);
-    assert_int_equal(connection_submit(connection, 99, document, BYTES, "{}", &json, &err), 0);
+    assert_int_equal(
+        connection_upload(connection, "submit", 99, document, BYTES, "{}", &json, &err), 0);
     connection_close(connection);
     broker_join(b);
     assert_int_equal(b->uploaded, BYTES);
@@ -158,7 +159,8 @@ static bool submit_to_busy_disk(void)
     struct buf json = {0};
     struct err err = {0};
     connection_set_connect(connection, CONNECT_MS);
-    bool is_submitted = connection_submit(connection, 99, "{}", 2, "{}", &json, &err) == 0;
+    bool is_submitted =
+        connection_upload(connection, "submit", 99, "{}", 2, "{}", &json, &err) == 0;
     connection_close(connection);
     broker_join(b);
     assert_true(is_submitted ? b->pings == 3 : err.code == ERR_UNREACHABLE);

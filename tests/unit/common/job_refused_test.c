@@ -33,7 +33,7 @@ static const struct wrong wrongs[] = {
      "did you mean \"tolerance\"?"},
     {"\"tolerance\"", "~\"tol\"", "tol", "unknown key \"tol\"", "did you mean \"tolerance\"?"},
     {"\"tolerance\"", "~\"colour\"", "colour", "unknown key",
-     "valid keys here are: name, let, y, w, z"},
+     "valid keys here are: name, let, points, y, w, z"},
     {"\"knots\"", "~\"knot\"", "w.knot", "unknown key \"knot\"", "did you mean \"knots\"?"},
     {"\"count\": 100", "~\"num\": 100", "grid.q.num", "unknown key", "did you mean \"count\"?"},
     {"\"is\"", "~\"IS\"", "w.IS", "unknown key \"IS\"", "did you mean \"is\"?"},

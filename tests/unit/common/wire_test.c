@@ -15,7 +15,7 @@ static const enum wire_type types[] = {
     WIRE_RETURN,  WIRE_JOB_FAIL,  WIRE_BYE,        WIRE_WELCOME,   WIRE_REFUSED,   WIRE_WHO,
     WIRE_LEASE,   WIRE_JOB_PART,  WIRE_TABLE_PART, WIRE_ACK,       WIRE_DROP,      WIRE_PONG,
     WIRE_RELEASE, WIRE_REQUEST,   WIRE_UPLOAD,     WIRE_FETCH,     WIRE_REPLY,     WIRE_PAGE,
-    WIRE_NOTICE,  WIRE_RESULTS,   WIRE_POINT_FAIL,
+    WIRE_NOTICE,  WIRE_RESULTS,   WIRE_POINT_FAIL, WIRE_GET_INPUT, WIRE_INPUT_PART,
 };
 
 static const struct wire_holding holdings[] = {{1, 2, 3, 4, 5, {6, 7}, true},

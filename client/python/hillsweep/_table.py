@@ -1,0 +1,111 @@
+"""The key "points" of a job: a table with one set of parameters in each row.
+
+The library receives a table as a temporary .npy file, since the text of a job has no room for
+millions of numbers.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import tempfile
+import weakref
+from collections.abc import Collection, Mapping
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hillsweep import _core
+from hillsweep._convert import to_finite_floats, to_path
+from hillsweep._errors import job_error, type_error, warn
+
+AXIS = "point"
+FILE = f"{AXIS}.npy"
+
+Columns = dict[str, NDArray[np.float64]]
+
+
+def is_file(points: Any) -> bool:
+    """Whether the value of "points" names a file, which the library reads."""
+    file = points.get("file") if isinstance(points, Mapping) else points
+    return isinstance(file, str | os.PathLike)
+
+
+def to_file(points: Any) -> Any:
+    """The JSON value of such a "points", with an absolute path."""
+    if isinstance(points, Mapping):
+        return {**points, "file": to_file(points["file"])}
+    return os.path.abspath(to_path("points", points))
+
+
+def to_mapping(points: Any) -> dict[str, Any]:
+    """The columns of a dictionary, a data frame or a structured array, not yet converted."""
+    names = getattr(getattr(points, "dtype", None), "names", None)
+    names = points if isinstance(points, Mapping) else getattr(points, "columns", names)
+    if names is None:
+        expected = "a dictionary of arrays, a data frame or a path"
+        raise type_error("points", expected, points, 'write points={"c": [1, 2], "k": [3, 4]}')
+    return {str(name): points[name] for name in names if not str(name).startswith(("//", "#"))}
+
+
+def select(table: Mapping[str, Any], used: Collection[str]) -> Columns:
+    """Convert and check the columns that the job uses, and warn of the others."""
+    columns = {
+        name: to_finite_floats(f"points.{name}", table[name]) for name in table if name in used
+    }
+    ignored = ", ".join(f'"{name}"' for name in table if name not in used)
+    if not columns:
+        hint = f"name the columns after parameters of the job; they are: {ignored or 'none'}"
+        raise job_error("points", "the job uses no column of this table", hint)
+    first = next(iter(columns))
+    for name, x in columns.items():
+        if x.ndim != 1 or x.size == 0:
+            text = f"a column must be a non-empty one-dimensional array, but has shape {x.shape}"
+            raise job_error(f"points.{name}", text)
+        if x.size != columns[first].size:
+            text = (
+                f'the columns differ in length: "{name}" has {x.size} values, but "{first}" has '
+                f"{columns[first].size}"
+            )
+            raise job_error(f"points.{name}", text, "give one value for each point")
+    if ignored:
+        warn(f'the job does not use these columns of "points", so they are ignored: {ignored}')
+    return columns
+
+
+def split(names: Collection[str], rows: NDArray[np.float64]) -> Columns:
+    """The columns of an array of rows, as views."""
+    return {name: rows.reshape(-1, len(names))[:, i] for i, name in enumerate(names)}
+
+
+def from_plan(core: _core.Plan) -> Columns:
+    """The table that the library has read; empty for a job without points."""
+    names, values = core.table()
+    return split(names, np.frombuffer(values)) if names else {}
+
+
+def join(columns: Mapping[str, NDArray[np.float64]]) -> NDArray[np.float64]:
+    """The array of rows."""
+    return np.column_stack(list(columns.values()))
+
+
+def describe(columns: Collection[str], folder: str = "") -> dict[str, Any]:
+    """The value of "points" for a table that is stored in this folder."""
+    return {"file": os.path.join(folder, FILE), "columns": list(columns)}
+
+
+def store(columns: Columns, owner: object) -> dict[str, Any]:
+    """Write the table to a file that exists as long as `owner`. Return the value of "points"."""
+    folder = tempfile.mkdtemp(prefix="hillsweep-")
+    weakref.finalize(owner, shutil.rmtree, folder, ignore_errors=True)
+    np.save(os.path.join(folder, FILE), join(columns))
+    return describe(columns, folder)
+
+
+def with_first_row(job: dict[str, Any], columns: Mapping[str, Any]) -> dict[str, Any]:
+    """A job that needs no file of points, for questions about its equations and outputs."""
+    if not columns:
+        return job
+    row = {name: [float(x[0])] for name, x in columns.items()}
+    return {key: x for key, x in job.items() if key != "tiles"} | {"points": row}

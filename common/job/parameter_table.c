@@ -1,0 +1,88 @@
+#include "common/job/parameter_table.h"
+
+#include "common/json/json.h"
+#include <string.h>
+
+int parameter_table_find(const struct parameter_table *table, const char *name)
+{
+    for (size_t i = 0; table != NULL && i < table->column_count; i++)
+        if (strcmp(table->name[i], name) == 0)
+            return (int)i;
+    return -1;
+}
+
+double *parameter_table_copy_column(const struct parameter_table *table, size_t column)
+{
+    double *values = mem_alloc(table->row_count, sizeof *values);
+    for (size_t i = 0; i < table->row_count; i++)
+        values[i] = table->values[i * table->column_count + column];
+    return values;
+}
+
+uint64_t parameter_table_bytes(const struct job *job)
+{
+    const struct parameter_table *table = job->points;
+    return table != NULL ? (uint64_t)table->row_count * table->column_count * sizeof(double) : 0;
+}
+
+size_t parameter_table_locate(const struct job *job, uint32_t tile, uint64_t *offset)
+{
+    *offset = 0;
+    if (job->points == NULL)
+        return 0;
+    const struct job_tile t = job_tile(job, tile);
+    const uint64_t width = job_columns(job), per_row = job_points(job) / job->points->row_count;
+    const uint64_t first = (t.row0 * width + t.column0) / per_row;
+    const uint64_t last = ((t.row1 - 1) * width + t.column1 - 1) / per_row;
+    const size_t row_bytes = job->points->column_count * sizeof(double);
+    *offset = first * row_bytes;
+    return (size_t)(last + 1 - first) * row_bytes;
+}
+
+int parameter_table_refuse(const struct job *job, const char *feature, struct err *err)
+{
+    if (job->points == NULL)
+        return 0;
+    err_set(err, ERR_JOB_REFUSED, "%s is not available for a job with \"points\"", feature);
+    return err_hint(err, "define the parameters in \"grid\" instead");
+}
+
+struct job *parameter_table_create_job(struct parameter_table *table, struct job *base)
+{
+    struct job *job = mem_alloc(1, sizeof *job);
+    *job = *base;
+    table->base = base;
+    job->points = table;
+    job->row_blocks = job->column_blocks = 0;
+    job->time_axes = 0;
+    job->axis[0] = (struct job_axis){
+        PARAMETER_TABLE_AXIS, {.count = table->row_count, .to = (double)table->row_count - 1}};
+    job->axis_count = 1;
+    for (size_t i = 0; i < base->axis_count; i++) {
+        if (parameter_table_find(table, base->axis[i].name) >= 0)
+            continue;
+        job->time_axes |= (base->time_axes >> i & 1) << job->axis_count;
+        job->axis[job->axis_count++] = base->axis[i];
+    }
+    return job;
+}
+
+void parameter_table_destroy(struct parameter_table *table)
+{
+    if (table == NULL)
+        return;
+    job_destroy(table->base);
+    mem_free(table->values);
+    mem_free(table);
+}
+
+void parameter_table_format(const struct parameter_table *table, struct json_out *out)
+{
+    json_put_string(out, "file", PARAMETER_TABLE_FILE);
+    struct json_out *names = json_put_array(out, "columns");
+    for (size_t i = 0; i < table->column_count; i++)
+        json_add_string(names, table->name[i]);
+    json_put_integer(out, "rows", (int64_t)table->row_count);
+    json_put_numbers(out, "first_row", table->first_row, table->column_count);
+    json_put_integer(out, "crc32c", table->crc);
+}

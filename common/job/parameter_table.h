@@ -1,0 +1,66 @@
+#ifndef COMMON_JOB_PARAMETER_TABLE_H
+#define COMMON_JOB_PARAMETER_TABLE_H
+
+#include "common/job/job.h"
+
+/* The key "points" of a job: a table with one set of parameters in each row.
+ *
+ * For storage, scheduling and exports, such a job is an ordinary grid. Its first axis is named
+ * "point", and the values of that axis are the row numbers (which job_decode does not write
+ * out). Only the solver needs the parameters. It is given the *base* job, in
+ * which each column is an axis with a single value, and solves scattered points of that job
+ * (common/executor/job_block.h).
+ *
+ * The canonical text and the document describe the table but do not contain it. A folder of results
+ * has it in PARAMETER_TABLE_FILE, as an array of shape (rows, columns). */
+
+#define PARAMETER_TABLE_AXIS     "point"
+#define PARAMETER_TABLE_FILE     PARAMETER_TABLE_AXIS ".npy"
+#define PARAMETER_TABLE_ROWS_MAX 10000000
+
+struct parameter_table {
+    size_t row_count, column_count;
+    char name[JOB_AXES_MAX][JOB_FIELD_MAX + 1];
+    double first_row[JOB_AXES_MAX]; /* the values of the base job's axes */
+    uint32_t crc;                   /* CRC-32C of the values */
+    double *values;                 /* [row][column]; NULL if they have not been loaded */
+    struct job *base;               /* the job borrows all its other members from this one */
+};
+
+/* Returns the job to plan: the base of a job with points, and otherwise the job itself. */
+static inline const struct job *parameter_table_base(const struct job *job)
+{
+    return job->points != NULL ? job->points->base : job;
+}
+
+/* Returns the number of columns, or 0 for a job without points. */
+static inline size_t parameter_table_columns(const struct job *job)
+{
+    return job->points != NULL ? job->points->column_count : 0;
+}
+
+/* Returns the column with this name, or -1. The table may be NULL. */
+int parameter_table_find(const struct parameter_table *table, const char *name);
+
+/* Returns the values of a column of a loaded table, owned. */
+double *parameter_table_copy_column(const struct parameter_table *table, size_t column);
+
+/* Returns the size of the values, or 0 for a job without points. */
+uint64_t parameter_table_bytes(const struct job *job);
+
+/* Returns the size of the rows that a tile needs, and their offset in the values. Both are 0 for a
+ * job without points. */
+size_t parameter_table_locate(const struct job *job, uint32_t tile, uint64_t *offset);
+
+/* Refuses a job with points, which the named feature cannot handle. */
+int parameter_table_refuse(const struct job *job, const char *feature, struct err *err);
+
+/* Returns the job with points, owned and without tiles. Takes both arguments. */
+struct job *parameter_table_create_job(struct parameter_table *table, struct job *base);
+void parameter_table_destroy(struct parameter_table *table);
+
+/* Fills the object that describes the table in the canonical text. */
+struct json_out;
+void parameter_table_format(const struct parameter_table *table, struct json_out *out);
+
+#endif

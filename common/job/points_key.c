@@ -1,0 +1,296 @@
+/* Reads the key "points" (parameter_table.h) in its three forms: lists by name, the name of a text
+ * file, or a .npy file with the names of its columns. The canonical text has the third form, with
+ * further keys that let it be parsed without the file. */
+#include "common/job/internal.h"
+
+#include "common/base/arena.h"
+#include "common/base/crc32c.h"
+#include "common/job/parameter_table.h"
+#include "common/table/named_columns.h"
+#include <string.h>
+#include <strings.h>
+
+/* ---- names ---- */
+
+static bool holds_expressions(const struct json *member)
+{
+    static const char *const others[] = {"name",   "points", "grid",      "data",
+                                         "solver", "w.file", "w.columns", "w.interpolation"};
+    char path[32];
+    if (json_key(member) == NULL)
+        return true;
+    json_path(member, JSON_SELF, path, sizeof path);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        if (strcmp(path, others[i]) == 0)
+            return false;
+    return !job_is_remark(member);
+}
+
+static bool mentions(const struct json *v, const char *name)
+{
+    if (json_string(v) != NULL)
+        return expr_mentions(json_string(v), name);
+    for (const struct json *member = json_first(v); member != NULL; member = json_next(member))
+        if (holds_expressions(member) && mentions(member, name))
+            return true;
+    return false;
+}
+
+/* Decides from the text alone, because an unused column may hold anything and have any name. */
+static bool is_used(const void *root, const char *name)
+{
+    const struct json *z = json_get(root, "z");
+    const bool is_hill = z != NULL && json_get(z, "ddz") == NULL;
+    if (is_hill && (strcmp(name, "q") == 0 || strcmp(name, "a") == 0))
+        return true;
+    return job_is_name(name) && mentions(root, name);
+}
+
+/* v is the place of the name in the job. */
+static int add_column(struct job_reader *r, const struct json *v, const char *name)
+{
+    struct parameter_table *table = r->points;
+    if (job_check_name_text(r, v, name) != 0)
+        return -1;
+    if (job_names_find(r->job->names, name) != NULL) {
+        job_refuse_key(r, v, "\"%s\" is defined twice, in \"let\" and in \"points\"", name);
+        return err_hint(r->err, "remove one of the two");
+    }
+    if (parameter_table_find(table, name) >= 0) {
+        job_refuse_key(r, v, "the table has two columns named \"%s\"", name);
+        return err_hint(r->err, "remove or rename one of them");
+    }
+    if (table->column_count == JOB_AXES_MAX) {
+        job_refuse_key(r, v, "the job uses too many columns; the limit is %d", JOB_AXES_MAX);
+        return err_hint(r->err, "give some parameters a fixed value in \"let\" instead");
+    }
+    snprintf(table->name[table->column_count++], sizeof *table->name, "%s", name);
+    return 0;
+}
+
+/* ---- lists ---- */
+
+/* Stores the list of one column. The first column sets the number of rows. */
+static int store_list(struct job_reader *r, const struct json *v, size_t column, const double *list,
+                      size_t count)
+{
+    struct parameter_table *table = r->points;
+    if (column == 0) {
+        table->row_count = count;
+        table->values = mem_alloc(count * table->column_count, sizeof *table->values);
+    }
+    if (count != table->row_count) {
+        job_refuse(r, v, "the columns differ in length: \"%s\" has %zu values, but \"%s\" has %zu",
+                   table->name[column], count, table->name[0], table->row_count);
+        return err_hint(r->err, "list one value for each point; to solve all combinations of "
+                                "values, use \"grid\"");
+    }
+    for (size_t i = 0; i < count; i++)
+        table->values[i * table->column_count + column] = list[i];
+    return 0;
+}
+
+static int read_list(struct job_reader *r, const struct json *v, size_t column)
+{
+    double *list = NULL;
+    size_t count = 0;
+    if (json_type(v) != JSON_ARRAY || json_length(v) == 0) {
+        job_refuse(r, v, "a column must be a list of at least one number");
+        return err_hint(r->err, "write \"%s\": [0.1, 0.2], or make it a constant in \"let\"",
+                        json_key(v));
+    }
+    int rc = job_read_list(r, v, &list, &count);
+    if (rc == 0)
+        rc = store_list(r, v, column, list, count);
+    mem_free(list);
+    return rc;
+}
+
+static int read_lists(struct job_reader *r, const struct json *v)
+{
+    for (const struct json *m = json_first(v); m != NULL; m = json_next(m)) {
+        if (job_is_remark(m))
+            continue;
+        if (!is_used(json_parent(v), json_key(m)))
+            named_columns_note(&r->ignored_columns, json_key(m));
+        else if (add_column(r, m, json_key(m)) != 0)
+            return -1;
+    }
+    for (size_t i = 0; i < r->points->column_count; i++)
+        if (read_list(r, json_get(v, r->points->name[i]), i) != 0)
+            return -1;
+    return 0;
+}
+
+/* ---- files ---- */
+
+static void close_file(void *file)
+{
+    fclose(file);
+}
+
+static int load_file(const char *folder, const struct named_columns_request *request,
+                     struct named_columns *out, struct err *err)
+{
+    if (folder == NULL) {
+        err_set(err, ERR_JOB_REFUSED, "the file %.100s cannot be read here", request->file_name);
+        return err_hint(err, "use `hillsweep submit` or `hillsweep run`, or list the values");
+    }
+    FILE *file = job_file_open(folder, request->file_name, err);
+    if (file == NULL)
+        return -1;
+    struct arena_cleanup cleanup;
+    arena_cleanup_push(&cleanup, close_file, file);
+    const int rc = named_columns_read(&(struct table_source){.file = file}, request, out, err);
+    arena_cleanup_pop(&cleanup);
+    fclose(file);
+    return rc;
+}
+
+/* v is the key "points". `names` are those of the columns of a .npy file, or NULL. */
+static int read_file(struct job_reader *r, const struct json *v, const struct json *file,
+                     const struct json *names)
+{
+    struct named_columns_request request = {.file_name = json_string(file),
+                                            .is_wanted = is_used,
+                                            .arg = json_parent(v),
+                                            .rows_max = PARAMETER_TABLE_ROWS_MAX};
+    struct named_columns found = {0};
+    struct err err = {0};
+    for (const struct json *m = names ? json_first(names) : NULL; m != NULL; m = json_next(m))
+        request.array_names[request.array_columns++] = json_string(m);
+    int rc = load_file(r->folder, &request, &found, &err);
+    r->points->values = (double *)(void *)found.values.data;
+    r->points->row_count = found.row_count;
+    r->ignored_columns = found.ignored;
+    if (rc != 0) {
+        job_refuse(r, file, "%s", err.text);
+        return err_hint(r->err, "%s", err.hint);
+    }
+    for (size_t i = 0; rc == 0 && i < found.column_count; i++)
+        rc = add_column(r, v, found.name[i]);
+    return rc;
+}
+
+/* ---- the object that names a file ---- */
+
+static int accept_key(struct job_reader *r, const struct json *v)
+{
+    (void)r, (void)v;
+    return 0;
+}
+
+static int check_names(struct job_reader *r, const struct json *v)
+{
+    size_t names = 0;
+    for (const struct json *m = json_first(v); m != NULL; m = json_next(m))
+        names += json_string(m) != NULL;
+    if (names == json_length(v) && names > 0 && names <= NAMED_COLUMNS_MAX)
+        return 0;
+    job_refuse(r, v, "\"columns\" must be a list of 1 to %d names", NAMED_COLUMNS_MAX);
+    return err_hint(r->err, "name each column of the array, as in [\"c\", \"k\"]");
+}
+
+static const struct job_key file_keys[] = {
+    {"file", JOB_TYPE(STRING), accept_key, "\"file\": \"samples.npy\"", true},
+    {"columns", JOB_TYPE(ARRAY), check_names, "\"columns\": [\"c\", \"k\"]", false},
+    {"rows", JOB_TYPE(NUMBER), accept_key, "\"rows\": 1000", false},
+    {"first_row", JOB_TYPE(ARRAY), accept_key, "\"first_row\": [0.1, 3]", false},
+    {"crc32c", JOB_TYPE(NUMBER), accept_key, "\"crc32c\": 0", false},
+};
+
+static const struct job_level file_level = JOB_LEVEL("points", file_keys);
+
+/* Reads what parameter_table_format has written. The values remain unloaded. */
+static int read_description(struct job_reader *r, const struct json *v)
+{
+    struct parameter_table *table = r->points;
+    const struct json *names = json_get(v, "columns"), *first = json_get(v, "first_row");
+    const int64_t rows = json_get_integer(v, "rows", 0), crc = json_get_integer(v, "crc32c", -1);
+    if (names == NULL || first == NULL || json_length(first) != json_length(names) || rows < 1 ||
+        rows > PARAMETER_TABLE_ROWS_MAX || crc < 0 || crc > UINT32_MAX)
+        return job_refuse(r, v, "the stored description of the table is damaged");
+    table->row_count = (size_t)rows;
+    table->crc = (uint32_t)crc;
+    for (const struct json *m = json_first(names); m != NULL; m = json_next(m))
+        if (add_column(r, names, json_string(m)) != 0)
+            return -1;
+    return job_read_elements(r, first, table->first_row);
+}
+
+/* ---- the key ---- */
+
+static int describe_values(struct job_reader *r, const struct json *v)
+{
+    struct parameter_table *table = r->points;
+    if (table->column_count == 0) {
+        job_refuse(r, v, "the job uses no column of this table");
+        return err_hint(r->err, "name the columns after parameters of the job");
+    }
+    const size_t row_bytes = table->column_count * sizeof *table->values;
+    memcpy(table->first_row, table->values, row_bytes);
+    table->crc = crc32c(0, table->values, table->row_count * row_bytes);
+    return 0;
+}
+
+int job_read_points(struct job_reader *r, const struct json *v)
+{
+    const bool names_file = json_get_string(v, "file", NULL) != NULL;
+    r->points = mem_alloc(1, sizeof *r->points);
+    if (names_file && job_read_keys(r, v, &file_level) != 0)
+        return -1;
+    if (names_file && r->folder == NULL && json_get(v, "crc32c") != NULL)
+        return read_description(r, v);
+    if (r->data != NULL)
+        return job_refuse(r, v, "a submitted job must describe its table, not contain it");
+    const int rc = names_file ? read_file(r, v, json_get(v, "file"), json_get(v, "columns"))
+                   : json_string(v) != NULL ? read_file(r, v, v, NULL)
+                                            : read_lists(r, v);
+    return rc == 0 ? describe_values(r, v) : -1;
+}
+
+static bool uses_axis_name(const struct job *job)
+{
+    bool uses = false;
+    for (size_t i = 0; i < job->axis_count; i++)
+        uses |= strcasecmp(job->axis[i].name, PARAMETER_TABLE_AXIS) == 0;
+    for (size_t i = 0; i < job->output_count; i++)
+        uses |= strcasecmp(job->outputs[i].name, PARAMETER_TABLE_AXIS) == 0;
+    return uses;
+}
+
+static void warn_of_ignored(struct job_reader *r)
+{
+    struct buf text = {0};
+    if (r->job->drive_warning != NULL)
+        buf_printf(&text, "%s. ", r->job->drive_warning);
+    buf_printf(&text, "the job does not use these columns of \"points\", so they are ignored: %s",
+               buf_text(&r->ignored_columns));
+    mem_free(r->job->drive_warning);
+    r->job->drive_warning = buf_take(&text);
+}
+
+int job_settle_points(struct job_reader *r, const struct json *v)
+{
+    const struct job *job = r->job;
+    if (uses_axis_name(job)) {
+        job_refuse_key(r, v,
+                       "no parameter or output can be named \"" PARAMETER_TABLE_AXIS
+                       "\", because that name numbers the rows of \"points\"");
+        return err_hint(r->err, "choose another name");
+    }
+    for (size_t i = 0; i < job->axis_count; i++)
+        if (job->time_axes >> i & 1 && parameter_table_find(r->points, job->axis[i].name) >= 0) {
+            job_refuse_key(r, v, "the times of a time series cannot depend on the column \"%s\"",
+                           job->axis[i].name);
+            return err_hint(r->err, "rescale time in the equations, or request values at single "
+                                    "times, which may depend on columns");
+        }
+    if (r->ignored_columns.len > 0)
+        warn_of_ignored(r);
+    r->job = parameter_table_create_job(r->points, r->job);
+    r->points = NULL;
+    if (r->data == NULL || r->fixed.count > 0)
+        job_fill_values(&r->job->axis[0].values);
+    return job_check_grid_size(r, v);
+}

@@ -1,0 +1,38 @@
+#ifndef COMMON_TABLE_NAMED_COLUMNS_H
+#define COMMON_TABLE_NAMED_COLUMNS_H
+
+#include "common/table/table.h"
+
+/* Reads columns of numbers by their names, from a text file with a header or from a .npy file.
+ * Encodings, cells and numbers are understood as in table.h. Every row must have a finite number in
+ * each wanted column; the other columns may hold anything. */
+
+#define NAMED_COLUMNS_MAX 128
+
+struct named_columns_request {
+    const char *file_name; /* for messages */
+    bool (*is_wanted)(const void *arg, const char *name);
+    const void *arg;
+    const char *array_names[NAMED_COLUMNS_MAX]; /* of all columns of a .npy file */
+    size_t array_columns;                       /* 0 for a text file */
+    size_t rows_max;
+};
+
+struct named_columns {
+    size_t row_count, column_count;
+    char name[NAMED_COLUMNS_MAX][TABLE_NAME];
+    size_t position[NAMED_COLUMNS_MAX]; /* in the file, from 0 */
+    struct buf values;                  /* doubles, [row][column] */
+    struct buf ignored;                 /* the names of the other columns, for a message */
+};
+
+/* `out` must be zeroed; its buffers are returned owned, also after a failure. Errors are those of
+ * table_read. */
+int named_columns_read(const struct table_source *source,
+                       const struct named_columns_request *request, struct named_columns *out,
+                       struct err *err);
+
+/* Appends a name to a list such as `ignored`. */
+void named_columns_note(struct buf *list, const char *name);
+
+#endif

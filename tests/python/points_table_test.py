@@ -1,0 +1,93 @@
+"""The keyword points: solving, storing and plotting, locally and on a broker."""
+
+import pickle
+import runpy
+import sys
+import unittest
+from pathlib import Path
+
+import hillsweep as hs
+import numpy as np
+import pandas as pd
+from matplotlib.figure import Figure
+
+sys.path.append(str(Path(__file__).parents[1] / "system"))
+from house import HANGS_S, House
+
+TABLE = dict(zip("ck", np.random.default_rng(0).uniform(1, 2, (2, 500)), strict=True))
+EXACT = TABLE["k"] * np.exp(-TABLE["c"])
+DECAY = {"equations": "x' = -c*x", "start": {"x": "k"}, "t": 1, "output": {"F": "x(1)"}}
+
+
+class Points(House):
+    def test_forms_of_a_table(self):
+        chart = hs.solve(DECAY, points=TABLE)
+        np.testing.assert_allclose(chart["F"], EXACT, rtol=1e-8)
+        np.testing.assert_array_equal(chart.points["k"], TABLE["k"])
+        self.assertEqual(list(chart.axes), ["point"])
+        frame = pd.DataFrame(TABLE).assign(label="sample")
+        frame.to_csv(self.path("p.csv"))
+        for points in frame, frame.to_records(index=False), Path(self.path("p.csv")):
+            with self.assertWarnsRegex(UserWarning, 'ignored: "label"'):
+                self.assertEqual(hs.solve(DECAY | {"points": points}), chart)
+        self.assertEqual(pickle.loads(pickle.dumps(chart)), chart)
+
+    def test_a_function_and_the_other_form(self):
+        keys = {"t": 1, "points": TABLE}
+        traced = hs.solve(lambda y, t, c: -c * y, start={"x": "k"}, output="x(1)", **keys)
+        np.testing.assert_allclose(traced["F"], EXACT, rtol=1e-8)
+        second = hs.solve(ddz="c^2*z", start=["k", "-c*k"], output="z(1)", **keys)
+        np.testing.assert_allclose(second["F"], EXACT, rtol=1e-7)
+
+    def test_32_columns(self):
+        table = {f"p{i}": [i, 2 * i] for i in range(32)}
+        chart = hs.solve(
+            f"x' = {'+'.join(table)}", start={"x": 0}, t=1, output="x(1)", points=table
+        )
+        np.testing.assert_allclose(chart["F"], [496, 992])
+
+    def test_a_parameter_may_still_be_named_points(self):
+        chart = hs.solve("x' = points", start={"x": 0}, t=1, output="x(1)", points=[1, 2])
+        self.assertEqual(list(chart.axes), ["points"])
+
+    def test_refusals(self):
+        for points, message in [
+            ({"c": [1, 2], "k": [1]}, "points.k: the columns differ"),
+            ({"c": [1, np.nan], "k": [1, 2]}, r"points.c\[1\] is nan"),
+            ({"c": 1, "k": 1}, "one-dimensional"),
+            (np.ones((3, 2)), "a data frame"),
+        ]:
+            self.assertRaisesRegex(hs.JobError, message, hs.solve, DECAY, points=points)
+        self.assertRaisesRegex(hs.JobError, "twice", hs.solve, DECAY, points=TABLE, c=[1, 2])
+        self.assertRaisesRegex(hs.JobError, "a plan cannot", hs.plan, DECAY, points=TABLE)
+        self.assertRaisesRegex(RuntimeError, "web page", hs.solve(DECAY, points=TABLE).explore)
+
+    def test_a_broker_and_all_files_give_the_same_chart(self):
+        job = DECAY | {"t": [0, 0.5, 1], "output": {"F": "g*x(1)", "x": "x"}}
+        chart = hs.solve(job, points=TABLE, g=[1, 2])
+        self.broker()
+        self.worker()
+        with hs.connect(self.endpoint) as broker:
+            self.assertEqual(broker.submit(job, points=TABLE, g=[1, 2]).result(HANGS_S), chart)
+        chart.save(self.path("saved"))
+        chart.save(self.path("saved.nc"))
+        self.client("results", "1", "-o", "1.nc")
+        self.client("results", "saved", "-o", "2.nc")
+        for name in "saved", "saved.nc", "1.nc", "2.nc", "data/jobs/1":
+            self.assertEqual(hs.load(self.path(name)), chart, name)
+        self.assertEqual(chart.to_xarray()["F"].coords["c"].dims, ("point",))
+        data = runpy.run_path(self.path("data/jobs/1/load.py"))["data"]
+        np.testing.assert_array_equal(data["k"], TABLE["k"])
+
+    def test_scatter_plots(self):
+        chart = hs.solve(DECAY, points=TABLE)
+        dots = chart.plot(ax=Figure().add_subplot(), columns=["k", "c"]).collections[0]
+        np.testing.assert_array_equal(dots.get_offsets().T, [TABLE["k"], TABLE["c"]])
+        np.testing.assert_array_equal(dots.get_array(), chart["F"])
+        (line,) = chart.plot(ax=Figure().add_subplot(), columns="k").lines
+        np.testing.assert_array_equal(line.get_ydata(), chart["F"][np.argsort(TABLE["k"])])
+        self.assertEqual(line.get_linestyle(), "None")
+
+
+if __name__ == "__main__":
+    unittest.main()

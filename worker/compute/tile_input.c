@@ -1,0 +1,77 @@
+#include "worker/compute/tile_input.h"
+
+#include "common/base/crc32c.h"
+#include "common/executor/job_block.h"
+#include "common/outputs/point_status.h"
+#include <stdio.h>
+#include <string.h>
+
+/* Returns the statuses with which a block of reused results begins, or NULL if it is invalid. */
+static const uint8_t *check_block(const struct job *job, size_t points, const uint8_t *block,
+                                  size_t bytes)
+{
+    uint32_t crc;
+    if (bytes < sizeof crc + points)
+        return NULL;
+    memcpy(&crc, block, sizeof crc);
+    const uint8_t *status = block + sizeof crc;
+    size_t expected = points;
+    for (size_t i = 0; i < points; i++)
+        expected += status[i] != POINT_OPEN ? job_point_bytes(job) - sizeof *status : 0;
+    return bytes == sizeof crc + expected && crc32c(0, status, expected) == crc ? status : NULL;
+}
+
+/* Copies the task's part of one array of the block. Returns the start of the next array. */
+static const uint8_t *copy_array(const struct task *task, const uint8_t *status, size_t points,
+                                 const uint8_t *from, size_t point_bytes, void *to)
+{
+    for (size_t i = 0; i < points; i++) {
+        if (status[i] == POINT_OPEN)
+            continue;
+        if (i >= task->first && i - task->first < task->count)
+            memcpy((char *)to + (i - task->first) * point_bytes, from, point_bytes);
+        from += point_bytes;
+    }
+    return from;
+}
+
+static void copy_reused(const struct task *task, const uint8_t *status, size_t points,
+                        const struct arrays *out)
+{
+    const struct job *job = job_solver_job(task->solver);
+    const uint8_t *from = status + points;
+    memcpy(out->status, status + task->first, task->count);
+    for (size_t k = 0; k < job->output_count; k++) {
+        const size_t values = job_output_values(job, k);
+        from = copy_array(task, status, points, from, values * sizeof(double), out->value[k]);
+        if (job->errors)
+            from = copy_array(task, status, points, from, values * sizeof(float), out->error[k]);
+    }
+}
+
+int tile_input_solve(struct task *task, unsigned thread, struct progress progress)
+{
+    const struct job *job = job_solver_job(task->solver);
+    const struct arrays out = tile_result_arrays(task->result, job);
+    struct executor *e = job_solver_executor(task->solver, thread);
+    struct job_block block = {.job = job,
+                              .rectangle = job_tile(job, task->tile),
+                              .first = task->first,
+                              .count = task->count,
+                              .rows = (const double *)(const void *)task->input.data};
+    const size_t points = job_tile_points(job, task->tile);
+    const size_t row_bytes = parameter_table_locate(job, task->tile, &block.rows_offset);
+    if (task->input.len < row_bytes)
+        return JOB_SOLVER_STOPPED;
+    const uint8_t *status =
+        check_block(job, points, task->input.data + row_bytes, task->input.len - row_bytes);
+    if (status != NULL) {
+        copy_reused(task, status, points, &out);
+        block.is_known = status + task->first;
+    }
+    struct err err;
+    if (job_block_solve_scattered(e, &block, &out, &progress, &err) != 0)
+        return err.code == ERR_NO_MEMORY ? JOB_SOLVER_NO_MEMORY : JOB_SOLVER_STOPPED;
+    snprintf(task->failure.reason, sizeof task->failure.reason, "%s", e->reason);
+    return 0;
+}

@@ -1,0 +1,38 @@
+#ifndef WORKER_SESSION_INPUTS_H
+#define WORKER_SESSION_INPUTS_H
+
+#include "common/protocol/wire.h"
+#include "worker/compute/task.h"
+
+/* The queue of tasks that wait for their tile's input (PROTOCOL.md, section 7) before they go to
+ * the pool. Tasks without input pass through it too, because the broker relies on the order of
+ * solving. Pure. A zeroed struct is an empty queue. */
+
+struct inputs {
+    struct input_request {
+        struct task *task;
+        uint64_t uid;   /* of its job */
+        int64_t ask_ms; /* when to ask for the next part; INT64_MAX: the input is complete */
+    } *list;
+    size_t count;
+};
+
+void inputs_fini(struct inputs *queue); /* destroys the tasks */
+
+/* Takes the task. */
+void inputs_add(struct inputs *queue, struct task *task, uint64_t uid, bool needs_input);
+
+/* Removes the task at that place, and returns it owned. */
+struct task *inputs_remove(struct inputs *queue, size_t index);
+
+/* Removes the first task if its input is complete. Returns it owned, or NULL. */
+struct task *inputs_take_ready(struct inputs *queue);
+
+/* Fills in a GET_INPUT that is due, or returns false. */
+bool inputs_next_request(struct inputs *queue, int64_t now_ms, struct wire_msg *out);
+int64_t inputs_deadline(const struct inputs *queue); /* of the next one; INT64_MAX: none */
+
+/* Handles an INPUT_PART. */
+void inputs_receive(struct inputs *queue, const struct wire_msg *msg, int64_t now_ms);
+
+#endif
