@@ -179,6 +179,12 @@ class Relays(unittest.TestCase):
             assert_array_equal(solve(equation, start, 30).status, 2)
         self.assertIn("chattering", str(caught[0].message))
 
+    def test_too_many_sticking_bodies(self):
+        equations = [f"v{k}' = -sign(v{k})" for k in range(17)]
+        start = {f"v{k}": 1 + k / 20 for k in range(17)}
+        with self.assertWarnsRegex(hs.PointsWarning, "only 16 discontinuities"):
+            hs.solve(equations, start=start, t=3, output="+".join(f"{v}(3)" for v in start))
+
 
 class Releases(unittest.TestCase):
     def test_a_mass_that_falls_behind_its_belt_does_not_overtake_it_first(self):

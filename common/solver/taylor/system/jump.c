@@ -358,6 +358,11 @@ void jump_cross(struct system_work *w, size_t k)
         return;
     if (w->is_deferred != NULL && has_staircase(&w->program))
         point_defer(w, k);
+    else if (w->program.surface_count == SURFACES_MAX && m->held == NULL)
+        point_fail(w, k,
+                   "a job may have only %d discontinuities at which the solution can stick, but it "
+                   "sticks at another near t = %.9g; replace sign(x) by tanh(x/0.001)",
+                   SURFACES_MAX, w->program.time[k]);
     else
         point_fail(w, k,
                    "the right-hand side switches infinitely often (chattering) near t = %.9g; "
