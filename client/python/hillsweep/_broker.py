@@ -24,9 +24,9 @@ from hillsweep import _core, _zmq
 from hillsweep._chart import Chart, make_chart
 from hillsweep._convert import to_integer, to_number, to_path, to_text
 from hillsweep._hints import extra_arguments
-from hillsweep._job import JobLike, read
+from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import parse_job
-from hillsweep._plan import Plan, prepare, warn_of_points
+from hillsweep._plan import Plan, prepare
 
 _POLL_S = 0.2
 _STALL_S = 0.5  # a download outlasts a timeout as long as the broker answers this often
@@ -40,7 +40,8 @@ _brokers: weakref.WeakSet[Broker] = weakref.WeakSet()
 class Job(Future[Any]):
     """A queued job: a `concurrent.futures.Future` whose result is a `Chart`.
 
-    ``concurrent.futures.as_completed`` and ``wait`` accept jobs.
+    ``concurrent.futures.as_completed`` and ``wait`` accept jobs. A forked process must look up an
+    unfinished job again, with `Broker.job`.
 
     Attributes
     ----------
@@ -95,17 +96,20 @@ class Job(Future[Any]):
         Raises TimeoutError after `timeout` seconds, unless the download is making progress. A
         later call continues the download.
         """
-        timeout = _to_timeout(timeout)
+        is_first = self._chart is None
+        chart = self._wait_for_chart(_to_timeout(timeout))
+        if is_first:
+            chart._warn(self._describe_failures())
+        return chart
+
+    def _wait_for_chart(self, timeout: float | None) -> Chart:
         deadline = math.inf if timeout is None else time.monotonic() + timeout
         super().result(timeout)
         if self._chart is None:
             with self._broker._changed:  # not self._lock, which is held while callbacks run
                 if self._download is None or self._download.has_failed():
                     self._download = _Download(self._broker, self)
-            self._chart = chart = self._download.wait(deadline)
-            warn_of_points(
-                self._describe_failures(), chart.error.values(), chart._find_causes, chart.status
-            )
+            self._chart = self._download.wait(deadline)
         return self._chart
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
@@ -282,12 +286,15 @@ class Broker:
                 "a Plan cannot be submitted; pass the job or the equations that you gave to "
                 "hs.plan, with values for all parameters"
             )
-        self._check_open()
         source = read(job, keywords, options=("priority",))
         priority = _to_priority(source.options.get("priority", 0))
         if '"file"' in source.text or '"points"' in source.text:
             with suppress(_core.JobError):  # the submission reports faults
                 prepare(source)  # for its warning
+        return self._submit(source, priority)
+
+    def _submit(self, source: Source, priority: int = 0) -> Job:
+        self._check_open()
         with self._connection() as core, source.explaining():
             number = core.submit(source.text, source.folder, priority)
         return self._follow(self._ask("status", number))

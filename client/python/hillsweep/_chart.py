@@ -18,7 +18,7 @@ from hillsweep import _core, _storage, _table
 from hillsweep._errors import warn
 from hillsweep._files import Samples, copy_samples, embed_samples
 from hillsweep._hints import extra_arguments
-from hillsweep._job import JobLike, read
+from hillsweep._job import JobLike, Source, read
 from hillsweep._job_text import format_job, parse_job
 from hillsweep._page import Page, make_page
 from hillsweep._plan import (
@@ -105,6 +105,10 @@ class Chart(Points):
         """Name the possible causes of infinite errors in the outputs with these bits."""
         return _core.explain_infinite_errors(self._format_model(), ".", outputs)
 
+    def _warn(self, reason: str | None) -> None:
+        """Warn of failed points and of infinite errors."""
+        warn_of_points(reason, self.error.values(), self._find_causes, self.status)
+
     def __getitem__(self, name: str) -> Any:
         if isinstance(name, str) and name in self.axes and name not in self._values:
             raise KeyError(
@@ -159,6 +163,7 @@ class Chart(Points):
         output : str or pair of str, optional
             The output to draw, or the two sections of a Poincaré map. The default is the first
             output; at a single point, a section is paired with the next one of the same length.
+            ``"mu.error"`` draws the errors of ``mu``, by default on a logarithmic scale.
         ax : matplotlib.axes.Axes, optional
             The axes to draw in; by default those of a new figure.
         **options
@@ -200,7 +205,12 @@ class Chart(Points):
         return make_page(_table.with_first_row(self._complete_job(), self.points))
 
     def to_xarray(self) -> xarray.Dataset:
-        """Return the chart as an xarray.Dataset, with the layout of a NetCDF export."""
+        """Return the chart as an xarray.Dataset, with the layout of a NetCDF export.
+
+        The last dimension of a Poincaré section is named ``crossing``. If its length differs from
+        that of the first section, it is appended, as in ``crossing.32``. For a pandas table, call
+        ``chart.to_xarray().to_dataframe()``.
+        """
         import xarray
 
         dims = tuple(self.axes)
@@ -226,7 +236,9 @@ class Chart(Points):
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write a NetCDF file (a name that ends in .nc), or a folder like that of `hillsweep run`.
 
-        An existing NetCDF file is overwritten. In a folder, only files that `save` wrote and that
+        NetCDF needs the packages xarray and netCDF4. An existing NetCDF file is overwritten.
+
+        In a folder, only files that `save` wrote and that
         are unchanged are replaced. If any other file is in the way, or the folder holds the results
         of a run, `FileExistsError` is raised and nothing is changed. The files of a chart saved by
         version 0.2.0 are renamed to NAME.bak, with a warning.
@@ -265,6 +277,10 @@ def solve(
         The default, 0, uses every core that is available to the process.
     progress : callable or True, optional
         Called periodically with the numbers of finished points and of all points. True prints them.
+    broker : Broker or str, optional
+        A connection from `connect`, or a broker's address. Its workers then solve the job, and a
+        progress bar is shown unless `progress` is False or a function. After Ctrl-C, the job
+        continues there, and its number is printed.
     **keywords
         Keys of the job (``equations``, ``start``, ``t``, ``output``, ``tolerance``, ...). A
         function in the equations, such as ``W`` for ``W(t)``, is a pair of arrays (t, values), a
@@ -273,6 +289,21 @@ def solve(
         Any other keyword is a parameter: an array makes it an axis of the grid, and a number or an
         expression a constant. ``points`` is a table with one set of parameters in each row: a
         dictionary of arrays, a data frame or a file. Its rows form the first dimension.
+
+    Notes
+    -----
+    A keyword such as ``events``, ``points`` or ``broker`` is a parameter if the equations use that
+    name. Values may also be objects of pandas, xarray and SymPy. A SymPy initial condition such as
+    ``start={x(1): 2}`` must be at the first time of ``t``.
+
+    For a Python function, the keys of ``start`` name the variables in order; with a list, they are
+    y0, y1, and so on. Matrices and other objects are passed to the function unchanged. The traced
+    job, ``chart.job``, runs without Python.
+
+    A function of time is sampled over the range of its argument, or over one ``period`` if it is a
+    coefficient of Hill's equation. ``W={"is": f, "t": [0, 50]}`` sets that range, which a plan
+    needs if its times depend on parameters. A function is refused if it has more than about 40,000
+    jumps and kinks, or noise above 20 times the tolerance.
 
     Examples
     --------
@@ -294,7 +325,7 @@ def solve(
     """
     if args:
         raise extra_arguments()
-    source = read(job, keywords)
+    source = read(job, keywords, options=("broker",))
     core = prepare(source)
     lengths = dict(zip(core.outputs, core.values, strict=True))
     if source.has_end_time and any(lengths[x] == 2 for x in lengths.keys() - core.sections):
@@ -302,6 +333,16 @@ def solve(
             "t is a single number, so the time series has only two times; pass "
             't=np.linspace(0, T, 200) for a curve, or use the output "z(T)" for one value'
         )
+    if (broker := source.options.get("broker")) is None:
+        return _solve_locally(source, core, threads, progress)
+    from hillsweep import _remote
+
+    chart, reason = _remote.solve(source, broker, progress)
+    chart._warn(reason)
+    return chart
+
+
+def _solve_locally(source: Source, core: _core.Plan, threads: int, progress: Progress) -> Chart:
     written = parse_job(source.text)
     axes = {name: np.frombuffer(values).copy() for name, values in core.axes}
     shape = tuple(x.size for x in axes.values())
@@ -333,8 +374,9 @@ def load(path: str | os.PathLike[str]) -> Chart:
     >>> import tempfile
     >>> import hillsweep as hs
     >>> with tempfile.TemporaryDirectory() as folder:
-    ...     hs.solve(ddz="-k*z", k=[1, 4], t=3, output={"x": "z(3)"}).save(folder + "/swing")
-    ...     hs.load(folder + "/swing")
+    ...     chart = hs.solve("z' = -k*z", start={"z": 1}, k=[1, 4], t=3, output={"x": "z(3)"})
+    ...     chart.save(folder + "/decay")
+    ...     hs.load(folder + "/decay")
     <Chart: x over k = 1 .. 4 (2)>
     """
     return Chart(*_storage.load(path))

@@ -44,15 +44,14 @@ class Axis:
     __truediv__ = __rtruediv__ = __pow__ = __rpow__ = __float__ = __array__ = _refuse
 
 
-class ImaginaryAxis(Axis):
-    """The imaginary parts of a complex axis. They share the dimension of the preceding axis."""
+class TiedAxis(Axis):
+    """A further column, or imaginary parts. It shares the dimension of the preceding axis."""
 
 
-def _split(x: Axis) -> tuple[Axis, ...]:
-    """The axis as real ones."""
-    if x.values.dtype.kind != "c":
-        return (x,)
-    return Axis(x.values.real), ImaginaryAxis(x.values.imag)
+def _split(x: Axis) -> list[Axis]:
+    """The axis as real one-dimensional ones."""
+    first, *others = x.values.reshape(len(x.values), -1).view(float).T
+    return [Axis(first), *map(TiedAxis, others)]
 
 
 def axis(values: ArrayLike) -> Axis:
@@ -61,17 +60,28 @@ def axis(values: ArrayLike) -> Axis:
     Each axis adds a leading dimension to the result: first those in ``y0``, then those in ``args``.
     All combinations are solved. The values may be complex.
 
+    A two-dimensional array is swept row by row. Each row is then the whole of ``y0``, or one array
+    argument. Use rows for sets of parameters that form no grid, such as random samples.
+
+    An axis may also be an element of a tuple, list or dictionary in ``args``. A call may have six
+    axes, and their rows may hold 32 real numbers in all. For a coefficient such as ``a + q*W(t)``,
+    a sweep is fastest if q comes before a.
+
     >>> import numpy as np
     >>> from hillsweep import axis, odeint
     >>> def decay(y, t, k):
     ...     return -k * y
     >>> odeint(decay, [axis([1, 2])], np.linspace(0, 1, 11), args=(axis([1, 2, 3]),)).shape
     (2, 3, 11, 1)
+    >>> odeint(decay, axis([[1, 2], [3, 4], [5, 6]]), np.linspace(0, 1, 11), args=(1,)).shape
+    (3, 11, 2)
     """
     parts = [to_finite_floats("axis", part) for part in _find_parts(values)]
     array = parts[0] + 1j * parts[1] if len(parts) > 1 else parts[0]
-    if array.ndim != 1 or array.size == 0:
-        text = f"the values must be a non-empty one-dimensional array, but have shape {array.shape}"
+    if array.ndim not in (1, 2) or array.size == 0:
+        text = (
+            f"the values must be a non-empty list of numbers or rows, but have shape {array.shape}"
+        )
         raise job_error("axis", text, "use a separate hs.axis for each swept parameter")
     return Axis(array.copy())
 
@@ -106,17 +116,25 @@ _FLOATS = (float, np.float64)
 _REALS = frozenset({int, *_FLOATS})
 
 
+def _lift_axis(x: Axis, values: list[Any]) -> Any:
+    first = len(values)
+    values.extend(_split(x))
+    elements: list[Any] = list(map(_make_slot, range(first, len(values))))
+    if x.values.dtype.kind == "c":
+        pairs = zip(elements[::2], elements[1::2], strict=True)
+        elements = [_Packed("complex", (), pair) for pair in pairs]
+    return _Packed("array", (), tuple(elements)) if x.values.ndim == 2 else elements[0]
+
+
 def lift(arguments: Any, level: Lift, values: list[Any], depth: int = 0) -> tuple[Any, ...]:
     """Replaces parameters by slots named p0, p1, ..., and appends their values to the list."""
     template: list[Any] = []
     lifts_floats = level > (depth > 0)
     for x in arguments:
         kind = type(x)
-        if kind is Axis and x.values.dtype.kind == "c":
-            slots = _make_slot(len(values)), _make_slot(len(values) + 1)
-            template.append(_Packed("complex", (), slots))
-            values.extend(_split(x))
-        elif kind is Axis or (lifts_floats and kind in _FLOATS and math.isfinite(x)):
+        if kind is Axis:
+            template.append(_lift_axis(x, values))
+        elif lifts_floats and kind in _FLOATS and math.isfinite(x):
             template.append(_make_slot(len(values)))
             values.append(x)
         elif kind in _KINDS and depth < _DEPTH_MAX and _may_hold_parameters(x):
@@ -167,13 +185,18 @@ def to_start(y0: Any) -> tuple[list[Any], bool]:
     """The real initial values and axes, and whether they are pairs that form complex numbers."""
     if type(y0) is np.ndarray and y0.dtype == np.float64:
         y0 = y0.tolist()
-    elif type(y0) is Axis or type(y0) is float:
+    elif type(y0) is Axis:
+        return _split(y0), y0.values.dtype.kind == "c"
+    elif type(y0) is float:
         y0 = [y0]
     axes = {}
     if isinstance(y0, list | tuple):
         if y0 and _REALS.issuperset(map(type, y0)) and max(map(abs, y0)) < 1e308:
             return list(y0), False  # a shortcut for loops
         axes = {k: x for k, x in enumerate(y0) if type(x) is Axis}
+        if any(x.values.ndim > 1 for x in axes.values()):
+            text = "an axis of rows must be the whole of y0, not one of its elements"
+            raise job_error("y0", text, "write axis(rows) instead of [axis(rows)]")
         y0 = [axes[k].values[0] if k in axes else _to_element(x) for k, x in enumerate(y0)]
     parts = _find_parts(y0)
     columns = [np.atleast_1d(to_floats("y0", part)) for part in parts]

@@ -12,9 +12,11 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from hillsweep._broker import Broker
 from hillsweep._convert import check_signature
 from hillsweep._errors import job_error, type_error
 from hillsweep._ivp.arguments import Axis, Lift, fill, is_unchanged, lift
+from hillsweep._plan import Progress
 from hillsweep._trace import tracer
 from hillsweep._trace.errors import TraceError, find_definition, trace_error
 from hillsweep._trace.sampling import Span
@@ -82,6 +84,8 @@ class Call:
     times: tuple[float, float]  # the initial and the final time
     threads: int
     allows_fallback: bool
+    broker: Broker | str | None
+    progress: Progress
     steps_max: int = 0  # the number of steps that SciPy may take; 0: no limit was given
 
     @property

@@ -37,7 +37,12 @@ _rescue_lock = threading.RLock()  # neither older versions of odeint nor filters
 
 
 class FallbackWarning(JobWarning):
-    """A call of `odeint` or `solve_ivp` was solved by SciPy, and has no error estimates."""
+    """A call of `odeint` or `solve_ivp` was solved by SciPy, and has no error estimates.
+
+    After two failures to trace a function, further calls go straight to SciPy, and tracing is
+    retried only rarely. After a failed integration, SciPy may evaluate the function 200,000 times;
+    if it fails too, hillsweep reports its own failure.
+    """
 
     __module__ = "hillsweep"
 

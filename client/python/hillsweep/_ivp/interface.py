@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike
 
+from hillsweep._broker import Broker
 from hillsweep._convert import to_floats
 from hillsweep._errors import job_error, warn
 from hillsweep._ivp import dense
@@ -34,7 +35,7 @@ from hillsweep._ivp.options import (
     to_times,
 )
 from hillsweep._ivp.problem import DONE, Floats, Problem, Results
-from hillsweep._plan import PointsWarning, to_threads, warn_of_points
+from hillsweep._plan import PointsWarning, Progress, to_threads, warn_of_points
 from hillsweep._trace.errors import is_library
 
 _ODEINT_TOLERANCE = 1.49012e-8  # SciPy's default for rtol and atol
@@ -115,6 +116,8 @@ def odeint(
     *,
     threads: int = 0,
     fallback: bool = True,
+    broker: Broker | str | None = None,
+    progress: Progress = None,
 ) -> Any:
     """Integrate a system of ordinary differential equations, like `scipy.integrate.odeint`.
 
@@ -127,23 +130,25 @@ def odeint(
     y0 : array
         The initial conditions, at ``t[0]``. They may be complex, and an element may be an `axis`.
     t : array
-        Increasing or decreasing times.
+        Up to 10 million increasing or decreasing times. A sweep with more than 131,072 times runs
+        on one core, and not on a broker.
     args : tuple
         Further arguments of `func`. Each may be an `axis`.
     full_output : bool
         Whether to return `infodict` as well.
     rtol, atol : float or array
         Limits of the error of the whole integration, not of one step. The default is 1.49e-8.
+        Of `rtol`, the smallest element is used, clipped to the range from 1e-14 to 0.1.
     tcrit, hmax
         If a function of time must be sampled: the times of its jumps, and the largest gap between
         samples.
-    threads : int
-        For a call with axes. The default, 0, uses every core.
+    threads, progress, broker
+        As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
         Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
     mxstep : int
         If positive, a solution fails after so many steps for each interval of `t`, but not before
-        about two seconds of work.
+        about two seconds of work. This limit does not apply on a broker.
     Dfun, col_deriv, ml, mu, h0, hmin, ixpr, mxhnil, mxordn, mxords, printmessg
         These apply only if SciPy solves the call.
 
@@ -159,6 +164,15 @@ def odeint(
     ------
     TraceError
         If `func` cannot be traced, and the call cannot be passed to SciPy.
+
+    Notes
+    -----
+    A function that returns complex values needs a complex `y0`. Complex functions have NumPy's
+    values on their branch cuts. If an imaginary part of -0 prevents tracing, add ``0j`` to the
+    argument.
+
+    A solution fails where it reaches a branch that raises an exception, or leaves the range of an
+    interpolant. Without axes, an exception from ``raise`` or ``assert`` reaches the caller.
 
     Examples
     --------
@@ -181,8 +195,8 @@ def odeint(
     atol = _ODEINT_TOLERANCE if atol is None else atol
     calling = "func", to_flag("tfirst", tfirst), False
     form, start = describe_system(y0, calling, rtol, atol, breaks)
-    threads, fallback = to_threads(threads), to_flag("fallback", fallback)
-    call = Call(form, (func,), start, to_args(args), (first, last), threads, fallback)
+    control = to_threads(threads), to_flag("fallback", fallback), broker, progress
+    call = Call(form, (func,), start, to_args(args), (first, last), *control)
     if isinstance(mxstep, _REALS) and 0 < mxstep < math.inf:
         call.steps_max = int(mxstep) * (times.size - 1)
     full_output = to_flag("full_output", full_output)
@@ -343,6 +357,8 @@ def solve_ivp(
     max_step: float = math.inf,
     threads: int = 0,
     fallback: bool = True,
+    broker: Broker | str | None = None,
+    progress: Progress = None,
     **options: Any,
 ) -> OdeResult:
     """Solve an initial value problem, like `scipy.integrate.solve_ivp`.
@@ -355,7 +371,8 @@ def solve_ivp(
     fun : callable
         ``fun(t, y, *args)`` returns the derivative of y.
     t_span : (float, float)
-        The initial and the final time.
+        The initial and the final time. An infinite span needs a terminal event, and ends with a
+        warning if none has occurred by t = 1e24.
     y0 : array
         The initial conditions. They may be complex, and an element may be an `axis`.
     t_eval : array, optional
@@ -365,13 +382,14 @@ def solve_ivp(
         Whether to compute ``result.sol``, the solution as a function of time. Not with an axis.
     events : callable or list of callables, optional
         An event occurs where ``event(t, y, *args)`` changes its sign. The attributes ``terminal``
-        and ``direction`` have SciPy's meaning.
+        and ``direction`` have SciPy's meaning. If a function comes within its error of zero, a
+        `PointsWarning` says that the event is undecided.
     args : tuple, optional
         Further arguments of `fun` and the event functions. Each may be an `axis`.
     rtol, atol : float or array
         Limits of the error of the whole integration, not of one step.
-    threads : int
-        For a call with axes. The default, 0, uses every core.
+    threads, progress, broker
+        As in `solve`. They apply only to a call with axes; a single solution is computed locally.
     fallback : bool
         Whether SciPy solves a call without axes that hillsweep cannot, with a `FallbackWarning`.
     method, first_step, min_step, jac, jac_sparsity, lband, uband
@@ -404,8 +422,8 @@ def solve_ivp(
     if math.isinf(ends[-1]) and start:
         text = "an infinite time span needs a terminal event"
         raise job_error("t_span", text, "pass a finite final time")
-    threads, fallback = to_threads(threads), to_flag("fallback", fallback)
-    call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), threads, fallback)
+    control = to_threads(threads), to_flag("fallback", fallback), broker, progress
+    call = Call(form, (fun, *functions), start, to_args(args), (first, ends[-1]), *control)
     dense_output = to_flag("dense_output", dense_output)
     if (t_eval is None or dense_output) and call.has_axes():
         text = "a sweep with hs.axis requires t_eval, and does not support dense_output"

@@ -10,14 +10,15 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hillsweep import _core
+from hillsweep import _core, _remote, _table
 from hillsweep._convert import to_values
-from hillsweep._errors import memory_error
+from hillsweep._errors import job_error, memory_error
 from hillsweep._ivp import cache
-from hillsweep._ivp.arguments import Axis, ImaginaryAxis
+from hillsweep._ivp.arguments import Axis, TiedAxis
 from hillsweep._ivp.call import Call, find_middle
-from hillsweep._ivp.model import FREE_MAX
+from hillsweep._ivp.model import FREE_MAX, PARAMETERS_MAX
 from hillsweep._job_text import format_job
+from hillsweep._plan import follow
 from hillsweep._source import Source
 from hillsweep._trace.errors import find_definition, trace_error
 
@@ -119,8 +120,8 @@ class Problem:
         return self._select(find_middle(self._coordinates))
 
     def _is_scattered(self) -> bool:
-        """Whether the points form no grid, because the two parts of an axis vary together."""
-        return ImaginaryAxis in map(type, self._coordinates)
+        """Whether the points form no grid, because several numbers of an axis vary together."""
+        return TiedAxis in map(type, self._coordinates)
 
     # ---- plans ----
 
@@ -153,22 +154,26 @@ class Problem:
             job["atol"] = atol[0] if len(atol) == 1 else dict(zip(model.names, atol, strict=True))
         return job
 
-    def _create_plan(self, job: dict[str, Any], tables: Any) -> _core.Plan:
+    def _format(self, job: dict[str, Any], tables: Any) -> str:
         """`tables` is a result of DataText.select."""
+        text, data = format_job(job), self.model.data
+        return text if data is None else f'{text[:-1]}, "data": {{{data.format(tables)}}}}}'
+
+    def _create_plan(self, job: dict[str, Any], tables: Any) -> _core.Plan:
         try:
-            text = format_job(job)
-            if self.model.data is not None:
-                text = f'{text[:-1]}, "data": {{{self.model.data.format(tables)}}}}}'
-            return Source(text, ".", "").create(self._steps_max)
+            return Source(self._format(job, tables), ".", "").create(self._steps_max)
         except _core.JobError as error:
             if self.shape or isinstance(error, MemoryError):
                 raise
             place = find_definition(self.call.functions[0])
             raise trace_error(error.text, error.hint, place) from None
 
-    def _create_fixed_plan(self, times: Floats, outputs: list[str], changes: Changes) -> _core.Plan:
+    def _write_fixed_job(
+        self, times: Floats, outputs: list[str], changes: Changes
+    ) -> tuple[dict[str, Any], Any]:
+        """The job for these times, and its tables."""
         job = self._write_job(to_values("t", times), outputs, changes)
-        return self._create_plan(job, self.model.data and self.model.data.select(*times[[0, -1]]))
+        return job, self.model.data and self.model.data.select(*times[[0, -1]])
 
     def _get_span_plan(
         self, span: tuple[float, float], count: int, outputs: Sequence[str], changes: Changes
@@ -204,22 +209,53 @@ class Problem:
             values=x[::2] + 1j * x[1::2], errors=np.hypot(errors[::2], errors[1::2])
         )
 
-    def _sweep(self, plan: _core.Plan, values: Any, errors: Any) -> tuple[Any, str | None]:
-        """Fills an array for each output. Returns the status, and why points failed."""
-        status, threads = np.empty(self.shape, np.uint8), self.call.threads
+    def _list_points(self) -> tuple[Floats, ...]:
+        """For each axis of the job, its value at every point."""
+        return tuple(filter(np.ndim, self.find_coordinates(np.arange(math.prod(self.shape)))))
+
+    def _sweep_locally(self, plan: _core.Plan, out: Results) -> str | None:
+        arrays = tuple(out.values), tuple(out.errors) or None
+        control = self.call.threads, follow(self.call.progress)
         if self._is_scattered():
-            points = tuple(filter(np.ndim, self.find_coordinates(np.arange(status.size))))
-            return status, plan.points(points, values, errors, status.ravel(), threads, None)
-        return status, plan.solve(values, errors, status, threads, None)
+            return plan.points(self._list_points(), *arrays, out.status.ravel(), *control)
+        return plan.solve(*arrays, out.status, *control)
+
+    def _sweep_remotely(self, job: dict[str, Any], tables: Any, out: Results) -> str | None:
+        assert self.call.broker is not None
+        source = Source("", ".", "")
+        job = job | {"name": "odeint" if self.form.is_odeint else "solve_ivp"}
+        job["errors"] = out.errors.size > 0
+        if self._is_scattered():
+            columns = dict(zip(job.pop("grid"), self._list_points(), strict=True))
+            job["points"] = _table.store(columns, source)
+            job["let"]["column"] = next(iter(columns))  # a job must use at least one
+        source.text = self._format(job, tables)
+        chart, reason = _remote.solve(source, self.call.broker, self.call.progress)
+        out.status[...] = chart.status.reshape(self.shape)
+        for targets, arrays in (out.values, chart), (out.errors, chart.error):
+            for target, name in zip(targets, job["output"], strict=False):
+                target[...] = arrays[name].reshape(target.shape)
+        return reason
+
+    def _sweep(self, job: dict[str, Any], tables: Any, has_errors: bool = True) -> Results:
+        if len(job["grid"]) > PARAMETERS_MAX:
+            text = (
+                f"the axes vary {len(job['grid'])} real numbers, but the limit is {PARAMETERS_MAX}"
+            )
+            raise job_error("axis", text, "pass the constant columns as a separate argument")
+        plan = self._create_plan(job, tables)
+        arrays = _allocate((len(plan.outputs), *self.shape, plan.values[0]), has_errors)
+        out = Results(*arrays, np.empty(self.shape, np.uint8), None)
+        if self.call.broker is None:
+            return out._replace(reason=self._sweep_locally(plan, out))
+        return out._replace(reason=self._sweep_remotely(job, tables, out))
 
     def solve(self, span: tuple[float, float], outputs: list[str], changes: Changes) -> Results:
         """Outputs of equal length that are not time series."""
         if not self.shape:
             plan = self._get_span_plan(span, 2, outputs, changes)
             return self._solve_point(plan, (len(outputs), plan.values[0]), span)
-        plan = self._create_fixed_plan(np.array(span), outputs, changes)
-        values, errors = _allocate((len(outputs), *self.shape, plan.values[0]))
-        return Results(values, errors, *self._sweep(plan, tuple(values), tuple(errors)))
+        return self._sweep(*self._write_fixed_job(np.array(span), outputs, changes))
 
     def _solve_point(self, plan: _core.Plan, shape: tuple[int, int], span: Any = ()) -> Results:
         values, errors = np.empty(shape), np.empty(shape, np.float32)
@@ -231,13 +267,10 @@ class Problem:
             if changes or times.size > _JOB_TIMES_MAX:
                 return self.solve_trajectory(times, changes)
             return self.solve_again(times) or self._solve_new_times(times)
-        values, errors = _allocate((len(self.call.start), *self.shape, times.size), has_errors)
         if times.size > _JOB_TIMES_MAX:
-            status, reason = self._sweep_trajectories(times, changes, values, errors)
-        else:
-            plan = self._create_fixed_plan(times, self.list_states(), changes)
-            status, reason = self._sweep(plan, tuple(values), tuple(errors) if has_errors else None)
-        return self.join_states(Results(values, errors, status, reason))
+            return self.join_states(self._sweep_trajectories(times, changes, has_errors))
+        job, tables = self._write_fixed_job(times, self.list_states(), changes)
+        return self.join_states(self._sweep(job, tables, has_errors))
 
     def solve_again(self, times: Floats) -> Results | None:
         """As solve_series, if these times need no new plan of their own; otherwise None."""
@@ -263,7 +296,7 @@ class Problem:
         key, latest = times.tobytes(), model.latest_times
         model.latest_times = key
         if model.created_plans < _EAGER_PLANS or key == latest:
-            plan = self._create_fixed_plan(times, self.list_states(), {})
+            plan = self._create_plan(*self._write_fixed_job(times, self.list_states(), {}))
             model.add_plan((key, self._fixed, self._steps_max), plan)
             return self.join_states(self._solve_point(plan, shape))
         if times.size == 2 or (len(key) == len(latest) and _is_range(times)):
@@ -290,10 +323,12 @@ class Problem:
         """As solve_series for one point, without preparing a plan for these times."""
         return self.join_states(self._integrate(times, changes))
 
-    def _sweep_trajectories(
-        self, times: Floats, changes: Changes, values: Floats, errors: NDArray[np.float32]
-    ) -> tuple[Any, str | None]:
+    def _sweep_trajectories(self, times: Floats, changes: Changes, has_errors: bool) -> Results:
         """As _sweep, for more times than a job may have."""
+        if self.call.broker is not None:
+            text = f"there are {times.size:,} times, but a broker accepts {_JOB_TIMES_MAX:,}"
+            raise job_error("broker", text, "use fewer times, or omit broker")
+        values, errors = _allocate((len(self.call.start), *self.shape, times.size), has_errors)
         status, reason = np.empty(self.shape, np.uint8), None
         for k, index in enumerate(np.ndindex(self.shape)):
             point = self._select(self.find_coordinates(k))._integrate(times, changes)
@@ -302,7 +337,7 @@ class Problem:
                 errors[:, *index] = point.errors
             reason = reason or point.reason
         count = f"{np.count_nonzero(status == FAILED[0])} of {status.size}"
-        return status, reason and reason.replace("1 of 1", count, 1)
+        return Results(values, errors, status, reason and reason.replace("1 of 1", count, 1))
 
     def preview(self, times: Floats) -> Results:
         """As solve_trajectory, but the values are NaN after a few milliseconds of work."""

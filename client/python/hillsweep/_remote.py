@@ -1,0 +1,61 @@
+"""The keyword `broker`: a call submits its job, shows the progress, and waits for the results."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from concurrent.futures import wait
+
+from hillsweep._broker import Broker, Job, connect
+from hillsweep._chart import Chart
+from hillsweep._errors import type_error
+from hillsweep._plan import Progress, follow
+from hillsweep._source import Source
+
+_REFRESH_S = 0.2
+_BAR_WIDTH = 30
+
+
+def _format_bar(job: Job) -> str:
+    done, points = job.progress
+    bar = "#" * (_BAR_WIDTH * done // points)
+    share = f"{100 * done // points:3}% of {points:,} points"
+    return f"job {job.id} [{bar:{_BAR_WIDTH}}] {share}, {job.status['state']:9}"
+
+
+def _wait(job: Job, progress: Progress) -> None:
+    shown = ""
+    try:
+        while True:
+            is_done = job.done()
+            if callable(progress):
+                progress(*job.progress)
+            elif (progress or progress is None) and (bar := _format_bar(job)) != shown:
+                print(f"\r{bar}", end="", file=sys.stderr, flush=True)
+                shown = bar
+            if is_done:
+                return
+            wait([job], _REFRESH_S)
+    finally:
+        if shown:
+            print(file=sys.stderr)
+
+
+def solve(source: Source, broker: Broker | str, progress: Progress) -> tuple[Chart, str | None]:
+    """Returns the chart, and why points failed. A connection made for an address is closed."""
+    if not isinstance(broker, Broker | str):
+        expected = 'a connection from hs.connect, or an address such as "tcp://host:7117"'
+        raise type_error("broker", expected, broker)
+    follow(progress)  # refuses an invalid value before the job is queued
+    with connect(broker) if isinstance(broker, str) else contextlib.nullcontext(broker) as pool:
+        job = pool._submit(source)
+        try:
+            _wait(job, progress)
+            return job._wait_for_chart(None), job._describe_failures()
+        except KeyboardInterrupt:
+            print(
+                f"job {job.id} continues on the broker; get its results with "
+                f"broker.job({job.id}).result(), or stop it with broker.job({job.id}).cancel()",
+                file=sys.stderr,
+            )
+            raise
