@@ -4,9 +4,11 @@
 
 #include "common/base/npy.h"
 #include "common/job/parameter_table.h"
+#include "common/results/ascii_names.h"
 #include "common/results/file_names.h"
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 _Static_assert(NPY_HEAD_BYTES == 4096, "the scripts say so");
 
@@ -268,20 +270,32 @@ static void write_wolfram(const struct job *job, struct buf *out)
     buf_str(out, "}]];\n");
 }
 
-static bool is_ascii(const char *name)
+/* Defines "files", the name of the file of each field. */
+static void list_octave_files(const struct ascii_names *names, struct buf *out)
 {
-    while (*name != '\0' && (*name & 0x80) == 0)
-        name++;
-    return *name == '\0';
+    buf_str(out, "files.t = 't';");
+    for (size_t i = 0; i < names->count; i++)
+        buf_printf(out, " files.('%s') = '%s';", names->name[i].ascii, names->name[i].original);
+    buf_str(out, "\n");
 }
 
-static void write_octave_section(const struct job *job, size_t output, struct buf *out)
+/* Unlike MATLAB, Octave also accepts the original names, in the form data.('name'). */
+static void write_octave_aliases(const struct ascii_names *names, struct buf *out)
+{
+    for (size_t i = 0; i < names->count; i++)
+        if (strcmp(names->name[i].original, names->name[i].ascii) != 0)
+            buf_printf(out, "if exist('OCTAVE_VERSION', 'builtin'), data.('%s') = data.%s; end\n",
+                       names->name[i].original, names->name[i].ascii);
+}
+
+static void write_octave_section(const struct job *job, size_t output, const char *file,
+                                 struct buf *out)
 {
     const char *name = job->outputs[output].name;
     buf_printf(out,
                "f = fopen(fullfile(fileparts(mfilename('fullpath')), '%s.npy'), 'r', 'ieee-le'); "
                "fseek(f, 4096, 'bof'); data.('%s') = fread(f, Inf, 'double'); fclose(f);\n",
-               name, name);
+               file, name);
     if (job->axis_count == 0)
         return;
     buf_printf(out, "data.('%s') = permute(reshape(data.('%s'), [", name, name);
@@ -299,8 +313,7 @@ static void reshape_octave_series(const struct job *job, size_t others, struct b
                "permute(reshape(data.(names{k}), [%zu",
                others + 2, job->times.count);
     for (size_t i = job->axis_count; i-- > 0;)
-        buf_printf(out, is_ascii(job->axis[i].name) ? ", numel(data.%s)" : ", numel(data.('%s'))",
-                   job->axis[i].name);
+        buf_printf(out, ", numel(data.%s)", job->axis[i].name);
     buf_printf(out, "]), %zu:-1:1); end\n", job->axis_count + 1);
     if (!job->time_axes)
         return;
@@ -311,8 +324,10 @@ static void reshape_octave_series(const struct job *job, size_t others, struct b
 
 /* A function, because where its folder is the current one it stands before the load of Octave and
  * MATLAB, and has to do that one's work, too. */
-static void write_octave(const struct job *job, struct buf *out)
+static void write_octave(const struct job *original, struct buf *out)
 {
+    struct ascii_names *names = ascii_names_create(original);
+    const struct job *job = &names->job;
     static const struct brackets octave = {{".", ""}, {"(", ")"}, '1'};
     buf_str(out, "% run('load.m'): ");
     explain_field(job, &octave, out);
@@ -334,13 +349,19 @@ static void write_octave(const struct job *job, struct buf *out)
     if (job->series)
         buf_str(out, others > 0 ? ", 't'" : "'t'");
     each_field(job, true, ", '", "'", "", out);
-    buf_str(out, "}; data = struct();\n"
-                 "for k = 1:numel(names), f = fopen(fullfile(fileparts(mfilename('fullpath')), "
-                 "[names{k} '.npy']), 'r', 'ieee-le'); fseek(f, 4096, 'bof'); "
-                 "data.(names{k}) = fread(f, Inf, 'double'); fclose(f); end\n");
+    buf_str(out, "}; data = struct();\n");
+    if (names->has_changes)
+        list_octave_files(names, out);
+    buf_printf(out,
+               "for k = 1:numel(names), f = fopen(fullfile(fileparts(mfilename('fullpath')), "
+               "[%s '.npy']), 'r', 'ieee-le'); fseek(f, 4096, 'bof'); "
+               "data.(names{k}) = fread(f, Inf, 'double'); fclose(f); end\n",
+               names->has_changes ? "files.(names{k})" : "names{k}");
     split_table(job, OCTAVE, out);
     reshape_octave_series(job, others, out);
-    each_section(job, write_octave_section, out);
+    for (size_t i = 0; i < job->output_count; i++)
+        if (job->outputs[i].section_length > 0)
+            write_octave_section(job, i, original->outputs[i].name, out);
     char last[24] = "numel(names)";
     if (job->series)
         snprintf(last, sizeof last, "%zu", others);
@@ -355,8 +376,10 @@ static void write_octave(const struct job *job, struct buf *out)
                    "permute(reshape(data.(names{k}), counts), %zu:-1:1); end\n",
                    job->axis_count, job->axis_count + 1, last, job->axis_count);
     }
+    write_octave_aliases(names, out);
     buf_str(out, "assignin('caller', 'data', data);\n"
                  "end\n");
+    mem_free(names);
 }
 
 void loader_text(unsigned i, const struct job *job, struct buf *out)

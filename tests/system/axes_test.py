@@ -45,6 +45,17 @@ class Axes(House):
                 want = numpy.load(self.path(f"{i}/{name}.npy"))[0, 0]
                 self.assertAlmostEqual(data[name][i, j, k], want, delta=1e-8, msg=(name, i, j, k))
 
+    def test_load_m_has_ascii_fields(self):
+        job = {"equations": "x' = Ω + Omega + я", "start": {"x": 0}, "t": [0, 1, 2.5],
+               "points": {"я": [0, 100]}, "grid": {"Ω": [1, 2, 3], "Omega": [10, 20]},
+               "output": {"ξ1": "x(1)", "ξ": "x", "ψ": "section(x, 1, 2)"}}
+        self.client("run", self.write_job(job), "--full", "-o", "out", broker=False)
+        script = ("run('out/load.m'); printf('%g ', data.u044F(2), data.Omega_2(3), data.Omega(1), "
+                  "data.xi1(2, 3, 1), data.xi(2, 3, 1, 3), data.psi(2, 3, 1, 2), data.('Ω')(3))")
+        self.assertEqual(self.octave(script).split(), ["100", "3", "10", "113", "282.5", "226", "3"])
+        with open(self.path("out/load.m")) as f:
+            self.assertIn("data.Omega_2(j)", f.readline())
+
     def test_every_form_has_all_axes(self):
         data = self.run_job(JOB)
         places = numpy.stack(numpy.meshgrid(data["k"], data["Om"], data["eps"], indexing="ij"), -1)
