@@ -55,6 +55,23 @@ class Plot(unittest.TestCase):
                     self.assertEqual(len(ax.figure.axes), 1 if output == "stable" else 2)
         self.assertEqual(legend(damped.plot("trace")), ["stability boundary"])
 
+    def test_errors_have_a_logarithmic_scale(self):
+        ax = self.chart.plot("mu.error")
+        mesh, errors = ax.collections[0], self.chart.error["mu"]
+        self.assertEqual(ax.figure.axes[1].get_ylabel(), "error of μ")
+        self.assertIsInstance(mesh.norm, matplotlib.colors.AsinhNorm)  # some errors are 0
+        np.testing.assert_allclose(mesh.get_array().ravel(), errors.T.ravel(), atol=1e-300)
+        ax = self.chart.plot("mu.error", q=self.chart.axes["q"][9], log=False)
+        self.assertEqual(ax.get_yscale(), "linear")
+        np.testing.assert_array_equal(ax.lines[0].get_ydata(), errors[9])
+        errors[0, 0] = np.inf
+        mesh = self.chart.plot("mu.error").collections[0]
+        self.assertEqual(tuple(mesh.to_rgba(mesh.get_array().ravel())[0]), mesh.cmap(1.0))
+        self.assertNotIn("mu.error", self.chart)
+        self.assertRaisesRegex(KeyError, "unknown output 'x'", self.chart.plot, "x.error")
+        bare = hs.solve(pixels.mathieu(), errors=False)
+        self.assertRaisesRegex(hs.JobError, "no stored errors", bare.plot, "mu.error")
+
     def test_the_trace_of_equations_decides_only_without_damping(self):
         grid = {"q": np.linspace(0, 2, 9), "a": np.linspace(0, 3, 9)}
         for c in 0, 0.3:

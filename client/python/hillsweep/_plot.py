@@ -6,6 +6,7 @@ Colours, scales, boundaries and the typesetting of names come from the command's
 
 from __future__ import annotations
 
+import copy
 import dataclasses
 import re
 from typing import TYPE_CHECKING, Any
@@ -39,6 +40,7 @@ _BOUNDARY_POINTS = 600  # in each direction, of the grid that boundaries=True so
 _DOTS_AREA = 30_000  # of all dots of a scatter plot, in square points
 _HUGE = 1e300  # replaces infinite values, which matplotlib would not draw
 _INK = "#222222"
+_ERROR = ".error"  # appended to the name of an output, it selects the errors
 _FAILED = 2  # point status
 _PER_INCH = {"": 96, "mm": 25.4, "cm": 2.54, "in": 1}
 _PAPER_POINTS, _PAPER_DPI = 8, 300
@@ -142,6 +144,8 @@ def _make_axes(options: _Options) -> Axes:
 
 def _typeset(text: str, is_name: bool = True) -> str:
     """Return a name or title from the job as matplotlib text."""
+    if is_name and text.endswith(_ERROR):
+        return f"error of {_typeset(text.removesuffix(_ERROR))}"
     parts = []
     for run, level in _core.typeset(text, is_name):
         if level == 0:
@@ -400,6 +404,9 @@ class _Map:
             style = {"norm": shade.make_norm(), "cmap": shade.make_colormap(), **style}
             if shade.scale == "log":  # matplotlib would not draw values below 0
                 means = np.maximum(means, np.finfo(float).tiny)
+            elif shade.scale == "symlog":  # it divides by the width, which must not overflow
+                largest = _HUGE * min(shade.linear_width, 1)
+                means = np.clip(means, -largest, largest)
         mesh = self.draw_cells(x, y, means, style)
         self.criterion = shade.criterion if shade else None
         if self.criterion:
@@ -547,6 +554,20 @@ def _choose_outputs(chart: Chart, output: Any) -> list[str]:
     return [to_text("output", output, "an output's name")]
 
 
+def _add_errors(chart: Chart, name: str) -> Chart:
+    """Return a copy of the chart that has a further output, such as "mu.error"."""
+    output = name.removesuffix(_ERROR)
+    values = chart[output]
+    if output not in chart.error:
+        hint = 'remove "errors": false from the job, and solve it again'
+        raise job_error("output", "the chart has no stored errors", hint)
+    extended = copy.copy(chart)
+    extended._values = {**chart, name: chart.error[output].astype(values.dtype)}
+    if output in chart.sections:
+        extended.sections = (*chart.sections, name)
+    return extended
+
+
 def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> Axes:
     """Implement `Chart.plot`."""
     import matplotlib
@@ -555,6 +576,8 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
         raise type_error("ax", "matplotlib axes", ax)
     names = _choose_outputs(chart, output)
     name, dots = names[0], None
+    if name.endswith(_ERROR):
+        chart = _add_errors(chart, name)
     is_scatter = bool(chart.points) and _table.AXIS not in given
     if is_scatter:
         view = select_columns(chart, name, given)
@@ -567,6 +590,8 @@ def plot(chart: Chart, output: Any, ax: Axes | None, given: dict[str, Any]) -> A
     labels = [*view.axes, name][:2] if dots is None else [dots.x_name, dots.y_name]
     cells = PathCollection if is_scatter else QuadMesh
     options = _take_options(given, Line2D if len(view.axes) < 2 else cells)
+    if name.endswith(_ERROR) and options.log is None:
+        options.log = True
     if ax is not None and (options.size or options.figsize or options.dpi):
         raise ValueError(
             "size, figsize and dpi cannot be combined with ax, which already belongs to a "
