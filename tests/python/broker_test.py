@@ -43,6 +43,12 @@ def free_port() -> int:
         return port
 
 
+def read_notebook(path: Path) -> str:
+    """The code cells, as one script."""
+    cells = json.loads(path.read_text())["cells"]
+    return "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
+
+
 class Core:
     """A broker that is away when it is asked for a job again, for as long as the test says."""
 
@@ -151,12 +157,14 @@ class Brokers(unittest.TestCase):
         env = {
             "HILLSWEEP_BROKER": self.endpoint,
             "HILLSWEEP_KEYS": str(self.folder / "keys/me.key"),
+            "MPLBACKEND": "agg",
         }
-        tour = [sys.executable, str(DRIVEN.parent / "tour.py")]
+        tour = [sys.executable, "-c", read_notebook(DRIVEN.parent / "tour.ipynb")]
         said = subprocess.run(
             tour, env={**os.environ, **env}, check=True, capture_output=True, text=True
         )
-        self.assertIn("done, 120,000 of 120,000 points", said.stdout)
+        self.assertIn("c = 0.12, k = 2.50", said.stdout)
+        self.assertIn("100% of 120,000 points, done", said.stderr)
         last = broker.job("driven mode")
         self.assertEqual(last.progress, (10000, 10000))
         self.assertEqual(last.result(60)["F"].shape, (100, 100))

@@ -403,12 +403,6 @@ class Pages(unittest.TestCase):
         shown = names["chart"]._repr_html_()
         self.assertIn("data:image/png;base64,iVBOR", shown)
         self.assertIn("Chart: F over q = 0 .. 4 (1000)", shown)
-        self.assertIn("largest |z|", self.run_tour())
-
-    def run_tour(self) -> str:
-        tour = [sys.executable, str(DRIVEN.parent / "tour.py")]
-        env = {name: value for name, value in os.environ.items() if name != "HILLSWEEP_BROKER"}
-        return subprocess.run(tour, env=env, check=True, capture_output=True, text=True).stdout
 
 
 class Interrupts(unittest.TestCase):

@@ -238,10 +238,10 @@ class Chart(Points):
 
         NetCDF needs the packages xarray and netCDF4. An existing NetCDF file is overwritten.
 
-        In a folder, only files that `save` wrote and that
-        are unchanged are replaced. If any other file is in the way, or the folder holds the results
-        of a run, `FileExistsError` is raised and nothing is changed. The files of a chart saved by
-        version 0.2.0 are renamed to NAME.bak, with a warning.
+        In a folder, only files that `save` wrote and that are unchanged are replaced. If any other
+        file is in the way, or the folder holds the results of a run, `FileExistsError` is raised
+        and nothing is changed. The files of a chart saved by version 0.2.0 are renamed to NAME.bak,
+        with a warning.
 
         >>> import tempfile
         >>> import hillsweep as hs

@@ -201,7 +201,7 @@ class Points(Mapping[str, Any]):
 class Plan:
     """A job prepared once, to be solved at any parameters; made by `plan`.
 
-    A plan can be shared between threads and pickled.
+    A plan can be shared between threads, pickled, and used in a forked process.
 
     Attributes
     ----------
@@ -250,6 +250,8 @@ class Plan:
     ) -> Points:
         """Solve at any parameters: numbers, or arrays that broadcast like those of numpy.
 
+        xarray's DataArrays are broadcast by the names of their dimensions.
+
         >>> import hillsweep as hs
         >>> swing = hs.plan("z'' + c*z' + k*z = 0", start={"z": 1, "z'": 0}, t=50,
         ...                 output={"x": "z(50)"})
@@ -285,7 +287,11 @@ class Plan:
         If the job has only a first and a last time, 1,001 equidistant times are used. If it has
         none, they span twelve periods. The times t may be repeated and in any order; the results
         have the same order. ``wrt=["c", "k"]`` adds ``curve.jacobian``, the derivatives with
-        respect to these parameters or constants. It requires a job with equations, not ``ddz``.
+        respect to these parameters or constants.
+
+        Derivatives require a job with ``equations`` and at most 131,072 times. The initial time
+        must not depend on these parameters, and ``let``, ``start`` and ``events`` must not refer to
+        a time by its index, as ``t[3]`` does.
 
         >>> import numpy as np
         >>> import hillsweep as hs
