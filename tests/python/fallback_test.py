@@ -54,6 +54,7 @@ TRACED = {
     "scaled booleans": lambda y, t: 1 * (y[0] > 6) + 1 * (y[1] > 6),
     "masked ufunc": lambda y, t: np.divide(1, y, out=np.zeros(2), where=y > 6)[0],
     "unused handler": handling(lambda y, t: math.sqrt(y[0]), ValueError),
+    "triangle wave": handling(lambda y, t: min(0.5, math.asin(math.sin(t))), ValueError),
     "handler for all types": handling(lambda y, t: len(t), TypeError),
     "overridden method": lambda y, t: LOGARITHMIC(t),
     "sympy's objects": lambda y, t: SYMBOLIC["rate"],

@@ -59,6 +59,8 @@ def _list_violations(graph: Graph, node: Node) -> list[Node]:
             return _list_outside(graph, node, -math.inf, 1e300)
         is_bounded = node.value.outside == "error"
         return _list_outside(graph, x, *node.value.breakpoints[[0, -1]]) if is_bounded else []
+    if node.op in ("asin", "acos") and x.op in ("sin", "cos"):  # touches the ends of the domain
+        return []
     if node.op == "pow":
         is_fraction = graph.apply("lt", graph.apply("floor", last), last)
         return [graph.apply("and", graph.apply("lt", x, zero), is_fraction)]
